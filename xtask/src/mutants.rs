@@ -201,15 +201,12 @@ impl TreeCopy {
     /// Builds and runs the simulator.
     fn run(&self, seeds: u64) -> Result<Fate> {
         let mut build = self.cargo();
-        // With so many mutants, fast builds save more time than fast runs.
-        build.env("CARGO_PROFILE_SIM_OPT_LEVEL", "1").env("CARGO_PROFILE_SIM_DEBUG", "false");
-        build.env("CARGO_PROFILE_SIM_INCREMENTAL", "true").env("CARGO_PROFILE_SIM_CODEGEN_UNITS", "64");
-        build.args(["build", "--quiet", "--profile", "sim", "-p", "raftd-sim", "--bin", "sim"]);
+        build.args(["build", "--quiet", "--profile", "mutants", "-p", "raftd-sim", "--bin", "sim"]);
         let built = output_of(&mut build)?;
         if !built.status.success() {
             return Ok(Fate::Broken(format!("it does not build: {}", first_error(&built))));
         }
-        let mut sim = Command::new(self.build.join("sim").join("sim"));
+        let mut sim = Command::new(self.build.join("mutants").join("sim"));
         sim.current_dir(&self.tree).args(["--seeds", &seeds.to_string(), "--until-failure", "--quiet"]);
         Ok(fate_of(&output_of(&mut sim)?, seeds))
     }
