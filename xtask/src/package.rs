@@ -12,10 +12,11 @@ use raftd_local::cargo::{cargo, target_directory, workspace_root};
 use toml::{Table, Value};
 
 /// The crates, and their names in a registry.
-const NAMES: [(&str, &str); 8] = [
+const NAMES: [(&str, &str); 9] = [
     ("raft-core", "raftd-core"),
     ("raft-storage", "raftd-storage"),
     ("raft-net", "raftd-net"),
+    ("raft-tls", "raftd-tls"),
     ("raft-node", "raftd-node"),
     ("kv-store", "raftd-store"),
     ("kv-client", "raftd-client"),
