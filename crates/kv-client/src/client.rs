@@ -12,6 +12,7 @@ use crate::call::{Action, Call};
 use crate::config::ClientConfig;
 use crate::connection::Connection;
 use crate::error::{Error, ErrorKind};
+use crate::options::Options;
 use crate::pool::Pool;
 use crate::request::{Request, When};
 use crate::state::ClientState;
@@ -38,7 +39,7 @@ impl Client {
     /// [`ErrorKind::Invalid`] for a configuration that cannot work, [`ErrorKind::Server`] if the operating system gives no
     /// random numbers.
     pub fn connect(config: ClientConfig) -> Result<Self, Error> {
-        Self::new(config, false)
+        Self::with_options(config, Options::default())
     }
 
     /// The same for a program that writes once and exits, such as a command-line tool.
@@ -50,16 +51,20 @@ impl Client {
     /// # Errors
     /// As [`Client::connect`].
     pub fn connect_one_shot(config: ClientConfig) -> Result<Self, Error> {
-        Self::new(config, true)
+        Self::with_options(config, Options { is_one_shot: true, ..Options::default() })
     }
 
-    fn new(config: ClientConfig, is_one_shot: bool) -> Result<Self, Error> {
+    /// Like [`Client::connect`], with TLS and other options.
+    ///
+    /// # Errors
+    /// As [`Client::connect`].
+    pub fn with_options(config: ClientConfig, options: Options) -> Result<Self, Error> {
         let mut seed = [0; 16];
         getrandom::fill(&mut seed).map_err(|error| {
             Error::new(ErrorKind::Server, format!("cannot get random numbers from the operating system: {error}"))
         })?;
-        let state = ClientState::new(config, is_one_shot, u128::from_ne_bytes(seed))?;
-        let pool = Pool::new(Arc::clone(state.cluster()));
+        let state = ClientState::new(config, options.is_one_shot, u128::from_ne_bytes(seed))?;
+        let pool = Pool::new(Arc::clone(state.cluster()), options.tls);
         Ok(Self { shared: Arc::new(Shared { state, pool }) })
     }
 

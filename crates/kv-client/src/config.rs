@@ -17,7 +17,7 @@ const MAX_ENDPOINTS: usize = 64;
 #[derive(Clone, Debug)]
 pub struct ClientConfig {
     /// `HOST:PORT` of any nodes of one cluster. The client learns the leader from their responses. Reads with
-    /// `Consistency::Local` go to the first one only.
+    /// `Consistency::Local` go to the first one only. A client of `unix:PATH` stays with that node.
     pub endpoints: Vec<String>,
     /// The longest time for an operation with all its retries.
     pub timeout: Duration,
@@ -80,6 +80,9 @@ impl ClientConfig {
 
 /// Whether `text` may name a server. Whether the host exists is known only when it is dialled.
 fn is_address(text: &str) -> bool {
+    if raft_net::socket_path(text).is_some() {
+        return true;
+    }
     let Some((host, port)) = text.rsplit_once(':') else { return false };
     let is_host =
         !host.is_empty() && !host.contains(|character: char| character.is_whitespace() || "/,".contains(character));

@@ -4,15 +4,13 @@
 //! together. The reading task delivers each response to its caller, and waits for none of them. Both end with the connection, and
 //! then every request still in flight fails, and every watch.
 
-use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::{Buf, Bytes, BytesMut};
+use bytes::{Bytes, BytesMut};
 use kv_store::api::{RequestBody, Response};
-use raft_net::{Dialer, FrameCodec, Hello, Welcome};
-use tokio::io::AsyncReadExt;
-use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
+use raft_net::{Announcement, Dialer, Encryption, FrameCodec, Hello, Socket, Stream, Welcome};
+use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::sync::{Semaphore, oneshot};
 use tokio::time::{Instant, timeout, timeout_at};
 use tokio_util::codec::Decoder;
@@ -21,6 +19,7 @@ use crate::config::{MAX_FRAME_BYTES, MAX_IN_FLIGHT};
 use crate::error::ConnectionError;
 use crate::feed::{FeedReceiver, WatchMessage, feed};
 use crate::in_flight::{InFlight, MAX_UNSENT_BYTES, Waiter, request_frame};
+use crate::options::Tls;
 
 /// How long a server may be silent towards watches, to which it sends something at least every 10 s. Then it counts as gone.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
@@ -38,7 +37,7 @@ pub(crate) enum Purpose {
 /// An open connection. All requests to one server share one.
 #[derive(Debug)]
 pub(crate) struct Connection {
-    socket: Arc<OwnedWriteHalf>,
+    socket: Socket,
     /// How many bytes were acknowledged when it was opened: the handshake.
     handshake_bytes: u64,
     /// One permit per request in flight.
@@ -51,21 +50,24 @@ impl Connection {
     /// Connects and shakes hands, within `limit`.
     pub(crate) async fn open(
         dialer: &Dialer,
+        tls: Option<&Tls>,
         hello: &Hello,
         purpose: Purpose,
         limit: Duration,
     ) -> Result<(Arc<Self>, Welcome), raft_net::ConnectError> {
-        let (framed, welcome) = dialer.connect(hello, limit, MAX_FRAME_BYTES).await?;
+        let encryption = tls.map(|tls| &tls.0 as &dyn Encryption);
+        let (framed, welcome, _) =
+            dialer.open(encryption, hello, &Announcement::default(), limit, MAX_FRAME_BYTES).await?;
         let parts = framed.into_parts();
+        let socket = parts.io.socket().clone();
         // A server may be slow to read, and respond all the same.
-        let _ = raft_net::allow_slow_reader(&parts.io);
-        let handshake_bytes = raft_net::acknowledged_bytes(&parts.io).unwrap_or(0);
-        let (reading, writing) = parts.io.into_split();
-        let socket = Arc::new(writing);
+        let _ = socket.allow_slow_reader();
+        let handshake_bytes = socket.acknowledged_bytes().unwrap_or(0);
+        let (reading, writing) = tokio::io::split(parts.io);
         let in_flight = Arc::new(InFlight::default());
         let closer = CloseOnDrop(Arc::clone(&in_flight));
         let reader = tokio::spawn(read_frames(reading, parts.read_buf, purpose, closer));
-        let writer = tokio::spawn(write_requests(Arc::clone(&socket), Arc::clone(&in_flight)));
+        let writer = tokio::spawn(write_requests(writing, Arc::clone(&in_flight)));
         let tasks = [reader.abort_handle(), writer.abort_handle()];
         let slots = Semaphore::new(MAX_IN_FLIGHT);
         Ok((Arc::new(Self { socket, handshake_bytes, slots, in_flight, tasks }), welcome))
@@ -127,14 +129,14 @@ impl Connection {
     /// How many bytes have arrived of a request that ends at byte `sent`, and how many were received. That a small request has
     /// arrived is no progress: the host of a paused process acknowledges it.
     fn progress(&self, sent: u64, is_large: bool) -> (u64, u64) {
-        let acknowledged = || raft_net::acknowledged_bytes((*self.socket).as_ref()).unwrap_or(0);
+        let acknowledged = || self.socket.acknowledged_bytes().unwrap_or(0);
         let arrived = if is_large { acknowledged().saturating_sub(self.handshake_bytes).min(sent) } else { 0 };
         (arrived, self.in_flight.received_bytes())
     }
 
     /// Closes a connection whose other host is silent: once the network has healed, TCP would still be silent for seconds.
     fn close_if_cut(&self, patience: Duration) {
-        if raft_net::unacknowledged_for((*self.socket).as_ref()).is_some_and(|silence| silence >= patience / 2) {
+        if self.socket.unacknowledged_for().is_some_and(|silence| silence >= patience / 2) {
             self.in_flight.close("the server's host acknowledges no data; check the network".to_owned());
         }
     }
@@ -230,7 +232,7 @@ impl Drop for CloseOnDrop {
     }
 }
 
-async fn read_frames(mut socket: OwnedReadHalf, mut buffer: BytesMut, purpose: Purpose, closer: CloseOnDrop) {
+async fn read_frames(mut socket: ReadHalf<Stream>, mut buffer: BytesMut, purpose: Purpose, closer: CloseOnDrop) {
     let in_flight = &closer.0;
     let mut codec = FrameCodec::new(MAX_FRAME_BYTES);
     let reason = loop {
@@ -263,7 +265,7 @@ async fn read_frames(mut socket: OwnedReadHalf, mut buffer: BytesMut, purpose: P
     in_flight.close(reason);
 }
 
-async fn write_requests(socket: Arc<OwnedWriteHalf>, in_flight: Arc<InFlight>) {
+async fn write_requests(mut socket: WriteHalf<Stream>, in_flight: Arc<InFlight>) {
     let mut bytes = BytesMut::new();
     loop {
         bytes.clear();
@@ -272,17 +274,12 @@ async fn write_requests(socket: Arc<OwnedWriteHalf>, in_flight: Arc<InFlight>) {
             bytes = BytesMut::new();
         }
         bytes = in_flight.take_unsent(bytes).await;
-        let mut rest = &bytes[..];
-        while !rest.is_empty() {
-            let written = match socket.writable().await {
-                Ok(()) => socket.try_write(rest),
-                Err(error) => Err(error),
-            };
-            match written {
-                Ok(written_bytes) => rest.advance(written_bytes),
-                Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
-                Err(error) => return in_flight.close(format!("the connection broke: {error}")),
-            }
+        let written = async {
+            socket.write_all(&bytes).await?;
+            socket.flush().await
+        };
+        if let Err(error) = written.await {
+            return in_flight.close(format!("the connection broke: {error}"));
         }
     }
 }

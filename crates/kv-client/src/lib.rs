@@ -60,6 +60,7 @@ mod in_flight;
 mod lock;
 mod membership;
 mod operations;
+mod options;
 mod pool;
 mod request;
 mod routing;
@@ -85,6 +86,7 @@ pub use lock::Lock;
 pub use operations::{
     Detailed, GetResponse, Lease, Leases, Page, ScanRequest, SetOptions, TransactionResponse, WriteResponse,
 };
+pub use options::{Options, Tls};
 pub use survey::{ClusterStatus, HashReport, NodeReport};
 pub use watch::{Notice, Watch, WatchRequest};
 

@@ -11,6 +11,7 @@ use tokio::time::{Instant, timeout_at};
 
 use crate::cluster::{Cluster, Greeting, outside};
 use crate::connection::{Connection, Purpose, Subscription};
+use crate::options::Tls;
 
 /// The most servers a client keeps connections to; the endpoints, the leader and all members fit.
 const MAX_SERVERS: usize = 256;
@@ -20,6 +21,7 @@ const MAX_SERVERS: usize = 256;
 pub(crate) struct Pool {
     runtimes: Mutex<HashMap<runtime::Id, Servers>>,
     cluster: Arc<Cluster>,
+    tls: Option<Tls>,
 }
 
 /// The servers of one runtime, by address.
@@ -61,8 +63,8 @@ impl PooledConnection {
 
 impl Pool {
     /// A pool without connections. `cluster` learns from their handshakes.
-    pub(crate) fn new(cluster: Arc<Cluster>) -> Self {
-        Self { runtimes: Mutex::default(), cluster }
+    pub(crate) fn new(cluster: Arc<Cluster>, tls: Option<Tls>) -> Self {
+        Self { runtimes: Mutex::default(), cluster, tls }
     }
 
     /// Returns the connection to `address`, opened within `limit` if there is none.
@@ -121,7 +123,7 @@ impl Pool {
         purpose: Purpose,
         limit: Duration,
     ) -> Result<(Arc<Connection>, Welcome), String> {
-        let opened = Connection::open(dialer, &self.cluster.hello(), purpose, limit).await;
+        let opened = Connection::open(dialer, self.tls.as_ref(), &self.cluster.hello(), purpose, limit).await;
         opened.map_err(|error| error.to_string())
     }
 
@@ -214,7 +216,7 @@ mod tests {
             let given = given.lock().unwrap().take().expect("one lookup is enough");
             Box::pin(async { given.await.map_err(std::io::Error::other) })
         });
-        let pool = Pool::new(Arc::default());
+        let pool = Pool::new(Arc::default(), None);
         let server = Server::new(Arc::new(Dialer::with_lookup(ADDRESS, lookup)));
         let servers = BTreeMap::from([(ADDRESS.to_owned(), Arc::new(server))]);
         pool.runtimes().insert(Handle::current().id(), servers);
@@ -230,7 +232,7 @@ mod tests {
 
     #[tokio::test]
     async fn closed_connections_make_room_for_others() {
-        let pool = Pool::new(Arc::default());
+        let pool = Pool::new(Arc::default(), None);
         for port in 0..2 * MAX_SERVERS {
             pool.server(&format!("127.0.0.1:{port}")).unwrap();
         }

@@ -43,7 +43,9 @@ impl Routing {
     /// A server named the leader's address.
     pub(crate) fn learn_leader(&mut self, address: &str, now: Instant) {
         let is_ignored = self.ignored_until.get(address).is_some_and(|until| now < *until);
-        if !address.is_empty() && !is_ignored && self.leader.as_deref() != Some(address) {
+        // The socket in a data directory grants rights that the leader's address does not.
+        let is_pinned = self.endpoints.first().is_some_and(|first| raft_net::socket_path(first).is_some());
+        if !address.is_empty() && !is_pinned && !is_ignored && self.leader.as_deref() != Some(address) {
             self.leader = Some(address.into());
         }
     }

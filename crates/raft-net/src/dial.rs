@@ -17,9 +17,11 @@ use tokio::task::JoinSet;
 use tokio::time::error::Elapsed;
 use tokio::time::{Instant, sleep_until, timeout};
 
-use crate::handshake::{Announcement, ConnectError, Connection, Hello, Welcome, run_handshake};
+use crate::handshake::{Announcement, ConnectError, Connection, Hello, StreamConnection, Welcome, run_handshake};
 use crate::names::{Known, Lookup, Name};
 use crate::resolver::resolve;
+use crate::stream::{Encryption, Stream};
+use crate::{socket, unix};
 
 /// How long an attempt runs alone.
 pub(crate) const ATTEMPT_DELAY: Duration = Duration::from_millis(250);
@@ -55,7 +57,7 @@ impl Dialer {
     /// Whether an address is known or the last lookup has failed, so that there is no lookup to wait for.
     #[must_use]
     pub fn is_resolved(&self) -> bool {
-        self.name.is_resolved()
+        self.name.is_resolved() || unix::socket_path(self.address()).is_some()
     }
 
     /// Connects and does the handshake, all within `limit`. A slower lookup continues for the next attempt.
@@ -84,12 +86,61 @@ impl Dialer {
         limit: Duration,
         max_frame_bytes: usize,
     ) -> Result<(Connection, Welcome, Announcement), ConnectError> {
+        self.dial(limit, |tcp| async move {
+            socket::set_options(&tcp).map_err(|source| self.broken(source))?;
+            run_handshake(tcp, self.address(), hello, announcement, max_frame_bytes).await
+        })
+        .await
+    }
+
+    /// Connects like [`Self::connect_announcing`], through `encryption` if there is one. The address may also be
+    /// `unix:PATH`, which is never encrypted.
+    ///
+    /// # Errors
+    /// Those of [`Self::connect`], or a failed handshake of `encryption`.
+    pub async fn open(
+        &self,
+        encryption: Option<&dyn Encryption>,
+        hello: &Hello,
+        announcement: &Announcement,
+        limit: Duration,
+        max_frame_bytes: usize,
+    ) -> Result<(StreamConnection, Welcome, Announcement), ConnectError> {
+        let address = || self.address().to_owned();
+        let shake_hands = |stream| run_handshake(stream, self.address(), hello, announcement, max_frame_bytes);
+        if let Some(path) = unix::socket_path(self.address()) {
+            let stream = unix::connect(path).await;
+            let stream = stream.map_err(|source| ConnectError::Unreachable { address: address(), source })?;
+            let connected = timeout(limit, shake_hands(stream)).await;
+            return connected.map_err(|_| ConnectError::Timeout { address: address(), timeout: limit })?;
+        }
+        self.dial(limit, |tcp| async move {
+            let mut stream = Stream::tcp(tcp).map_err(|source| self.broken(source))?;
+            if let Some(encryption) = encryption {
+                let encrypted = encryption.connect(stream, host_of(self.address())).await;
+                stream = encrypted.map_err(|source| ConnectError::Encryption { address: address(), source })?;
+            }
+            shake_hands(stream).await
+        })
+        .await
+    }
+
+    fn broken(&self, source: io::Error) -> ConnectError {
+        ConnectError::Protocol { address: self.address().to_owned(), source: source.into() }
+    }
+
+    /// Connects and runs `handshake`, all within `limit`.
+    async fn dial<T, F: Future<Output = Result<T, ConnectError>>>(
+        &self,
+        limit: Duration,
+        handshake: impl FnOnce(TcpStream) -> F,
+    ) -> Result<T, ConnectError> {
         let address = || self.address().to_owned();
         let known = self.name.look_up();
         let dial = async {
             let reached = self.reach(known.clone()).await;
             let (stream, at) = reached.map_err(|source| ConnectError::Unreachable { address: address(), source })?;
-            let connected = run_handshake(stream, self.address(), hello, announcement, max_frame_bytes).await?;
+            let connected = handshake(stream).await?;
             self.name.move_to_front(at);
             Ok(connected)
         };
@@ -104,8 +155,8 @@ impl Dialer {
 
     /// Tries the name's other addresses first from now on: another server than the expected one has answered.
     #[cfg(feature = "peer")]
-    pub(crate) fn avoid(&self, connection: &Connection) {
-        if let Ok(address) = connection.get_ref().peer_addr() {
+    pub(crate) fn avoid(&self, connection: &StreamConnection) {
+        if let Some(address) = connection.get_ref().socket().peer_address() {
             self.name.move_to_back(address);
         }
     }
@@ -163,6 +214,12 @@ pub async fn connect_announcing(
     max_frame_bytes: usize,
 ) -> Result<(Connection, Welcome, Announcement), ConnectError> {
     Dialer::new(address).connect_announcing(hello, announcement, timeout, max_frame_bytes).await
+}
+
+/// Returns the host of `HOST:PORT` as a certificate names it: without brackets and zone.
+fn host_of(address: &str) -> &str {
+    let host = address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']']);
+    host.split_once('%').map_or(host, |(host, _)| host)
 }
 
 /// Concurrent attempts.
@@ -243,6 +300,11 @@ async fn wait_for_addresses(known: &mut watch::Receiver<Known>) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn hosts_have_no_port_brackets_or_zone() {
+        assert_eq!(["db:1", "[::1]:1", "[fe80::1%eth0]:1"].map(host_of), ["db", "::1", "fe80::1"]);
+    }
 
     /// A silent address is dialled again in its turn, with a new connection.
     #[tokio::test]

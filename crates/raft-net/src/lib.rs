@@ -31,8 +31,8 @@
 //! **Hostile input.** No input can make this crate panic. Invalid input has a named error and ends the connection, as
 //! the beginning of the next frame is unknown.
 //!
-//! There is no encryption; the codec works on buffers, so that TLS can be put below it. The contents of client requests
-//! are defined elsewhere.
+//! TLS is a layer below the frames: a [`Stream`] carries them, and an [`Encryption`] wraps it. The contents of client
+//! requests are defined elsewhere.
 
 mod dial;
 mod former_names;
@@ -44,18 +44,22 @@ pub mod peer;
 mod progress;
 mod resolver;
 mod socket;
+mod stream;
+mod unix;
 
 pub use dial::{Dialer, connect, connect_announcing};
 pub use frame::{Frame, FrameCodec, FrameError, FrameKind, PREFIX_BYTES};
 pub use handshake::{
     AcceptError, AcceptLimits, Announcement, ConnectError, Connection, HandshakeError, HandshakeRefusal, Hello,
-    LinkKind, MAGIC, OtherProtocol, PROTOCOL_VERSIONS, PeerHello, Role, VersionRange, Welcome, accept,
-    accept_announcing,
+    LinkKind, MAGIC, OtherProtocol, PROTOCOL_VERSIONS, PeerHello, Role, StreamConnection, VersionRange, Welcome,
+    accept, accept_announcing, accept_stream,
 };
 pub use names::Lookup;
 pub use progress::{acknowledged_bytes, unacknowledged_for, write_out};
 pub use resolver::{resolve, start_resolver};
 pub use socket::{allow_slow_reader, listen};
+pub use stream::{Encrypting, Encryption, Socket, Stream, Writer};
+pub use unix::{listen_privately, socket_path};
 
 /// Compiles and runs the README's example as a test.
 #[cfg(doctest)]

@@ -19,17 +19,17 @@ pub async fn write_out(writer: &mut OwnedWriteHalf, bytes: &[u8], limit: Duratio
     write_while_taken(writer, bytes, limit, |writer| acknowledged_bytes(writer.as_ref())).await
 }
 
-async fn write_while_taken<W: AsyncWrite + Unpin>(
+pub(crate) async fn write_while_taken<W: AsyncWrite + Unpin>(
     writer: &mut W,
     mut bytes: &[u8],
     limit: Duration,
     acknowledged_bytes: impl Fn(&W) -> Option<u64>,
 ) -> io::Result<()> {
     let (mut taken_at, mut acknowledged) = (Instant::now(), None);
-    while !bytes.is_empty() {
-        match timeout(limit / 8, writer.write_buf(&mut bytes)).await {
-            Ok(Ok(0)) => return Err(io::ErrorKind::WriteZero.into()),
-            Ok(Ok(_)) => taken_at = Instant::now(),
+    loop {
+        match timeout(limit / 8, write_some(writer, &mut bytes)).await {
+            Ok(Ok(())) if bytes.is_empty() => return Ok(()),
+            Ok(Ok(())) => taken_at = Instant::now(),
             Ok(Err(error)) => return Err(error),
             // The send buffer is full. It accepts more only once a large part of it has left.
             Err(_) => {
@@ -43,7 +43,14 @@ async fn write_while_taken<W: AsyncWrite + Unpin>(
             }
         }
     }
-    Ok(())
+}
+
+/// Writes the first of `bytes`, and flushes after the last.
+async fn write_some(writer: &mut (impl AsyncWrite + Unpin), bytes: &mut &[u8]) -> io::Result<()> {
+    if !bytes.is_empty() && writer.write_buf(bytes).await? == 0 {
+        return Err(io::ErrorKind::WriteZero.into());
+    }
+    if bytes.is_empty() { writer.flush().await } else { Ok(()) }
 }
 
 /// Returns how many bytes the other side has acknowledged since the connection was opened, if the system reports it.

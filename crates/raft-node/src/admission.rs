@@ -30,6 +30,7 @@ pub struct View {
     levels: FeatureLevels,
     /// The feature level of its log.
     level: u32,
+    accepts_plaintext: bool,
 }
 
 /// The identity that a dialling peer claims; `None` if its node ID is 0.
@@ -71,11 +72,13 @@ impl View {
             cluster_time: status.cluster_time,
             levels: FeatureLevels::default(),
             level: 0,
+            accepts_plaintext: false,
         }
     }
 
     pub(crate) fn renew<M: crate::StateMachine, W>(&mut self, replica: &Replica<M, W>) {
         self.cluster_time = replica.cluster_time();
+        self.accepts_plaintext = replica.accepts_plaintext();
         (self.levels, self.level) = (replica.supported_feature_levels(), replica.feature_level());
         let leader = replica.leader().and_then(|id| Some((id, replica.client_address(id)?)));
         if self.leader.as_ref().map(|(id, address)| (*id, address.as_str())) != leader {
@@ -184,7 +187,9 @@ impl View {
     /// The announcement to a peer that connects to this node.
     #[must_use]
     pub fn announcement(&self) -> Announcement {
-        Announcement::of_level(self.levels.supported).with_raise_to(self.levels.raise_to)
+        let mut announcement = Announcement::of_level(self.levels.supported).with_raise_to(self.levels.raise_to);
+        announcement.accepts_plaintext = self.accepts_plaintext;
+        announcement
     }
 
     /// The announcement to peer `to` when this node connects to it. Names the disk that it expects there, once it knows
@@ -241,6 +246,7 @@ mod tests {
             cluster_time: ClusterTime(0),
             levels: FeatureLevels::up_to(2).held_at(Some(1)),
             level: 1,
+            accepts_plaintext: false,
         };
         assert_eq!(view.announcement_to(id(2)).to_disk, Some(0xB));
         assert_eq!(view.announcement_to(id(3)).to_disk, None, "no member");

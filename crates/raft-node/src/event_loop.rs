@@ -48,13 +48,13 @@ const MIN_EVENTS_PER_ITERATION: usize = 16;
 const DRAIN_LIMIT: Duration = Duration::from_secs(1);
 
 /// The queues into the loop. All are bounded: a sender waits while its queue is full.
-pub(crate) struct Inbox<M, W> {
+pub(crate) struct Inbox<M: StateMachine, S: Service<M>> {
     pub(crate) disk: mpsc::Receiver<Report>,
     pub(crate) snapshots: mpsc::Receiver<SnapshotReport<M>>,
     pub(crate) peers: mpsc::Receiver<PeerEvent>,
     pub(crate) links: mpsc::Receiver<LinkEvent>,
     pub(crate) clients: mpsc::Receiver<ClientEvent>,
-    pub(crate) own: mpsc::Receiver<OwnRequest<M, W>>,
+    pub(crate) own: mpsc::Receiver<OwnRequest<M, S>>,
 }
 
 pub(crate) struct PeerLinks {
@@ -138,7 +138,7 @@ pub(crate) struct Client {
 
 impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
     /// Runs until the node is stopped or its disk fails.
-    pub(crate) async fn run(mut self, mut inbox: Inbox<M, S::Waiter>) -> Result<(), NodeError> {
+    pub(crate) async fn run(mut self, mut inbox: Inbox<M, S>) -> Result<(), NodeError> {
         let mut timer = WakeupTimer::new();
         self.flush();
         loop {
@@ -160,7 +160,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
 
     /// Takes the pending events, up to a limit. The queues that come last in that order get a minimum first: commands
     /// forwarded by followers can fill every iteration.
-    fn take_pending(&mut self, inbox: &mut Inbox<M, S::Waiter>) -> Result<(), NodeError> {
+    fn take_pending(&mut self, inbox: &mut Inbox<M, S>) -> Result<(), NodeError> {
         for _ in 0..MIN_EVENTS_PER_ITERATION {
             let Inbox { snapshots, own, clients, .. } = inbox;
             let (report, request, event) = (snapshots.try_recv().ok(), own.try_recv().ok(), clients.try_recv().ok());
@@ -193,11 +193,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
         Ok(())
     }
 
-    async fn wait_for_event(
-        &mut self,
-        inbox: &mut Inbox<M, S::Waiter>,
-        timer: &mut WakeupTimer,
-    ) -> Result<(), NodeError> {
+    async fn wait_for_event(&mut self, inbox: &mut Inbox<M, S>, timer: &mut WakeupTimer) -> Result<(), NodeError> {
         let wakeup = self.next_wakeup();
         if wakeup == IMMEDIATELY {
             // There is more to do; a timer would take a millisecond.
@@ -219,7 +215,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
     }
 
     /// Ends a stopped node: every request is answered, and clients get time to read.
-    async fn finish(mut self, mut inbox: Inbox<M, S::Waiter>) {
+    async fn finish(mut self, mut inbox: Inbox<M, S>) {
         inbox.own.close();
         while let Ok(request) = inbox.own.try_recv() {
             self.handle_own_request(request);
@@ -324,7 +320,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
         }
     }
 
-    fn handle_own_request(&mut self, request: OwnRequest<M, S::Waiter>) {
+    fn handle_own_request(&mut self, request: OwnRequest<M, S>) {
         let now = self.now();
         match request {
             OwnRequest::Propose { waiter, command, timeout } => {
@@ -335,8 +331,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             OwnRequest::Change { waiter, request, timeout } => {
                 self.server.change_membership(now, waiter, request, now.after(timeout));
             }
-            // The caller may have stopped waiting.
-            OwnRequest::Status(answer) => drop(answer.send(self.server.replica().status())),
+            OwnRequest::Call(function) => self.server.with_service(function),
             OwnRequest::Wake { after, mut sender } => {
                 tokio::spawn(async move { tokio::time::timeout(after, sender.closed()).await });
             }
@@ -346,7 +341,8 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
 
     fn handle_client_event(&mut self, event: ClientEvent) {
         match event {
-            ClientEvent::Connected { connection, handle } => {
+            ClientEvent::Connected { connection, handle, caller } => {
+                self.server.handle_connected(connection, caller);
                 self.clients.insert(connection, Client { handle, unanswered: 0, is_disconnected: false });
             }
             ClientEvent::Frame { connection, frame } => {
@@ -407,9 +403,9 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
         self.renew_view();
         for inquiry in self.server.take_inquiries() {
             let address = self.dial.get(&inquiry.id).unwrap_or(&inquiry.address).clone();
-            let (view, logger, results) = (Arc::clone(&self.view), self.logger.clone(), self.inquiry_results.clone());
+            let (dialer, logger, results) = (self.dialer.clone(), self.logger.clone(), self.inquiry_results.clone());
             tokio::spawn(async move {
-                let answer = dial::inquire(address, &view, &logger).await;
+                let answer = dial::inquire(address, &dialer, &logger).await;
                 // The loop may have ended.
                 let _ = results.send(PeerEvent::Inquired { id: inquiry.id, address: inquiry.address, answer }).await;
             });

@@ -12,7 +12,7 @@ use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use crate::answer::{Failure, Leadership, Members};
 use crate::event::NodeEvent;
 use crate::machine::StateMachine;
-use crate::replica::{MemberRequest, Status};
+use crate::replica::{MemberRequest, Replica, Status};
 use crate::service::{NoClients, Service, Waiter};
 
 /// The longest timeout of a request.
@@ -20,28 +20,31 @@ const MAX_TIMEOUT: Duration = Duration::from_secs(31_536_000);
 /// The timeout of one attempt to confirm the leader, and the pause after a failed one.
 const CONFIRMATION: (Duration, Duration) = (Duration::from_secs(1), Duration::from_millis(10));
 
+/// A function that runs on the node's own thread.
+type ServiceFunction<M, S> = Box<dyn FnOnce(&mut S, &Replica<M, Waiter<M, <S as Service<M>>::Waiter>>) + Send>;
+
 /// A request through a [`crate::Handle`].
-pub(crate) enum OwnRequest<M, W> {
+pub(crate) enum OwnRequest<M: StateMachine, S: Service<M>> {
     Propose {
-        waiter: Waiter<M, W>,
+        waiter: Waiter<M, S::Waiter>,
         command: Bytes,
         timeout: Duration,
     },
     Read {
-        waiter: Waiter<M, W>,
+        waiter: Waiter<M, S::Waiter>,
         timeout: Duration,
     },
     Transfer {
-        waiter: Waiter<M, W>,
+        waiter: Waiter<M, S::Waiter>,
         to: Option<NodeId>,
         timeout: Duration,
     },
     Change {
-        waiter: Waiter<M, W>,
+        waiter: Waiter<M, S::Waiter>,
         request: MemberRequest,
         timeout: Duration,
     },
-    Status(oneshot::Sender<Status>),
+    Call(ServiceFunction<M, S>),
     /// Drops `sender` after this time.
     Wake {
         after: Duration,
@@ -53,7 +56,7 @@ pub(crate) enum OwnRequest<M, W> {
 /// A handle to a node. Cheap to clone.
 #[derive(Debug)]
 pub struct Handle<M: StateMachine, S: Service<M> = NoClients> {
-    pub(crate) requests: mpsc::Sender<OwnRequest<M, S::Waiter>>,
+    pub(crate) requests: mpsc::Sender<OwnRequest<M, S>>,
     /// Weak, so that the stream of events ends with the event loop, which holds the strong sender.
     pub(crate) events: broadcast::WeakSender<NodeEvent>,
     /// The leader known to the node.
@@ -177,8 +180,19 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
 
     /// Returns the status of the node and the cluster; `None` if the node has stopped.
     pub async fn status(&self) -> Option<Status> {
+        self.with_service(|_, replica| replica.status()).await
+    }
+
+    /// Runs `function` on the node's thread, so it must be quick. A [`Service::turn`] follows. Returns `None` if the
+    /// node has stopped.
+    pub async fn with_service<R: Send + 'static>(
+        &self,
+        function: impl FnOnce(&mut S, &Replica<M, Waiter<M, S::Waiter>>) -> R + Send + 'static,
+    ) -> Option<R> {
         let (sender, receiver) = oneshot::channel();
-        self.requests.send(OwnRequest::Status(sender)).await.ok()?;
+        // The caller may have stopped waiting.
+        let call = OwnRequest::Call(Box::new(|service, replica| drop(sender.send(function(service, replica)))));
+        self.requests.send(call).await.ok()?;
         receiver.await.ok()
     }
 

@@ -52,6 +52,7 @@
 
 mod admission;
 mod answer;
+mod caller;
 mod config;
 mod counters;
 mod error;
@@ -71,20 +72,24 @@ mod read_queue;
 mod replica;
 mod server;
 mod service;
+mod startup;
 
 /// Runs the example of the README as a test.
 #[cfg(doctest)]
 #[doc = include_str!("../README.md")]
 struct Readme;
 
-pub use admission::ConnectionId;
+pub use admission::{ConnectionId, Serves};
 pub use answer::{Answer, CopyCursor, Failure, Leadership, MAX_COMMAND_BYTES, Members, StateCopy};
+pub use caller::Caller;
 pub use config::{Limits, NodeConfig};
 pub use counters::Counters;
 pub use error::{NodeError, RestoreFailure, StartError};
 pub use event::NodeEvent;
 pub use handle::Handle;
+pub use io::client_handle::{ClientSlot, ClientSlots};
 pub use io::listeners::Listeners;
+pub use io::network::{Gate, Incoming, Network, Routed, Router};
 pub use machine::{FeatureLevels, RestoreError, Small, SmallMachine, StateMachine};
 pub use node::Node;
 pub use raft_core::{ChangeRefusal, ClusterTime, LogIndex, MemberRole, NodeId, Term};
@@ -94,7 +99,7 @@ pub use service::{Access, NoClients, Replies, Service};
 // Only for drivers that supply their own I/O, such as the simulator, and for tools that read a stopped node's files.
 #[doc(hidden)]
 pub use {
-    admission::{Serves, View},
+    admission::View,
     io::log_writer::DiskQueue,
     io::snapshot_worker::{SnapshotWorker, restore_machine},
     jobs::{DiskCompletion, DiskJob, SnapshotDone, SnapshotJob},

@@ -15,6 +15,7 @@ use raft_storage::{Corruption, Disk, RandomSource, Storage, TornTail};
 
 use crate::admission::{ConnectionId, View, identity_of_acceptor};
 use crate::answer::{Answer, Failure};
+use crate::caller::Caller;
 use crate::config::NodeConfig;
 use crate::error::StartError;
 use crate::event::NodeEvent;
@@ -182,6 +183,11 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         self.replica.set_own_address(address);
     }
 
+    /// Notes whether this server accepts peers without TLS on an address other than loopback.
+    pub const fn set_accepts_plaintext(&mut self, accepts_plaintext: bool) {
+        self.replica.set_accepts_plaintext(accepts_plaintext);
+    }
+
     /// The replica, for queries.
     pub const fn replica(&self) -> &Replica<M, Waiter<M, S::Waiter>> {
         &self.replica
@@ -310,6 +316,16 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
     /// Handles the result of a snapshot job.
     pub fn handle_snapshot(&mut self, now: Instant, done: SnapshotDone<M>) {
         self.replica.handle_snapshot(now, done);
+    }
+
+    /// Runs `function` with the service and the replica.
+    pub fn with_service<R>(&mut self, function: impl FnOnce(&mut S, &Replica<M, Waiter<M, S::Waiter>>) -> R) -> R {
+        function(&mut self.service, &self.replica)
+    }
+
+    /// Handles a new client, before its first frame.
+    pub fn handle_connected(&mut self, connection: ConnectionId, caller: Caller) {
+        self.service.handle_connected(connection, caller);
     }
 
     /// Handles a frame from a client. Each request gets exactly one response frame, at any time.

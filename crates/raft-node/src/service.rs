@@ -7,6 +7,7 @@ use tokio::sync::oneshot;
 
 use crate::admission::ConnectionId;
 use crate::answer::{Answer, CopyCursor, Failure, Leadership, Members};
+use crate::caller::Caller;
 use crate::machine::StateMachine;
 use crate::replica::{MemberRequest, Replica, Status};
 
@@ -19,6 +20,9 @@ pub trait Service<M: StateMachine>: Send + 'static {
     fn serves_clients(&self) -> bool {
         true
     }
+
+    /// Handles a new client, before its first frame.
+    fn handle_connected(&mut self, _connection: ConnectionId, _caller: Caller) {}
 
     /// Handles a frame from a client. Each request must get exactly one response frame, at any time.
     fn handle_frame(

@@ -20,13 +20,17 @@ pub struct Announcement {
     pub to_disk: Option<u128>,
     /// The server's limit for the cluster's feature level, whatever the members support.
     pub raise_to: Option<u32>,
+    /// Whether the server accepts peers without TLS on an address other than loopback.
+    // Only the last field can be omitted.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub accepts_plaintext: bool,
 }
 
 impl Announcement {
     /// Announces support for all feature levels up to `feature_level`.
     #[must_use]
     pub const fn of_level(feature_level: u32) -> Self {
-        Self { feature_level, to_disk: None, raise_to: None }
+        Self { feature_level, to_disk: None, raise_to: None, accepts_plaintext: false }
     }
 
     /// Adds the disk that the dialling server expects.
@@ -58,6 +62,7 @@ impl Announcement {
             feature_level: next_field(&mut bytes),
             to_disk: next_field(&mut bytes),
             raise_to: next_field(&mut bytes),
+            accepts_plaintext: next_field(&mut bytes),
         }
     }
 }
@@ -81,6 +86,9 @@ mod tests {
         assert_eq!(Announcement::read(&[]), Announcement::default(), "the first release");
         assert_eq!(Announcement::read(&bytes[..2]), Announcement::of_level(300));
         assert_eq!(Announcement::read(&[&bytes[..], b"later"].concat()), whole);
+        let open = Announcement { accepts_plaintext: true, ..whole };
+        assert_eq!(postcard::to_allocvec(&open).unwrap(), [0xAC, 0x02, 1, 7, 1, 2, 1]);
+        assert_eq!(Announcement::read(&[0xAC, 0x02, 1, 7, 1, 2, 1]), open);
     }
 
     #[test]

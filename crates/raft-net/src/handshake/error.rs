@@ -50,6 +50,14 @@ pub enum ConnectError {
         /// The reason.
         source: HandshakeError,
     },
+    /// The TLS handshake failed.
+    #[error("TLS handshake with {address} failed: {source}")]
+    Encryption {
+        /// The address.
+        address: String,
+        /// The reason.
+        source: io::Error,
+    },
 }
 
 impl ConnectError {

@@ -162,4 +162,16 @@ pub enum HandshakeRefusal {
         /// The level it needs to support.
         level: u32,
     },
+    /// The connection is not encrypted.
+    #[error("TLS is required; connect with the certificate of the server's CA")]
+    TlsRequired,
+    /// The client has presented no certificate.
+    #[error("a client certificate is required; connect with a certificate and its key")]
+    CertificateRequired,
+    /// The dialer has not proven that it is a server.
+    #[error("peers must connect with TLS and a peer certificate")]
+    PeerCertificateRequired,
+    /// The server has not recovered its state yet.
+    #[error("it is starting; retry, or use another node")]
+    Starting,
 }

@@ -14,7 +14,7 @@ mod message;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio_util::codec::{Framed, FramedParts};
 
@@ -23,6 +23,7 @@ pub use self::error::{AcceptError, ConnectError, HandshakeError, OtherProtocol};
 pub use self::message::{HandshakeRefusal, Hello, LinkKind, PROTOCOL_VERSIONS, PeerHello, Role, VersionRange, Welcome};
 use crate::frame::{Frame, FrameCodec, FrameKind};
 use crate::socket;
+use crate::stream::Stream;
 
 /// The first bytes of every connection. The line break shows whether anything in between rewrites text.
 pub const MAGIC: [u8; 8] = *b"raftd\r\n\x01";
@@ -31,7 +32,9 @@ const MAX_HANDSHAKE_BYTES: usize = 4 << 10;
 /// How long a rejected dialer has to read the reason, and how many of its bytes are read meanwhile.
 const REJECTION_LIMITS: (Duration, usize) = (Duration::from_secs(1), 64 << 10);
 
-/// A connection after its handshake.
+/// A connection over any stream, after its handshake.
+pub type StreamConnection = Framed<Stream, FrameCodec>;
+/// A connection over plain TCP, after its handshake.
 pub type Connection = Framed<TcpStream, FrameCodec>;
 
 /// The limits for an accepted connection.
@@ -46,15 +49,19 @@ pub struct AcceptLimits {
 // --- the dialer --------------------------------------------------------------------------------------------------
 
 /// Does the handshake on a new connection to `address`.
-pub(crate) async fn run_handshake(
-    stream: TcpStream,
+pub(crate) async fn run_handshake<S: AsyncRead + AsyncWrite + Unpin>(
+    stream: S,
     address: &str,
     hello: &Hello,
     announcement: &Announcement,
     max_frame_bytes: usize,
-) -> Result<(Connection, Welcome, Announcement), ConnectError> {
+) -> Result<(Framed<S, FrameCodec>, Welcome, Announcement), ConnectError> {
     exchange(stream, hello, announcement, max_frame_bytes).await.map_err(|source| match source {
         Failure::Refused(refusal) => ConnectError::Refused { address: address.to_owned(), refusal },
+        // With TLS 1.3 the dialer learns only now that its certificate was rejected.
+        Failure::Failed(HandshakeError::Io(source)) if source.kind() == std::io::ErrorKind::InvalidData => {
+            ConnectError::Encryption { address: address.to_owned(), source }
+        }
         Failure::Failed(source) => ConnectError::Protocol { address: address.to_owned(), source },
     })
 }
@@ -71,16 +78,16 @@ impl<E: Into<HandshakeError>> From<E> for Failure {
     }
 }
 
-async fn exchange(
-    mut stream: TcpStream,
+async fn exchange<S: AsyncRead + AsyncWrite + Unpin>(
+    mut stream: S,
     hello: &Hello,
     announcement: &Announcement,
     max_frame_bytes: usize,
-) -> Result<(Connection, Welcome, Announcement), Failure> {
-    socket::set_options(&stream)?;
+) -> Result<(Framed<S, FrameCodec>, Welcome, Announcement), Failure> {
     let mut bytes = BytesMut::from(&MAGIC[..]);
     announcement.frame_with(FrameKind::Hello, hello).encode(&mut bytes, MAX_HANDSHAKE_BYTES)?;
     stream.write_all(&bytes).await?;
+    stream.flush().await?;
     let mut buffer = BytesMut::new();
     let answer = match read_frame(&mut stream, &mut buffer).await {
         Ok(answer) => answer,
@@ -140,10 +147,23 @@ pub async fn accept(
 /// # Errors
 /// Those of [`accept`].
 pub async fn accept_announcing(
-    mut stream: TcpStream,
+    stream: TcpStream,
     limits: &AcceptLimits,
     decide: impl FnOnce(&Hello, &Announcement) -> Result<(Welcome, Announcement), HandshakeRefusal>,
 ) -> Result<(Connection, Hello, Announcement), AcceptError> {
+    socket::set_options(&stream).map_err(HandshakeError::Io)?;
+    accept_stream(stream, limits, decide).await
+}
+
+/// Accepts a connection like [`accept_announcing`], over any stream.
+///
+/// # Errors
+/// Those of [`accept`].
+pub async fn accept_stream<S: AsyncRead + AsyncWrite + Unpin>(
+    mut stream: S,
+    limits: &AcceptLimits,
+    decide: impl FnOnce(&Hello, &Announcement) -> Result<(Welcome, Announcement), HandshakeRefusal>,
+) -> Result<(Framed<S, FrameCodec>, Hello, Announcement), AcceptError> {
     let mut buffer = BytesMut::new();
     let outcome = tokio::time::timeout(limits.handshake_timeout, respond(&mut stream, &mut buffer, decide)).await;
     let error = match outcome {
@@ -161,11 +181,10 @@ pub async fn accept_announcing(
 }
 
 async fn respond(
-    stream: &mut TcpStream,
+    stream: &mut (impl AsyncRead + AsyncWrite + Unpin),
     buffer: &mut BytesMut,
     decide: impl FnOnce(&Hello, &Announcement) -> Result<(Welcome, Announcement), HandshakeRefusal>,
 ) -> Result<(Hello, Announcement), AcceptError> {
-    socket::set_options(stream).map_err(HandshakeError::Io)?;
     read_magic(stream, buffer).await?;
     let frame = read_frame(stream, buffer).await?;
     if frame.kind != FrameKind::Hello {
@@ -185,7 +204,10 @@ async fn respond(
 
 /// Sends the reason, and waits until it is read: closing a socket with unread bytes would reset the connection, and the
 /// reason could be lost.
-async fn reject(stream: &mut TcpStream, refusal: &HandshakeRefusal) -> Result<(), HandshakeError> {
+async fn reject(
+    stream: &mut (impl AsyncRead + AsyncWrite + Unpin),
+    refusal: &HandshakeRefusal,
+) -> Result<(), HandshakeError> {
     write_frame(stream, &Frame::new(FrameKind::Refused, refusal, Bytes::new())).await?;
     stream.shutdown().await?;
     let mut rest = [0; 1024];
@@ -202,7 +224,7 @@ async fn reject(stream: &mut TcpStream, refusal: &HandshakeRefusal) -> Result<()
 
 // --- both --------------------------------------------------------------------------------------------------------
 
-async fn read_magic(stream: &mut TcpStream, buffer: &mut BytesMut) -> Result<(), HandshakeError> {
+async fn read_magic(stream: &mut (impl AsyncRead + Unpin), buffer: &mut BytesMut) -> Result<(), HandshakeError> {
     loop {
         let length = buffer.len().min(MAGIC.len());
         if buffer.get(..length) != MAGIC.get(..length) {
@@ -216,7 +238,7 @@ async fn read_magic(stream: &mut TcpStream, buffer: &mut BytesMut) -> Result<(),
     }
 }
 
-async fn read_frame(stream: &mut TcpStream, buffer: &mut BytesMut) -> Result<Frame, HandshakeError> {
+async fn read_frame(stream: &mut (impl AsyncRead + Unpin), buffer: &mut BytesMut) -> Result<Frame, HandshakeError> {
     loop {
         if let Some(frame) = Frame::decode(buffer, MAX_HANDSHAKE_BYTES)? {
             return Ok(frame);
@@ -225,7 +247,7 @@ async fn read_frame(stream: &mut TcpStream, buffer: &mut BytesMut) -> Result<Fra
     }
 }
 
-async fn read_more(stream: &mut TcpStream, buffer: &mut BytesMut) -> Result<(), HandshakeError> {
+async fn read_more(stream: &mut (impl AsyncRead + Unpin), buffer: &mut BytesMut) -> Result<(), HandshakeError> {
     buffer.reserve(512);
     if stream.read_buf(buffer).await? == 0 {
         return Err(HandshakeError::Closed);
@@ -233,14 +255,15 @@ async fn read_more(stream: &mut TcpStream, buffer: &mut BytesMut) -> Result<(), 
     Ok(())
 }
 
-async fn write_frame(stream: &mut TcpStream, frame: &Frame) -> Result<(), HandshakeError> {
+async fn write_frame(stream: &mut (impl AsyncWrite + Unpin), frame: &Frame) -> Result<(), HandshakeError> {
     let mut bytes = BytesMut::new();
     frame.encode(&mut bytes, MAX_HANDSHAKE_BYTES)?;
     stream.write_all(&bytes).await?;
+    stream.flush().await?;
     Ok(())
 }
 
-fn into_connection(stream: TcpStream, buffer: BytesMut, max_frame_bytes: usize) -> Connection {
+fn into_connection<S>(stream: S, buffer: BytesMut, max_frame_bytes: usize) -> Framed<S, FrameCodec> {
     let mut parts = FramedParts::new::<Frame>(stream, FrameCodec::new(max_frame_bytes));
     parts.read_buf = buffer;
     Framed::from_parts(parts)

@@ -12,11 +12,11 @@
 //! Frames arrive in the order in which they were queued and without gaps, until the connection ends.
 
 use std::io;
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::BytesMut;
-use tokio::net::TcpStream;
-use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
+use tokio::io::{AsyncReadExt, ReadHalf};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
@@ -24,8 +24,8 @@ use super::backoff::Backoff;
 use super::config::{LinkAnnouncements, LinkConfig, LinkEvent, LinkOptions};
 use super::queue::{LinkQueue, LinkSender, MAX_WRITE_BYTES, Recipient, queue};
 use crate::dial::{ATTEMPT_DELAY, Dialer};
-use crate::handshake::{ConnectError, Connection, Welcome};
-use crate::progress::{unacknowledged_for, write_out};
+use crate::handshake::{ConnectError, StreamConnection, Welcome};
+use crate::stream::{Encryption, Socket, Stream, Writer};
 
 /// The limit for a connection and its handshake.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -51,10 +51,22 @@ pub fn open_link_announcing(config: LinkConfig, announcements: LinkAnnouncements
 /// Opens a link with announcements and options.
 #[must_use]
 pub fn open_link_with(config: LinkConfig, announcements: LinkAnnouncements, options: LinkOptions) -> LinkSender {
+    open_link_through(None, config, announcements, options)
+}
+
+/// Opens a link like [`open_link_with`], through `encryption` if there is one.
+#[must_use]
+pub fn open_link_through(
+    encryption: Option<Arc<dyn Encryption>>,
+    config: LinkConfig,
+    announcements: LinkAnnouncements,
+    options: LinkOptions,
+) -> LinkSender {
     let (sender, queue) = queue();
     let link = Link {
         dialers: config.address.split(',').map(Dialer::new).collect(),
         config,
+        encryption,
         announcements,
         silence_limit: options.silence_limit.max(SHORTEST_SILENCE_LIMIT),
         queue,
@@ -67,6 +79,7 @@ pub fn open_link_with(config: LinkConfig, announcements: LinkAnnouncements, opti
 /// The task of a link.
 struct Link {
     config: LinkConfig,
+    encryption: Option<Arc<dyn Encryption>>,
     announcements: LinkAnnouncements,
     /// One for each address. The one that answered last is in front.
     dialers: Vec<Dialer>,
@@ -137,7 +150,7 @@ impl Link {
 
     /// Connects to the address that answered last, or else to one of the others. The error of the first one is reported
     /// before the others are dialled.
-    async fn dial(&mut self) -> Result<(Connection, Welcome), Down> {
+    async fn dial(&mut self) -> Result<(StreamConnection, Welcome), Down> {
         let (mut place, mut down) = (0, None);
         while let Some(dialer) = self.dialers.get(place) {
             let timeout = if place == 0 { CONNECT_TIMEOUT } else { ALTERNATIVE_TIMEOUT };
@@ -158,10 +171,10 @@ impl Link {
     }
 
     /// Connects to an address, and checks who answers.
-    async fn dial_at(&self, dialer: &Dialer, timeout: Duration) -> Result<(Connection, Welcome), Down> {
+    async fn dial_at(&self, dialer: &Dialer, timeout: Duration) -> Result<(StreamConnection, Welcome), Down> {
         let (hello, announcement) = ((self.config.hello)(), (self.announcements.ours)());
         let max_frame_bytes = self.config.max_frame_bytes;
-        let dialled = dialer.connect_announcing(&hello, &announcement, timeout, max_frame_bytes).await;
+        let dialled = dialer.open(self.encryption.as_deref(), &hello, &announcement, timeout, max_frame_bytes).await;
         let (connection, welcome, announced) = dialled?;
         let checked = (self.config.check)(&welcome).and_then(|()| (self.announcements.check)(&welcome, &announced));
         if let Err(why) = checked {
@@ -173,7 +186,7 @@ impl Link {
     }
 
     /// Accepts and sends frames while the connection lasts.
-    async fn serve(&mut self, connection: Connection, welcome: Welcome) -> Ended {
+    async fn serve(&mut self, connection: StreamConnection, welcome: Welcome) -> Ended {
         self.queue.connect(Recipient::from(&welcome));
         self.reported = None;
         let (peer, link) = (self.config.peer, self.config.link);
@@ -196,18 +209,19 @@ impl Link {
         let _ = self.config.events.send(event).await;
     }
 
-    async fn send_frames(&mut self, connection: Connection) -> Ended {
-        let (reader, mut writer) = connection.into_inner().into_split();
+    async fn send_frames(&mut self, connection: StreamConnection) -> Ended {
+        let socket = connection.get_ref().socket().clone();
+        let (reader, mut writer) = connection.into_inner().split();
         let (silence_limit, written) = (self.silence_limit, Notify::new());
         tokio::select! {
             ended = self.write_frames(&mut writer, &written) => ended,
-            reason = closed(&reader) => Ended::Broken(reason),
-            reason = unacknowledged(reader.as_ref(), &written, silence_limit) => Ended::Broken(reason),
+            reason = closed(reader) => Ended::Broken(reason),
+            reason = unacknowledged(&socket, &written, silence_limit) => Ended::Broken(reason),
         }
     }
 
     /// Writes frames as they are queued. A single system call writes all that are waiting.
-    async fn write_frames(&mut self, writer: &mut OwnedWriteHalf, written: &Notify) -> Ended {
+    async fn write_frames(&mut self, writer: &mut Writer, written: &Notify) -> Ended {
         let mut buffer = BytesMut::new();
         loop {
             match self.queue.take(&mut buffer, self.config.max_frame_bytes).await {
@@ -216,7 +230,7 @@ impl Link {
                 Err(error) => return Ended::Broken(error.to_string()),
             }
             written.notify_one();
-            match write_out(writer, &buffer, WRITE_TIMEOUT).await {
+            match writer.write_out(&buffer, WRITE_TIMEOUT).await {
                 Ok(()) => {}
                 Err(error) if error.kind() == io::ErrorKind::TimedOut => return Ended::Broken(error.to_string()),
                 Err(error) => return Ended::Broken(format!("the connection broke: {error}")),
@@ -232,28 +246,21 @@ impl Link {
 }
 
 /// Waits until the peer closes the connection. It must not send anything.
-async fn closed(reader: &OwnedReadHalf) -> String {
-    loop {
-        let read = match reader.readable().await {
-            Ok(()) => reader.try_read(&mut [0; 64]),
-            Err(error) => Err(error),
-        };
-        return match read {
-            Ok(0) => "the peer closed the connection".to_owned(),
-            Ok(_) => "the peer sent data on a one-way link".to_owned(),
-            Err(error) if error.kind() == io::ErrorKind::WouldBlock => continue,
-            Err(error) => format!("the connection broke: {error}"),
-        };
+async fn closed(mut reader: ReadHalf<Stream>) -> String {
+    match reader.read(&mut [0; 64]).await {
+        Ok(0) => "the peer closed the connection".to_owned(),
+        Ok(_) => "the peer sent data on a one-way link".to_owned(),
+        Err(error) => format!("the connection broke: {error}"),
     }
 }
 
 /// Waits until the peer's host has acknowledged nothing for `limit`. A paused or slow process does not matter: its host
 /// acknowledges for it.
-async fn unacknowledged(stream: &TcpStream, written: &Notify, limit: Duration) -> String {
+async fn unacknowledged(socket: &Socket, written: &Notify, limit: Duration) -> String {
     loop {
         written.notified().await;
         let begun = Instant::now();
-        while let Some(silence) = unacknowledged_for(stream) {
+        while let Some(silence) = socket.unacknowledged_for() {
             if silence >= limit && begun.elapsed() >= limit {
                 return format!("no data was acknowledged for {} ms; check the network", limit.as_millis());
             }

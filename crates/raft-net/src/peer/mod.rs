@@ -13,5 +13,5 @@ pub use crate::former_names::SendRefused;
 pub use config::{AnnouncementCheck, LinkAnnouncements, LinkConfig, LinkEvent, LinkOptions, WelcomeCheck};
 pub use decode::{DecodeError, decode};
 pub use encode::{encode, link_of};
-pub use link::{open_link, open_link_announcing, open_link_with};
+pub use link::{open_link, open_link_announcing, open_link_through, open_link_with};
 pub use queue::{LinkSender, Recipient, SendError};

@@ -11,8 +11,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::BytesMut;
-use raft_net::{Connection, Frame, FrameCodec, FrameKind};
-use tokio::net::tcp::OwnedWriteHalf;
+use raft_net::{Frame, FrameCodec, FrameKind, StreamConnection, Writer};
 use tokio::sync::{Semaphore, mpsc};
 use tokio_util::codec::Encoder;
 use tokio_util::sync::CancellationToken;
@@ -22,6 +21,7 @@ use super::context::AcceptContext;
 use super::event::ClientEvent;
 use super::frame_reader::{IDLE_AFTER, KEPT_BYTES, Reader};
 use crate::admission::ConnectionId;
+use crate::caller::Caller;
 use crate::logging::Subject;
 
 /// The approximate size of one write.
@@ -33,18 +33,18 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
 /// service waits for earlier ones to be written before it sends that many ([`crate::Service::handle_pushed`]).
 const MAX_WAITING_PUSHES: usize = 1_024;
 
-pub(super) async fn serve(connection: Connection, context: &AcceptContext) {
-    if raft_net::allow_slow_reader(connection.get_ref()).is_err() {
+pub(super) async fn serve(connection: StreamConnection, caller: Caller, context: &AcceptContext) {
+    if connection.get_ref().socket().allow_slow_reader().is_err() {
         return;
     }
     let limits = context.limits;
-    let id = ConnectionId(context.counts.clients_ever.fetch_add(1, Ordering::Relaxed) as u64);
+    let id = ConnectionId(context.slots.counts.clients_ever.fetch_add(1, Ordering::Relaxed) as u64);
     let permits = Semaphore::new(limits.max_requests_in_flight);
-    let unread = Arc::new(Unread::new(limits, &context.counts));
+    let unread = Arc::new(Unread::new(limits, &context.slots.counts));
     let closing = CancellationToken::new();
     let (frames, queued) = mpsc::channel(2 * limits.max_requests_in_flight + MAX_WAITING_PUSHES);
     let handle = ClientHandle { frames, unread: Arc::clone(&unread), closing: closing.clone() };
-    if context.clients.send(ClientEvent::Connected { connection: id, handle }).await.is_err() {
+    if context.clients.send(ClientEvent::Connected { connection: id, handle, caller }).await.is_err() {
         return;
     }
     let (mut reader, writer) = Reader::split(connection, limits.max_client_frame_bytes, &context.logger);
@@ -90,7 +90,7 @@ async fn next_reply(queued: &mut mpsc::Receiver<Frame>, buffer: &mut BytesMut) -
 
 /// Writes responses as they come, all that are queued in one system call, and releases their permits.
 async fn write_replies(
-    mut writer: OwnedWriteHalf,
+    mut writer: Writer,
     mut queued: mpsc::Receiver<Frame>,
     unread: &Unread,
     permits: &Semaphore,
@@ -112,7 +112,7 @@ async fn write_replies(
             }
             next = if buffer.len() < WRITE_BYTES { queued.try_recv().ok() } else { None };
         }
-        if let Err(error) = raft_net::write_out(&mut writer, &buffer, WRITE_TIMEOUT).await {
+        if let Err(error) = writer.write_out(&buffer, WRITE_TIMEOUT).await {
             if error.kind() == io::ErrorKind::TimedOut {
                 let text =
                     format!("closed a client's connection: it has read nothing for {} s", WRITE_TIMEOUT.as_secs());

@@ -17,19 +17,42 @@ pub(crate) struct Counts {
     pub(super) unread_bytes: AtomicUsize,
 }
 
-/// The slot of one connected client. Dropping it frees the slot.
-pub(super) struct ClientSlot(Arc<Counts>);
+/// The node's limit on connected clients, whatever protocol they speak.
+#[derive(Clone, Debug)]
+pub struct ClientSlots {
+    pub(super) counts: Arc<Counts>,
+    limit: usize,
+}
 
-impl ClientSlot {
-    pub(super) fn take(counts: &Arc<Counts>, limit: usize) -> Option<Self> {
-        // All clients are tasks of one thread. The atomics are there for `Sync`, not for races.
-        if counts.clients.load(Ordering::Relaxed) >= limit {
-            return None;
-        }
-        counts.clients.fetch_add(1, Ordering::Relaxed);
-        Some(Self(Arc::clone(counts)))
+impl ClientSlots {
+    pub(crate) fn new(limit: usize) -> Self {
+        Self { counts: Arc::default(), limit }
+    }
+
+    /// Returns how many slots there are.
+    #[must_use]
+    pub const fn limit(&self) -> usize {
+        self.limit
+    }
+
+    /// Returns how many are taken.
+    #[must_use]
+    pub fn taken(&self) -> usize {
+        self.counts.clients.load(Ordering::Relaxed)
+    }
+
+    /// Takes a slot, if one is free.
+    #[must_use]
+    pub fn take(&self) -> Option<ClientSlot> {
+        let one_more = |taken| (taken < self.limit).then_some(taken + 1);
+        self.counts.clients.fetch_update(Ordering::Relaxed, Ordering::Relaxed, one_more).ok()?;
+        Some(ClientSlot(Arc::clone(&self.counts)))
     }
 }
+
+/// The slot of one connected client. Dropping it frees the slot.
+#[derive(Debug)]
+pub struct ClientSlot(Arc<Counts>);
 
 impl Drop for ClientSlot {
     fn drop(&mut self) {

@@ -3,10 +3,9 @@
 use std::sync::{Arc, Mutex};
 
 use tokio::sync::mpsc;
-use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use super::client_handle::Counts;
+use super::client_handle::ClientSlots;
 use super::event::{ClientEvent, PeerEvent};
 use super::peer_links::PeerLinkRegistry;
 use crate::admission::View;
@@ -22,14 +21,10 @@ pub(crate) struct AcceptContext {
     pub(crate) view: Arc<Mutex<View>>,
     pub(crate) logger: Logger,
     pub(crate) limits: Limits,
-    /// How many connections per address may be in their handshake.
-    pub(crate) max_handshakes: usize,
     pub(crate) peers: mpsc::Sender<PeerEvent>,
     pub(crate) clients: mpsc::Sender<ClientEvent>,
-    pub(crate) counts: Arc<Counts>,
+    pub(crate) slots: ClientSlots,
     pub(crate) peer_links: PeerLinkRegistry,
-    /// Cancelled when the node stops accepting connections.
-    pub(crate) closing: CancellationToken,
     /// The tasks that serve clients. A stopping node waits for them to write the last responses.
     pub(crate) serving: TaskTracker,
 }

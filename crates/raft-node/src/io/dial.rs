@@ -4,8 +4,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use raft_core::NodeId;
-use raft_net::peer::{LinkAnnouncements, LinkConfig, LinkEvent, LinkOptions, LinkSender, open_link_with};
-use raft_net::{ConnectError, Dialer, HandshakeRefusal, LinkKind, Welcome};
+use raft_net::peer::{LinkAnnouncements, LinkConfig, LinkEvent, LinkOptions, LinkSender, open_link_through};
+use raft_net::{Announcement, ConnectError, Dialer, Encryption, HandshakeRefusal, Hello, LinkKind, Welcome};
 use tokio::sync::mpsc;
 
 use super::context::MAX_PEER_FRAME_BYTES;
@@ -20,7 +20,9 @@ const INQUIRE_INTERVAL: Duration = Duration::from_secs(1);
 /// How long a server has to respond.
 const INQUIRE_TIMEOUT: Duration = Duration::from_secs(2);
 
+#[derive(Clone)]
 pub(crate) struct PeerDialer {
+    pub(crate) encryption: Option<Arc<dyn Encryption>>,
     /// This node's identity and the members.
     pub(crate) view: Arc<Mutex<View>>,
     /// The links that peers have open to this node.
@@ -68,26 +70,34 @@ impl PeerDialer {
             events: self.events.clone(),
             seed: u64::try_from(draw() >> 64).expect("64 bits are left"),
         };
-        open_link_with(config, announcements, self.options)
+        open_link_through(self.encryption.clone(), config, announcements, self.options)
+    }
+
+    /// Runs a handshake, and closes the connection.
+    async fn ask(&self, dialer: &Dialer, hello: &Hello) -> Result<Welcome, ConnectError> {
+        let (encryption, nothing) = (self.encryption.as_deref(), Announcement::default());
+        let (_, welcome, _) = dialer.open(encryption, hello, &nothing, INQUIRE_TIMEOUT, MAX_PEER_FRAME_BYTES).await?;
+        Ok(welcome)
     }
 }
 
 /// Returns which server responds at `address`; `None` if none does that accepts peers.
-pub(crate) async fn inquire(address: String, view: &Mutex<View>, logger: &Logger) -> Option<Welcome> {
+pub(crate) async fn inquire(address: String, peers: &PeerDialer, logger: &Logger) -> Option<Welcome> {
+    let dialer = Dialer::new(&address);
     let (inquiry, clients_only_probe) = {
-        let view = view.lock().unwrap_or_else(PoisonError::into_inner);
+        let view = peers.view.lock().unwrap_or_else(PoisonError::into_inner);
         (view.inquiry(), view.clients_only_probe())
     };
     // An address for clients alone answers inquiries too. An address for peers rejects this hello because it names
     // another node.
-    let answer = raft_net::connect(&address, &clients_only_probe, INQUIRE_TIMEOUT, MAX_PEER_FRAME_BYTES).await;
+    let answer = peers.ask(&dialer, &clients_only_probe).await;
     if let Err(ConnectError::Refused { refusal: HandshakeRefusal::PeersNotServedHere, .. }) = answer {
         let text = format!("{address} accepts only clients, not peers (see --peer-listen)");
         logger.info(Subject::Node, text);
         return None;
     }
-    match raft_net::connect(&address, &inquiry, INQUIRE_TIMEOUT, MAX_PEER_FRAME_BYTES).await {
-        Ok((_, welcome)) => Some(welcome),
+    match peers.ask(&dialer, &inquiry).await {
+        Ok(welcome) => Some(welcome),
         Err(error) => {
             logger.info(Subject::Node, format!("no member reachable: {error}"));
             None
@@ -98,16 +108,16 @@ pub(crate) async fn inquire(address: String, view: &Mutex<View>, logger: &Logger
 /// Asks which servers respond at `addresses`, repeatedly, until the receiver is dropped.
 pub(crate) async fn find_members(
     addresses: Vec<String>,
-    view: Arc<Mutex<View>>,
+    peers: PeerDialer,
     logger: Logger,
     found: mpsc::Sender<PeerEvent>,
 ) {
     let dialers: Vec<Dialer> = addresses.into_iter().map(Dialer::new).collect();
     loop {
         for dialer in &dialers {
-            let hello = view.lock().unwrap_or_else(PoisonError::into_inner).inquiry();
-            match dialer.connect(&hello, INQUIRE_TIMEOUT, MAX_PEER_FRAME_BYTES).await {
-                Ok((_, welcome)) => {
+            let hello = peers.view.lock().unwrap_or_else(PoisonError::into_inner).inquiry();
+            match peers.ask(dialer, &hello).await {
+                Ok(welcome) => {
                     let found_one = PeerEvent::MemberFound { address: dialer.address().to_owned(), welcome };
                     if found.send(found_one).await.is_err() {
                         return;

@@ -5,6 +5,7 @@ use raft_net::{Announcement, Frame, LinkKind, Welcome};
 
 use super::client_handle::ClientHandle;
 use crate::admission::ConnectionId;
+use crate::caller::Caller;
 use crate::peer_message::PeerMessage;
 
 /// An event of a peer's connection.
@@ -30,6 +31,7 @@ pub(crate) enum ClientEvent {
     Connected {
         connection: ConnectionId,
         handle: ClientHandle,
+        caller: Caller,
     },
     Frame {
         connection: ConnectionId,

@@ -3,9 +3,8 @@
 use std::time::Duration;
 
 use bytes::BytesMut;
-use raft_net::{Connection, Frame, FrameCodec};
-use tokio::io::AsyncReadExt;
-use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
+use raft_net::{Frame, FrameCodec, Stream, StreamConnection, Writer};
+use tokio::io::{AsyncReadExt, ReadHalf};
 use tokio::time::timeout;
 use tokio_util::codec::Decoder;
 use tracing::debug;
@@ -25,7 +24,7 @@ pub(super) const IDLE_AFTER: Duration = Duration::from_secs(1);
 
 /// The read half of a connection.
 pub(super) struct Reader {
-    half: OwnedReadHalf,
+    half: ReadHalf<Stream>,
     codec: FrameCodec,
     buffer: BytesMut,
     logger: Logger,
@@ -33,9 +32,9 @@ pub(super) struct Reader {
 
 impl Reader {
     /// Splits a connection after its handshake, and keeps the bytes read beyond that.
-    pub(super) fn split(connection: Connection, max_frame_bytes: usize, logger: &Logger) -> (Self, OwnedWriteHalf) {
+    pub(super) fn split(connection: StreamConnection, max_frame_bytes: usize, logger: &Logger) -> (Self, Writer) {
         let parts = connection.into_parts();
-        let (half, writer) = parts.io.into_split();
+        let (half, writer) = parts.io.split();
         let (codec, logger) = (FrameCodec::new(max_frame_bytes), logger.clone());
         (Self { half, codec, buffer: parts.read_buf, logger }, writer)
     }
@@ -57,16 +56,14 @@ impl Reader {
                     return None;
                 }
             }
-            if self.buffer.is_empty() && self.buffer.capacity() > KEPT_BYTES {
-                // The read below notices if the connection was closed.
-                if timeout(IDLE_AFTER, self.half.readable()).await.is_err() {
-                    self.buffer = BytesMut::new();
-                }
-            }
             self.buffer.reserve(READ_STEP_BYTES.min(self.buffer.capacity().max(4096)));
-            let is_incomplete = !self.buffer.is_empty();
+            let (is_incomplete, is_large) = (!self.buffer.is_empty(), self.buffer.capacity() > KEPT_BYTES);
             let read = self.half.read_buf(&mut self.buffer);
-            let read = if is_incomplete { timeout(FRAME_TIMEOUT, read).await } else { Ok(read.await) };
+            let read = match (is_incomplete, is_large) {
+                (true, _) => timeout(FRAME_TIMEOUT, read).await,
+                (false, true) => timeout(IDLE_AFTER, read).await,
+                (false, false) => Ok(read.await),
+            };
             match read {
                 Ok(Ok(0)) => return None,
                 Ok(Ok(_)) => {}
@@ -74,6 +71,7 @@ impl Reader {
                     debug!("lost a connection from {from}: {error}");
                     return None;
                 }
+                Err(_) if self.buffer.is_empty() => self.buffer = BytesMut::new(),
                 Err(_) => {
                     let seconds = FRAME_TIMEOUT.as_secs();
                     let text = format!("closed a connection from {from}: an incomplete frame stalled for {seconds} s");
@@ -104,7 +102,7 @@ mod tests {
     async fn stalled_frame_closes_the_connection_and_idleness_does_not() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let mut client = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
-        let (half, _writer) = listener.accept().await.unwrap().0.into_split();
+        let (half, _writer) = Stream::tcp(listener.accept().await.unwrap().0).unwrap().split();
         let mut reader = Reader { half, codec: FrameCodec::new(1 << 20), buffer: BytesMut::new(), logger: logger() };
         let silent = timeout(100 * FRAME_TIMEOUT, reader.next_frame(&"a client")).await;
         assert!(silent.is_err(), "no frame was begun");
@@ -116,7 +114,7 @@ mod tests {
     async fn idle_connection_keeps_no_large_buffer() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let mut client = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
-        let (half, _writer) = listener.accept().await.unwrap().0.into_split();
+        let (half, _writer) = Stream::tcp(listener.accept().await.unwrap().0).unwrap().split();
         let mut reader = Reader { half, codec: FrameCodec::new(2 << 20), buffer: BytesMut::new(), logger: logger() };
         let large = Frame::new(FrameKind::Request, &(), vec![0; 1 << 20].into());
         let mut bytes = BytesMut::new();

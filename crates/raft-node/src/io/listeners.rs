@@ -2,10 +2,6 @@
 
 use std::net::SocketAddr;
 
-use tokio::net::TcpListener;
-
-use super::accept::accept_all;
-use super::context::AcceptContext;
 use crate::admission::Serves;
 use crate::config::NodeConfig;
 use crate::error::StartError;
@@ -33,7 +29,7 @@ use crate::error::StartError;
 /// ```
 #[derive(Debug)]
 pub struct Listeners {
-    pub(crate) main: std::net::TcpListener,
+    main: std::net::TcpListener,
     peers: Option<std::net::TcpListener>,
 }
 
@@ -57,16 +53,21 @@ impl Listeners {
         Ok(Self { main, peers })
     }
 
-    /// Starts to accept connections. Must be called within the loop's runtime.
-    pub(crate) fn accept_for(self, context: &AcceptContext, serves_clients: bool) -> Result<(), StartError> {
-        let accept = |listener: std::net::TcpListener, serves| {
-            let listener = listener.set_nonblocking(true).and_then(|()| TcpListener::from_std(listener));
-            let listener = listener.map_err(|source| StartError::system("a socket", source))?;
-            tokio::spawn(accept_all(listener, serves, context.clone()));
-            Ok(())
-        };
-        accept(self.main, Serves { clients: serves_clients, peers: self.peers.is_none() })?;
-        self.peers.map_or(Ok(()), |peers| accept(peers, Serves { clients: false, peers: true }))
+    /// Returns the sockets, each with whom it serves. `of_router` serves neither clients nor peers.
+    pub(crate) fn into_sockets(
+        self,
+        serves_clients: bool,
+        of_router: Option<std::net::TcpListener>,
+    ) -> Vec<(std::net::TcpListener, Serves)> {
+        let main = (self.main, Serves { clients: serves_clients, peers: self.peers.is_none() });
+        let peers = self.peers.map(|socket| (socket, Serves { clients: false, peers: true }));
+        let of_router = of_router.map(|socket| (socket, Serves { clients: false, peers: false }));
+        [main].into_iter().chain(peers).chain(of_router).collect()
+    }
+
+    /// The address where clients connect.
+    pub(crate) fn client_address(&self) -> Result<SocketAddr, StartError> {
+        self.main.local_addr().map_err(|source| StartError::system("an address", source))
     }
 
     /// The address where peers connect.

@@ -1,7 +1,7 @@
 //! The links that peers open to this node. The peer sends, this node receives.
 
 use raft_core::PeerIdentity;
-use raft_net::{Connection, LinkKind, PeerHello};
+use raft_net::{LinkKind, PeerHello, StreamConnection};
 
 use super::context::{AcceptContext, MAX_PEER_FRAME_BYTES};
 use super::event::PeerEvent;
@@ -10,7 +10,7 @@ use crate::admission;
 use crate::logging::Subject;
 use crate::peer_message::PeerMessage;
 
-pub(super) async fn serve(connection: Connection, hello: &PeerHello, context: &AcceptContext) {
+pub(super) async fn serve(connection: StreamConnection, hello: &PeerHello, context: &AcceptContext) {
     let Some(from) = admission::identity_of_dialer(hello) else { return };
     let (id, link) = (from.id, hello.link);
     let replaced = match context.peer_links.register(from, link) {
@@ -42,7 +42,7 @@ pub(super) async fn serve(connection: Connection, hello: &PeerHello, context: &A
 }
 
 /// Passes the peer's messages to the event loop until the link ends.
-async fn listen(connection: Connection, from: PeerIdentity, link: LinkKind, context: &AcceptContext) {
+async fn listen(connection: StreamConnection, from: PeerIdentity, link: LinkKind, context: &AcceptContext) {
     let (mut reader, _writer) = Reader::split(connection, MAX_PEER_FRAME_BYTES, &context.logger);
     while let Some(frame) = reader.next_frame(&from.id).await {
         match PeerMessage::from_frame(frame) {

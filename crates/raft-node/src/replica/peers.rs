@@ -203,6 +203,20 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.membership.note_announced(&mut self.shared, from, announced);
     }
 
+    pub(crate) const fn set_accepts_plaintext(&mut self, accepts_plaintext: bool) {
+        self.membership.set_accepts_plaintext(accepts_plaintext);
+    }
+
+    pub(crate) const fn accepts_plaintext(&self) -> bool {
+        self.membership.accepts_plaintext()
+    }
+
+    /// Returns the members, this one included, that may accept peers without TLS on an address other than loopback:
+    /// those that announce it, and those that this server has not met since it started.
+    pub fn members_accepting_plaintext(&self) -> Vec<NodeId> {
+        self.membership.members_accepting_plaintext(&self.shared)
+    }
+
     /// Enables inquiries: the driver finds out which server responds at an address ([`Replica::take_inquiries`]).
     /// Without this, addresses are taken unchecked.
     pub const fn make_inquiries(&mut self) {

@@ -29,6 +29,8 @@ const MAX_ANNOUNCED: usize = 256;
 #[derive(Debug, Default)]
 pub(super) struct Levels {
     own: FeatureLevels,
+    /// What this server announces as [`Announcement::accepts_plaintext`].
+    accepts_plaintext: bool,
     /// The announcement of the latest known incarnation on each disk.
     announced: BTreeMap<(NodeId, DiskId), (Incarnation, Announcement)>,
     /// The disks of the latest configuration.
@@ -100,6 +102,23 @@ impl Membership {
 
     pub(in crate::replica) const fn supported_feature_levels(&self) -> FeatureLevels {
         self.levels.own
+    }
+
+    pub(in crate::replica) const fn set_accepts_plaintext(&mut self, accepts_plaintext: bool) {
+        self.levels.accepts_plaintext = accepts_plaintext;
+    }
+
+    pub(in crate::replica) const fn accepts_plaintext(&self) -> bool {
+        self.levels.accepts_plaintext
+    }
+
+    pub(in crate::replica) fn members_accepting_plaintext(&self, shared: &Shared) -> Vec<NodeId> {
+        let may_accept = |(id, member): &(NodeId, &Member)| match *id == shared.id() {
+            true => self.levels.accepts_plaintext,
+            false => self.levels.announced_by(*id, member.disk).is_none_or(|announced| announced.accepts_plaintext),
+        };
+        let members = shared.configuration().into_iter().flat_map(Configuration::members);
+        members.filter(may_accept).map(|(id, _)| id).collect()
     }
 
     /// Notes what the process `from` announced in the handshake of a link, in either direction.

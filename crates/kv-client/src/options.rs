@@ -1,0 +1,38 @@
+//! How a client secures its connections.
+
+use std::path::Path;
+
+use raft_tls::{Certificates, Context, Files, Purpose};
+
+use crate::error::{Error, ErrorKind};
+
+/// The settings of [`Client::with_options`](crate::Client::with_options). Later versions may add more.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Options {
+    /// Encrypts all connections, and verifies the servers.
+    pub tls: Option<Tls>,
+    /// Whether the program writes once and exits: see [`Client::connect_one_shot`](crate::Client::connect_one_shot).
+    pub is_one_shot: bool,
+}
+
+/// The certificates of a client.
+#[derive(Clone, Debug)]
+pub struct Tls(pub(crate) Context);
+
+impl Tls {
+    /// Reads PEM files: the certificate of the servers' CA, and the client's own certificate and key if it has them.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Invalid`] if a file is unreadable or invalid, or the key is not that of the certificate.
+    pub fn from_files(ca: &Path, identity: Option<(&Path, &Path)>) -> Result<Self, Error> {
+        let mut files = Files::default().with_trusted_ca(ca);
+        if let Some((certificate, key)) = identity {
+            files = files.with_identity(certificate, key);
+        }
+        let loaded = Certificates::load(&files, Purpose::Clients);
+        loaded
+            .map(|loaded| Self(Context::new(loaded)))
+            .map_err(|error| Error::new(ErrorKind::Invalid, error.to_string()))
+    }
+}

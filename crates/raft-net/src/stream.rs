@@ -1,0 +1,279 @@
+//! The bytes of a connection, whatever carries them: TCP, TLS over it, a Unix socket, memory.
+
+use std::net::{Shutdown, SocketAddr};
+use std::os::fd::AsFd;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Context, Poll};
+use std::time::Duration;
+use std::{fmt, io};
+
+use bytes::{Buf, BytesMut};
+use socket2::SockRef;
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, ReadBuf, ReadHalf, WriteHalf};
+use tokio::net::TcpStream;
+
+use crate::{progress, socket};
+
+/// Encrypts the connections that a [`Dialer`](crate::Dialer) opens. The crate `raft-tls` implements it.
+pub trait Encryption: fmt::Debug + Send + Sync {
+    /// Runs the handshake on `stream`, and verifies that `host` is at the other end.
+    fn connect(&self, stream: Stream, host: &str) -> Encrypting;
+}
+
+/// A handshake of an [`Encryption`] in progress.
+pub type Encrypting = Pin<Box<dyn Future<Output = io::Result<Stream>> + Send>>;
+
+trait Io: AsyncRead + AsyncWrite + Send + Sync + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Sync + Unpin> Io for T {}
+
+/// A stream of bytes in both directions. Writes may be buffered until they are flushed.
+pub struct Stream {
+    io: Box<dyn Io>,
+    /// Bytes that were received, and not read yet.
+    peeked: BytesMut,
+    socket: Socket,
+}
+
+impl Stream {
+    /// Creates a stream over TCP that sends at once and detects an unreachable host.
+    ///
+    /// # Errors
+    /// If the connection is closed.
+    pub fn tcp(tcp: TcpStream) -> io::Result<Self> {
+        socket::set_options(&tcp)?;
+        let tcp = SharedTcp(Arc::new(Mutex::new(tcp)));
+        Ok(Self::new(tcp.clone(), Socket(Some(tcp))))
+    }
+
+    /// Creates a stream that reads and writes through `io`. `socket` is that of the stream below `io`, or the default.
+    pub fn new(io: impl AsyncRead + AsyncWrite + Send + Sync + Unpin + 'static, socket: Socket) -> Self {
+        Self { io: Box::new(io), peeked: BytesMut::new(), socket }
+    }
+
+    /// Returns the TCP socket below this stream.
+    #[must_use]
+    pub const fn socket(&self) -> &Socket {
+        &self.socket
+    }
+
+    /// Waits for at least `count` bytes, and returns all that have arrived. They remain to be read.
+    ///
+    /// # Errors
+    /// If the connection ends before.
+    pub async fn peek(&mut self, count: usize) -> io::Result<&[u8]> {
+        while self.peeked.len() < count {
+            self.peeked.reserve(512);
+            if self.io.read_buf(&mut self.peeked).await? == 0 {
+                return Err(io::ErrorKind::UnexpectedEof.into());
+            }
+        }
+        Ok(&self.peeked)
+    }
+
+    /// Splits the stream, so that reading and writing can wait at the same time. It is closed with the last half.
+    #[must_use]
+    pub fn split(self) -> (ReadHalf<Self>, Writer) {
+        let socket = self.socket.clone();
+        let (reader, half) = tokio::io::split(self);
+        (reader, Writer { half, socket })
+    }
+}
+
+impl fmt::Debug for Stream {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Stream").field(&self.socket).finish()
+    }
+}
+
+impl AsyncRead for Stream {
+    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        if self.peeked.is_empty() {
+            return Pin::new(&mut self.io).poll_read(cx, buffer);
+        }
+        let count = self.peeked.len().min(buffer.remaining());
+        self.peeked.copy_to_slice(buffer.initialize_unfilled_to(count));
+        buffer.advance(count);
+        Poll::Ready(Ok(()))
+    }
+}
+
+impl AsyncWrite for Stream {
+    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+        Pin::new(&mut self.io).poll_write(cx, bytes)
+    }
+
+    fn poll_write_vectored(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        parts: &[io::IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        Pin::new(&mut self.io).poll_write_vectored(cx, parts)
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.io).poll_flush(cx)
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.io).poll_shutdown(cx)
+    }
+}
+
+/// The writing half of a [`Stream`].
+#[derive(Debug)]
+pub struct Writer {
+    half: WriteHalf<Stream>,
+    socket: Socket,
+}
+
+impl Writer {
+    /// Writes and flushes `bytes`. That may take any time, as long as there is progress within each `limit`.
+    ///
+    /// # Errors
+    /// [`io::ErrorKind::TimedOut`] without progress; else that of the connection.
+    pub async fn write_out(&mut self, bytes: &[u8], limit: Duration) -> io::Result<()> {
+        progress::write_while_taken(&mut self.half, bytes, limit, |_| self.socket.acknowledged_bytes()).await
+    }
+}
+
+/// The TCP socket below a [`Stream`]. The default stands for none: it knows nothing, and does nothing. A clone keeps
+/// the socket open.
+#[derive(Clone, Debug, Default)]
+pub struct Socket(Option<SharedTcp>);
+
+impl Socket {
+    fn tcp(&self) -> Option<MutexGuard<'_, TcpStream>> {
+        self.0.as_ref().map(SharedTcp::lock)
+    }
+
+    /// Returns the address of the other side.
+    #[must_use]
+    pub fn peer_address(&self) -> Option<SocketAddr> {
+        self.tcp()?.peer_addr().ok()
+    }
+
+    /// See [`acknowledged_bytes`](crate::acknowledged_bytes).
+    #[must_use]
+    pub fn acknowledged_bytes(&self) -> Option<u64> {
+        progress::acknowledged_bytes(&*self.tcp()?)
+    }
+
+    /// See [`unacknowledged_for`](crate::unacknowledged_for).
+    #[must_use]
+    pub fn unacknowledged_for(&self) -> Option<Duration> {
+        progress::unacknowledged_for(&*self.tcp()?)
+    }
+
+    /// See [`allow_slow_reader`](crate::allow_slow_reader).
+    ///
+    /// # Errors
+    /// If the connection is closed.
+    pub fn allow_slow_reader(&self) -> io::Result<()> {
+        self.tcp().map_or(Ok(()), |tcp| socket::allow_slow_reader(&tcp))
+    }
+
+    /// Lets the current tokio runtime wait for this socket, in place of the one that opened it. No read or write may be
+    /// waiting.
+    ///
+    /// # Errors
+    /// If the process can open no more files.
+    pub fn move_to_current_runtime(&self) -> io::Result<()> {
+        if let Some(mut tcp) = self.tcp() {
+            *tcp = TcpStream::from_std(tcp.as_fd().try_clone_to_owned()?.into())?;
+        }
+        Ok(())
+    }
+
+    /// Ends the connection, from any thread.
+    pub fn close(&self) {
+        if let Some(tcp) = self.tcp() {
+            // It may have ended already.
+            let _ = SockRef::from(&*tcp).shutdown(Shutdown::Both);
+        }
+    }
+}
+
+/// The lock is held for one system call that does not block.
+#[derive(Clone, Debug)]
+struct SharedTcp(Arc<Mutex<TcpStream>>);
+
+impl SharedTcp {
+    fn lock(&self) -> MutexGuard<'_, TcpStream> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl AsyncRead for SharedTcp {
+    fn poll_read(self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut *self.lock()).poll_read(cx, buffer)
+    }
+}
+
+impl AsyncWrite for SharedTcp {
+    fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+        Pin::new(&mut *self.lock()).poll_write(cx, bytes)
+    }
+
+    fn poll_write_vectored(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        parts: &[io::IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        Pin::new(&mut *self.lock()).poll_write_vectored(cx, parts)
+    }
+
+    fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut *self.lock()).poll_flush(cx)
+    }
+
+    fn poll_shutdown(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut *self.lock()).poll_shutdown(cx)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Write;
+
+    use tokio::io::{AsyncWriteExt, BufWriter};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn peeked_bytes_remain_to_be_read() {
+        let (near, mut far) = tokio::io::duplex(2);
+        let mut stream = Stream::new(near, Socket::default());
+        tokio::spawn(async move { far.write_all(b"abcdefg").await });
+        assert!(stream.peek(3).await.unwrap().starts_with(b"abc"));
+        assert_eq!(stream.read_u8().await.unwrap(), b'a');
+        assert!(stream.peek(7).await.is_err(), "six are left");
+        let mut rest = String::new();
+        stream.read_to_string(&mut rest).await.unwrap();
+        assert_eq!(rest, "bcdefg");
+    }
+
+    /// TLS buffers what the socket does not take at once.
+    #[tokio::test]
+    async fn a_write_leaves_nothing_in_a_buffer() {
+        let (near, mut far) = tokio::io::duplex(16);
+        let (_, mut writer) = Stream::new(BufWriter::new(near), Socket::default()).split();
+        writer.write_out(b"x", Duration::from_secs(60)).await.unwrap();
+        drop(writer);
+        assert_eq!(far.read_u8().await.unwrap(), b'x');
+    }
+
+    #[test]
+    fn a_moved_stream_outlives_the_runtime_that_opened_it() {
+        let runtime = || tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let tcp = runtime().block_on(TcpStream::connect(listener.local_addr().unwrap())).unwrap();
+        let mut stream = Stream::tcp(tcp).unwrap();
+        listener.accept().unwrap().0.write_all(b"x").unwrap();
+        runtime().block_on(async {
+            stream.socket().move_to_current_runtime().unwrap();
+            assert_eq!(stream.read_u8().await.unwrap(), b'x');
+        });
+    }
+}

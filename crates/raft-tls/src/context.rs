@@ -1,0 +1,134 @@
+//! Handshakes in both directions, with certificates that can be replaced.
+
+use std::io;
+use std::sync::{Arc, PoisonError, RwLock};
+use std::time::Duration;
+
+use raft_net::{Encrypting, Encryption, Stream};
+use rustls::pki_types::ServerName;
+use rustls::server::Acceptor;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio_rustls::{LazyConfigAcceptor, StartHandshake, TlsConnector, TlsStream};
+
+use crate::certificates::{Certificates, PEER_PROTOCOL, Purpose};
+use crate::reason;
+use crate::session::{Distrusted, Sessions};
+use crate::verifier::common_name;
+
+/// The record of the fatal alert `no_application_protocol` (RFC 7301).
+const NO_APPLICATION_PROTOCOL: [u8; 7] = [0x15, 3, 3, 0, 2, 2, 120];
+/// How long a rejected dialer has to read the alert, and how many of its bytes are read meanwhile.
+const REJECTION_LIMITS: (Duration, u64) = (Duration::from_secs(1), 64 << 10);
+
+/// The current certificates, and the connections made with them and earlier ones. Clones share both.
+#[derive(Clone, Debug)]
+pub struct Context {
+    current: Arc<RwLock<Arc<Certificates>>>,
+    sessions: Arc<Sessions>,
+}
+
+/// A connection after its TLS handshake.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Accepted {
+    /// The decrypted bytes.
+    pub stream: Stream,
+    /// Whether the other side has presented a certificate. It is then a trusted one.
+    pub has_certificate: bool,
+    /// The common name in it.
+    pub common_name: Option<String>,
+}
+
+impl Context {
+    /// Creates a context without connections.
+    #[must_use]
+    pub fn new(certificates: Certificates) -> Self {
+        Self { current: Arc::new(RwLock::new(Arc::new(certificates))), sessions: Arc::default() }
+    }
+
+    /// Returns the current certificates.
+    #[must_use]
+    pub fn certificates(&self) -> Arc<Certificates> {
+        Arc::clone(&self.current.read().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    /// Uses `certificates` from now on. Verifies each open connection again, and returns those that fail.
+    #[must_use = "the connections are still open"]
+    pub fn replace(&self, certificates: Certificates) -> Vec<Distrusted> {
+        *self.current.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(certificates);
+        self.sessions.distrusted_by(&self.certificates())
+    }
+
+    /// Completes the handshake of an incoming connection.
+    ///
+    /// # Errors
+    /// [`io::ErrorKind::InvalidData`] with the reason if either side rejects the other; else that of the connection.
+    pub async fn accept(&self, hello: ClientHello) -> io::Result<Accepted> {
+        let config = self.certificates().accepting.clone();
+        let config =
+            config.ok_or_else(|| io::Error::other("this side has no certificate to accept connections with"))?;
+        match hello.0.into_stream(config).into_fallible().await {
+            Ok(tls) => self.admit(tls.into(), None),
+            Err((error, stream)) => {
+                linger(stream).await;
+                Err(reason::explained(error))
+            }
+        }
+    }
+
+    /// Lists a connection and then verifies it, so that it escapes no replacement of the certificates.
+    fn admit(&self, tls: TlsStream<Stream>, host: Option<ServerName<'static>>) -> io::Result<Accepted> {
+        let (stream, remote) = self.sessions.add(tls, host);
+        remote.verify(&self.certificates()).map_err(|error| reason::invalid(&error))?;
+        let certificate = remote.chain.first();
+        Ok(Accepted { stream, has_certificate: certificate.is_some(), common_name: certificate.and_then(common_name) })
+    }
+}
+
+impl Encryption for Context {
+    fn connect(&self, stream: Stream, host: &str) -> Encrypting {
+        let (context, host) = (self.clone(), ServerName::try_from(host.to_owned()));
+        Box::pin(async move {
+            let host = host.map_err(|_| io::Error::other("no certificate can have this host name"))?;
+            let config = context.certificates().dialing.clone().ok_or_else(|| io::Error::other("no CA is trusted"))?;
+            let tls = TlsConnector::from(config).connect(host.clone(), stream).await.map_err(reason::explained)?;
+            Ok(context.admit(tls.into(), Some(host))?.stream)
+        })
+    }
+}
+
+/// The first message of a handshake. Reading it costs no cryptography.
+pub struct ClientHello(StartHandshake<Stream>);
+
+impl ClientHello {
+    /// Reads it from a new connection.
+    ///
+    /// # Errors
+    /// Like [`Context::accept`].
+    pub async fn read(stream: Stream) -> io::Result<Self> {
+        LazyConfigAcceptor::new(Acceptor::default(), stream).await.map(Self).map_err(reason::explained)
+    }
+
+    /// Returns which certificates the dialer asks for.
+    #[must_use]
+    pub fn purpose(&self) -> Purpose {
+        let is_peer = self.0.client_hello().alpn().is_some_and(|mut names| names.any(|name| name == PEER_PROTOCOL));
+        if is_peer { Purpose::Peers } else { Purpose::Clients }
+    }
+
+    /// Responds that there are no such certificates, and closes the connection.
+    pub async fn reject(mut self) {
+        if self.0.io.write_all(&NO_APPLICATION_PROTOCOL).await.is_ok() {
+            linger(self.0.io).await;
+        }
+    }
+}
+
+/// Closing a socket with unread bytes resets the connection, and the alert could be lost.
+async fn linger(mut stream: Stream) {
+    let (time, bytes) = REJECTION_LIMITS;
+    if stream.shutdown().await.is_ok() {
+        // The connection is closed in any case.
+        let _ = tokio::time::timeout(time, tokio::io::copy(&mut stream.take(bytes), &mut tokio::io::sink())).await;
+    }
+}
