@@ -172,7 +172,17 @@ fn all_threads_are_started_at_startup() {
         .collect();
     server.kill().unwrap();
     server.wait().unwrap();
-    let known = ["raft-disk", "raft-node", "raft-resolver", "raft-snapshots", "raftd", "raftd-log", "raftd-reload"];
+    let known = [
+        "raft-accept",
+        "raft-disk",
+        "raft-node",
+        "raft-resolver",
+        "raft-snapshots",
+        "raftd",
+        "raftd-gateway",
+        "raftd-log",
+        "raftd-reload",
+    ];
     // These end after the startup.
     let temporary = ["raftd-ready", "raftd-start"];
     let others: Vec<&String> = names.iter().filter(|name| !temporary.contains(&name.as_str())).collect();

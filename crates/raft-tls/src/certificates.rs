@@ -106,6 +106,7 @@ impl Certificates {
     }
 }
 
+#[allow(deprecated, reason = "ring has no post-quantum key exchange, and builds in seconds with any C compiler")]
 fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }

@@ -22,3 +22,8 @@ pub use certificates::{Certificates, Purpose};
 pub use context::{Accepted, ClientHello, Context};
 pub use files::{Files, LoadError};
 pub use session::Distrusted;
+
+/// Compiles the README's examples as tests.
+#[cfg(doctest)]
+#[doc = include_str!("../README.md")]
+struct Readme;

@@ -9,6 +9,7 @@
 //! | `setting` | the list of settings |
 //! | `flags`, `environment`, `file` | the sources |
 //! | `valid` | [`Config`]: what makes the settings valid, by themselves and together |
+//! | `network` | the same for TLS, HTTP and proxies |
 //! | `address`, `lists` | the syntax of addresses and of lists of them |
 
 mod address;
@@ -17,6 +18,7 @@ mod error;
 mod file;
 mod flags;
 mod lists;
+mod network;
 mod print;
 mod reader;
 mod setting;
@@ -34,6 +36,7 @@ pub use address::{AddressError, HostPort};
 pub use error::{ConfigError, FileError, Problem};
 pub(crate) use flags::SettingFlags;
 pub(crate) use lists::parse_members;
+pub(crate) use network::{NetworkConfig, TlsMode};
 pub use setting::Setting;
 pub use source::{Given, Origin};
 pub use valid::{Config, Limits, Timers};
@@ -42,6 +45,9 @@ pub use warning::Warning;
 use self::reader::Reader;
 use self::setting::{Key, Later};
 use self::source::Values;
+
+/// The settings that a running server applies on SIGHUP.
+const RELOADED: [Later; 2] = [Later::LogFilter, Later::PeerCertAllowedName];
 
 /// A configuration with the sources of its values.
 #[derive(Clone, Debug)]
@@ -70,7 +76,7 @@ impl Loaded {
     /// The settings that differ in `later` and need a restart to apply.
     pub(crate) fn changed_in(&self, later: &Self) -> Vec<&'static str> {
         let text = |loaded: &Self, key| loaded.values.get(&key).map(|value| value.text.clone());
-        let needs_restart = Key::all().filter(|key| *key != Key::Later(Later::LogFilter));
+        let needs_restart = Key::all().filter(|key| !RELOADED.map(Key::Later).contains(key));
         needs_restart.filter(|key| text(self, *key) != text(later, *key)).map(Key::name).collect()
     }
 }

@@ -14,6 +14,7 @@
 //! |---|---|
 //! | [`cli`], [`config`], [`exit`] | flags, the configuration, the exit status |
 //! | [`server`] | the running server: starts the node, handles signals |
+//! | `listener`, `tls` | one port for every protocol; the certificates |
 //! | [`service`], [`machine`] | client requests, watches and maintenance; the store as a state machine |
 //! | [`logging`] | the log, which never blocks the server |
 //! | `offline` | the tools for stopped nodes: `raftd log`, `replay`, `verify`, `restore`, `recover` |
@@ -21,6 +22,7 @@
 pub mod cli;
 pub mod config;
 pub mod exit;
+mod listener;
 mod log_options;
 pub mod logging;
 pub mod machine;
@@ -31,6 +33,8 @@ mod reload;
 pub mod server;
 pub mod service;
 mod signals;
+mod systemd;
+mod tls;
 pub mod units;
 
 use std::ffi::OsString;
@@ -41,6 +45,7 @@ use exit::{ExitStatus, RunError, report};
 pub use raft_node::{Listeners, NodeConfig, NodeId, StartError};
 pub use server::{Database, start, start_on};
 pub use service::ServiceLimits;
+use tls::Tls;
 
 /// Runs the command line `arguments`, which begins with the program's name, and returns how the process ends. An error
 /// is one line on standard error.
@@ -66,16 +71,24 @@ fn run(
     match cli::parse(arguments)? {
         Invocation::Server(ServerFlags { settings, config, check_config }) => {
             let inputs = Inputs::new(settings, config, variables);
-            if check_config { print(&inputs.load()?.to_toml()) } else { serve(inputs) }
+            if check_config { check(&inputs) } else { serve(inputs) }
         }
         Invocation::Offline(command) => offline::run(&command),
         Invocation::Show(text) => print(&text),
     }
 }
 
+fn check(inputs: &Inputs) -> Result<(), RunError> {
+    let loaded = inputs.load()?;
+    let mut text = loaded.to_toml();
+    text.extend(Tls::load(loaded.config.network())?.warnings().map(|warning| format!("# warning: {warning}\n")));
+    print(&text)
+}
+
 fn serve(inputs: Inputs) -> Result<(), RunError> {
     signals::ignore_meaningless();
     let loaded = inputs.load()?;
+    let tls = Tls::load(loaded.config.network())?;
     logging::start_with(loaded.config.log_format(), loaded.config.log_filter());
     logging::report_panics();
     let config = loaded.config.clone();
@@ -83,8 +96,8 @@ fn serve(inputs: Inputs) -> Result<(), RunError> {
         tracing::warn!(node = config.id().as_u64(), "{warning}");
     }
     let no_thread = |error| RunError::failed_at("cannot start the thread that reloads the configuration", error);
-    let reload = reload::start(inputs, loaded).map_err(no_thread)?;
-    server::run_reloading(&config, || {
+    let reload = reload::start(inputs, loaded, tls.clone()).map_err(no_thread)?;
+    server::run_reloading(&config, tls, || {
         // If a request is waiting already, it will read the latest file.
         let _ = reload.try_send(());
     })

@@ -1,34 +1,62 @@
-//! SIGHUP: reloads the configuration and applies the log filter, the only setting that a running server can change.
+//! What a running server reads again: its configuration on SIGHUP, and its certificates also when they change.
 
 use std::io;
-use std::sync::mpsc::{SyncSender, sync_channel};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
+use std::time::Duration;
 
 use tracing::{info, warn};
 
 use crate::config::{Inputs, Loaded};
 use crate::exit::error_line;
 use crate::logging;
+use crate::tls::Tls;
 
-/// Starts a thread that reloads the configuration on request. The file system may not respond, and signals must be
-/// handled all the same.
+/// How often the certificates are read. Kubernetes replaces them without a signal.
+const CERTIFICATE_INTERVAL: Duration = Duration::from_secs(10);
+
+/// Starts a thread that reloads on request. The file system may not respond, and signals must be handled all the same.
 ///
 /// # Errors
 /// If the thread cannot be created.
-pub(crate) fn start(inputs: Inputs, current: Loaded) -> io::Result<SyncSender<()>> {
+pub(crate) fn start(inputs: Inputs, current: Loaded, tls: Tls) -> io::Result<SyncSender<()>> {
     // One more request can wait while the file is read, which may have changed again.
     let (ask, asked) = sync_channel(1);
-    let body = move || asked.into_iter().for_each(|()| reload(&inputs, &current));
-    std::thread::Builder::new().name("raftd-reload".to_owned()).spawn(body)?;
+    std::thread::Builder::new().name("raftd-reload".to_owned()).spawn(move || run(&asked, &inputs, &current, &tls))?;
     Ok(ask)
 }
 
-fn reload(inputs: &Inputs, current: &Loaded) {
+fn run(asked: &Receiver<()>, inputs: &Inputs, current: &Loaded, tls: &Tls) {
+    let (mut network, mut logged) = (current.config.network().clone(), None);
+    loop {
+        match asked.recv_timeout(CERTIFICATE_INTERVAL) {
+            Ok(()) => {
+                // Other files need a restart, and so do the names that go with them.
+                if let Some(loaded) = reload(inputs, current)
+                    && loaded.config.network().peer_files == network.peer_files
+                {
+                    network.peer_names.clone_from(&loaded.config.network().peer_names);
+                }
+                logged = None;
+            }
+            Err(RecvTimeoutError::Timeout) => {}
+            Err(RecvTimeoutError::Disconnected) => return,
+        }
+        let error = tls.reload(&network).err();
+        if let Some(new) = error.as_ref().filter(|_| error != logged) {
+            warn!("keeping the current certificates: {new}");
+        }
+        logged = error;
+    }
+}
+
+fn reload(inputs: &Inputs, current: &Loaded) -> Option<Loaded> {
     let loaded = match inputs.load() {
         Ok(loaded) => loaded,
         Err(error) => {
             let error = error_line(&error);
             let reason = error.trim_start_matches("raftd: ");
-            return warn!("SIGHUP: keeping the current configuration: {reason}");
+            warn!("SIGHUP: keeping the current configuration: {reason}");
+            return None;
         }
     };
     let filter = loaded.config.log_filter();
@@ -38,4 +66,5 @@ fn reload(inputs: &Inputs, current: &Loaded) {
     if !changed.is_empty() {
         warn!("restart the server to apply the changed settings: {}", changed.join(", "));
     }
+    Some(loaded)
 }

@@ -1,20 +1,24 @@
 //! The running server: a node with the store as its state machine, and the client service.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use raft_core::NodeId;
-use raft_node::{Limits, Listeners, Node, NodeConfig, StartError};
+use raft_node::{Limits, Listeners, Network, Node, NodeConfig, StartError};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::sync::oneshot;
 use tracing::{info, warn};
 
 use crate::config::{Config, HostPort};
 use crate::exit::RunError;
+use crate::listener::{Gateways, Listener, Statistics};
 use crate::logging;
 use crate::machine::KvMachine;
 use crate::memory;
 use crate::service::{ClientService, ServiceLimits};
 use crate::signals::{Asked, Signals};
+use crate::systemd::ServiceManager;
+use crate::tls::Tls;
 
 /// More than any header of a request.
 const MAX_HEADER_BYTES: usize = 64 << 10;
@@ -28,11 +32,16 @@ pub type Database = Node<KvMachine, ClientService>;
 /// # Errors
 /// If the data directory, an address or a setting cannot be used.
 pub fn start(config: NodeConfig, limits: ServiceLimits) -> Result<Database, StartError> {
-    start_with(KvMachine::new(), config, limits)
+    start_with(Network::default(), KvMachine::new(), config, limits)
 }
 
-fn start_with(machine: KvMachine, config: NodeConfig, limits: ServiceLimits) -> Result<Database, StartError> {
-    Node::start_with_service(with_room_for_requests(config), machine, ClientService::new(limits))
+fn start_with(
+    network: Network,
+    machine: KvMachine,
+    config: NodeConfig,
+    limits: ServiceLimits,
+) -> Result<Database, StartError> {
+    Node::start_behind(network, with_room_for_requests(config), machine, ClientService::new(limits))
 }
 
 /// As [`start`], with sockets that listen already, so that all addresses of a cluster are known before its first node
@@ -61,26 +70,37 @@ fn with_room_for_requests(mut config: NodeConfig) -> NodeConfig {
 /// # Errors
 /// If the server cannot start, or fails.
 pub fn run(config: &Config) -> Result<(), RunError> {
-    run_reloading(config, || {})
+    run_reloading(config, Tls::load(config.network())?, || {})
 }
 
 /// As [`run`]; SIGHUP calls `reload`, which must not block.
-pub(crate) fn run_reloading(config: &Config, reload: impl Fn()) -> Result<(), RunError> {
+pub(crate) fn run_reloading(config: &Config, tls: Tls, reload: impl Fn()) -> Result<(), RunError> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
         .map_err(|error| RunError::failed_at("cannot start the signal handler", error))?;
-    runtime.block_on(serve(config, reload))
+    let (threads, gateways) =
+        Gateways::start().map_err(|error| RunError::failed_at("cannot start the threads for HTTP", error))?;
+    let ended = runtime.block_on(serve(config, tls, &gateways, reload));
+    threads.shutdown_background();
+    ended
 }
 
-async fn serve(config: &Config, reload: impl Fn()) -> Result<(), RunError> {
+async fn serve(config: &Config, tls: Tls, gateways: &Gateways, reload: impl Fn()) -> Result<(), RunError> {
     // Before anything is opened, so that no signal meets the default handler.
     let mut signals = Signals::install()?;
     allow_open_files();
     let node_config = node_config(config);
     let limits = service_limits(config);
     let machine = KvMachine::new().held_at(config.max_feature_level());
-    let mut starting = on_a_thread("raftd-start", move || start_with(machine, node_config, limits))?;
+    tls.warnings().for_each(|warning| warn!("{warning}"));
+    let statistics = Arc::new(Statistics::default());
+    let listener =
+        Listener::new(config.network().clone(), tls, statistics, gateways.clone(), Box::new(|_| Box::pin(async {})));
+    let manager = ServiceManager::connect(|| true)
+        .map_err(|error| RunError::failed_at("cannot start the thread for systemd", error))?;
+    let mut starting =
+        on_a_thread("raftd-start", move || start_with(listener.into_network()?, machine, node_config, limits))?;
     // Recovery of a large log may take minutes, and can be interrupted at any point.
     let mut node = loop {
         tokio::select! {
@@ -97,6 +117,7 @@ async fn serve(config: &Config, reload: impl Fn()) -> Result<(), RunError> {
     let address = config.listen().with_port(node.address().port());
     info!(node = config.id().as_u64(), listen = %address, data_dir = %config.data_dir().display(), "ready");
     print_ready(config.id(), address)?;
+    manager.report_ready();
     let handle = node.handle();
     let trimming = tokio::spawn(memory::trim_when_idle(node.handle()));
     loop {
@@ -109,9 +130,16 @@ async fn serve(config: &Config, reload: impl Fn()) -> Result<(), RunError> {
         }
     }
     trimming.abort();
+    manager.report_stopping();
+    gateways.stopping.cancel();
     handle.stop().await;
+    let stopped = async {
+        let ended = node.ended().await;
+        gateways.drain().await;
+        ended
+    };
     tokio::select! {
-        ended = node.ended() => ended.map_err(RunError::failed),
+        ended = stopped => ended.map_err(RunError::failed),
         name = signals.stop() => {
             warn!("{name} again: stopping at once");
             Ok(())

@@ -3,6 +3,7 @@
 //! | module | does |
 //! |---|---|
 //! | [`cargo`] | builds the programs |
+//! | [`certificates`] | creates CAs and certificates |
 //! | [`log`] | reads the end of a log |
 //! | [`ports`] | reserves ports that no other cluster takes |
 //! | [`process`] | starts a process, waits for its `ready` line, signals it, and kills it when dropped |
@@ -11,6 +12,7 @@
 //! The programs are run, never linked, so that `cargo xtask` compiles quickly.
 
 pub mod cargo;
+pub mod certificates;
 pub mod log;
 pub mod ports;
 pub mod process;

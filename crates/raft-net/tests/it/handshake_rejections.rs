@@ -147,6 +147,10 @@ pub(crate) fn refusals() -> Vec<HandshakeRefusal> {
         HandshakeRefusal::ClientsNotServedHere,
         HandshakeRefusal::NotOurProtocol,
         HandshakeRefusal::BelowFeatureLevel { id: 4, supported: 0, level: 300 },
+        HandshakeRefusal::TlsRequired,
+        HandshakeRefusal::CertificateRequired,
+        HandshakeRefusal::PeerCertificateRequired,
+        HandshakeRefusal::Starting,
     ]
 }
 

@@ -32,7 +32,7 @@ pub(super) fn read(variables: impl IntoIterator<Item = (OsString, OsString)>) ->
     for (name, text) in ours {
         match known.get(&name) {
             _ if name == CONFIG_VARIABLE => environment.config_file = Some(text.into()),
-            Some(key) if text.to_str().is_some() || key.definition().kind == Kind::Directory => {
+            Some(key) if text.to_str().is_some() || matches!(key.definition().kind, Kind::Directory | Kind::File) => {
                 environment.values.insert(*key, Value { text, origin: Origin::Environment });
             }
             // It may be meant for other programs.
@@ -57,12 +57,12 @@ fn nearest_variable(name: &str) -> Option<String> {
 
 /// Whether a container platform set the variable for a service or a linked container called `raftd` or `raftd-..`:
 /// `RAFTD_SERVICE_HOST`, `RAFTD_SERVICE_PORT`, `RAFTD_PORT`, `RAFTD_PORT_7001_TCP_ADDR`, `RAFTD_NAME`,
-/// `RAFTD_ENV_PATH`. The operator can hardly unset them, and no setting has such a name.
+/// `RAFTD_ENV_PATH`. The operator can hardly unset them.
 fn is_service_link(name: &str) -> bool {
     name.ends_with("_PORT")
         || name.ends_with("_SERVICE_HOST")
         || name.contains("_SERVICE_PORT")
-        || name.ends_with("_NAME")
+        || (name.ends_with("_NAME") && nearest_variable(name).is_none())
         || name.contains("_ENV_")
         || name.split_once("_PORT_").is_some_and(|(_, rest)| rest.starts_with(|c: char| c.is_ascii_digit()))
 }

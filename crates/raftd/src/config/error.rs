@@ -210,6 +210,12 @@ pub enum Problem {
         "peers cannot connect to a wildcard address; pass --advertise-peer HOST:PORT, the address that they can reach"
     )]
     AdvertisePeerMissing,
+    /// The value has not the form that this text describes.
+    #[error("expected {0}")]
+    Expected(&'static str),
+    /// The setting has no effect without the one of this name.
+    #[error("this also needs --{0}")]
+    Needs(&'static str),
 }
 
 /// Why the configuration file cannot be read.

@@ -125,10 +125,17 @@ fn value_text(kind: Kind, value: &DeValue<'_>) -> Result<String, &'static str> {
         Kind::Number => (integer(), "an integer"),
         Kind::Size => (integer().or_else(string), "an integer or a string such as \"64MiB\""),
         Kind::Duration => (string(), "a string such as \"30ms\""),
-        Kind::AddressList | Kind::MemberList => (string().or_else(|| joined(value)), "a string or an array of strings"),
-        Kind::DurationRange | Kind::Address | Kind::Directory | Kind::LogFormat | Kind::LogFilter => {
-            (string(), "a string")
+        Kind::Switch => (value.as_bool().map(|is_on| is_on.to_string()), "true or false"),
+        Kind::AddressList | Kind::MemberList | Kind::NameList | Kind::NetworkList => {
+            (string().or_else(|| joined(value)), "a string or an array of strings")
         }
+        Kind::DurationRange
+        | Kind::Address
+        | Kind::Directory
+        | Kind::File
+        | Kind::Choice(_)
+        | Kind::LogFormat
+        | Kind::LogFilter => (string(), "a string"),
     };
     text.ok_or(wanted)
 }

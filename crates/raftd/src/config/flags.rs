@@ -26,11 +26,15 @@ fn flag(key: Key) -> Arg {
     let help = default.map_or_else(|| help.to_owned(), |default| format!("{help} [default: {default}]"));
     let flag = Arg::new(name).long(name).value_name(value_name(kind)).help(help);
     match kind {
-        Kind::Directory => flag.value_parser(value_parser!(OsString)),
+        Kind::Switch => flag.num_args(0..=1).default_missing_value("true"),
+        Kind::NameList | Kind::NetworkList => flag.action(ArgAction::Append),
+        Kind::Directory | Kind::File => flag.value_parser(value_parser!(OsString)),
         // So that a negative number is reported as such, not as an unknown flag.
         Kind::Number | Kind::Size | Kind::Duration | Kind::DurationRange => flag.allow_hyphen_values(true),
         Kind::MemberList if key == Key::Setting(Setting::Dial) => flag.action(ArgAction::Append),
-        Kind::MemberList | Kind::Address | Kind::AddressList | Kind::LogFormat | Kind::LogFilter => flag,
+        Kind::MemberList | Kind::Address | Kind::AddressList | Kind::LogFormat | Kind::LogFilter | Kind::Choice(_) => {
+            flag
+        }
     }
 }
 
@@ -44,6 +48,11 @@ const fn value_name(kind: Kind) -> &'static str {
         Kind::AddressList => "HOST:PORT,..",
         Kind::MemberList => "ID=HOST:PORT,..",
         Kind::Directory => "DIR",
+        Kind::File => "FILE",
+        Kind::Switch => "true|false",
+        Kind::Choice(words) => words,
+        Kind::NameList => "NAME,..",
+        Kind::NetworkList => "CIDR,..",
         Kind::LogFormat => "pretty|json",
         Kind::LogFilter => "FILTER",
     }

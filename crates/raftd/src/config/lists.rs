@@ -23,13 +23,13 @@ impl fmt::Display for MemberList {
     }
 }
 
-/// Addresses in the order given.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct AddressList(pub(crate) Vec<HostPort>);
+/// Items in the order given.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct List<T>(pub(crate) Vec<T>);
 
-impl fmt::Display for AddressList {
+impl<T: fmt::Display> fmt::Display for List<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let items: Vec<String> = self.0.iter().map(HostPort::to_string).collect();
+        let items: Vec<String> = self.0.iter().map(T::to_string).collect();
         f.write_str(&items.join(","))
     }
 }
@@ -45,8 +45,8 @@ pub(super) fn parse_destination(text: &str) -> Result<HostPort, Problem> {
 }
 
 /// Parses `HOST:PORT,HOST:PORT`.
-pub(super) fn parse_addresses(text: &str) -> Result<AddressList, Problem> {
-    items(text)?.into_iter().map(parse_destination).collect::<Result<_, _>>().map(AddressList)
+pub(super) fn parse_addresses(text: &str) -> Result<List<HostPort>, Problem> {
+    items(text)?.into_iter().map(parse_destination).collect::<Result<_, _>>().map(List)
 }
 
 /// Parses `1=HOST:PORT,2=HOST:PORT`, in which each ID is listed once.

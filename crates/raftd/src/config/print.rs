@@ -35,7 +35,11 @@ impl Loaded {
 }
 
 fn toml_value(key: Key, value: &str) -> String {
-    if key.definition().kind == Kind::Number { value.to_owned() } else { Value::from(value).to_string() }
+    if matches!(key.definition().kind, Kind::Number | Kind::Switch) {
+        value.to_owned()
+    } else {
+        Value::from(value).to_string()
+    }
 }
 
 fn source(key: Key, origin: &Origin) -> String {

@@ -7,7 +7,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use super::error::{ConfigError, Problem};
-use super::setting::{Key, Setting};
+use super::lists::List;
+use super::setting::{Key, Later, Setting};
 use super::source::Values;
 use crate::units::{ByteSize, Period, parse_bytes, parse_duration, parse_number};
 
@@ -63,6 +64,41 @@ impl<'a> Reader<'a> {
         };
         self.printed.extend(text.to_str().map(|text| (setting.into(), text.to_owned())));
         Ok(text.into())
+    }
+
+    /// Like that of a directory, the name of a file need not be text.
+    pub(super) fn file(&mut self, key: Later) -> Result<Option<PathBuf>, ConfigError> {
+        let Some(value) = self.values.get(&key.into()) else { return Ok(None) };
+        if value.text.is_empty() {
+            return Err(ConfigError::invalid(key.into(), value, Problem::Expected("the name of a file")));
+        }
+        self.printed.extend(value.text.to_str().map(|text| (key.into(), text.to_owned())));
+        Ok(Some(value.text.clone().into()))
+    }
+
+    pub(super) fn switch(&mut self, key: Later) -> Result<Option<bool>, ConfigError> {
+        self.optional(key, |text| text.parse().map_err(|_| Problem::Expected("true or false")))
+    }
+
+    /// Reads items that are separated by commas.
+    pub(super) fn list<T: Display>(
+        &mut self,
+        key: Later,
+        parse: impl Fn(&str) -> Result<T, Problem>,
+    ) -> Result<Vec<T>, ConfigError> {
+        let item = |text: &str| if text.trim().is_empty() { Err(Problem::EmptyItem) } else { parse(text.trim()) };
+        let list = self.optional(key, |text| text.split(',').map(item).collect::<Result<_, _>>().map(List))?;
+        Ok(list.map(|List(items)| items).unwrap_or_default())
+    }
+
+    /// Checks that `needed` is set if `key` is.
+    pub(super) fn check_needs(&self, key: Later, needed: Later) -> Result<(), ConfigError> {
+        match (self.values.get(&key.into()), self.values.get(&needed.into())) {
+            (Some(value), None) => {
+                Err(ConfigError::invalid(key.into(), value, Problem::Needs(Key::from(needed).name())))
+            }
+            (None, _) | (_, Some(_)) => Ok(()),
+        }
     }
 
     pub(super) fn number(&mut self, setting: Setting, range: RangeInclusive<u64>) -> Result<u64, ConfigError> {

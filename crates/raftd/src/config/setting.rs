@@ -14,6 +14,13 @@ pub(crate) enum Kind {
     AddressList,
     MemberList,
     Directory,
+    File,
+    /// A flag without a value, or `true` or `false`.
+    Switch,
+    /// One of these words, separated by `|`.
+    Choice(&'static str),
+    NameList,
+    NetworkList,
     LogFormat,
     LogFilter,
 }
@@ -33,7 +40,7 @@ macro_rules! settings {
     (
         $(#[$attribute:meta])*
         $visibility:vis enum $settings:ident {
-            $( $(#[doc = $help:literal])+ $setting:ident($name:literal, $kind:ident, $default:expr), )+
+            $( $(#[doc = $help:literal])+ $setting:ident($name:literal, $kind:ident $(($words:literal))?, $default:expr), )+
         }
     ) => {
         $(#[$attribute])*
@@ -48,7 +55,7 @@ macro_rules! settings {
 
             const fn definition(self) -> Definition {
                 let (name, kind, default, help) = match self {
-                    $( Self::$setting => ($name, Kind::$kind, $default, concat!($($help),+)), )+
+                    $( Self::$setting => ($name, Kind::$kind $(($words))?, $default, concat!($($help),+)), )+
                 };
                 Definition { name, kind, default, help: help.trim_ascii_start() }
             }
@@ -123,6 +130,32 @@ settings! {
         LogFilter("log-filter", LogFilter, Some("info")),
         /// Highest feature level allowed for the cluster, to keep a downgrade possible
         MaxFeatureLevel("max-feature-level", Number, None),
+        /// Certificate presented to clients (PEM); turns TLS on for them
+        CertFile("cert-file", File, None),
+        /// Private key of --cert-file
+        KeyFile("key-file", File, None),
+        /// CAs that issue the certificates of clients
+        TrustedCaFile("trusted-ca-file", File, None),
+        /// Require a certificate of each client; the default with --trusted-ca-file
+        ClientCertAuth("client-cert-auth", Switch, None),
+        /// While migrating: accept TLS beside plaintext; by default it is required
+        ClientTls("client-tls", Choice("accept|require"), None),
+        /// Certificate presented to peers (PEM); turns mutual TLS on between servers
+        PeerCertFile("peer-cert-file", File, None),
+        /// Private key of --peer-cert-file
+        PeerKeyFile("peer-key-file", File, None),
+        /// CAs that issue the certificates of peers
+        PeerTrustedCaFile("peer-trusted-ca-file", File, None),
+        /// Names of which a peer's certificate needs one; required if clients share the CA
+        PeerCertAllowedName("peer-cert-allowed-name", NameList, None),
+        /// While migrating: accept TLS beside plaintext, or also dial with it; by default it is required
+        PeerTls("peer-tls", Choice("accept|dial|require"), None),
+        /// Further address for probes and metrics, on which TLS is optional
+        HttpListen("http-listen", Address, None),
+        /// Host names that HTTP requests may use besides the advertised ones; * for any
+        AllowedHosts("allowed-hosts", NameList, None),
+        /// Addresses or networks of load balancers that send the PROXY protocol
+        TrustedProxies("trusted-proxies", NetworkList, None),
     }
 }
 

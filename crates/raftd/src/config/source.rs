@@ -54,7 +54,7 @@ pub(super) fn describe(key: Key, text: &str, origin: &Origin) -> String {
     }
 }
 
-/// The value of any setting. Only that of the data directory may be no text.
+/// The value of any setting. Only a path need not be text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Value {
     pub(crate) text: OsString,

@@ -11,6 +11,7 @@ use raft_core::NodeId;
 use super::address::HostPort;
 use super::error::{ConfigError, Problem};
 use super::lists::{parse_addresses, parse_destination, parse_members, parse_nodes};
+use super::network::{NetworkConfig, TlsMode};
 use super::reader::{Reader, within};
 use super::setting::{Later, Setting};
 use super::warning::Warning;
@@ -50,6 +51,7 @@ pub struct Config {
     log_filter: LogFilter,
     limits: Limits,
     max_feature_level: Option<u32>,
+    network: NetworkConfig,
     warnings: Vec<Warning>,
 }
 
@@ -202,6 +204,11 @@ impl Config {
         self.max_feature_level
     }
 
+    /// Who may connect, and how.
+    pub(crate) const fn network(&self) -> &NetworkConfig {
+        &self.network
+    }
+
     /// What may not be intended, to be logged at startup.
     #[must_use]
     pub fn warnings(&self) -> &[Warning] {
@@ -232,7 +239,7 @@ impl Config {
             peer_listen: reader.optional(Setting::PeerListen, str::parse::<HostPort>)?,
             advertise: reader.optional(Setting::Advertise, parse_destination)?,
             advertise_peer: reader.optional(Setting::AdvertisePeer, parse_destination)?,
-            join: reader.optional(Setting::Join, parse_addresses)?.unwrap_or_default().0,
+            join: reader.optional(Setting::Join, parse_addresses)?.map(|list| list.0).unwrap_or_default(),
             timers: read_timers(reader)?,
             read_lease: Some(reader.duration(Setting::ReadLease, Duration::ZERO..=MAX_READ_LEASE)?)
                 .filter(|lease| !lease.is_zero()),
@@ -246,6 +253,7 @@ impl Config {
             limits: read_limits(reader)?,
             max_feature_level: reader.optional(Later::MaxFeatureLevel, parse_level)?,
             log_filter: reader.optional(Later::LogFilter, parse_filter)?.unwrap_or_default(),
+            network: NetworkConfig::read(reader)?,
             warnings: Vec::new(),
         };
         config.check(reader)?;
@@ -333,7 +341,12 @@ fn parse_filter(text: &str) -> Result<LogFilter, Problem> {
 }
 
 fn warnings(config: &Config) -> Vec<Warning> {
-    let mut warnings = vec![Warning::OpenWire { listen: config.listen.clone() }];
+    let mut warnings = Vec::new();
+    if config.network.client_tls < TlsMode::Require {
+        warnings.push(Warning::OpenWire { listen: config.listen.clone() });
+    } else if config.network.peer_tls < TlsMode::Require {
+        warnings.push(Warning::OpenToPeers { listen: config.peer_listen.as_ref().unwrap_or(&config.listen).clone() });
+    }
     if let Some(cluster) = &config.cluster {
         if cluster.len().is_multiple_of(2) {
             warnings.push(Warning::EvenCluster { members: cluster.len() });

@@ -12,7 +12,7 @@ use crate::units::Period;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Warning {
-    /// There is no TLS and no authentication yet.
+    /// Clients can connect without TLS.
     OpenWire {
         /// The address that clients can connect to.
         listen: HostPort,
@@ -41,6 +41,11 @@ pub enum Warning {
         /// The longest duration that never delays a write.
         harmless: Duration,
     },
+    /// Clients need TLS, and peers do not.
+    OpenToPeers {
+        /// The address that peers can connect to.
+        listen: HostPort,
+    },
 }
 
 impl fmt::Display for Warning {
@@ -49,6 +54,10 @@ impl fmt::Display for Warning {
             Self::OpenWire { listen } => write!(
                 f,
                 "traffic is unencrypted and unauthenticated: anyone who can reach {listen} can read and write everything"
+            ),
+            Self::OpenToPeers { listen } => write!(
+                f,
+                "peers need no certificate: anyone who can reach {listen} can act as one, and read and write everything"
             ),
             Self::EvenCluster { members } => write!(
                 f,

@@ -1,0 +1,47 @@
+//! Counts of connections, for metrics.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+
+/// What the listener counts.
+#[derive(Debug, Default)]
+pub(crate) struct Statistics {
+    pub(crate) clients: Connections,
+    /// The links that peers have opened.
+    pub(crate) peers: Connections,
+    /// Without those that are served nothing but probes.
+    pub(crate) http: Connections,
+    pub(crate) failed_tls_handshakes: AtomicU64,
+}
+
+/// The open connections of one kind.
+#[derive(Debug, Default)]
+pub(crate) struct Connections {
+    plaintext: Arc<AtomicUsize>,
+    encrypted: Arc<AtomicUsize>,
+}
+
+impl Connections {
+    pub(crate) fn plaintext(&self) -> usize {
+        self.plaintext.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn encrypted(&self) -> usize {
+        self.encrypted.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn count(&self, is_encrypted: bool) -> Counted {
+        let count = if is_encrypted { &self.encrypted } else { &self.plaintext };
+        count.fetch_add(1, Ordering::Relaxed);
+        Counted(Arc::clone(count))
+    }
+}
+
+/// Counts a connection until it is dropped.
+pub(super) struct Counted(Arc<AtomicUsize>);
+
+impl Drop for Counted {
+    fn drop(&mut self) {
+        self.0.fetch_sub(1, Ordering::Relaxed);
+    }
+}
