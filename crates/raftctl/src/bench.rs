@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use hdrhistogram::Histogram;
-use kv_client::{Client, ClientConfig, Consistency, Error};
+use kv_client::{Client, ClientConfig, Consistency, Error, Options};
 use rand_core::{Rng, SeedableRng};
 use rand_pcg::Pcg64Mcg;
 use tokio::task::JoinSet;
@@ -97,9 +97,19 @@ impl Tally {
 /// # Errors
 /// If the cluster does not answer the first request of each connection.
 pub async fn run(plan: &Plan, config: &ClientConfig, reads: Consistency) -> Result<Measured, Error> {
+    run_with(plan, config, &Options::default(), reads).await
+}
+
+/// The same with certificates and credentials.
+pub(crate) async fn run_with(
+    plan: &Plan,
+    config: &ClientConfig,
+    options: &Options,
+    reads: Consistency,
+) -> Result<Measured, Error> {
     let mut connections = Vec::new();
     for _ in 0..plan.connections {
-        let client = Client::connect(config.clone())?;
+        let client = Client::with_options(config.clone(), options.clone())?;
         // Connects before the measurement starts, and fails early if no node is reachable.
         client.get(PREFIX, Consistency::Linearizable).await?;
         connections.push(client);

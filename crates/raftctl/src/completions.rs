@@ -1,6 +1,6 @@
 //! Completion scripts for shells.
 
-use clap::{Arg, Command, CommandFactory, ValueHint};
+use clap::{Arg, Command, ValueHint};
 
 pub use crate::command::Shell;
 use crate::flags::Flags;
@@ -27,7 +27,7 @@ pub fn script(shell: Shell) -> String {
 /// Returns `raftctl` with its global flags and all commands, as completion scripts and man pages need it.
 #[must_use]
 pub fn command_line() -> Command {
-    let flags = Flags::command();
+    let flags = Flags::all();
     let global = flags.get_arguments().filter(|argument| !argument.is_positional()).cloned();
     Command::new("raftctl")
         .version(env!("CARGO_PKG_VERSION"))

@@ -5,7 +5,7 @@ use std::io::{self, Read as _, Write};
 use bytes::Bytes;
 use kv_client::{
     Client, ClientConfig, ClusterStatus, Consistency, Detailed, Details, Error, HashReport, Item, Lease, NodeReport,
-    Notice, Operation, OperationResult, ScanRequest, SetOptions, Transaction, TransactionResponse, WatchEvent,
+    Notice, Operation, OperationResult, Options, ScanRequest, SetOptions, Transaction, TransactionResponse, WatchEvent,
     WatchRequest, WriteResponse,
 };
 use kv_store::{MAX_VALUE_BYTES, Revision};
@@ -25,6 +25,7 @@ use crate::{backup, bench};
 pub struct Session {
     client: Client,
     config: ClientConfig,
+    options: Options,
     reads: Consistency,
 }
 
@@ -74,7 +75,7 @@ impl Session {
     /// # Errors
     /// If the configuration is invalid.
     pub fn new(config: ClientConfig, reads: Consistency) -> Result<Self, Error> {
-        Ok(Self { client: Client::connect(config.clone())?, config, reads })
+        Self::open(config, Options::default(), reads, false)
     }
 
     /// Creates a session for a single command.
@@ -82,7 +83,23 @@ impl Session {
     /// # Errors
     /// As [`Self::new`].
     pub fn for_one_command(config: ClientConfig, reads: Consistency) -> Result<Self, Error> {
-        Ok(Self { client: Client::connect_one_shot(config.clone())?, config, reads })
+        Self::open(config, Options::default(), reads, true)
+    }
+
+    pub(crate) fn open(
+        config: ClientConfig,
+        options: Options,
+        reads: Consistency,
+        is_one_shot: bool,
+    ) -> Result<Self, Error> {
+        let mut own = options.clone();
+        own.is_one_shot = is_one_shot;
+        Ok(Self { client: Client::with_options(config.clone(), own)?, config, options, reads })
+    }
+
+    /// The certificates and credentials for further clients.
+    pub(crate) const fn options(&self) -> &Options {
+        &self.options
     }
 
     /// The client.
@@ -189,7 +206,9 @@ impl Session {
             }
             Command::Hash { revision } => hashes(client.state_hash(revision.map(Revision)).await?),
             Command::Backup { file } => backup::to_file(client, self.reads, &file).await?,
-            Command::Bench(plan) => Answer::Bench(bench::run(&plan, &self.config, self.reads).await?),
+            Command::Bench(plan) => {
+                Answer::Bench(bench::run_with(&plan, &self.config, &self.options, self.reads).await?)
+            }
             Command::Completions { shell } => Answer::Help(completions::script(shell)),
             Command::Help { topic } => Answer::Help(help::text(topic.as_deref())),
             Command::Shell(_) => {

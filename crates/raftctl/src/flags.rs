@@ -4,12 +4,13 @@ use std::ffi::OsString;
 use std::time::Duration;
 
 use clap::builder::Resettable;
-use clap::{Arg, Parser};
+use clap::{Arg, Args, CommandFactory, FromArgMatches, Parser};
 use kv_client::{ClientConfig, Consistency};
 
 use crate::arguments::{duration, host};
 use crate::help;
 use crate::output::Form;
+use crate::security::Security;
 use crate::words::printable;
 
 /// The addresses of `cargo xtask cluster`.
@@ -67,10 +68,27 @@ impl Flags {
     /// # Errors
     /// For unknown flags and values; also for `--help` and `--version`, whose text is then the error.
     pub fn read(arguments: impl IntoIterator<Item = OsString>) -> Result<Self, clap::Error> {
-        let command = <Self as clap::CommandFactory>::command().mut_args(without_empty_variable);
+        Self::parse_with(Self::command(), arguments).and_then(|matches| Self::from_arg_matches(&matches))
+    }
+
+    /// The same with the flags that this type has no fields for.
+    pub(crate) fn read_all(arguments: impl IntoIterator<Item = OsString>) -> Result<(Self, Security), clap::Error> {
+        let matches = Self::parse_with(Self::all(), arguments)?;
+        Ok((Self::from_arg_matches(&matches)?, Security::from_arg_matches(&matches)?))
+    }
+
+    /// All global flags.
+    pub(crate) fn all() -> clap::Command {
+        Security::augment_args(Self::command())
+    }
+
+    fn parse_with(
+        command: clap::Command,
+        arguments: impl IntoIterator<Item = OsString>,
+    ) -> Result<clap::ArgMatches, clap::Error> {
+        let command = command.mut_args(without_empty_variable);
         let command = command.after_help(format!("Commands:\n{}\n{AFTER_HELP}", help::overview()));
-        let mut matches = command.try_get_matches_from(arguments)?;
-        <Self as clap::FromArgMatches>::from_arg_matches_mut(&mut matches)
+        command.try_get_matches_from(arguments)
     }
 
     /// The configuration of the client.
@@ -99,12 +117,13 @@ fn without_empty_variable(flag: Arg) -> Arg {
     if is_empty { flag.env(Resettable::Reset) } else { flag }
 }
 
-/// Parses `HOST:PORT,..` and drops duplicates.
+/// Parses `HOST:PORT,..` or `unix:PATH`, and drops duplicates.
 fn endpoints(text: &str) -> Result<Vec<String>, String> {
     let mut endpoints: Vec<String> = Vec::new();
     for endpoint in text.split(',').map(str::trim) {
         let is_bare_ipv6 = |host: &str| host.contains(':') && !(host.starts_with('[') && host.ends_with(']'));
-        if host(endpoint).is_none_or(is_bare_ipv6) {
+        let is_socket = endpoint.strip_prefix("unix:").is_some_and(|path| !path.is_empty());
+        if !is_socket && host(endpoint).is_none_or(is_bare_ipv6) {
             let shown = printable(endpoint.as_bytes());
             return Err(format!(
                 "invalid --endpoints {shown}: expected HOST:PORT (IPv6 addresses in brackets: [::1]:7001)"

@@ -32,6 +32,7 @@ mod reply;
 mod request;
 mod run;
 pub mod script;
+mod security;
 pub mod table;
 pub mod text;
 pub mod txn;

@@ -7,6 +7,7 @@ pub use crate::arguments::Arguments;
 use crate::build;
 use crate::command::Command;
 use crate::failure::{Failure, FailureKind};
+use crate::flags::Flags;
 use crate::request::Request;
 use crate::table::{self, COMMANDS, CommandSpec, FlagSpec};
 use crate::words::{MAX_PRINTED, printable};
@@ -93,8 +94,11 @@ fn find_flag(spec: &CommandSpec, word: &[u8]) -> Result<(&'static FlagSpec, Opti
 }
 
 fn unknown_flag(spec: &CommandSpec, name: &str) -> String {
-    const GLOBAL: [&str; 5] = ["--endpoints", "--timeout", "--output", "--read", "--keep-going"];
-    if GLOBAL.contains(&name) {
+    if Flags::all()
+        .get_arguments()
+        .filter_map(clap::Arg::get_long)
+        .any(|global| name.strip_prefix("--") == Some(global))
+    {
         return format!("{name} is a global flag; put it before the command: raftctl {name} .. {}", spec.name);
     }
     let hint = match nearest(name, spec.flags.iter().map(|flag| flag.name)) {

@@ -5,19 +5,23 @@ use std::io::{self, IsTerminal, Write};
 use std::os::unix::ffi::OsStringExt;
 use std::process::ExitCode;
 
+use kv_client::Options;
+
 use crate::answer::Answer;
+use crate::command::Command;
 use crate::execute::{Session, reply_to_output};
 use crate::failure::{Exit, Failure, FailureKind};
 use crate::flags::Flags;
 use crate::output::{Form, Output, Terminal};
 use crate::request::Request;
+use crate::security::Security;
 use crate::{caution, output, parse, repl, script, table};
 
 /// Runs `raftctl`; the first argument is its name.
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     let arguments: Vec<OsString> = arguments.into_iter().collect();
-    let ended = match Flags::read(arguments.clone()) {
-        Ok(flags) => run_with(flags),
+    let ended = match Flags::read_all(arguments.clone()) {
+        Ok((flags, security)) => run_with(flags, &security),
         // `--help` and `--version`.
         Err(text) if text.exit_code() == 0 => print(&text.render().to_string()),
         Err(error) => refuse_flags(&arguments, &error),
@@ -26,18 +30,18 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     ExitCode::from(exit.0)
 }
 
-fn run_with(flags: Flags) -> io::Result<Exit> {
+fn run_with(flags: Flags, security: &Security) -> io::Result<Exit> {
     let words: Vec<Vec<u8>> = flags.command.iter().cloned().map(OsString::into_vec).collect();
     let mut output = standard_output(flags.output);
     match words.is_empty() {
-        true => execute(flags, None, &mut output),
+        true => execute(flags, security, None, &mut output),
         false => match parse::request(&words) {
             // Standard output carries the backup.
             Ok(request @ Request::BackupToOutput) => {
                 let mut notes = Output::new(flags.output, terminal(&io::stderr()), io::stderr(), io::stderr());
-                execute(flags, Some(request), &mut notes)
+                execute(flags, security, Some(request), &mut notes)
             }
-            Ok(request) => execute(flags, Some(request), &mut output),
+            Ok(request) => execute(flags, security, Some(request), &mut output),
             Err(failure) => output.write(&Err(failure)),
         },
     }
@@ -46,13 +50,11 @@ fn run_with(flags: Flags) -> io::Result<Exit> {
 /// Executes `request`; without one, runs the REPL or a script.
 fn execute<Out: Write + Send, Notes: Write + Send>(
     flags: Flags,
+    security: &Security,
     request: Option<Request>,
     output: &mut Output<Out, Notes>,
 ) -> io::Result<Exit> {
-    let connect = if request.is_some() { Session::for_one_command } else { Session::new };
-    let config = flags.client_config();
-    let session = config.and_then(|config| connect(config, flags.consistency()).map_err(|error| error.to_string()));
-    let session = match session {
+    let session = match session(&flags, security, request.as_ref()) {
         Ok(session) => session,
         Err(message) => {
             let (op, writes) = request.as_ref().map_or(("", false), |request| (request.op(), request.writes()));
@@ -78,6 +80,13 @@ fn execute<Out: Write + Send, Notes: Write + Send>(
     // A pending name lookup cannot be cancelled, and may take long.
     runtime.shutdown_background();
     ended
+}
+
+fn session(flags: &Flags, security: &Security, request: Option<&Request>) -> Result<Session, String> {
+    let config = flags.client_config()?;
+    let is_offline = matches!(request, Some(Request::Command(Command::Help { .. } | Command::Completions { .. })));
+    let options = if is_offline { Options::default() } else { security.options()? };
+    Session::open(config, options, flags.consistency(), request.is_some()).map_err(|error| error.to_string())
 }
 
 fn standard_output(form: Form) -> Output<io::BufWriter<io::Stdout>, io::Stderr> {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use kv_client::{Client, ClientConfig, Consistency, ScanRequest};
+use kv_client::{Client, ClientConfig, Consistency, Options, ScanRequest};
 use tokio::runtime::Handle;
 use tokio::task::JoinSet;
 
@@ -19,11 +19,15 @@ pub(super) struct LiveKeys {
 }
 
 impl LiveKeys {
-    pub(super) fn new(runtime: Handle, config: &ClientConfig) -> Self {
+    pub(super) fn new(runtime: Handle, config: &ClientConfig, options: &Options) -> Self {
         let alone =
             |endpoint: &String| ClientConfig { endpoints: vec![endpoint.clone()], timeout: TIMEOUT, ..config.clone() };
         // The session has rejected invalid endpoints already.
-        let clients = config.endpoints.iter().filter_map(|endpoint| Client::connect(alone(endpoint)).ok()).collect();
+        let clients = config
+            .endpoints
+            .iter()
+            .filter_map(|endpoint| Client::with_options(alone(endpoint), options.clone()).ok())
+            .collect();
         Self { runtime, clients }
     }
 

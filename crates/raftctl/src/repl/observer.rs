@@ -4,7 +4,7 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use kv_client::{Client, ClientConfig, ClusterStatus, NodeReport};
+use kv_client::{Client, ClientConfig, ClusterStatus, NodeReport, Options};
 
 use super::above::Above;
 
@@ -124,8 +124,8 @@ fn fitted(text: &str, width: usize) -> String {
 }
 
 /// Creates a client of its own, so that status requests do not affect the routing of commands.
-pub(super) fn client(config: &ClientConfig) -> Option<Client> {
-    Client::connect(ClientConfig { timeout: TIMEOUT.min(config.timeout), ..config.clone() }).ok()
+pub(super) fn client(config: &ClientConfig, options: &Options) -> Option<Client> {
+    Client::with_options(ClientConfig { timeout: TIMEOUT.min(config.timeout), ..config.clone() }, options.clone()).ok()
 }
 
 #[cfg(test)]
