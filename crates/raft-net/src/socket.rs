@@ -43,7 +43,7 @@ pub fn allow_slow_reader(stream: &TcpStream) -> io::Result<()> {
 
 /// The most connections that wait to be accepted. The system may have a lower limit (`net.core.somaxconn`, usually
 /// 4,096).
-const BACKLOG: i32 = 4_096;
+pub const BACKLOG: i32 = 4_096;
 
 /// Listens at `HOST:PORT`, with a long queue of new connections. The listener is non-blocking.
 ///

@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 use std::pin::Pin;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{SyncSender, TrySendError};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -28,11 +29,14 @@ use crate::handle::OwnRequest;
 use crate::io::client_handle::ClientHandle;
 use crate::io::dial::{self, PeerDialer};
 use crate::io::event::{ClientEvent, PeerEvent};
+use crate::io::limits::IoLimits;
 use crate::io::log_writer::{MAX_WAITING_JOBS, Report};
 use crate::io::snapshot_worker::SnapshotReport;
-use crate::jobs::{DiskJob, SnapshotJob};
+use crate::jobs::{DiskCompletion, DiskJob, SnapshotJob};
 use crate::logging::{Logger, Subject};
 use crate::machine::StateMachine;
+use crate::meter::Meter;
+use crate::metrics::Metrics;
 use crate::monotonic_clock::MonotonicClock;
 use crate::os_random::draw;
 use crate::peer_message::PeerMessage;
@@ -79,6 +83,10 @@ impl PeerLinks {
 /// The event loop and what it owns.
 pub(crate) struct EventLoop<M: StateMachine, S: Service<M>> {
     pub(crate) server: Server<M, S>,
+    pub(crate) meter: Meter,
+    pub(crate) limits: IoLimits,
+    /// Set while the loop is blocked on a full queue of jobs.
+    pub(crate) is_waiting_for_disk: Arc<AtomicBool>,
     pub(crate) clock: MonotonicClock,
     pub(crate) logger: Logger,
     pub(crate) links: BTreeMap<NodeId, PeerLinks>,
@@ -147,6 +155,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             let now = self.now();
             self.server.tick(now, &mut draw);
             self.flush();
+            self.meter.note_state(now, self.server.replica());
             self.logger.log_due(now);
             if self.is_drained() {
                 self.finish(inbox).await;
@@ -254,7 +263,12 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
 
     fn handle_disk_report(&mut self, report: Option<Report>) -> Result<(), NodeError> {
         match report {
-            Some(Ok(done)) => self.server.handle_disk(self.now(), done),
+            Some(Ok((done, duration))) => {
+                if let DiskCompletion::Persisted(_) = done {
+                    self.meter.note_fsync(duration);
+                }
+                self.server.handle_disk(self.now(), done);
+            }
             // From here on nothing is acknowledged: pending requests are dropped with the loop (rule 1).
             Some(Err(error)) => return Err(error.into()),
             None => return Err(NodeError::Panicked),
@@ -283,7 +297,11 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
                 }
             }
             PeerEvent::Announced { from, announced } => self.server.handle_announcement(from, announced),
-            PeerEvent::Message { from, message } => self.server.handle_peer(self.now(), from, message, &mut draw),
+            PeerEvent::Message { from, message } => {
+                let now = self.now();
+                self.meter.note_received(now, from.id, &message);
+                self.server.handle_peer(now, from, message, &mut draw);
+            }
             PeerEvent::LinkLost { peer, link } => self.server.handle_peer_link_lost(peer, link),
             PeerEvent::Inquired { id, address, answer } => {
                 self.server.handle_inquired(self.now(), Inquiry { id, address }, answer.as_ref());
@@ -332,11 +350,22 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
                 self.server.change_membership(now, waiter, request, now.after(timeout));
             }
             OwnRequest::Call(function) => self.server.with_service(function),
+            // The caller may have stopped waiting.
+            OwnRequest::Metrics(sender) => drop(sender.send(self.metrics(now))),
             OwnRequest::Wake { after, mut sender } => {
                 tokio::spawn(async move { tokio::time::timeout(after, sender.closed()).await });
             }
             OwnRequest::Stop => self.begin_stop(),
         }
+    }
+
+    fn metrics(&self, now: Instant) -> Metrics {
+        let is_connected =
+            |peer| self.links.get(&peer).is_some_and(|links| links.control.is_up() && links.bulk.is_up());
+        let mut metrics = self.meter.metrics(now, self.server.replica(), is_connected);
+        let links = self.links.values().flat_map(|links| [&links.control, &links.bulk]);
+        metrics.limits.extend(self.limits.list(self.clients.values().map(|client| client.unanswered), links));
+        metrics
     }
 
     fn handle_client_event(&mut self, event: ClientEvent) {
@@ -378,7 +407,11 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
     /// (§10.2.1).
     fn flush(&mut self) {
         loop {
-            let actions = self.server.flush(self.now());
+            let (now, applied) = (self.now(), self.server.replica().applied_index());
+            let actions = self.server.flush(now);
+            if self.server.replica().applied_index() > applied {
+                self.meter.note_apply(self.now().since(now));
+            }
             if actions.is_empty() {
                 break;
             }
@@ -387,7 +420,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
                 self.update_links(peers);
             }
             for (to, message) in messages {
-                self.send(to, &message);
+                self.send(now, to, &message);
             }
             for job in jobs {
                 self.submit(job);
@@ -424,6 +457,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
         let closed: Vec<NodeId> =
             self.links.extract_if(.., |id, links| !is_kept(id, links)).map(|(id, _)| id).collect();
         for peer in closed {
+            self.meter.remove_peer(peer);
             // Messages in flight on them are lost.
             for link in [LinkKind::Control, LinkKind::Bulk] {
                 self.server.handle_link_lost(self.now(), peer, link);
@@ -437,17 +471,20 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
         }
     }
 
-    fn send(&mut self, to: NodeId, message: &PeerMessage) {
+    fn send(&mut self, now: Instant, to: NodeId, message: &PeerMessage) {
         let Some(links) = self.links.get(&to) else {
             self.server.handle_send_failed(self.now(), to, message, SendError::NotConnected);
             return;
         };
+        let frame = message.to_frame();
+        let size_bytes = frame.size_bytes();
         let sent = match (message.link(), links.reached) {
-            (LinkKind::Control, Some(reached)) => links.control.try_send_to(reached, message.to_frame()),
+            (LinkKind::Control, Some(reached)) => links.control.try_send_to(reached, frame),
             // The link may be up, but the server does not know yet which process it reaches.
             (LinkKind::Control, None) => Err(SendError::NotConnected),
-            (LinkKind::Bulk, _) => links.bulk.try_send(message.to_frame()),
+            (LinkKind::Bulk, _) => links.bulk.try_send(frame),
         };
+        self.meter.note_sent(now, to, message, sent.is_ok().then_some(size_bytes));
         if let Err(why) = sent {
             self.server.handle_send_failed(self.now(), to, message, why);
         }
@@ -459,8 +496,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             Err(TrySendError::Full(job)) => {
                 let text = format!("{MAX_WAITING_JOBS} jobs are waiting for the disk; pausing until it catches up");
                 self.logger.warn(Subject::Node, text);
-                // A failed disk drops its end of the queue and reports the failure itself.
-                let _ = self.jobs.send(job);
+                self.wait_for_disk(&self.jobs, job);
             }
             Err(TrySendError::Disconnected(_)) => {}
         }
@@ -470,8 +506,16 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
     /// store or read at a time. A failed worker reports that itself.
     fn submit_snapshot_job(&mut self, job: SnapshotJob<M>) {
         if let Err(TrySendError::Full(job)) = self.snapshot_jobs.try_send(job) {
-            let _ = self.snapshot_jobs.send(job);
+            self.wait_for_disk(&self.snapshot_jobs, job);
         }
+    }
+
+    /// Blocks until a full queue takes `job`.
+    fn wait_for_disk<J>(&self, queue: &SyncSender<J>, job: J) {
+        self.is_waiting_for_disk.store(true, Ordering::Relaxed);
+        // A failed disk drops its end of the queue and reports the failure itself.
+        let _ = queue.send(job);
+        self.is_waiting_for_disk.store(false, Ordering::Relaxed);
     }
 
     fn send_replies(&mut self, replies: Replies) {

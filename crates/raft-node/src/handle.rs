@@ -3,6 +3,8 @@
 //! A node without a leader fails requests at once. The handle retries them when there is a new leader, until their
 //! deadline. The node's own timer ends the wait, so the caller needs no particular runtime.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
@@ -12,6 +14,7 @@ use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use crate::answer::{Failure, Leadership, Members};
 use crate::event::NodeEvent;
 use crate::machine::StateMachine;
+use crate::metrics::Metrics;
 use crate::replica::{MemberRequest, Replica, Status};
 use crate::service::{NoClients, Service, Waiter};
 
@@ -45,6 +48,7 @@ pub(crate) enum OwnRequest<M: StateMachine, S: Service<M>> {
         timeout: Duration,
     },
     Call(ServiceFunction<M, S>),
+    Metrics(oneshot::Sender<Metrics>),
     /// Drops `sender` after this time.
     Wake {
         after: Duration,
@@ -61,11 +65,17 @@ pub struct Handle<M: StateMachine, S: Service<M> = NoClients> {
     pub(crate) events: broadcast::WeakSender<NodeEvent>,
     /// The leader known to the node.
     pub(crate) leader: watch::Receiver<Option<Leadership>>,
+    pub(crate) is_waiting_for_disk: Arc<AtomicBool>,
 }
 
 impl<M: StateMachine, S: Service<M>> Clone for Handle<M, S> {
     fn clone(&self) -> Self {
-        Self { requests: self.requests.clone(), events: self.events.clone(), leader: self.leader.clone() }
+        Self {
+            requests: self.requests.clone(),
+            events: self.events.clone(),
+            leader: self.leader.clone(),
+            is_waiting_for_disk: Arc::clone(&self.is_waiting_for_disk),
+        }
     }
 }
 
@@ -181,6 +191,19 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     /// Returns the status of the node and the cluster; `None` if the node has stopped.
     pub async fn status(&self) -> Option<Status> {
         self.with_service(|_, replica| replica.status()).await
+    }
+
+    /// Returns what the node has measured, and its limits; `None` if it has stopped.
+    pub async fn metrics(&self) -> Option<Metrics> {
+        let (sender, receiver) = oneshot::channel();
+        self.requests.send(OwnRequest::Metrics(sender)).await.ok()?;
+        receiver.await.ok()
+    }
+
+    /// Returns whether the node responds to nothing because the queue of its disk is full. It continues with the disk.
+    #[must_use]
+    pub fn is_waiting_for_disk(&self) -> bool {
+        self.is_waiting_for_disk.load(Ordering::Relaxed)
     }
 
     /// Runs `function` on the node's thread, so it must be quick. A [`Service::turn`] follows. Returns `None` if the

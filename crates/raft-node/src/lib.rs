@@ -64,6 +64,8 @@ mod io;
 mod jobs;
 mod logging;
 mod machine;
+mod meter;
+pub mod metrics;
 mod monotonic_clock;
 mod node;
 mod os_random;

@@ -31,6 +31,7 @@ use crate::io::peer_links::PeerLinkRegistry;
 use crate::io::{log_writer, snapshot_worker};
 use crate::logging::Logger;
 use crate::machine::StateMachine;
+use crate::meter::Meter;
 use crate::monotonic_clock::MonotonicClock;
 use crate::os_random::draw;
 use crate::server::{Randomness, RecoveredServer, Server};
@@ -139,7 +140,8 @@ fn run<M: StateMachine, S: Service<M>>(
     let (requests, own_inbox) = mpsc::channel(INBOX_EVENTS);
     let (events, _) = broadcast::channel(EVENTS_KEPT);
     let (leader, known_leader) = watch::channel(None);
-    let handle = Handle { requests, events: events.downgrade(), leader: known_leader };
+    let handle =
+        Handle { requests, events: events.downgrade(), leader: known_leader, is_waiting_for_disk: Arc::default() };
     let (serving, dropped) = (TaskTracker::new(), CancellationToken::new());
     let peer_links = PeerLinkRegistry::default();
     let context = AcceptContext {
@@ -164,6 +166,9 @@ fn run<M: StateMachine, S: Service<M>>(
     link_options.silence_limit = config.election_timeout_max;
     let event_loop = EventLoop {
         server,
+        meter: Meter::new(config.heartbeat_interval),
+        limits: acceptor.limits(config),
+        is_waiting_for_disk: Arc::clone(&handle.is_waiting_for_disk),
         clock,
         logger,
         links: BTreeMap::new(),

@@ -32,9 +32,9 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// The limit at all addresses but the one that answered last, as that may answer again at any time.
 const ALTERNATIVE_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long the peer may read nothing of what is written.
-const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
+pub const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 /// A kernel may delay an acknowledgement by 200 ms.
-const SHORTEST_SILENCE_LIMIT: Duration = Duration::from_millis(300);
+pub const SHORTEST_SILENCE_LIMIT: Duration = Duration::from_millis(300);
 
 /// Opens a link that announces nothing. It ends when its sender is dropped. Must be called within a tokio runtime.
 #[must_use]

@@ -13,5 +13,7 @@ pub use crate::former_names::SendRefused;
 pub use config::{AnnouncementCheck, LinkAnnouncements, LinkConfig, LinkEvent, LinkOptions, WelcomeCheck};
 pub use decode::{DecodeError, decode};
 pub use encode::{encode, link_of};
-pub use link::{open_link, open_link_announcing, open_link_through, open_link_with};
-pub use queue::{LinkSender, Recipient, SendError};
+pub use link::{
+    SHORTEST_SILENCE_LIMIT, WRITE_TIMEOUT, open_link, open_link_announcing, open_link_through, open_link_with,
+};
+pub use queue::{LinkSender, MAX_QUEUED_BYTES, MAX_QUEUED_FRAMES, Recipient, SendError};

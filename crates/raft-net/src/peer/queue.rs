@@ -14,9 +14,9 @@ use crate::handshake::{Announcement, Welcome};
 
 /// The most frames in a queue. A node has up to 65,536 commands in progress, and may send a response to each in one
 /// step. The limit in bytes bounds the memory.
-const MAX_QUEUED_FRAMES: usize = 131_072;
+pub const MAX_QUEUED_FRAMES: usize = 131_072;
 /// The most bytes of frames in a queue. A single frame is accepted whatever its size.
-const MAX_QUEUED_BYTES: usize = 64 << 20;
+pub const MAX_QUEUED_BYTES: usize = 64 << 20;
 /// About how many bytes are written at once.
 pub(super) const MAX_WRITE_BYTES: usize = 1 << 20;
 
@@ -86,6 +86,18 @@ impl LinkSender {
     #[must_use]
     pub fn announced(&self) -> Announcement {
         *self.state.announced.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns whether the link is up.
+    #[must_use]
+    pub fn is_up(&self) -> bool {
+        self.state.connection.load(Ordering::Acquire) != DOWN
+    }
+
+    /// Returns the number of queued frames, and their size in bytes.
+    #[must_use]
+    pub fn queued(&self) -> (usize, usize) {
+        (self.frames.max_capacity() - self.frames.capacity(), self.state.queued_bytes.load(Ordering::Relaxed))
     }
 
     /// Queues a frame. Never waits.

@@ -11,7 +11,6 @@ use std::time::Duration;
 use raft_net::{AcceptLimits, Encrypting, Encryption, HandshakeRefusal, Stream};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime;
-use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout_at};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
@@ -19,6 +18,7 @@ use tracing::debug;
 
 use super::client_handle::ClientSlots;
 use super::handshake::{Arrival, Handshake, LoopEntry};
+use super::limits::{HandshakePermits, IoLimits};
 use super::network::{Incoming, Routed, Router};
 use super::open_files::ConnectionLimits;
 use crate::admission::Serves;
@@ -45,6 +45,7 @@ struct Shared {
     handshake_timeout: Duration,
     /// How many connections may be in their handshake at each of two addresses.
     max_handshakes: usize,
+    permits: Arc<HandshakePermits>,
     /// Empty while the node recovers.
     entry: OnceLock<LoopEntry>,
 }
@@ -71,6 +72,7 @@ impl Acceptor {
             slots: ClientSlots::new(limits.clients),
             handshake_timeout: config.limits.handshake_timeout,
             max_handshakes: limits.handshakes,
+            permits: Arc::default(),
             entry: OnceLock::new(),
         };
         Ok(Self { closing, shared: Arc::new(shared), runtime, thread: Some(thread) })
@@ -96,6 +98,10 @@ impl Acceptor {
         &self.shared.slots
     }
 
+    pub(crate) fn limits(&self, config: &NodeConfig) -> IoLimits {
+        IoLimits::new(config, self.shared.slots.clone(), Arc::clone(&self.shared.permits))
+    }
+
     /// Moves the handshakes of outgoing connections to this thread, too.
     pub(crate) fn offload(&self, encryption: Arc<dyn Encryption>) -> Arc<dyn Encryption> {
         Arc::new(Offloaded { encryption, runtime: self.runtime.clone() })
@@ -113,7 +119,7 @@ impl Drop for Acceptor {
 async fn accept_all(listener: TcpListener, serves: Serves, max_handshakes: usize, shared: Arc<Shared>) {
     // Each token is cancelled when its handshake is over, for whatever reason.
     let mut handshakes: VecDeque<CancellationToken> = VecDeque::new();
-    let permits = Arc::new(Semaphore::new(max_handshakes));
+    let permits = shared.permits.add(max_handshakes);
     loop {
         match listener.accept().await {
             Ok((stream, from)) => {

@@ -27,7 +27,7 @@ use crate::logging::Subject;
 /// The approximate size of one write.
 const WRITE_BYTES: usize = 64 << 10;
 /// How long a client may read nothing of what is written to it. Then it counts as gone.
-const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
+pub(super) const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// How many pushed frames may be queued for a client, besides one for each of its requests and one for each response. A
 /// service waits for earlier ones to be written before it sends that many ([`crate::Service::handle_pushed`]).

@@ -202,8 +202,8 @@ const IDLE: Duration = Duration::from_millis(5);
 /// How often a full disk is retried.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
-/// A completed job, or the error that ended the thread.
-pub(crate) type Report = Result<DiskCompletion, WriteError>;
+/// A completed job with the duration of its batch, or the error that ended the thread.
+pub(crate) type Report = Result<(DiskCompletion, Duration), WriteError>;
 
 /// The event loop's end of the disk thread.
 #[derive(Debug)]
@@ -248,7 +248,9 @@ fn work<D: Disk>(
         } else {
             retry_at = None;
         }
-        let done = match wait(jobs, &queue, is_marked, retry_at) {
+        let wakeup = wait(jobs, &queue, is_marked, retry_at);
+        let began = Instant::now();
+        let done = match wakeup {
             Wakeup::Job(first) => {
                 is_marked = false;
                 let mut batch = vec![first];
@@ -270,7 +272,7 @@ fn work<D: Disk>(
         }
         for done in done {
             // The jobs are done even if the loop has ended and takes no reports.
-            let _ = report.blocking_send(Ok(done));
+            let _ = report.blocking_send(Ok((done, began.elapsed())));
         }
     }
     if queue.waiting() > 0 { queue.retry(storage).map(drop) } else { storage.mark_idle() }

@@ -9,6 +9,7 @@ pub(crate) mod dial;
 pub(crate) mod event;
 mod frame_reader;
 pub(crate) mod handshake;
+pub(crate) mod limits;
 pub(crate) mod listeners;
 pub(crate) mod log_writer;
 pub(crate) mod network;

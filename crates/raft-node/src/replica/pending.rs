@@ -107,6 +107,10 @@ impl<W> Pending<W> {
         self.requests.len()
     }
 
+    pub(super) const fn reads(&self) -> usize {
+        self.counts.reads
+    }
+
     pub(super) fn has(&self, request: RequestId) -> bool {
         self.requests.contains_key(request)
     }

@@ -1,14 +1,17 @@
 //! The status of a replica and its cluster.
 
 use raft_core::{
-    ClusterId, ClusterTime, Configuration, LogIndex, LogPosition, Member, MemberRole, NodeId, Raft, RoleName, Term,
+    ClusterId, ClusterTime, Configuration, LogIndex, LogPosition, MAX_LEARNERS, MAX_VOTERS, Member, MemberRole, NodeId,
+    Raft, RoleName, Term,
 };
 
 use super::membership::is_unconfigured;
 use super::shared::Formed;
-use super::{LeaderChange, LevelBlocked, Replica, log_repair};
+use super::{LeaderChange, LevelBlocked, MAX_PENDING_READS, Replica, log_repair};
+use crate::answer::Members;
 use crate::counters::Counters;
 use crate::machine::{FeatureLevels, StateMachine};
+use crate::metrics::Limit;
 
 /// The status of a member.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -200,6 +203,26 @@ impl<M: StateMachine, W> Replica<M, W> {
     /// Counters since its start.
     pub const fn counters(&self) -> &Counters {
         &self.shared.counters
+    }
+
+    /// The limits of requests, log and membership, with their current use.
+    pub(crate) fn limits(&self) -> Vec<Limit> {
+        let (raft, config, counters) = (self.raft(), &self.shared.config.protocol, self.counters());
+        let members = Members::of(self.configuration().unwrap_or(&Configuration::default()));
+        let unsynced_writes = counters.writes_issued.saturating_sub(counters.writes_confirmed);
+        let mut limits = vec![
+            Limit::new("pending_reads", MAX_PENDING_READS).with_use(self.pending.reads()),
+            self.snapshots.copy_limit(self.shared.now),
+            Limit::new("voters", MAX_VOTERS).with_use(members.voters.len()),
+            Limit::new("learners", MAX_LEARNERS).with_use(members.learners.len()),
+            Limit::new("uncommitted_log_bytes", config.max_uncommitted_bytes)
+                .with_use(raft.map_or(0, Raft::uncommitted_bytes)),
+            Limit::new("unsynced_log_bytes", config.max_unsynced_bytes).with_use(raft.map_or(0, Raft::unsynced_bytes)),
+            Limit::new("unsynced_writes", config.max_unsynced_writes).with_use(unsynced_writes),
+            Limit::new("log_bytes", config.max_log_bytes).with_use(raft.map_or(0, |raft| raft.log().size_bytes())),
+        ];
+        limits.extend(self.requests.commands.limits());
+        limits
     }
 
     /// Cluster time, as estimated here. New sessions start at it.

@@ -11,6 +11,7 @@ use raft_core::{Instant, LogIndex, LogPosition, NodeId, ProposalRefusal, Term};
 use super::forwards::{Forwards, milliseconds};
 use super::load::Load;
 use crate::answer::{Answer, Failure};
+use crate::metrics::Limit;
 use crate::peer_message::PeerMessage;
 use crate::replica::pending::RequestId;
 use crate::replica::shared::Shared;
@@ -61,6 +62,15 @@ pub(in crate::replica) struct Commands {
 }
 
 impl Commands {
+    pub(in crate::replica) fn limits(&self) -> [Limit; 4] {
+        [
+            Limit::new("pending_writes", MAX_COMMANDS).with_use(self.load.commands),
+            Limit::new("pending_write_bytes", MAX_BYTES).with_use(self.load.bytes),
+            Limit::new("pending_keys", MAX_EFFORT).with_use(self.load.effort),
+            Limit::new("unapplied_keys", MAX_EFFORT_IN_LOG).with_use(self.effort_in_log),
+        ]
+    }
+
     /// Adds a command to the next batch. Returns `false` if a limit is reached.
     pub(super) fn admit(&mut self, command: Command) -> bool {
         let (ours, more) = (self.load, command.load);

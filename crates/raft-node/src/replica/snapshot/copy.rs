@@ -14,6 +14,7 @@ use crate::answer::{Answer, CopyCursor, Failure, StateCopy};
 use crate::event::NodeEvent;
 use crate::jobs::SnapshotJob;
 use crate::machine::StateMachine;
+use crate::metrics::Limit;
 use crate::replica::pending::RequestId;
 use crate::replica::shared::Shared;
 
@@ -45,6 +46,11 @@ impl Copies {
 }
 
 impl<M: StateMachine> Snapshots<M> {
+    pub(in crate::replica) fn copy_limit(&self, now: Instant) -> Limit {
+        Limit::new("backups", MAX_COPIED_SNAPSHOTS)
+            .with_use(self.copies.0.values().filter(|until| **until > now).count())
+    }
+
     /// Starts a copy of the state as it is, or as it was at index `covers` or later. If the latest snapshot is older, a
     /// new one is taken.
     pub(in crate::replica) fn begin_copy(&mut self, shared: &mut Shared, request: RequestId, covers: Option<LogIndex>) {
