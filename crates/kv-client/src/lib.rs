@@ -80,7 +80,7 @@ pub use kv_store::api::{
 };
 pub use kv_store::{
     Comparison, Details, Expiry, Item, LeaseChoice, LeaseId, LeaseInfo, LevelBlocker, LevelStatus, MemberAddresses,
-    Operation, OperationResult, Relation, Revision, Test, Transaction,
+    NodeStatistics, Operation, OperationResult, Relation, Revision, Test, Transaction,
 };
 pub use lock::Lock;
 pub use operations::{

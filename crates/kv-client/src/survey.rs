@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use kv_store::api::{Consistency, LeaderChange, NodeStatus, RequestBody, Response, ResponseBody};
-use kv_store::{Details, LevelStatus, Query, ReadOptions, Revision, StateHash};
+use kv_store::{Details, LevelStatus, NodeStatistics, Query, ReadOptions, Revision, StateHash};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
@@ -84,6 +84,16 @@ impl Client {
         let found = self.survey().await?;
         let details = feature_level(&found).map(|level| Details::default().with_feature_level(level));
         Ok(Detailed { found: summary(found), details })
+    }
+
+    /// The same with the main metrics of each node, by ID. Embedded nodes and those of earlier releases send none.
+    ///
+    /// # Errors
+    /// As [`Client::status`].
+    pub async fn status_with_statistics(&self) -> Result<(ClusterStatus, BTreeMap<u64, NodeStatistics>), Error> {
+        let mut found = self.survey().await?;
+        let statistics = found.iter_mut().filter_map(|(id, view)| Some((*id, *view.statistics.take()?))).collect();
+        Ok((summary(found), statistics))
     }
 
     /// Every node that responds, by ID.
@@ -192,9 +202,9 @@ impl Client {
         while let Some(response) = requests.join_next().await {
             match response {
                 Ok((address, Ok((ResponseBody::NodeStatus(status), details)))) => {
-                    let Details { members, feature_level, .. } = details.unwrap_or_default();
+                    let Details { members, feature_level, statistics, .. } = details.unwrap_or_default();
                     let peers = members.into_iter().map(|member| (member.id, member.peers)).collect();
-                    statuses.found.insert(status.id, View { address, status, peers, feature_level });
+                    statuses.found.insert(status.id, View { address, status, peers, feature_level, statistics });
                 }
                 Ok((
                     address,
@@ -251,6 +261,7 @@ struct View {
     peers: BTreeMap<u64, String>,
     /// As this node knows it; `None` if it is of the first release.
     feature_level: Option<LevelStatus>,
+    statistics: Option<Box<NodeStatistics>>,
 }
 
 /// The responses to a round of requests.

@@ -20,7 +20,7 @@ fn status(id: u64, term: u64, leader: Option<u64>, members: &[(u64, Option<&str>
             .map(|(id, address)| MemberAddress { id: *id, address: address.map(Into::into) })
             .collect(),
     };
-    View { address: format!("seed:{id}"), status, peers: BTreeMap::new(), feature_level: None }
+    View { address: format!("seed:{id}"), status, peers: BTreeMap::new(), feature_level: None, statistics: None }
 }
 
 fn found(views: Vec<View>) -> Found {

@@ -11,6 +11,7 @@ use crate::key::Key;
 use crate::limits::MAX_ANSWER_BYTES;
 use crate::machine::KvStore;
 use crate::query::{Found, Item};
+use crate::statistics::NodeStatistics;
 use crate::types::LeaseId;
 
 /// The most keys that are listed for one lease.
@@ -56,6 +57,8 @@ pub struct Details {
     pub members: Vec<MemberAddresses>,
     /// The cluster's feature level, as far as the responding node knows. Only with its status.
     pub feature_level: Option<LevelStatus>,
+    /// The main metrics of the responding node. Only with its status.
+    pub statistics: Option<Box<NodeStatistics>>,
 }
 
 /// A cluster's feature level: what all its members support, and use.
@@ -158,9 +161,10 @@ impl Details {
     #[must_use]
     pub fn from_payload(payload: &[u8]) -> Option<Self> {
         let ((expiries, lease_keys, members), later) = postcard::take_from_bytes(payload).ok()?;
-        // Earlier versions do not send this field.
-        let feature_level = postcard::from_bytes(later).unwrap_or_default();
-        Some(Self { expiries, lease_keys, members, feature_level })
+        // Earlier versions do not send these fields.
+        let (feature_level, later) = postcard::take_from_bytes(later).unwrap_or_default();
+        let statistics = postcard::from_bytes(later).unwrap_or_default();
+        Some(Self { expiries, lease_keys, members, feature_level, statistics })
     }
 }
 
@@ -208,7 +212,7 @@ impl KvStore {
 mod tests {
     use super::*;
 
-    /// Servers and clients before and after the feature level was added to the details.
+    /// Servers and clients before and after the feature level and the statistics were added to the details.
     #[test]
     fn details_with_fewer_or_more_fields_are_read() {
         let members = vec![MemberAddresses::new(1, "p:1".into(), Some("c:1".into()))];
@@ -218,8 +222,34 @@ mod tests {
 
         let level = LevelStatus::new(0, 1, vec![LevelBlocker::new(3, "held")]);
         let details = Details::of_members(members).with_feature_level(level);
+        let earlier = [&earlier[..], b"\x01\0\x01\x01\x03\x04held"].concat();
+        assert_eq!(Details::from_payload(&earlier).as_ref(), Some(&details));
+
+        let statistics = NodeStatistics {
+            incarnation: 1,
+            uptime_ms: 2,
+            not_ready: Some("a".into()),
+            writes: vec![(3, 4)],
+            reads: vec![(5, 6)],
+            fsyncs: vec![],
+            failed_requests: 7,
+            lag_entries: 8,
+            clients: 9,
+            watches: 10,
+            cpu_ms: 11,
+            resident_bytes: Some(12),
+            data_bytes: Some(13),
+            available_bytes: None,
+            keys: 14,
+            live_bytes: 15,
+            quota_bytes: Some(16),
+            history_bytes: 17,
+            max_history_bytes: 18,
+        };
+        let details = Details { statistics: Some(Box::new(statistics)), ..details };
         let payload = details.to_payload();
-        assert_eq!(payload[..], *[&earlier[..], b"\x01\0\x01\x01\x03\x04held"].concat());
+        let added = [1, 1, 2, 1, 1, b'a', 1, 3, 4, 1, 5, 6, 0, 7, 8, 9, 10, 11, 1, 12, 1, 13, 0, 14, 15, 1, 16, 17, 18];
+        assert_eq!(payload[..], *[&earlier[..], &added].concat());
         assert_eq!(Details::from_payload(&[&payload[..], b"\x07"].concat()), Some(details));
     }
 }

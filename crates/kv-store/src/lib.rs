@@ -81,6 +81,7 @@ mod query;
 mod reader;
 mod session;
 mod snapshot;
+mod statistics;
 mod store;
 mod transaction;
 mod types;
@@ -102,6 +103,7 @@ pub use query::{Answer, Found, Item, LeaseInfo, Query, RevisionError};
 pub use snapshot::{
     Damage, RestoringStore, SNAPSHOT_VERSION, SnapshotCheck, SnapshotCursor, SnapshotError, SnapshotSummary,
 };
+pub use statistics::NodeStatistics;
 pub use transaction::{Comparison, Operation, OperationResult, Relation, Test, Transaction};
 pub use types::{ClientId, LeaseId, Revision, Stamp, StateHash};
 

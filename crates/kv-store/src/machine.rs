@@ -319,6 +319,26 @@ impl KvStore {
         self.sessions.len()
     }
 
+    /// The size of the replies that all sessions keep, encoded.
+    pub const fn kept_bytes(&self) -> usize {
+        self.sessions.kept_bytes()
+    }
+
+    /// The limits of the sessions.
+    pub fn limits(&self) -> &Limits {
+        self.sessions.limits()
+    }
+
+    /// The quota in effect for [`Self::live_bytes`]; `None` if there is none.
+    pub const fn quota_bytes(&self) -> Option<u64> {
+        self.store.quota_bytes()
+    }
+
+    /// How many leases there are, those of single keys included.
+    pub fn lease_count(&self) -> usize {
+        self.store.leases().len()
+    }
+
     /// How many keys there are.
     pub fn key_count(&self) -> usize {
         self.store.len()

@@ -103,6 +103,10 @@ impl Sessions {
         self.by_client.len()
     }
 
+    pub(crate) const fn kept_bytes(&self) -> usize {
+        self.kept_bytes
+    }
+
     /// The limits of the store.
     pub(crate) fn limits(&self) -> &Limits {
         &self.limits

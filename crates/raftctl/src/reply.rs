@@ -7,6 +7,7 @@ use crate::failure::Exit;
 
 /// The answer to a request.
 #[derive(Clone, Debug, PartialEq)]
+#[expect(clippy::large_enum_variant, reason = "nearly every reply is the large one")]
 pub(crate) enum Reply {
     /// A released answer, and the details that it has no fields for.
     Answer(Answer, Details),

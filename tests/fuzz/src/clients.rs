@@ -105,7 +105,12 @@ fn check_codec(frame: &Frame) {
                 assert_eq!(Envelope::decode(&envelope.encode()), Ok(envelope), "an envelope");
             }
         }
-        FrameKind::Response => check_value::<Response>(&frame.header),
+        FrameKind::Response => {
+            check_value::<Response>(&frame.header);
+            if let Some(details) = kv_store::Details::from_payload(&frame.payload) {
+                assert_eq!(kv_store::Details::from_payload(&details.to_payload()), Some(details), "details");
+            }
+        }
         FrameKind::Push => {
             check_value::<Push>(&frame.header);
             check_value::<Vec<WatchEvent>>(&frame.payload);
