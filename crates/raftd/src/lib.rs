@@ -16,17 +16,20 @@
 //! | [`server`] | the running server: starts the node, handles signals |
 //! | `listener`, `tls` | one port for every protocol; the certificates |
 //! | [`service`], [`machine`] | client requests, watches and maintenance; the store as a state machine |
+//! | `http`, `metrics` | `/metrics` and the probes; the samples of the node behind them |
 //! | [`logging`] | the log, which never blocks the server |
 //! | `offline` | the tools for stopped nodes: `raftd log`, `replay`, `verify`, `restore`, `recover` |
 
 pub mod cli;
 pub mod config;
 pub mod exit;
+mod http;
 mod listener;
 mod log_options;
 pub mod logging;
 pub mod machine;
 mod memory;
+mod metrics;
 mod offline;
 mod output;
 mod reload;

@@ -27,6 +27,7 @@ use tokio_util::task::AbortOnDropHandle;
 use tracing::debug;
 
 pub(crate) use self::gateways::{Gateways, HttpConnection, ServeHttp};
+pub(crate) use self::pace::MAX_HANDSHAKES_PER_SECOND;
 use self::pace::Pacer;
 use self::policy::Proof;
 pub(crate) use self::policy::Restriction;

@@ -11,10 +11,12 @@ use tracing::{info, warn};
 
 use crate::config::{Config, HostPort};
 use crate::exit::RunError;
-use crate::listener::{Gateways, Listener, Statistics};
+use crate::http::{self, Routes};
+use crate::listener::{Gateways, Listener, ServeHttp, Statistics};
 use crate::logging;
 use crate::machine::KvMachine;
 use crate::memory;
+use crate::metrics::Monitor;
 use crate::service::{ClientService, ServiceLimits};
 use crate::signals::{Asked, Signals};
 use crate::systemd::ServiceManager;
@@ -94,10 +96,9 @@ async fn serve(config: &Config, tls: Tls, gateways: &Gateways, reload: impl Fn()
     let limits = service_limits(config);
     let machine = KvMachine::new().held_at(config.max_feature_level());
     tls.warnings().for_each(|warning| warn!("{warning}"));
-    let statistics = Arc::new(Statistics::default());
-    let listener =
-        Listener::new(config.network().clone(), tls, statistics, gateways.clone(), Box::new(|_| Box::pin(async {})));
-    let manager = ServiceManager::connect(|| true)
+    let (listener, monitor) = listener_with_http(config, tls, gateways)?;
+    let watched = Arc::clone(&monitor);
+    let manager = ServiceManager::connect(move || watched.is_live())
         .map_err(|error| RunError::failed_at("cannot start the thread for systemd", error))?;
     let mut starting =
         on_a_thread("raftd-start", move || start_with(listener.into_network()?, machine, node_config, limits))?;
@@ -114,6 +115,7 @@ async fn serve(config: &Config, tls: Tls, gateways: &Gateways, reload: impl Fn()
             }
         }
     };
+    monitor.attach(node.handle()).await;
     let address = config.listen().with_port(node.address().port());
     info!(node = config.id().as_u64(), listen = %address, data_dir = %config.data_dir().display(), "ready");
     print_ready(config.id(), address)?;
@@ -145,6 +147,16 @@ async fn serve(config: &Config, tls: Tls, gateways: &Gateways, reload: impl Fn()
             Ok(())
         }
     }
+}
+
+/// Creates the listener, and the monitor behind its HTTP routes.
+fn listener_with_http(config: &Config, tls: Tls, gateways: &Gateways) -> Result<(Listener, Arc<Monitor>), RunError> {
+    let statistics = Arc::new(Statistics::default());
+    let monitor = Monitor::start(config.data_dir(), Arc::clone(&statistics), tls.clone(), http::limits())
+        .map_err(|error| RunError::failed_at("cannot start the thread that measures disk space", error))?;
+    let routes = Arc::new(Routes::new(config, Arc::clone(&monitor)));
+    let serve: ServeHttp = Box::new(move |connection| Box::pin(http::serve(Arc::clone(&routes), connection)));
+    Ok((Listener::new(config.network().clone(), tls, statistics, gateways.clone(), serve), monitor))
 }
 
 /// Prints the `ready` line. A stalled reader or a full disk does not keep the server from serving.

@@ -10,13 +10,16 @@
 //! | `watch_requests`, `watch` | which watches this node serves, and which events they receive |
 //! | `members`, `backup` | the answers about members, and the pieces of a backup |
 //! | `maintenance` | what the leader proposes by itself |
+//! | `latencies`, `metrics` | what is measured |
 
 mod backup;
 mod context;
+pub(crate) mod latencies;
 mod lease_reads;
 mod limits;
 mod maintenance;
 mod members;
+mod metrics;
 mod reads;
 mod request;
 mod response;
@@ -27,12 +30,13 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use kv_store::api::{Consistency, Leadership, Request, RequestBody, RequestError, RequestErrorKind, ResponseBody};
-use kv_store::{Query, ReadOptions, RevisionError};
+use kv_store::{NodeStatistics, Query, ReadOptions, RevisionError};
 use raft_core::{Instant, NodeId};
 use raft_net::{Frame, FrameKind};
 use raft_node::{Answer, ConnectionId, Failure, Replies, Service};
 
 use self::context::{Context, Node};
+use self::latencies::{Latencies, Operation, Receipt};
 use self::lease_reads::LeaseReads;
 pub use self::limits::ServiceLimits;
 use self::maintenance::Maintenance;
@@ -54,6 +58,9 @@ pub struct ClientService {
     watches: WatchRequests,
     lease_reads: LeaseReads,
     maintenance: Maintenance,
+    latencies: Latencies,
+    /// What is sent with the status; `None` in a node that is not monitored.
+    statistics: Option<Box<NodeStatistics>>,
     /// How many keys the last read examined.
     last_effort: usize,
 }
@@ -67,6 +74,8 @@ impl ClientService {
             watches: WatchRequests::new(limits.unwritten_bytes),
             lease_reads: LeaseReads::default(),
             maintenance: Maintenance::default(),
+            latencies: Latencies::default(),
+            statistics: None,
             last_effort: 1,
         }
     }
@@ -105,9 +114,7 @@ impl ClientService {
                     context.node.read(Waiting::Client(request), deadline);
                 }
             }
-            RequestBody::NodeStatus => {
-                members::reply(&request, ResponseBody::NodeStatus(members::node_status(context.node)), context);
-            }
+            RequestBody::NodeStatus => members::reply_status(&request, self.statistics.clone(), context),
             RequestBody::TransferLeadership { to } => {
                 let to = to.map(|id| NodeId::new(id).ok_or_else(|| request_error(Failure::NotAVoter))).transpose()?;
                 context.node.transfer(now, Waiting::Client(request), to, deadline);
@@ -222,11 +229,13 @@ impl Service<KvMachine> for ClientService {
         let timeout = Duration::from_millis(timeout_ms.into()).min(MAX_TIMEOUT);
         let is_write = matches!(body, RequestBody::Write);
         let options = if is_write { ReadOptions::default() } else { ReadOptions::from_payload(&frame.payload) };
-        let request = ClientRequest::new(now, id, timeout, options);
-        let mut context = Context { now, node, replies };
+        let receipt = Receipt { operation: Operation::of(&body), at: now };
+        let request = ClientRequest::new(receipt, id, timeout, options);
+        let mut context = Context::new(now, node, replies);
         if let Err(error) = self.handle_request(request, body, frame.payload, &mut context) {
             context.reply(id, Err(error));
         }
+        context.record_response(receipt, &mut self.latencies);
     }
 
     fn handle_answer(
@@ -245,10 +254,11 @@ impl Service<KvMachine> for ClientService {
         // An overloaded node does not read for clients that have stopped waiting.
         let is_late = answer == Answer::ReadReady && now > request.deadline;
         let answer = if is_late { Answer::Failed(Failure::Timeout) } else { answer };
-        let (id, mut context) = (request.id, Context { now, node, replies });
+        let (id, receipt, mut context) = (request.id, request.receipt, Context::new(now, node, replies));
         if let Err(error) = self.complete(request, answer, &mut context) {
             context.reply(id, Err(error));
         }
+        context.record_response(receipt, &mut self.latencies);
     }
 
     fn last_effort(&self) -> usize {
@@ -269,9 +279,9 @@ impl Service<KvMachine> for ClientService {
     }
 
     fn turn(&mut self, now: Instant, node: &mut Node<'_>, replies: &mut Replies) -> bool {
-        let mut context = Context { now, node, replies };
+        let mut context = Context::new(now, node, replies);
         self.watches.advance(&mut context);
-        let has_requested = self.lease_reads.confirm(&mut context);
+        let has_requested = self.lease_reads.confirm(&mut self.latencies, &mut context);
         self.maintenance.propose_due(now, &self.limits.policy, context.node) || has_requested
     }
 

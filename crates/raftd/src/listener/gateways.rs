@@ -20,7 +20,6 @@ const NICER_BY: i32 = 10;
 const DRAIN_LIMIT: Duration = Duration::from_secs(2);
 
 /// A connection that speaks HTTP.
-#[expect(dead_code, reason = "HTTP has no routes yet")]
 pub(crate) struct HttpConnection {
     pub(crate) stream: Stream,
     pub(crate) is_http2: bool,

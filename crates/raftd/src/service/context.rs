@@ -6,6 +6,7 @@ use kv_store::api::{NodeAddress, RequestError, ResponseBody};
 use raft_core::Instant;
 use raft_node::{Access, Replies};
 
+use super::latencies::{Latencies, Outcome, Receipt};
 use super::request::{RequestId, Waiting};
 use super::response::response;
 use crate::machine::KvMachine;
@@ -17,9 +18,22 @@ pub(super) struct Context<'a, 'n> {
     pub(super) now: Instant,
     pub(super) node: &'a mut Node<'n>,
     pub(super) replies: &'a mut Replies,
+    /// That of the last response.
+    outcome: Option<Outcome>,
 }
 
-impl Context<'_, '_> {
+impl<'a, 'n> Context<'a, 'n> {
+    pub(super) const fn new(now: Instant, node: &'a mut Node<'n>, replies: &'a mut Replies) -> Self {
+        Self { now, node, replies, outcome: None }
+    }
+
+    /// Records the latency of the request that was just handled, if it has received its response.
+    pub(super) fn record_response(&mut self, receipt: Receipt, latencies: &mut Latencies) {
+        if let Some(outcome) = self.outcome.take() {
+            latencies.record(receipt, outcome, self.now);
+        }
+    }
+
     pub(super) fn store(&self) -> &KvStore {
         self.node.machine().store()
     }
@@ -30,6 +44,7 @@ impl Context<'_, '_> {
 
     /// Replies with the details that the client asked for.
     pub(super) fn reply_with(&mut self, id: RequestId, body: Result<ResponseBody, RequestError>, details: Bytes) {
+        self.outcome = Some(Outcome::of(&body));
         let leader = self.node.leader_address();
         let leader = leader.map(|(id, address)| NodeAddress { id: id.as_u64(), address: address.to_owned() });
         self.replies.frames.push(response(id, leader, body, details));

@@ -9,6 +9,7 @@ use kv_store::api::Consistency;
 use raft_core::Term;
 
 use super::context::Context;
+use super::latencies::Latencies;
 use super::reads::{ReadResult, request_read};
 use super::request::{ClientRequest, Read};
 
@@ -46,7 +47,7 @@ impl LeaseReads {
 
     /// Sends the results if the lease is still valid at `context.now`, which was read after them. Returns whether any
     /// read became a linearizable one.
-    pub(super) fn confirm(&mut self, context: &mut Context<'_, '_>) -> bool {
+    pub(super) fn confirm(&mut self, latencies: &mut Latencies, context: &mut Context<'_, '_>) -> bool {
         if self.unconfirmed.is_empty() {
             return false;
         }
@@ -56,6 +57,7 @@ impl LeaseReads {
         for LeaseRead { request, result, term } in std::mem::take(&mut self.unconfirmed) {
             if holds == Some(term) {
                 result.reply(request.id, context);
+                context.record_response(request.receipt, latencies);
             } else {
                 request_read(request, Consistency::Lease, context.node);
                 has_requested = true;

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use kv_store::api::{
     LeaderChange, MemberAddress, MemberChange, Members, NodeStatus, RequestError, RequestErrorKind, ResponseBody,
 };
-use kv_store::{Details, LevelBlocker, LevelStatus, MemberAddresses};
+use kv_store::{Details, LevelBlocker, LevelStatus, MemberAddresses, NodeStatistics};
 use raft_core::{Configuration, NodeId, RoleName};
 use raft_node::{LevelBlocked, MemberRequest, MemberRole, Status};
 
@@ -16,6 +16,24 @@ use super::response::rejection;
 pub(super) fn reply(request: &ClientRequest, body: ResponseBody, context: &mut Context<'_, '_>) {
     let details = if request.options.details { details(context.node).to_payload() } else { Bytes::new() };
     context.reply_with(request.id, Ok(body), details);
+}
+
+/// Replies with this node's status. Its details also have the `statistics`.
+pub(super) fn reply_status(
+    request: &ClientRequest,
+    statistics: Option<Box<NodeStatistics>>,
+    context: &mut Context<'_, '_>,
+) {
+    let details = request.options.details.then(|| {
+        let mut details = details(context.node);
+        details.statistics = statistics;
+        details.to_payload()
+    });
+    context.reply_with(
+        request.id,
+        Ok(ResponseBody::NodeStatus(node_status(context.node))),
+        details.unwrap_or_default(),
+    );
 }
 
 fn details(node: &Node<'_>) -> Details {
@@ -56,7 +74,7 @@ pub(super) fn body(members: raft_node::Members, node: &Node<'_>) -> Members {
     }
 }
 
-pub(super) fn node_status(node: &Node<'_>) -> NodeStatus {
+fn node_status(node: &Node<'_>) -> NodeStatus {
     let status: Status = node.status();
     let address = |id| node.replica.client_address(id).map(str::to_owned);
     NodeStatus {

@@ -6,6 +6,8 @@ use kv_store::{Query, ReadOptions, Revision};
 use raft_core::Instant;
 use raft_node::ConnectionId;
 
+use super::latencies::Receipt;
+
 /// A request. A watch has the ID of the request that started it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct RequestId {
@@ -27,6 +29,7 @@ pub enum Waiting {
 #[derive(Debug)]
 pub struct ClientRequest {
     pub(super) id: RequestId,
+    pub(super) receipt: Receipt,
     pub(super) deadline: Instant,
     /// Before the deadline, so that the client still receives the reason of a timeout.
     pub(super) early_deadline: Instant,
@@ -38,9 +41,9 @@ pub struct ClientRequest {
 }
 
 impl ClientRequest {
-    pub(super) fn new(now: Instant, id: RequestId, timeout: Duration, options: ReadOptions) -> Self {
-        let (deadline, early_deadline) = (now.after(timeout), now.after(timeout * 9 / 10));
-        Self { id, deadline, early_deadline, read: None, seen: None, options }
+    pub(super) fn new(receipt: Receipt, id: RequestId, timeout: Duration, options: ReadOptions) -> Self {
+        let (deadline, early_deadline) = (receipt.at.after(timeout), receipt.at.after(timeout * 9 / 10));
+        Self { id, receipt, deadline, early_deadline, read: None, seen: None, options }
     }
 }
 

@@ -23,6 +23,7 @@ use kv_store::api::{Push, PushBody, RequestError, RequestErrorKind, WatchEvent};
 use kv_store::{KvStore, Revision};
 use raft_core::Instant;
 use raft_net::{Frame, FrameKind};
+use raft_node::metrics::Limit;
 use raft_node::{ConnectionId, Replies};
 
 use self::backlog::Backlogs;
@@ -116,6 +117,10 @@ impl Watches {
     /// Returns the number of watches, pending ones included.
     pub(super) fn len(&self) -> usize {
         self.watches.len() + self.pending.len()
+    }
+
+    pub(super) fn limits(&self) -> impl Iterator<Item = Limit> {
+        self.backlogs.limits().into_iter().chain([Limit::new("watches", MAX_WATCHES).with_use(self.len())])
     }
 
     /// Returns whether there is such a watch, pending or not.

@@ -6,6 +6,7 @@ use bytes::Bytes;
 use kv_store::Revision;
 use kv_store::api::{RequestError, RequestErrorKind, ResponseBody};
 use raft_core::Instant;
+use raft_node::metrics::Limit;
 use raft_node::{ConnectionId, Replies};
 
 use super::context::Context;
@@ -47,7 +48,7 @@ impl WatchRequests {
         if self.watches.contains(id) {
             return Err(rejection(RequestErrorKind::Invalid, "a request with this ID is in progress".to_owned()));
         }
-        let Context { now, node, replies } = context;
+        let Context { now, node, replies, .. } = context;
         let store = node.machine().store();
         match from {
             // The history is the same on every node, so the leader is not asked.
@@ -66,7 +67,7 @@ impl WatchRequests {
 
     /// The leader has confirmed the current revision for a pending watch.
     pub(super) fn start_pending(&mut self, id: RequestId, context: &mut Context<'_, '_>) -> Result<(), RequestError> {
-        let Context { now, node, replies } = context;
+        let Context { now, node, replies, .. } = context;
         if !self.watches.start_pending(*now, id, node.machine().store(), replies)? {
             context.reply(id, Ok(ResponseBody::Unwatched));
         }
@@ -99,7 +100,7 @@ impl WatchRequests {
 
     /// Sends new events, and cancels the watches that cannot continue.
     pub(super) fn advance(&mut self, context: &mut Context<'_, '_>) {
-        let Context { now, node, replies } = context;
+        let Context { now, node, replies, .. } = context;
         for (id, error) in self.watches.advance(*now, node.machine().store(), replies) {
             context.reply(id, Err(error));
         }
@@ -113,6 +114,10 @@ impl WatchRequests {
             let cancelled = self.watches.remove_all().into_iter();
             context.replies.frames.extend(cancelled.map(|id| response(id, None, Err(no_leader()), Bytes::new())));
         }
+    }
+
+    pub(super) fn limits(&self) -> impl Iterator<Item = Limit> {
+        self.watches.limits()
     }
 
     pub(super) fn next_wakeup(&self) -> Option<Instant> {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use raft_node::ConnectionId;
+use raft_node::metrics::Limit;
 
 /// The maximum number of unwritten frames per connection, however small: less than the node keeps for one.
 pub(super) const MAX_UNWRITTEN_FRAMES: usize = 512;
@@ -22,6 +23,14 @@ pub(super) struct Backlogs {
 impl Backlogs {
     pub(super) const fn new(max_unwritten_bytes: usize) -> Self {
         Self { max_unwritten_bytes, connections: BTreeMap::new() }
+    }
+
+    pub(super) fn limits(&self) -> [Limit; 2] {
+        let most = |of: fn(&Backlog) -> usize| self.connections.values().map(of).max().unwrap_or(0);
+        [
+            Limit::new("unsent_event_bytes", self.max_unwritten_bytes).with_use(most(|backlog| backlog.size_bytes)),
+            Limit::new("unsent_event_frames", MAX_UNWRITTEN_FRAMES).with_use(most(|backlog| backlog.frames)),
+        ]
     }
 
     pub(super) fn has_room(&self, connection: ConnectionId) -> bool {

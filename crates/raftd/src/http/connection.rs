@@ -1,0 +1,111 @@
+//! Serves one connection, within limits.
+//!
+//! No route reads a request's body, so a body takes no more memory than the connection's buffer.
+
+use std::convert::Infallible;
+use std::pin::{Pin, pin};
+use std::sync::Arc;
+use std::time::Duration;
+
+use hyper::Request;
+use hyper::body::Incoming;
+use hyper::server::conn::{http1, http2};
+use hyper::service::service_fn;
+use hyper_util::rt::{TokioExecutor, TokioIo};
+use raft_node::metrics::Limit;
+use tokio::sync::Notify;
+use tokio::time::{sleep, timeout};
+use tokio_util::sync::CancellationToken;
+use tracing::debug;
+
+use super::routes::{Client, Routes};
+use crate::listener::HttpConnection;
+
+/// The maximum size of a request's line and headers. Beyond it the response is 431.
+const MAX_HEADER_BYTES: u32 = 16 << 10;
+/// The maximum number of concurrent requests of an HTTP/2 connection. The client delays further ones.
+const MAX_STREAMS: u32 = 16;
+/// How much of request bodies an HTTP/2 client may send: the protocol's initial window.
+const WINDOW_BYTES: u32 = 65_535;
+/// The time for the headers of the first request.
+pub(super) const FIRST_REQUEST_LIMIT: Duration = Duration::from_secs(10);
+/// The time from one request to the next: longer than the interval of a scraper. It also ends clients that send or read
+/// slowly.
+pub(super) const IDLE_LIMIT: Duration = Duration::from_secs(120);
+/// The lifetime of a connection. Without it an HTTP/2 client could hold unread responses while it sends new requests.
+pub(super) const AGE_LIMIT: Duration = Duration::from_secs(300);
+/// The time for pending requests once a connection is shut down.
+pub(super) const DRAIN_LIMIT: Duration = Duration::from_secs(3);
+
+pub(crate) fn limits() -> Vec<Limit> {
+    vec![
+        Limit::new("http_header_bytes", MAX_HEADER_BYTES),
+        Limit::new("http_streams", MAX_STREAMS),
+        Limit::of_time("http_first_request_seconds", FIRST_REQUEST_LIMIT),
+        Limit::of_time("http_idle_seconds", IDLE_LIMIT),
+        Limit::of_time("http_connection_seconds", AGE_LIMIT),
+    ]
+}
+
+/// Serves the requests of a connection until it ends.
+pub(crate) async fn serve(routes: Arc<Routes>, connection: HttpConnection) {
+    let HttpConnection { stream, is_http2, caller, probes_only, stopping } = connection;
+    let requested = Notify::new();
+    let service = service_fn(|request: Request<Incoming>| {
+        requested.notify_one();
+        let client = Client { is_encrypted: caller.is_encrypted, probes_only, stopping: stopping.clone() };
+        let (routes, (request, _body)) = (Arc::clone(&routes), request.into_parts());
+        async move { Ok::<_, Infallible>(routes.respond(&request, &client).await) }
+    });
+    let (stream, end) = (TokioIo::new(stream), wait_for_end(&requested, probes_only.is_none(), &stopping));
+    let served = if is_http2 {
+        let connection = http2::Builder::new(TokioExecutor::new())
+            .max_header_list_size(MAX_HEADER_BYTES)
+            .max_concurrent_streams(MAX_STREAMS)
+            .initial_stream_window_size(WINDOW_BYTES)
+            .initial_connection_window_size(WINDOW_BYTES)
+            .serve_connection(stream, service);
+        run_until(end, connection, http2::Connection::graceful_shutdown).await
+    } else {
+        let connection = http1::Builder::new()
+            .max_header_size(MAX_HEADER_BYTES as usize)
+            .max_buf_size(MAX_HEADER_BYTES as usize)
+            .keep_alive(probes_only.is_none())
+            .header_read_timeout(None)
+            // `printf 'GET ..' | nc` closes its half before the response.
+            .half_close(true)
+            .serve_connection(stream, service);
+        run_until(end, connection, http1::Connection::graceful_shutdown).await
+    };
+    if let Err(error) = served {
+        debug!(from = ?caller.address, "an HTTP connection failed: {error}");
+    }
+}
+
+/// Runs `connection`, and shuts it down gracefully at `end`.
+async fn run_until<C: Future<Output = hyper::Result<()>>>(
+    end: impl Future<Output = ()>,
+    connection: C,
+    shut_down: fn(Pin<&mut C>),
+) -> hyper::Result<()> {
+    let mut connection = pin!(connection);
+    tokio::select! {
+        served = &mut connection => return served,
+        () = end => shut_down(connection.as_mut()),
+    }
+    timeout(DRAIN_LIMIT, connection).await.unwrap_or(Ok(()))
+}
+
+/// Returns when the connection has to be shut down.
+async fn wait_for_end(requested: &Notify, is_kept_alive: bool, stopping: &CancellationToken) {
+    // Also a stopping server responds to the first request, so that a probe learns the reason.
+    if timeout(FIRST_REQUEST_LIMIT, requested.notified()).await.is_err() || !is_kept_alive {
+        return;
+    }
+    let idle = async { while timeout(IDLE_LIMIT, requested.notified()).await.is_ok() {} };
+    tokio::select! {
+        () = idle => {}
+        () = sleep(AGE_LIMIT) => {}
+        () = stopping.cancelled() => {}
+    }
+}

@@ -1,0 +1,134 @@
+//! The metrics and the health of the running server.
+//!
+//! One task samples the node. Scrapes, probes and `raftctl top` all read its samples, so they agree with each other,
+//! and the event loop does not notice how many there are.
+//!
+//! | file | decides |
+//! |---|---|
+//! | `sampler` | when the event loop is asked, and whether it is live |
+//! | `node`, `system` | what is read from the node, and from the operating system |
+//! | `readiness` | whether the node is ready |
+//! | `catalog`, `families` | the names of the metrics, and their text |
+//! | `statistics` | what `raftctl top` receives |
+
+mod catalog;
+mod families;
+mod node;
+mod readiness;
+mod sampler;
+mod statistics;
+mod system;
+
+use std::io;
+use std::path::Path;
+use std::sync::{Arc, OnceLock};
+
+use bytes::Bytes;
+use raft_node::metrics::Limit;
+
+pub(crate) use self::families::Format;
+use self::node::{NodeHandle, NodeSample};
+pub(crate) use self::readiness::Check;
+use self::sampler::{Missing, Sampler};
+use self::system::System;
+use crate::listener::Statistics;
+use crate::tls::Tls;
+
+/// The version of this program.
+pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+/// Observes one server, from before its recovery until its end.
+pub(crate) struct Monitor {
+    sampler: Sampler<Sample>,
+    node: OnceLock<NodeHandle>,
+    system: System,
+    listener: Arc<Statistics>,
+    tls: Tls,
+    /// The limits that neither the node nor the listener knows.
+    limits: Vec<Limit>,
+}
+
+/// The node at one moment, and the texts that the first scrape makes of it.
+struct Sample {
+    node: Result<NodeSample, Missing>,
+    open_metrics: OnceLock<Bytes>,
+    prometheus: OnceLock<Bytes>,
+}
+
+impl From<Result<NodeSample, Missing>> for Sample {
+    fn from(node: Result<NodeSample, Missing>) -> Self {
+        Self { node, open_metrics: OnceLock::new(), prometheus: OnceLock::new() }
+    }
+}
+
+impl Monitor {
+    /// Starts sampling, in a task of the current runtime.
+    pub(crate) fn start(
+        data_dir: &Path,
+        listener: Arc<Statistics>,
+        tls: Tls,
+        limits: Vec<Limit>,
+    ) -> io::Result<Arc<Self>> {
+        let monitor = Arc::new(Self {
+            sampler: Sampler::new(Sample::from(Err(Missing::Recovering))),
+            node: OnceLock::new(),
+            system: System::start(data_dir)?,
+            listener,
+            tls,
+            limits,
+        });
+        let this = Arc::clone(&monitor);
+        tokio::spawn(async move {
+            let is_waiting_for_disk = || this.node.get().is_some_and(NodeHandle::is_waiting_for_disk);
+            this.sampler.run(|| this.sample_node(), is_waiting_for_disk).await;
+        });
+        Ok(monitor)
+    }
+
+    /// Observes the node, now that it has recovered. Returns after the first sample of it.
+    pub(crate) async fn attach(&self, node: NodeHandle) {
+        self.node.get_or_init(|| node);
+        self.sampler.fresh().await;
+    }
+
+    /// Whether the event loop runs, or has a reason not to that a restart would not remove: recovery, or a disk stall.
+    pub(crate) fn is_live(&self) -> bool {
+        self.sampler.is_live()
+    }
+
+    /// Runs the checks of readiness.
+    pub(crate) async fn readiness(&self) -> Vec<Check> {
+        readiness::checks(self.sampler.fresh().await.node.as_ref())
+    }
+
+    /// Returns the metrics. They include everything that the node did before this call.
+    pub(crate) async fn scrape(&self, format: Format) -> Bytes {
+        let sample = self.sampler.fresh().await;
+        let text = match format {
+            Format::OpenMetrics => &sample.open_metrics,
+            Format::Prometheus => &sample.prometheus,
+        };
+        let families = || {
+            catalog::all(sample.node.as_ref(), self.is_live(), &self.system, &self.listener, &self.tls, &self.limits)
+        };
+        text.get_or_init(|| families().encode(format).into()).clone()
+    }
+
+    /// The cluster's feature level at the latest sample.
+    pub(crate) fn feature_level(&self) -> Option<u32> {
+        self.sampler.latest().node.as_ref().ok().map(|node| node.feature_level)
+    }
+
+    /// The members' addresses for clients at the latest sample.
+    pub(crate) fn member_addresses(&self) -> Arc<[String]> {
+        self.sampler.latest().node.as_ref().map(|node| Arc::clone(&node.member_addresses)).unwrap_or_default()
+    }
+
+    async fn sample_node(&self) -> Result<NodeSample, Missing> {
+        let node = self.node.get().ok_or(Missing::Recovering)?;
+        let sample = NodeSample::take(node).await.ok_or(Missing::Stopped)?;
+        let statistics = statistics::of(&sample, &self.system);
+        node.with_service(|service, _| service.set_statistics(statistics)).await.ok_or(Missing::Stopped)?;
+        Ok(sample)
+    }
+}

@@ -1,0 +1,179 @@
+//! Every metric, with its name and meaning. `docs/monitoring.md` lists the same ones.
+//!
+//! Where etcd has the same metric, its name and labels are used, with `raftd_` for `etcd_` and `etcd_debugging_`.
+
+use std::sync::atomic::Ordering;
+
+use raft_node::MemberRole;
+use raft_node::metrics::Limit;
+
+use super::families::Families;
+use super::node::NodeSample;
+use super::sampler::Missing;
+use super::system::{self, System};
+use super::{VERSION, readiness};
+use crate::listener::{MAX_HANDSHAKES_PER_SECOND, Statistics, max_foreign_connections};
+use crate::service::latencies::Outcome;
+use crate::tls::Tls;
+
+/// Without a sample of the node its metrics are absent: old values would hide the fault.
+pub(super) fn all(
+    node: Result<&NodeSample, &Missing>,
+    is_live: bool,
+    system: &System,
+    listener: &Statistics,
+    tls: &Tls,
+    other_limits: &[Limit],
+) -> Families {
+    let (mut all, mut limits) = (Families::default(), other_limits.to_vec());
+    all.gauge("raftd_server_version", "The version of the server.").by("server_version", [(VERSION, true)]);
+    all.gauge("raftd_server_is_live", "Whether /livez passes.").set(is_live);
+    all.gauge("raftd_server_is_ready", "Whether /readyz passes.").set(readiness::first_failure(node).is_none());
+    if let Ok(node) = node {
+        leadership(&mut all, node);
+        replication(&mut all, node);
+        requests(&mut all, node);
+        store(&mut all, node);
+        disk(&mut all, node);
+        peers(&mut all, node);
+        limits.extend(&node.metrics.limits);
+        let max_http = max_foreign_connections(node.limit("clients").bound as usize);
+        limits.push(
+            Limit::new("http_connections", max_http).with_use(listener.http.plaintext() + listener.http.encrypted()),
+        );
+    }
+    limits.push(Limit::new("tls_handshakes_per_second", MAX_HANDSHAKES_PER_SECOND));
+    connections(&mut all, listener, tls);
+    process(&mut all, &mut limits, system);
+    all.gauge("raftd_limit", "The bound of each limit.")
+        .by("limit", limits.iter().map(|limit| (limit.name, limit.bound)));
+    all.gauge("raftd_limit_used", "The current use of each limit that has one.")
+        .by("limit", limits.iter().filter_map(|limit| Some((limit.name, limit.used?))));
+    all
+}
+
+fn leadership(all: &mut Families, NodeSample { status, metrics, feature_level, .. }: &NodeSample) {
+    let role = status.members.iter().find(|member| member.id == status.id).and_then(|own| own.standing.as_ref());
+    all.gauge("raftd_server_id", "The node ID.").by("server_id", [(status.id.as_u64(), true)]);
+    all.gauge("raftd_server_has_leader", "Whether the node knows a leader.").set(status.leader.is_some());
+    all.gauge("raftd_server_is_leader", "Whether the node is the leader.").set(status.leader == Some(status.id));
+    all.gauge("raftd_server_is_learner", "Whether the node is a learner.")
+        .set(matches!(role, Some(MemberRole::Learner { .. })));
+    all.gauge("raftd_server_term", "The current term.").set(status.term.0);
+    all.gauge("raftd_server_feature_level", "The feature level of the cluster.").set(u64::from(*feature_level));
+    all.counter("raftd_server_leader_changes_seen_total", "Terms in which the node has known a leader.")
+        .set(metrics.leader_changes);
+    all.counter("raftd_server_elections_started_total", "Elections in which the node was a candidate.")
+        .set(status.counters.elections_started);
+    all.counter("raftd_server_heartbeat_send_failures_total", "Heartbeats sent more than one interval late.")
+        .set(metrics.late_heartbeats);
+}
+
+fn replication(all: &mut Families, node: &NodeSample) {
+    let NodeSample { status, metrics, .. } = node;
+    let counters = &status.counters;
+    all.counter("raftd_server_proposals_committed_total", "The commit index.").set(status.commit_index.0);
+    all.counter("raftd_server_proposals_applied_total", "The applied index.").set(status.applied_index.0);
+    all.gauge("raftd_server_proposals_pending", "Writes in progress.").set(node.used("pending_writes"));
+    all.counter("raftd_server_proposals_failed_total", "Writes rejected before they reached the log.")
+        .set(counters.proposals_refused);
+    all.counter("raftd_server_proposals_forwarded_total", "Writes forwarded to the leader.")
+        .set(counters.proposals_forwarded);
+    all.gauge("raftd_server_lag_entries", "Entries known to be committed, and not applied here.")
+        .set(metrics.lag_entries);
+    all.histogram("raftd_server_apply_duration_seconds", "Time to apply one batch of entries.").set(&metrics.apply);
+    all.counter("raftd_server_snapshots_taken_total", "Snapshots of the node's own state.")
+        .set(counters.snapshots_taken);
+    all.counter("raftd_server_snapshots_installed_total", "Snapshots received from a leader.")
+        .set(counters.snapshots_installed);
+    all.gauge("raftd_server_is_quarantined", "Whether the state diverges from the majority.")
+        .set(status.is_quarantined);
+    all.counter("raftd_server_quarantines_total", "Times the state diverged from the majority.")
+        .set(counters.quarantines);
+}
+
+fn requests(all: &mut Families, NodeSample { latencies, .. }: &NodeSample) {
+    let durations =
+        all.histogram("raftd_server_request_duration_seconds", "Time from a client's request to its response.");
+    // Most combinations never occur, and each has 25 series.
+    for (operation, outcome, histogram) in latencies.iter() {
+        if outcome == Outcome::Ok || histogram.count() > 0 {
+            durations.add(&[("operation", operation.name()), ("outcome", outcome.name())], histogram);
+        }
+    }
+    // These exist from the start, so that `rate` sees the first failure.
+    let count = |wanted| latencies.iter().filter(move |(_, outcome, _)| *outcome == wanted).map(|(.., of)| of.count());
+    all.counter("raftd_server_requests_total", "Requests of clients that have a response.")
+        .by("outcome", Outcome::ALL.map(|outcome| (outcome.name(), count(outcome).sum::<u64>())));
+}
+
+fn store(all: &mut Families, node: &NodeSample) {
+    all.gauge("raftd_mvcc_keys", "Keys in the store.").set(node.keys);
+    all.gauge("raftd_mvcc_current_revision", "The latest revision.").set(node.revision);
+    all.gauge("raftd_mvcc_compact_revision", "The oldest revision that can be read.").set(node.oldest_revision);
+    all.gauge("raftd_mvcc_db_total_size_in_bytes", "Size of the keys and values, as the quota counts it.")
+        .set(node.used("quota_bytes"));
+    all.gauge("raftd_server_quota_backend_bytes", "The quota; infinite if there is none.")
+        .set(node.limit("quota_bytes").bound);
+}
+
+fn disk(all: &mut Families, NodeSample { status, metrics, is_disk_full, .. }: &NodeSample) {
+    all.histogram("raftd_disk_wal_fsync_duration_seconds", "Time to write and sync one batch of the log.")
+        .set(&metrics.fsync);
+    all.gauge("raftd_disk_wait_seconds", "How long the disk has had writes without confirming one.")
+        .set(metrics.disk_wait.as_secs_f64());
+    all.gauge("raftd_disk_is_full", "Whether the node rejects writes because its disk is full.").set(*is_disk_full);
+    all.gauge("raftd_disk_has_missing_entries", "Whether entries lost to corruption are not repaired yet.")
+        .set(status.floor.is_some());
+}
+
+fn peers(all: &mut Families, node: &NodeSample) {
+    let peers = || node.metrics.peers.iter().map(|(id, peer)| (id.as_u64(), peer));
+    all.gauge("raftd_network_active_peers", "Whether the links to a member are up.")
+        .by("Remote", peers().map(|(id, peer)| (id, peer.is_connected)));
+    all.histogram("raftd_network_peer_round_trip_time_seconds", "Time from a leader's heartbeat to its response.")
+        .by("To", peers().map(|(id, peer)| (id, &peer.round_trip)));
+    all.counter("raftd_network_peer_sent_bytes_total", "Bytes sent to a member.")
+        .by("To", peers().map(|(id, peer)| (id, peer.sent_bytes)));
+    all.counter("raftd_network_peer_sent_failures_total", "Messages dropped because a link was down or full.")
+        .by("To", peers().map(|(id, peer)| (id, peer.send_failures)));
+    all.gauge("raftd_network_peer_lag_entries", "On the leader: entries that a member has not acknowledged.")
+        .by("To", peers().filter_map(|(id, peer)| Some((id, peer.lag_entries?))));
+}
+
+fn connections(all: &mut Families, listener: &Statistics, tls: &Tls) {
+    let open = all.gauge("raftd_network_connections", "Open incoming connections.");
+    for (protocol, connections) in [("client", &listener.clients), ("peer", &listener.peers), ("http", &listener.http)]
+    {
+        open.add(&[("protocol", protocol), ("transport", "plaintext")], connections.plaintext());
+        open.add(&[("protocol", protocol), ("transport", "tls")], connections.encrypted());
+    }
+    all.counter("raftd_tls_handshake_failures_total", "Incoming TLS handshakes that failed.")
+        .set(listener.failed_tls_handshakes.load(Ordering::Relaxed));
+    let contexts = [("client", &tls.clients), ("peer", &tls.peers)].into_iter();
+    all.gauge("raftd_tls_certificate_expiry_timestamp_seconds", "When a certificate expires, as a Unix time.").by(
+        "protocol",
+        contexts.filter_map(|(name, context)| Some((name, context.as_ref()?.certificates().expires_at()?))),
+    );
+}
+
+fn process(all: &mut Families, limits: &mut Vec<Limit>, system: &System) {
+    if let Some(disk) = system.disk() {
+        all.gauge("raftd_disk_data_bytes", "Space that the data directory takes.").set(disk.data_bytes);
+        all.gauge("raftd_disk_available_bytes", "Free space of the data directory's file system.")
+            .set(disk.available_bytes);
+        all.gauge("raftd_disk_size_bytes", "Size of the data directory's file system.").set(disk.size_bytes);
+    }
+    all.gauge("process_start_time_seconds", "Start of the process, as a Unix time.")
+        .set(system.start_time.as_secs_f64());
+    all.counter("process_cpu_seconds_total", "User and system CPU time.").set(system::cpu_time().as_secs_f64());
+    if let Some(resident_bytes) = system::resident_bytes() {
+        all.gauge("process_resident_memory_bytes", "Resident memory.").set(resident_bytes);
+    }
+    let max_open_files = system::max_open_files();
+    all.gauge("process_max_fds", "Maximum number of open files.").set(max_open_files);
+    if let Some(open_files) = system::open_files() {
+        all.gauge("process_open_fds", "Open files.").set(open_files);
+        limits.push(Limit::new("open_files", max_open_files).with_use(open_files));
+    }
+}

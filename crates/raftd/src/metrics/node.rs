@@ -1,0 +1,62 @@
+//! A sample of the node. The event loop only copies numbers; other threads do the rest.
+
+use std::sync::Arc;
+
+use raft_node::metrics::{Limit, Metrics};
+use raft_node::{Handle, Status};
+
+use crate::machine::KvMachine;
+use crate::service::ClientService;
+use crate::service::latencies::Latencies;
+
+pub(super) type NodeHandle = Handle<KvMachine, ClientService>;
+
+#[derive(Clone, Debug)]
+pub(super) struct NodeSample {
+    pub(super) status: Status,
+    /// With the limits of the service and the store.
+    pub(super) metrics: Metrics,
+    pub(super) latencies: Latencies,
+    pub(super) incarnation: u64,
+    pub(super) feature_level: u32,
+    pub(super) is_disk_full: bool,
+    pub(super) keys: usize,
+    pub(super) revision: u64,
+    pub(super) oldest_revision: u64,
+    /// The members' addresses for clients, as far as they are known.
+    pub(super) member_addresses: Arc<[String]>,
+}
+
+impl NodeSample {
+    /// Returns `None` if the node has stopped.
+    pub(super) async fn take(node: &NodeHandle) -> Option<Self> {
+        let mut metrics = node.metrics().await?;
+        node.with_service(move |service, replica| {
+            let (status, store) = (replica.status(), replica.machine().store());
+            metrics.limits.extend(service.limits(store));
+            let addresses = status.members.iter().filter_map(|member| replica.client_address(member.id));
+            Self {
+                member_addresses: addresses.map(str::to_owned).collect(),
+                status,
+                metrics,
+                latencies: service.latencies().clone(),
+                incarnation: replica.incarnation().0,
+                feature_level: replica.feature_level(),
+                is_disk_full: replica.is_disk_full(),
+                keys: store.key_count(),
+                revision: store.revision().0,
+                oldest_revision: store.oldest_revision().0,
+            }
+        })
+        .await
+    }
+
+    /// The current use of the limit `name`.
+    pub(super) fn used(&self, name: &str) -> u64 {
+        self.limit(name).used.unwrap_or_default() as u64
+    }
+
+    pub(super) fn limit(&self, name: &str) -> &Limit {
+        self.metrics.limits.iter().find(|limit| limit.name == name).expect("every sample lists the same limits")
+    }
+}

@@ -1,0 +1,82 @@
+//! What the operating system reports about this process and its data directory. What it does not report is `None`.
+
+use std::os::unix::fs::MetadataExt;
+use std::path::Path;
+use std::time::{Duration, Instant, SystemTime};
+use std::{fs, io};
+
+use rustix::process::{Resource, getrlimit};
+use rustix::time::{ClockId, clock_gettime};
+use tokio::sync::watch;
+
+/// How often the data directory is measured.
+const DISK_INTERVAL: Duration = Duration::from_secs(1);
+
+#[derive(Debug)]
+pub(super) struct System {
+    pub(super) started: Instant,
+    /// The same moment as a Unix time.
+    pub(super) start_time: Duration,
+    disk: watch::Receiver<Option<DiskSpace>>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct DiskSpace {
+    /// The space that the files of the data directory take.
+    pub(super) data_bytes: u64,
+    pub(super) available_bytes: u64,
+    pub(super) size_bytes: u64,
+}
+
+impl System {
+    /// Starts the thread that measures the data directory: a stalled disk blocks whoever asks it.
+    pub(super) fn start(data_dir: &Path) -> io::Result<Self> {
+        let ((measured, disk), data_dir) = (watch::channel(None), data_dir.to_owned());
+        std::thread::Builder::new().name("raftd-space".to_owned()).spawn(move || {
+            while measured.send(disk_space(&data_dir).ok()).is_ok() {
+                std::thread::sleep(DISK_INTERVAL);
+            }
+        })?;
+        #[expect(clippy::disallowed_methods, reason = "it is only reported")]
+        let start_time = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+        Ok(Self { started: Instant::now(), start_time, disk })
+    }
+
+    /// The latest measurement.
+    pub(super) fn disk(&self) -> Option<DiskSpace> {
+        *self.disk.borrow()
+    }
+}
+
+fn disk_space(data_dir: &Path) -> io::Result<DiskSpace> {
+    let file_system = rustix::fs::statvfs(data_dir)?;
+    // A file may be removed meanwhile.
+    let files = fs::read_dir(data_dir)?.filter_map(|file| file.ok()?.metadata().ok());
+    Ok(DiskSpace {
+        data_bytes: files.map(|file| file.blocks().saturating_mul(512)).fold(0, u64::saturating_add),
+        available_bytes: file_system.f_bavail.saturating_mul(file_system.f_frsize),
+        size_bytes: file_system.f_blocks.saturating_mul(file_system.f_frsize),
+    })
+}
+
+pub(super) fn cpu_time() -> Duration {
+    clock_gettime(ClockId::ProcessCPUTime).try_into().unwrap_or_default()
+}
+
+pub(super) fn resident_bytes() -> Option<u64> {
+    let status = fs::read_to_string("/proc/self/status").ok()?;
+    let size = status.lines().find_map(|line| line.strip_prefix("VmRSS:")?.strip_suffix("kB"))?;
+    size.trim().parse::<u64>().ok()?.checked_mul(1_024)
+}
+
+pub(super) fn open_files() -> Option<u64> {
+    // Since Linux 6.2 the size is the count. Listing thousands of connections takes milliseconds.
+    match fs::metadata("/proc/self/fd").ok()?.len() {
+        0 => Some(fs::read_dir("/proc/self/fd").ok()?.count() as u64),
+        count => Some(count),
+    }
+}
+
+pub(super) fn max_open_files() -> u64 {
+    getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX)
+}
