@@ -215,6 +215,11 @@ impl Node {
         Stalled::stop(self.process().pid(), "raft-disk")
     }
 
+    /// Stops the thread of the server's event loop, like [`Node::stall_disk`].
+    pub fn stall_event_loop(&self) -> Option<Stalled> {
+        Stalled::stop(self.process().pid(), "raft-node")
+    }
+
     /// What the server logged, over all its starts.
     pub fn log_text(&self) -> String {
         std::fs::read_to_string(&self.log).unwrap_or_default()

@@ -20,6 +20,7 @@ use crate::words::printable;
 pub(crate) fn newer(name: &str, arguments: &Arguments) -> Option<Request> {
     let word = arguments.word(0);
     match name {
+        "top" => top_request(arguments).ok(),
         "health" => Some(Request::Health),
         "del" if arguments.has("--all") && !arguments.has("--prefix") && word.is_none() => Some(Request::DeleteAll),
         "backup" if word == Some(b"-") && !arguments.is_literal(0) => Some(Request::BackupToOutput),
@@ -150,6 +151,20 @@ pub(crate) fn status(_: &Arguments) -> Result<Command, String> {
 
 pub(crate) fn health(_: &Arguments) -> Result<Command, String> {
     Ok(Request::Health.into())
+}
+
+pub(crate) fn top(arguments: &Arguments) -> Result<Command, String> {
+    top_request(arguments).map(Command::from)
+}
+
+fn top_request(arguments: &Arguments) -> Result<Request, String> {
+    let text = arguments.value("--interval").unwrap_or(b"1s");
+    // Nodes renew their statistics about four times a second.
+    let valid = Duration::from_millis(500)..=Duration::from_secs(3_600);
+    let interval = str::from_utf8(text).ok().and_then(duration).filter(|interval| valid.contains(interval));
+    let interval = interval.ok_or_else(|| format!("invalid --interval {}: expected 500ms to 1h", printable(text)))?;
+    let count = arguments.has("--count").then_some(arguments.number("--count", 1, 1, u64::MAX)?);
+    Ok(Request::Top { interval, count })
 }
 
 pub(crate) fn leader(arguments: &Arguments) -> Result<Command, String> {

@@ -132,6 +132,7 @@ impl Session {
             }
             Request::Command(command) => self.run(command).await,
             Request::DeleteAll => self.run(request.into()).await,
+            Request::Top { .. } => unreachable!("it runs only as a single command"),
             Request::Health => self.health().await,
             Request::BackupToOutput => backup::to_output(&self.client, self.reads).await.map(Reply::from),
         };

@@ -35,6 +35,7 @@ pub mod script;
 mod security;
 pub mod table;
 pub mod text;
+mod top;
 pub mod txn;
 pub mod words;
 

@@ -1,6 +1,7 @@
 //! A request to `raftctl`. Programs match [`Command`] exhaustively, so new commands are added here.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use crate::command::Command;
 
@@ -15,6 +16,8 @@ pub(crate) enum Request {
     Health,
     /// `backup -`
     BackupToOutput,
+    /// `top`
+    Top { interval: Duration, count: Option<u64> },
 }
 
 impl Request {
@@ -25,6 +28,7 @@ impl Request {
             Self::DeleteAll => "del",
             Self::Health => "health",
             Self::BackupToOutput => "backup",
+            Self::Top { .. } => "top",
         }
     }
 
@@ -33,7 +37,7 @@ impl Request {
         match self {
             Self::Command(command) => command.writes(),
             Self::DeleteAll => true,
-            Self::Health | Self::BackupToOutput => false,
+            Self::Health | Self::BackupToOutput | Self::Top { .. } => false,
         }
     }
 
@@ -49,6 +53,7 @@ impl Request {
             Self::BackupToOutput => Some(
                 "`backup -` writes to standard output, which carries the results here; run `raftctl backup -` on its own",
             ),
+            Self::Top { .. } => Some("`top` takes over the output; run `raftctl top` on its own"),
             Self::DeleteAll | Self::Health => None,
         }
     }
@@ -61,6 +66,7 @@ impl From<Request> for Command {
             Request::Command(command) => command,
             Request::DeleteAll => Self::DeletePrefix { prefix: Vec::new() },
             Request::Health => Self::Scan { prefix: Vec::new(), from: None, limit: 1, keys_only: true, revision: None },
+            Request::Top { .. } => Self::Status,
             Request::BackupToOutput => Self::Backup { file: PathBuf::from("-") },
         }
     }

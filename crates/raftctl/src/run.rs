@@ -15,7 +15,7 @@ use crate::flags::Flags;
 use crate::output::{Form, Output, Terminal};
 use crate::request::Request;
 use crate::security::Security;
-use crate::{caution, output, parse, repl, script, table};
+use crate::{caution, output, parse, repl, script, table, top};
 
 /// Runs `raftctl`; the first argument is its name.
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
@@ -74,6 +74,9 @@ fn execute<Out: Write + Send, Notes: Write + Send>(
         Err(unwanted) => Ok(Err(unwanted)),
     };
     let ended = match request {
+        Some(Request::Top { interval, count }) => runtime
+            .block_on(top::run(session.client(), interval, count, flags.output))
+            .and_then(|shown| output.write(&shown.map(|()| Answer::Told))),
         Some(request) => run(request, output).and_then(|result| output.write_reply(&result)),
         None => script::run_requests(io::stdin().lock(), flags.keep_going, output, run),
     };

@@ -246,6 +246,21 @@ pub const COMMANDS: &[CommandSpec] = &[
         ..COMMAND
     },
     CommandSpec {
+        name: "top",
+        usage: "[--interval TIME] [--count N]",
+        summary: "show the nodes' rates, latencies, memory and disk, live",
+        flags: &[
+            FlagSpec::valued("--interval", "TIME", "time between updates, 500ms to 1h (default 1s)"),
+            FlagSpec::valued("--count", "N", "print N reports instead of the live view"),
+        ],
+        notes: "Press q to quit. Without a terminal, or with --output json, it prints one report.\n\
+                Rates and percentiles are those of the last interval, measured at the node that\n\
+                received the requests. W: writes, R: reads, FSYNC: p99, LAG: unapplied entries.",
+        examples: &["top", "top --interval 5s --count 12"],
+        build: build::top,
+        ..COMMAND
+    },
+    CommandSpec {
         name: "leader",
         usage: "transfer [ID]",
         summary: "transfer leadership to node ID or to the most up-to-date follower",

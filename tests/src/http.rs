@@ -1,0 +1,36 @@
+//! Plain HTTP requests, without any installed program.
+
+use std::collections::BTreeMap;
+use std::io::{self, Read, Write};
+use std::net::TcpStream;
+use std::time::Duration;
+
+/// Only to fail instead of hanging.
+const PATIENCE: Duration = Duration::from_secs(60);
+
+/// Requests `path`, and returns the status and the body.
+///
+/// # Errors
+/// If there is no HTTP response.
+pub fn get(address: &str, path: &str) -> io::Result<(u16, String)> {
+    let (mut stream, mut response) = (TcpStream::connect(address)?, String::new());
+    stream.set_read_timeout(Some(PATIENCE))?;
+    stream.write_all(format!("GET {path} HTTP/1.0\r\nHost: {address}\r\n\r\n").as_bytes())?;
+    stream.read_to_string(&mut response)?;
+    let status = response.split(' ').nth(1).and_then(|status| status.parse().ok());
+    let body = response.split_once("\r\n\r\n").map(|(_, body)| body.to_owned());
+    status.zip(body).ok_or_else(|| io::Error::other(format!("not an HTTP response: {response:?}")))
+}
+
+/// Scrapes a server, and returns the value of each series: `raftd_limit{limit="clients"}`.
+///
+/// # Panics
+/// If that fails.
+pub fn scrape(address: &str) -> BTreeMap<String, f64> {
+    let (status, text) = get(address, "/metrics").unwrap_or_else(|error| panic!("{address}: {error}"));
+    assert_eq!(status, 200, "{text}");
+    let series =
+        |line: &str| line.rsplit_once(' ').and_then(|(name, value)| Some((name.to_owned(), value.parse().ok()?)));
+    let lines = text.lines().filter(|line| !line.starts_with('#'));
+    lines.map(|line| series(line).unwrap_or_else(|| panic!("not a series: {line}"))).collect()
+}
