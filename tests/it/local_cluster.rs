@@ -360,3 +360,19 @@ fn invalid_cuts_are_rejected() {
     assert!(!local.done(&["status"]).contains("cut: "), "invalid commands cut nothing");
     assert_eq!(local.done(&["heal"]), "all links restored\n");
 }
+
+#[test]
+fn a_cluster_with_tls_keeps_it_and_says_how_to_connect() {
+    let local = Local::new("tls");
+    let first = local.done(&["--tls", "--detach"]);
+    local.done(&["down"]);
+    let front = local.up();
+    let flags = first.lines().find_map(|line| line.strip_prefix("  for raftctl and curl: ")).unwrap();
+    let ctl = format!(" {flags}")
+        .split(" --")
+        .filter_map(|flag| flag.split_once(' '))
+        .fold(front.ctl(), |ctl, (flag, file)| {
+            ctl.with(&format!("--{flag}"), workspace_root().join(file).to_str().unwrap())
+        });
+    ctl.run(&["set", "color", "green"]).done();
+}

@@ -87,6 +87,10 @@ pub(crate) fn describe(folder: &Folder, report: &Report, view: &View) -> String 
         text += &format!("{}\n", line.trim_end());
     }
     text += &format!("  data and logs: {}\n", shown(folder.path()));
+    if let Some(certificates) = &report.certificates {
+        let flags = raftd_local::certificates::client_flags(shown(certificates).as_ref(), "root");
+        text += &format!("  for raftctl and curl: {}\n", flags.join(" "));
+    }
     if let Some(cut) = links::in_words(&report.cut) {
         text += &format!("  cut: {cut}\n");
     }

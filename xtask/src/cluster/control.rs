@@ -66,6 +66,8 @@ pub(crate) enum Reply {
 pub(crate) struct Report {
     /// The client that was built together with the servers.
     pub(crate) raftctl: PathBuf,
+    /// Their folder, if the cluster uses TLS.
+    pub(crate) certificates: Option<PathBuf>,
     pub(crate) nodes: Vec<NodeReport>,
     /// The links that are cut.
     pub(crate) cut: BTreeSet<Link>,

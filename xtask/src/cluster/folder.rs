@@ -5,6 +5,7 @@
 //! target/cluster/NAME/cluster.json      the nodes and their addresses, which never change
 //! target/cluster/NAME/control.sock      the supervisor's control socket
 //! target/cluster/NAME/supervisor.log
+//! target/cluster/NAME/tls               the certificates, if the cluster uses TLS
 //! target/cluster/NAME/n1/data           node 1's --data-dir
 //! target/cluster/NAME/n1/raftd.log      node 1's log, over all its starts
 //! ```
@@ -17,6 +18,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use raftd_local::cargo::target_directory;
+use raftd_local::certificates;
 use raftd_local::log::last_lines;
 use raftd_local::ports::is_free;
 use serde::{Deserialize, Serialize};
@@ -90,6 +92,25 @@ impl Folder {
 
     pub(crate) fn supervisor_log(&self) -> PathBuf {
         self.path.join("supervisor.log")
+    }
+
+    /// The folder of the certificates, if the cluster uses TLS.
+    pub(crate) fn certificates(&self) -> Option<PathBuf> {
+        Some(self.path.join("tls")).filter(|folder| folder.exists())
+    }
+
+    /// Creates the certificates, unless they exist. The caller holds the lock.
+    ///
+    /// # Errors
+    /// If a file cannot be written.
+    pub(crate) fn use_tls(&self) -> Result<()> {
+        if self.certificates().is_none() {
+            let draft = self.path.join("tls.draft");
+            certificates::create(&draft)?;
+            fs::rename(&draft, draft.with_extension(""))
+                .with_context(|| format!("cannot rename {}", draft.display()))?;
+        }
+        Ok(())
     }
 
     fn formation_file(&self) -> PathBuf {

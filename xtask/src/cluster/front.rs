@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::io::{IsTerminal, PipeWriter, Read, Write, pipe, stdin, stdout};
 use std::os::fd::AsFd;
 use std::os::unix::net::UnixStream;
-use std::process::{Child, Command, ExitCode, Stdio};
+use std::process::{Child, ExitCode, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
@@ -32,7 +32,7 @@ const LOOK_INTERVAL: Duration = Duration::from_millis(100);
 pub(crate) fn up(folder: &Folder, options: &UpOptions) -> Result<ExitCode> {
     let programs = build_programs(&["raftd", "raftctl"], options.release)?;
     let signals = Signals::catch().context("cannot catch signals")?;
-    let supervisor = Supervisor::start(folder, options.nodes, &programs)?;
+    let supervisor = Supervisor::start(folder, options, &programs)?;
     let (report, view) = wait_for_leader(folder, &signals)?;
     print(&command::describe(folder, &report, &view));
     if options.detach {
@@ -69,14 +69,15 @@ struct Supervisor {
 }
 
 impl Supervisor {
-    fn start(folder: &Folder, nodes: Option<u64>, programs: &Built) -> Result<Self> {
+    fn start(folder: &Folder, options: &UpOptions, programs: &Built) -> Result<Self> {
         fs::create_dir_all(folder.path()).with_context(|| format!("cannot create {}", folder.path().display()))?;
         let log = File::options().create(true).append(true).open(folder.supervisor_log());
         let (reading, lifeline) = pipe().context("out of file descriptors")?;
         let mut command = itself();
         command.args([SUPERVISE, "--name", folder.name()]);
         command.arg("--raftd").arg(programs.find("raftd")?).arg("--raftctl").arg(programs.find("raftctl")?);
-        if let Some(nodes) = nodes {
+        command.args(options.tls.then_some("--tls"));
+        if let Some(nodes) = options.nodes {
             command.args(["--nodes", &nodes.to_string()]);
         }
         command.stdin(reading).stdout(Stdio::piped()).stderr(log.context("cannot open the supervisor's log")?);
@@ -199,8 +200,7 @@ fn next_event(events: &UnixStream) -> Result<Option<Event>> {
 /// Runs the REPL on this terminal until the user leaves it, and reports nodes that end unexpectedly. Ctrl-C belongs to the REPL.
 fn repl(report: &Report, signals: &Signals, events: UnixStream) -> Result<()> {
     let terminal = rustix::termios::tcgetattr(stdin()).ok();
-    let mut command = Command::new(&report.raftctl);
-    command.args(["--endpoints", &view::endpoints(report)]);
+    let mut command = view::raftctl(report);
     let mut repl = Process::start(&mut command).with_context(|| format!("cannot run {}", report.raftctl.display()))?;
     let mut events = Some(events);
     loop {

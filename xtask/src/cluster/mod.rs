@@ -30,7 +30,7 @@ mod view;
 
 use std::process::ExitCode;
 
-use anyhow::Result;
+use anyhow::{Result, bail};
 use clap::Subcommand;
 
 use links::Cut;
@@ -45,6 +45,8 @@ pub(crate) struct Arguments {
     /// Name of the cluster; each has its own ports and data
     #[arg(long, global = true, default_value = "default")]
     name: String,
+    #[command(flatten)]
+    up: UpOptions,
     #[command(subcommand)]
     action: Option<Action>,
 }
@@ -96,7 +98,7 @@ enum Action {
 }
 
 /// The options of `cargo xtask cluster up`.
-#[derive(clap::Args, Default)]
+#[derive(clap::Args, Default, PartialEq)]
 struct UpOptions {
     /// Number of nodes [default: 3, or that of the existing cluster]
     #[arg(short, long, value_parser = clap::value_parser!(u64).range(1..=9))]
@@ -107,6 +109,9 @@ struct UpOptions {
     /// Leave the servers running until `cargo xtask cluster down`
     #[arg(long)]
     detach: bool,
+    /// Create certificates and require TLS, from now on for this cluster
+    #[arg(long)]
+    tls: bool,
 }
 
 /// A node, by ID or by role.
@@ -134,7 +139,10 @@ impl std::str::FromStr for Target {
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let folder = folder::Folder::new(&arguments.name)?;
     match &arguments.action {
-        None => front::up(&folder, &UpOptions::default()),
+        None => front::up(&folder, &arguments.up),
+        Some(_) if arguments.up != UpOptions::default() => {
+            bail!("-n, --release, --detach and --tls are flags of `up`, and follow it")
+        }
         Some(Action::Up(options)) => front::up(&folder, options),
         Some(Action::Status) => command::status(&folder),
         Some(Action::Kill { node }) => command::kill(&folder, *node),

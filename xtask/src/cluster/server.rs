@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, bail};
 use raftd_local::Process;
+use raftd_local::certificates::server_flags;
 use rustix::process::Signal;
 
 use super::control::ProcessState;
@@ -95,6 +96,7 @@ impl Server {
         if let Some(list) = links.dial_list(self.id) {
             command.arg("--dial").arg(list);
         }
+        command.args(folder.certificates().iter().flat_map(|folder| server_flags(folder)));
         command.stdin(Stdio::null()).stdout(log.try_clone().context("out of file descriptors")?).stderr(log);
         Ok(command)
     }

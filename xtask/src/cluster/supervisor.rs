@@ -32,6 +32,9 @@ pub(crate) struct SuperviseArguments {
     /// The number of nodes, for a new cluster.
     #[arg(long)]
     pub(crate) nodes: Option<u64>,
+    /// Whether to turn TLS on.
+    #[arg(long)]
+    pub(crate) tls: bool,
     /// The server's program.
     #[arg(long)]
     pub(crate) raftd: PathBuf,
@@ -97,6 +100,9 @@ impl Supervisor {
             );
         };
         let formation = folder.form(arguments.nodes)?;
+        if arguments.tls {
+            folder.use_tls()?;
+        }
         let listener = control::listen(&folder)?;
         let links = Links::open(&formation)?;
         let servers = formation.nodes.iter().map(|(id, address)| Server::new(*id, address.clone())).collect();
@@ -256,6 +262,7 @@ impl Supervisor {
             process: server.state(),
         };
         Report {
+            certificates: self.folder.certificates(),
             raftctl: self.raftctl.clone(),
             nodes: self.servers.iter().map(report).collect(),
             cut: self.links.all_cut(),

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, anyhow};
+use raftd_local::certificates::client_flags;
 use serde::Deserialize;
 
 use super::control::Report;
@@ -34,9 +35,13 @@ impl View {
     }
 }
 
-/// All addresses, as `raftctl --endpoints` takes them.
-pub(crate) fn endpoints(report: &Report) -> String {
-    report.nodes.iter().map(|node| node.address.as_str()).collect::<Vec<_>>().join(",")
+/// A `raftctl` that connects to the cluster.
+pub(crate) fn raftctl(report: &Report) -> Command {
+    let endpoints: Vec<&str> = report.nodes.iter().map(|node| node.address.as_str()).collect();
+    let mut command = Command::new(&report.raftctl);
+    command.args(["--endpoints", &endpoints.join(",")]);
+    command.args(report.certificates.iter().flat_map(|folder| client_flags(folder, "root")));
+    command
 }
 
 /// Runs `raftctl status` once.
@@ -44,8 +49,8 @@ pub(crate) fn endpoints(report: &Report) -> String {
 /// # Errors
 /// If no node is reachable, or the output is not a status.
 pub(crate) fn look(report: &Report) -> Result<View> {
-    let output = Command::new(&report.raftctl)
-        .args(["--endpoints", &endpoints(report), "--timeout", "2s", "--output", "json", "status"])
+    let output = raftctl(report)
+        .args(["--timeout", "2s", "--output", "json", "status"])
         .stdin(Stdio::null())
         .output()
         .with_context(|| format!("cannot run {}", report.raftctl.display()))?;
