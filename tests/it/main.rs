@@ -25,6 +25,7 @@ mod repl;
 mod shown_sessions;
 mod snapshots;
 mod stalled_disk;
+mod tls;
 mod top;
 mod watches;
 mod workspace_rules;

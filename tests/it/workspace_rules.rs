@@ -22,6 +22,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("raftd", &["raft-node", "kv-store", "raft-net", "raft-tls", "raft-storage", "raft-core"]),
     ("raftctl", &["kv-client", "kv-store"]),
     ("raftd-local", &[]),
+    ("raftd-manuals", &["raftd", "raftctl"]),
     ("xtask", &["raftd-local"]),
 ];
 
@@ -173,7 +174,7 @@ fn the_documentation_of_every_crate_starts_with_an_example() {
 /// Packages need versions beside paths, licences, and free names.
 #[test]
 fn the_crates_can_be_packaged() {
-    let packaged = Command::new(xtask()).arg("package").output().unwrap();
+    let packaged = Command::new(xtask()).args(["package", "--only", "crates"]).output().unwrap();
     let log = String::from_utf8_lossy(&packaged.stderr);
     assert!(packaged.status.success(), "{log}");
     for name in ["raftd-core", "raftd-client", "raftctl"] {

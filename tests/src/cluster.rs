@@ -56,6 +56,16 @@ impl Cluster {
         Self { nodes, list, ports, former: Vec::new(), folder }
     }
 
+    /// Sets the additional flags of each node, for its next start.
+    pub fn set_flags(&mut self, flags: &[impl AsRef<str>]) {
+        for node in &mut self.nodes {
+            let address = self.ports.address(node.id());
+            let all =
+                ["--listen", &address, "--cluster", &self.list].into_iter().chain(flags.iter().map(AsRef::as_ref));
+            node.set_flags(&all.collect::<Vec<_>>());
+        }
+    }
+
     /// Gives all nodes new addresses. They must not be running.
     pub fn move_all(&mut self) {
         self.former.push(std::mem::replace(&mut self.ports, reserve_ports()));

@@ -6,10 +6,12 @@ use std::io::Write;
 use std::os::fd::AsFd as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus, Stdio};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use raftd_local::Process;
 use raftd_local::log::last_lines;
+use raftd_local::wait::wait_readable;
+use rustix::fs::inotify::{self, CreateFlags, WatchFlags};
 use rustix::process::{Resource, Rlimit, Signal, WaitId, WaitIdOptions, getrlimit, prlimit, waitid};
 
 use crate::programs::programs;
@@ -223,6 +225,23 @@ impl Node {
     /// What the server logged, over all its starts.
     pub fn log_text(&self) -> String {
         std::fs::read_to_string(&self.log).unwrap_or_default()
+    }
+
+    /// Waits until the log contains `text`.
+    ///
+    /// # Panics
+    /// If it does not.
+    #[track_caller]
+    pub fn wait_for_log(&self, text: &str) {
+        let changes = inotify::init(CreateFlags::CLOEXEC | CreateFlags::NONBLOCK).expect("Linux has inotify");
+        inotify::add_watch(&changes, &self.log, WatchFlags::MODIFY).expect("the log exists");
+        let deadline = Instant::now() + PATIENCE;
+        while !self.log_text().contains(text) {
+            let left = deadline.checked_duration_since(Instant::now());
+            assert!(left.is_some(), "node {} does not log {text:?}", self.id);
+            wait_readable(&[changes.as_fd()], left).expect("the descriptor is open");
+            let _ = rustix::io::read(&changes, &mut [0; 4096]);
+        }
     }
 
     fn process(&self) -> &Process {

@@ -48,7 +48,7 @@ enum Task {
     Fuzz(fuzz::Arguments),
     /// Measure raftd, and etcd for comparison, under the same load
     Bench(bench::Arguments),
-    /// Package the crates for a registry, in target/package; publishes nothing
+    /// Build a .deb, a .tar.gz and the crates for a registry, in target/package; publishes nothing
     Package(package::Arguments),
     /// Internal: runs the supervisor of a cluster
     #[command(name = cluster::SUPERVISE, hide = true)]

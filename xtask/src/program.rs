@@ -1,8 +1,8 @@
-//! Running the workspace's own test programs.
+//! Running the workspace's own test programs, and the system's tools.
 
-use std::process::{ExitCode, ExitStatus};
+use std::process::{Command, ExitCode, ExitStatus};
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use raftd_local::cargo::cargo;
 
 /// Builds a program in `profile` and runs it with `arguments`. Returns its exit status.
@@ -18,4 +18,15 @@ pub(crate) fn run_program(profile: &str, package: &str, program: &str, arguments
 /// The exit status to end with after a program that ended so; 1 if a signal killed it.
 pub(crate) fn exit_code(status: ExitStatus) -> ExitCode {
     ExitCode::from(status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(1))
+}
+
+/// Runs a tool.
+///
+/// # Errors
+/// If it is not installed, or fails.
+pub(crate) fn succeed(command: &mut Command) -> Result<()> {
+    let tool = command.get_program().display().to_string();
+    let status = command.status().with_context(|| format!("cannot run {tool}; is it installed?"))?;
+    ensure!(status.success(), "{tool} failed ({status})");
+    Ok(())
 }

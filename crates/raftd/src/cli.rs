@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 
 use clap::error::ErrorKind;
-use clap::{Args, Parser, Subcommand};
+use clap::{Args, CommandFactory, Parser, Subcommand};
 use raft_core::{LogIndex, LogPosition, Term};
 
 use crate::config::SettingFlags;
@@ -207,6 +207,12 @@ impl From<UsageError> for RunError {
     fn from(UsageError { message }: UsageError) -> Self {
         Self::Usage(message)
     }
+}
+
+/// Returns `raftd` with its flags and subcommands, as completion scripts and man pages need it.
+#[must_use]
+pub fn command_line() -> clap::Command {
+    Cli::command()
 }
 
 /// Parses a command line that begins with the program's name.

@@ -117,3 +117,56 @@ fn parse_network(text: &str) -> Result<IpNet, Problem> {
     let network = text.parse().or_else(|_| text.parse::<IpAddr>().map(IpNet::from));
     network.map_err(|_| Problem::Expected("IP addresses or networks, such as 10.0.0.9,10.1.0.0/16"))
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::config::{Loaded, Warning};
+
+    const FOR_CLIENTS: &str = "--cert-file c --key-file k";
+    const FOR_PEERS: &str = "--peer-cert-file c --peer-key-file k --peer-trusted-ca-file a";
+
+    fn load(flags: &str, file: &str) -> Result<Loaded, String> {
+        let line = format!("raftd --id 1 --data-dir d --listen h:1 {flags}");
+        crate::load_text(line.split_whitespace().map(Into::into), file.as_bytes()).map_err(|error| error.to_string())
+    }
+
+    #[test]
+    fn certificates_make_tls_required_and_what_stays_open_is_a_warning() {
+        let warnings = |flags: &str| load(flags, "").unwrap().config.warnings().to_vec();
+        assert_eq!(warnings(&format!("{FOR_CLIENTS} {FOR_PEERS}")), []);
+        assert!(matches!(warnings(FOR_CLIENTS)[..], [Warning::OpenToPeers { .. }]));
+        assert!(matches!(
+            warnings(&format!("{FOR_CLIENTS} {FOR_PEERS} --peer-tls dial"))[..],
+            [Warning::OpenToPeers { .. }]
+        ));
+        assert!(matches!(
+            warnings(&format!("{FOR_CLIENTS} {FOR_PEERS} --client-tls accept"))[..],
+            [Warning::OpenWire { .. }]
+        ));
+    }
+
+    #[test]
+    fn no_setting_is_silently_ignored() {
+        for (flags, error) in [
+            ("--cert-file c", "--cert-file c: this also needs --key-file"),
+            ("--client-cert-auth", "this also needs --trusted-ca-file"),
+            ("--peer-tls require", "this also needs --peer-cert-file"),
+            ("--peer-cert-file c --peer-key-file k", "this also needs --peer-trusted-ca-file"),
+            ("--cert-file c --key-file k --client-tls dial", "expected accept or require"),
+            ("--allowed-hosts db:7001", "expected host names without scheme and port"),
+            ("--trusted-proxies balancer", "expected IP addresses or networks"),
+        ] {
+            assert!(load(flags, "").unwrap_err().contains(error), "{flags}");
+        }
+    }
+
+    #[test]
+    fn printed_settings_read_back_the_same() {
+        let lists = "--peer-cert-allowed-name a --peer-cert-allowed-name b --allowed-hosts DB,* --trusted-proxies ::1,10.0.0.0/8";
+        let loaded =
+            load(&format!("{FOR_CLIENTS} {FOR_PEERS} {lists} --trusted-ca-file a --client-cert-auth=false"), "")
+                .unwrap();
+        assert_eq!(loaded.config.network().peer_names, ["a", "b"]);
+        assert_eq!(load("", &loaded.to_toml()).unwrap().config, loaded.config);
+    }
+}

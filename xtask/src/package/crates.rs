@@ -1,15 +1,17 @@
-//! `cargo xtask package`: packages the crates for a registry, and publishes nothing.
+//! Packages the crates for a registry, and publishes nothing.
 //!
 //! In the public registry some of their names belong to other projects. So each crate is packaged under a free name, and its library
 //! keeps the name that programs use.
 
 use std::fs;
 use std::path::Path;
-use std::process::{Command, ExitCode};
+use std::process::Command;
 
-use anyhow::{Context, Result, anyhow, ensure};
+use anyhow::{Context, Result, anyhow};
 use raftd_local::cargo::{cargo, target_directory, workspace_root};
 use toml::{Table, Value};
+
+use crate::program::succeed;
 
 /// The crates, and their names in a registry.
 const NAMES: [(&str, &str); 9] = [
@@ -24,18 +26,11 @@ const NAMES: [(&str, &str); 9] = [
     ("raftctl", "raftctl"),
 ];
 
-#[derive(clap::Args)]
-pub(crate) struct Arguments {
-    /// Also build each package as a dependent would
-    #[arg(long)]
-    verify: bool,
-}
-
 /// Writes all packages to `target/package`.
 ///
 /// # Errors
 /// If a file cannot be written, or a manifest has not the expected structure.
-pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
+pub(super) fn package(verify: bool) -> Result<()> {
     let target = target_directory()?;
     let copy = target.join("package-source");
     if copy.exists() {
@@ -43,8 +38,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     }
     fs::create_dir_all(&copy).with_context(|| format!("cannot create {}", copy.display()))?;
     // Copies the licences, which are links in the workspace.
-    let copied = Command::new("cp").arg("-rL").arg(workspace_root().join("crates")).arg(&copy).status()?;
-    ensure!(copied.success(), "cannot copy the crates to {}", copy.display());
+    succeed(Command::new("cp").arg("-rL").arg(workspace_root().join("crates")).arg(&copy))?;
     fs::copy(workspace_root().join("Cargo.lock"), copy.join("Cargo.lock")).context("cannot copy Cargo.lock")?;
     rewrite(&workspace_root().join("Cargo.toml"), &copy.join("Cargo.toml"), rename_dependencies)?;
     for (name, registry_name) in NAMES {
@@ -60,11 +54,10 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     }
     let mut packaging = cargo();
     packaging.current_dir(&copy).args(["package", "--workspace", "--allow-dirty", "--target-dir"]).arg(&target);
-    if !arguments.verify {
+    if !verify {
         packaging.arg("--no-verify");
     }
-    let is_done = packaging.status().context("cannot run cargo")?.success();
-    Ok(if is_done { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    succeed(&mut packaging)
 }
 
 fn rewrite(from: &Path, to: &Path, change: impl FnOnce(&mut Table) -> Option<()>) -> Result<()> {

@@ -1,0 +1,15 @@
+# Not tested with a container engine. From the root of the repository:
+#   docker build -f docs/deploy/Dockerfile -t raftd:0.1.0 .
+FROM rust:1.95-bookworm AS build
+WORKDIR /source
+COPY . .
+RUN cargo build --locked --profile dist -p raftd -p raftctl
+
+FROM debian:bookworm-slim
+COPY --from=build /source/target/dist/raftd /source/target/dist/raftctl /usr/bin/
+RUN install -d -o 7001 -g 7001 /var/lib/raftd
+USER 7001:7001
+ENV RAFTD_DATA_DIR=/var/lib/raftd/data
+VOLUME /var/lib/raftd
+EXPOSE 7001
+ENTRYPOINT ["raftd"]
