@@ -18,6 +18,7 @@ mod locks;
 mod main_job;
 mod membership;
 mod monitoring;
+mod one_port;
 mod operators_tools;
 mod outside;
 mod releases;

@@ -86,12 +86,14 @@ impl Listener {
         Ok(network)
     }
 
-    async fn try_route(self: Arc<Self>, incoming: Incoming) -> io::Result<Routed> {
-        let Incoming { mut stream, mut from, serves, slots, .. } = incoming;
+    /// Replaces `from` if a proxy names the client.
+    async fn try_route(self: Arc<Self>, incoming: Incoming, from: &mut SocketAddr) -> io::Result<Routed> {
+        let Incoming { mut stream, serves, slots, .. } = incoming;
         let is_proxy = self.config.trusted_proxies.iter().any(|proxies| proxies.contains(&from.ip().to_canonical()));
         if is_proxy && Protocol::detect(&mut stream).await? == Protocol::Proxy {
-            from = read_proxy_header(&mut stream).await?.unwrap_or(from);
+            *from = read_proxy_header(&mut stream).await?.unwrap_or(*from);
         }
+        let from = *from;
         let (mut caller, mut proof) = (Caller::at(from), Proof::Plaintext);
         if Protocol::detect(&mut stream).await? == Protocol::Tls {
             let (accepted, proven) = self.accept_tls(stream, from).await.map_err(|error| {
@@ -118,7 +120,7 @@ impl Listener {
                 stream.shutdown().await.map(|()| Routed::Done)
             }
             Protocol::Proxy => {
-                Ok(Routed::Rejected("it sent a PROXY header, and is not in --trusted-proxies".to_owned()))
+                Ok(Routed::Rejected(from, "it sent a PROXY header, and is not in --trusted-proxies".to_owned()))
             }
         }
     }
@@ -177,9 +179,10 @@ impl Listener {
 impl Router for Listener {
     fn route(self: Arc<Self>, incoming: Incoming) -> Pin<Box<dyn Future<Output = Routed> + Send>> {
         Box::pin(async {
-            match self.try_route(incoming).await {
+            let mut from = incoming.from;
+            match self.try_route(incoming, &mut from).await {
                 Ok(routed) => routed,
-                Err(error) if error.kind() == io::ErrorKind::InvalidData => Routed::Rejected(error.to_string()),
+                Err(error) if error.kind() == io::ErrorKind::InvalidData => Routed::Rejected(from, error.to_string()),
                 Err(error) => {
                     debug!("a connection ended before its handshake: {error}");
                     Routed::Done

@@ -179,7 +179,7 @@ async fn route(tcp: TcpStream, from: SocketAddr, serves: Serves, shared: Arc<Sha
                 // The result is that rejection.
                 let _ = raft_net::accept_stream(stream, &limits, |_, _| Err(HandshakeRefusal::Starting)).await;
             }
-            (Routed::Rejected(reason), _) => {
+            (Routed::Rejected(from, reason), _) => {
                 shared.logger.info(Subject::Node, format!("rejected a connection from {from}: {reason}"));
             }
             (Routed::Done, _) => {}

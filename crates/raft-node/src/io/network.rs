@@ -51,8 +51,8 @@ pub enum Routed {
     Native(Stream, Gate),
     /// The router serves it, or it has ended.
     Done,
-    /// It was closed for this reason, which the node logs.
-    Rejected(String),
+    /// It was closed. The node logs the address of the other side, which a proxy may have named, and the reason.
+    Rejected(SocketAddr, String),
 }
 
 /// Decides whether a connection may have the role that it asks for. It is dropped when the connection ends.

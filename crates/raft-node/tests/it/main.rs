@@ -38,6 +38,7 @@ mod node;
 mod random;
 mod reads;
 mod replay;
+mod router;
 mod snapshot_ahead;
 mod state_check;
 mod transfers;

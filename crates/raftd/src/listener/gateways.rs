@@ -72,3 +72,16 @@ impl Gateways {
 fn lower_priority() {
     let _ = getpriority_process(None).and_then(|nice| setpriority_process(None, nice + NICER_BY));
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_threads_have_a_lower_priority_than_the_rest_of_the_process() {
+        let before = getpriority_process(None).unwrap();
+        let (threads, _) = Gateways::start().unwrap();
+        let theirs = threads.block_on(threads.spawn(async { getpriority_process(None).unwrap() })).unwrap();
+        assert_eq!((theirs, getpriority_process(None).unwrap()), ((before + NICER_BY).min(19), before));
+    }
+}
