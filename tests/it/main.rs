@@ -28,5 +28,6 @@ mod snapshots;
 mod stalled_disk;
 mod tls;
 mod top;
+mod users;
 mod watches;
 mod workspace_rules;

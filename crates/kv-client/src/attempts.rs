@@ -194,6 +194,9 @@ impl Attempts {
             RequestErrorKind::NoSpace => failed(ErrorKind::NoSpace, error, self.in_doubt),
             RequestErrorKind::TooLarge => failed(ErrorKind::TooLarge, error, self.in_doubt),
             RequestErrorKind::Invalid => failed(ErrorKind::Invalid, error, self.in_doubt),
+            RequestErrorKind::Denied | RequestErrorKind::Unauthenticated => {
+                Next::Failed(Error::denied(error.message).in_doubt(self.in_doubt))
+            }
             RequestErrorKind::Conflict => failed(ErrorKind::Conflict, error, self.in_doubt),
             RequestErrorKind::Compacted { oldest } => Next::Failed(Error::compacted(error.message, oldest)),
             RequestErrorKind::NotElected => failed(ErrorKind::Timeout, error, self.in_doubt),
@@ -223,11 +226,12 @@ impl Attempts {
             Refusal::TooLarge { .. } | Refusal::TooManyOperations { .. } | Refusal::AnswerTooLarge => {
                 failed(ErrorKind::TooLarge, false)
             }
-            Refusal::EmptyKey | Refusal::TtlOutOfRange => failed(ErrorKind::Invalid, false),
+            Refusal::EmptyKey | Refusal::TtlOutOfRange | Refusal::AuthChange(_) => failed(ErrorKind::Invalid, false),
             Refusal::NoSuchLease { .. } => failed(ErrorKind::NoSuchLease, false),
             Refusal::NoSpace { .. } => failed(ErrorKind::NoSpace, false),
             Refusal::Unreadable => failed(ErrorKind::Server, false),
-            _ => failed(ErrorKind::Server, self.was_in_doubt),
+            // Servers send a denial as an error.
+            Refusal::Denied(_) | _ => failed(ErrorKind::Server, self.was_in_doubt),
         }
     }
 

@@ -47,9 +47,11 @@ impl Client {
     /// # Errors
     /// The reason of the last node.
     pub async fn backup(&self, consistency: Consistency) -> Result<Backup, Error> {
+        // The socket in a data directory grants rights that other addresses do not.
+        let is_pinned = raft_net::socket_path(&self.shared.state.routing().first()).is_some();
         let addresses = match consistency {
-            Consistency::Linearizable | Consistency::Lease => followers_first(self.status().await?.nodes),
-            Consistency::Local | Consistency::LocalFrom { .. } => {
+            Consistency::Linearizable | Consistency::Lease if !is_pinned => followers_first(self.status().await?.nodes),
+            Consistency::Linearizable | Consistency::Lease | Consistency::Local | Consistency::LocalFrom { .. } => {
                 vec![self.shared.state.routing().first().as_ref().to_owned()]
             }
         };
@@ -61,6 +63,7 @@ impl Client {
             let mut backup = Backup { client: self.clone(), address, ready: None, next: None };
             match backup.advance(BackupPart::Begin { consistency }).await {
                 Ok(()) => return Ok(backup),
+                Err(error) if error.is_denied() => return Err(error),
                 Err(error) => failed = error,
             }
         }
@@ -127,6 +130,9 @@ impl Backup {
                 Ok(Response { body: Err(error), .. }) => {
                     let kind = match error.kind {
                         RequestErrorKind::NoLeader | RequestErrorKind::LeaderChanged => ErrorKind::NoLeader,
+                        RequestErrorKind::Denied | RequestErrorKind::Unauthenticated => {
+                            return Err(Error::denied(error.message));
+                        }
                         RequestErrorKind::Timeout => ErrorKind::Timeout,
                         RequestErrorKind::Overloaded => ErrorKind::Overloaded,
                         RequestErrorKind::TooLarge
@@ -158,7 +164,8 @@ impl Backup {
         if opened.greeting.is_outside {
             return Err(outside(&self.address));
         }
-        let response = opened.connection.request(RequestBody::Backup { part }, Bytes::new(), until, until).await;
-        response.map_err(|why| format!("{}: {why}", self.address))
+        let response =
+            self.client.send(&opened.connection, RequestBody::Backup { part }, Bytes::new(), until, until).await;
+        response.map(|(response, _)| response).map_err(|why| format!("{}: {why}", self.address))
     }
 }

@@ -130,6 +130,11 @@ impl Call {
         self.follow(client, next, Bytes::new(), now)
     }
 
+    /// The driver cannot continue.
+    pub(crate) fn fail(&self, error: Error) -> Action {
+        Action::Finish(Err(error.in_doubt(self.attempts.in_doubt)))
+    }
+
     /// An attempt has ended.
     fn follow(&mut self, client: &ClientState, next: Next, payload: Bytes, now: Instant) -> Action {
         self.attempts.ended += 1;

@@ -4,14 +4,15 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use kv_store::api::ResponseBody;
+use kv_store::api::{RequestBody, Response, ResponseBody};
 use kv_store::{Answer, Command, Details, Outcome, Query, ReadOptions};
 use tokio::time::sleep_until;
 
 use crate::call::{Action, Call};
 use crate::config::ClientConfig;
 use crate::connection::Connection;
-use crate::error::{Error, ErrorKind};
+use crate::credentials::{Credentials, NOT_CONFIDENTIAL};
+use crate::error::{ConnectionError, Error, ErrorKind};
 use crate::options::Options;
 use crate::pool::Pool;
 use crate::request::{Request, When};
@@ -30,6 +31,7 @@ pub struct Client {
 pub(crate) struct Shared {
     pub(crate) state: ClientState,
     pub(crate) pool: Pool,
+    pub(crate) credentials: Option<Credentials>,
 }
 
 impl Client {
@@ -65,7 +67,7 @@ impl Client {
         })?;
         let state = ClientState::new(config, options.is_one_shot, u128::from_ne_bytes(seed))?;
         let pool = Pool::new(Arc::clone(state.cluster()), options.tls);
-        Ok(Self { shared: Arc::new(Shared { state, pool }) })
+        Ok(Self { shared: Arc::new(Shared { state, pool, credentials: options.credentials }) })
     }
 
     /// Where the next operation goes first: to the leader if one is known, else to one of the endpoints.
@@ -83,7 +85,8 @@ impl Client {
 
     /// Carries out an operation. Returns the response with its payload.
     pub(crate) async fn call(&self, request: Request, deadline: Instant) -> Result<(ResponseBody, Bytes), Error> {
-        let Shared { state, pool } = &*self.shared;
+        let Shared { state, pool, .. } = &*self.shared;
+        let has_password = request.has_password();
         let mut call = Call::new(request, deadline);
         let mut connection: Option<Arc<Connection>> = None;
         let mut action = call.attempt(state, now());
@@ -91,6 +94,9 @@ impl Client {
             action = match action {
                 Action::Connect { address, until } => {
                     match pool.connection(&address, until.saturating_duration_since(now())).await {
+                        Ok(pooled) if has_password && !pooled.connection.is_confidential => {
+                            call.fail(Error::denied(NOT_CONFIDENTIAL))
+                        }
                         Ok(pooled) => {
                             connection = Some(pooled.connection);
                             call.handle_connected(state, &pooled.greeting, now())
@@ -100,7 +106,7 @@ impl Client {
                 }
                 Action::Send { body, payload, until, deadline } => {
                     let connection = connection.as_ref().expect("a call connects before it sends");
-                    match connection.request_with_payload(body, payload, until.into(), deadline.into()).await {
+                    match self.send(connection, body, payload, until.into(), deadline.into()).await {
                         Ok((response, payload)) => call.handle_response(state, response, payload, now()),
                         Err(why) => call.handle_no_response(state, &why, now()),
                     }
@@ -115,6 +121,21 @@ impl Client {
                 }
                 Action::Finish(result) => return result,
             }
+        }
+    }
+
+    /// Sends one request as this client's user.
+    pub(crate) async fn send(
+        &self,
+        connection: &Connection,
+        body: RequestBody,
+        payload: Bytes,
+        until: tokio::time::Instant,
+        deadline: tokio::time::Instant,
+    ) -> Result<(Response, Bytes), ConnectionError> {
+        match &self.shared.credentials {
+            Some(credentials) => credentials.request(connection, body, payload, until, deadline).await,
+            None => connection.request_with_payload(body, payload, until, deadline).await,
         }
     }
 

@@ -21,8 +21,8 @@ pub struct ClientConfig {
     pub endpoints: Vec<String>,
     /// The longest time for an operation with all its retries.
     pub timeout: Duration,
-    /// The name of the client, in at most [`kv_store::MAX_PRINCIPAL_BYTES`]. It is logged with each write, for access control
-    /// to come.
+    /// The name of the client, in at most [`kv_store::MAX_PRINCIPAL_BYTES`]. It is logged with each write, and grants
+    /// nothing. While users are enabled it must be empty, or the name of the user.
     pub principal: Vec<u8>,
 }
 

@@ -4,14 +4,16 @@
 //! together. The reading task delivers each response to its caller, and waits for none of them. Both end with the connection, and
 //! then every request still in flight fails, and every watch.
 
+use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
-use kv_store::api::{RequestBody, Response};
+use kv_store::api::{RequestBody, RequestError, Response};
 use raft_net::{Announcement, Dialer, Encryption, FrameCodec, Hello, Socket, Stream, Welcome};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
-use tokio::sync::{Semaphore, oneshot};
+use tokio::sync::{Mutex, Semaphore, oneshot};
 use tokio::time::{Instant, timeout, timeout_at};
 use tokio_util::codec::Decoder;
 
@@ -19,7 +21,6 @@ use crate::config::{MAX_FRAME_BYTES, MAX_IN_FLIGHT};
 use crate::error::ConnectionError;
 use crate::feed::{FeedReceiver, WatchMessage, feed};
 use crate::in_flight::{InFlight, MAX_UNSENT_BYTES, Waiter, request_frame};
-use crate::options::Tls;
 
 /// How long a server may be silent towards watches, to which it sends something at least every 10 s. Then it counts as gone.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
@@ -44,18 +45,24 @@ pub(crate) struct Connection {
     slots: Semaphore,
     in_flight: Arc<InFlight>,
     tasks: [tokio::task::AbortHandle; 2],
+    /// Whether it is encrypted or stays on this machine, so that it may carry a password.
+    pub(crate) is_confidential: bool,
+    /// How often it was authenticated.
+    pub(crate) logins: AtomicU64,
+    /// When and why its credentials were last rejected. Locked during an attempt. It is replaced whole, so a panic does
+    /// no harm.
+    pub(crate) last_denial: AssertUnwindSafe<Mutex<Option<(Instant, RequestError)>>>,
 }
 
 impl Connection {
     /// Connects and shakes hands, within `limit`.
     pub(crate) async fn open(
         dialer: &Dialer,
-        tls: Option<&Tls>,
+        encryption: Option<&dyn Encryption>,
         hello: &Hello,
         purpose: Purpose,
         limit: Duration,
     ) -> Result<(Arc<Self>, Welcome), raft_net::ConnectError> {
-        let encryption = tls.map(|tls| &tls.0 as &dyn Encryption);
         let (framed, welcome, _) =
             dialer.open(encryption, hello, &Announcement::default(), limit, MAX_FRAME_BYTES).await?;
         let parts = framed.into_parts();
@@ -70,23 +77,17 @@ impl Connection {
         let writer = tokio::spawn(write_requests(writing, Arc::clone(&in_flight)));
         let tasks = [reader.abort_handle(), writer.abort_handle()];
         let slots = Semaphore::new(MAX_IN_FLIGHT);
-        Ok((Arc::new(Self { socket, handshake_bytes, slots, in_flight, tasks }), welcome))
+        let is_local = socket.peer_address().is_some_and(|address| address.ip().to_canonical().is_loopback());
+        let is_confidential = encryption.is_some() || is_local || raft_net::socket_path(dialer.address()).is_some();
+        let (logins, last_denial) = Default::default();
+        let connection =
+            Self { socket, handshake_bytes, slots, in_flight, tasks, is_confidential, logins, last_denial };
+        Ok((Arc::new(connection), welcome))
     }
 
     /// Whether the connection still carries requests.
     pub(crate) fn is_open(&self) -> bool {
         !self.in_flight.is_closed()
-    }
-
-    /// Sends a request and waits for its response, see [`Self::request_with_payload`].
-    pub(crate) async fn request(
-        &self,
-        body: RequestBody,
-        payload: Bytes,
-        until: Instant,
-        deadline: Instant,
-    ) -> Result<Response, ConnectionError> {
-        self.request_with_payload(body, payload, until, deadline).await.map(|(response, _)| response)
     }
 
     /// Sends a request and waits for its response with its payload: until `until`, which the server knows, too; and longer,

@@ -27,7 +27,7 @@ pub enum ErrorKind {
     Compacted,
     /// The lease is unknown: it expired, was revoked, or never existed.
     NoSuchLease,
-    /// The request or the configuration is invalid.
+    /// The request or the configuration is invalid, or the request is denied ([`Error::is_denied`]).
     Invalid,
     /// The server cannot do it at present, or sent an unexpected response.
     Server,
@@ -44,11 +44,12 @@ pub struct Error {
     message: String,
     maybe_applied: bool,
     oldest: Option<Revision>,
+    is_denied: bool,
 }
 
 impl Error {
     pub(crate) fn new(kind: ErrorKind, message: impl Into<String>) -> Self {
-        Self { kind, message: message.into(), maybe_applied: false, oldest: None }
+        Self { kind, message: message.into(), maybe_applied: false, oldest: None, is_denied: false }
     }
 
     pub(crate) fn in_doubt(self, maybe_applied: bool) -> Self {
@@ -57,6 +58,16 @@ impl Error {
 
     pub(crate) fn compacted(message: impl Into<String>, oldest: Revision) -> Self {
         Self { oldest: Some(oldest), ..Self::new(ErrorKind::Compacted, message) }
+    }
+
+    pub(crate) fn denied(message: impl Into<String>) -> Self {
+        Self { is_denied: true, ..Self::new(ErrorKind::Invalid, message) }
+    }
+
+    /// Whether the credentials are missing or wrong, or the user lacks a right. The kind is [`ErrorKind::Invalid`].
+    #[must_use]
+    pub const fn is_denied(&self) -> bool {
+        self.is_denied
     }
 
     /// The oldest revision that can be read or watched from, if the requested one is compacted.

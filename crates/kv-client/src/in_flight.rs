@@ -36,7 +36,7 @@ pub(crate) struct InFlight {
     received_bytes: AtomicU64,
 }
 
-#[derive(Debug, Default)]
+#[derive(Default)]
 struct State {
     next_id: u64,
     waiters: BTreeMap<u64, Waiter>,
@@ -48,6 +48,16 @@ struct State {
     is_retired: bool,
     /// Why the connection was closed, once it is.
     closed: Option<String>,
+}
+
+/// Without the frames: one may have a password.
+impl std::fmt::Debug for State {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("State")
+            .field("waiters", &self.waiters.len())
+            .field("closed", &self.closed)
+            .finish_non_exhaustive()
+    }
 }
 
 /// Who waits for what a server sends.
@@ -164,7 +174,7 @@ impl InFlight {
         let unreadable = |error| format!("the server's response cannot be read: {error}");
         match frame.kind {
             FrameKind::Response => {
-                let response = postcard::from_bytes(&frame.header).map_err(unreadable)?;
+                let response = Response::decode(&frame.header, &frame.payload).map_err(unreadable)?;
                 self.deliver_response(response, frame.payload.clone());
             }
             FrameKind::Push => self.deliver_push(frame).map_err(unreadable)?,

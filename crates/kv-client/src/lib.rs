@@ -23,7 +23,7 @@
 //! # Modules
 //! | module | decides |
 //! |---|---|
-//! | `operations`, `membership`, `survey` | what can be requested |
+//! | `operations`, `membership`, `survey`, `users` | what can be requested |
 //! | `builders` | short ways to write it |
 //! | `watch` | how changes are followed from node to node |
 //! | `cursor` | where a watch resumes |
@@ -39,6 +39,7 @@
 //! | `cluster` | which cluster it is, and its time |
 //! | `backoff` | how long to pause |
 //! | `pool`, `connection`, `in_flight` | how requests travel |
+//! | `credentials` | when a connection authenticates, and with what |
 //! | `feed` | how much of a watch is buffered for its reader |
 //!
 //! Those from `call` to `backoff` do no I/O and take the time as an argument. The simulator of whole clusters runs them, too.
@@ -52,6 +53,7 @@ mod client;
 mod cluster;
 mod config;
 mod connection;
+mod credentials;
 mod cursor;
 mod error;
 mod feed;
@@ -67,16 +69,21 @@ mod routing;
 mod session;
 mod state;
 mod survey;
+mod users;
 mod watch;
 
 pub use backup::{Backup, BackupPiece};
 pub use client::Client;
 pub use config::{ClientConfig, MAX_IN_FLIGHT};
+pub use credentials::Credentials;
 pub use error::{Error, ErrorKind};
 #[allow(deprecated, reason = "they are for earlier programs")]
 pub use former_names::{Got, Transacted, Written};
 pub use kv_store::api::{
     Consistency, LeaderChange, Leadership, MemberChange, Members, NodeStatus, WatchEvent, WatchTarget,
+};
+pub use kv_store::auth::{
+    AuthStatus, Change, Directory, Keys, Password, PasswordError, Permission, RoleInfo, UserInfo,
 };
 pub use kv_store::{
     Comparison, Details, Expiry, Item, LeaseChoice, LeaseId, LeaseInfo, LevelBlocker, LevelStatus, MemberAddresses,

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use raft_tls::{Certificates, Context, Files, Purpose};
 
+use crate::credentials::Credentials;
 use crate::error::{Error, ErrorKind};
 
 /// The settings of [`Client::with_options`](crate::Client::with_options). Later versions may add more.
@@ -12,6 +13,8 @@ use crate::error::{Error, ErrorKind};
 pub struct Options {
     /// Encrypts all connections, and verifies the servers.
     pub tls: Option<Tls>,
+    /// The user of all requests. Without them it is the common name of the client certificate, if there is one.
+    pub credentials: Option<Credentials>,
     /// Whether the program writes once and exits: see [`Client::connect_one_shot`](crate::Client::connect_one_shot).
     pub is_one_shot: bool,
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
-use raft_net::{Dialer, Welcome};
+use raft_net::{Dialer, Encryption, Welcome};
 use tokio::runtime::{self, Handle};
 use tokio::time::{Instant, timeout_at};
 
@@ -123,7 +123,8 @@ impl Pool {
         purpose: Purpose,
         limit: Duration,
     ) -> Result<(Arc<Connection>, Welcome), String> {
-        let opened = Connection::open(dialer, self.tls.as_ref(), &self.cluster.hello(), purpose, limit).await;
+        let encryption = self.tls.as_ref().map(|tls| &tls.0 as &dyn Encryption);
+        let opened = Connection::open(dialer, encryption, &self.cluster.hello(), purpose, limit).await;
         opened.map_err(|error| error.to_string())
     }
 

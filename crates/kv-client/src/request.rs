@@ -4,6 +4,7 @@ use std::time::Instant;
 
 use bytes::Bytes;
 use kv_store::api::{Consistency, MemberChange, RequestBody};
+use kv_store::auth::{AuthRequest, Change};
 use kv_store::{Command, MAX_ENVELOPE_BYTES, Query, ReadOptions, Revision};
 
 use crate::cluster::later;
@@ -37,6 +38,10 @@ pub enum Request {
         /// Which one.
         change: MemberChange,
     },
+    /// A read of users and roles.
+    ReadAuth(Box<AuthRequest>),
+    /// A change of users or roles.
+    ChangeAuth(Box<AuthChange>),
 }
 
 /// Which state a read is about.
@@ -55,7 +60,23 @@ pub struct Write {
     sealed: Option<(Ticket, Bytes)>,
 }
 
+/// A change of users or roles, and its sequence from the first attempt on.
+#[derive(Debug)]
+pub struct AuthChange {
+    change: Change,
+    ticket: Option<Ticket>,
+}
+
 impl Request {
+    pub(crate) fn change_auth(change: Change) -> Self {
+        Self::ChangeAuth(Box::new(AuthChange { change, ticket: None }))
+    }
+
+    /// Whether it needs a confidential connection.
+    pub(crate) fn has_password(&self) -> bool {
+        matches!(self, Self::ChangeAuth(auth) if auth.change.password().is_some())
+    }
+
     /// A write of `command`.
     pub const fn write(command: Command) -> Self {
         Self::Write(Write { command, sealed: None })
@@ -64,8 +85,8 @@ impl Request {
     /// Whether it changes something, so that it is in doubt until there is a response.
     pub(crate) const fn is_change(&self) -> bool {
         match self {
-            Self::Write(_) | Self::TransferLeadership { .. } | Self::ChangeMembers { .. } => true,
-            Self::Read { .. } | Self::Members => false,
+            Self::Write(_) | Self::TransferLeadership { .. } | Self::ChangeMembers { .. } | Self::ChangeAuth(_) => true,
+            Self::Read { .. } | Self::Members | Self::ReadAuth(_) => false,
         }
     }
 
@@ -99,6 +120,12 @@ impl Request {
             }
             Self::Write(write) => (RequestBody::Write, write.envelope(client, deadline, now)?),
             Self::TransferLeadership { to } => (RequestBody::TransferLeadership { to: *to }, Bytes::new()),
+            Self::ReadAuth(request) => (RequestBody::Write, request.to_payload()),
+            Self::ChangeAuth(auth) => {
+                let ticket = auth.ticket.take().map_or_else(|| take_ticket(client, deadline, now), Ok)?;
+                let session = *auth.ticket.insert(ticket).header();
+                (RequestBody::Write, AuthRequest::Change { session, change: auth.change.clone() }.to_payload())
+            }
             Self::Members => (RequestBody::Members, ReadOptions::with_details().to_payload()),
             Self::ChangeMembers { change } => {
                 let body = RequestBody::ChangeMembers { change: change.clone() };
@@ -111,7 +138,12 @@ impl Request {
     pub(crate) fn unseal(&mut self) -> Option<Ticket> {
         match self {
             Self::Write(write) => write.sealed.take().map(|(ticket, _)| ticket),
-            Self::Read { .. } | Self::TransferLeadership { .. } | Self::Members | Self::ChangeMembers { .. } => None,
+            Self::Read { .. }
+            | Self::TransferLeadership { .. }
+            | Self::Members
+            | Self::ChangeMembers { .. }
+            | Self::ReadAuth(_) => None,
+            Self::ChangeAuth(auth) => auth.ticket.take(),
         }
     }
 }
@@ -121,9 +153,7 @@ impl Write {
         if let Some((_, envelope)) = &self.sealed {
             return Ok(envelope.clone());
         }
-        let time = client.cluster().time(now);
-        let deadline = later(time, deadline.saturating_duration_since(now));
-        let ticket = client.sessions.begin(time, deadline, || client.draw_client_id())?;
+        let ticket = take_ticket(client, deadline, now)?;
         let envelope = ticket.header().seal(&client.principal, &self.command);
         if envelope.len() > MAX_ENVELOPE_BYTES {
             let message = format!("the request has {} bytes, the limit is {MAX_ENVELOPE_BYTES}", envelope.len());
@@ -132,4 +162,11 @@ impl Write {
         self.sealed = Some((ticket, envelope.clone()));
         Ok(envelope)
     }
+}
+
+/// The next sequence of one of the client's sessions.
+fn take_ticket(client: &ClientState, deadline: Instant, now: Instant) -> Result<Ticket, Error> {
+    let time = client.cluster().time(now);
+    let deadline = later(time, deadline.saturating_duration_since(now));
+    client.sessions.begin(time, deadline, || client.draw_client_id())
 }

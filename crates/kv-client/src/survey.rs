@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use kv_store::api::{Consistency, LeaderChange, NodeStatus, RequestBody, Response, ResponseBody};
+use kv_store::api::{Consistency, LeaderChange, NodeStatus, RequestBody, RequestErrorKind, Response, ResponseBody};
 use kv_store::{Details, LevelStatus, NodeStatistics, Query, ReadOptions, Revision, StateHash};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
@@ -143,7 +143,7 @@ impl Client {
         while let Some(response) = requests.join_next().await {
             // A task that panicked has no hash, like an unreachable node.
             if let Ok((id, hash)) = response {
-                hashes.insert(id, hash);
+                hashes.insert(id, hash?);
             }
         }
         Ok(HashReport { revision, hashes })
@@ -155,20 +155,29 @@ impl Client {
     }
 
     /// One node's hash at `revision`, as soon as it has reached it.
-    async fn hash_of(&self, address: &str, revision: Revision, deadline: Instant) -> Option<StateHash> {
-        loop {
-            let left = deadline.checked_duration_since(Instant::now()).filter(|left| !left.is_zero())?;
+    async fn hash_of(&self, address: &str, revision: Revision, deadline: Instant) -> Result<Option<StateHash>, Error> {
+        while let Some(left) = deadline.checked_duration_since(Instant::now()).filter(|left| !left.is_zero()) {
             // Requested first: a node that was beyond the revision before, and has no hash of it, will never have one.
             let has_passed = self.has_passed(address, revision, left).await;
-            let body = RequestBody::StateHash { revision: Some(revision) };
-            if let Ok(ResponseBody::StateHash { hash: Some(hash), .. }) = self.request(address, body, left).await {
-                return Some(hash);
+            match self.request_hash(address, revision, left.min(NODE_LIMIT)).await.map(|response| response.body) {
+                Some(Ok(ResponseBody::StateHash { hash: Some(hash), .. })) => return Ok(Some(hash)),
+                Some(Err(error))
+                    if matches!(error.kind, RequestErrorKind::Denied | RequestErrorKind::Unauthenticated) =>
+                {
+                    return Err(Error::denied(error.message));
+                }
+                _ if has_passed => break,
+                _ => sleep(RETRY_PAUSE).await,
             }
-            if has_passed {
-                return None;
-            }
-            sleep(RETRY_PAUSE).await;
         }
+        Ok(None)
+    }
+
+    /// Unlike the status, the hash needs a user.
+    async fn request_hash(&self, address: &str, revision: Revision, limit: Duration) -> Option<Response> {
+        let (body, until) = (RequestBody::StateHash { revision: Some(revision) }, Instant::now() + limit);
+        let opened = self.shared.pool.connection(address, limit).await.ok()?;
+        Some(self.send(&opened.connection, body, bytes::Bytes::new(), until, until).await.ok()?.0)
     }
 
     /// Whether a node is beyond `revision`.

@@ -133,7 +133,7 @@ async fn open(
         let begun = match shared.pool.subscription(address, limit).await {
             Ok(subscription) => {
                 let until = until.min(Instant::now() + shared.state.config.response_limit(attempts));
-                begin(subscription, request, from, until).await
+                begin(client, subscription, request, from, until).await
             }
             Err(reason) => Err(Lost::Unreachable(reason)),
         };
@@ -156,12 +156,16 @@ async fn open(
 
 /// Requests a watch, and waits until it has begun.
 async fn begin(
+    client: &Client,
     mut subscription: Subscription,
     request: &WatchRequest,
     from: Option<Revision>,
     until: Instant,
 ) -> Result<(Subscription, Revision), Lost> {
     let WatchRequest { target, previous, .. } = request.clone();
+    if let Some(credentials) = &client.shared.credentials {
+        credentials.log_in(subscription.connection(), 0, until).await.map_err(Lost::For)?;
+    }
     let beginning = async {
         subscription.request(RequestBody::Watch { target, from, previous }, until).await.map_err(|_| Lost::Silent)?;
         match subscription.next().await {
@@ -174,6 +178,14 @@ async fn begin(
         }
     };
     match timeout_at(until, beginning).await {
+        Ok(Err(Lost::For(error))) if error.kind == RequestErrorKind::Unauthenticated => {
+            if client.shared.credentials.is_none() {
+                return Err(Lost::For(RequestError { kind: RequestErrorKind::Denied, ..error }));
+            }
+            // Users were enabled or have changed since this connection authenticated. The next one does so again.
+            subscription.connection().retire();
+            Err(Lost::For(error))
+        }
         Ok(begun) => begun.map(|revision| (subscription, revision)),
         Err(_) => {
             // The server has stopped, or accepts fewer requests than there are watches: the next one uses another connection.
@@ -185,12 +197,19 @@ async fn begin(
 
 /// Whether another node would respond the same.
 const fn is_final(error: &RequestError) -> bool {
-    matches!(error.kind, RequestErrorKind::Compacted { .. } | RequestErrorKind::Invalid | RequestErrorKind::TooLarge)
+    matches!(
+        error.kind,
+        RequestErrorKind::Compacted { .. }
+            | RequestErrorKind::Invalid
+            | RequestErrorKind::TooLarge
+            | RequestErrorKind::Denied
+    )
 }
 
 fn refused(error: RequestError) -> Error {
     match error.kind {
         RequestErrorKind::Compacted { oldest } => Error::compacted(error.message, oldest),
+        RequestErrorKind::Denied | RequestErrorKind::Unauthenticated => Error::denied(error.message),
         RequestErrorKind::TooLarge => Error::new(ErrorKind::TooLarge, error.message),
         RequestErrorKind::Invalid => Error::new(ErrorKind::Invalid, error.message),
         RequestErrorKind::NoLeader | RequestErrorKind::LeaderChanged => Error::new(ErrorKind::NoLeader, error.message),

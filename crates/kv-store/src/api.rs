@@ -382,4 +382,34 @@ pub enum RequestErrorKind {
         /// The oldest one that can be read, or watched from.
         oldest: Revision,
     },
+    /// The user lacks a right, or the credentials are rejected. Sent by [`RequestError::to_wire`].
+    Denied,
+    /// The connection has no user, or not any more. Worth a retry after authenticating. Sent in the same way.
+    Unauthenticated,
+}
+
+impl RequestError {
+    /// Returns the error for the header of a response, and its payload. Older clients close the connection at a kind
+    /// that they do not know. So the header says `Invalid`, and the payload, which they ignore, has the real kind.
+    pub fn to_wire(self) -> (Self, Bytes) {
+        if !matches!(self.kind, RequestErrorKind::Denied | RequestErrorKind::Unauthenticated) {
+            return (self, Bytes::new());
+        }
+        let payload = postcard::to_allocvec(&self.kind).expect("only memory is written to");
+        (Self { kind: RequestErrorKind::Invalid, ..self }, payload.into())
+    }
+}
+
+impl Response {
+    /// Reads the frame of a response, with the real kind of its error ([`RequestError::to_wire`]).
+    ///
+    /// # Errors
+    /// If the header is no response.
+    pub fn decode(header: &[u8], payload: &[u8]) -> Result<Self, postcard::Error> {
+        let mut response: Self = postcard::from_bytes(header)?;
+        if let Err(error) = &mut response.body {
+            error.kind = postcard::from_bytes(payload).unwrap_or(error.kind);
+        }
+        Ok(response)
+    }
 }

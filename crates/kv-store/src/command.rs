@@ -5,6 +5,7 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
+use crate::denial::{ChangeError, Denial};
 use crate::limits::{MAX_ANSWER_BYTES, MAX_TRANSACTION_OPERATIONS, MAX_TTL_MS};
 use crate::transaction::{OperationResult, Transaction};
 use crate::types::{LeaseId, Revision};
@@ -208,7 +209,7 @@ pub enum Effect {
         /// The results of the operations that ran, in order.
         results: Vec<OperationResult>,
     },
-    /// Of a [`ClusterCommand`].
+    /// Of a [`ClusterCommand`], and of a request about users.
     Kept,
     /// Of [`Command::GrantLease`] and [`Command::KeepAlive`].
     Leased {
@@ -294,6 +295,12 @@ pub enum Refusal {
         /// The quota.
         quota_bytes: u64,
     },
+    /// The sender lacks a right. Clients receive it as a [`RequestError`](crate::api::RequestError).
+    #[error("{0}")]
+    Denied(Denial),
+    /// A change of users or roles is not possible.
+    #[error("{0}")]
+    AuthChange(ChangeError),
 }
 
 /// What has a limit.

@@ -24,9 +24,12 @@
 //! |---|---|---|
 //! | 0 | 1 | format version, 2 |
 //! | 1 | rest | [`ClusterCommand`], in postcard; trailing bytes are an error |
+//!
+//! Version 3 adds the authenticated sender: [`crate::auth::Attributed`].
 
 use bytes::{BufMut, Bytes};
 use postcard::ser_flavors::Size;
+use serde::{Deserialize, Serialize};
 
 use crate::command::{BorrowedCommand, ClusterCommand, Command};
 use crate::limits::{MAX_AHEAD_NS, MAX_KEY_BYTES, MAX_PRINCIPAL_BYTES, MAX_VALUE_BYTES};
@@ -64,7 +67,7 @@ pub struct Envelope {
 }
 
 /// The session of an envelope, and which request of it this is. All attempts of one request carry the same bytes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SessionHeader {
     /// Drawn at random by the client, once per session.
     pub client: ClientId,
@@ -109,7 +112,8 @@ impl SessionHeader {
     }
 }
 
-/// The client's name, for access control to come. Empty until then; at most [`MAX_PRINCIPAL_BYTES`].
+/// The name that a client gives itself, at most [`MAX_PRINCIPAL_BYTES`]. It grants nothing: while users are enabled, it
+/// must be empty or the user of the connection.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Principal(Bytes);
 
@@ -182,8 +186,13 @@ impl Envelope {
     /// # Errors
     /// Whatever the bytes, an [`EnvelopeError`] and never a panic.
     pub fn decode(bytes: &Bytes) -> Result<Self, EnvelopeError> {
+        Self::decode_part(bytes, bytes)
+    }
+
+    /// The same for the envelope in `part`, which is the end of `bytes`.
+    pub(crate) fn decode_part(bytes: &Bytes, part: &[u8]) -> Result<Self, EnvelopeError> {
         let truncated = EnvelopeError::Truncated { size_bytes: bytes.len() };
-        let mut reader = Reader { rest: bytes };
+        let mut reader = Reader { rest: part };
         match reader.array() {
             Some([ENVELOPE_VERSION]) => {}
             Some([found]) => return Err(EnvelopeError::UnknownVersion { found }),

@@ -5,14 +5,18 @@
 
 use bytes::Bytes;
 
+use crate::auth::{Action, Attributed};
 use crate::command::Command;
-use crate::envelope::{ENVELOPE_VERSION, Envelope};
+use crate::envelope::Envelope;
 use crate::limits::MAX_KEYS_PER_COMMAND;
 use crate::store::Store;
 use crate::transaction::{Operation, Transaction};
 
 /// The most keys to count for one command: that takes a few microseconds.
 const COUNTED_KEYS: usize = 64;
+
+/// A change of users or roles copies all of them. That takes about as long as visiting so many keys.
+pub(crate) const AUTH_CHANGE_KEYS: usize = 1_000;
 
 /// Counts the keys of a command.
 struct Counter<'a> {
@@ -23,10 +27,12 @@ struct Counter<'a> {
 
 /// About how many keys the command in `entry` will visit; 1 for what is no command of a client.
 pub(crate) fn expected_keys(store: &Store, entry: &Bytes) -> usize {
-    if entry.first() != Some(&ENVELOPE_VERSION) {
-        return 1;
-    }
-    let Ok(Envelope { command, .. }) = Envelope::decode(entry) else { return 1 };
+    let envelope = match Attributed::decode(entry) {
+        None => Envelope::decode(entry),
+        Some(Ok(Attributed { action: Action::Write(envelope), .. })) => Ok(envelope),
+        Some(_) => return AUTH_CHANGE_KEYS,
+    };
+    let Ok(Envelope { command, .. }) = envelope else { return 1 };
     let mut counter = Counter { store, left: COUNTED_KEYS };
     match &command {
         Command::Set { .. }

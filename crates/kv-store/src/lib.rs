@@ -22,7 +22,7 @@
 //!    replicas have them, and must get past them.
 //! 2. **Session** (`session`, rule 8, §6.3). If the request was applied before, its reply is returned again. If it may not be
 //!    applied any more, it is refused, and the refusal says what that means for the client.
-//! 3. **Command** (`execute`, `lease`). All its changes are one [`Revision`]; without a change the revision stays.
+//! 3. **Command** (`execute`, `lease`), if its sender has the rights ([`auth`]). All its changes are one [`Revision`]; without a change the revision stays.
 //! 4. **Store** (`store`, `key`, `history`, `changes`). Each key has a chain of versions, so that the past can be read, and
 //!    each revision the keys it changed, so that it can be watched. Key and value are copied here, once.
 //! 5. **Hash** (`hash`, rule 10). Each change updates the state hash, by which replicas are compared.
@@ -47,6 +47,7 @@
 //! |---|---|
 //! | 0 | the first release |
 //! | 1 | the session of a client that writes once expires after a second ([`SessionHeader::only`]); a history may begin with a revision that changed no key ([`KvStore::begin_new_history`]) |
+//! | 2 | users and roles ([`auth`]); entries that name their sender |
 //!
 //! # Limits
 //! `limits` has each with its reason and what happens there.
@@ -57,13 +58,15 @@
 //!
 //! # Caveats
 //! - The memory of compacted versions is freed by the commands that follow, and not while a snapshot is in progress.
-//! - The state hash covers keys, not sessions; a snapshot's checksum covers all of its bytes.
+//! - The state hash covers keys, not sessions; users have [their own](auth::Auth::hash); a snapshot's checksum covers all of its bytes.
 
 pub mod api;
+pub mod auth;
 mod builders;
 mod changes;
 mod command;
 mod compaction;
+mod denial;
 mod details;
 mod envelope;
 mod event;

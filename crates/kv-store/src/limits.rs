@@ -11,6 +11,22 @@ pub const MAX_VALUE_BYTES: usize = 1024 * 1024;
 /// The longest principal in an envelope. A longer one makes the envelope unreadable.
 pub const MAX_PRINCIPAL_BYTES: usize = 256;
 
+/// The most users. A further one is refused ([`crate::auth::ChangeError::TooMany`]).
+pub const MAX_USERS: usize = 1_024;
+
+/// The most roles. A further one is refused.
+pub const MAX_ROLES: usize = 1_024;
+
+/// The most roles of one user: a request may be checked against each. A further one is refused.
+pub const MAX_ROLES_PER_USER: usize = 16;
+
+/// The most bytes of all users and roles, encoded: each change copies them, and one response lists them. A change that
+/// would exceed it is refused.
+pub const MAX_AUTH_BYTES: usize = 256 << 10;
+
+/// The longest password. A longer one is most likely the wrong file.
+pub const MAX_PASSWORD_BYTES: usize = 1_024;
+
 /// The most keys that one command touches, and that one result lists (rule 13). The rest is left for the next command or
 /// page, and the result says so.
 pub const MAX_KEYS_PER_COMMAND: usize = 10_000;

@@ -4,23 +4,24 @@ use std::num::NonZeroU64;
 
 use bytes::Bytes;
 
-use crate::command::{ClusterCommand, Outcome, Refusal};
+use crate::auth::{AUTH_LEVEL, Action, Attributed, Auth, Change, Identity, PasswordHash, Right};
+use crate::command::{ClusterCommand, Effect, Outcome, Refusal};
 use crate::compaction::{self, Timeline};
-use crate::envelope::{Entry, Envelope};
+use crate::envelope::{Entry, Envelope, SessionHeader};
 use crate::event::{self, Event};
 use crate::execute::{execute, execute_for_cluster};
-use crate::expected::expected_keys;
+use crate::expected::{AUTH_CHANGE_KEYS, expected_keys};
 use crate::lease::Lease;
 use crate::limits::{
     Limits, MAX_KEYS_LOOKED_AT, MAX_KEYS_PER_COMMAND, NEW_HISTORY_DISTANCE, Policy, SWEPT_KEYS_PER_COMMAND,
 };
 use crate::query::{Answer, Found, Item, LeaseInfo, Query, RevisionError};
-use crate::session::{Admission, Sessions};
+use crate::session::{Admission, Reply, Sender, Sessions};
 use crate::store::Store;
 use crate::types::{LeaseId, Revision, Stamp, StateHash};
 
 /// The highest [feature level](crate#feature-levels) that this crate knows.
-pub const FEATURE_LEVEL: u32 = 1;
+pub const FEATURE_LEVEL: u32 = 2;
 
 /// The replicated key-value store. Its state is a function of its [`Limits`] and the entries applied, in order, each at its
 /// feature level; two stores that applied the same are equal.
@@ -28,6 +29,7 @@ pub const FEATURE_LEVEL: u32 = 1;
 pub struct KvStore {
     store: Store,
     sessions: Sessions,
+    auth: Auth,
     timeline: Timeline,
     applied_index: u64,
     latest_stamp: Stamp,
@@ -39,6 +41,7 @@ pub struct KvStore {
 pub(crate) struct Restored {
     pub(crate) store: Store,
     pub(crate) sessions: Sessions,
+    pub(crate) auth: Auth,
     pub(crate) timeline: Timeline,
     pub(crate) applied_index: u64,
     pub(crate) latest_stamp: Stamp,
@@ -56,6 +59,7 @@ impl KvStore {
         Self {
             store: Store::default(),
             sessions: Sessions::new(limits),
+            auth: Auth::default(),
             timeline: Timeline::default(),
             applied_index: 0,
             latest_stamp: Stamp::default(),
@@ -65,8 +69,8 @@ impl KvStore {
 
     /// The machine a snapshot holds.
     pub(crate) fn restored(restored: Restored) -> Self {
-        let Restored { store, sessions, timeline, applied_index, latest_stamp } = restored;
-        Self { store, sessions, timeline, applied_index, latest_stamp, feature_level: 0 }
+        let Restored { store, sessions, auth, timeline, applied_index, latest_stamp } = restored;
+        Self { store, sessions, auth, timeline, applied_index, latest_stamp, feature_level: 0 }
     }
 
     /// From the next entry on this feature level holds (rule 14, [the levels](crate#feature-levels)). It never falls. Snapshots do
@@ -99,7 +103,7 @@ impl KvStore {
     /// # Errors
     /// A [`Refusal`], the same on every replica. Those caused by the command itself (a wrong type, a key too large)
     /// are kept and returned to a retry like any other reply. Those decided before the command was looked at
-    /// (expired, answered, late, overloaded, unreadable) are not.
+    /// (expired, answered, late, overloaded, unreadable, denied) are not.
     ///
     /// # Panics
     /// If `index` does not increase. It may skip: the protocol has entries of its own.
@@ -112,11 +116,7 @@ impl KvStore {
         self.store.begin_command();
 
         let before = self.store.revision();
-        let reply = match Entry::decode(envelope) {
-            Ok(Entry::Client(envelope)) => self.apply_of_client(envelope),
-            Ok(Entry::Cluster(command)) => Ok(execute_for_cluster(&mut self.store, &command, self.latest_stamp)),
-            Err(_) => Err(Refusal::Unreadable),
-        };
+        let reply = self.apply_entry(envelope);
         if self.store.revision() > before {
             self.timeline.note(self.latest_stamp, self.store.revision());
         }
@@ -124,11 +124,33 @@ impl KvStore {
         reply
     }
 
-    fn apply_of_client(&mut self, envelope: Envelope) -> Result<Outcome, Refusal> {
+    fn apply_entry(&mut self, entry: &Bytes) -> Reply {
+        if self.feature_level >= AUTH_LEVEL
+            && let Some(attributed) = Attributed::decode(entry)
+        {
+            let Attributed { identity, action } = attributed.map_err(|_| Refusal::Unreadable)?;
+            return match action {
+                Action::Write(envelope) => self.apply_of_client(identity, envelope),
+                Action::Change(session, change) => self.apply_change(identity, &session, *change),
+                Action::Initialize(_) if self.auth.was_enabled() => Ok(self.unchanged()),
+                Action::Initialize(hash) => self.change_auth(Change::Enable { password: Some(hash) }),
+            };
+        }
+        match Entry::decode(entry) {
+            Ok(Entry::Client(envelope)) => self.apply_of_client(Identity::ANONYMOUS, envelope),
+            Ok(Entry::Cluster(command)) => Ok(execute_for_cluster(&mut self.store, &command, self.latest_stamp)),
+            Err(_) => Err(Refusal::Unreadable),
+        }
+    }
+
+    /// Rights are checked after deduplication: the retry of an applied write gets its reply, whatever was revoked since.
+    /// A denial is about one attempt, and is not kept.
+    fn apply_of_client(&mut self, identity: Identity, envelope: Envelope) -> Reply {
         let Envelope { session, principal: _, command } = envelope;
-        match self.sessions.admit(&session, self.latest_stamp, command.reads())? {
+        match self.sessions.admit(&session, self.sender(identity), self.latest_stamp, command.reads())? {
             Admission::Repeated(reply) => reply,
             Admission::Fresh => {
+                self.auth.check_command(identity, &command, self.store.leases()).map_err(Refusal::Denied)?;
                 let reply = execute(&mut self.store, &command, self.latest_stamp);
                 // A command that only reads may run again, and its reply may be large.
                 if !command.only_reads() {
@@ -137,6 +159,36 @@ impl KvStore {
                 reply
             }
         }
+    }
+
+    fn apply_change(&mut self, identity: Identity, session: &SessionHeader, change: Change<PasswordHash>) -> Reply {
+        if let Admission::Repeated(kept) =
+            self.sessions.admit(session, self.sender(identity), self.latest_stamp, false)?
+        {
+            return kept;
+        }
+        self.auth.check(identity, Right::to_change(&change)).map_err(Refusal::Denied)?;
+        let reply = self.change_auth(change);
+        self.sessions.keep(session, &reply);
+        reply
+    }
+
+    fn change_auth(&mut self, change: Change<PasswordHash>) -> Reply {
+        self.store.charge(AUTH_CHANGE_KEYS);
+        self.auth.change(change).map_err(Refusal::AuthChange)?;
+        Ok(self.unchanged())
+    }
+
+    /// The outcome of an entry that changes no key.
+    fn unchanged(&self) -> Outcome {
+        Outcome { revision: self.revision(), effect: Effect::Kept }
+    }
+
+    fn sender(&self, identity: Identity) -> Sender {
+        if !self.auth.is_enabled() {
+            return Sender::Anybody;
+        }
+        NonZeroU64::new(identity.user).map_or(Sender::Anonymous, Sender::User)
     }
 
     /// How many keys the last [`Self::apply`] has changed, visited, compacted or swept: its time grows with them.
@@ -312,6 +364,16 @@ impl KvStore {
     /// The highest stamp applied: the cluster time of this state.
     pub fn latest_stamp(&self) -> Stamp {
         self.latest_stamp
+    }
+
+    /// The users and roles.
+    pub const fn auth(&self) -> &Auth {
+        &self.auth
+    }
+
+    /// Whether requests need a user.
+    pub const fn is_auth_enabled(&self) -> bool {
+        self.auth.is_enabled()
     }
 
     /// How many sessions there are.

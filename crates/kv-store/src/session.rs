@@ -22,14 +22,20 @@
 //! Why not at the deadline, whatever the creation time? A late copy would find no session, and be refused as `DeadlinePassed`: its
 //! client would believe that the write was not applied, and write again.
 //!
+//! # Sessions and users
+//! While users are enabled, a session belongs to the first user that uses it: no other can read its replies or make the
+//! store drop them. A session from before has no user yet, so a retry across `auth enable` is still applied once.
+//!
 //! # What the refusals mean
 //! `DeadlinePassed` comes last, after every sign that a copy was applied: so the command was not applied and
 //! never will be. `Overloaded` says only that *this* copy was not: another one may find room later.
 //! Neither is kept: there may be no room for it, and as stamps never decrease, the first one stays true.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::num::NonZeroU64;
 
 use crate::command::{Limit, Outcome, Refusal};
+use crate::denial::Denial;
 use crate::envelope::SessionHeader;
 use crate::limits::{
     EXPIRIES_PER_COMMAND, Limits, MAX_AHEAD_NS, MAX_KEPT_BYTES, ONLY_REQUEST_WINDOW_NS, SESSION_WINDOW_NS,
@@ -46,6 +52,15 @@ pub(crate) enum Admission {
     Fresh,
     /// It was applied before; return the same reply.
     Repeated(Reply),
+}
+
+/// Who uses a session.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Sender {
+    /// Users are not enabled.
+    Anybody,
+    Anonymous,
+    User(NonZeroU64),
 }
 
 /// All sessions.
@@ -67,6 +82,8 @@ pub(crate) struct Session {
     /// The same in all its requests: a client that is back with another creation time has another session, which must not
     /// mistake late copies of the old one's requests for its own.
     birth: Stamp,
+    /// The user that it belongs to. Set once.
+    pub(crate) user: Option<NonZeroU64>,
     /// Never decreases.
     lowest_unanswered: u64,
     /// Never decreases. The last stamp at which another request may need the session.
@@ -138,7 +155,13 @@ impl Sessions {
     }
 
     /// Decides whether a request is applied, at the stamp of its entry. `reads`: its reply may be large.
-    pub(crate) fn admit(&mut self, header: &SessionHeader, now: Stamp, reads: bool) -> Result<Admission, Refusal> {
+    pub(crate) fn admit(
+        &mut self,
+        header: &SessionHeader,
+        sender: Sender,
+        now: Stamp,
+        reads: bool,
+    ) -> Result<Admission, Refusal> {
         if header.birth > now.plus_ns(MAX_AHEAD_NS) {
             // No leader can have given this time. It would keep its session for long, and never look old afterwards.
             return Err(Refusal::SessionExpired);
@@ -146,6 +169,7 @@ impl Sessions {
         match self.by_client.get_mut(&header.client) {
             Some(session) if session.birth != header.birth => Err(Refusal::SessionExpired),
             Some(session) => {
+                session.claim(sender)?;
                 let (was, kept_bytes) = (session.expires_after(self.has_short_windows), session.kept_bytes);
                 session.extend(header, now);
                 self.kept_bytes -= kept_bytes - session.kept_bytes;
@@ -156,18 +180,25 @@ impl Sessions {
                 }
                 session.admit(header, now, &self.limits, self.kept_bytes >= most_kept(reads))
             }
-            None => self.admit_unknown(header, now, reads),
+            None => self.admit_unknown(header, sender, now, reads),
         }
     }
 
-    fn admit_unknown(&mut self, header: &SessionHeader, now: Stamp, reads: bool) -> Result<Admission, Refusal> {
+    fn admit_unknown(
+        &mut self,
+        header: &SessionHeader,
+        sender: Sender,
+        now: Stamp,
+        reads: bool,
+    ) -> Result<Admission, Refusal> {
         let is_short = self.has_short_windows && header.sequence == SessionHeader::LAST_SEQUENCE;
         let window_ns = if is_short { ONLY_REQUEST_WINDOW_NS } else { SESSION_WINDOW_NS };
         if header.birth.plus_ns(window_ns) < now {
             // The session may have existed, and this request may have been applied.
             return Err(Refusal::SessionExpired);
         }
-        let session = Session::new(header, now);
+        let mut session = Session::new(header, now);
+        session.claim(sender)?;
         let admission = session.admit(header, now, &self.limits, self.kept_bytes >= most_kept(reads))?;
         if self.by_client.len() >= self.limits.sessions {
             return Err(Refusal::Overloaded { what: Limit::Sessions });
@@ -198,6 +229,7 @@ impl Session {
     fn new(header: &SessionHeader, now: Stamp) -> Self {
         let mut session = Self {
             birth: header.birth,
+            user: None,
             lowest_unanswered: 0,
             needed_until: Stamp(0),
             replies: BTreeMap::new(),
@@ -205,6 +237,19 @@ impl Session {
         };
         session.extend(header, now);
         session
+    }
+
+    /// Checks that it is not another user's, and makes it the sender's.
+    fn claim(&mut self, sender: Sender) -> Result<(), Refusal> {
+        match (self.user, sender) {
+            (_, Sender::Anybody) | (None, Sender::Anonymous) => Ok(()),
+            (Some(_), Sender::Anonymous) => Err(Refusal::Denied(Denial::Unauthenticated)),
+            (Some(owner), Sender::User(user)) if owner != user => Err(Refusal::SessionExpired),
+            (_, Sender::User(user)) => {
+                self.user = Some(user);
+                Ok(())
+            }
+        }
     }
 
     /// The last stamp at which it exists.
@@ -224,6 +269,7 @@ impl Session {
         let outlives_window = needed_until >= birth.plus_ns(SESSION_WINDOW_NS);
         outlives_window.then(|| Self {
             birth,
+            user: None,
             lowest_unanswered,
             needed_until,
             replies: BTreeMap::new(),

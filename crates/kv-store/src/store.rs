@@ -128,6 +128,11 @@ impl Store {
         self.touched_keys = 0;
     }
 
+    /// Counts other work of the present command as so many keys.
+    pub(crate) const fn charge(&mut self, keys: usize) {
+        self.touched_keys += keys;
+    }
+
     /// How many keys the last command has changed, visited, compacted or swept.
     pub(crate) const fn touched_keys(&self) -> usize {
         self.touched_keys

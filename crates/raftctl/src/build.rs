@@ -12,7 +12,7 @@ use kv_store::MAX_TTL_MS;
 use crate::arguments::{Arguments, duration, host};
 use crate::bench::{Mix, Plan};
 use crate::command::{Command, Shell, ShellCommand, ValueSource};
-use crate::request::Request;
+use crate::request::{NO_COMMAND, Request};
 use crate::txn;
 use crate::words::printable;
 
@@ -202,6 +202,10 @@ fn new_member(text: &[u8]) -> Result<(u64, String), String> {
     let (id, address) = std::str::from_utf8(text).ok().and_then(|text| text.split_once('=')).ok_or_else(wrong)?;
     host(address).ok_or_else(wrong)?;
     Ok((node_id(id.as_bytes())?, address.to_owned()))
+}
+
+pub(crate) fn users(_: &Arguments) -> Result<Command, String> {
+    Err(NO_COMMAND.to_owned())
 }
 
 pub(crate) fn hash(arguments: &Arguments) -> Result<Command, String> {

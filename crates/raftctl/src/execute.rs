@@ -13,7 +13,7 @@ use kv_store::{MAX_VALUE_BYTES, Revision};
 use crate::answer::{Answer, Entry, Event, Hashes, Node, NodeState, Page, Status, Step, Value};
 use crate::command::{Command, ValueSource};
 use crate::completions;
-use crate::failure::{CommandError, Failure, FailureKind};
+use crate::failure::{CommandError, Failed, Failure, FailureKind};
 use crate::help;
 use crate::output::Output;
 use crate::reply::Reply;
@@ -45,7 +45,10 @@ pub async fn to_output<Out: Write + Send, Notes: Write + Send>(
     command: Command,
     output: &mut Output<Out, Notes>,
 ) -> io::Result<Result<Answer, Failure>> {
-    Ok(reply_to_output(session, Request::Command(command), output).await?.map(Answer::from))
+    Ok(reply_to_output(session, Request::Command(command), output)
+        .await?
+        .map(Answer::from)
+        .map_err(|failed| failed.failure))
 }
 
 /// Executes `request`, and writes all its answers but the last.
@@ -56,7 +59,7 @@ pub(crate) async fn reply_to_output<Out: Write + Send, Notes: Write + Send>(
     session: &Session,
     request: Request,
     output: &mut Output<Out, Notes>,
-) -> io::Result<Result<Reply, Failure>> {
+) -> io::Result<Result<Reply, Failed>> {
     let mut unwritable = None;
     let mut sink = |answer: Answer| match output.write_reply(&Ok(answer.into())) {
         Ok(_) => true,
@@ -117,20 +120,21 @@ impl Session {
     /// # Errors
     /// The [`Failure`] to report.
     pub async fn execute(&self, command: Command, sink: &mut AnswerSink<'_>) -> Result<Answer, Failure> {
-        self.reply(Request::Command(command), sink).await.map(Answer::from)
+        self.reply(Request::Command(command), sink).await.map(Answer::from).map_err(|failed| failed.failure)
     }
 
     /// Executes `request` and returns its last answer; those before it go to `sink`.
     ///
     /// # Errors
     /// As [`Session::execute`].
-    pub(crate) async fn reply(&self, request: Request, sink: &mut AnswerSink<'_>) -> Result<Reply, Failure> {
+    pub(crate) async fn reply(&self, request: Request, sink: &mut AnswerSink<'_>) -> Result<Reply, Failed> {
         let (op, writes) = (request.op(), request.writes());
         let result = match request {
             Request::Command(Command::Watch { request, count }) => {
                 return self.watch(request, count, sink).await.map(Reply::from);
             }
             Request::Command(command) => self.run(command).await,
+            Request::Users(request) => request.execute(&self.client).await.map(Reply::Users),
             Request::DeleteAll => self.run(request.into()).await,
             Request::Top { .. } => unreachable!("it runs only as a single command"),
             Request::Health => self.health().await,
@@ -233,13 +237,14 @@ impl Session {
         request: WatchRequest,
         count: Option<u64>,
         sink: &mut AnswerSink<'_>,
-    ) -> Result<Answer, Failure> {
-        let failed = |error: &Error| Failure::from_client("watch", false, error);
+    ) -> Result<Answer, Failed> {
+        let failed = |error: &Error, resume: Option<Revision>| {
+            let mut failed = Failed::from_client("watch", false, error);
+            failed.failure.resume = resume.map(|resume| resume.0);
+            failed
+        };
         let from = request.from;
-        let mut watch = self.client.watch(request).await.map_err(|error| {
-            let resume = error.oldest().or(from).map(|resume| resume.0);
-            Failure { resume, ..failed(&error) }
-        })?;
+        let mut watch = self.client.watch(request).await.map_err(|error| failed(&error, error.oldest().or(from)))?;
         let mut left = count.unwrap_or(u64::MAX);
         let mut is_read = sink(Answer::Watching { revision: watch.began_at().0 });
         while left > 0 && is_read {
@@ -249,16 +254,16 @@ impl Session {
                     is_read = sink(Answer::Event(self::event(event)));
                 }
                 Ok(Notice::Progress(_)) => {}
-                Err(error) => return Err(Failure { resume: Some(watch.resume().0), ..failed(&error) }),
+                Err(error) => return Err(failed(&error, Some(watch.resume()))),
             }
         }
         Ok(Answer::Told)
     }
 
-    /// The smallest linearizable read.
+    /// A linearizable read of an empty range, which needs no user.
     async fn health(&self) -> Result<Reply, CommandError> {
-        let any_key = ScanRequest::new("").limit(1).keys_only();
-        let page = self.client.scan(any_key).await?;
+        let no_key = ScanRequest { from: Some("b".into()), ..ScanRequest::new("a").limit(1) };
+        let page = self.client.scan(no_key).await?;
         Ok(Reply::Healthy { revision: page.revision.0 })
     }
 }

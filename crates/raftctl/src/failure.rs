@@ -15,6 +15,8 @@ impl Exit {
     pub const UNAVAILABLE: Self = Self(3);
     /// A node is reachable, but did not answer in time.
     pub const NO_ANSWER: Self = Self(4);
+    /// The credentials are missing or wrong, or the user lacks a right.
+    pub const DENIED: Self = Self(5);
     /// The servers rejected it.
     pub const REFUSED: Self = Self(6);
 }
@@ -130,6 +132,35 @@ impl Failure {
     }
 }
 
+/// The failure of any request. Programs match [`FailureKind`] exhaustively, so the kind `denied` is added here.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Failed {
+    pub(crate) failure: Failure,
+    is_denied: bool,
+}
+
+impl Failed {
+    /// As [`Failure::from_client`].
+    pub(crate) fn from_client(op: &str, writes: bool, error: &kv_client::Error) -> Self {
+        Self { failure: Failure::from_client(op, writes, error), is_denied: error.is_denied() }
+    }
+
+    /// The name of its kind.
+    pub(crate) const fn name(&self) -> &'static str {
+        if self.is_denied { "denied" } else { self.failure.kind.name() }
+    }
+
+    pub(crate) const fn exit(&self) -> Exit {
+        if self.is_denied { Exit::DENIED } else { self.failure.kind.exit() }
+    }
+}
+
+impl From<Failure> for Failed {
+    fn from(failure: Failure) -> Self {
+        Self { failure, is_denied: false }
+    }
+}
+
 const fn kind_of(kind: kv_client::ErrorKind) -> FailureKind {
     use kv_client::ErrorKind;
     match kind {
@@ -165,10 +196,10 @@ impl From<kv_client::Error> for CommandError {
 
 impl CommandError {
     /// The failure of the command `op`; `writes` says whether it is a write.
-    pub(crate) fn into_failure(self, op: &str, writes: bool) -> Failure {
+    pub(crate) fn into_failure(self, op: &str, writes: bool) -> Failed {
         match self {
-            Self::Client(error) => Failure::from_client(op, writes, &error),
-            Self::Input(kind, message) => Failure::unsent(op, writes, kind, message),
+            Self::Client(error) => Failed::from_client(op, writes, &error),
+            Self::Input(kind, message) => Failure::unsent(op, writes, kind, message).into(),
         }
     }
 }

@@ -25,7 +25,7 @@ standard input and prints one result for each. A script stops at its first failu
 exits with the code of that failure.
 
 Exit codes of a command: 0 success; 1 negative result (absent key, value not swapped, nothing deleted, states not equal) or value
-of the wrong type; 2 invalid usage, too large; 3 no node reachable; 4 timeout, no leader; 6 rejected by the servers.";
+of the wrong type; 2 invalid usage, too large; 3 no node reachable; 4 timeout, no leader; 5 denied; 6 rejected by the servers.";
 
 /// The client of raftd, a replicated key-value database.
 #[derive(Debug, Parser)]

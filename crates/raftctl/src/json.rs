@@ -5,13 +5,14 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use kv_client::{Details, Expiry, LeaseInfo, MemberAddresses};
+use kv_client::{Details, Expiry, Keys, LeaseInfo, MemberAddresses, Permission, RoleInfo, UserInfo};
 use serde::{Serialize, Serializer};
 use serde_json::{Value as Json, json};
 
 use crate::answer::{Answer, DURABILITY, Entry, Event, Node, Page, Status, Step, Value};
-use crate::failure::Failure;
+use crate::failure::{Failed, Failure};
 use crate::reply::Reply;
+use crate::users::{UsersReply, parts};
 
 /// Returns the line of JSON for an answer or a failure, without its newline.
 #[must_use]
@@ -24,11 +25,39 @@ pub fn json_line(result: &Result<Answer, Failure>) -> String {
 }
 
 /// The object for the result of any request.
-pub(crate) fn object_of(result: &Result<Reply, Failure>) -> Json {
+pub(crate) fn object_of(result: &Result<Reply, Failed>) -> Json {
     match result {
         Ok(Reply::Answer(answer, details)) => answer_object(answer, details),
         Ok(Reply::Healthy { revision }) => json!({"ok": true, "op": "health", "revision": revision}),
-        Err(failure) => failure_object(failure),
+        Ok(Reply::Users(reply)) => users_object(reply),
+        Err(failed) => joined([failure_object(&failed.failure), json!({"error": failed.name()})]),
+    }
+}
+
+fn users_object(reply: &UsersReply) -> Json {
+    let user = |user: &UserInfo| {
+        let UserInfo { name, id, has_password, roles, .. } = user;
+        json!({"name": name, "id": id, "has_password": has_password, "roles": roles})
+    };
+    let permission = |(keys, permission): (&Keys, &Permission)| {
+        let parts = parts(keys).into_iter().map(|(name, bytes)| bytes_field(name, bytes));
+        joined([json!({"permission": permission.to_string()})].into_iter().chain(parts))
+    };
+    let role = |role: &RoleInfo| {
+        let permissions: Json = role.permissions.iter().map(permission).collect();
+        json!({"name": role.name, "permissions": permissions})
+    };
+    match reply {
+        UsersReply::Changed { op, revision } => json!({"ok": true, "op": op, "revision": revision}),
+        UsersReply::Users(users) => {
+            json!({"ok": true, "op": "user", "users": users.iter().map(user).collect::<Json>()})
+        }
+        UsersReply::Roles(roles) => {
+            json!({"ok": true, "op": "role", "roles": roles.iter().map(role).collect::<Json>()})
+        }
+        UsersReply::Status(status) => {
+            json!({"ok": true, "op": "auth", "enabled": status.is_enabled, "user": status.user})
+        }
     }
 }
 
@@ -209,7 +238,7 @@ fn optional(name: &str, value: Option<impl Serialize>) -> Json {
 }
 
 /// Joins objects into one; null stands for an empty one.
-fn joined<const PARTS: usize>(parts: [Json; PARTS]) -> Json {
+fn joined(parts: impl IntoIterator<Item = Json>) -> Json {
     let fields = parts.into_iter().filter_map(|part| if let Json::Object(fields) = part { Some(fields) } else { None });
     Json::Object(fields.flatten().collect())
 }

@@ -27,6 +27,7 @@ pub mod help;
 mod json;
 pub mod output;
 pub mod parse;
+mod password;
 pub mod repl;
 mod reply;
 mod request;
@@ -37,6 +38,7 @@ pub mod table;
 pub mod text;
 mod top;
 pub mod txn;
+mod users;
 pub mod words;
 
 pub use run::run;

@@ -3,7 +3,7 @@
 use std::io::{self, Write};
 
 use crate::answer::Answer;
-use crate::failure::{Exit, Failure};
+use crate::failure::{Exit, Failed, Failure};
 use crate::json;
 use crate::reply::Reply;
 use crate::text;
@@ -50,14 +50,14 @@ impl<Out: Write, Notes: Write> Output<Out, Notes> {
     /// # Errors
     /// If it cannot be written; [`io::ErrorKind::BrokenPipe`] if the reader is gone.
     pub fn write(&mut self, result: &Result<Answer, Failure>) -> io::Result<Exit> {
-        self.write_reply(&result.clone().map(Reply::from))
+        self.write_reply(&result.clone().map(Reply::from).map_err(Failed::from))
     }
 
     /// Writes the answer to any request.
     ///
     /// # Errors
     /// As [`Output::write`].
-    pub(crate) fn write_reply(&mut self, result: &Result<Reply, Failure>) -> io::Result<Exit> {
+    pub(crate) fn write_reply(&mut self, result: &Result<Reply, Failed>) -> io::Result<Exit> {
         match (self.form, result) {
             // `--raw` prints the value's bytes in either form, but failures in the requested one.
             (Form::Text, Ok(reply)) | (Form::Json, Ok(reply @ Reply::Answer(Answer::Get { raw: true, .. }, _))) => {
@@ -71,7 +71,7 @@ impl<Out: Write, Notes: Write> Output<Out, Notes> {
         self.out.flush()?;
         Ok(match result {
             Ok(reply) => reply.exit(),
-            Err(failure) => failure.kind.exit(),
+            Err(failure) => failure.exit(),
         })
     }
 
@@ -86,12 +86,13 @@ impl<Out: Write, Notes: Write> Output<Out, Notes> {
         self.notes.flush()
     }
 
-    fn write_failure(&mut self, failure: &Failure) -> io::Result<()> {
+    fn write_failure(&mut self, failed: &Failed) -> io::Result<()> {
+        let failure = &failed.failure;
         self.out.flush()?;
         let (red, plain) = if self.terminal.colour { ("\u{1b}[31m", "\u{1b}[0m") } else { ("", "") };
         let doubt = if failure.maybe_applied == Some(true) { " (may have been applied)" } else { "" };
         let message = text::harmless(&failure.message);
-        writeln!(self.notes, "{red}{}:{plain} {message}{doubt}", failure.kind.name())?;
+        writeln!(self.notes, "{red}{}:{plain} {message}{doubt}", failed.name())?;
         self.notes.flush()
     }
 }

@@ -10,6 +10,7 @@ use crate::failure::{Failure, FailureKind};
 use crate::flags::Flags;
 use crate::request::Request;
 use crate::table::{self, COMMANDS, CommandSpec, FlagSpec};
+use crate::users::UsersRequest;
 use crate::words::{MAX_PRINTED, printable};
 
 /// Parses a command; the first word is its name.
@@ -17,7 +18,7 @@ use crate::words::{MAX_PRINTED, printable};
 /// # Errors
 /// A [`Failure`] of kind `usage` that names the correct form.
 pub fn command(words: &[Vec<u8>]) -> Result<Command, Failure> {
-    request(words).map(Command::from)
+    request(words)?.into_released()
 }
 
 /// Parses a request; the first word is the name of its command.
@@ -38,6 +39,9 @@ pub(crate) fn request(words: &[Vec<u8>]) -> Result<Request, Failure> {
         return Ok(Request::Command(Command::Help { topic: Some(spec.name.to_owned()) }));
     }
     check_count(spec, arguments.words.len()).map_err(usage)?;
+    if let Some(request) = UsersRequest::parse(spec.name, &arguments) {
+        return request.map(Request::Users).map_err(usage);
+    }
     match build::newer(spec.name, &arguments) {
         Some(request) => Ok(request),
         None => (spec.build)(&arguments).map(Request::Command).map_err(usage),
@@ -149,7 +153,8 @@ mod tests {
     #[test]
     fn every_example_of_the_help_is_valid() {
         for line in COMMANDS.iter().flat_map(|command| command.examples) {
-            assert!(parse(line).is_ok(), "{line}: {:?}", parse(line));
+            let parsed = request(&split(line.as_bytes()).unwrap());
+            assert!(parsed.is_ok(), "{line}: {parsed:?}");
         }
     }
 

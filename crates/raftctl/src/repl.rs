@@ -17,7 +17,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use rustyline::config::Configurer;
 use rustyline::error::ReadlineError;
 use rustyline::history::FileHistory;
 use rustyline::{
@@ -37,7 +36,7 @@ use self::observer::Observer;
 use crate::answer::Answer;
 use crate::command::{Command, ShellCommand};
 use crate::execute::{self, Session};
-use crate::failure::{Exit, Failure, FailureKind};
+use crate::failure::{Exit, Failed, Failure, FailureKind};
 use crate::flags::Flags;
 use crate::output::{self, Output, Terminal};
 use crate::reply::Reply;
@@ -84,7 +83,7 @@ pub fn run<Out: Write + Send, Notes: Write + Send>(
             }
             Err(error) => return Err(io::Error::other(error)),
         };
-        shell.keep_history();
+        shell.keep_history(&line);
         // Pasted text may have several lines.
         for command in words::commands(line.as_bytes()) {
             if shell.run_command(command, output)?.is_break() {
@@ -202,26 +201,24 @@ impl<'a> Shell<'a> {
         Ok(ControlFlow::Continue(()))
     }
 
-    fn keep_history(&mut self) {
+    fn keep_history(&mut self, line: &str) {
+        // `user add NAME PASSWORD` is rejected, but the password is in the line.
+        let may_have_password =
+            |command| read_request(command).is_err_and(|failure| matches!(&*failure.op, "user" | "auth"));
+        if words::commands(line.as_bytes()).any(may_have_password) || self.editor.add_history_entry(line).is_err() {
+            return;
+        }
         if let Some(history) = &self.history {
             // The REPL works without a history file.
             let _ = self.editor.append_history(history);
         }
     }
 
-    /// Asks a question on the terminal. The answer is not part of the history.
-    fn ask(&mut self, question: &str) -> Option<String> {
-        self.editor.set_auto_add_history(false);
-        let answer = self.read_line(question);
-        self.editor.set_auto_add_history(true);
-        answer.ok()
-    }
-
     fn execute<Out: Write + Send, Notes: Write + Send>(
         &mut self,
         request: Request,
         output: &mut Output<Out, Notes>,
-    ) -> io::Result<Result<Reply, Failure>> {
+    ) -> io::Result<Result<Reply, Failed>> {
         match (request, &self.above) {
             (Request::Command(Command::Shell(ShellCommand::Timing { on })), _) => {
                 self.is_timing = on;
@@ -233,7 +230,7 @@ impl<'a> Shell<'a> {
             }
             (Request::Command(command @ Command::Watch { .. }), Some(above)) => {
                 let above = above.clone();
-                Ok(self.start_watch(command, above).map(Reply::from))
+                Ok(self.start_watch(command, above).map(Reply::from).map_err(Failed::from))
             }
             (request, _) => self.run_until_interrupted(request, output),
         }
@@ -244,9 +241,9 @@ impl<'a> Shell<'a> {
         &mut self,
         request: Request,
         output: &mut Output<Out, Notes>,
-    ) -> io::Result<Result<Reply, Failure>> {
-        if let Err(unwanted) = caution::check(&request, |question| self.ask(question)) {
-            return Ok(Err(unwanted));
+    ) -> io::Result<Result<Reply, Failed>> {
+        if let Err(unwanted) = caution::check(&request, |question| self.read_line(question).ok()) {
+            return Ok(Err(unwanted.into()));
         }
         let (op, writes) = (request.op(), request.writes());
         let is_watch = matches!(request, Request::Command(Command::Watch { .. }));
@@ -257,10 +254,10 @@ impl<'a> Shell<'a> {
                 () = self.interrupts.next() => Ok(if is_watch {
                     Ok(Answer::Told.into())
                 } else {
-                    Err(Failure {
+                    Err(Failed::from(Failure {
                         maybe_applied: writes.then_some(true),
                         ..Failure::unsent(op, writes, FailureKind::Timeout, "interrupted")
-                    })
+                    }))
                 }),
             }
         })
@@ -291,8 +288,8 @@ impl<'a> Shell<'a> {
         let session = Arc::clone(&self.session);
         let watch = async move {
             // An event that cannot be printed ends the watch.
-            if let Ok(end) = execute::to_output(&session, command, &mut output).await {
-                let _ = output.write(&end);
+            if let Ok(end) = execute::reply_to_output(&session, Request::Command(command), &mut output).await {
+                let _ = output.write_reply(&end);
             }
         };
         self.watches.spawn_on(watch, self.runtime.handle());
@@ -324,7 +321,6 @@ fn editor_config() -> io::Result<Config> {
         .and_then(|config| config.history_ignore_dups(true))
         .map_err(io::Error::other)?
         .history_ignore_space(true)
-        .auto_add_history(true)
         .completion_type(rustyline::CompletionType::List)
         .build())
 }

@@ -4,13 +4,15 @@ use kv_client::Details;
 
 use crate::answer::{Answer, Page};
 use crate::failure::Exit;
+use crate::users::UsersReply;
 
 /// The answer to a request.
 #[derive(Clone, Debug, PartialEq)]
-#[expect(clippy::large_enum_variant, reason = "nearly every reply is the large one")]
 pub(crate) enum Reply {
     /// A released answer, and the details that it has no fields for.
     Answer(Answer, Details),
+    /// `user`, `role`, `auth`
+    Users(UsersReply),
     /// `health`
     Healthy {
         /// The revision of the read.
@@ -23,7 +25,7 @@ impl Reply {
     pub(crate) const fn exit(&self) -> Exit {
         match self {
             Self::Answer(answer, _) => answer.exit(),
-            Self::Healthy { .. } => Exit::DONE,
+            Self::Healthy { .. } | Self::Users(_) => Exit::DONE,
         }
     }
 }
@@ -39,6 +41,7 @@ impl From<Reply> for Answer {
     fn from(reply: Reply) -> Self {
         match reply {
             Reply::Answer(answer, _) => answer,
+            Reply::Users(_) => Self::Told,
             Reply::Healthy { revision } => Self::Scanned(Page { items: Vec::new(), next: None, revision }),
         }
     }

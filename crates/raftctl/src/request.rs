@@ -4,12 +4,19 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use crate::command::Command;
+use crate::failure::{Failure, FailureKind};
+use crate::users::UsersRequest;
+
+/// Why there is no [`Command`] for `user`, `role` and `auth`.
+pub(crate) const NO_COMMAND: &str = "only `raftctl::run` executes this command; programs can use `kv_client::Client`";
 
 /// A valid command line.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Request {
     /// A released command.
     Command(Command),
+    /// `user`, `role`, `auth`
+    Users(UsersRequest),
     /// `del --all`
     DeleteAll,
     /// `health`
@@ -25,6 +32,7 @@ impl Request {
     pub(crate) const fn op(&self) -> &'static str {
         match self {
             Self::Command(command) => command.op(),
+            Self::Users(request) => request.op(),
             Self::DeleteAll => "del",
             Self::Health => "health",
             Self::BackupToOutput => "backup",
@@ -36,7 +44,7 @@ impl Request {
     pub(crate) const fn writes(&self) -> bool {
         match self {
             Self::Command(command) => command.writes(),
-            Self::DeleteAll => true,
+            Self::DeleteAll | Self::Users(_) => true,
             Self::Health | Self::BackupToOutput | Self::Top { .. } => false,
         }
     }
@@ -50,12 +58,21 @@ impl Request {
     pub(crate) const fn one_shot_only(&self) -> Option<&'static str> {
         match self {
             Self::Command(command) => command.one_shot_only(),
+            Self::Users(_) => None,
             Self::BackupToOutput => Some(
                 "`backup -` writes to standard output, which carries the results here; run `raftctl backup -` on its own",
             ),
             Self::Top { .. } => Some("`top` takes over the output; run `raftctl top` on its own"),
             Self::DeleteAll | Self::Health => None,
         }
+    }
+
+    /// Converts to the nearest released command, for programs that use the library.
+    pub(crate) fn into_released(self) -> Result<Command, Failure> {
+        if matches!(self, Self::Users(_)) {
+            return Err(Failure::unsent(self.op(), true, FailureKind::Usage, NO_COMMAND));
+        }
+        Ok(self.into())
     }
 }
 
@@ -64,6 +81,7 @@ impl From<Request> for Command {
     fn from(request: Request) -> Self {
         match request {
             Request::Command(command) => command,
+            Request::Users(request) => Self::Help { topic: Some(request.op().to_owned()) },
             Request::DeleteAll => Self::DeletePrefix { prefix: Vec::new() },
             Request::Health => Self::Scan { prefix: Vec::new(), from: None, limit: 1, keys_only: true, revision: None },
             Request::Top { .. } => Self::Status,

@@ -71,7 +71,7 @@ fn execute<Out: Write + Send, Notes: Write + Send>(
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let run = |request, output: &mut Output<Out, Notes>| match caution::check(&request, caution::ask) {
         Ok(()) => runtime.block_on(reply_to_output(&session, request, output)),
-        Err(unwanted) => Ok(Err(unwanted)),
+        Err(unwanted) => Ok(Err(unwanted.into())),
     };
     let ended = match request {
         Some(Request::Top { interval, count }) => runtime

@@ -7,7 +7,7 @@ use std::io::{self, BufRead, Read as _, Write};
 
 use crate::answer::Answer;
 use crate::command::Command;
-use crate::failure::{Exit, Failure, FailureKind};
+use crate::failure::{Exit, Failed, Failure, FailureKind};
 use crate::output::Output;
 use crate::reply::Reply;
 use crate::request::Request;
@@ -39,7 +39,10 @@ pub fn run<Out: Write, Notes: Write>(
     output: &mut Output<Out, Notes>,
     mut execute: impl FnMut(Command, &mut Output<Out, Notes>) -> io::Result<Result<Answer, Failure>>,
 ) -> io::Result<Exit> {
-    run_requests(input, keep_going, output, |request, output| Ok(execute(request.into(), output)?.map(Reply::from)))
+    run_requests(input, keep_going, output, |request, output| match request.into_released() {
+        Ok(command) => Ok(execute(command, output)?.map(Reply::from).map_err(Failed::from)),
+        Err(failure) => Ok(Err(failure.into())),
+    })
 }
 
 /// As [`run`], for any request.
@@ -50,7 +53,7 @@ pub(crate) fn run_requests<Out: Write, Notes: Write>(
     mut input: impl BufRead,
     keep_going: bool,
     output: &mut Output<Out, Notes>,
-    mut execute: impl FnMut(Request, &mut Output<Out, Notes>) -> io::Result<Result<Reply, Failure>>,
+    mut execute: impl FnMut(Request, &mut Output<Out, Notes>) -> io::Result<Result<Reply, Failed>>,
 ) -> io::Result<Exit> {
     let mut first_failure = None;
     let mut is_first = true;
@@ -62,7 +65,7 @@ pub(crate) fn run_requests<Out: Write, Notes: Write>(
             Ok(Some(line)) => match read(line) {
                 Ok(None) => continue,
                 Ok(Some(request)) => execute(request, output)?,
-                Err(failure) => Err(failure),
+                Err(failure) => Err(failure.into()),
             },
             Err(error) => {
                 let message = format!("cannot read standard input: {error}");
@@ -114,7 +117,7 @@ fn read(line: Line) -> Result<Option<Request>, Failure> {
 /// # Errors
 /// If it is invalid, or only allowed as a single command.
 pub fn read_line(line: &[u8]) -> Result<Option<Command>, Failure> {
-    Ok(read_request(line)?.map(Command::from))
+    read_request(line)?.map(Request::into_released).transpose()
 }
 
 /// As [`read_line`], for any request.

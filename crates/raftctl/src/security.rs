@@ -2,7 +2,9 @@
 
 use std::path::PathBuf;
 
-use kv_client::{Options, Tls};
+use kv_client::{Credentials, Options, Tls};
+
+use crate::password;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Security {
@@ -15,14 +17,34 @@ pub(crate) struct Security {
     /// Private key of the client certificate (PEM).
     #[arg(long, env = "RAFTCTL_KEY", value_name = "FILE")]
     key: Option<PathBuf>,
+    /// Authenticate as this user; the password comes from --password-file, RAFTCTL_PASSWORD or a prompt.
+    #[arg(long, env = "RAFTCTL_USER", value_name = "NAME", hide_env_values = true)]
+    user: Option<String>,
+    /// File with the password of --user.
+    #[arg(long, env = "RAFTCTL_PASSWORD_FILE", value_name = "FILE")]
+    password_file: Option<PathBuf>,
 }
 
 impl Security {
-    /// Reads the files that the flags name.
+    /// Reads the files that the flags name, and asks for a missing password.
     pub(crate) fn options(&self) -> Result<Options, String> {
         let mut options = Options::default();
         options.tls = self.tls()?;
+        options.credentials = self.credentials()?;
         Ok(options)
+    }
+
+    fn credentials(&self) -> Result<Option<Credentials>, String> {
+        match (&self.user, self.password_file.as_deref()) {
+            (Some(user), _) if user.contains(':') => {
+                Err("--user takes only the name; pass the password by --password-file or RAFTCTL_PASSWORD".to_owned())
+            }
+            (Some(user), file) => Ok(Some(Credentials::new(user, password::current(user, file)?))),
+            (None, Some(_)) => {
+                Err("--password-file needs --user; a new password comes from --new-password-file".to_owned())
+            }
+            (None, None) => Ok(None),
+        }
     }
 
     fn tls(&self) -> Result<Option<Tls>, String> {

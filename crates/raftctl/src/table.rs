@@ -3,6 +3,7 @@
 use crate::arguments::Arguments;
 use crate::build;
 use crate::command::Command;
+use crate::users::{AUTH_USAGE, ROLE_USAGE, USER_USAGE};
 use crate::words::printable;
 
 /// A command as users see it.
@@ -68,6 +69,11 @@ impl FlagSpec {
 }
 
 const REVISION: FlagSpec = FlagSpec::valued("--rev", "R", "read at revision R; --read is ignored");
+
+const NEW_PASSWORD: &[FlagSpec] = &[
+    FlagSpec::valued("--new-password-file", "FILE", "read the new password from FILE"),
+    FlagSpec::switch("--no-password", "authenticate by client certificate only"),
+];
 
 /// What a row of the table leaves out.
 const COMMAND: CommandSpec = CommandSpec {
@@ -285,6 +291,57 @@ pub const COMMANDS: &[CommandSpec] = &[
         examples: &["member list", "member add 4=127.0.0.1:7004 --wait", "member promote 4", "member remove 1"],
         writes: true,
         build: build::member,
+        ..COMMAND
+    },
+    CommandSpec {
+        name: "user",
+        usage: USER_USAGE,
+        summary: "manage users and their roles",
+        words: (1, 3),
+        flags: NEW_PASSWORD,
+        notes: "`add` and `passwd` read the new password from --new-password-file, else from\n\
+                RAFTCTL_NEW_PASSWORD, else from a prompt. Users may change their own password;\n\
+                everything else needs the role root.",
+        examples: &["user add alice", "user add web.example.com --no-password", "user grant alice app", "user list"],
+        writes: true,
+        build: build::users,
+        ..COMMAND
+    },
+    CommandSpec {
+        name: "role",
+        usage: ROLE_USAGE,
+        summary: "manage roles and their permissions",
+        words: (1, 4),
+        flags: &[
+            FlagSpec::valued("--prefix", "P", "every key that begins with P; '' for all keys"),
+            FlagSpec::valued("--from", "KEY", "every key from KEY on"),
+            FlagSpec::valued("--to", "END", "with --from: up to END, exclusive"),
+        ],
+        notes: "PERMISSION is read, write or readwrite. KEYS is one key, --prefix P, or\n\
+                --from KEY [--to END]; `revoke` takes them exactly as they were granted.\n\
+                The role root is built in and has all rights.",
+        examples: &[
+            "role add app",
+            "role grant app readwrite --prefix app/",
+            "role grant app read motd",
+            "role revoke app motd",
+        ],
+        writes: true,
+        build: build::users,
+        ..COMMAND
+    },
+    CommandSpec {
+        name: "auth",
+        usage: AUTH_USAGE,
+        summary: "require a user for requests, or stop requiring one",
+        words: (1, 1),
+        flags: NEW_PASSWORD,
+        notes: "`enable` creates the user root; its password is read as by `user add`. From then on\n\
+                all commands but `status`, `health` and `auth status` need --user or --cert.\n\
+                `disable` keeps users and roles.",
+        examples: &["auth enable", "auth status"],
+        writes: true,
+        build: build::users,
         ..COMMAND
     },
     CommandSpec {

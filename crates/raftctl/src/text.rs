@@ -2,6 +2,8 @@
 //!
 //! On a terminal keys and values are escaped, so that stored bytes cannot control it. A pipe gets them unchanged.
 
+mod users;
+
 use std::fmt::Write as _;
 
 use bytes::Bytes;
@@ -44,6 +46,7 @@ pub fn render(answer: &Answer, is_terminal: bool) -> Text {
 pub(crate) fn render_reply(reply: &Reply, is_terminal: bool) -> Text {
     match reply {
         Reply::Answer(answer, details) => render_detailed(answer, details, is_terminal),
+        Reply::Users(reply) => users::render(reply),
         Reply::Healthy { revision } => Text::line(format!("healthy, revision {revision}")),
     }
 }

@@ -32,6 +32,7 @@ mod memory;
 mod metrics;
 mod offline;
 mod output;
+mod passwords;
 mod reload;
 pub mod server;
 pub mod service;
@@ -83,6 +84,7 @@ fn run(
 
 fn check(inputs: &Inputs) -> Result<(), RunError> {
     let loaded = inputs.load()?;
+    server::initial_root(&loaded.config)?;
     let mut text = loaded.to_toml();
     text.extend(Tls::load(loaded.config.network())?.warnings().map(|warning| format!("# warning: {warning}\n")));
     print(&text)

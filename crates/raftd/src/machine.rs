@@ -124,7 +124,7 @@ impl StateMachine for KvMachine {
     }
 
     fn state_hash(&self) -> Option<u128> {
-        Some(self.store.state_hash().0)
+        Some(self.store.state_hash().0.wrapping_add(self.store.auth().hash()))
     }
 
     fn begin_snapshot(&mut self) -> SnapshotCursor {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use kv_store::auth::{Password, PasswordError, PasswordHash};
 use raft_core::NodeId;
 use raft_node::{Limits, Listeners, Network, Node, NodeConfig, StartError};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
@@ -17,6 +18,7 @@ use crate::logging;
 use crate::machine::KvMachine;
 use crate::memory;
 use crate::metrics::Monitor;
+use crate::passwords::{self, PasswordJob};
 use crate::service::{ClientService, ServiceLimits};
 use crate::signals::{Asked, Signals};
 use crate::systemd::ServiceManager;
@@ -34,16 +36,32 @@ pub type Database = Node<KvMachine, ClientService>;
 /// # Errors
 /// If the data directory, an address or a setting cannot be used.
 pub fn start(config: NodeConfig, limits: ServiceLimits) -> Result<Database, StartError> {
-    start_with(Network::default(), KvMachine::new(), config, limits)
+    start_with(Network::default(), KvMachine::new(), config, ClientService::new(limits))
 }
 
 fn start_with(
     network: Network,
     machine: KvMachine,
     config: NodeConfig,
-    limits: ServiceLimits,
+    service: ClientService,
 ) -> Result<Database, StartError> {
-    Node::start_behind(network, with_room_for_requests(config), machine, ClientService::new(limits))
+    with_password_thread(service, |service| {
+        Node::start_behind(network, with_room_for_requests(config), machine, service)
+    })
+}
+
+/// Starts a node, and the thread that hashes the passwords of its service.
+fn with_password_thread(
+    mut service: ClientService,
+    start: impl FnOnce(ClientService) -> Result<Database, StartError>,
+) -> Result<Database, StartError> {
+    let jobs = service.password_jobs();
+    let node = start(service)?;
+    let handle = node.handle();
+    let report = async move |derived| _ = handle.with_service(|service, _| service.handle_derived(derived)).await;
+    passwords::start_thread(jobs, report)
+        .map_err(|source| StartError::System { what: "the thread that hashes passwords", source })?;
+    Ok(node)
 }
 
 /// As [`start`], with sockets that listen already, so that all addresses of a cluster are known before its first node
@@ -57,7 +75,7 @@ pub fn start_on(
     limits: ServiceLimits,
 ) -> Result<Database, StartError> {
     let (config, service) = (with_room_for_requests(config), ClientService::new(limits));
-    Node::start_with_service_on(listeners, config, KvMachine::new(), service)
+    with_password_thread(service, |service| Node::start_with_service_on(listeners, config, KvMachine::new(), service))
 }
 
 /// Requests above the limit are still read, so that the response can name the limit.
@@ -93,7 +111,7 @@ async fn serve(config: &Config, tls: Tls, gateways: &Gateways, reload: impl Fn()
     let mut signals = Signals::install()?;
     allow_open_files();
     let node_config = node_config(config);
-    let limits = service_limits(config);
+    let service = ClientService::new(service_limits(config)).with_users(initial_root(config)?, config.has_audit_log);
     let machine = KvMachine::new().held_at(config.max_feature_level());
     tls.warnings().for_each(|warning| warn!("{warning}"));
     let (listener, monitor) = listener_with_http(config, tls, gateways)?;
@@ -101,7 +119,7 @@ async fn serve(config: &Config, tls: Tls, gateways: &Gateways, reload: impl Fn()
     let manager = ServiceManager::connect(move || watched.is_live())
         .map_err(|error| RunError::failed_at("cannot start the thread for systemd", error))?;
     let mut starting =
-        on_a_thread("raftd-start", move || start_with(listener.into_network()?, machine, node_config, limits))?;
+        on_a_thread("raftd-start", move || start_with(listener.into_network()?, machine, node_config, service))?;
     // Recovery of a large log may take minutes, and can be interrupted at any point.
     let mut node = loop {
         tokio::select! {
@@ -186,6 +204,15 @@ fn allow_open_files() {
     let Rlimit { maximum, .. } = getrlimit(Resource::Nofile);
     // If this fails, fewer clients can connect, and the node logs a warning.
     let _ = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum });
+}
+
+/// Reads and hashes the initial password of root, if there is one.
+pub(crate) fn initial_root(config: &Config) -> Result<Option<PasswordHash>, RunError> {
+    let Some(file) = &config.initial_root_password_file else { return Ok(None) };
+    let read = std::fs::File::open(file).map_err(PasswordError::Unreadable).and_then(Password::read);
+    let password =
+        read.map_err(|error| RunError::Usage(format!("cannot use --initial-root-password-file: {error}")))?;
+    Ok(Some(PasswordJob { password, stored: None }.run().map_err(RunError::failed)?.hash))
 }
 
 fn service_limits(config: &Config) -> ServiceLimits {

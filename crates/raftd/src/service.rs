@@ -1,17 +1,19 @@
 //! The client service: turns the frames of clients into requests to the node, and the node's answers into frames.
 //!
 //! Code without I/O, so that the simulator runs what the server runs. Between a request and its answer it keeps nothing
-//! but what travels with the request, and the watches.
+//! but what travels with the request, the watches, and the user of each connection.
 //!
 //! | file | decides |
 //! |---|---|
 //! | `limits` | which requests are too large or malformed |
+//! | `users`, `audit` | who sends a request, whether it is allowed, and what is logged about it |
 //! | `reads`, `lease_reads` | how recent the state must be that a read sees |
 //! | `watch_requests`, `watch` | which watches this node serves, and which events they receive |
 //! | `members`, `backup` | the answers about members, and the pieces of a backup |
 //! | `maintenance` | what the leader proposes by itself |
 //! | `latencies`, `metrics` | what is measured |
 
+mod audit;
 mod backup;
 mod context;
 pub(crate) mod latencies;
@@ -23,18 +25,22 @@ mod metrics;
 mod reads;
 mod request;
 mod response;
+mod users;
 mod watch;
 mod watch_requests;
 
+use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
 use bytes::Bytes;
 use kv_store::api::{Consistency, Leadership, Request, RequestBody, RequestError, RequestErrorKind, ResponseBody};
-use kv_store::{NodeStatistics, Query, ReadOptions, RevisionError};
+use kv_store::auth::{AuthRequest, PasswordHash, Right};
+use kv_store::{NodeStatistics, Query, ReadOptions, Refusal, RevisionError};
 use raft_core::{Instant, NodeId};
 use raft_net::{Frame, FrameKind};
-use raft_node::{Answer, ConnectionId, Failure, Replies, Service};
+use raft_node::{Answer, Caller, ConnectionId, Failure, Replies, Service};
 
+use self::audit::Audit;
 use self::context::{Context, Node};
 use self::latencies::{Latencies, Operation, Receipt};
 use self::lease_reads::LeaseReads;
@@ -44,9 +50,12 @@ use self::reads::{ReadResult, behind, request_read};
 pub use self::request::{ClientRequest, Waiting};
 use self::request::{Read, RequestId};
 use self::response::{rejection, request_error};
+use self::users::{Rights, Users};
 use self::watch::Filter;
 use self::watch_requests::WatchRequests;
 use crate::machine::{KvMachine, Reply};
+#[doc(hidden)]
+pub use crate::passwords::{DerivedKey, PasswordJob};
 
 /// The maximum time for a request, whatever the client asks for.
 const MAX_TIMEOUT: Duration = Duration::from_secs(30);
@@ -55,6 +64,8 @@ const MAX_TIMEOUT: Duration = Duration::from_secs(30);
 #[derive(Debug)]
 pub struct ClientService {
     limits: ServiceLimits,
+    users: Users,
+    is_audited: bool,
     watches: WatchRequests,
     lease_reads: LeaseReads,
     maintenance: Maintenance,
@@ -71,6 +82,8 @@ impl ClientService {
     pub fn new(limits: ServiceLimits) -> Self {
         Self {
             limits,
+            users: Users::default(),
+            is_audited: false,
             watches: WatchRequests::new(limits.unwritten_bytes),
             lease_reads: LeaseReads::default(),
             maintenance: Maintenance::default(),
@@ -80,7 +93,25 @@ impl ClientService {
         }
     }
 
-    /// Answers a request at once, or passes it to the node.
+    /// Adds the daemon's settings about users.
+    pub(crate) fn with_users(mut self, initial_root: Option<PasswordHash>, is_audited: bool) -> Self {
+        initial_root.into_iter().for_each(|hash| self.users.set_initial_root(hash));
+        Self { is_audited, ..self }
+    }
+
+    /// Returns the passwords that the driver must hash, off the event loop. For [`crate::start`] and the simulator.
+    #[doc(hidden)]
+    pub fn password_jobs(&mut self) -> Receiver<PasswordJob> {
+        self.users.password_jobs()
+    }
+
+    /// Takes the result of a password job. A [`Service::turn`] must follow.
+    #[doc(hidden)]
+    pub fn handle_derived(&mut self, derived: Result<DerivedKey, String>) {
+        self.users.derived = Some(derived);
+    }
+
+    /// Checks a request, and serves it once its rights are known.
     fn handle_request(
         &mut self,
         mut request: ClientRequest,
@@ -88,15 +119,43 @@ impl ClientService {
         payload: Bytes,
         context: &mut Context<'_, '_>,
     ) -> Result<(), RequestError> {
+        if matches!(body, RequestBody::Write)
+            && let Some(wanted) = AuthRequest::from_payload(&payload)
+        {
+            let wanted = wanted.map_err(|error| rejection(RequestErrorKind::Invalid, error.to_string()))?;
+            return self.users.handle_request(request, wanted, payload.len(), context);
+        }
+        self.limits.check_keys(&body)?;
+        let rights = self.users.admit(&request, &body, context)?;
+        // A watch waits among the pending ones, where its client can end it.
+        if rights == Rights::Current || matches!(body, RequestBody::Watch { .. }) {
+            return self.serve(request, body, payload, rights, context);
+        }
+        let deadline = request.early_deadline;
+        request.read = Some(Read::Rights(Box::new(body)));
+        context.node.read(Waiting::Client(request), deadline);
+        Ok(())
+    }
+
+    /// Answers a request at once, or passes it to the node.
+    fn serve(
+        &mut self,
+        mut request: ClientRequest,
+        body: RequestBody,
+        payload: Bytes,
+        rights: Rights,
+        context: &mut Context<'_, '_>,
+    ) -> Result<(), RequestError> {
         let ClientRequest { id, deadline, early_deadline, .. } = request;
         let now = context.now;
         match body {
             RequestBody::Write => {
-                self.limits.check_envelope(&payload)?;
-                context.node.propose(Waiting::Client(request), payload, deadline);
+                let envelope = self.limits.check_envelope(&payload)?;
+                let entry = self.users.attribute(&request, &envelope, payload, context)?;
+                self.limits.check_entry(&entry)?;
+                context.node.propose(Waiting::Client(request), entry, deadline);
             }
             RequestBody::Read { query, consistency } => {
-                self.limits.check_query(&query)?;
                 request.read = Some(Read::Query(query));
                 if consistency == Consistency::Lease {
                     self.lease_reads.read(request, context);
@@ -105,7 +164,6 @@ impl ClientService {
                 }
             }
             RequestBody::ReadAt { query, revision } => {
-                self.limits.check_query(&query)?;
                 request.read = Some(Read::QueryAt(query, revision));
                 // The past is the same on every node, so the leader is not asked.
                 if revision <= context.store().revision() {
@@ -124,8 +182,7 @@ impl ClientService {
                 context.node.read(Waiting::Client(request), deadline);
             }
             RequestBody::Watch { target, from, previous } => {
-                self.limits.check_target(&target)?;
-                self.watches.start(request, Filter { target, previous }, from, context)?;
+                self.watches.start(request, Filter { target, previous }, from, rights, context)?;
             }
             RequestBody::Unwatch { id } => self.watches.end(&request, id, context),
             RequestBody::Backup { part } => backup::request_part(request, part, context),
@@ -152,41 +209,70 @@ impl ClientService {
         let id = request.id;
         let body = match answer {
             Answer::ReadReady => return self.complete_read(request, context),
-            Answer::Applied(result) => ResponseBody::Written(Reply::decode(&result).ok_or_else(unknown_version)?),
+            Answer::Applied(result) => match Reply::decode(&result).ok_or_else(unknown_version)? {
+                Err(Refusal::Denied(denial)) => return Err(users::refused(denial)),
+                reply => ResponseBody::Written(reply),
+            },
             Answer::Transferred(raft_node::Leadership { leader, term }) => {
                 ResponseBody::Leadership(Leadership { leader: leader.as_u64(), term: term.0 })
             }
             Answer::Members(members) => {
                 let body = ResponseBody::Members(members::body(members, context.node));
+                request.audit.log(Ok(&body));
                 members::reply(&request, body, context);
                 return Ok(());
             }
-            Answer::State(copy) => ResponseBody::Backup(backup::body(copy)),
-            Answer::Failed(failure) => {
-                let seen = request.seen.filter(|seen| *seen > context.store().revision());
-                if let (Failure::Timeout, Some(seen)) = (&failure, seen) {
-                    return Err(behind(seen, context.store()));
-                }
-                if matches!(request.read, Some(Read::Watch)) {
-                    self.watches.cancel_pending(id);
-                }
-                return Err(request_error(failure));
+            Answer::State(copy) => {
+                self.users.callers.check(&request, Right::Root, context.store().auth())?;
+                ResponseBody::Backup(backup::body(copy))
             }
+            Answer::Failed(failure) => return self.handle_failure(request, failure, context),
         };
+        request.audit.log(Ok(&body));
         context.reply(id, Ok(body));
         Ok(())
     }
 
-    fn complete_read(&mut self, request: ClientRequest, context: &mut Context<'_, '_>) -> Result<(), RequestError> {
-        let id = request.id;
-        match &request.read {
+    fn handle_failure(
+        &mut self,
+        mut request: ClientRequest,
+        failure: Failure,
+        context: &mut Context<'_, '_>,
+    ) -> Result<(), RequestError> {
+        let seen = request.seen.filter(|seen| *seen > context.store().revision());
+        if let (Failure::Timeout, Some(seen)) = (&failure, seen) {
+            return Err(behind(seen, context.store()));
+        }
+        let unconfirmed = || RequestError { maybe_applied: false, ..request_error(failure) };
+        match request.read.take() {
+            Some(Read::Users(wanted)) => {
+                return self.users.handle_confirmed(request, *wanted, Err(unconfirmed()), context);
+            }
+            Some(Read::Rights(_)) => return Err(unconfirmed()),
+            Some(Read::Watch) => self.watches.cancel_pending(request.id),
+            Some(Read::Query(_) | Read::QueryAt(..) | Read::Members | Read::Backup) | None => {}
+        }
+        Err(request_error(failure))
+    }
+
+    /// Rights are checked again, in the state that is read.
+    fn complete_read(&mut self, mut request: ClientRequest, context: &mut Context<'_, '_>) -> Result<(), RequestError> {
+        let (id, read, auth) = (request.id, request.read.take(), context.store().auth());
+        request.identity = self.users.callers.identity(id.connection, auth).unwrap_or(request.identity);
+        self.users.callers.check(&request, read.as_ref().map_or(Right::None, Read::right), auth)?;
+        match read {
+            Some(Read::Rights(body)) => {
+                self.users.admit_confirmed(&request, &body, context)?;
+                self.serve(request, *body, Bytes::new(), Rights::Current, context)?;
+            }
+            Some(Read::Users(wanted)) => self.users.handle_confirmed(request, *wanted, Ok(()), context)?,
             Some(Read::Query(query)) => {
-                let (result, examined) = ReadResult::of(query, request.options, context.store());
+                let (result, examined) = ReadResult::of(&query, request.options, context.store());
                 self.last_effort = examined;
                 result.reply(id, context);
             }
             Some(Read::QueryAt(query, revision)) => {
-                let result = context.store().query_at_counted(query, *revision);
+                let result = context.store().query_at_counted(&query, revision);
                 let (answer, examined) = result.map_err(|error| revision_error(&error))?;
                 self.last_effort = examined;
                 context.reply(id, Ok(ResponseBody::Answer(answer)));
@@ -195,7 +281,7 @@ impl ClientService {
                 let body = ResponseBody::Members(members::body(context.node.members(), context.node));
                 members::reply(&request, body, context);
             }
-            Some(Read::Watch) => self.watches.start_pending(id, context)?,
+            Some(Read::Watch) => self.watches.start_pending(&request, &self.users.callers, context)?,
             Some(Read::Backup) => context.node.copy_state(context.now, Waiting::Client(request), None),
             None => unreachable!("only reads wait for this answer"),
         }
@@ -205,6 +291,10 @@ impl ClientService {
 
 impl Service<KvMachine> for ClientService {
     type Waiter = Waiting;
+
+    fn handle_connected(&mut self, connection: ConnectionId, caller: Caller) {
+        self.users.callers.add(connection, caller);
+    }
 
     fn handle_frame(
         &mut self,
@@ -230,9 +320,16 @@ impl Service<KvMachine> for ClientService {
         let is_write = matches!(body, RequestBody::Write);
         let options = if is_write { ReadOptions::default() } else { ReadOptions::from_payload(&frame.payload) };
         let receipt = Receipt { operation: Operation::of(&body), at: now };
-        let request = ClientRequest::new(receipt, id, timeout, options);
+        let mut request = ClientRequest::new(receipt, id, timeout, options);
         let mut context = Context::new(now, node, replies);
+        let callers = &mut self.users.callers;
+        request.identity = callers.identity(connection, context.store().auth()).unwrap_or_default();
+        if self.is_audited {
+            request.audit = Audit::of(callers.name(connection), callers.address(connection), &body, &frame.payload);
+        }
+        let audit = request.audit.clone();
         if let Err(error) = self.handle_request(request, body, frame.payload, &mut context) {
+            audit.log(Err(&error));
             context.reply(id, Err(error));
         }
         context.record_response(receipt, &mut self.latencies);
@@ -255,7 +352,9 @@ impl Service<KvMachine> for ClientService {
         let is_late = answer == Answer::ReadReady && now > request.deadline;
         let answer = if is_late { Answer::Failed(Failure::Timeout) } else { answer };
         let (id, receipt, mut context) = (request.id, request.receipt, Context::new(now, node, replies));
+        let audit = request.audit.clone();
         if let Err(error) = self.complete(request, answer, &mut context) {
+            audit.log(Err(&error));
             context.reply(id, Err(error));
         }
         context.record_response(receipt, &mut self.latencies);
@@ -271,6 +370,7 @@ impl Service<KvMachine> for ClientService {
     }
 
     fn handle_left(&mut self, connection: ConnectionId, replies: &mut Replies) {
+        self.users.callers.remove(connection);
         self.watches.end_connection(connection, replies);
     }
 
@@ -280,13 +380,24 @@ impl Service<KvMachine> for ClientService {
 
     fn turn(&mut self, now: Instant, node: &mut Node<'_>, replies: &mut Replies) -> bool {
         let mut context = Context::new(now, node, replies);
+        self.watches.recheck(&mut self.users.callers, &mut context);
         self.watches.advance(&mut context);
-        let has_requested = self.lease_reads.confirm(&mut self.latencies, &mut context);
+        let mut has_requested = self.lease_reads.confirm(&mut self.latencies, &mut context);
+        has_requested |= self.users.advance(&mut context);
+        if let Some(entry) = self.users.due_initialization(&mut context) {
+            self.maintenance.propose(now, entry, context.node);
+            has_requested = true;
+        }
         self.maintenance.propose_due(now, &self.limits.policy, context.node) || has_requested
     }
 
     fn next_wakeup(&self) -> Option<Instant> {
-        self.watches.next_wakeup().into_iter().chain(self.maintenance.next_wakeup()).min()
+        self.watches
+            .next_wakeup()
+            .into_iter()
+            .chain(self.maintenance.next_wakeup())
+            .chain(self.users.next_wakeup())
+            .min()
     }
 }
 

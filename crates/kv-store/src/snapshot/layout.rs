@@ -8,7 +8,8 @@ use std::num::NonZeroU64;
 
 use bytes::BufMut;
 
-use super::{Damage, FIRST_VERSION, SNAPSHOT_VERSION, SnapshotError};
+use super::{Damage, FIRST_VERSION, IDLE_VERSION, SNAPSHOT_VERSION, SnapshotError};
+use crate::auth::{Auth, MAX_AUTH_BYTES};
 use crate::compaction::{MAX_MARKS, Timeline};
 use crate::hash::RecentHashes;
 use crate::lease::Lease;
@@ -68,7 +69,10 @@ fn content<'a>(reader: &mut Reader<'a>, size_bytes: usize) -> Result<&'a [u8], S
 ///
 /// | bytes | field |
 /// |---|---|
-/// | 1 | format version: 1; 2 if the oldest revision, which is not 0, has changed no key |
+/// | 1 | format version 3, only if users or roles were ever changed |
+/// | 4 | a, their size; only in version 3 |
+/// | a | users and roles, in postcard; only in version 3 |
+/// | 1 | format version of the rest: 1; 2 if the oldest revision, which is not 0, has changed no key |
 /// | 8 | index applied |
 /// | 8 | cluster time, ns |
 /// | 8 | revision |
@@ -86,6 +90,7 @@ fn content<'a>(reader: &mut Reader<'a>, size_bytes: usize) -> Result<&'a [u8], S
 /// | 8 | how many leases were ever granted |
 /// | 8 | leases |
 pub(super) struct Head {
+    pub(super) auth: Auth,
     pub(super) applied_index: u64,
     pub(super) latest_stamp: Stamp,
     pub(super) revision: Revision,
@@ -105,8 +110,14 @@ pub(super) struct Head {
 
 impl Head {
     pub(super) fn encode(&self, out: &mut Vec<u8>) {
+        if self.auth.version() > 0 {
+            let auth = self.auth.encode();
+            out.put_u8(SNAPSHOT_VERSION);
+            out.put_u32_le(u32::try_from(auth.len()).expect("at most MAX_AUTH_BYTES"));
+            out.put_slice(&auth);
+        }
         let has_idle_revision = self.first_change > self.oldest.max(Revision(1));
-        out.put_u8(if has_idle_revision { SNAPSHOT_VERSION } else { FIRST_VERSION });
+        out.put_u8(if has_idle_revision { IDLE_VERSION } else { FIRST_VERSION });
         out.put_u64_le(self.applied_index);
         out.put_u64_le(self.latest_stamp.0);
         out.put_u64_le(self.revision.0);
@@ -136,10 +147,7 @@ impl Head {
     }
 
     pub(super) fn decode(reader: &mut Reader<'_>) -> Result<Self, Stop> {
-        let [version] = array(reader)?;
-        if !(FIRST_VERSION..=SNAPSHOT_VERSION).contains(&version) {
-            return Err(Stop::Refused(SnapshotError::UnknownVersion { found: version }));
-        }
+        let (version, auth) = Self::decode_version(reader)?;
         let applied_index = count(reader)?;
         let latest_stamp = Stamp(number(reader)?);
         let revision = Revision(count(reader)?);
@@ -161,6 +169,7 @@ impl Head {
         let quota_bytes = Some(number(reader)?).filter(|quota| *quota != NO_QUOTA);
         let (granted, leases) = (count(reader)?, number(reader)?);
         Ok(Self {
+            auth: auth.map_or_else(|| Some(Auth::default()), Auth::decode).ok_or(Damage::Auth)?,
             applied_index,
             latest_stamp,
             revision,
@@ -176,6 +185,22 @@ impl Head {
             granted,
             leases,
         })
+    }
+
+    /// Returns the version of the rest, and the bytes of users and roles if there are any.
+    fn decode_version<'a>(reader: &mut Reader<'a>) -> Result<(u8, Option<&'a [u8]>), Stop> {
+        match array(reader)? {
+            [version @ (FIRST_VERSION | IDLE_VERSION)] => Ok((version, None)),
+            [SNAPSHOT_VERSION] => {
+                let size = array(reader).map(u32::from_le_bytes)?;
+                let auth = content(reader, bounded(size, MAX_AUTH_BYTES).ok_or(Damage::Auth)?)?;
+                let [version @ (FIRST_VERSION | IDLE_VERSION)] = array(reader)? else {
+                    return Err(Damage::Auth.into());
+                };
+                Ok((version, Some(auth)))
+            }
+            [found] => Err(Stop::Refused(SnapshotError::UnknownVersion { found })),
+        }
     }
 
     fn decode_timeline(reader: &mut Reader<'_>, revision: Revision) -> Result<Timeline, Stop> {
@@ -212,27 +237,35 @@ impl Head {
 /// | 8 | lowest unanswered sequence |
 /// | 8 | needed until, cluster time in ns |
 /// | 8 | kept replies, which follow |
+/// | 8 | the ID of its user, or 0; only in version 3 |
 pub(super) struct SessionItem {
     pub(super) client: ClientId,
     pub(super) session: Session,
     pub(super) replies: u64,
 }
 
-pub(super) fn encode_session(client: ClientId, session: &Session, out: &mut Vec<u8>) {
+pub(super) fn encode_session(client: ClientId, session: &Session, auth: &Auth, out: &mut Vec<u8>) {
     out.put_u64_le(client.0);
     out.put_u64_le(session.birth().0);
     out.put_u64_le(session.lowest_unanswered());
     out.put_u64_le(session.needed_until().0);
     out.put_u64_le(session.replies().len() as u64);
+    if auth.version() > 0 {
+        out.put_u64_le(session.user.map_or(0, NonZeroU64::get));
+    }
 }
 
 impl SessionItem {
-    pub(super) fn decode(reader: &mut Reader<'_>) -> Result<Self, Stop> {
+    pub(super) fn decode(reader: &mut Reader<'_>, auth: &Auth) -> Result<Self, Stop> {
         let client = ClientId(number(reader)?);
         let (birth, lowest_unanswered, needed_until) = (number(reader)?, number(reader)?, number(reader)?);
         let replies = number(reader)?;
         let session = Session::restored(Stamp(birth), lowest_unanswered, Stamp(needed_until));
-        Ok(Self { client, session: session.ok_or(Damage::SessionWindow)?, replies })
+        let mut session = session.ok_or(Damage::SessionWindow)?;
+        if auth.version() > 0 {
+            session.user = NonZeroU64::new(number(reader)?);
+        }
+        Ok(Self { client, session, replies })
     }
 }
 

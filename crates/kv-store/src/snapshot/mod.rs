@@ -17,7 +17,7 @@
 //!
 //! | item | how many |
 //! |---|---|
-//! | head: version, index, time, revision, hash, limits, counts, the recent hashes | 1 |
+//! | head: version, index, time, revision, hash, limits, counts, the recent hashes, users and roles | 1 |
 //! | session, followed by its kept replies | as the head counts |
 //! | lease | as the head counts |
 //! | key, followed by its versions | as the head counts |
@@ -37,9 +37,12 @@ use crate::types::{LeaseId, StateHash};
 pub use restore::{RestoringStore, SnapshotCheck, SnapshotSummary};
 pub use take::SnapshotCursor;
 
-/// The latest version: the oldest revision has changed no key, which takes feature level 1. This crate reads the one before it, too, and
-/// writes that if it can hold the state: so programs of the first release can check and restore most backups of today.
-pub const SNAPSHOT_VERSION: u8 = 2;
+/// The latest version: with users and roles, which take feature level 2. This crate reads the ones before it, too, and
+/// writes the oldest that can hold the state: so programs of the first release can check and restore most backups of today.
+pub const SNAPSHOT_VERSION: u8 = 3;
+
+/// The oldest revision has changed no key, which takes feature level 1.
+const IDLE_VERSION: u8 = 2;
 
 /// Each revision except 0 has changed a key.
 const FIRST_VERSION: u8 = 1;
@@ -239,4 +242,7 @@ pub enum Damage {
         /// Its ID.
         id: LeaseId,
     },
+    /// They are too large, cannot be read, or contradict each other.
+    #[error("the users and roles are invalid")]
+    Auth,
 }

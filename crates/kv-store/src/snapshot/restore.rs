@@ -6,6 +6,7 @@ use xxhash_rust::xxh3::Xxh3;
 
 use super::layout::{Head, KeyItem, LeaseItem, ReplyItem, SessionItem, Stop, decode_checksum, decode_version};
 use super::{Damage, SnapshotError};
+use crate::auth::Auth;
 use crate::compaction::Timeline;
 use crate::history::Current;
 use crate::key::Key;
@@ -92,6 +93,7 @@ enum Stage {
 
 /// The items after the head, and how many are still to come.
 struct Contents {
+    auth: Auth,
     applied_index: u64,
     latest_stamp: Stamp,
     state_hash: StateHash,
@@ -249,6 +251,7 @@ impl Contents {
         }
         let (hashes, leases) = (head.recent_hashes, Leases::restored(head.granted));
         Ok(Self {
+            auth: head.auth,
             applied_index: head.applied_index,
             latest_stamp: head.latest_stamp,
             state_hash: head.state_hash,
@@ -277,7 +280,7 @@ impl Contents {
             open.take_reply(reader)?;
             self.close_session();
         } else if self.sessions_left > 0 {
-            self.open_session(SessionItem::decode(reader)?)?;
+            self.open_session(SessionItem::decode(reader, &self.auth)?)?;
             self.close_session();
         } else if self.leases_left > 0 {
             let LeaseItem { id, lease } = LeaseItem::decode(reader)?;
@@ -364,8 +367,8 @@ impl Contents {
         if recomputed != recorded {
             return Err(Stop::Refused(SnapshotError::WrongStateHash { recomputed, recorded }));
         }
-        let Self { store, sessions, timeline, applied_index, latest_stamp, .. } = self;
-        Ok(KvStore::restored(Restored { store, sessions, timeline, applied_index, latest_stamp }))
+        let Self { store, sessions, auth, timeline, applied_index, latest_stamp, .. } = self;
+        Ok(KvStore::restored(Restored { store, sessions, auth, timeline, applied_index, latest_stamp }))
     }
 }
 

@@ -6,6 +6,7 @@ use bytes::{BufMut, Bytes};
 use xxhash_rust::xxh3::Xxh3;
 
 use super::layout::{Head, KEY_OVERHEAD_BYTES, KeyItem, encode_lease, encode_reply, encode_session, encode_version};
+use crate::auth::Auth;
 use crate::compaction::Timeline;
 use crate::history::Versions;
 use crate::key::Key;
@@ -94,7 +95,14 @@ impl KvStore {
     /// Begins a snapshot of the present state (rule 9), whatever is applied afterwards. Sessions, times and hashes are
     /// captured now, in time in proportion to the session table, which is bounded; the keys follow in pieces.
     pub fn begin_snapshot(&self) -> SnapshotCursor {
-        SnapshotCursor::begin(self.store(), self.sessions(), self.timeline(), self.applied_index(), self.latest_stamp())
+        SnapshotCursor::begin(
+            self.store(),
+            self.sessions(),
+            self.auth(),
+            self.timeline(),
+            self.applied_index(),
+            self.latest_stamp(),
+        )
     }
 
     /// Returns the next piece of a snapshot, or `None` after the last. A piece ends once it has `budget_bytes` or more, so
@@ -116,12 +124,14 @@ impl SnapshotCursor {
     pub(crate) fn begin(
         store: &Store,
         sessions: &Sessions,
+        auth: &Auth,
         timeline: &Timeline,
         applied_index: u64,
         latest_stamp: Stamp,
     ) -> Self {
         let keys = store.history_count() as u64;
         let head = Head {
+            auth: auth.clone(),
             applied_index,
             latest_stamp,
             revision: store.revision(),
@@ -140,7 +150,7 @@ impl SnapshotCursor {
         let mut captured = Vec::new();
         head.encode(&mut captured);
         for (client, session) in sessions.iter() {
-            encode_session(client, session, &mut captured);
+            encode_session(client, session, auth, &mut captured);
             for (sequence, kept) in session.replies() {
                 encode_reply(*sequence, kept, &mut captured);
             }

@@ -27,7 +27,7 @@ const fn backup_place() -> BackupPlace {
 }
 
 /// The fixtures of one file: `name hex`, one per line, `#` for comments.
-struct Golden {
+pub(crate) struct Golden {
     file: &'static str,
     lines: Vec<(&'static str, &'static str)>,
     next: usize,
@@ -35,14 +35,14 @@ struct Golden {
 }
 
 impl Golden {
-    fn new(file: &'static str, text: &'static str) -> Self {
+    pub(crate) fn new(file: &'static str, text: &'static str) -> Self {
         let is_fixture = |line: &&str| !line.is_empty() && !line.starts_with('#');
         let lines = text.lines().filter(is_fixture).map(|line| line.split_once(' ').unwrap()).collect();
         Self { file, lines, next: 0, missing: String::new() }
     }
 
     /// The next fixture's bytes. They are `encoded`, or the format has changed.
-    fn check_bytes(&mut self, name: &str, encoded: &[u8]) -> Bytes {
+    pub(crate) fn check_bytes(&mut self, name: &str, encoded: &[u8]) -> Bytes {
         let encoded = hex(encoded);
         let Some((found, expected)) = self.lines.get(self.next) else {
             self.missing.push_str(&format!("{name} {encoded}\n"));
@@ -53,12 +53,12 @@ impl Golden {
         unhex(expected)
     }
 
-    fn check<T: Serialize + DeserializeOwned + PartialEq + Debug>(&mut self, name: &str, value: &T) {
+    pub(crate) fn check<T: Serialize + DeserializeOwned + PartialEq + Debug>(&mut self, name: &str, value: &T) {
         let fixture = self.check_bytes(name, &postcard::to_allocvec(value).unwrap());
         assert_eq!(postcard::from_bytes::<T>(&fixture).as_ref(), Ok(value), "{}: {name}", self.file);
     }
 
-    fn end(self) {
+    pub(crate) fn end(self) {
         assert_eq!(self.missing, "", "{} has no fixtures for these", self.file);
         assert_eq!(self.next, self.lines.len(), "{} has fixtures that nothing decodes", self.file);
     }
@@ -77,7 +77,7 @@ fn unhex(text: &str) -> Bytes {
 }
 
 /// No variant of `T` from `count` on: each has its fixtures above.
-fn assert_variants<T: DeserializeOwned + Debug>(count: u8) {
+pub(crate) fn assert_variants<T: DeserializeOwned + Debug>(count: u8) {
     // A lease's ID is not 0, a boolean nothing but 0 and 1.
     let decode_with = |variant: u8, rest: u8| {
         let bytes = [&[variant], &[rest; 64][..]].concat();
@@ -250,7 +250,8 @@ fn replies() {
     golden.end();
     assert_variants::<Effect>(8);
     assert_variants::<OperationResult>(4);
-    assert_variants::<Refusal>(13);
+    // The last two are in `golden_auth`.
+    assert_variants::<Refusal>(15);
     assert_variants::<Limit>(3);
     assert_variants::<NotAnInteger>(2);
     assert_variants::<Part>(2);
@@ -417,7 +418,8 @@ fn responses() {
     assert_variants::<Backup>(2);
     assert_variants::<ResponseBody>(8);
     assert_variants::<Found>(3);
-    assert_variants::<RequestErrorKind>(13);
+    // The last two are in `golden_auth`.
+    assert_variants::<RequestErrorKind>(15);
 }
 
 #[test]

@@ -1,10 +1,12 @@
 //! The store from outside: it applies entries and returns replies.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
 
+mod auth;
 mod commands;
 mod envelope;
 mod exactly_once;
 mod golden;
+mod golden_auth;
 mod hashes;
 mod leases;
 mod maintenance;

@@ -27,11 +27,16 @@ use crate::peer_message::PeerMessage;
 /// How long a leader without a usable state waits between two attempts to transfer its leadership.
 const TRANSFER_PAUSE: Duration = Duration::from_secs(1);
 
+/// The time that a comparison has before one that was brought forward replaces it.
+const HURRIED_INTERVAL: Duration = Duration::from_secs(1);
+
 /// This server's view of the comparison.
 #[derive(Debug)]
 pub(super) struct StateCheck {
     /// When this server, if it leads, names the next index.
     compare_at: Instant,
+    /// When that was last due.
+    compared_at: Instant,
     round: Option<Round>,
     /// The members that the last round did not find equal to the others.
     missed: BTreeSet<NodeId>,
@@ -60,12 +65,23 @@ pub(super) enum Finding {
 
 impl StateCheck {
     pub(super) fn new(now: Instant, interval: Duration) -> Self {
-        Self { compare_at: now.after(interval), round: None, missed: BTreeSet::new(), transfer_at: now }
+        Self {
+            compare_at: now.after(interval),
+            compared_at: now,
+            round: None,
+            missed: BTreeSet::new(),
+            transfer_at: now,
+        }
     }
 
     /// When [`StateCheck::tick`] is next due.
     pub(super) fn wakeup(&self, shared: &Shared) -> Instant {
         if must_transfer(shared) { self.transfer_at.min(self.compare_at) } else { self.compare_at }
+    }
+
+    /// Brings the next comparison forward.
+    pub(super) fn hurry(&mut self) {
+        self.compare_at = self.compare_at.min(self.compared_at.after(HURRIED_INTERVAL));
     }
 
     /// Whether the last comparison missed this member, or found its state to differ.
@@ -83,6 +99,7 @@ impl StateCheck {
         if shared.now < self.compare_at {
             return false;
         }
+        self.compared_at = shared.now;
         self.compare_at = shared.now.after(shared.config.state_check_interval);
         shared.is_leader() && !shared.is_quarantined
     }

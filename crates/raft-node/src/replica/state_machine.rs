@@ -75,6 +75,11 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     // --- comparing states (rule 10) ------------------------------------------------------------------------------
 
+    /// Lets a leader compare the states within a second, as a request waits for the feature level that follows.
+    pub fn compare_states_soon(&mut self) {
+        self.state_check.hurry();
+    }
+
     /// Compares the states, as the leader does regularly.
     pub(super) fn compare_states(&mut self) {
         if self.machine.state_hash().is_none() {

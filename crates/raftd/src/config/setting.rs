@@ -130,6 +130,10 @@ settings! {
         LogFilter("log-filter", LogFilter, Some("info")),
         /// Highest feature level allowed for the cluster, to keep a downgrade possible
         MaxFeatureLevel("max-feature-level", Number, None),
+        /// Enable users when the cluster forms, with this password for root
+        InitialRootPasswordFile("initial-root-password-file", File, None),
+        /// Log who changes what, and each login
+        AuditLog("audit-log", Switch, None),
         /// Certificate presented to clients (PEM); turns TLS on for them
         CertFile("cert-file", File, None),
         /// Private key of --cert-file

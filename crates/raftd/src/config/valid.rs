@@ -51,6 +51,8 @@ pub struct Config {
     log_filter: LogFilter,
     limits: Limits,
     max_feature_level: Option<u32>,
+    pub(crate) initial_root_password_file: Option<PathBuf>,
+    pub(crate) has_audit_log: bool,
     network: NetworkConfig,
     warnings: Vec<Warning>,
 }
@@ -253,6 +255,8 @@ impl Config {
             limits: read_limits(reader)?,
             max_feature_level: reader.optional(Later::MaxFeatureLevel, parse_level)?,
             log_filter: reader.optional(Later::LogFilter, parse_filter)?.unwrap_or_default(),
+            initial_root_password_file: reader.file(Later::InitialRootPasswordFile)?,
+            has_audit_log: reader.switch(Later::AuditLog)?.unwrap_or(false),
             network: NetworkConfig::read(reader)?,
             warnings: Vec::new(),
         };

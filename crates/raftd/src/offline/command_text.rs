@@ -7,7 +7,8 @@
 use std::fmt;
 
 use bytes::Bytes;
-use kv_store::{ClusterCommand, Command, Entry, Envelope, LeaseChoice, Transaction};
+use kv_store::auth::{Action, Attributed, Identity};
+use kv_store::{ClusterCommand, Command, Entry, Envelope, LeaseChoice, SessionHeader, Transaction};
 
 use crate::output::{Quoted, Shortened};
 
@@ -16,16 +17,41 @@ pub(crate) struct CommandText<'a>(pub(crate) &'a Bytes);
 
 impl fmt::Display for CommandText<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match Attributed::decode(self.0) {
+            Some(Ok(entry)) => return write_attributed(f, &entry),
+            // Without the payload, which may have a password hash.
+            Some(Err(error)) => return write!(f, "op=unreadable why=\"{error}\""),
+            None => {}
+        }
         match Entry::decode(self.0) {
             Ok(Entry::Client(Envelope { session, principal: _, command })) => {
-                let client = session.client.0 >> 32;
-                write!(f, "client={client:08x} sequence={} ", session.sequence)?;
+                write_session(f, &session)?;
                 write_command(f, &command)
             }
             Ok(Entry::Cluster(command)) => write_cluster_command(f, &command),
             // Every replica rejects such a command.
             Err(error) => write!(f, "op=unreadable why=\"{error}\" {}", Shortened { name: "payload", bytes: self.0 }),
         }
+    }
+}
+
+fn write_session(f: &mut fmt::Formatter<'_>, session: &SessionHeader) -> fmt::Result {
+    write!(f, "client={:08x} sequence={} ", session.client.0 >> 32, session.sequence)
+}
+
+fn write_attributed(f: &mut fmt::Formatter<'_>, entry: &Attributed) -> fmt::Result {
+    match entry.identity.user_id() {
+        Some(id) => write!(f, "user={id} ")?,
+        None if entry.identity == Identity::OWNER => f.write_str("user=owner ")?,
+        None => {}
+    }
+    match &entry.action {
+        Action::Write(envelope) => {
+            write_session(f, &envelope.session).and_then(|()| write_command(f, &envelope.command))
+        }
+        Action::Change(session, change) => write_session(f, session).and_then(|()| write!(f, "{change}")),
+        Action::Initialize(_) => f.write_str("op=auth_initialize"),
+        _ => f.write_str("op=unknown"),
     }
 }
 
@@ -73,7 +99,7 @@ fn write_cluster_command(f: &mut fmt::Formatter<'_>, command: &ClusterCommand) -
 
 #[cfg(test)]
 mod tests {
-    use kv_store::{ClientId, Principal, SessionHeader, Stamp};
+    use kv_store::{ClientId, Principal, Stamp};
 
     use super::*;
 

@@ -183,6 +183,10 @@ fn print_difference(output: &mut dyn Write, states: [&State<'_>; 2]) -> io::Resu
     }
     let [ours, theirs] = states;
     let mut is_equal = ours.store.state_hash() == theirs.store.state_hash();
+    if ours.store.auth() != theirs.store.auth() {
+        is_equal = false;
+        writeln!(output, "users_and_roles=differ")?;
+    }
     let pairs = Pairs { ours: ours.items(b"").peekable(), theirs: theirs.items(b"").peekable() };
     for (ours, theirs) in pairs.filter(|(ours, theirs)| ours != theirs) {
         is_equal = false;

@@ -6,6 +6,7 @@
 //! one, as do those beyond the iteration's budget.
 
 use kv_store::api::Consistency;
+use kv_store::auth::Right;
 use raft_core::Term;
 
 use super::context::Context;
@@ -36,7 +37,11 @@ impl LeaseReads {
     /// Reads the store if this node has a lease; otherwise the read becomes a linearizable one.
     pub(super) fn read(&mut self, request: ClientRequest, context: &mut Context<'_, '_>) {
         match (context.node.use_lease(context.now), &request.read) {
-            (Some(term), Some(Read::Query(query))) if self.examined < MAX_KEYS_EXAMINED => {
+            // Taking the lease applies entries, which may revoke the right.
+            (Some(term), Some(Read::Query(query)))
+                if self.examined < MAX_KEYS_EXAMINED
+                    && context.store().auth().check(request.identity, Right::to_read(query)).is_ok() =>
+            {
                 let (result, examined) = ReadResult::of(query, request.options, context.store());
                 self.examined += examined;
                 self.unconfirmed.push(LeaseRead { request, result, term });

@@ -1,7 +1,7 @@
 //! The limits of client requests, checked before a request costs anything. The store checks most of them, too.
 
 use bytes::Bytes;
-use kv_store::api::{RequestError, RequestErrorKind, WatchTarget};
+use kv_store::api::{RequestBody, RequestError, RequestErrorKind, WatchTarget};
 use kv_store::{
     Command, Envelope, MAX_KEY_BYTES, MAX_TRANSACTION_OPERATIONS, MAX_VALUE_BYTES, Operation, Policy, Query,
     Transaction,
@@ -41,11 +41,31 @@ impl Default for ServiceLimits {
 }
 
 impl ServiceLimits {
-    pub(super) fn check_envelope(&self, envelope: &Bytes) -> Result<(), RequestError> {
-        check_size("the request", envelope.len(), self.request_bytes)?;
+    /// Checks the keys of a read or a watch.
+    pub(super) fn check_keys(&self, body: &RequestBody) -> Result<(), RequestError> {
+        if let RequestBody::Read { query, .. } | RequestBody::ReadAt { query, .. } = body {
+            self.check_query(query)
+        } else if let RequestBody::Watch { target, .. } = body {
+            self.check_target(target)
+        } else {
+            Ok(())
+        }
+    }
+
+    pub(super) fn check_entry(&self, entry: &Bytes) -> Result<(), RequestError> {
+        check_size("the request", entry.len(), self.request_bytes)
+    }
+
+    pub(super) fn check_envelope(&self, envelope: &Bytes) -> Result<Envelope, RequestError> {
+        self.check_entry(envelope)?;
         let envelope =
             Envelope::decode(envelope).map_err(|error| rejection(RequestErrorKind::Invalid, error.to_string()))?;
-        match &envelope.command {
+        self.check_command(&envelope.command)?;
+        Ok(envelope)
+    }
+
+    fn check_command(&self, command: &Command) -> Result<(), RequestError> {
+        match command {
             Command::Set { key, value, .. } | Command::SetLeased { key, value, .. } => {
                 self.check_key(key)?;
                 self.check_value(value)
@@ -83,14 +103,14 @@ impl ServiceLimits {
         })
     }
 
-    pub(super) fn check_target(&self, target: &WatchTarget) -> Result<(), RequestError> {
+    fn check_target(&self, target: &WatchTarget) -> Result<(), RequestError> {
         match target {
             WatchTarget::Key(key) => self.check_key(key),
             WatchTarget::Prefix(prefix) => check_size("the prefix", prefix.len(), self.key_bytes),
         }
     }
 
-    pub(super) fn check_query(&self, query: &Query) -> Result<(), RequestError> {
+    fn check_query(&self, query: &Query) -> Result<(), RequestError> {
         match query {
             Query::Get { key } => self.check_key(key),
             Query::Scan { prefix, from, .. } => {
@@ -114,7 +134,7 @@ impl ServiceLimits {
     }
 }
 
-fn check_size(what: &str, size_bytes: usize, limit_bytes: u64) -> Result<(), RequestError> {
+pub(super) fn check_size(what: &str, size_bytes: usize, limit_bytes: u64) -> Result<(), RequestError> {
     if size_bytes as u64 > limit_bytes {
         let message = format!("{what} has {size_bytes} bytes, the limit is {limit_bytes}");
         return Err(rejection(RequestErrorKind::TooLarge, message));
@@ -146,7 +166,7 @@ mod tests {
         let envelope = set_of(1_000);
         let limits = |request_bytes| ServiceLimits { request_bytes, ..ServiceLimits::default() };
         let size_bytes = envelope.len() as u64;
-        assert_eq!(limits(size_bytes).check_envelope(&envelope), Ok(()));
+        assert_eq!(limits(size_bytes).check_envelope(&envelope).map(drop), Ok(()));
         let refused = limits(size_bytes - 1).check_envelope(&envelope).unwrap_err();
         assert_eq!(refused.kind, RequestErrorKind::TooLarge);
         assert!(!refused.maybe_applied);

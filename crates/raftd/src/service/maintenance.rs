@@ -4,6 +4,7 @@
 
 use std::time::Duration;
 
+use bytes::Bytes;
 use kv_store::{ClusterCommand, Policy, Stamp};
 use raft_core::Instant;
 use raft_node::Answer;
@@ -43,11 +44,14 @@ impl Maintenance {
         let compaction = store.compaction(Stamp(time.0), policy).filter(|_| compactions > 0);
         let more = compaction.iter().flat_map(|compaction| (0..compactions).map(move |_| compaction));
         let commands: Vec<_> = std::iter::once(&first).chain(more).map(ClusterCommand::encode).collect();
-        self.pending_commands = commands.len();
-        for command in commands {
-            node.propose(Waiting::Upkeep, command, now.after(PROPOSAL_TIMEOUT));
-        }
+        commands.into_iter().for_each(|command| self.propose(now, command, node));
         true
+    }
+
+    /// Proposes a command that no client waits for.
+    pub(super) fn propose(&mut self, now: Instant, command: Bytes, node: &mut Node<'_>) {
+        self.pending_commands += 1;
+        node.propose(Waiting::Upkeep, command, now.after(PROPOSAL_TIMEOUT));
     }
 
     /// After an applied command more may be due at once. After a failure the next check is soon enough.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use kv_store::{KvStore, NodeStatistics};
+use kv_store::{KvStore, NodeStatistics, auth};
 use raft_node::metrics::Limit;
 
 use super::latencies::Latencies;
@@ -41,6 +41,11 @@ impl ClientService {
             quota,
             Limit::new("leases", kv_store::MAX_LEASES).with_use(store.lease_count()),
             Limit::of_time("lease_seconds", Duration::from_millis(kv_store::MAX_TTL_MS)),
+            Limit::new("users", auth::MAX_USERS).with_use(store.auth().user_count()),
+            Limit::new("roles", auth::MAX_ROLES).with_use(store.auth().role_count()),
+            Limit::new("user_roles", auth::MAX_ROLES_PER_USER),
+            Limit::new("auth_bytes", auth::MAX_AUTH_BYTES).with_use(store.auth().size_bytes()),
+            self.users.limit(),
             Limit::new("state_hashes", kv_store::KEPT_HASHES),
         ];
         limits.extend(self.watches.limits());

@@ -2,10 +2,13 @@
 
 use std::time::Duration;
 
+use kv_store::api::RequestBody;
+use kv_store::auth::{AuthRequest, Identity, Right};
 use kv_store::{Query, ReadOptions, Revision};
 use raft_core::Instant;
 use raft_node::ConnectionId;
 
+use super::audit::Audit;
 use super::latencies::Receipt;
 
 /// A request. A watch has the ID of the request that started it.
@@ -38,12 +41,25 @@ pub struct ClientRequest {
     /// For a local read, the revision that the client has seen.
     pub(super) seen: Option<Revision>,
     pub(super) options: ReadOptions,
+    /// The sender. It stays known if the client closes its half of the connection.
+    pub(super) identity: Identity,
+    pub(super) audit: Audit,
 }
 
 impl ClientRequest {
     pub(super) fn new(receipt: Receipt, id: RequestId, timeout: Duration, options: ReadOptions) -> Self {
         let (deadline, early_deadline) = (receipt.at.after(timeout), receipt.at.after(timeout * 9 / 10));
-        Self { id, receipt, deadline, early_deadline, read: None, seen: None, options }
+        Self {
+            id,
+            receipt,
+            deadline,
+            early_deadline,
+            read: None,
+            seen: None,
+            options,
+            identity: Identity::ANONYMOUS,
+            audit: Audit::default(),
+        }
     }
 }
 
@@ -56,4 +72,19 @@ pub(super) enum Read {
     /// The revision at which a watch starts.
     Watch,
     Backup,
+    /// The rights for this request.
+    Rights(Box<RequestBody>),
+    /// The users and roles, for this request.
+    Users(Box<AuthRequest>),
+}
+
+impl Read {
+    /// The right to read it. The kinds that need none here have checks of their own.
+    pub(super) fn right(&self) -> Right<'_> {
+        match self {
+            Self::Query(query) | Self::QueryAt(query, _) => Right::to_read(query),
+            Self::Members | Self::Backup => Right::Root,
+            Self::Watch | Self::Rights(_) | Self::Users(_) => Right::None,
+        }
+    }
 }

@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use kv_store::api::{NodeAddress, RequestError, RequestErrorKind, Response, ResponseBody};
+use kv_store::auth::Denial;
 use raft_net::{Frame, FrameKind};
 use raft_node::{ChangeRefusal, ConnectionId, Failure};
 
@@ -13,6 +14,10 @@ pub(super) fn response(
     body: Result<ResponseBody, RequestError>,
     details: Bytes,
 ) -> (ConnectionId, Frame) {
+    let (body, details) = match body.map_err(RequestError::to_wire) {
+        Ok(body) => (Ok(body), details),
+        Err((error, kind)) => (Err(error), kind),
+    };
     let response = Response { id: id.number, leader, body };
     (id.connection, Frame::new(FrameKind::Response, &response, details))
 }
@@ -20,6 +25,12 @@ pub(super) fn response(
 /// The error for a request that is certainly never applied.
 pub(super) const fn rejection(kind: RequestErrorKind, message: String) -> RequestError {
     RequestError { kind, message, maybe_applied: false }
+}
+
+pub(super) fn denied(denial: Denial) -> RequestError {
+    let kind =
+        if denial == Denial::Unauthenticated { RequestErrorKind::Unauthenticated } else { RequestErrorKind::Denied };
+    rejection(kind, denial.to_string())
 }
 
 /// The error for a request that the node could not complete.

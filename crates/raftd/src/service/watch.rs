@@ -159,6 +159,16 @@ impl Watches {
         Ok(true)
     }
 
+    /// The filter and the first revision of a pending watch.
+    pub(super) fn pending(&self, id: RequestId) -> Option<(&Filter, Option<Revision>)> {
+        self.pending.get(&id).map(|watch| (&watch.filter, watch.from))
+    }
+
+    /// The watches that have started.
+    pub(super) fn started(&self) -> impl Iterator<Item = (RequestId, &Filter)> {
+        self.watches.iter().map(|(id, watch)| (*id, &watch.filter))
+    }
+
     pub(super) fn cancel_pending(&mut self, id: RequestId) {
         self.pending.remove(&id);
     }

@@ -5,13 +5,15 @@ use std::time::Duration;
 use bytes::Bytes;
 use kv_store::Revision;
 use kv_store::api::{RequestError, RequestErrorKind, ResponseBody};
+use kv_store::auth::Right;
 use raft_core::Instant;
 use raft_node::metrics::Limit;
 use raft_node::{ConnectionId, Replies};
 
 use super::context::Context;
 use super::request::{ClientRequest, Read, RequestId, Waiting};
-use super::response::{rejection, response};
+use super::response::{denied, rejection, response};
+use super::users::{Callers, Rights};
 use super::watch::{Filter, MAX_WATCHES, Watches, check_retained};
 
 /// A node without a leader for this long may be cut off, so its watches are cancelled and their clients use another
@@ -23,11 +25,13 @@ const LEADERLESS_LIMIT: Duration = Duration::from_secs(3);
 pub(super) struct WatchRequests {
     watches: Watches,
     leaderless_since: Option<Instant>,
+    /// The version of the users and roles that all watches were checked against.
+    checked_version: u64,
 }
 
 impl WatchRequests {
     pub(super) fn new(max_unwritten_bytes: usize) -> Self {
-        Self { watches: Watches::new(max_unwritten_bytes), leaderless_since: None }
+        Self { watches: Watches::new(max_unwritten_bytes), leaderless_since: None, checked_version: 0 }
     }
 
     pub(super) fn start(
@@ -35,6 +39,7 @@ impl WatchRequests {
         mut request: ClientRequest,
         filter: Filter,
         from: Option<Revision>,
+        rights: Rights,
         context: &mut Context<'_, '_>,
     ) -> Result<(), RequestError> {
         let ClientRequest { id, deadline, .. } = request;
@@ -52,7 +57,7 @@ impl WatchRequests {
         let store = node.machine().store();
         match from {
             // The history is the same on every node, so the leader is not asked.
-            Some(from) if from <= store.revision().next() => {
+            Some(from) if from <= store.revision().next() && rights == Rights::Current => {
                 check_retained(from, store)?;
                 self.watches.start(*now, id, filter, from, store, replies);
             }
@@ -66,7 +71,18 @@ impl WatchRequests {
     }
 
     /// The leader has confirmed the current revision for a pending watch.
-    pub(super) fn start_pending(&mut self, id: RequestId, context: &mut Context<'_, '_>) -> Result<(), RequestError> {
+    pub(super) fn start_pending(
+        &mut self,
+        request: &ClientRequest,
+        callers: &Callers,
+        context: &mut Context<'_, '_>,
+    ) -> Result<(), RequestError> {
+        let id = request.id;
+        if let Some((filter, from)) = self.watches.pending(id) {
+            let allowed = callers.check(request, Right::to_watch(&filter.target), context.store().auth());
+            let retained = from.map_or(Ok(()), |from| check_retained(from, context.store()));
+            allowed.and(retained).inspect_err(|_| self.watches.cancel_pending(id))?;
+        }
         let Context { now, node, replies, .. } = context;
         if !self.watches.start_pending(*now, id, node.machine().store(), replies)? {
             context.reply(id, Ok(ResponseBody::Unwatched));
@@ -96,6 +112,23 @@ impl WatchRequests {
 
     pub(super) fn note_written(&mut self, connection: ConnectionId, frames: usize, size_bytes: usize) {
         self.watches.note_written(connection, frames, size_bytes);
+    }
+
+    /// After a change of users or roles, cancels the watches that have lost their right. Must precede
+    /// [`Self::advance`], so that they receive no later event.
+    pub(super) fn recheck(&mut self, callers: &mut Callers, context: &mut Context<'_, '_>) {
+        let auth = context.store().auth();
+        if std::mem::replace(&mut self.checked_version, auth.version()) == auth.version() {
+            return;
+        }
+        let denial = |(id, filter): (RequestId, &Filter)| {
+            let identity = callers.identity(id.connection, auth).unwrap_or_default();
+            Some((id, auth.check(identity, Right::to_watch(&filter.target)).err()?))
+        };
+        for (id, denial) in self.watches.started().filter_map(denial).collect::<Vec<_>>() {
+            self.watches.remove(id);
+            context.reply(id, Err(denied(denial)));
+        }
     }
 
     /// Sends new events, and cancels the watches that cannot continue.

@@ -1,0 +1,51 @@
+//! Users and roles.
+
+use kv_store::Revision;
+use kv_store::api::ResponseBody;
+use kv_store::auth::{AuthRequest, AuthResponse, AuthStatus, Change, Directory, ROOT};
+
+use crate::client::{Client, unexpected};
+use crate::error::{Error, ErrorKind};
+use crate::request::Request;
+
+/// # Errors
+/// Every operation ends with an [`Error`] within [`crate::ClientConfig::timeout`] if it has no result by then;
+/// [`Error::is_denied`] without the role `root`.
+impl Client {
+    /// Changes users or roles, exactly once. Returns the store's revision, which stays as it is. A client that changes
+    /// its own password continues with the new one.
+    pub async fn change_auth(&self, change: Change) -> Result<Revision, Error> {
+        change.validate().map_err(|error| Error::new(ErrorKind::Invalid, error.to_string()))?;
+        let outcome = match self.call(Request::change_auth(change.clone()), self.deadline()).await? {
+            (ResponseBody::Written(Ok(outcome)), _) => outcome,
+            (other, _) => return Err(unexpected(&other).in_doubt(true)),
+        };
+        match (&self.shared.credentials, change) {
+            (Some(own), Change::SetPassword { user, password: Some(new) }) => own.note_password(&user, new),
+            (Some(own), Change::Enable { password: Some(new) }) => own.note_password(ROOT, new),
+            (_, _) => {}
+        }
+        Ok(outcome.revision)
+    }
+
+    /// All users and roles, after all changes that were acknowledged before.
+    pub async fn users_and_roles(&self) -> Result<Directory, Error> {
+        match self.read_auth(AuthRequest::List).await? {
+            Some(AuthResponse::Directory(directory)) => Ok(directory),
+            other => Err(unexpected(&other)),
+        }
+    }
+
+    /// Whether users are enabled, and which one this client is. Needs no user.
+    pub async fn auth_status(&self) -> Result<AuthStatus, Error> {
+        match self.read_auth(AuthRequest::Status).await? {
+            Some(AuthResponse::Status(status)) => Ok(status),
+            other => Err(unexpected(&other)),
+        }
+    }
+
+    async fn read_auth(&self, request: AuthRequest) -> Result<Option<AuthResponse>, Error> {
+        let (_, payload) = self.call(Request::ReadAuth(Box::new(request)), self.deadline()).await?;
+        Ok(AuthResponse::from_payload(&payload))
+    }
+}

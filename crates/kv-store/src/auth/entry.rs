@@ -1,0 +1,125 @@
+//! Envelope version 3: an entry that names its sender. Only servers write it, so a client cannot claim an identity.
+//!
+//! | bytes | field |
+//! |---|---|
+//! | 1 | format version, 3 |
+//! | v | the ID of the user |
+//! | v | the number of the password that the user gave; 0 for none |
+//! | 1 | the action: 1, a write; 2, a change of users or roles; 3, the initial root password |
+//! | rest | 1: the rest of the client's envelope, unchanged; 2: session and change; 3: the hash; both in postcard |
+
+use bytes::{Bytes, BytesMut};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use super::change::Change;
+use super::password::PasswordHash;
+use crate::envelope::{Envelope, EnvelopeError, SessionHeader};
+
+const VERSION: u8 = 3;
+const CHANGE: u8 = 2;
+const INITIALIZE: u8 = 3;
+
+/// The version and two varints.
+const MAX_PREFIX_BYTES: usize = 21;
+
+/// The sender of a request, as a server has authenticated it. A user that is deleted and created again has another one.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Identity {
+    pub(crate) user: u64,
+    pub(super) password: u64,
+}
+
+impl Identity {
+    /// No user.
+    pub const ANONYMOUS: Self = Self { user: 0, password: 0 };
+
+    /// The owner of a server's process or data directory. It has all rights, whatever the users are.
+    pub const OWNER: Self = Self { user: u64::MAX, password: 0 };
+
+    /// The ID of the user; `None` for [`Self::ANONYMOUS`] and [`Self::OWNER`].
+    pub fn user_id(self) -> Option<u64> {
+        (self != Self::ANONYMOUS && self != Self::OWNER).then_some(self.user)
+    }
+
+    /// Returns the entry for an encoded [`Envelope`] of this sender. It takes its memory from the empty `buffer`, so
+    /// that many entries can share one allocation.
+    pub fn attribute(self, envelope: &[u8], buffer: &mut BytesMut) -> Bytes {
+        let mut prefix = [0; MAX_PREFIX_BYTES];
+        let prefix = postcard::to_slice(&(VERSION, self), &mut prefix).expect("the longest prefix fits");
+        buffer.reserve(prefix.len() + envelope.len());
+        buffer.extend_from_slice(prefix);
+        buffer.extend_from_slice(envelope);
+        buffer.split().freeze()
+    }
+}
+
+/// An entry with its sender.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Attributed {
+    /// The sender.
+    pub identity: Identity,
+    /// What it requests.
+    pub action: Action,
+}
+
+/// What an [`Attributed`] entry requests.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Action {
+    /// A command.
+    Write(Envelope),
+    /// A change of users or roles, applied once like a command.
+    Change(SessionHeader, Box<Change<PasswordHash>>),
+    /// Enables users with this password for root, unless they were ever enabled.
+    Initialize(PasswordHash),
+}
+
+impl Attributed {
+    /// An action of this sender.
+    pub const fn new(identity: Identity, action: Action) -> Self {
+        Self { identity, action }
+    }
+
+    /// The bytes of the entry.
+    pub fn encode(&self) -> Bytes {
+        let action = match &self.action {
+            Action::Write(envelope) => envelope.encode(),
+            Action::Change(session, change) => encoded(&(CHANGE, session, change)),
+            Action::Initialize(hash) => encoded(&(INITIALIZE, hash)),
+        };
+        self.identity.attribute(&action, &mut BytesMut::new())
+    }
+
+    /// Reads an entry; `None` if it has another version. Nothing of a write is copied.
+    pub fn decode(entry: &Bytes) -> Option<Result<Self, EnvelopeError>> {
+        let rest = entry.strip_prefix(&[VERSION])?;
+        let Ok((identity, rest)) = postcard::take_from_bytes(rest) else {
+            return Some(Err(EnvelopeError::Truncated { size_bytes: entry.len() }));
+        };
+        let action = match rest {
+            [CHANGE, rest @ ..] => decoded(rest).map(|(session, change)| Action::Change(session, change)),
+            [INITIALIZE, rest @ ..] => decoded(rest).map(Action::Initialize),
+            _ => Envelope::decode_part(entry, rest).map(Action::Write),
+        };
+        Some(action.map(|action| Self { identity, action }))
+    }
+
+    /// Whether an entry may change users or roles. Reads only its first bytes.
+    pub fn may_change_auth(entry: &[u8]) -> bool {
+        matches!(postcard::from_bytes::<(u8, Identity, u8)>(entry), Ok((VERSION, _, CHANGE | INITIALIZE)))
+    }
+}
+
+pub(super) fn encoded(fields: &impl Serialize) -> Bytes {
+    postcard::to_allocvec(fields).expect("only memory is written to").into()
+}
+
+/// Trailing bytes are an error.
+pub(super) fn decoded<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, EnvelopeError> {
+    match postcard::take_from_bytes(bytes).map_err(EnvelopeError::Command)? {
+        (fields, []) => Ok(fields),
+        (_, rest) => Err(EnvelopeError::TrailingBytes { size_bytes: rest.len() }),
+    }
+}

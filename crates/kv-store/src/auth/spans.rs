@@ -1,0 +1,64 @@
+//! Sets of keys as ranges in key order, so that a permission is found by a binary search.
+
+use super::change::Keys;
+
+/// The end of a range, exclusive.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum End {
+    Before(Vec<u8>),
+    /// Above every key.
+    Open,
+}
+
+impl End {
+    /// The end of the keys with `prefix`.
+    pub(super) fn of_prefix(prefix: &[u8]) -> Self {
+        let mut end = prefix.to_vec();
+        while let Some(last) = end.pop() {
+            if let Some(next) = last.checked_add(1) {
+                end.push(next);
+                return Self::Before(end);
+            }
+        }
+        Self::Open
+    }
+
+    pub(super) fn is_above(&self, key: &[u8]) -> bool {
+        match self {
+            Self::Before(end) => key < end.as_slice(),
+            Self::Open => true,
+        }
+    }
+}
+
+/// Ranges by their first key. They neither overlap nor touch.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Spans(Vec<(Vec<u8>, End)>);
+
+impl Spans {
+    /// The union of these keys.
+    pub(super) fn of<'a>(keys: impl Iterator<Item = &'a Keys>) -> Self {
+        let span = |keys: &Keys| match keys {
+            Keys::Key(key) => (key.to_vec(), End::Before([key, &[0][..]].concat())),
+            Keys::Prefix(prefix) => (prefix.to_vec(), End::of_prefix(prefix)),
+            Keys::Range { from, to } => (from.to_vec(), to.as_ref().map_or(End::Open, |to| End::Before(to.to_vec()))),
+        };
+        let mut spans: Vec<_> = keys.map(span).collect();
+        spans.sort();
+        spans.dedup_by(|(start, end), (_, earlier_end)| {
+            let is_joined = !matches!(earlier_end, End::Before(gap) if gap < start);
+            if is_joined && end > earlier_end {
+                std::mem::swap(end, earlier_end);
+            }
+            is_joined
+        });
+        Self(spans)
+    }
+
+    /// The end of the range that contains `key`.
+    pub(super) fn reach(&self, key: &[u8]) -> Option<&End> {
+        let after = self.0.partition_point(|(start, _)| start.as_slice() <= key);
+        let (_, end) = self.0.get(after.checked_sub(1)?)?;
+        end.is_above(key).then_some(end)
+    }
+}

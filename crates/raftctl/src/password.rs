@@ -1,0 +1,49 @@
+//! Where passwords come from: a file, the environment, or a prompt. Never an argument, which other users of the machine
+//! can see.
+
+use std::fs::File;
+use std::os::unix::ffi::OsStringExt;
+use std::path::Path;
+
+use kv_client::{Password, PasswordError};
+
+/// Returns the password of `user`, to authenticate with.
+pub(crate) fn current(user: &str, file: Option<&Path>) -> Result<Password, String> {
+    let source = Source { flag: "--password-file", variable: "RAFTCTL_PASSWORD" };
+    source.given(file).unwrap_or_else(|| source.prompt(&format!("Password of {user}: ")))
+}
+
+/// Returns the password that `user` is to get. A typed one is asked for twice.
+pub(crate) fn new(user: &str, file: Option<&Path>) -> Result<Password, String> {
+    let source = Source { flag: "--new-password-file", variable: "RAFTCTL_NEW_PASSWORD" };
+    source.given(file).unwrap_or_else(|| {
+        let password = source.prompt(&format!("New password of {user}: "))?;
+        let is_same = source.prompt("Repeat it: ")? == password;
+        if is_same { Ok(password) } else { Err("the passwords differ; nothing was changed".to_owned()) }
+    })
+}
+
+struct Source {
+    flag: &'static str,
+    variable: &'static str,
+}
+
+impl Source {
+    fn given(&self, file: Option<&Path>) -> Option<Result<Password, String>> {
+        if let Some(file) = file {
+            // Without the name of the file: it may be the password, given by mistake.
+            let read = File::open(file).map_err(PasswordError::Unreadable).and_then(Password::read);
+            return Some(read.map_err(|error| format!("cannot use {}: {error}", self.flag)));
+        }
+        let value = std::env::var_os(self.variable).filter(|value| !value.is_empty())?;
+        Some(Password::new(value.into_vec()).map_err(|error| format!("cannot use {}: {error}", self.variable)))
+    }
+
+    fn prompt(&self, question: &str) -> Result<Password, String> {
+        let Self { flag, variable } = self;
+        let typed = rpassword::prompt_password(question);
+        let typed =
+            typed.map_err(|_| format!("no password was typed on a terminal; pass {flag}, or set {variable}"))?;
+        Password::new(typed).map_err(|error| error.to_string())
+    }
+}

@@ -1,0 +1,141 @@
+//! Password hashes and tokens, after SCRAM (RFC 5802, section 3).
+//!
+//! Argon2id derives a *client key* from a password, and only a hash of it is stored: the *stored key*. A token is the
+//! client key, masked by a MAC of its expiry under the stored key. Every node can unmask and verify it. Its holder lacks
+//! the stored key, so it cannot change the expiry. The reader of a backup lacks the client key, so it cannot make a
+//! token. A new password or a new user has another salt, which ends all tokens.
+
+use std::sync::mpsc::Receiver;
+use std::{fmt, io};
+
+use argon2::{Algorithm, Argon2, Params, Version};
+use blake2::Blake2sMac256;
+use blake2::digest::Mac;
+use kv_store::Stamp;
+use kv_store::auth::{Password, PasswordHash, Token};
+
+/// The lifetime of a token in cluster time: an hour.
+const TOKEN_LIFETIME_NS: u64 = 3_600_000_000_000;
+
+const STORED_KEY_LABEL: &[u8] = b"raftd stored key";
+
+/// A password to hash. That takes too long for the event loop.
+#[derive(Debug)]
+pub struct PasswordJob {
+    pub(crate) password: Password,
+    /// The hash to compare with. `None` for a new password, and for an unknown user, which takes as long as a known one.
+    pub(crate) stored: Option<PasswordHash>,
+}
+
+/// The result of a [`PasswordJob`].
+pub struct DerivedKey {
+    pub(crate) hash: PasswordHash,
+    client_key: [u8; 32],
+}
+
+impl PasswordJob {
+    /// Hashes the password; a new one with the salt and the cost of `fresh`.
+    ///
+    /// # Errors
+    /// If the cost is invalid.
+    pub fn run_with(self, fresh: PasswordHash) -> Result<DerivedKey, String> {
+        let (mut hash, mut client_key) = (self.stored.unwrap_or(fresh), [0; 32]);
+        Params::new(hash.memory_kib, hash.passes, 1, None)
+            .map(|cost| Argon2::new(Algorithm::Argon2id, Version::V0x13, cost))
+            .and_then(|argon2| argon2.hash_password_into(self.password.expose(), &hash.salt, &mut client_key))
+            .map_err(|error| format!("cannot hash the password: {error}"))?;
+        hash.stored_key = mac(&client_key, STORED_KEY_LABEL).finalize().into_bytes().into();
+        Ok(DerivedKey { hash, client_key })
+    }
+
+    /// The same with a random salt, 19 MiB and two passes.
+    pub(crate) fn run(self) -> Result<DerivedKey, String> {
+        let mut fresh = PasswordHash::default();
+        (fresh.memory_kib, fresh.passes) = (Params::DEFAULT_M_COST, Params::DEFAULT_T_COST);
+        getrandom::fill(&mut fresh.salt).map_err(|error| format!("cannot get random numbers for a salt: {error}"))?;
+        self.run_with(fresh)
+    }
+}
+
+impl DerivedKey {
+    /// Issues a token if this is the key of the `stored` password.
+    pub(crate) fn token(&self, stored: &PasswordHash, now: Stamp) -> Option<Token> {
+        let expires = now.plus_ns(TOKEN_LIFETIME_NS);
+        is_key_of(&self.client_key, stored).then(|| Token::new(expires, masked(self.client_key, expires, stored)))
+    }
+}
+
+impl fmt::Debug for DerivedKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("DerivedKey(..)")
+    }
+}
+
+/// Whether a token was issued for the `stored` password, and has not expired.
+pub(crate) fn is_valid(token: &Token, stored: &PasswordHash, now: Stamp) -> bool {
+    now < token.expires && is_key_of(&masked(token.proof, token.expires, stored), stored)
+}
+
+/// Compares in constant time.
+fn is_key_of(client_key: &[u8; 32], stored: &PasswordHash) -> bool {
+    mac(client_key, STORED_KEY_LABEL).verify_slice(&stored.stored_key).is_ok()
+}
+
+fn masked(mut key: [u8; 32], expires: Stamp, stored: &PasswordHash) -> [u8; 32] {
+    let mask = mac(&stored.stored_key, &expires.0.to_le_bytes()).finalize().into_bytes();
+    key.iter_mut().zip(mask).for_each(|(byte, mask)| *byte ^= mask);
+    key
+}
+
+fn mac(key: &[u8; 32], message: &[u8]) -> Blake2sMac256 {
+    Blake2sMac256::new(key.into()).chain_update(message)
+}
+
+/// Starts the thread that runs `jobs`. It ends with their sender.
+pub(crate) fn start_thread(
+    jobs: Receiver<PasswordJob>,
+    report: impl AsyncFn(Result<DerivedKey, String>) + Send + 'static,
+) -> io::Result<()> {
+    let work = move || {
+        let runtime = tokio::runtime::Builder::new_current_thread().build().expect("it has no I/O and no threads");
+        jobs.iter().for_each(|job| runtime.block_on(report(job.run())));
+    };
+    std::thread::Builder::new().name("raftd-passwords".to_owned()).spawn(work).map(drop)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn derived(password: &str, salt: u8, stored: Option<&PasswordHash>) -> DerivedKey {
+        let mut fresh = PasswordHash::default();
+        (fresh.memory_kib, fresh.passes, fresh.salt) = (8, 1, [salt; 16]);
+        PasswordJob { password: Password::new(password).unwrap(), stored: stored.cloned() }.run_with(fresh).unwrap()
+    }
+
+    /// Stored passwords must verify in every later version. The value is that of Python's argon2-cffi and hashlib.
+    #[test]
+    fn the_stored_key_is_a_format() {
+        let hex = derived("secret", 1, None).hash.stored_key.map(|byte| format!("{byte:02x}")).concat();
+        assert_eq!(hex, "65cd0a27fa020426c05f5b8c80a03be26f9a336adaf1a3c823198a867e01610f");
+    }
+
+    #[test]
+    fn only_the_right_password_gets_a_token() {
+        let stored = derived("secret", 1, None).hash;
+        assert!(derived("secret", 2, Some(&stored)).token(&stored, Stamp(0)).is_some());
+        assert!(derived("Secret", 2, Some(&stored)).token(&stored, Stamp(0)).is_none());
+    }
+
+    #[test]
+    fn a_token_expires_and_ends_with_its_password() {
+        let key = derived("secret", 1, None);
+        let token = key.token(&key.hash, Stamp(5)).unwrap();
+        assert!(is_valid(&token, &key.hash, Stamp(4 + TOKEN_LIFETIME_NS)));
+        assert!(!is_valid(&token, &key.hash, Stamp(5 + TOKEN_LIFETIME_NS)));
+        assert!(!is_valid(&token, &derived("secret", 2, None).hash, Stamp(5)), "the password was set again");
+        assert!(!is_valid(&Token::new(token.expires.plus_ns(1), token.proof), &key.hash, Stamp(5)), "another expiry");
+        let from_backup = masked(key.hash.stored_key, token.expires, &key.hash);
+        assert!(!is_valid(&Token::new(token.expires, from_backup), &key.hash, Stamp(5)));
+    }
+}

@@ -1,0 +1,116 @@
+//! Who is on each connection.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+
+use kv_store::api::{RequestError, RequestErrorKind};
+use kv_store::auth::{Auth, Denial, Identity, ROOT, Right};
+use raft_node::{Caller, ConnectionId};
+
+use crate::service::request::ClientRequest;
+use crate::service::response::{denied, rejection};
+
+/// The open connections.
+#[derive(Debug, Default)]
+pub(in crate::service) struct Callers(BTreeMap<ConnectionId, Connection>);
+
+#[derive(Debug)]
+struct Connection {
+    /// Its `user` is the one that has logged in, if the proof is a login.
+    caller: Caller,
+    proof: Proof,
+    identity: Identity,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+enum Proof {
+    /// A certificate, or nothing. It proves a name, so the user is looked up again after each change: it was at this
+    /// [`Auth::version`].
+    Transport { looked_up: u64 },
+    /// The socket in the data directory.
+    Owner,
+    /// A password or a token.
+    Login,
+}
+
+impl Callers {
+    pub(in crate::service) fn add(&mut self, connection: ConnectionId, caller: Caller) {
+        let is_owner = caller.address.is_none() && !caller.is_encrypted && caller.user.as_deref() == Some(ROOT);
+        let (proof, identity) = if is_owner {
+            (Proof::Owner, Identity::OWNER)
+        } else {
+            (Proof::Transport { looked_up: 0 }, Identity::ANONYMOUS)
+        };
+        self.0.insert(connection, Connection { caller, proof, identity });
+    }
+
+    pub(in crate::service) fn remove(&mut self, connection: ConnectionId) {
+        self.0.remove(&connection);
+    }
+
+    /// Who is on a connection; `None` if it is closed, or the store has never had users.
+    pub(in crate::service) fn identity(&mut self, connection: ConnectionId, auth: &Auth) -> Option<Identity> {
+        if auth.version() == 0 {
+            return None;
+        }
+        let Connection { caller, proof, identity } = self.0.get_mut(&connection)?;
+        if let Proof::Transport { looked_up } = proof
+            && std::mem::replace(looked_up, auth.version()) != auth.version()
+        {
+            *identity = caller.user.as_ref().and_then(|name| auth.identity(name)).unwrap_or_default();
+        }
+        Some(*identity)
+    }
+
+    pub(in crate::service) fn name(&self, connection: ConnectionId) -> Option<&str> {
+        self.0.get(&connection)?.caller.user.as_deref()
+    }
+
+    pub(in crate::service) fn address(&self, connection: ConnectionId) -> Option<SocketAddr> {
+        self.0.get(&connection)?.caller.address
+    }
+
+    /// A client that names a user does not act as that of its certificate, even if the login fails.
+    pub(super) fn begin_login(&mut self, connection: ConnectionId) {
+        if let Some(known) = self.0.get_mut(&connection).filter(|known| known.proof != Proof::Login) {
+            (known.caller.user, known.proof, known.identity) = (None, Proof::Login, Identity::ANONYMOUS);
+        }
+    }
+
+    pub(super) fn finish_login(&mut self, connection: ConnectionId, user: String, identity: Identity) {
+        if let Some(known) = self.0.get_mut(&connection) {
+            (known.caller.user, known.identity) = (Some(user), identity);
+        }
+    }
+
+    pub(super) fn check_confidential(&self, connection: ConnectionId) -> Result<(), RequestError> {
+        if self.0.get(&connection).is_some_and(|known| known.caller.is_confidential()) {
+            return Ok(());
+        }
+        let message = "passwords are rejected on a connection that is neither encrypted nor local; connect with TLS";
+        Err(rejection(RequestErrorKind::Denied, message.to_owned()))
+    }
+
+    /// Checks that the sender of a request has a right.
+    pub(in crate::service) fn check(
+        &self,
+        request: &ClientRequest,
+        right: Right<'_>,
+        auth: &Auth,
+    ) -> Result<(), RequestError> {
+        auth.check(request.identity, right).map_err(|denial| match self.name(request.id.connection) {
+            Some(name) if request.identity == Identity::ANONYMOUS => RequestError {
+                message: format!("the common name {name:?} of the client certificate is no user; root can add it"),
+                ..denied(denial)
+            },
+            Some(_) | None => denied(denial),
+        })
+    }
+
+    /// Whether the sender of a request is a user. A client with credentials is asked for them instead of hearing no.
+    pub(super) fn is_user(&self, request: &ClientRequest, auth: &Auth) -> Result<bool, RequestError> {
+        let is_user = auth.check(request.identity, Right::User).is_ok();
+        let has_credentials = self.0.get(&request.id.connection).is_some_and(|known| known.proof == Proof::Login);
+        if has_credentials && !is_user { Err(denied(Denial::Unauthenticated)) } else { Ok(is_user) }
+    }
+}

@@ -1,0 +1,126 @@
+//! Changes of users and roles on their way to the log, and the initial password of root.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use kv_store::SessionHeader;
+use kv_store::api::{RequestError, RequestErrorKind};
+use kv_store::auth::{AUTH_LEVEL, Action, Attributed, Change, Identity, PasswordHash, Right};
+use raft_core::Instant;
+use raft_node::LevelBlockedReason;
+
+use super::{Purpose, Users, Work};
+use crate::service::context::{Context, Node};
+use crate::service::request::{ClientRequest, Waiting};
+use crate::service::response::rejection;
+
+/// The pause between two attempts to enable users with the initial password.
+const INITIAL_PAUSE: Duration = Duration::from_millis(100);
+
+#[derive(Debug)]
+pub(super) struct InitialRoot {
+    hash: PasswordHash,
+    next_attempt: Instant,
+    /// Why the last attempt was not made.
+    obstacle: String,
+}
+
+impl InitialRoot {
+    pub(super) fn new(hash: PasswordHash) -> Self {
+        Self { hash, next_attempt: Instant::default(), obstacle: "the cluster has no leader yet".to_owned() }
+    }
+}
+
+impl Users {
+    pub(super) fn change(
+        &mut self,
+        request: ClientRequest,
+        session: SessionHeader,
+        change: Change,
+        context: &mut Context<'_, '_>,
+    ) -> Result<(), RequestError> {
+        // The store decides. But a password is hashed only for a sender that may set it.
+        let password = change.password().cloned();
+        let right = if password.is_some() { Right::to_change(&change) } else { Right::User };
+        self.callers.check(&request, right, context.store().auth())?;
+        check_level(context.node)?;
+        if matches!(change, Change::Enable { .. }) {
+            check_peers(context.node)?;
+        }
+        match password {
+            Some(password) => {
+                return self.enqueue(None, Work { request, password, purpose: Purpose::Change(session, change) });
+            }
+            None => propose(request, session, change.with_password(None), context),
+        }
+        Ok(())
+    }
+
+    /// A new cluster with an initial password is never open to everybody.
+    pub(super) fn check_initialized(&self, context: &Context<'_, '_>) -> Result<(), RequestError> {
+        match &self.initial_root {
+            Some(InitialRoot { obstacle, .. }) if !context.store().auth().was_enabled() => {
+                let message = format!("this node serves nothing until the initial root password is set: {obstacle}");
+                Err(rejection(RequestErrorKind::NoLeader, message))
+            }
+            Some(_) | None => Ok(()),
+        }
+    }
+
+    /// Returns the entry that sets the initial password, if it is due. Only the first one in the log has an effect.
+    pub(in crate::service) fn due_initialization(&mut self, context: &mut Context<'_, '_>) -> Option<Bytes> {
+        self.initial_root.take_if(|_| context.store().auth().was_enabled());
+        let initial = self.initial_root.as_mut().filter(|initial| initial.next_attempt <= context.now)?;
+        initial.next_attempt = context.now.after(INITIAL_PAUSE);
+        if !context.node.has_leader() || self.unapplied.exist(context.node) {
+            return None;
+        }
+        let Err(error) = check_level(context.node).and_then(|()| check_peers(context.node)) else {
+            "it is being committed".clone_into(&mut initial.obstacle);
+            return Some(Attributed::new(Identity::OWNER, Action::Initialize(initial.hash.clone())).encode());
+        };
+        if error.kind == RequestErrorKind::NotReady && error.message != initial.obstacle {
+            tracing::warn!("cannot set the initial root password yet, and serves no clients until then: {error}");
+        }
+        initial.obstacle = error.message;
+        None
+    }
+}
+
+pub(super) fn propose(
+    request: ClientRequest,
+    session: SessionHeader,
+    change: Change<PasswordHash>,
+    context: &mut Context<'_, '_>,
+) {
+    let entry = Attributed::new(request.identity, Action::Change(session, Box::new(change))).encode();
+    let deadline = request.deadline;
+    context.node.propose(Waiting::Client(request), entry, deadline);
+}
+
+/// Nothing is proposed above the feature level that this node has applied (rule 14).
+fn check_level(node: &mut Node<'_>) -> Result<(), RequestError> {
+    if node.machine().feature_level() >= AUTH_LEVEL {
+        return Ok(());
+    }
+    let blocked = node.replica.level_blocked();
+    let names: Vec<_> = blocked.iter().map(|one| format!("node {} ({})", one.by.as_u64(), one.reason.name())).collect();
+    let names = if names.is_empty() { "the next comparison of states".to_owned() } else { names.join(", ") };
+    let message = format!("users need feature level {AUTH_LEVEL}, which waits for {names}; see `raftctl status`");
+    if blocked.iter().any(|one| matches!(one.reason, LevelBlockedReason::Unsupported | LevelBlockedReason::Held)) {
+        return Err(rejection(RequestErrorKind::NotReady, message));
+    }
+    // A new cluster need not wait for its first regular comparison. Clients retry after this kind.
+    node.replica.compare_states_soon();
+    Err(rejection(RequestErrorKind::NoLeader, message))
+}
+
+/// Peers vouch for the senders of the entries that they forward, so not everybody may pose as one.
+fn check_peers(node: &Node<'_>) -> Result<(), RequestError> {
+    let Some(id) = node.replica.members_accepting_plaintext().first().map(|id| id.as_u64()) else { return Ok(()) };
+    let message = format!(
+        "node {id} accepts peers without TLS on an address other than loopback, or has not been reached; start all \
+         members with --peer-cert-file and --peer-tls require first"
+    );
+    Err(rejection(RequestErrorKind::NotReady, message))
+}
