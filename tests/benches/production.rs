@@ -1,0 +1,246 @@
+//! What TLS, scrapes, users and an HTTP flood cost writers: `cargo bench -p raftd-tests --bench production [-- PART ..]`.
+//!
+//! Each part alternates rounds without and with its feature, each on a new cluster of three nodes, and prints the medians and their ratio.
+//!
+//! The flood competes with the cluster for CPU. So its control is the same flood at a fourth server that is not a member: it takes the same
+//! CPU share at the same priorities, and the ratio shows only what the flood does inside the leader.
+
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, ensure};
+use bytes::Bytes;
+use clap::{Parser, ValueEnum};
+use kv_client::{Client, ClientConfig, Credentials, Options, Password, Tls};
+use raftd_local::certificates;
+use raftd_tests::Cluster;
+use raftd_tests::http::scrape;
+use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
+use tokio::net::TcpStream;
+use tokio::runtime::{Builder, Runtime};
+use tokio::task::JoinSet;
+
+const NODES: u64 = 3;
+const CONNECTIONS: usize = 16;
+const KEYS_PER_WRITER: usize = 400;
+const VALUE: Bytes = Bytes::from_static(&[b'v'; 128]);
+/// The flood has this many connections for each path, each with one request in flight.
+const FLOOD_CONNECTIONS: usize = 16;
+const FLOOD_PATHS: [&str; 4] = ["/metrics", "/readyz?verbose", "/livez", "/version"];
+/// A connection is replaced after this many requests, so that the flood includes accepting them.
+const REQUESTS_PER_CONNECTION: usize = 100;
+const PASSWORD: &str = "password of the bench";
+
+#[derive(Parser)]
+struct Plan {
+    /// The parts to run
+    #[arg(default_values = ["tls", "scrapes", "users", "flood"])]
+    parts: Vec<Part>,
+    /// Rounds of each side
+    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..))]
+    rounds: u32,
+    /// Length of a round, in ms
+    #[arg(long, default_value_t = 3_000)]
+    window_ms: u64,
+    /// Writes in flight
+    #[arg(long, default_value_t = 256)]
+    in_flight: usize,
+    /// Set by `cargo bench`. `cargo test --benches` only checks that a bench starts.
+    #[arg(long, hide = true)]
+    bench: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Part {
+    Tls,
+    Scrapes,
+    Users,
+    Flood,
+}
+
+struct Round {
+    writes_per_s: f64,
+    /// Of all servers, the fourth one included.
+    cpu_us_per_write: f64,
+    http_per_s: f64,
+    elections: f64,
+    late_heartbeats: f64,
+}
+
+fn main() -> Result<()> {
+    let plan = Plan::parse();
+    for &part in plan.parts.iter().filter(|_| plan.bench) {
+        let mut sides = [Vec::new(), Vec::new()];
+        for _ in 0..plan.rounds {
+            for (rounds, is_on) in sides.iter_mut().zip([false, true]) {
+                rounds.push(measure(&plan, part, is_on)?);
+            }
+        }
+        report(part, &sides);
+    }
+    Ok(())
+}
+
+fn report(part: Part, sides: &[Vec<Round>; 2]) {
+    let (title, goal) = match part {
+        Part::Tls => ("plaintext, and TLS for clients and peers", 0.85),
+        Part::Scrapes => ("no scrapes, and all nodes scraped each second", 0.99),
+        Part::Users => ("no users, and a user with a role for one prefix", 0.97),
+        Part::Flood => ("an HTTP flood at a non-member, and at the leader", 0.95),
+    };
+    println!("{title} (goal for writes: {goal})");
+    let compare = |name: &str, decimals: usize, of: fn(&Round) -> f64| {
+        let [(control, left), (measured, right)] = sides.each_ref().map(|rounds| {
+            let mut values: Vec<f64> = rounds.iter().map(of).collect();
+            values.sort_by(f64::total_cmp);
+            let [least, median, most] =
+                [0, values.len() / 2, values.len() - 1].map(|place| *values.get(place).expect("there is a round"));
+            (median, format!("{median:.decimals$} ({least:.decimals$} to {most:.decimals$})"))
+        });
+        println!("    {name:<24}{left:<30}{right:<30}ratio {:.3}", measured / control);
+    };
+    compare("writes/s", 0, |round| round.writes_per_s);
+    compare("server CPU, us/write", 2, |round| round.cpu_us_per_write);
+    if part == Part::Flood {
+        compare("HTTP requests/s", 0, |round| round.http_per_s);
+    }
+    let total = |name: &str, of: fn(&Round) -> f64| {
+        let [left, right] = sides.each_ref().map(|rounds| rounds.iter().map(of).sum::<f64>());
+        println!("    {name:<24}{left:<30}{right}");
+    };
+    total("elections", |round| round.elections);
+    total("late heartbeats", |round| round.late_heartbeats);
+}
+
+fn measure(plan: &Plan, part: Part, is_on: bool) -> Result<Round> {
+    let (cluster, options) = start(is_on.then_some(part))?;
+    let non_member = (part == Part::Flood).then(|| Cluster::start(1));
+    let connect = |_| Client::with_options(ClientConfig::new(cluster.endpoints()), options.clone());
+    let (runtime, window) = (runtime()?, Duration::from_millis(plan.window_ms));
+    let clients = (0..CONNECTIONS).map(connect).collect::<Result<Vec<_>, _>>()?;
+    // The warm-up includes finding the leader, handshakes and password hashes.
+    for client in clients.iter().flat_map(|client| [client, client]) {
+        runtime.block_on(client.set("bench/first", VALUE))?;
+    }
+    runtime.block_on(write(&clients, plan.in_flight, Instant::now() + window / 6))?;
+
+    let (requests, pause) = if let Some(non_member) = &non_member {
+        let target = if is_on { cluster.address(cluster.leader()) } else { non_member.address(1) };
+        (FLOOD_PATHS.repeat(FLOOD_CONNECTIONS).into_iter().map(|path| (target.clone(), path)).collect(), None)
+    } else if part == Part::Scrapes && is_on {
+        (cluster.endpoints().into_iter().map(|node| (node, "/metrics")).collect(), Some(Duration::from_secs(1)))
+    } else {
+        (Vec::new(), None)
+    };
+    let servers = (1..=NODES).map(|id| cluster.address(NODES + id)).chain(non_member.iter().map(|it| it.address(1)));
+    let scrape_all = || servers.clone().map(|address| scrape(&address)).collect::<Vec<_>>();
+    let (before, began) = (scrape_all(), Instant::now());
+    let http = std::thread::spawn(move || request_all(requests, pause, began + window));
+    let writes = runtime.block_on(write(&clients, plan.in_flight, began + window))? as f64;
+    let seconds = began.elapsed().as_secs_f64();
+    let responses = http.join().ok().context("the HTTP client panicked")?? as f64;
+    let after = scrape_all();
+    let increase = |name: &'static str| {
+        let each = before.iter().zip(&after).map(|(before, after)| Some(after.get(name)? - before.get(name)?));
+        each.sum::<Option<f64>>().with_context(|| format!("a server did not report {name}"))
+    };
+    Ok(Round {
+        writes_per_s: writes / seconds,
+        cpu_us_per_write: increase("process_cpu_seconds_total")? * 1e6 / writes,
+        http_per_s: responses / seconds,
+        elections: increase("raftd_server_elections_started_total")?,
+        late_heartbeats: increase("raftd_server_heartbeat_send_failures_total")?,
+    })
+}
+
+fn runtime() -> Result<Runtime> {
+    Ok(Builder::new_current_thread().enable_all().build()?)
+}
+
+/// Starts a cluster with a feature. Each node has a second port, where the bench reads its metrics without TLS.
+fn start(feature: Option<Part>) -> Result<(Cluster, Options)> {
+    let (mut cluster, mut options) = (Cluster::new(NODES, &[]), Options::default());
+    let mut shared = vec!["--cluster".to_owned(), cluster.list().to_owned()];
+    if feature == Some(Part::Tls) {
+        certificates::create(cluster.folder())?;
+        shared.extend(certificates::server_flags(cluster.folder()));
+        let [ca, certificate, key] = ["ca.pem", "root.pem", "root-key.pem"].map(|name| cluster.folder().join(name));
+        options.tls = Some(Tls::from_files(&ca, Some((&certificate, &key)))?);
+    }
+    for id in cluster.ids() {
+        let (listen, http) = (cluster.address(id), cluster.address(NODES + id));
+        let flags = shared.iter().map(String::as_str).chain(["--listen", &listen, "--http-listen", &http]);
+        cluster.node(id).set_flags(&flags.collect::<Vec<_>>());
+    }
+    cluster.start_all();
+    if feature == Some(Part::Users) {
+        options.credentials = Some(enable_users(&cluster)?);
+    }
+    Ok((cluster, options))
+}
+
+fn enable_users(cluster: &Cluster) -> Result<Credentials> {
+    let file = cluster.folder().join("password");
+    std::fs::write(&file, PASSWORD)?;
+    let (ctl, file) = (cluster.ctl(), file.to_string_lossy());
+    ctl.run(&["role", "add", "bench"]).done();
+    ctl.run(&["role", "grant", "bench", "readwrite", "--prefix", "bench/"]).done();
+    ctl.run(&["user", "add", "bench", "--new-password-file", &file]).done();
+    ctl.run(&["user", "grant", "bench", "bench"]).done();
+    ctl.run(&["auth", "enable", "--new-password-file", &file]).done();
+    Ok(Credentials::new("bench", Password::new(PASSWORD)?))
+}
+
+/// Writes until `end`. Returns the number of writes.
+async fn write(clients: &[Client], in_flight: usize, end: Instant) -> Result<u64> {
+    let mut writers = JoinSet::new();
+    for (writer, client) in clients.iter().cycle().take(in_flight).cloned().enumerate() {
+        writers.spawn(async move {
+            let mut writes = 0;
+            for key in (0..KEYS_PER_WRITER).cycle().take_while(|_| Instant::now() < end) {
+                client.set(format!("bench/{:010}", writer * KEYS_PER_WRITER + key), VALUE).await?;
+                writes += 1;
+            }
+            Ok(writes)
+        });
+    }
+    writers.join_all().await.into_iter().sum()
+}
+
+/// Repeats each request on a connection of its own until `end`. Returns the number of responses.
+fn request_all(requests: Vec<(String, &str)>, pause: Option<Duration>, end: Instant) -> Result<u64> {
+    runtime()?.block_on(async {
+        let mut connections = JoinSet::new();
+        for (address, path) in requests {
+            let request = format!("GET {path} HTTP/1.1\r\nHost: {address}\r\n\r\n");
+            connections.spawn(async move {
+                let mut responses = 0;
+                while Instant::now() < end {
+                    let mut stream = BufReader::new(TcpStream::connect(&address).await?);
+                    for _ in (0..REQUESTS_PER_CONNECTION).take_while(|_| Instant::now() < end) {
+                        stream.write_all(request.as_bytes()).await?;
+                        read_response(&mut stream).await?;
+                        responses += 1;
+                        if let Some(pause) = pause {
+                            tokio::time::sleep_until(end.min(Instant::now() + pause).into()).await;
+                        }
+                    }
+                }
+                Ok(responses)
+            });
+        }
+        connections.join_all().await.into_iter().sum()
+    })
+}
+
+async fn read_response(stream: &mut BufReader<TcpStream>) -> Result<()> {
+    let mut head = String::new();
+    while !head.ends_with("\r\n\r\n") {
+        ensure!(stream.read_line(&mut head).await? > 0, "the server closed an HTTP connection");
+    }
+    // Readiness fails during an election, which the results show.
+    ensure!(head.starts_with("HTTP/1.1 200") || head.starts_with("HTTP/1.1 503"), "unexpected response: {head}");
+    let size_bytes =
+        head.lines().find_map(|line| line.strip_prefix("content-length: ")).context("no content-length")?;
+    stream.read_exact(&mut vec![0; size_bytes.parse()?]).await?;
+    Ok(())
+}
