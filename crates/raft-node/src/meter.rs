@@ -116,12 +116,16 @@ impl Meter {
         metrics.limits = replica.limits();
         if let Some(raft) = replica.raft() {
             let applied = replica.applied_index();
-            metrics.lag_entries = raft.commit_index().max(self.leader_commit).0.saturating_sub(applied.0);
+            metrics.lag_entries = self.lag_entries(raft.commit_index(), applied);
             metrics.has_applied_current_term =
                 raft.log().position(applied).is_some_and(|position| position.term == raft.term());
             metrics.peers = self.peer_metrics(raft, is_connected);
         }
         metrics
+    }
+
+    fn lag_entries(&self, commit: LogIndex, applied: LogIndex) -> u64 {
+        commit.max(self.leader_commit).0.saturating_sub(applied.0)
     }
 
     fn peer_metrics(&self, raft: &Raft, is_connected: impl Fn(NodeId) -> bool) -> BTreeMap<NodeId, PeerMetrics> {
@@ -168,6 +172,20 @@ mod tests {
         receive(meter, 122, 1, 5);
         let round_trip = &meter.peers[&PEER].totals.round_trip;
         assert_eq!((round_trip.count(), round_trip.sum()), (2, Duration::from_millis(42)));
+    }
+
+    #[test]
+    fn lag_includes_committed_entries_that_are_not_received_yet() {
+        let mut meter = Meter::default();
+        assert_eq!(meter.lag_entries(LogIndex(10), LogIndex(7)), 3);
+        let last = raft_core::LogPosition::new(Term(1), LogIndex(107));
+        for (body, lag) in [
+            (Body::InstallSnapshot { last, offset: 0, data: bytes::Bytes::new(), done: false }, 100),
+            (Body::AppendEntries { prev: last, entries: Vec::new(), commit: LogIndex(207) }, 200),
+        ] {
+            meter.note_received(Instant(0), PEER, &PeerMessage::Raft(Message { term: Term(1), body }));
+            assert_eq!(meter.lag_entries(LogIndex(10), LogIndex(7)), lag);
+        }
     }
 
     #[test]
