@@ -260,3 +260,23 @@ async fn clients_with_credentials_continue_when_an_embedded_database_enables_use
     }
     node.shutdown().await.unwrap();
 }
+
+#[test]
+fn metrics_count_logins_and_denials_and_top_works_with_users() {
+    let cluster = Cluster::start(1);
+    anonymous(&cluster).run(&["auth", "enable", "--new-password-file", &password_file(&cluster, "root")]).done();
+    done(&user(&cluster, "root"), "set a 1\n");
+    denied(&user(&cluster, "unknown"), "get a");
+    denied(&anonymous(&cluster), "set a 2");
+    let metrics = raftd_tests::http::scrape(&cluster.address(1));
+    for (operation, outcome) in [("write", "ok"), ("write", "denied"), ("auth", "denied")] {
+        let labels = format!(r#"{{operation="{operation}",outcome="{outcome}"}}"#);
+        assert_eq!(
+            metrics.get(&format!("raftd_server_request_duration_seconds_count{labels}")),
+            Some(&1.0),
+            "{labels}"
+        );
+    }
+    let top = || user(&cluster, "root").run(&["top", "--interval", "500ms"]).json();
+    crate::http::until(top, |report| report["nodes"][0]["keys"] == 1);
+}

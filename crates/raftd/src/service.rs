@@ -319,7 +319,7 @@ impl Service<KvMachine> for ClientService {
         let timeout = Duration::from_millis(timeout_ms.into()).min(MAX_TIMEOUT);
         let is_write = matches!(body, RequestBody::Write);
         let options = if is_write { ReadOptions::default() } else { ReadOptions::from_payload(&frame.payload) };
-        let receipt = Receipt { operation: Operation::of(&body), at: now };
+        let receipt = Receipt { operation: Operation::of(&body, &frame.payload), at: now };
         let mut request = ClientRequest::new(receipt, id, timeout, options);
         let mut context = Context::new(now, node, replies);
         let callers = &mut self.users.callers;
@@ -383,7 +383,9 @@ impl Service<KvMachine> for ClientService {
         self.watches.recheck(&mut self.users.callers, &mut context);
         self.watches.advance(&mut context);
         let mut has_requested = self.lease_reads.confirm(&mut self.latencies, &mut context);
-        has_requested |= self.users.advance(&mut context);
+        // A new context, which has no outcome of a watch.
+        let mut context = Context::new(now, node, replies);
+        has_requested |= self.users.advance(&mut self.latencies, &mut context);
         if let Some(entry) = self.users.due_initialization(&mut context) {
             self.maintenance.propose(now, entry, context.node);
             has_requested = true;

@@ -4,6 +4,7 @@
 
 use kv_store::Refusal;
 use kv_store::api::{Consistency, RequestBody, RequestError, RequestErrorKind, ResponseBody};
+use kv_store::auth::AuthRequest;
 use raft_core::Instant;
 use raft_node::metrics::Histogram;
 
@@ -16,15 +17,19 @@ pub(crate) enum Operation {
     /// A local read, or a read of a past revision.
     LocalRead,
     Backup,
+    /// A login, or a request about users and roles.
+    Auth,
     /// Status, members, leadership, hashes. A watch counts only if it does not start.
     Other,
 }
 
 impl Operation {
-    const ALL: [Self; 6] = [Self::Write, Self::Read, Self::LeaseRead, Self::LocalRead, Self::Backup, Self::Other];
+    const ALL: [Self; 7] =
+        [Self::Write, Self::Read, Self::LeaseRead, Self::LocalRead, Self::Backup, Self::Auth, Self::Other];
 
-    pub(super) const fn of(body: &RequestBody) -> Self {
+    pub(super) fn of(body: &RequestBody, payload: &[u8]) -> Self {
         match body {
+            RequestBody::Write if AuthRequest::from_payload(payload).is_some() => Self::Auth,
             RequestBody::Write => Self::Write,
             RequestBody::Read { consistency: Consistency::Linearizable, .. } => Self::Read,
             RequestBody::Read { consistency: Consistency::Lease, .. } => Self::LeaseRead,
@@ -48,6 +53,7 @@ impl Operation {
             Self::LeaseRead => "lease_read",
             Self::LocalRead => "local_read",
             Self::Backup => "backup",
+            Self::Auth => "auth",
             Self::Other => "other",
         }
     }
@@ -59,6 +65,8 @@ pub(crate) enum Outcome {
     Ok,
     /// The request itself is at fault: too large, an unknown lease, a compacted revision.
     Rejected,
+    /// The user is not authenticated, or lacks a right.
+    Denied,
     /// There is no leader, it has changed, or this node is stopping.
     Unavailable,
     Timeout,
@@ -67,12 +75,13 @@ pub(crate) enum Outcome {
 }
 
 impl Outcome {
-    pub(crate) const ALL: [Self; 6] =
-        [Self::Ok, Self::Rejected, Self::Unavailable, Self::Timeout, Self::Overloaded, Self::NoSpace];
+    pub(crate) const ALL: [Self; 7] =
+        [Self::Ok, Self::Rejected, Self::Denied, Self::Unavailable, Self::Timeout, Self::Overloaded, Self::NoSpace];
 
     pub(super) fn of(response: &Result<ResponseBody, RequestError>) -> Self {
         use RequestErrorKind as Kind;
         match response.as_ref().map_err(|error| error.kind) {
+            Err(Kind::Denied | Kind::Unauthenticated) => Self::Denied,
             Err(Kind::NoLeader | Kind::LeaderChanged | Kind::Stopping) => Self::Unavailable,
             Err(Kind::Timeout | Kind::NotElected) | Ok(ResponseBody::Written(Err(Refusal::DeadlinePassed))) => {
                 Self::Timeout
@@ -88,6 +97,7 @@ impl Outcome {
         match self {
             Self::Ok => "ok",
             Self::Rejected => "rejected",
+            Self::Denied => "denied",
             Self::Unavailable => "unavailable",
             Self::Timeout => "timeout",
             Self::Overloaded => "overloaded",

@@ -33,6 +33,7 @@ pub(super) use self::callers::Callers;
 use self::changes::InitialRoot;
 use self::queue::{Claim, MAX_WAITING, Queue};
 use super::context::Context;
+use super::latencies::Latencies;
 use super::request::{ClientRequest, Read, Waiting};
 use super::response::rejection;
 use crate::passwords::{DerivedKey, PasswordJob};
@@ -152,11 +153,12 @@ impl Users {
     }
 
     /// Takes the result of the thread, and gives it the next password. Returns whether a change may have been proposed.
-    pub(super) fn advance(&mut self, context: &mut Context<'_, '_>) -> bool {
+    pub(super) fn advance(&mut self, latencies: &mut Latencies, context: &mut Context<'_, '_>) -> bool {
         let done = self.derived.take().and_then(|derived| Some((derived, self.running.take()?)));
         let has_result = done.is_some();
         if let Some((derived, (claim, Work { request, purpose, .. }))) = done {
             self.queue.wake();
+            let receipt = request.receipt;
             match (derived, purpose) {
                 (Err(reason), _) => fail(&request, rejection(RequestErrorKind::NotReady, reason), context),
                 (Ok(key), Purpose::Login { user, rights }) => {
@@ -169,18 +171,20 @@ impl Users {
                     changes::propose(request, session, change.with_password(Some(key.hash)), context);
                 }
             }
+            context.record_response(receipt, latencies);
         }
         if self.queue.next_wakeup().is_some_and(|due| due <= context.now) {
-            self.serve_queue(context);
+            self.serve_queue(latencies, context);
         }
         has_result
     }
 
-    fn serve_queue(&mut self, context: &mut Context<'_, '_>) {
+    fn serve_queue(&mut self, latencies: &mut Latencies, context: &mut Context<'_, '_>) {
         for Work { request, .. } in self.queue.take_overdue(context.now) {
             let message =
                 "the password was not verified in time: others were waiting, or wrong ones have caused a delay";
             fail(&request, rejection(RequestErrorKind::Timeout, message.to_owned()), context);
+            context.record_response(request.receipt, latencies);
         }
         let Some((claim, work)) = self.queue.take_next(context.now, self.running.is_none()) else { return };
         let stored = match &work.purpose {
@@ -193,6 +197,7 @@ impl Users {
         } else {
             let message = "this node cannot hash passwords; its program must start it with `raftd::start`";
             fail(&work.request, rejection(RequestErrorKind::NotReady, message.to_owned()), context);
+            context.record_response(work.request.receipt, latencies);
         }
     }
 
