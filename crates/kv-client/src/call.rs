@@ -11,9 +11,9 @@ use bytes::Bytes;
 use kv_store::api::{RequestBody, Response, ResponseBody};
 
 use crate::attempts::{Attempts, Next, Renewal, RetryTarget};
-use crate::backoff::Backoff;
 use crate::cluster::{Greeting, outside};
 use crate::error::{ConnectionError, Error};
+use crate::random::BACKOFF;
 use crate::request::Request;
 use crate::state::ClientState;
 
@@ -26,7 +26,7 @@ pub struct Call {
     /// The server of the attempt in progress.
     address: Arc<str>,
     attempts: Attempts,
-    backoff: Backoff,
+    backoff: raft_net::Backoff,
 }
 
 /// What the driver of a [`Call`] does next.
@@ -65,7 +65,7 @@ pub enum Action {
 impl Call {
     /// An operation that ends at `deadline` at the latest. Begins with [`Self::attempt`].
     pub fn new(request: Request, deadline: Instant) -> Self {
-        let (attempts, backoff) = (Attempts::default(), Backoff::default());
+        let (attempts, backoff) = (Attempts::default(), BACKOFF);
         Self { request, deadline, address: Arc::default(), attempts, backoff }
     }
 

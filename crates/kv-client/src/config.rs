@@ -80,13 +80,8 @@ impl ClientConfig {
 
 /// Whether `text` may name a server. Whether the host exists is known only when it is dialled.
 fn is_address(text: &str) -> bool {
-    if raft_net::socket_path(text).is_some() {
-        return true;
-    }
-    let Some((host, port)) = text.rsplit_once(':') else { return false };
-    let is_host =
-        !host.is_empty() && !host.contains(|character: char| character.is_whitespace() || "/,".contains(character));
-    is_host && port.parse::<u16>().is_ok_and(|port| port > 0)
+    let is_host = |host: &str| !host.contains(|character: char| character.is_whitespace() || "/,".contains(character));
+    raft_net::socket_path(text).is_some() || raft_net::host_of(text).is_some_and(is_host)
 }
 
 fn doubled(base: Duration, times: u32) -> Duration {

@@ -37,15 +37,14 @@
 //! | `session` | the sequence of a write, and when a session is replaced |
 //! | `routing` | which server gets the next request |
 //! | `cluster` | which cluster it is, and its time |
-//! | `backoff` | how long to pause |
+//! | `random` | how long to pause |
 //! | `pool`, `connection`, `in_flight` | how requests travel |
 //! | `credentials` | when a connection authenticates, and with what |
 //! | `feed` | how much of a watch is buffered for its reader |
 //!
-//! Those from `call` to `backoff` do no I/O and take the time as an argument. The simulator of whole clusters runs them, too.
+//! Those from `call` to `random` do no I/O and take the time as an argument. The simulator of whole clusters runs them, too.
 
 mod attempts;
-mod backoff;
 mod backup;
 mod builders;
 mod call;
@@ -64,6 +63,7 @@ mod membership;
 mod operations;
 mod options;
 mod pool;
+mod random;
 mod request;
 mod routing;
 mod session;
@@ -94,6 +94,8 @@ pub use operations::{
     Detailed, GetResponse, Lease, Leases, Page, ScanRequest, SetOptions, TransactionResponse, WriteResponse,
 };
 pub use options::{Options, Tls};
+#[doc(hidden)]
+pub use raft_net::{host_of, socket_path};
 pub use survey::{ClusterStatus, HashReport, NodeReport};
 pub use watch::{Notice, Watch, WatchRequest};
 

@@ -7,11 +7,12 @@ use std::time::Duration;
 use bytes::Bytes;
 use kv_store::api::{Consistency, ResponseBody};
 use kv_store::{ClientId, Principal, Revision};
+use raft_net::Backoff;
 
-use crate::backoff::{Backoff, Random};
 use crate::cluster::Cluster;
 use crate::config::ClientConfig;
 use crate::error::{Error, ErrorKind};
+use crate::random::Random;
 use crate::routing::Routing;
 use crate::session::Sessions;
 
@@ -62,7 +63,7 @@ impl ClientState {
     }
 
     pub(crate) fn draw_pause(&self, backoff: &mut Backoff) -> Duration {
-        backoff.next(&mut self.random())
+        backoff.pause(self.random().bits())
     }
 
     /// The endpoints, beginning with any of them: all nodes serve watches alike, and the leader has enough to do.

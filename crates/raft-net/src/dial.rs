@@ -117,7 +117,7 @@ impl Dialer {
         self.dial(limit, |tcp| async move {
             let mut stream = Stream::tcp(tcp).map_err(|source| self.broken(source))?;
             if let Some(encryption) = encryption {
-                let encrypted = encryption.connect(stream, host_of(self.address())).await;
+                let encrypted = encryption.connect(stream, certified_host(self.address())).await;
                 stream = encrypted.map_err(|source| ConnectError::Encryption { address: address(), source })?;
             }
             shake_hands(stream).await
@@ -216,9 +216,16 @@ pub async fn connect_announcing(
     Dialer::new(address).connect_announcing(hello, announcement, timeout, max_frame_bytes).await
 }
 
+/// Returns the host of `HOST:PORT`; `None` if the address cannot be dialled, as it lacks one of the two.
+#[must_use]
+pub fn host_of(address: &str) -> Option<&str> {
+    let (host, port) = address.rsplit_once(':')?;
+    (!host.is_empty() && port.parse::<u16>().is_ok_and(|port| port > 0)).then_some(host)
+}
+
 /// Returns the host of `HOST:PORT` as a certificate names it: without brackets and zone.
-fn host_of(address: &str) -> &str {
-    let host = address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']']);
+fn certified_host(address: &str) -> &str {
+    let host = host_of(address).unwrap_or(address).trim_matches(['[', ']']);
     host.split_once('%').map_or(host, |(host, _)| host)
 }
 
@@ -303,7 +310,7 @@ mod tests {
 
     #[test]
     fn hosts_have_no_port_brackets_or_zone() {
-        assert_eq!(["db:1", "[::1]:1", "[fe80::1%eth0]:1"].map(host_of), ["db", "::1", "fe80::1"]);
+        assert_eq!(["db:1", "[::1]:1", "[fe80::1%eth0]:1"].map(certified_host), ["db", "::1", "fe80::1"]);
     }
 
     /// A silent address is dialled again in its turn, with a new connection.

@@ -34,6 +34,7 @@
 //! TLS is a layer below the frames: a [`Stream`] carries them, and an [`Encryption`] wraps it. The contents of client
 //! requests are defined elsewhere.
 
+mod backoff;
 mod dial;
 mod former_names;
 mod frame;
@@ -47,7 +48,8 @@ mod socket;
 mod stream;
 mod unix;
 
-pub use dial::{Dialer, connect, connect_announcing};
+pub use backoff::Backoff;
+pub use dial::{Dialer, connect, connect_announcing, host_of};
 pub use frame::{Frame, FrameCodec, FrameError, FrameKind, PREFIX_BYTES};
 pub use handshake::{
     AcceptError, AcceptLimits, Announcement, ConnectError, Connection, HandshakeError, HandshakeRefusal, Hello,

@@ -65,10 +65,3 @@ pub(crate) fn duration(text: &str) -> Option<Duration> {
     };
     number.parse::<u64>().ok()?.checked_mul(unit_ms).map(Duration::from_millis)
 }
-
-/// Returns the host of `HOST:PORT`.
-pub(crate) fn host(address: &str) -> Option<&str> {
-    let (host, port) = address.rsplit_once(':')?;
-    let is_port = port.parse::<u16>().is_ok_and(|port| port > 0);
-    (is_port && !host.is_empty()).then_some(host)
-}

@@ -9,7 +9,7 @@ use std::time::Duration;
 use kv_client::{LeaseChoice, LeaseId, MemberChange, Revision, WatchRequest, WatchTarget};
 use kv_store::MAX_TTL_MS;
 
-use crate::arguments::{Arguments, duration, host};
+use crate::arguments::{Arguments, duration};
 use crate::bench::{Mix, Plan};
 use crate::command::{Command, Shell, ShellCommand, ValueSource};
 use crate::request::{NO_COMMAND, Request};
@@ -200,7 +200,7 @@ pub(crate) fn member(arguments: &Arguments) -> Result<Command, String> {
 fn new_member(text: &[u8]) -> Result<(u64, String), String> {
     let wrong = || format!("invalid member {}: expected ID=HOST:PORT, as in 4=10.0.0.4:7001", printable(text));
     let (id, address) = std::str::from_utf8(text).ok().and_then(|text| text.split_once('=')).ok_or_else(wrong)?;
-    host(address).ok_or_else(wrong)?;
+    kv_client::host_of(address).ok_or_else(wrong)?;
     Ok((node_id(id.as_bytes())?, address.to_owned()))
 }
 

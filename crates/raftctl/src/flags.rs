@@ -7,7 +7,7 @@ use clap::builder::Resettable;
 use clap::{Arg, Args, CommandFactory, FromArgMatches, Parser};
 use kv_client::{ClientConfig, Consistency};
 
-use crate::arguments::{duration, host};
+use crate::arguments::duration;
 use crate::help;
 use crate::output::Form;
 use crate::security::Security;
@@ -122,8 +122,8 @@ fn endpoints(text: &str) -> Result<Vec<String>, String> {
     let mut endpoints: Vec<String> = Vec::new();
     for endpoint in text.split(',').map(str::trim) {
         let is_bare_ipv6 = |host: &str| host.contains(':') && !(host.starts_with('[') && host.ends_with(']'));
-        let is_socket = endpoint.strip_prefix("unix:").is_some_and(|path| !path.is_empty());
-        if !is_socket && host(endpoint).is_none_or(is_bare_ipv6) {
+        let is_socket = kv_client::socket_path(endpoint).is_some();
+        if !is_socket && kv_client::host_of(endpoint).is_none_or(is_bare_ipv6) {
             let shown = printable(endpoint.as_bytes());
             return Err(format!(
                 "invalid --endpoints {shown}: expected HOST:PORT (IPv6 addresses in brackets: [::1]:7001)"

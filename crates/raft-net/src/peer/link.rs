@@ -20,8 +20,8 @@ use tokio::io::{AsyncReadExt, ReadHalf};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-use super::backoff::Backoff;
 use super::config::{LinkAnnouncements, LinkConfig, LinkEvent, LinkOptions};
+use super::pauses::Pauses;
 use super::queue::{LinkQueue, LinkSender, MAX_WRITE_BYTES, Recipient, queue};
 use crate::dial::{ATTEMPT_DELAY, Dialer};
 use crate::handshake::{ConnectError, StreamConnection, Welcome};
@@ -125,7 +125,7 @@ enum Ended {
 
 impl Link {
     async fn run(mut self) {
-        let mut backoff = Backoff::new(self.config.seed);
+        let mut pauses = Pauses::new(self.config.seed);
         while !self.queue.is_closed() {
             let begun = Instant::now();
             let (down, lasted) = match self.dial().await {
@@ -138,7 +138,7 @@ impl Link {
                 }
                 Err(down) => (down, None),
             };
-            let pause = backoff.pause_after(lasted).min(if down.is_cut { ATTEMPT_DELAY } else { Duration::MAX });
+            let pause = pauses.pause_after(lasted).min(if down.is_cut { ATTEMPT_DELAY } else { Duration::MAX });
             self.report(&down).await;
             tokio::select! {
                 // The pause begins with the attempt, so a long attempt needs none.

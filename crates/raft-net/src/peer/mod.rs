@@ -1,10 +1,10 @@
 //! Messages between servers as frames, and the links that carry them (feature `peer`).
 
-mod backoff;
 mod config;
 mod decode;
 mod encode;
 mod link;
+mod pauses;
 mod queue;
 mod wire;
 

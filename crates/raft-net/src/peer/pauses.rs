@@ -5,21 +5,24 @@ use std::time::Duration;
 use rand_core::{Rng, SeedableRng};
 use rand_pcg::Pcg64Mcg;
 
+use crate::backoff::Backoff;
+
 /// The first pause. A restarted server is reached again at once.
 const FIRST: Duration = Duration::from_millis(10);
 /// The longest pause.
 const LONGEST: Duration = Duration::from_secs(1);
+const BACKOFF: Backoff = Backoff::new(FIRST, LONGEST, 150);
 
 /// Pauses that double up to a second, with a jitter of ±50 %.
 #[derive(Debug)]
-pub(super) struct Backoff {
-    next: Duration,
+pub(super) struct Pauses {
+    backoff: Backoff,
     generator: Pcg64Mcg,
 }
 
-impl Backoff {
+impl Pauses {
     pub(super) fn new(seed: u64) -> Self {
-        Self { next: FIRST, generator: Pcg64Mcg::seed_from_u64(seed) }
+        Self { backoff: BACKOFF, generator: Pcg64Mcg::seed_from_u64(seed) }
     }
 
     /// Returns the pause after an attempt, given how long its connection lasted, if there was one.
@@ -28,12 +31,9 @@ impl Backoff {
     /// must not be dialled every 10 ms.
     pub(super) fn pause_after(&mut self, lasted: Option<Duration>) -> Duration {
         if lasted.is_some_and(|lasted| lasted >= LONGEST) {
-            self.next = FIRST;
+            self.backoff = BACKOFF;
         }
-        let pause = self.next;
-        self.next = (pause * 2).min(LONGEST);
-        let share = f64::from(self.generator.next_u32()) / f64::from(u32::MAX);
-        pause / 2 + pause.mul_f64(share)
+        self.backoff.pause(self.generator.next_u64())
     }
 }
 
@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     fn pauses(seed: u64, lasted: Option<Duration>, count: usize) -> Vec<Duration> {
-        let mut backoff = Backoff::new(seed);
+        let mut backoff = Pauses::new(seed);
         (0..count).map(|_| backoff.pause_after(lasted)).collect()
     }
 
