@@ -12,7 +12,7 @@ use crate::replica::{PeerIdentity, Replica, Status};
 
 /// What a node shows in handshakes, and checks them against. Updated by the event loop.
 #[derive(Clone, Debug)]
-pub struct View {
+pub struct HandshakeView {
     id: NodeId,
     disk: DiskId,
     incarnation: Incarnation,
@@ -58,7 +58,7 @@ pub struct Serves {
     pub peers: bool,
 }
 
-impl View {
+impl HandshakeView {
     pub(crate) fn new(status: &Status, disk: DiskId, incarnation: Incarnation, client_address: String) -> Self {
         Self {
             id: status.id,
@@ -234,7 +234,7 @@ mod tests {
     #[test]
     fn dialler_announces_the_disk_it_expects() {
         let id = |id| NodeId::new(id).unwrap();
-        let view = View {
+        let view = HandshakeView {
             id: id(1),
             disk: DiskId(0xA),
             incarnation: Incarnation(1),

@@ -21,7 +21,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tracing::info;
 
-use crate::admission::{self, ConnectionId, View};
+use crate::admission::{self, ConnectionId, HandshakeView};
 use crate::answer::Leadership;
 use crate::error::NodeError;
 use crate::event::NodeEvent;
@@ -100,7 +100,7 @@ pub(crate) struct EventLoop<M: StateMachine, S: Service<M>> {
     pub(crate) clients: BTreeMap<ConnectionId, Client>,
     pub(crate) jobs: SyncSender<DiskJob>,
     pub(crate) snapshot_jobs: SyncSender<SnapshotJob<M>>,
-    pub(crate) view: Arc<Mutex<View>>,
+    pub(crate) view: Arc<Mutex<HandshakeView>>,
     /// The leader, for the handles that wait for one.
     pub(crate) leader: watch::Sender<Option<Leadership>>,
     pub(crate) events: broadcast::Sender<NodeEvent>,

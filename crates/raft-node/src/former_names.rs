@@ -5,7 +5,7 @@ use raft_core::{Instant, NodeId};
 use raft_net::peer::SendError;
 use raft_storage::{Disk, Storage, WriteError};
 
-use crate::{Access, Actions, CopyCursor, DiskCompletion};
+use crate::{Access, Actions, CopyCursor, DiskCompletion, HandshakeView};
 use crate::{DiskJob, DiskQueue, PeerMessage, Replica, Server, Service, StateMachine};
 
 #[deprecated(note = "renamed to `Actions`")]
@@ -14,6 +14,8 @@ pub type Orders<M> = Actions<M>;
 pub type StatePlace = CopyCursor;
 #[deprecated(note = "renamed to `DiskCompletion`")]
 pub type DiskDone = DiskCompletion;
+#[deprecated(note = "renamed to `HandshakeView`")]
+pub type View = HandshakeView;
 
 impl DiskQueue {
     #[deprecated(note = "renamed to `run_jobs`")]

@@ -47,7 +47,7 @@
 //!
 //! # Logic without I/O
 //! The logic (`Server`, which joins [`Replica`] and [`Service`]) takes values and returns values. The disk's jobs
-//! (`DiskQueue`) and the admission of connections (`View`) are written the same way. A simulator that supplies network,
+//! (`DiskQueue`) and the admission of connections (`HandshakeView`) are written the same way. A simulator that supplies network,
 //! disk, clock and clients runs exactly the code that ships.
 
 mod admission;
@@ -101,7 +101,7 @@ pub use service::{Access, NoClients, Replies, Service};
 // Only for drivers that supply their own I/O, such as the simulator, and for tools that read a stopped node's files.
 #[doc(hidden)]
 pub use {
-    admission::View,
+    admission::HandshakeView,
     io::log_writer::DiskQueue,
     io::snapshot_worker::{SnapshotWorker, restore_machine},
     jobs::{DiskCompletion, DiskJob, SnapshotDone, SnapshotJob},
@@ -116,6 +116,6 @@ pub use {
 #[allow(deprecated, reason = "they are for earlier programs")]
 #[doc(hidden)]
 pub use {
-    former_names::{DiskDone, Orders, StatePlace},
+    former_names::{DiskDone, Orders, StatePlace, View},
     raft_core::Standing,
 };

@@ -13,7 +13,7 @@ use raft_net::peer::SendError;
 use raft_net::{Announcement, Frame, LinkKind, Welcome};
 use raft_storage::{Corruption, Disk, RandomSource, Storage, TornTail};
 
-use crate::admission::{ConnectionId, View, identity_of_acceptor};
+use crate::admission::{ConnectionId, HandshakeView, identity_of_acceptor};
 use crate::answer::{Answer, Failure};
 use crate::caller::Caller;
 use crate::config::NodeConfig;
@@ -199,14 +199,14 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
     }
 
     /// Creates the view of this server that handshakes use; see [`Server::renew_view`].
-    pub fn view(&self, disk: DiskId, client_address: String) -> View {
-        let mut view = View::new(&self.replica.status(), disk, self.replica.incarnation(), client_address);
+    pub fn view(&self, disk: DiskId, client_address: String) -> HandshakeView {
+        let mut view = HandshakeView::new(&self.replica.status(), disk, self.replica.incarnation(), client_address);
         self.renew_view(&mut view);
         view
     }
 
     /// Updates the view of this server that handshakes use.
-    pub fn renew_view(&self, view: &mut View) {
+    pub fn renew_view(&self, view: &mut HandshakeView) {
         view.renew(&self.replica);
     }
 
@@ -258,7 +258,7 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         self.replica.seeks_members()
     }
 
-    /// Handles the response to a [`View::inquiry`] at `address`, one of those that a joining node was given.
+    /// Handles the response to a [`HandshakeView::inquiry`] at `address`, one of those that a joining node was given.
     pub fn handle_seed(&mut self, address: String, welcome: &Welcome) {
         if let Some(id) = NodeId::new(welcome.id) {
             self.replica.note_seed(id, address, welcome.cluster.map(ClusterId));

@@ -6,8 +6,8 @@ use std::time::Duration;
 use raft_core::{DiskId, Instant, NodeId};
 use raft_net::{Announcement, Frame, LinkKind, Welcome};
 use raft_node::{
-    ConnectionId, DiskCompletion, DiskJob, DiskQueue, NodeConfig, PeerIdentity, Server, SnapshotDone, SnapshotJob,
-    SnapshotWorker, View,
+    ConnectionId, DiskCompletion, DiskJob, DiskQueue, HandshakeView, NodeConfig, PeerIdentity, Server, SnapshotDone,
+    SnapshotJob, SnapshotWorker,
 };
 use raft_storage::{MemDisk, Storage};
 use raftd::machine::KvMachine;
@@ -91,7 +91,7 @@ pub(crate) struct Process {
     pub(crate) number: u64,
     pub(crate) server: KvServer,
     pub(crate) storage: Storage<SimDisk>,
-    pub(crate) view: View,
+    pub(crate) view: HandshakeView,
     pub(crate) identity: PeerIdentity,
     /// The peers it wants links to.
     pub(crate) peers: BTreeMap<NodeId, String>,

@@ -8,7 +8,7 @@ use tokio_util::task::TaskTracker;
 use super::client_handle::ClientSlots;
 use super::event::{ClientEvent, PeerEvent};
 use super::peer_links::PeerLinkRegistry;
-use crate::admission::View;
+use crate::admission::HandshakeView;
 use crate::config::Limits;
 use crate::logging::Logger;
 
@@ -18,7 +18,7 @@ pub(crate) const MAX_PEER_FRAME_BYTES: usize = 8 << 20;
 /// The context that all incoming connections share.
 #[derive(Clone)]
 pub(crate) struct AcceptContext {
-    pub(crate) view: Arc<Mutex<View>>,
+    pub(crate) view: Arc<Mutex<HandshakeView>>,
     pub(crate) logger: Logger,
     pub(crate) limits: Limits,
     pub(crate) peers: mpsc::Sender<PeerEvent>,

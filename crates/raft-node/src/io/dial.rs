@@ -11,7 +11,7 @@ use tokio::sync::mpsc;
 use super::context::MAX_PEER_FRAME_BYTES;
 use super::event::PeerEvent;
 use super::peer_links::PeerLinkRegistry;
-use crate::admission::View;
+use crate::admission::HandshakeView;
 use crate::logging::{Logger, Subject};
 use crate::os_random::draw;
 
@@ -24,7 +24,7 @@ const INQUIRE_TIMEOUT: Duration = Duration::from_secs(2);
 pub(crate) struct PeerDialer {
     pub(crate) encryption: Option<Arc<dyn Encryption>>,
     /// This node's identity and the members.
-    pub(crate) view: Arc<Mutex<View>>,
+    pub(crate) view: Arc<Mutex<HandshakeView>>,
     /// The links that peers have open to this node.
     pub(crate) peer_links: PeerLinkRegistry,
     /// How links detect a broken network.

@@ -224,7 +224,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     /// Takes the pending inquiries. The driver must check for them after each [`Replica::flush`], send a
-    /// [`crate::View::inquiry`] for each, and report the result to [`Replica::handle_inquired`].
+    /// [`crate::HandshakeView::inquiry`] for each, and report the result to [`Replica::handle_inquired`].
     pub fn take_inquiries(&mut self) -> Vec<Inquiry> {
         self.membership.take_inquiries()
     }
