@@ -280,3 +280,21 @@ fn metrics_count_logins_and_denials_and_top_works_with_users() {
     let top = || user(&cluster, "root").run(&["top", "--interval", "500ms"]).json();
     crate::http::until(top, |report| report["nodes"][0]["keys"] == 1);
 }
+
+#[test]
+fn the_socket_in_a_data_directory_resets_a_lost_password_also_after_a_crash() {
+    let mut cluster = secured(3);
+    let leader = user(&cluster, "root").run(&["status"]).done()["leader"].as_u64();
+    let follower = if leader == Some(1) { 2 } else { 1 };
+    let socket = cluster.node(follower).data().join("raftd.sock");
+    let owner = Ctl::new(&format!("unix:{}", socket.display())).with("--timeout", "60s");
+    done(&owner, "set a 1\nset b 2\nuser list");
+    cluster.node(follower).kill();
+    cluster.node(follower).start();
+
+    let new = password_file(&cluster, "new");
+    done(&owner, &format!("user passwd root --new-password-file {new}"));
+    done(&user(&cluster, "root").with("--password-file", &new), "user list");
+    cluster.node(follower).terminate();
+    assert!(!socket.exists());
+}

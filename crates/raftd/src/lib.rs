@@ -34,6 +34,7 @@ mod offline;
 mod output;
 mod passwords;
 mod reload;
+mod root_socket;
 pub mod server;
 pub mod service;
 mod signals;

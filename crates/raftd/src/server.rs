@@ -19,6 +19,7 @@ use crate::machine::KvMachine;
 use crate::memory;
 use crate::metrics::Monitor;
 use crate::passwords::{self, PasswordJob};
+use crate::root_socket::RootSocket;
 use crate::service::{ClientService, ServiceLimits};
 use crate::signals::{Asked, Signals};
 use crate::systemd::ServiceManager;
@@ -140,15 +141,19 @@ async fn serve(config: &Config, tls: Tls, gateways: &Gateways, reload: impl Fn()
     manager.report_ready();
     let handle = node.handle();
     let trimming = tokio::spawn(memory::trim_when_idle(node.handle()));
+    let mut root_socket = RootSocket::new(config.data_dir());
     loop {
         tokio::select! {
             ended = node.ended() => return ended.map_err(RunError::failed),
+            (stream, root) = root_socket.accept(&handle) => node.serve_client(stream, root),
             asked = signals.next() => match asked {
                 Asked::Stop(name) => break info!("{name}: stopping"),
                 Asked::Reload => reload(),
             }
         }
     }
+    // While the directory is still locked.
+    drop(root_socket);
     trimming.abort();
     manager.report_stopping();
     gateways.stopping.cancel();
