@@ -21,6 +21,7 @@ mod monitoring;
 mod one_port;
 mod operators_tools;
 mod outside;
+mod production;
 mod releases;
 mod repl;
 mod shown_sessions;

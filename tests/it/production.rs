@@ -1,0 +1,116 @@
+//! Installation: the package, the page that leads from it to a secured cluster, and what systemd expects.
+
+use std::fs;
+use std::os::unix::net::UnixDatagram;
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::time::Duration;
+
+use raftd_local::Ports;
+use raftd_local::cargo::workspace_root;
+use raftd_tests::programs::{folder, xtask};
+use raftd_tests::{Cluster, raftd};
+
+/// Returns the output of a tool that must succeed; `None` if it is not installed.
+#[track_caller]
+fn output_of(command: &mut Command) -> Option<String> {
+    let Ok(output) = command.stdin(Stdio::null()).output() else {
+        eprintln!("SKIPPED: {} is not installed", command.get_program().display());
+        return None;
+    };
+    let text = String::from_utf8_lossy(&[output.stderr, output.stdout].concat()).into_owned();
+    assert!(output.status.success(), "{text}");
+    Some(text)
+}
+
+#[test]
+fn the_manual_leads_to_a_secured_cluster_with_backups_and_metrics() {
+    let openssl = output_of(Command::new("openssl").arg("version")).filter(|version| !version.starts_with("OpenSSL 1"));
+    if openssl.and(output_of(Command::new("curl").arg("--version"))).is_none() {
+        return eprintln!("SKIPPED: the manual needs OpenSSL 3 and curl");
+    }
+    let (home, ports) = (folder(), Ports::reserve().unwrap());
+    let page = fs::read_to_string(workspace_root().join("docs/production.md")).unwrap();
+    let commands: String = page.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();
+    let commands = commands.replace("10.0.0.", "127.0.0.").replace(":7001", &ports.address(1).replace("127.0.0.1", ""));
+    let mut shell = Command::new("bash");
+    shell.arg("-c").arg([include_str!("production.sh"), &commands].concat()).current_dir(&home);
+    shell.env("REAL_HOME", std::env::home_dir().unwrap()).env("HOME", home.path()).env("HOSTS", home.path());
+    let Some(output) = output_of(shell.env("XTASK", xtask()).env("no_proxy", "*")) else { return };
+    for shown in ["denied, with exit status 5", "key=\"app/color\" value=\"green\"", "\nraftd_server_has_leader "] {
+        assert!(output.contains(shown), "{shown:?} is not in:\n{output}");
+    }
+    assert!(!output.contains("anyone who can reach"), "{output}");
+    check_package(&home.path().join("raftd-admin/raftd.deb"), &home.path().join("workstation/usr"));
+}
+
+fn check_package(deb: &Path, installed: &Path) {
+    for file in ["man/man1/NAME.1.gz", "bash-completion/completions/NAME", "zsh/vendor-completions/_NAME"] {
+        for name in ["raftd", "raftctl"] {
+            assert!(
+                fs::metadata(installed.join("share").join(file.replace("NAME", name))).unwrap().len() > 500,
+                "{file}"
+            );
+        }
+    }
+    if let Some(fields) = output_of(Command::new("dpkg-deb").arg("--field").arg(deb)) {
+        assert!(fields.contains("Depends: libc6 (>= 2.") && !fields.contains("2.0)"), "{fields}");
+    }
+    for unit in fs::read_dir(installed.join("lib/systemd/system")).unwrap().map(|entry| entry.unwrap().path()) {
+        let program = format!("ExecStart={}/bin/raftd", installed.display());
+        fs::write(&unit, fs::read_to_string(&unit).unwrap().replace("ExecStart=raftd", &program)).unwrap();
+    }
+    let mut verify = Command::new("systemd-analyze");
+    verify.args(["verify", "--man=no", "./raftd.service", "./raftd-backup.service", "./raftd-backup.timer"]);
+    if let Some(complaints) = output_of(verify.current_dir(installed.join("lib/systemd/system"))) {
+        assert!(!complaints.contains("raftd"), "{complaints}");
+    }
+}
+
+#[test]
+fn systemd_learns_that_a_node_without_a_leader_is_ready_and_alive() {
+    // In the system's folder, as the path of a socket must be short.
+    let sockets = tempfile::tempdir().unwrap();
+    let manager = UnixDatagram::bind(sockets.path().join("notify")).unwrap();
+    manager.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
+    let mut cluster = Cluster::new(3, &[]);
+    let as_systemd = "NOTIFY_SOCKET=$0/notify WATCHDOG_USEC=200000 WATCHDOG_PID=$$ exec \"$@\"";
+    cluster.node(1).run_under(&["sh", "-c", as_systemd, sockets.path().to_str().unwrap()]);
+    cluster.node(1).start();
+    let mut reports = (0..1_000).map(|_| {
+        let mut report = [0; 64];
+        let length = manager.recv(&mut report).unwrap();
+        String::from_utf8_lossy(&report[..length]).into_owned()
+    });
+    assert!(reports.any(|report| report == "READY=1\n"));
+    assert!(reports.take(3).all(|report| report == "WATCHDOG=1\n"));
+    assert!(cluster.node(1).terminate().success());
+}
+
+#[test]
+fn the_settings_of_the_example_and_of_the_manifest_are_valid() {
+    let folder = folder();
+    let here = folder.path().to_str().unwrap();
+    raftd_local::certificates::create(folder.path()).unwrap();
+    let read = |file: &str| fs::read_to_string(workspace_root().join(file)).unwrap().replace("/etc/raftd", here);
+
+    let example = read("xtask/package/raftd.toml");
+    let settings = example.lines().filter(|line| !line.starts_with("# ")).map(|line| line.trim_start_matches('#'));
+    fs::write(folder.path().join("raftd.toml"), settings.collect::<Vec<_>>().join("\n")).unwrap();
+    let checked = output_of(raftd().current_dir(here).args(["--check-config", "--config", "raftd.toml"])).unwrap();
+    assert!(!checked.contains("warning"), "{checked}");
+
+    let names = [
+        ("$(ID)", "2"),
+        ("$(NAMESPACE)", "db"),
+        ("/tls.crt", ".pem"),
+        ("/tls.key", "-key.pem"),
+        ("server/ca.crt", "ca.pem"),
+        ("/ca.crt", "-ca.pem"),
+    ];
+    let manifest = names.iter().fold(read("docs/deploy/kubernetes.yaml"), |text, (from, to)| text.replace(from, to));
+    let flags =
+        manifest.lines().filter_map(|line| line.trim().strip_prefix("- ")).filter(|item| item.starts_with("--"));
+    let checked = output_of(raftd().arg("--check-config").args(flags)).unwrap();
+    assert!(!checked.contains("warning"), "{checked}");
+}
