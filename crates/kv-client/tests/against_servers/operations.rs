@@ -1,10 +1,10 @@
 //! What each operation does when all is well.
 
-use kv_client::{Consistency, ErrorKind, ScanRequest};
+use kv_client::{Client, ClientConfig, Consistency, Credentials, ErrorKind, Options, Password, ScanRequest};
 use kv_store::Revision;
-use kv_store::api::RequestBody;
+use kv_store::api::{RequestBody, RequestErrorKind};
 
-use crate::fake::{Cluster, Server, patient};
+use crate::fake::{Cluster, Reaction, Server, patient};
 
 #[tokio::test]
 async fn each_operation_returns_its_result() {
@@ -158,4 +158,19 @@ async fn reads_work_with_servers_that_send_no_details() {
     assert_eq!((page.found.items.len(), page.details), (1, None));
     let leases = client.leases_with_keys().await.unwrap();
     assert_eq!((leases.found.leases, leases.details), (vec![], None));
+}
+
+/// Such a server rejects a login as an envelope of an unknown version.
+#[tokio::test]
+async fn credentials_do_no_harm_with_a_server_from_before_users() {
+    let cluster = Cluster::new(1);
+    let server = cluster.server(1).await;
+    server.script([Reaction::Fail(RequestErrorKind::Invalid)]);
+    let mut options = Options::default();
+    options.credentials = Some(Credentials::new("app", Password::new("pw").unwrap()));
+    let config = ClientConfig { timeout: std::time::Duration::from_secs(60), ..ClientConfig::new([&server.address]) };
+    let client = Client::with_options(config, options).unwrap();
+    let (first, second) = tokio::join!(client.increment("n", 1), client.increment("n", 1));
+    assert_eq!(first.unwrap().result + second.unwrap().result, 3);
+    assert_eq!(server.left_of_script(), 0);
 }

@@ -2,7 +2,8 @@
 //!
 //! A follower may lag, and a restarted node begins with its snapshot. So a request waits for a read index (§6.4) if
 //! outdated users could let it pass, or deny what was just granted. Only reads that ask for this node's own state go by
-//! its own users, and only once it has applied every change of them in its log.
+//! its own users, and only once it has applied every change of them in its log. A node whose log does not enable users
+//! yet serves the past without a leader, like any node of a cluster without users.
 
 use bytes::Bytes;
 use kv_store::Envelope;
@@ -79,13 +80,16 @@ impl Users {
         let (node, auth, (right, route)) = (&*context.node, context.store().auth(), needs(body));
         let verdict = self.callers.check(request, right, auth);
         let mut is_behind = || self.unapplied.exist(node);
+        let is_named = || self.callers.name(request.id.connection).is_some();
         let is_follower = || node.replica.leader() != Some(node.replica.id());
         let is_in_doubt = match (&verdict, route) {
             (Ok(()), Route::Leader) if matches!(body, RequestBody::Write) => false,
             (_, Route::Leader) if is_behind() => return Err(behind()),
+            (Err(_), Route::Leader) if is_named() && !node.has_leader() => return Err(behind()),
             (_, Route::Leader) | (Ok(()), Route::Linearizable) => false,
+            (Err(_), Route::Local | Route::Snapshot) if !node.has_leader() => is_behind(),
             // A client without any proof costs the leader nothing.
-            (Err(_), _) => is_behind() || (node.has_leader() && self.callers.name(request.id.connection).is_some()),
+            (Err(_), _) => is_named() || is_behind(),
             (Ok(()), Route::History) => auth.is_enabled() || is_behind(),
             (Ok(()), Route::Local) => is_behind(),
             (Ok(()), Route::Snapshot) => is_behind() || is_restoring(node),

@@ -10,7 +10,7 @@ use kv_store::auth::{AUTH_LEVEL, Identity, Keys, Permission};
 use kv_store::{ClientId, Command, Principal, Query, Revision, Stamp};
 use raft_core::{ClusterId, Configuration, Member, NodeId};
 use raft_net::{Frame, FrameKind};
-use raft_node::{Caller, ConnectionId, DiskQueue, NodeConfig, Randomness, RecoveredServer, Server};
+use raft_node::{Caller, ConnectionId, DiskQueue, NodeConfig, Randomness, RecoveredServer, Server, StateMachine};
 use raft_storage::{Formation, MemDisk, Options, Storage};
 
 use super::*;
@@ -19,7 +19,7 @@ use crate::service::{ClientService, ServiceLimits};
 
 type Verdict = Result<Option<AuthResponse>, RequestErrorKind>;
 
-/// The only member of a cluster.
+/// Node 1 of a cluster, without peers to reach.
 struct Lone {
     server: Server<KvMachine, ClientService>,
     storage: Storage<MemDisk>,
@@ -47,16 +47,19 @@ fn get(consistency: Consistency) -> RequestBody {
     RequestBody::Read { query: Query::Get { key: "k".into() }, consistency }
 }
 
+/// The disk of node 1 in a cluster of so many voters.
+fn formed(voters: u64) -> MemDisk {
+    let (disk, node) = (MemDisk::new(), |id| NodeId::new(id).unwrap());
+    let (mut storage, _) = Storage::open(disk.clone(), Options::new(node(1))).unwrap();
+    let member = |id| (node(id), Member { disk: storage.identity().disk, address: format!("a:{id}") });
+    let configuration = Configuration::of_voters((1..=voters).map(member));
+    storage.write_formation(Formation { cluster: ClusterId(7), configuration, formed: true }).unwrap();
+    disk
+}
+
 impl Lone {
     fn start(disk: MemDisk, machine: KvMachine, initial_root: Option<PasswordHash>) -> Self {
         let id = NodeId::new(1).unwrap();
-        let (mut storage, _) = Storage::open(disk.clone(), Options::new(id)).unwrap();
-        if storage.formation().is_none() {
-            let member = Member { disk: storage.identity().disk, address: "a:1".to_owned() };
-            let configuration = Configuration::of_voters([(id, member)]);
-            storage.write_formation(Formation { cluster: ClusterId(7), configuration, formed: true }).unwrap();
-        }
-        drop(storage);
         let mut service = ClientService::new(ServiceLimits::default()).with_users(initial_root, false);
         let (jobs, config) = (service.password_jobs(), NodeConfig::new(id, "", "a:1".to_owned()));
         let randomness = Randomness { seed: 1, ids: Options::new(id).random };
@@ -70,7 +73,7 @@ impl Lone {
 
     /// Users are enabled, and `app` with the password `pw` may read and write `k`.
     fn secured() -> Self {
-        let mut lone = Self::start(MemDisk::new(), KvMachine::new(), Some(cheap()));
+        let mut lone = Self::start(formed(1), KvMachine::new(), Some(cheap()));
         lone.wait(3);
         assert!(lone.server.replica().machine().store().is_auth_enabled(), "before the first regular comparison");
         for change in [
@@ -288,7 +291,7 @@ fn a_token_costs_no_hash_and_expires_in_an_idle_cluster() {
 fn users_are_not_enabled_below_their_level_or_with_plaintext_peers() {
     for (held_at, accepts_plaintext) in [(Some(AUTH_LEVEL - 1), false), (None, true)] {
         for (initial_root, kind) in [(None, NotReady), (Some(cheap()), NoLeader)] {
-            let mut lone = Lone::start(MemDisk::new(), KvMachine::new().held_at(held_at), initial_root);
+            let mut lone = Lone::start(formed(1), KvMachine::new().held_at(held_at), initial_root);
             lone.server.set_accepts_plaintext(accepts_plaintext);
             lone.wait(12);
             let anonymous = lone.connect(Caller::default());
@@ -301,4 +304,36 @@ fn users_are_not_enabled_below_their_level_or_with_plaintext_peers() {
             );
         }
     }
+}
+
+/// A follower may have missed a revocation, or that users were enabled.
+#[test]
+fn reads_of_the_past_and_forwarded_transfers_wait_for_a_read_index() {
+    let read_indexes = |lone: &mut Lone, connection, body| {
+        let before = lone.server.replica().counters().reads;
+        (lone.ask(connection, body), lone.server.replica().counters().reads - before)
+    };
+    let mut lone = Lone::secured();
+    let app = lone.connect_as_app();
+    assert_eq!(read_indexes(&mut lone, app, get(Consistency::Local)), (Ok(None), 0));
+    for body in [
+        RequestBody::ReadAt { query: Query::Get { key: "k".into() }, revision: Revision(0) },
+        RequestBody::Watch { target: WatchTarget::Key("k".into()), from: Some(Revision(1)), previous: false },
+    ] {
+        assert_eq!(read_indexes(&mut lone, app, body), (Ok(None), 1));
+    }
+    let mut follower = Lone::start(formed(3), KvMachine::new(), None);
+    let anonymous = follower.connect(Caller::default());
+    assert_eq!(
+        read_indexes(&mut follower, anonymous, RequestBody::TransferLeadership { to: None }),
+        (Err(NoLeader), 1)
+    );
+}
+
+#[test]
+fn replicas_compare_their_users_too() {
+    let mut lone = Lone::secured();
+    let before = lone.server.replica().machine().state_hash();
+    lone.change(ADMIN, Change::AddRole { role: "other".into() }).unwrap();
+    assert_ne!(lone.server.replica().machine().state_hash(), before);
 }
