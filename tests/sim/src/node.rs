@@ -1,6 +1,7 @@
 //! A simulated machine: a disk, a clock, and the server's process while it runs.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
 use raft_core::{DiskId, Instant, NodeId};
@@ -11,7 +12,7 @@ use raft_node::{
 };
 use raft_storage::{MemDisk, Storage};
 use raftd::machine::KvMachine;
-use raftd::service::ClientService;
+use raftd::service::{ClientService, DerivedKey, PasswordJob};
 
 use crate::disk::{SimDisk, empty_disk};
 use crate::scenario::{LATEST_LEVEL, Scenario};
@@ -91,6 +92,7 @@ pub(crate) struct Process {
     pub(crate) number: u64,
     pub(crate) server: KvServer,
     pub(crate) storage: Storage<SimDisk>,
+    pub(crate) password_jobs: Receiver<PasswordJob>,
     pub(crate) view: HandshakeView,
     pub(crate) identity: PeerIdentity,
     /// The peers it wants links to.
@@ -128,6 +130,8 @@ pub(crate) struct Process {
 pub(crate) enum ProcessEvent {
     Disk(DiskCompletion),
     Snapshot(SnapshotDone<KvMachine>),
+    /// A password was hashed.
+    Derived(Result<DerivedKey, String>),
     Peer {
         from: PeerIdentity,
         frame: Frame,

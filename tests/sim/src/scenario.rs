@@ -18,6 +18,8 @@ pub(crate) struct Scenario {
     pub(crate) joining_nodes: usize,
     /// The server that gets a second machine, if there is [`FaultKind::Twins`].
     pub(crate) twin: Option<usize>,
+    /// Whether users are enabled, as soon as the feature level allows it.
+    pub(crate) has_users: bool,
     pub(crate) clients: usize,
     /// Operations of all clients together.
     pub(crate) operations: u64,
@@ -157,7 +159,7 @@ pub(crate) enum FaultKind {
 }
 
 /// The feature level of the latest version.
-pub(crate) const LATEST_LEVEL: u32 = 1;
+pub(crate) const LATEST_LEVEL: u32 = kv_store::FEATURE_LEVEL;
 
 /// All kinds and their weights.
 const KINDS: &[(FaultKind, u64)] = &[
@@ -209,13 +211,32 @@ impl Scenario {
         }
         let mut of_versions = Random::new(seed, 11);
         settings.supported_levels = draw_levels(&mut of_versions, nodes + joining_nodes);
-        if settings.supported_levels.iter().any(|level| *level < LATEST_LEVEL) {
+        let is_upgraded = settings.supported_levels.iter().any(|level| *level < LATEST_LEVEL);
+        let mut of_users = Random::new(seed, 13);
+        // A third of all clusters; mostly those that need not wait for an upgrade.
+        let has_users = of_users.chance(if is_upgraded { 100 } else { 700 });
+        if of_users.chance(200) {
+            // The earlier version is not the first release.
+            settings.supported_levels.iter_mut().for_each(|level| *level = (*level).max(1));
+        }
+        if is_upgraded {
             faults.extend(draw_upgrades(&mut of_versions, nodes + joining_nodes));
         }
         let twin = draw_twins(&mut Random::new(seed, 12), nodes, &mut faults);
         let clients = usize::try_from(random.between(4, 8)).unwrap_or(4);
         let operations = operations.unwrap_or_else(|| random.between(1_000, 1_200));
-        Self { seed, nodes, joining_nodes, twin, clients, operations, settings, faults, heal_at: SAFETY_PHASE }
+        Self {
+            seed,
+            nodes,
+            joining_nodes,
+            twin,
+            has_users,
+            clients,
+            operations,
+            settings,
+            faults,
+            heal_at: SAFETY_PHASE,
+        }
     }
 
     /// The same with another number of servers.

@@ -8,6 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
+use kv_store::auth::{Action, Attributed};
 use kv_store::{
     ClientId, ClusterCommand, Command, Entry, Item, KvStore, Limits, Operation, Outcome, Refusal, Revision, Stamp,
     StateHash,
@@ -15,7 +16,7 @@ use kv_store::{
 use raft_core::{LogIndex, LogPosition, Payload, Term};
 
 use super::leases::Leases;
-
+use super::rights::Rights;
 use super::{Step, Verdict};
 use crate::coverage::{Count, Coverage};
 
@@ -37,6 +38,7 @@ pub(crate) struct Ledger {
     /// The state of every server after each entry, in short.
     marks: Vec<Mark>,
     leases: Leases,
+    pub(crate) rights: Rights,
     /// Each write: its reply where it was applied, and how often it is in the log.
     writes: BTreeMap<WriteId, WriteRecord>,
     keys: BTreeSet<Bytes>,
@@ -46,6 +48,7 @@ pub(crate) struct Ledger {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Mark {
     pub(crate) hash: StateHash,
+    auth_hash: u128,
     pub(crate) oldest: Revision,
     pub(crate) history_bytes: u64,
     pub(crate) live_bytes: u64,
@@ -56,6 +59,7 @@ impl Mark {
     pub(crate) fn of(store: &KvStore) -> Self {
         Self {
             hash: store.state_hash(),
+            auth_hash: store.auth().hash(),
             oldest: store.oldest_revision(),
             history_bytes: store.history_bytes(),
             live_bytes: store.live_bytes(),
@@ -83,6 +87,7 @@ impl Ledger {
             replica: KvStore::new(Limits::default()),
             marks: Vec::new(),
             leases: Leases::default(),
+            rights: Rights::default(),
             writes: BTreeMap::new(),
             keys: BTreeSet::new(),
         }
@@ -217,9 +222,20 @@ impl Ledger {
     fn apply(&mut self, entry: &raft_core::Entry, command: &Bytes, coverage: &mut Coverage) -> Verdict {
         let before = self.reference.revision();
         let (index, stamp) = (entry.position.index.0, Stamp(entry.stamp.0));
-        let decoded =
-            Entry::decode(command).map_err(|error| format!("entry {} is no command: {error}", entry.position))?;
         let as_server = self.replica.apply(index, stamp, command);
+        let decoded = match Attributed::decode(command).and_then(Result::ok).map(|entry| entry.action) {
+            Some(_) if as_server == Err(Refusal::Unreadable) => {
+                return Err(format!("entry {} is above the feature level", entry.position));
+            }
+            Some(Action::Write(envelope)) => Entry::Client(envelope),
+            Some(Action::Change(_, change)) => {
+                if self.reference.apply(index, stamp, command).is_ok() {
+                    self.rights.changed(*change, before, coverage);
+                }
+                return Ok(());
+            }
+            _ => Entry::decode(command).map_err(|error| format!("entry {} is no command: {error}", entry.position))?,
+        };
         if matches!(decoded, Entry::Cluster(ClusterCommand::Compact { .. })) {
             coverage.count(Count::Compacted);
             // An unreadable entry changes no key, but sessions expire at it as on every server.
@@ -241,6 +257,7 @@ impl Ledger {
         if was_applied && self.reference.revision() != before {
             return Err(format!("write {} of {:x} changed the store again at {}", id.1, id.0.0, entry.position));
         }
+        self.rights.applied(id, &envelope.command, was_applied, &reply, coverage);
         match reply {
             Ok(outcome) => {
                 if was_applied {

@@ -23,6 +23,7 @@ pub(crate) mod monotone;
 pub(crate) mod one_vote;
 mod read_lease;
 pub(crate) mod real_time;
+pub(crate) mod rights;
 pub(crate) mod stalled_leader;
 pub(crate) mod state_hash;
 pub(crate) mod wgl;
@@ -168,6 +169,7 @@ impl Checkers {
         self.monotone.observe(step).map_err(named("Terms, commit and applied index never decrease"))?;
         let before = self.ledger.length();
         self.ledger.observe(step, coverage).map_err(named("State Machine Safety"))?;
+        self.ledger.rights.check_writes().map_err(named(rights::PROPERTY))?;
         let in_use = self.membership.seen(step.node).filter(|_| self.ledger.length() > before).cloned();
         self.membership.observe(step, coverage).map_err(named("The configuration follows from the log"))?;
         if self.ledger.length() > before

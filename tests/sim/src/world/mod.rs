@@ -11,12 +11,13 @@ mod power;
 mod rot;
 mod server;
 mod twins;
+mod users;
 mod watcher;
 
 use std::collections::BTreeMap;
 
 use raft_net::{Frame, LinkKind};
-use raft_node::ConnectionId;
+use raft_node::{Caller, ConnectionId};
 
 use self::client::Client;
 use self::operator::Operator;
@@ -42,6 +43,7 @@ pub(crate) enum Owner {
     Client(usize),
     Watcher(usize),
     Operator,
+    Administrator,
 }
 
 /// Something that happens at a time.
@@ -75,6 +77,8 @@ pub(crate) enum Event {
     Client { client: usize, serial: u64 },
     /// A watcher's timer.
     Watcher { watcher: usize },
+    /// The timer of the administrator of users.
+    Administrator,
     /// A response reaches its client.
     Reply { to: Owner, connection: ConnectionId, frame: Box<Frame> },
     /// A fault begins.
@@ -102,6 +106,10 @@ pub(crate) struct World {
     pub(crate) clients: Vec<Client>,
     /// The open connections to servers.
     pub(crate) connections: BTreeMap<ConnectionId, Owner>,
+    /// The certificates of the connections that their server has not seen yet.
+    callers: BTreeMap<ConnectionId, Caller>,
+    /// The choices about users.
+    of_users: Random,
     pub(crate) last_connection: u64,
     pub(crate) operator: Operator,
     pub(crate) watchers: Vec<Watcher>,
@@ -139,6 +147,8 @@ impl World {
             network: Network::new(count),
             clients: client::clients(&scenario),
             connections: BTreeMap::new(),
+            callers: BTreeMap::new(),
+            of_users: Random::new(scenario.seed, 14),
             last_connection: 0,
             operator: Operator::default(),
             watchers: watcher::watchers(scenario.seed),
@@ -168,6 +178,9 @@ impl World {
         }
         for watcher in 0..world.watchers.len() {
             world.schedule(SECONDS, Event::Watcher { watcher });
+        }
+        if world.scenario.has_users {
+            world.schedule(SECONDS, Event::Administrator);
         }
         for (index, fault) in world.scenario.faults.clone().into_iter().enumerate() {
             world.schedule(fault.at, Event::Fault(index));
@@ -240,7 +253,9 @@ impl World {
                 Owner::Client(client) => self.reply_arrives(client, &frame),
                 Owner::Watcher(watcher) => self.watcher_receives(watcher, connection, &frame),
                 Owner::Operator => self.operator_receives(&frame),
+                Owner::Administrator => {}
             },
+            Event::Administrator => self.administrator_acts(),
             Event::Fault(fault) => self.inject_fault(fault),
             Event::FaultOver(fault) => self.end_fault(fault),
             Event::Flap { fault, is_cut } => self.flap(fault, is_cut),
@@ -269,6 +284,7 @@ const fn event_number(event: &Event) -> u64 {
         Event::Reply { to: Owner::Client(client), .. } => 0xb0 + *client as u64,
         Event::Reply { to: Owner::Watcher(watcher), .. } => 0xf8 + *watcher as u64,
         Event::Reply { to: Owner::Operator, .. } => 0xbf,
+        Event::Administrator | Event::Reply { to: Owner::Administrator, .. } => 0xbe,
         Event::Fault(_) => 0xc0,
         Event::FaultOver(_) => 0xd0,
         Event::Flap { .. } => 0xe0,

@@ -3,9 +3,9 @@
 //! Its requests may go to any server, which forwards them, like those of clients.
 
 use kv_store::api::{Leadership, MemberChange, Request, RequestBody, RequestErrorKind, Response, ResponseBody};
+use kv_store::auth::ROOT;
 use raft_core::{Instant, MemberRole};
 use raft_net::{Frame, FrameKind};
-use raft_node::ConnectionId;
 
 use super::{Event, Owner, World};
 use crate::checkers::Violation;
@@ -40,9 +40,7 @@ impl World {
 
     fn send_as_operator(&mut self, asked: usize, body: RequestBody, patience: Time) {
         let Some(process) = self.node(asked).process.as_ref().map(|process| process.number) else { return };
-        self.last_connection += 1;
-        let connection = ConnectionId(self.last_connection);
-        self.connections.insert(connection, Owner::Operator);
+        let connection = self.open_connection(Owner::Operator, ROOT);
         self.operator.last_request += 1;
         self.operator.answer = None;
         let timeout_ms = u32::try_from(patience / MILLIS).unwrap_or(u32::MAX);

@@ -91,6 +91,7 @@ impl World {
         }
         let mut process = Box::new(Process {
             number,
+            password_jobs: server.with_service(|service, _| service.password_jobs()),
             server,
             view,
             identity,

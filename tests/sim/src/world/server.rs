@@ -115,6 +115,7 @@ impl World {
             match happening {
                 ProcessEvent::Disk(done) => server.handle_disk(now, done),
                 ProcessEvent::Snapshot(done) => server.handle_snapshot(now, done),
+                ProcessEvent::Derived(derived) => server.with_service(|service, _| service.handle_derived(derived)),
                 ProcessEvent::Peer { from, frame } => match PeerMessage::from_frame(frame) {
                     Ok(message) => {
                         let id = process.identity.id;
@@ -143,6 +144,9 @@ impl World {
                     if !self.connections.contains_key(&connection) {
                         // Its client has closed the connection.
                         continue;
+                    }
+                    if let Some(caller) = self.callers.remove(&connection) {
+                        server.handle_connected(connection, caller);
                     }
                     self.checkers.answers.asked(node, process.number, connection, &frame);
                     server.handle_frame(now, connection, frame);
@@ -211,6 +215,7 @@ impl World {
             }
         }
         process.server.renew_view(&mut process.view);
+        self.hash_password(node, process);
         self.work_disk(node, process);
         self.work_on_snapshots(node, process);
     }

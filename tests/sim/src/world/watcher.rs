@@ -5,11 +5,13 @@
 use bytes::Bytes;
 use kv_client::simulation::Cursor;
 use kv_store::api::{Push, PushBody, Request, RequestBody, RequestErrorKind, Response, WatchEvent, WatchTarget};
-use kv_store::{Event as StoreEvent, KvStore, Revision};
+use kv_store::auth::ROOT;
+use kv_store::{Event as StoreEvent, KvStore, Query, Revision};
 use raft_net::{Frame, FrameKind, Hello, PROTOCOL_VERSIONS, Role};
 use raft_node::{ConnectionId, Serves};
 
 use super::{Event, Owner, World};
+use crate::checkers::rights;
 use crate::coverage::Count;
 use crate::node::ProcessEvent;
 use crate::random::Random;
@@ -45,6 +47,7 @@ struct Position {
 #[derive(Clone, Copy, Debug)]
 struct Link {
     connection: ConnectionId,
+    user: &'static str,
     node: usize,
     process: u64,
     request: u64,
@@ -153,9 +156,8 @@ impl World {
             return;
         }
         let number = process.number;
-        self.last_connection += 1;
-        let connection = ConnectionId(self.last_connection);
-        self.connections.insert(connection, Owner::Watcher(watcher));
+        let user = if self.is_healed { ROOT } else { rights::user_of(watcher as u64) };
+        let connection = self.open_connection(Owner::Watcher(watcher), user);
         let this = self.watcher(watcher);
         this.last_request += 1;
         let request = this.last_request;
@@ -163,7 +165,8 @@ impl World {
             cursor.resume();
             cursor.revision()
         });
-        this.link = Some(Link { connection, node, process: number, request, floor, last_at: now, has_begun: false });
+        this.link =
+            Some(Link { connection, user, node, process: number, request, floor, last_at: now, has_begun: false });
         let body = RequestBody::Watch { target: this.target.clone(), from, previous: this.previous };
         let header = postcard::to_allocvec(&Request { id: request, timeout_ms: 1_000, body });
         let header = header.expect("only memory is written to").into();
@@ -200,7 +203,7 @@ impl World {
         self.trace.line(self.now, || format!("w{watcher} is told by n{}, being at {next:?}: {frame:?}", link.node + 1));
         let not_understood = || Err("a watch is told what does not decode".to_owned());
         if frame.kind == FrameKind::Response {
-            match postcard::from_bytes::<Response>(&frame.header) {
+            match Response::decode(&frame.header, &frame.payload) {
                 Ok(response) if response.id == link.request => self.watch_has_ended(watcher, link, &response),
                 _ => self.require_property("Clients and servers understand each other", not_understood()),
             }
@@ -215,7 +218,7 @@ impl World {
                 self.watch_progresses(watcher, revision);
             }
             Ok(Push { id, body: PushBody::Events }) if id == link.request => match events() {
-                Ok(events) => events.into_iter().for_each(|event| self.watch_event(watcher, &event)),
+                Ok(events) => events.into_iter().for_each(|event| self.watch_event(watcher, link, &event)),
                 Err(_) => self.require_property("Clients and servers understand each other", not_understood()),
             },
             _ => self.require_property("Clients and servers understand each other", not_understood()),
@@ -238,7 +241,12 @@ impl World {
         self.require_property("A watch from now on misses nothing", verdict);
     }
 
-    fn watch_event(&mut self, watcher: usize, event: &WatchEvent) {
+    fn watch_event(&mut self, watcher: usize, link: Link, event: &WatchEvent) {
+        let read = Query::Get { key: event.key.clone() };
+        self.require_property(
+            rights::PROPERTY,
+            self.checkers.ledger.rights.check_read(link.user, &read, event.revision, 0),
+        );
         let this = self.watcher(watcher);
         let (Some(cursor), Some(next)) = (&mut this.cursor, this.next) else { return };
         if !cursor.advance(event) {
@@ -276,6 +284,7 @@ impl World {
         this.link = None;
         self.connections.remove(&link.connection);
         let Err(error) = &response.body else { return };
+        self.coverage.add(Count::ReadDenied, (error.kind == RequestErrorKind::Denied).into());
         let RequestErrorKind::Compacted { oldest } = error.kind else { return };
         let this = self.watcher(watcher);
         let asked = this.next.map_or(Revision(0), |next| next.revision);

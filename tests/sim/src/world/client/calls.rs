@@ -136,7 +136,7 @@ impl World {
     ) {
         self.trace.line(self.now, || format!("c{client} asks: {request:?}"));
         let called = self.checkers.linearizable.called(&key);
-        let floor = self.checkers.real_time.floor();
+        let (floor, changes) = (self.checkers.real_time.floor(), self.checkers.ledger.rights.changes());
         let deadline = self.client_clock(client) + Duration::from_nanos(timeout);
         let this = self.client(client);
         this.last_was_done = false;
@@ -162,6 +162,7 @@ impl World {
             refusal: None,
             called,
             floor,
+            changes,
             newest: this.program.newest.get(),
             is_impatient,
             only,

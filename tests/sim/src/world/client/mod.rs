@@ -14,10 +14,12 @@ use std::rc::Rc;
 use bytes::Bytes;
 use kv_client::ClientConfig;
 use kv_client::simulation::{Call, ClientState};
+use kv_store::auth::ROOT;
 use kv_store::{Item, Refusal, Revision};
 use raft_node::ConnectionId;
 
 use crate::checkers::ledger::WriteId;
+use crate::checkers::rights::user_of;
 use crate::node::address_of;
 use crate::random::Random;
 use crate::scenario::Scenario;
@@ -63,6 +65,8 @@ pub(crate) struct Client {
 #[derive(Debug)]
 struct Program {
     library: ClientState,
+    /// The name in its certificate, in a run with users.
+    user: &'static str,
     is_one_shot: bool,
     timeout: Time,
     /// How long its machine was suspended: its clock does not count that.
@@ -88,6 +92,8 @@ struct Operation {
     /// What all clients, and this program, knew when it began.
     floor: Revision,
     newest: Revision,
+    /// How many changes of rights were committed when it began.
+    changes: usize,
     /// The caller leaves after the first request without a response.
     is_impatient: bool,
     /// The server that every address leads to.
@@ -113,7 +119,8 @@ pub(crate) fn clients(scenario: &Scenario) -> Vec<Client> {
         let timeout = random.pick(&[400 * MILLIS, SECONDS, 2 * SECONDS, 4 * SECONDS]);
         let is_one_shot = random.chance(250);
         let shared = clients.last().filter(|_| random.chance(500)).map(|before| Rc::clone(&before.program));
-        let program = shared.unwrap_or_else(|| Program::start(scenario, &mut random, timeout, is_one_shot));
+        let program =
+            shared.unwrap_or_else(|| Program::start(scenario, &mut random, timeout, is_one_shot, user_of(index)));
         clients.push(Client::new(index, random, program, scenario));
     }
     clients
@@ -146,9 +153,9 @@ impl Client {
         self.operation.is_none() && self.suspended_since.is_none()
     }
 
-    /// The program was started again, with a timeout for a cluster in good health.
+    /// The program was started again as root, with a timeout for a cluster in good health.
     fn restart(&mut self, scenario: &Scenario, timeout: Time) {
-        self.program = Program::start(scenario, &mut self.random, timeout, false);
+        self.program = Program::start(scenario, &mut self.random, timeout, false, ROOT);
         self.connections.clear();
         self.suspended_since = None;
     }
@@ -168,11 +175,17 @@ impl Operation {
 }
 
 impl Program {
-    fn start(scenario: &Scenario, random: &mut Random, timeout: Time, is_one_shot: bool) -> Rc<Self> {
+    fn start(
+        scenario: &Scenario,
+        random: &mut Random,
+        timeout: Time,
+        is_one_shot: bool,
+        user: &'static str,
+    ) -> Rc<Self> {
         let first = random.index(scenario.nodes);
         let endpoints = (0..scenario.nodes).map(|index| address_of((first + index) % scenario.nodes));
         let config = ClientConfig { timeout: std::time::Duration::from_nanos(timeout), ..ClientConfig::new(endpoints) };
         let library = ClientState::new(config, is_one_shot, random.wide()).expect("the configuration is valid");
-        Rc::new(Self { library, is_one_shot, timeout, suspended: Cell::new(0), newest: Cell::new(Revision(0)) })
+        Rc::new(Self { library, user, is_one_shot, timeout, suspended: Cell::new(0), newest: Cell::new(Revision(0)) })
     }
 }

@@ -62,9 +62,7 @@ impl World {
         let greeting = admitted.map_err(|refusal| refusal.to_string());
         match greeting.and_then(|welcome| cluster.handle_welcome(address, &welcome, now)) {
             Ok(greeting) => {
-                self.last_connection += 1;
-                let connection = ConnectionId(self.last_connection);
-                self.connections.insert(connection, Owner::Client(client));
+                let connection = self.open_connection(Owner::Client(client), program.user);
                 self.client(client).connections.insert(node, (connection, number));
                 Dialled::Accepted(greeting)
             }
@@ -130,7 +128,7 @@ impl World {
 
     /// A response reaches a client.
     pub(crate) fn reply_arrives(&mut self, client: usize, frame: &Frame) {
-        let Ok(response) = postcard::from_bytes::<Response>(&frame.header) else {
+        let Ok(response) = Response::decode(&frame.header, &frame.payload) else {
             self.require(Err(Violation::new(
                 "Clients and servers understand each other",
                 "a response does not decode".to_owned(),
@@ -163,14 +161,18 @@ impl World {
 
     /// A write is sent. Another envelope than before says that the one before was not applied and never will be.
     fn note_envelope(&mut self, client: usize, payload: &Bytes) {
-        let session = match Envelope::decode(payload) {
-            Ok(envelope) => envelope.session,
+        let Envelope { session, command, .. } = match Envelope::decode(payload) {
+            Ok(envelope) => envelope,
             Err(error) => {
                 let what = format!("a client sends what is no envelope: {error}");
                 return self.require(Err(Violation::new("Clients and servers understand each other", what)));
             }
         };
         let write = (session.client, session.sequence);
+        if self.scenario.has_users {
+            let user = self.client(client).program.user;
+            self.checkers.ledger.rights.sent(write, user, &command);
+        }
         let Some(operation) = &mut self.client(client).operation else { return };
         match operation.write.replace(write) {
             Some(before) if before == write => self.coverage.count(Count::WriteRetried),

@@ -11,6 +11,7 @@ use crate::checkers::exactly_once::ExactlyOnce;
 use crate::checkers::key_model::{Action, Outcome};
 use crate::checkers::ledger::WriteId;
 use crate::checkers::real_time::{self, RealTime};
+use crate::checkers::rights;
 use crate::coverage::Count;
 use crate::node::Ambush;
 use crate::workload::{self, Request};
@@ -22,7 +23,10 @@ impl World {
         let Some(operation) = self.end(client) else { return };
         match result {
             Ok((ResponseBody::Written(Ok(outcome)), _)) => self.written(client, &operation, &outcome),
-            Ok((ResponseBody::Answer(answer), _)) => self.read(client, &operation, &answer),
+            Ok((ResponseBody::Answer(answer), _)) => {
+                self.check_right(client, &operation, answer.revision);
+                self.read(client, &operation, &answer);
+            }
             Ok((other, _)) => {
                 let what = format!("{:?} has the result {other:?}", operation.request);
                 self.require(Err(Violation::new("Clients and servers understand each other", what)));
@@ -88,7 +92,9 @@ impl World {
     }
 
     fn failed(&mut self, client: usize, operation: &Operation, error: &Error) {
-        if matches!(error.kind(), ErrorKind::Invalid | ErrorKind::Server) {
+        if error.is_denied() && self.scenario.has_users && !self.is_healed {
+            self.coverage.add(Count::ReadDenied, operation.write.is_none().into());
+        } else if matches!(error.kind(), ErrorKind::Invalid | ErrorKind::Server) {
             let what = format!("{:?} fails: {error}", operation.request);
             return self.require(Err(Violation::new("Clients and servers understand each other", what)));
         }
@@ -133,6 +139,19 @@ impl World {
             }
             None => self.checkers.linearizable.dropped(&operation.key),
         }
+    }
+
+    /// Only a local read may go by rights that had changed before it began.
+    fn check_right(&mut self, client: usize, operation: &Operation, revision: Revision) {
+        let (query, changes) = match &operation.request {
+            // A node that has not heard of users yet serves the past that it knows.
+            Request::PastRead { .. } if self.checkers.ledger.rights.was_open(revision) => return,
+            Request::Read(query) | Request::PastRead { query, .. } => (query, operation.changes),
+            Request::LocalRead(query) => (query, 0),
+            Request::Write(_) | Request::Special(_) => return,
+        };
+        let user = self.client(client).program.user;
+        self.require_property(rights::PROPERTY, self.checkers.ledger.rights.check_read(user, query, revision, changes));
     }
 
     fn read(&mut self, client: usize, operation: &Operation, answer: &kv_store::Answer) {
