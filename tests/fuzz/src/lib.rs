@@ -24,6 +24,7 @@ pub mod seeds;
 mod server;
 mod snapshot;
 mod text;
+mod users;
 mod wire;
 
 pub use clients::client_frames;
@@ -32,12 +33,13 @@ pub use log::log;
 pub use peers::peer_frames;
 pub use snapshot::{snapshot, state};
 pub use text::{configuration, repl_line, transaction};
+pub use users::users;
 
 /// The body of a target.
 pub type Body = fn(&[u8]);
 
 /// All targets by name. `fuzz/fuzz_targets` has a file for each.
-pub const TARGETS: [(&str, Body); 9] = [
+pub const TARGETS: [(&str, Body); 10] = [
     ("client_frames", client_frames),
     ("configuration", configuration),
     ("damage", damage),
@@ -47,4 +49,5 @@ pub const TARGETS: [(&str, Body); 9] = [
     ("snapshot", snapshot),
     ("state", state),
     ("transaction", transaction),
+    ("users", users),
 ];

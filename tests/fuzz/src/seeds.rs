@@ -13,7 +13,7 @@ use raft_storage::{Identity, MemDisk, Snapshots, Storage};
 
 use crate::log::{FIRST_SEGMENT, command, directory, options, write};
 use crate::server::{LoneServer, identity as peer, node};
-use crate::snapshot;
+use crate::{snapshot, users};
 
 /// An input, the target it is for, and what it is called.
 pub struct Seed {
@@ -35,6 +35,10 @@ pub fn all() -> Vec<Seed> {
         seed("log", "entries", segment()),
         seed("snapshot", "file", snapshot_file()),
         seed("state", "store", snapshot::write(&store())),
+        seed("state", "users", snapshot::write(&users::store(&users::entries()))),
+        seed("users", "entries", users::entries()),
+        seed("users", "messages", users::messages()),
+        seed("client_frames", "users", requests_about_users()),
     ];
     let [elected, led, replaced] = elections();
     seeds.extend([
@@ -64,6 +68,7 @@ const TEXTS: &[(&str, &str, &str)] = &[
     ("repl_line", "quotes", r#"set 'a "b' "c \"d\" $'" $'\x00\n\'\101' e\ f --ttl 10s"#),
     ("repl_line", "flags", "scan ü --limit 5 --from=a --keys --rev 7 -- -x"),
     ("repl_line", "subcommand", "member add 4=[::1]:7004 --wait"),
+    ("repl_line", "role", "role grant app readwrite --from a --to b"),
     ("repl_line", "nested", r#"txn 'if value(a) == "1" then set b 2; get c else get a'"#),
     ("repl_line", "watch", "watch --prefix p/ --from 7 --count 2 --prev"),
     ("transaction", "all", r#"if value(a) == "1" && mod(b) < 7 && absent(c) then set b 2; get c; else get a"#),
@@ -212,6 +217,11 @@ fn requests() -> Vec<u8> {
     let mut frames = request_frames();
     frames.extend([sign(FrameKind::Welcome), sign(FrameKind::Hello), sign(FrameKind::Refused)]);
     stream(&frames)
+}
+
+fn requests_about_users() -> Vec<u8> {
+    let frames = (1..).zip(users::requests()).map(|(id, wanted)| request(id, RequestBody::Write, wanted.to_payload()));
+    stream(&frames.collect::<Vec<_>>())
 }
 
 fn answers() -> Vec<u8> {

@@ -97,9 +97,11 @@ pub fn state(bytes: &[u8]) {
         Err(SnapshotError::WrongStateHash { recomputed, .. }) => {
             // As if those were the keys that the hash is of.
             let hash = recomputed.0.to_le_bytes();
-            put(&mut sealed, HASH_AT, &hash);
-            let recent = size_at(&sealed, RECENT_AT).unwrap_or(0);
-            put(&mut sealed, RECENT_AT + 4 + 16 * recent.saturating_sub(1), &hash);
+            // Users and roles precede the rest of the head.
+            let start = if sealed.first() == Some(&3) { 5 + size_at(&sealed, 1).unwrap_or(0) } else { 0 };
+            put(&mut sealed, start + HASH_AT, &hash);
+            let recent = size_at(&sealed, start + RECENT_AT).unwrap_or(0);
+            put(&mut sealed, start + RECENT_AT + 4 + 16 * recent.saturating_sub(1), &hash);
             seal_checksum(&mut sealed);
             check_store(restore(&sealed).expect("nothing else was wrong"));
         }
@@ -114,7 +116,7 @@ fn seal_checksum(state: &mut [u8]) {
     }
 }
 
-fn restore(state: &[u8]) -> Result<KvStore, SnapshotError> {
+pub(crate) fn restore(state: &[u8]) -> Result<KvStore, SnapshotError> {
     let mut restoring = RestoringStore::new(Limits::default());
     state.chunks(PIECE_BYTES).try_for_each(|piece| restoring.push(piece))?;
     restoring.finish()
