@@ -33,7 +33,7 @@ fn foreign_bytes() -> Vec<(&'static str, Vec<u8>)> {
         ("nothing", Vec::new()),
         ("one byte", vec![0]),
         ("1 MiB of noise", noise(1 << 20)),
-        ("an HTTP request", b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n".to_vec()),
+        ("a malformed HTTP request", b"GET / HTTP/1.1\r\nHost localhost\r\n\r\n".to_vec()),
         ("a TLS hello", tls_hello),
         ("zeros", vec![0; 4096]),
         ("ones", vec![0xFF; 4096]),

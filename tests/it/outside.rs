@@ -166,12 +166,12 @@ fn all_threads_are_started_at_startup() {
     let peer = std::net::TcpListener::bind(ports.address(2)).unwrap();
     let mut server = command.spawn().unwrap();
     drop(peer.accept().unwrap());
-    let threads = fs::read_dir(format!("/proc/{}/task", server.id())).unwrap();
-    let names: BTreeSet<String> = threads
-        .map(|thread| fs::read_to_string(thread.unwrap().path().join("comm")).unwrap().trim().to_owned())
-        .collect();
-    server.kill().unwrap();
-    server.wait().unwrap();
+    let names = || -> BTreeSet<String> {
+        let threads = fs::read_dir(format!("/proc/{}/task", server.id())).unwrap();
+        threads
+            .filter_map(|thread| Some(fs::read_to_string(thread.ok()?.path().join("comm")).ok()?.trim().to_owned()))
+            .collect()
+    };
     let known = [
         "raft-accept",
         "raft-disk",
@@ -181,8 +181,14 @@ fn all_threads_are_started_at_startup() {
         "raftd",
         "raftd-gateway",
         "raftd-log",
+        "raftd-passwords",
         "raftd-reload",
+        "raftd-space",
     ];
+    // The node dials before its startup is complete.
+    let names = crate::http::until(names, |names| known.iter().all(|name| names.contains(*name)));
+    server.kill().unwrap();
+    server.wait().unwrap();
     // These end after the startup.
     let temporary = ["raftd-ready", "raftd-start"];
     let others: Vec<&String> = names.iter().filter(|name| !temporary.contains(&name.as_str())).collect();

@@ -127,8 +127,13 @@ fn tokens_work_on_every_node_and_connections_end_with_their_password_or_user() {
     let (root, alice) = (user(&cluster, "root"), user(&cluster, "alice").with_switch("--keep-going"));
     let mut open = alice.script();
     assert_eq!(open.ask("incr app/n")["value"], 1);
-    let leader = root.run(&["status"]).done()["leader"].as_u64().unwrap();
-    cluster.node(leader).terminate();
+    // That need not be the leader: a follower forwards the write.
+    let has_login = |id: &u64| {
+        let log = std::fs::read_to_string(cluster.folder().join(format!("n{id}.log"))).unwrap();
+        log.contains("name=\"alice\" by=password")
+    };
+    let issuer = crate::http::until(|| (1..=3).find(has_login), Option::is_some).unwrap();
+    cluster.node(issuer).terminate();
     assert_eq!(open.ask("incr app/n")["value"], 2);
 
     let mut watch = alice.script();

@@ -23,6 +23,11 @@ const COMMANDS: &str = r#"
     export RAFTD_ID=1 RAFTD_DATA_DIR=d RAFTD_LISTEN=127.0.0.1:7001 RAFTD_PEER_LISTEN=127.0.0.1:7101 RAFTD_ADVERTISE=127.0.0.1:7201 RAFTD_ADVERTISE_PEER=127.0.0.1:7301 RAFTD_CLUSTER=1=127.0.0.1:7301,2=127.0.0.1:7302 RAFTD_DIAL=2=127.0.0.1:7402 RAFTD_ELECTION_TIMEOUT=200ms..400ms RAFTD_HEARTBEAT_INTERVAL=40ms RAFTD_READ_LEASE=10ms RAFTD_SNAPSHOT_THRESHOLD=1MiB RAFTD_SEGMENT_SIZE=2MiB RAFTD_HISTORY_BYTES=3MiB RAFTD_QUOTA_BYTES=5MiB RAFTD_LOG_FORMAT=json RAFTD_MAX_KEY_BYTES=1KiB RAFTD_MAX_VALUE_BYTES=6KiB RAFTD_MAX_REQUEST_BYTES=1MiB RAFTD_MAX_TRANSACTION_OPERATIONS=7 RAFTD_MAX_CONNECTIONS=80 RAFTD_MAX_REQUESTS_IN_FLIGHT=9 RAFTD_HANDSHAKE_TIMEOUT=6s RAFTD_MAX_FEATURE_LEVEL=1; raftd --check-config | settings
     export RAFTD_CONFIG=all.toml; raftd --check-config | settings
     raftd --id 4 --data-dir d --listen 127.0.0.1:7004 --join 127.0.0.1:7001,127.0.0.1:7002 --check-config | settings
+    certificates
+    echo secret > password
+    raftd --id 1 --data-dir d --listen 127.0.0.1:7001 --cert-file server.pem --key-file server-key.pem --trusted-ca-file ca.pem --client-cert-auth --client-tls accept --peer-cert-file peer.pem --peer-key-file peer-key.pem --peer-trusted-ca-file peer-ca.pem --peer-cert-allowed-name peer --peer-tls dial --http-listen 127.0.0.1:7501 --allowed-hosts db --trusted-proxies 127.0.0.9 --initial-root-password-file password --audit-log --check-config > secured.toml; settings < secured.toml
+    raftd --config secured.toml --check-config | settings
+    raftctl --cacert ca.pem --cert root.pem --key root-key.pem --endpoints $NOBODY --timeout 1s get a
     start 1 2 3 --cluster 1=127.0.0.1:7001,2=127.0.0.1:7002,3=127.0.0.1:7003 --segment-size 64KiB --history-bytes 4KiB
     until raftctl status | grep -Eq '"level":([0-9]+),"supported":\1,'; do raftctl --timeout 1s hash --rev 99999 > /dev/null; done
     raftctl set a 1
@@ -107,6 +112,14 @@ const COMMANDS: &str = r#"
     while raftctl get a --rev 1 > /dev/null; do raftctl set filler $(printf '%05000d' 0) > /dev/null; done; raftctl get a --rev 1 | shape; raftctl get a --rev 1 > /dev/null
     shaped raftctl watch a --from 1
     shaped raftctl del --all
+    raftctl top --interval 500ms --count 1 > /dev/null
+    printf 'role add app\nrole grant app read a\nrole grant app write --prefix b\nrole grant app readwrite --from c --to d\nrole list\n' | raftctl | shape
+    printf 'user add alice --no-password\nuser passwd alice --new-password-file password\nuser grant alice app\nuser list\n' | raftctl | shape
+    export RAFTCTL_NEW_PASSWORD=secret; shaped raftctl auth enable
+    raftctl --user alice --password-file password auth status
+    raftctl --user alice --password-file password set a 1
+    export RAFTCTL_USER=root RAFTCTL_PASSWORD=secret; shaped raftctl auth disable
+    printf 'user revoke alice app\nuser delete alice\nrole revoke app a\nrole delete app\n' | raftctl | shape
     stop
     raftd --id 2 --data-dir n1 --listen 127.0.0.1:0
     raftd log --data-dir n1 --from 2 --to 2 | shape | cut -d " " -f 1-4
@@ -126,11 +139,12 @@ const COMMANDS: &str = r#"
     raftctl --timeout 3s set a 1
     stop
     printf x > n3/formation; printf x > n3/formation.copy; raftd --id 3 --data-dir n3 --listen 127.0.0.1:0
-    xtask cluster up -n 5 --name x --release --detach --help > /dev/null
+    xtask cluster up -n 5 --name x --release --detach --tls --help > /dev/null
     xtask cluster --name x --help > /dev/null
     for command in 'kill leader' 'restart 1' 'pause 1' 'resume 1' 'cut 1-2' 'isolate 3' status heal down rm; do xtask cluster $command --name x --help > /dev/null || exit; done
     xtask bench --against etcd --only put,get --rounds 2 --quick --render --help > /dev/null
     xtask fuzz log --minutes 5 --help > /dev/null
+    xtask package --only crates --verify --debug --help > /dev/null
     xtask ci --help > /dev/null
 "#;
 

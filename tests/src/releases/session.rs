@@ -45,6 +45,7 @@ settings() { sed -n 's/ = /=/; s/  #.*//p'; }
 /// | `.. \| settings` | prints the settings in the output of `raftd --check-config` as `name=value` |
 /// | `start ID .. [FLAG ..]` | starts nodes on the directories `nID`, with `--dial` for their present addresses unless it is given; `@ID` is the address of a node |
 /// | `stop [ID ..]` | stops these nodes, or all, with SIGTERM; the exit status is the highest of theirs |
+/// | `certificates` | writes the files of [`raftd_local::certificates::create`] |
 /// | `settle` | waits until all nodes have the same state |
 /// | `send HEX` | sends these bytes as a client, from the first one of its connection, and prints the body of the response |
 #[derive(Debug)]
@@ -98,6 +99,10 @@ impl Session {
         match first {
             "start" => Output { status: self.start(rest), lines: Vec::new() },
             "stop" => Output { status: self.stop(rest), lines: Vec::new() },
+            "certificates" => {
+                raftd_local::certificates::create(self.folder()).expect("the folder is writable");
+                Output::default()
+            }
             "settle" => {
                 self.cluster.common_hash();
                 Output::default()

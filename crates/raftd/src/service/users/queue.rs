@@ -21,6 +21,9 @@ const REMEMBERED_FOR: Duration = Duration::from_secs(60);
 /// The most users and addresses with failures. Beyond it the one whose last failure is the oldest is forgotten.
 const MAX_REMEMBERED: usize = 4_096;
 
+/// Before any time that a server has.
+const IMMEDIATELY: Instant = Instant(0);
+
 /// What failures are counted for.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Source {
@@ -87,7 +90,7 @@ impl<T> Queue<T> {
 
     /// Makes [`Self::take_next`] due at once.
     pub(super) const fn wake(&mut self) {
-        self.wakeup = Some(Instant(0));
+        self.wakeup = Some(IMMEDIATELY);
     }
 
     pub(super) const fn next_wakeup(&self) -> Option<Instant> {
