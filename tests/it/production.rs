@@ -114,3 +114,10 @@ fn the_settings_of_the_example_and_of_the_manifest_are_valid() {
     let checked = output_of(raftd().arg("--check-config").args(flags)).unwrap();
     assert!(!checked.contains("warning"), "{checked}");
 }
+
+#[test]
+fn shell_scripts_pass_shellcheck() {
+    let scripts = [".ci/run", "tests/it/production.sh", "xtask/package/debian/postinst", "xtask/package/debian/prerm"];
+    let complaints = output_of(Command::new("shellcheck").current_dir(workspace_root()).args(scripts));
+    assert_eq!(complaints.unwrap_or_default(), "");
+}

@@ -1,5 +1,7 @@
 # Lets the commands of docs/production.md run on one machine, without root: each server is a folder in $HOSTS, and these
 # functions stand in for the tools that would leave it.
+# Each ssh has a ROOT of its own, scp expands remote patterns, and units name the files that are read:
+# shellcheck shell=bash disable=SC2030,SC2031,SC2206,SC1090
 set -euo pipefail
 trap 'cat "$HOSTS"/*/pid 2>/dev/null | xargs -r kill -9' EXIT
 export ROOT=$HOSTS/workstation

@@ -6,7 +6,7 @@
 
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
@@ -39,8 +39,8 @@ pub(crate) enum Purpose {
 #[derive(Debug)]
 pub(crate) struct Connection {
     socket: Socket,
-    /// How many bytes were acknowledged when it was opened: the handshake.
-    handshake_bytes: u64,
+    /// How many of the bytes written to the socket are not those of requests: the handshake, and what TLS adds.
+    overhead_bytes: Arc<AtomicU64>,
     /// One permit per request in flight.
     slots: Semaphore,
     in_flight: Arc<InFlight>,
@@ -69,19 +69,19 @@ impl Connection {
         let socket = parts.io.socket().clone();
         // A server may be slow to read, and respond all the same.
         let _ = socket.allow_slow_reader();
-        let handshake_bytes = socket.acknowledged_bytes().unwrap_or(0);
+        let overhead_bytes = Arc::new(AtomicU64::new(socket.written_bytes()));
         let (reading, writing) = tokio::io::split(parts.io);
         let in_flight = Arc::new(InFlight::default());
         let closer = CloseOnDrop(Arc::clone(&in_flight));
         let reader = tokio::spawn(read_frames(reading, parts.read_buf, purpose, closer));
-        let writer = tokio::spawn(write_requests(writing, Arc::clone(&in_flight)));
+        let writer =
+            tokio::spawn(write_requests(writing, socket.clone(), Arc::clone(&overhead_bytes), Arc::clone(&in_flight)));
         let tasks = [reader.abort_handle(), writer.abort_handle()];
         let slots = Semaphore::new(MAX_IN_FLIGHT);
         let is_local = socket.peer_address().is_some_and(|address| address.ip().to_canonical().is_loopback());
         let is_confidential = encryption.is_some() || is_local || raft_net::socket_path(dialer.address()).is_some();
         let (logins, last_denial) = Default::default();
-        let connection =
-            Self { socket, handshake_bytes, slots, in_flight, tasks, is_confidential, logins, last_denial };
+        let connection = Self { socket, overhead_bytes, slots, in_flight, tasks, is_confidential, logins, last_denial };
         Ok((Arc::new(connection), welcome))
     }
 
@@ -131,7 +131,11 @@ impl Connection {
     /// arrived is no progress: the host of a paused process acknowledges it.
     fn progress(&self, sent: u64, is_large: bool) -> (u64, u64) {
         let acknowledged = || self.socket.acknowledged_bytes().unwrap_or(0);
-        let arrived = if is_large { acknowledged().saturating_sub(self.handshake_bytes).min(sent) } else { 0 };
+        let arrived = if is_large {
+            acknowledged().saturating_sub(self.overhead_bytes.load(Ordering::Relaxed)).min(sent)
+        } else {
+            0
+        };
         (arrived, self.in_flight.received_bytes())
     }
 
@@ -266,8 +270,13 @@ async fn read_frames(mut socket: ReadHalf<Stream>, mut buffer: BytesMut, purpose
     in_flight.close(reason);
 }
 
-async fn write_requests(mut socket: WriteHalf<Stream>, in_flight: Arc<InFlight>) {
-    let mut bytes = BytesMut::new();
+async fn write_requests(
+    mut writing: WriteHalf<Stream>,
+    socket: Socket,
+    overhead_bytes: Arc<AtomicU64>,
+    in_flight: Arc<InFlight>,
+) {
+    let (mut bytes, mut request_bytes) = (BytesMut::new(), 0);
     loop {
         bytes.clear();
         if bytes.capacity() > 2 * MAX_UNSENT_BYTES {
@@ -276,18 +285,40 @@ async fn write_requests(mut socket: WriteHalf<Stream>, in_flight: Arc<InFlight>)
         }
         bytes = in_flight.take_unsent(bytes).await;
         let written = async {
-            socket.write_all(&bytes).await?;
-            socket.flush().await
+            writing.write_all(&bytes).await?;
+            writing.flush().await
         };
         if let Err(error) = written.await {
             return in_flight.close(format!("the connection broke: {error}"));
         }
+        request_bytes += bytes.len() as u64;
+        overhead_bytes.store(socket.written_bytes().saturating_sub(request_bytes), Ordering::Relaxed);
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// Else, after many requests over TLS, a large one would seem to have arrived before it has left.
+    #[tokio::test]
+    async fn bytes_that_a_lower_layer_adds_are_no_progress() {
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let mut stream =
+            Stream::tcp(tokio::net::TcpStream::connect(listener.local_addr().unwrap()).await.unwrap()).unwrap();
+        stream.write_all(&[0; 22]).await.unwrap();
+        let (socket, overhead_bytes, in_flight) = (stream.socket().clone(), Arc::default(), Arc::default());
+        tokio::spawn(write_requests(
+            tokio::io::split(stream).1,
+            socket,
+            Arc::clone(&overhead_bytes),
+            Arc::clone(&in_flight),
+        ));
+        let frame = request_frame(1, RequestBody::NodeStatus, Bytes::new(), IDLE_TIMEOUT);
+        in_flight.send(&frame, Instant::now() + IDLE_TIMEOUT).await.unwrap();
+        listener.accept().await.unwrap().0.read_exact(&mut vec![0; 22 + frame.size_bytes()]).await.unwrap();
+        assert_eq!(overhead_bytes.load(Ordering::Relaxed), 22);
+    }
 
     /// A megabyte at 4 Mbit/s takes 2 s, more than an attempt has for its response. To send it again would take as long.
     #[test]

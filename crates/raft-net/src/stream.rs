@@ -3,6 +3,7 @@
 use std::net::{Shutdown, SocketAddr};
 use std::os::fd::AsFd;
 use std::pin::Pin;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
 use std::time::Duration;
@@ -43,7 +44,7 @@ impl Stream {
     /// If the connection is closed.
     pub fn tcp(tcp: TcpStream) -> io::Result<Self> {
         socket::set_options(&tcp)?;
-        let tcp = SharedTcp(Arc::new(Mutex::new(tcp)));
+        let tcp = SharedTcp { tcp: Arc::new(Mutex::new(tcp)), written_bytes: Arc::default() };
         Ok(Self::new(tcp.clone(), Socket(Some(tcp))))
     }
 
@@ -154,6 +155,12 @@ impl Socket {
         self.tcp()?.peer_addr().ok()
     }
 
+    /// Returns how many bytes were written, including those that TLS adds.
+    #[must_use]
+    pub fn written_bytes(&self) -> u64 {
+        self.0.as_ref().map_or(0, |tcp| tcp.written_bytes.load(Ordering::Relaxed))
+    }
+
     /// See [`acknowledged_bytes`](crate::acknowledged_bytes).
     #[must_use]
     pub fn acknowledged_bytes(&self) -> Option<u64> {
@@ -197,11 +204,21 @@ impl Socket {
 
 /// The lock is held for one system call that does not block.
 #[derive(Clone, Debug)]
-struct SharedTcp(Arc<Mutex<TcpStream>>);
+struct SharedTcp {
+    tcp: Arc<Mutex<TcpStream>>,
+    written_bytes: Arc<AtomicU64>,
+}
 
 impl SharedTcp {
     fn lock(&self) -> MutexGuard<'_, TcpStream> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.tcp.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn count(&self, written: Poll<io::Result<usize>>) -> Poll<io::Result<usize>> {
+        if let Poll::Ready(Ok(bytes)) = written {
+            self.written_bytes.fetch_add(bytes as u64, Ordering::Relaxed);
+        }
+        written
     }
 }
 
@@ -213,7 +230,7 @@ impl AsyncRead for SharedTcp {
 
 impl AsyncWrite for SharedTcp {
     fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        Pin::new(&mut *self.lock()).poll_write(cx, bytes)
+        self.count(Pin::new(&mut *self.lock()).poll_write(cx, bytes))
     }
 
     fn poll_write_vectored(
@@ -221,7 +238,7 @@ impl AsyncWrite for SharedTcp {
         cx: &mut Context<'_>,
         parts: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut *self.lock()).poll_write_vectored(cx, parts)
+        self.count(Pin::new(&mut *self.lock()).poll_write_vectored(cx, parts))
     }
 
     fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
