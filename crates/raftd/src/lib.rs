@@ -23,6 +23,8 @@
 pub mod cli;
 pub mod config;
 pub mod exit;
+#[doc(hidden)]
+pub mod fuzzing;
 mod http;
 mod listener;
 mod log_options;

@@ -10,7 +10,7 @@
 mod gateways;
 mod pace;
 mod policy;
-mod protocol;
+pub(crate) mod protocol;
 mod statistics;
 
 use std::io;

@@ -17,6 +17,7 @@
 
 mod clients;
 mod damage;
+mod foreign;
 mod log;
 mod numbers;
 mod peers;
@@ -29,6 +30,7 @@ mod wire;
 
 pub use clients::client_frames;
 pub use damage::damage;
+pub use foreign::foreign;
 pub use log::log;
 pub use peers::peer_frames;
 pub use snapshot::{snapshot, state};
@@ -39,10 +41,11 @@ pub use users::users;
 pub type Body = fn(&[u8]);
 
 /// All targets by name. `fuzz/fuzz_targets` has a file for each.
-pub const TARGETS: [(&str, Body); 10] = [
+pub const TARGETS: [(&str, Body); 11] = [
     ("client_frames", client_frames),
     ("configuration", configuration),
     ("damage", damage),
+    ("foreign", foreign),
     ("log", log),
     ("peer_frames", peer_frames),
     ("repl_line", repl_line),

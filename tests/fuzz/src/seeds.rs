@@ -47,6 +47,7 @@ pub fn all() -> Vec<Seed> {
         seed("peer_frames", "snapshot", replaced),
     ]);
     seeds.extend(TEXTS.iter().map(|(target, name, text)| seed(target, name, text.as_bytes().to_vec())));
+    seeds.extend(crate::foreign::SEEDS.map(|(name, bytes)| seed("foreign", name, bytes.to_vec())));
     seeds.extend(DAMAGES.iter().map(|(name, bytes)| seed("damage", name, bytes.to_vec())));
     seeds
 }

@@ -33,9 +33,9 @@ const HEADERS: [(HeaderName, &str); 5] = [
 
 /// What all connections share.
 pub(crate) struct Routes {
-    pub(super) monitor: Arc<Monitor>,
+    pub(crate) monitor: Arc<Monitor>,
     /// The names of this server, with or without a port.
-    pub(super) hosts: Vec<String>,
+    pub(crate) hosts: Vec<String>,
 }
 
 /// The connection of a request.

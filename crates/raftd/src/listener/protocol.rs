@@ -11,7 +11,7 @@ use tokio::io::AsyncReadExt;
 const MAX_PROXY_HEADER_BYTES: usize = 4 << 10;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Protocol {
+pub(crate) enum Protocol {
     /// Also whatever is unknown, which the native handshake rejects.
     Native,
     Tls,
@@ -42,7 +42,7 @@ const BEGINNINGS: [(&[u8], Protocol); 15] = [
 
 impl Protocol {
     /// Waits for as many bytes as decide it. They remain to be read.
-    pub(super) async fn detect(stream: &mut Stream) -> io::Result<Self> {
+    pub(crate) async fn detect(stream: &mut Stream) -> io::Result<Self> {
         let mut first = stream.peek(1).await?;
         loop {
             if let Some((_, protocol)) = BEGINNINGS.iter().find(|(beginning, _)| first.starts_with(beginning)) {
@@ -58,7 +58,7 @@ impl Protocol {
 }
 
 /// Reads a PROXY header of version 1 or 2. Returns the client's address; `None` for the proxy's own connections.
-pub(super) async fn read_proxy_header(stream: &mut Stream) -> io::Result<Option<SocketAddr>> {
+pub(crate) async fn read_proxy_header(stream: &mut Stream) -> io::Result<Option<SocketAddr>> {
     let mut wanted = 1;
     while wanted <= MAX_PROXY_HEADER_BYTES {
         let first = stream.peek(wanted).await?;
