@@ -3,7 +3,6 @@
 use std::process::Command;
 use std::time::Duration;
 
-use bytes::BytesMut;
 use expectrl::{Expect, Session};
 use kv_client::{
     Change, Client, ClientConfig, Consistency, Credentials, Notice, Options, Password, WatchRequest, WatchTarget,
@@ -257,9 +256,7 @@ async fn clients_with_credentials_continue_when_an_embedded_database_enables_use
     // The program itself is anonymous unless it names a sender.
     let session = SessionHeader::only(ClientId(1), Stamp(0), Stamp(u64::MAX));
     let envelope = session.seal(&Principal::nobody(), &kv_store::Command::Delete { key: "n".into() });
-    for (entry, exists) in
-        [(envelope.clone(), true), (Identity::OWNER.attribute(&envelope, &mut BytesMut::new()), false)]
-    {
+    for (entry, exists) in [(envelope.clone(), true), (Identity::OWNER.attribute(&envelope), false)] {
         node.handle().propose(entry, PATIENCE).await.unwrap();
         assert_eq!(root.get("n", Consistency::Linearizable).await.unwrap().item.is_some(), exists);
     }

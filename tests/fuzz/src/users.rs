@@ -1,6 +1,6 @@
 //! Users and roles: entries that name their sender, requests, responses and password files.
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use kv_store::auth::{
     AUTH_LEVEL, Action, Attributed, AuthRequest, AuthResponse, Change, Identity, Keys, Password, PasswordHash,
     Permission, ROOT, Right, Token,
@@ -89,7 +89,7 @@ pub(crate) fn entries() -> Vec<u8> {
     let actions = [Action::Initialize(PasswordHash::default())].into_iter().chain(hashed);
     let mut bytes = joined(actions.map(|action| Attributed::new(Identity::OWNER, action).encode()));
     let (user, _) = store(&bytes).auth().password("a").expect("it was added");
-    bytes.extend(joined(seeds::commands().iter().map(|envelope| user.attribute(envelope, &mut BytesMut::new()))));
+    bytes.extend(joined(seeds::commands().iter().map(|envelope| user.attribute(envelope))));
     bytes
 }
 

@@ -8,7 +8,7 @@
 //! | 1 | the action: 1, a write; 2, a change of users or roles; 3, the initial root password |
 //! | rest | 1: the rest of the client's envelope, unchanged; 2: session and change; 3: the hash; both in postcard |
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -42,15 +42,11 @@ impl Identity {
         (self != Self::ANONYMOUS && self != Self::OWNER).then_some(self.user)
     }
 
-    /// Returns the entry for an encoded [`Envelope`] of this sender. It takes its memory from the empty `buffer`, so
-    /// that many entries can share one allocation.
-    pub fn attribute(self, envelope: &[u8], buffer: &mut BytesMut) -> Bytes {
+    /// Returns the entry for an encoded [`Envelope`] of this sender.
+    pub fn attribute(self, envelope: &[u8]) -> Bytes {
         let mut prefix = [0; MAX_PREFIX_BYTES];
         let prefix = postcard::to_slice(&(VERSION, self), &mut prefix).expect("the longest prefix fits");
-        buffer.reserve(prefix.len() + envelope.len());
-        buffer.extend_from_slice(prefix);
-        buffer.extend_from_slice(envelope);
-        buffer.split().freeze()
+        [prefix, envelope].concat().into()
     }
 }
 
@@ -89,7 +85,7 @@ impl Attributed {
             Action::Change(session, change) => encoded(&(CHANGE, session, change)),
             Action::Initialize(hash) => encoded(&(INITIALIZE, hash)),
         };
-        self.identity.attribute(&action, &mut BytesMut::new())
+        self.identity.attribute(&action)
     }
 
     /// Reads an entry; `None` if it has another version. Nothing of a write is copied.

@@ -1,6 +1,6 @@
 //! Users and roles: who may apply what.
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use kv_store::auth::Permission::{Read, ReadWrite, Write};
 use kv_store::auth::{
     AUTH_LEVEL, Action, Attributed, Change, ChangeError, Denial, Identity, Keys, MAX_AUTH_BYTES, MAX_ROLES_PER_USER,
@@ -63,7 +63,7 @@ impl Shop {
     }
 
     fn send(&mut self, sender: Identity, session: SessionHeader, command: Command) -> Reply {
-        self.entry(1, &sender.attribute(&envelope(session, command), &mut BytesMut::new()))
+        self.entry(1, &sender.attribute(&envelope(session, command)))
     }
 }
 

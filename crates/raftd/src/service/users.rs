@@ -20,7 +20,6 @@ mod tests;
 
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 
-use bytes::BytesMut;
 use kv_store::api::{RequestError, RequestErrorKind, ResponseBody};
 use kv_store::auth::{AuthRequest, AuthResponse, AuthStatus, Change, Password, PasswordHash, Right};
 use kv_store::{Effect, Outcome, SessionHeader};
@@ -47,8 +46,6 @@ pub(super) struct Users {
     pub(super) callers: Callers,
     unapplied: UnappliedChanges,
     initial_root: Option<InitialRoot>,
-    /// The memory of the next entries.
-    buffer: BytesMut,
     /// `None` in a service that no thread hashes passwords for.
     jobs: Option<SyncSender<PasswordJob>>,
     queue: Queue<Work>,

@@ -16,9 +16,6 @@ use crate::service::context::{Context, Node};
 use crate::service::request::ClientRequest;
 use crate::service::response::{denied, rejection};
 
-/// The entries of users share allocations of this size.
-const BUFFER_BYTES: usize = 8 << 10;
-
 /// Whether the users in this node's state may decide about a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::service) enum Rights {
@@ -110,7 +107,7 @@ impl Users {
 
     /// Returns the entry for a client's envelope, given decoded and as it was sent.
     pub(in crate::service) fn attribute(
-        &mut self,
+        &self,
         request: &ClientRequest,
         envelope: &Envelope,
         encoded: Bytes,
@@ -124,10 +121,7 @@ impl Users {
             let message = "the principal of the request is not the user of its connection; leave it empty";
             return Err(rejection(RequestErrorKind::Denied, message.to_owned()));
         }
-        if self.buffer.capacity() < 2 * encoded.len() && encoded.len() < BUFFER_BYTES / 8 {
-            self.buffer.reserve(BUFFER_BYTES);
-        }
-        Ok(request.identity.attribute(&encoded, &mut self.buffer))
+        Ok(request.identity.attribute(&encoded))
     }
 }
 

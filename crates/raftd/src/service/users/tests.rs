@@ -219,7 +219,7 @@ fn a_client_cannot_name_another_sender() {
     let app = lone.connect_as_app();
     assert_eq!(lone.write(app, lone.envelope("app")), Ok(None));
     assert_eq!(lone.write(app, lone.envelope("root")), Err(Denied));
-    assert_eq!(lone.write(app, Identity::OWNER.attribute(&lone.envelope(""), &mut BytesMut::new())), Err(Invalid));
+    assert_eq!(lone.write(app, Identity::OWNER.attribute(&lone.envelope(""))), Err(Invalid));
 }
 
 /// Its state is that of its snapshot, from before there were users.
