@@ -1,8 +1,11 @@
 //! Values that are hashed once: a state shares most of its parts with the state before it.
 
-use std::hash::{DefaultHasher, Hash, Hasher};
+use std::hash::{Hash, Hasher};
 use std::ops::Deref;
 use std::sync::Arc;
+
+/// With fixed seeds, so that searches repeat. SipHash would take a quarter of their time.
+const HASHER: ahash::RandomState = ahash::RandomState::with_seeds(1, 2, 3, 4);
 
 /// A shared value and its hash. Changing one makes another.
 #[derive(Debug)]
@@ -13,9 +16,7 @@ pub(crate) struct Hashed<T> {
 
 impl<T: Hash> Hashed<T> {
     pub(crate) fn new(value: T) -> Self {
-        let mut hasher = DefaultHasher::new();
-        value.hash(&mut hasher);
-        Self { hash: hasher.finish(), value: Arc::new(value) }
+        Self { hash: HASHER.hash_one(&value), value: Arc::new(value) }
     }
 
     /// The same for equal values, in every run.

@@ -41,6 +41,10 @@ use stateright::{Checker, HasDiscoveries, Model};
 use crate::scopes::{Extent, SCOPES, Scope};
 use crate::search::{Plant, RaftModel};
 
+/// Each step of a search clones a state.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// Checks every order of what can happen to a few servers, within bounds.
 #[derive(Debug, Parser)]
 #[command(name = "model")]
