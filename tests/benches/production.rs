@@ -1,6 +1,7 @@
 //! What TLS, scrapes, users and an HTTP flood cost writers: `cargo bench -p raftd-tests --bench production [-- PART ..]`.
 //!
-//! Each part alternates rounds without and with its feature, each on a new cluster of three nodes, and prints the medians and their ratio.
+//! Each part alternates rounds without and with its feature, on two clusters of three nodes. The speed of a machine drifts, so
+//! rounds are short, and the result is the median ratio of neighbouring rounds.
 //!
 //! The flood competes with the cluster for CPU. So its control is the same flood at a fourth server that is not a member: it takes the same
 //! CPU share at the same priorities, and the ratio shows only what the flood does inside the leader.
@@ -36,10 +37,10 @@ struct Plan {
     #[arg(default_values = ["tls", "scrapes", "users", "flood"])]
     parts: Vec<Part>,
     /// Rounds of each side
-    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..))]
+    #[arg(long, default_value_t = 41, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
-    /// Length of a round, in ms
-    #[arg(long, default_value_t = 3_000)]
+    /// Length of a round, in ms; a second at least for scrapes
+    #[arg(long, default_value_t = 300)]
     window_ms: u64,
     /// Writes in flight
     #[arg(long, default_value_t = 256)]
@@ -57,6 +58,15 @@ enum Part {
     Flood,
 }
 
+/// One side of a comparison.
+struct Setup {
+    is_on: bool,
+    clients: Vec<Client>,
+    runtime: Runtime,
+    cluster: Cluster,
+    non_member: Option<Cluster>,
+}
+
 struct Round {
     writes_per_s: f64,
     /// Of all servers, the fourth one included.
@@ -69,10 +79,11 @@ struct Round {
 fn main() -> Result<()> {
     let plan = Plan::parse();
     for &part in plan.parts.iter().filter(|_| plan.bench) {
+        let setups = [prepare(part, false)?, prepare(part, true)?];
         let mut sides = [Vec::new(), Vec::new()];
         for _ in 0..plan.rounds {
-            for (rounds, is_on) in sides.iter_mut().zip([false, true]) {
-                rounds.push(measure(&plan, part, is_on)?);
+            for (rounds, setup) in sides.iter_mut().zip(&setups) {
+                rounds.push(measure(&plan, part, setup)?);
             }
         }
         report(part, &sides);
@@ -89,14 +100,9 @@ fn report(part: Part, sides: &[Vec<Round>; 2]) {
     };
     println!("{title} (goal for writes: {goal})");
     let compare = |name: &str, decimals: usize, of: fn(&Round) -> f64| {
-        let [(control, left), (measured, right)] = sides.each_ref().map(|rounds| {
-            let mut values: Vec<f64> = rounds.iter().map(of).collect();
-            values.sort_by(f64::total_cmp);
-            let [least, median, most] =
-                [0, values.len() / 2, values.len() - 1].map(|place| *values.get(place).expect("there is a round"));
-            (median, format!("{median:.decimals$} ({least:.decimals$} to {most:.decimals$})"))
-        });
-        println!("    {name:<24}{left:<30}{right:<30}ratio {:.3}", measured / control);
+        let [left, right] = sides.each_ref().map(|rounds| quartiles(rounds.iter().map(of), decimals));
+        let ratios = sides[0].iter().zip(&sides[1]).map(|(control, measured)| of(measured) / of(control));
+        println!("    {name:<24}{left:<30}{right:<30}ratio {}", quartiles(ratios, 3));
     };
     compare("writes/s", 0, |round| round.writes_per_s);
     compare("server CPU, us/write", 2, |round| round.cpu_us_per_write);
@@ -111,22 +117,35 @@ fn report(part: Part, sides: &[Vec<Round>; 2]) {
     total("late heartbeats", |round| round.late_heartbeats);
 }
 
-fn measure(plan: &Plan, part: Part, is_on: bool) -> Result<Round> {
+/// The median, and the range of the middle half.
+fn quartiles(values: impl Iterator<Item = f64>, decimals: usize) -> String {
+    let mut values: Vec<f64> = values.collect();
+    values.sort_by(f64::total_cmp);
+    let [lower, median, upper] =
+        [1, 2, 3].map(|quarters| *values.get(values.len() * quarters / 4).expect("there is a round"));
+    format!("{median:.decimals$} ({lower:.decimals$} to {upper:.decimals$})")
+}
+
+fn prepare(part: Part, is_on: bool) -> Result<Setup> {
     let (cluster, options) = start(is_on.then_some(part))?;
     let non_member = (part == Part::Flood).then(|| Cluster::start(1));
     let connect = |_| Client::with_options(ClientConfig::new(cluster.endpoints()), options.clone());
-    let (runtime, window) = (runtime()?, Duration::from_millis(plan.window_ms));
+    let runtime = runtime()?;
     let clients = (0..CONNECTIONS).map(connect).collect::<Result<Vec<_>, _>>()?;
     // The warm-up includes finding the leader, handshakes and password hashes.
     for client in clients.iter().flat_map(|client| [client, client]) {
         runtime.block_on(client.set("bench/first", VALUE))?;
     }
-    runtime.block_on(write(&clients, plan.in_flight, Instant::now() + window / 6))?;
+    Ok(Setup { is_on, clients, runtime, cluster, non_member })
+}
 
-    let (requests, pause) = if let Some(non_member) = &non_member {
-        let target = if is_on { cluster.address(cluster.leader()) } else { non_member.address(1) };
+fn measure(plan: &Plan, part: Part, setup: &Setup) -> Result<Round> {
+    let Setup { is_on, clients, runtime, cluster, non_member } = setup;
+    let window = Duration::from_millis(if part == Part::Scrapes { plan.window_ms.max(1_000) } else { plan.window_ms });
+    let (requests, pause) = if let Some(non_member) = non_member {
+        let target = if *is_on { cluster.address(cluster.leader()) } else { non_member.address(1) };
         (FLOOD_PATHS.repeat(FLOOD_CONNECTIONS).into_iter().map(|path| (target.clone(), path)).collect(), None)
-    } else if part == Part::Scrapes && is_on {
+    } else if part == Part::Scrapes && *is_on {
         (cluster.endpoints().into_iter().map(|node| (node, "/metrics")).collect(), Some(Duration::from_secs(1)))
     } else {
         (Vec::new(), None)
@@ -135,7 +154,7 @@ fn measure(plan: &Plan, part: Part, is_on: bool) -> Result<Round> {
     let scrape_all = || servers.clone().map(|address| scrape(&address)).collect::<Vec<_>>();
     let (before, began) = (scrape_all(), Instant::now());
     let http = std::thread::spawn(move || request_all(requests, pause, began + window));
-    let writes = runtime.block_on(write(&clients, plan.in_flight, began + window))? as f64;
+    let writes = runtime.block_on(write(clients, plan.in_flight, began + window))? as f64;
     let seconds = began.elapsed().as_secs_f64();
     let responses = http.join().ok().context("the HTTP client panicked")?? as f64;
     let after = scrape_all();
