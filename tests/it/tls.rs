@@ -1,4 +1,4 @@
-//! TLS with real servers: who gets in, what the others are told, reload and migration.
+//! TLS with real servers: who may connect, the reasons for rejections, reload and migration.
 
 use std::fs;
 use std::path::PathBuf;

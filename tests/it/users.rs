@@ -192,7 +192,7 @@ fn the_common_name_of_a_certificate_is_a_user() {
     };
     let (root, web) = (holder(anonymous(&cluster), "root"), holder(anonymous(&cluster), "web"));
     done(&root, "auth enable --no-password\nrole add web\nrole grant web write page");
-    assert!(denied(&web, "set page 1").contains("client certificate is no user"));
+    assert!(denied(&web, "set page 1").contains("client certificate is not a user"));
     done(&root, &format!("user add web --new-password-file {}\nuser grant web web", password_file(&cluster, "web")));
     let mut open = web.script();
     assert_eq!(open.ask("set page 1")["ok"], true);

@@ -29,7 +29,7 @@ pub(super) struct DiskSpace {
 }
 
 impl System {
-    /// Starts the thread that measures the data directory: a stalled disk blocks whoever asks it.
+    /// Starts the thread that measures the data directory: a stalled disk blocks the calling thread.
     pub(super) fn start(data_dir: &Path) -> io::Result<Self> {
         let ((measured, disk), data_dir) = (watch::channel(None), data_dir.to_owned());
         std::thread::Builder::new().name("raftd-space".to_owned()).spawn(move || {

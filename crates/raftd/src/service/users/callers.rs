@@ -100,7 +100,7 @@ impl Callers {
     ) -> Result<(), RequestError> {
         auth.check(request.identity, right).map_err(|denial| match self.name(request.id.connection) {
             Some(name) if request.identity == Identity::ANONYMOUS => RequestError {
-                message: format!("the common name {name:?} of the client certificate is no user; root can add it"),
+                message: format!("the common name {name:?} of the client certificate is not a user; root can add it"),
                 ..denied(denial)
             },
             Some(_) | None => denied(denial),
