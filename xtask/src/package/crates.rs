@@ -19,6 +19,7 @@ const NAMES: [(&str, &str); 9] = [
     ("raft-storage", "raftd-storage"),
     ("raft-net", "raftd-net"),
     ("raft-tls", "raftd-tls"),
+    ("raft-view", "raftd-view"),
     ("raft-node", "raftd-node"),
     ("kv-store", "raftd-store"),
     ("kv-client", "raftd-client"),

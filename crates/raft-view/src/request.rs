@@ -1,0 +1,62 @@
+//! What a viewer asks a server for.
+
+use serde::{Deserialize, Serialize};
+
+/// A request for events.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Request {
+    /// The cursor of the last response; `None` for the present state.
+    pub after: Option<Cursor>,
+    /// How much the events show of the data.
+    pub detail: Detail,
+}
+
+impl Request {
+    /// Requests the events since `after`.
+    #[must_use]
+    pub const fn new(after: Option<Cursor>, detail: Detail) -> Self {
+        Self { after, detail }
+    }
+}
+
+/// How much events show of the data.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Detail {
+    /// Neither keys nor values.
+    #[default]
+    Protocol,
+    /// Keys.
+    Keys,
+    /// Keys and values.
+    Values,
+}
+
+/// A place in a server's events. The default is before its start.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(into = "String", try_from = "String")]
+pub struct Cursor {
+    /// The process.
+    pub incarnation: u64,
+    /// The number of its next event.
+    pub next: u64,
+}
+
+impl From<Cursor> for String {
+    fn from(Cursor { incarnation, next }: Cursor) -> Self {
+        format!("{incarnation}-{next}")
+    }
+}
+
+impl TryFrom<String> for Cursor {
+    type Error = &'static str;
+
+    fn try_from(text: String) -> Result<Self, Self::Error> {
+        match text.split_once('-').map(|(incarnation, next)| (incarnation.parse(), next.parse())) {
+            Some((Ok(incarnation), Ok(next))) => Ok(Self { incarnation, next }),
+            Some(_) | None => Err("invalid cursor; use that of the last response"),
+        }
+    }
+}
