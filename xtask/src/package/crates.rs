@@ -14,7 +14,7 @@ use toml::{Table, Value};
 use crate::program::succeed;
 
 /// The crates, and their names in a registry.
-const NAMES: [(&str, &str); 9] = [
+const NAMES: [(&str, &str); 10] = [
     ("raft-core", "raftd-core"),
     ("raft-storage", "raftd-storage"),
     ("raft-net", "raftd-net"),
