@@ -93,6 +93,8 @@ impl Client {
         loop {
             action = match action {
                 Action::Connect { address, until } => {
+                    // One that the pool does not keep would occupy a slot of the server, perhaps its last.
+                    connection = None;
                     match pool.connection(&address, until.saturating_duration_since(now())).await {
                         Ok(pooled) if has_password && !pooled.connection.is_confidential => {
                             call.fail(Error::denied(NOT_CONFIDENTIAL))

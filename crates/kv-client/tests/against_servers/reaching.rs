@@ -233,3 +233,30 @@ fn client_works_in_every_runtime() {
     drop((first, second));
     assert_eq!(runtime().block_on(count()).unwrap().result, 4, "those before have ended");
 }
+
+/// A server without a cluster gets a new connection for each attempt, and may have room for only one.
+#[tokio::test]
+async fn a_retry_closes_the_connection_that_it_replaces() {
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let client = patient([listener.local_addr().unwrap().to_string().as_str()]);
+    let first_is_closed = async {
+        let limits = raft_net::AcceptLimits { handshake_timeout: Duration::from_secs(30), max_frame_bytes: 1 << 20 };
+        let welcome = raft_net::Welcome {
+            version: 1,
+            cluster: None,
+            id: 1,
+            disk: 1,
+            incarnation: 1,
+            client_address: String::new(),
+            cluster_time_ns: 0,
+            leader: None,
+        };
+        let (stream, _) = listener.accept().await.unwrap();
+        let (connection, _) = raft_net::accept(stream, &limits, |_| Ok(welcome)).await.unwrap();
+        let _ = tokio::io::copy(&mut connection.into_inner(), &mut tokio::io::sink()).await;
+    };
+    tokio::select! {
+        () = first_is_closed => {}
+        result = client.set("a", "1") => panic!("the first connection stayed open until {result:?}"),
+    }
+}
