@@ -86,3 +86,16 @@ fn a_follower_with_a_stalled_disk_affects_no_other_node() {
     println!("{count} writes, the longest took {longest:?}");
     cluster.common_hash();
 }
+
+#[test]
+fn a_stalled_disk_does_not_prevent_a_shutdown() {
+    let mut cluster = Cluster::start(1);
+    cluster.ctl().run(&["set", "count", "1"]).done();
+    let Some(stalled) = stall(&mut cluster, 1) else { return };
+    cluster.node(1).signal(rustix::process::Signal::TERM);
+    cluster.node(1).wait_for_log("perhaps because the disk is stalled: stopping at once");
+    stalled.wait_for_exit();
+    assert!(cluster.node(1).wait().success());
+    cluster.start_all();
+    assert_eq!(counted(&cluster.ctl()), 1);
+}

@@ -4,7 +4,7 @@ use std::fs;
 
 use nix::errno::Errno;
 use nix::sys::ptrace;
-use nix::sys::wait::{WaitPidFlag, waitpid};
+use nix::sys::wait::{WaitPidFlag, WaitStatus, waitpid};
 use nix::unistd::Pid;
 
 /// A stopped thread. Dropping this resumes it, and must happen on the thread that stopped it.
@@ -25,6 +25,15 @@ impl Stalled {
         waitpid(thread, Some(WaitPidFlag::__WALL))
             .unwrap_or_else(|error| panic!("thread {name} of {process} has not stopped: {error}"));
         Some(stalled)
+    }
+
+    /// Waits until the process ends, without resuming the thread.
+    ///
+    /// # Panics
+    /// If something else happens to the thread.
+    pub fn wait_for_exit(self) {
+        let status = waitpid(self.0, Some(WaitPidFlag::__WALL));
+        assert!(matches!(status, Ok(WaitStatus::Exited(..))), "{status:?}");
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use kv_store::auth::{Password, PasswordError, PasswordHash};
 use raft_core::NodeId;
@@ -27,6 +28,8 @@ use crate::tls::Tls;
 
 /// More than any header of a request.
 const MAX_HEADER_BYTES: usize = 64 << 10;
+/// The time for a graceful shutdown. Everything acknowledged is durable, so ending the process earlier loses nothing.
+const SHUTDOWN_LIMIT: Duration = Duration::from_secs(5);
 
 /// The database as a node in this process, for clients over the network and for the embedding program.
 pub type Database = Node<KvMachine, ClientService>;
@@ -157,14 +160,18 @@ async fn serve(config: &Config, tls: Tls, gateways: &Gateways, reload: impl Fn()
     trimming.abort();
     manager.report_stopping();
     gateways.stopping.cancel();
-    handle.stop().await;
     let stopped = async {
+        handle.stop().await;
         let ended = node.ended().await;
         gateways.drain().await;
         ended
     };
     tokio::select! {
         ended = stopped => ended.map_err(RunError::failed),
+        () = tokio::time::sleep(SHUTDOWN_LIMIT) => {
+            warn!("not stopped after {SHUTDOWN_LIMIT:?}, perhaps because the disk is stalled: stopping at once");
+            Ok(())
+        }
         name = signals.stop() => {
             warn!("{name} again: stopping at once");
             Ok(())
