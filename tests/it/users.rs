@@ -300,3 +300,10 @@ fn the_socket_in_a_data_directory_resets_a_lost_password_also_after_a_crash() {
     cluster.node(follower).terminate();
     assert!(!socket.exists());
 }
+
+#[test]
+fn users_are_not_enabled_while_a_proxy_can_bring_plaintext_peers() {
+    let cluster = Cluster::start_with(1, &["--trusted-proxies", "127.0.0.9"]);
+    let enable = anonymous(&cluster).run(&["auth", "enable", "--new-password-file", &password_file(&cluster, "root")]);
+    assert!(enable.code != 0 && enable.text().contains("through a proxy"), "{enable:?}");
+}

@@ -62,7 +62,7 @@ pub(crate) fn start<M: StateMachine, S: Service<M>>(
     machine: M,
     service: S,
 ) -> Result<Started<M, S>, StartError> {
-    let Network { router, mut router_listener, peer_encryption, authenticates_peers } = network;
+    let Network { router, mut router_listener, peer_encryption, authenticates_peers, is_behind_proxy } = network;
     let clock = MonotonicClock::start();
     let logger = Logger::new(clock);
     let disk = FsDisk::open(&config.data_dir).map_err(StartError::from)?;
@@ -95,8 +95,10 @@ pub(crate) fn start<M: StateMachine, S: Service<M>>(
     }
     let bound = early.map_or_else(bind, Ok)?;
     server.make_inquiries();
+    server.replica_mut().record_start(clock.now(), clock.unix_origin());
     server.set_own_address(with_port(config.peer_address(), bound.peer));
-    server.set_accepts_plaintext(!authenticates_peers && !bound.peer.ip().to_canonical().is_loopback());
+    let is_exposed = is_behind_proxy || !bound.peer.ip().to_canonical().is_loopback();
+    server.set_accepts_plaintext(is_exposed && !authenticates_peers);
     let encryption = peer_encryption.map(|encryption| acceptor.offload(encryption));
     run(&config, recovered, Io { clock, logger, acceptor, bound, encryption })
 }

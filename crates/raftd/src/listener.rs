@@ -82,6 +82,7 @@ impl Listener {
         let dialing = self.tls.peers.clone().filter(|_| self.config.peer_tls >= TlsMode::Dial);
         network.peer_encryption = dialing.map(|context| Arc::new(context) as Arc<dyn Encryption>);
         network.authenticates_peers = self.config.peer_tls == TlsMode::Require;
+        network.is_behind_proxy = !self.config.trusted_proxies.is_empty();
         network.router = Some(Arc::new(self));
         Ok(network)
     }

@@ -22,6 +22,8 @@ pub struct Network {
     pub peer_encryption: Option<Arc<dyn Encryption>>,
     /// Whether the router admits only peers that have proven who they are.
     pub authenticates_peers: bool,
+    /// Whether other machines reach the node through a proxy, even if it listens on loopback.
+    pub is_behind_proxy: bool,
 }
 
 /// Decides what becomes of accepted connections. It runs on the thread that accepts them, never on the event loop.

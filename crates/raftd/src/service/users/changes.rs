@@ -119,8 +119,8 @@ fn check_level(node: &mut Node<'_>) -> Result<(), RequestError> {
 fn check_peers(node: &Node<'_>) -> Result<(), RequestError> {
     let Some(id) = node.replica.members_accepting_plaintext().first().map(|id| id.as_u64()) else { return Ok(()) };
     let message = format!(
-        "node {id} accepts peers without TLS on an address other than loopback, or has not been reached; start all \
-         members with --peer-cert-file and --peer-tls require first"
+        "node {id} accepts peers without TLS on an address other than loopback or through a proxy, or has not been \
+         reached; start all members with --peer-cert-file and --peer-tls require first"
     );
     Err(rejection(RequestErrorKind::NotReady, message))
 }
