@@ -95,7 +95,9 @@ pub use io::network::{Gate, Incoming, Network, Routed, Router};
 pub use machine::{FeatureLevels, RestoreError, Small, SmallMachine, StateMachine};
 pub use node::Node;
 pub use raft_core::{ChangeRefusal, ClusterTime, LogIndex, MemberRole, NodeId, Term};
-pub use replica::{LeaderChange, LevelBlocked, LevelBlockedReason, MemberRequest, MemberStatus, Replica, Status};
+pub use replica::{
+    IMMEDIATELY, LeaderChange, LevelBlocked, LevelBlockedReason, MemberRequest, MemberStatus, Replica, Status,
+};
 pub use service::{Access, NoClients, Replies, Service};
 
 // Only for drivers that supply their own I/O, such as the simulator, and for tools that read a stopped node's files.

@@ -63,7 +63,7 @@ pub(crate) const MAX_EFFORT_PER_ITERATION: usize = 1_000;
 /// How many bytes of a reply count as one unit of work.
 pub(crate) const REPLY_BYTES_PER_EFFORT: usize = 4 << 10;
 /// The wakeup time of work that is due now.
-pub(crate) const IMMEDIATELY: Instant = Instant(0);
+pub const IMMEDIATELY: Instant = Instant(0);
 
 /// The settings of a replica.
 #[derive(Clone, Debug)]

@@ -24,7 +24,7 @@ use kv_store::{KvStore, Revision};
 use raft_core::Instant;
 use raft_net::{Frame, FrameKind};
 use raft_node::metrics::Limit;
-use raft_node::{ConnectionId, Replies};
+use raft_node::{ConnectionId, IMMEDIATELY, Replies};
 
 use self::backlog::Backlogs;
 use self::events::{FRAME_BYTES, encode_frames, event_bytes, last_event, matches};
@@ -229,7 +229,7 @@ impl Watches {
     /// When [`Self::advance`] is due even if nothing happens.
     pub(super) fn next_wakeup(&self) -> Option<Instant> {
         if self.can_serve && !self.unsynced.is_empty() {
-            return Some(Instant(0));
+            return Some(IMMEDIATELY);
         }
         self.progress.first().map(|(due, _)| *due)
     }

@@ -9,6 +9,9 @@ use std::time::Duration;
 
 use kv_store::MAX_PRINCIPAL_BYTES;
 use raft_core::Instant;
+use raft_node::IMMEDIATELY;
+
+use crate::sender_network::network_of;
 
 /// The most passwords that wait: the work of about five seconds. Half of them may come from one address.
 pub(super) const MAX_WAITING: usize = 256;
@@ -20,9 +23,6 @@ const MAX_DELAY: Duration = Duration::from_secs(1);
 const REMEMBERED_FOR: Duration = Duration::from_secs(60);
 /// The most users and addresses with failures. Beyond it the one whose last failure is the oldest is forgotten.
 const MAX_REMEMBERED: usize = 4_096;
-
-/// Before any time that a server has.
-const IMMEDIATELY: Instant = Instant(0);
 
 /// What failures are counted for.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
