@@ -37,6 +37,7 @@ mod output;
 mod passwords;
 mod reload;
 mod root_socket;
+mod sender_network;
 pub mod server;
 pub mod service;
 mod signals;

@@ -7,6 +7,8 @@ use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep_until};
 
+use crate::sender_network::network_of;
+
 /// A quarter of a core with ECDSA.
 pub(crate) const MAX_HANDSHAKES_PER_SECOND: u32 = 1_000;
 /// How far the handshakes may be ahead of that rate.
@@ -38,7 +40,9 @@ impl Pacer {
     }
 
     fn queue(&self, from: IpAddr) -> &Mutex<()> {
-        self.queues.get(self.hasher.hash_one(from) as usize % QUEUES).expect("a remainder is below the divisor")
+        self.queues
+            .get(self.hasher.hash_one(network_of(from)) as usize % QUEUES)
+            .expect("a remainder is below the divisor")
     }
 }
 
@@ -47,6 +51,13 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
+
+    #[tokio::test]
+    async fn the_addresses_of_one_ipv6_host_share_a_queue() {
+        let pacer = Pacer::new();
+        let queue = |host| pacer.queue(IpAddr::from([0x2001, 0xdb8, 0, 1, host, 0, 0, host]));
+        assert!((1..100).all(|host| std::ptr::eq(queue(host), queue(0))));
+    }
 
     #[tokio::test(start_paused = true)]
     async fn a_flood_is_paced_and_does_not_delay_other_addresses() {

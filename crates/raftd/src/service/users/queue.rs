@@ -4,7 +4,7 @@
 //! with fewer failures go first, so guesses from elsewhere cost the real user one delay at most.
 
 use std::collections::BTreeMap;
-use std::net::{IpAddr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use kv_store::MAX_PRINCIPAL_BYTES;
@@ -40,11 +40,7 @@ pub(super) struct Claim {
 
 impl Claim {
     pub(super) fn new(user: Option<String>, address: Option<SocketAddr>) -> Self {
-        let network = address.map(|address| match address.ip().to_canonical() {
-            // One host has a whole /64.
-            IpAddr::V6(ip) => Ipv6Addr::from_bits(ip.to_bits() >> 64 << 64).into(),
-            ip @ IpAddr::V4(_) => ip,
-        });
+        let network = address.map(|address| network_of(address.ip()));
         let user = user.filter(|user| user.len() <= MAX_PRINCIPAL_BYTES);
         Self { user: user.map(Source::User), network: network.map(Source::Network) }
     }
