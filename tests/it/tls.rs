@@ -13,10 +13,13 @@ use raft_net::{
 };
 use raft_tls::{Certificates, Context, Files, Purpose};
 use raftd_local::certificates::{self, Authority};
+use raftd_tests::http::scrape;
 use raftd_tests::{Cluster, Ctl, Load, Started};
 use rcgen::{CertificateParams, ExtendedKeyUsagePurpose, SanType, date_time_ymd};
 use rustix::process::Signal;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
+
+use crate::http::until;
 
 /// Only to fail instead of hanging.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -247,12 +250,18 @@ async fn a_reload_takes_a_matching_set_and_closes_only_untrusted_connections() {
     secured.reload("server-key.pem is not the key of the first certificate");
     secured.ca.issue_changed("server", expired).unwrap();
     secured.reload("server.pem expired at");
-    let mut goes = secured.dial_as_client("former").await.expect("nothing of an invalid set is taken");
+    let mut untrusted = Vec::new();
+    for _ in 0..5 {
+        untrusted.push(secured.dial_as_client("former").await.expect("nothing of an invalid set is taken"));
+    }
 
+    // Without a signal, as in Kubernetes.
     secured.ca.issue("server").unwrap();
-    secured.reload("reloaded the certificates for clients");
+    secured.cluster.node(1).wait_for_log("reloaded the certificates for clients");
     assert!(is_served(&mut stays).await);
-    assert!(!is_served(&mut goes).await);
+    for connection in &mut untrusted {
+        assert!(!is_served(connection).await);
+    }
     assert_rejected(secured.dial_as_client("former").await, "does not trust the CA of our certificate");
 }
 
@@ -273,9 +282,12 @@ fn a_running_cluster_migrates_to_tls_under_load() {
     };
     let load = Load::start(&endpoints, PATIENCE);
     load.wait_for(1);
+    let plaintext_peers = |secured: &Secured| scrape(&secured.cluster.address(1))[r#"raftd_network_connections{protocol="peer",transport="plaintext"}"#];
+    until(|| plaintext_peers(&secured), |count| *count > 0.0);
     restart_each(&mut secured, &["--client-tls", "accept", "--peer-tls", "accept"], &load);
     restart_each(&mut secured, &["--client-tls", "accept", "--peer-tls", "dial"], &load);
     load.finish();
+    until(|| plaintext_peers(&secured), |count| *count == 0.0);
 
     secured.ctl().run(&["del", "--all"]).done();
     let mut options = Options::default();

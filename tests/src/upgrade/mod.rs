@@ -278,6 +278,13 @@ impl<'a> Trial<'a> {
         let rounds = self.load.finish(&self.cluster.ctl());
         let hash = self.cluster.common_hash();
         println!("  {rounds} rounds of the clients without a wrong answer; all states are {hash}");
+        let password = self.cluster.folder().join("password");
+        std::fs::write(&password, "of root").expect("the folder is writable");
+        self.cluster.ctl().run(&["auth", "enable", "--new-password-file", &password.to_string_lossy()]).done();
+        let old = self.cluster.ctl().run_by(&self.old.raftctl).run(&["set", "a", "1"]);
+        assert_eq!(old.json().get("maybe_applied"), Some(&Value::Bool(false)), "{old:?}");
+        assert!(old.text().contains("user"), "{old:?}");
+        println!("  with users, a client of the old release is denied with a reason");
         for id in self.cluster.ids() {
             assert_eq!(self.cluster.node(id).terminate().code(), Some(0));
         }

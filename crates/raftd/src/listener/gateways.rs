@@ -78,6 +78,13 @@ mod tests {
     use super::*;
 
     #[test]
+    fn one_core_is_left_to_the_node_if_there_are_several() {
+        let (threads, _) = Gateways::start().unwrap();
+        let cores = std::thread::available_parallelism().unwrap().get();
+        assert_eq!(threads.metrics().num_workers() + 1, cores.max(2));
+    }
+
+    #[test]
     fn the_threads_have_a_lower_priority_than_the_rest_of_the_process() {
         let before = getpriority_process(None).unwrap();
         let (threads, _) = Gateways::start().unwrap();
