@@ -10,11 +10,13 @@
 mod event;
 mod log;
 mod message;
+mod page;
 mod request;
 
 pub use event::{Event, FORMAT, Fault, Gap, Header, Kind, Role, State, from_lines, to_lines};
 pub use log::{Command, Members, Position, Run};
 pub use message::{Body, Message};
+pub use page::{content_security_policy, live_page, recording_page};
 pub use request::{Cursor, Detail, Request};
 
 /// A word of the format, such as the cause of a role change. Later versions may have more of each kind.

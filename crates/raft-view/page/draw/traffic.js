@@ -1,0 +1,158 @@
+// Messages and clients' requests on the ring. A square carries entries, a circle asks or replies, a dot is a heartbeat.
+
+/** @import {Box, Layout, Point} from '#draw/layout' */
+/** @import {Body} from '#model/format' */
+/** @import {Errand, Flight, Motion} from '#model/motion' */
+/** @import {Markup} from '#text/markup' */
+import { widthOf } from '#draw/dom';
+import { boxAround, boxesOf, onTheWay, overlap, TIMER_GAP } from '#draw/layout';
+import { pickable } from '#draw/ring';
+import { isGrant, isHeartbeat } from '#model/format';
+import { countOf } from '#model/log';
+import { clamp } from '#model/sorted';
+import { pickOf } from '#text/explanations';
+import { html } from '#text/markup';
+import { colour, shorthand } from '#text/words';
+
+/** @typedef {{markup: Markup, reach: number}} Shape `reach` is half its width */
+
+const YES = html`<path class="sign" d="M-4 0L-1 3L4 -3"/>`;
+const NO = html`<path class="sign" d="M-3 -3L3 3M3 -3L-3 3"/>`;
+const QUESTION = html`<text class="sign" y="4.5">?</text>`;
+const LABEL_HEIGHT = 17;
+
+/** @param {Motion} motion @param {Layout} layout @param {{picked: string, hasLabels: boolean}} options */
+export function drawTraffic({ flights, errands }, layout, { picked, hasLabels }) {
+  const located = flights.flatMap((flight) => locate(flight, layout) ?? []);
+  const taken = [...boxesOf(layout), ...located.map(({ place, shape }) => boxAround(place, Math.min(shape.reach, 9)))];
+  const named = new Set();
+  const messages = located.map(({ flight: { message, progress, loss }, place, shape }) => {
+    const { body, from, to } = message;
+    const pick = pickOf(message);
+    const words = loss && progress >= 1 ? 'lost' : labelOf(body);
+    // In a crowd, one label stands for its like.
+    const isNamed = (hasLabels && !(located.length > 4 && named.has(words))) || pick === picked;
+    const box = isNamed && words ? placeLabel(words, place, shape.reach, layout, taken) : undefined;
+    if (box) named.add(words);
+    return html`<g class="message ${body.term > 0 ? colour(body.term) : 'client'} ${pick === picked && 'picked'}"
+      transform="translate(${place.x} ${place.y})" ${pickable(pick, `${body.kind} from n${from} to n${to}`)}>
+      <circle class="reach" r="7"/>${shape.markup}
+      ${box && html`<text class="label" x="${box.left - place.x}" y="${box.top - place.y + 13}">${words}</text>`}</g>`;
+  });
+  // One tag for each server, or they would cover each other.
+  const latest = new Map(errands.map((errand) => [errand.event.node, errand]));
+  return html`${messages}${[...latest.values()].map((errand) => drawErrand(errand, layout))}`;
+}
+
+/** @param {Flight} flight @param {Layout} layout */
+function locate(flight, { places, radius }) {
+  const { message, progress, loss } = flight;
+  const [from, to] = [places.get(message.from), places.get(message.to)];
+  if (!from || !to) return undefined;
+  const share = Math.min(1, progress) * (loss ? 0.5 : 1);
+  const place = onTheWay(from, to, { clearance: radius + TIMER_GAP + 6, share, aside: 10 });
+  return { flight, place, shape: loss && progress >= 1 ? circle('hollow', NO) : shapeOf(message.body) };
+}
+
+/** @type {(style: string, sign: Markup) => Shape} */
+const circle = (style, sign) => ({ markup: html`<circle class="shape ${style}" r="8"/>${sign}`, reach: 8 });
+
+/** @param {string} style @param {string} text @returns {Shape} */
+export function square(style, text) {
+  const reach = Math.max(9, widthOf(text, '12px') / 2 + 4);
+  const markup = html`<rect class="shape ${style}" x="${-reach}" y="-9" width="${2 * reach}" height="18"/><text class="sign" y="4">${text}</text>`;
+  return { markup, reach };
+}
+
+/** @param {Body} body @returns {Shape} */
+function shapeOf(body) {
+  if (isHeartbeat(body))
+    return { markup: html`<circle class="shape" r="${body.kind === 'Heartbeat' ? 4 : 2}"/>`, reach: 4 };
+  switch (body.kind) {
+    case 'AppendEntries': {
+      const [count, last] = [countOf(body.entries), body.entries.at(-1)];
+      if (!last) return square('hollow', '');
+      const { markup, reach } = square('', count === 1 && last.index < 10_000 ? String(last.index) : `×${count}`);
+      return { markup: html`<g class="${colour(last.term)}">${markup}</g>`, reach };
+    }
+    case 'AppendEntriesReply':
+      return circle('hollow', body.matched === undefined ? NO : YES);
+    case 'PreVote':
+      return circle('hollow dashed', QUESTION);
+    case 'PreVoteReply':
+      return circle('hollow dashed', isGrant(body) ? YES : NO);
+    case 'RequestVoteReply':
+      return isGrant(body) ? circle('', YES) : circle('hollow', NO);
+    case 'InstallSnapshot':
+      return square('', 'snapshot');
+    case 'Forward':
+      return square('hollow', 'write');
+    default:
+      return circle('hollow', body.kind.endsWith('Reply') ? YES : QUESTION);
+  }
+}
+
+/** @param {Body} body */
+function labelOf(body) {
+  if ('cause' in body && !isGrant(body)) return body.reason;
+  switch (body.kind) {
+    case 'AppendEntriesReply':
+      return body.matched === undefined ? 'no match' : `stored to ${body.matched}`;
+    case 'PreVoteReply':
+      return 'would vote';
+    case 'RequestVoteReply':
+      return 'vote';
+    case 'Heartbeat':
+      return 'heartbeat';
+    case 'Forward':
+      return 'forwarded';
+    case 'ForwardReply':
+      return 'outcome';
+    case 'HeartbeatReply':
+    case 'InstallSnapshotReply':
+      return '';
+    default:
+      return body.kind;
+  }
+}
+
+/**
+ * Finds a free place beside a message, and takes it. A label that finds none is left out, so labels never overlap.
+ * @param {string} words
+ * @param {Point & {heading: Point}} place
+ * @param {number} reach
+ * @param {Layout} layout
+ * @param {Box[]} taken
+ */
+function placeLabel(words, { x, y, heading }, reach, layout, taken) {
+  const width = widthOf(words, 'italic 14px');
+  const isSteep = Math.abs(heading.y) > 0.35;
+  const beside = [x + reach + 6, x - reach - 6 - width].map((left) => ({ left, top: y - 9 }));
+  const across = [y + 11, y - 11 - LABEL_HEIGHT].map((top) => ({ left: x - width / 2, top }));
+  // The side that faces away from the link comes first.
+  const spots = isSteep ? beside : across;
+  if (isSteep ? heading.y > 0 : heading.x < 0) spots.reverse();
+  const box = spots
+    .map(({ left, top }) => ({ left, top, right: left + width, bottom: top + LABEL_HEIGHT }))
+    .find((one) => one.left >= 0 && one.right <= layout.width && !taken.some((other) => overlap(one, other)));
+  if (box) taken.push(box);
+  return box;
+}
+
+/** A request on its way in, or a response on its way out. No term has given it a colour. @param {Errand} errand @param {Layout} layout */
+function drawErrand({ event, progress }, { places, radius, width }) {
+  const place = places.get(event.node);
+  if (!place) return undefined;
+  const isRequest = event.type === 'request';
+  const what = isRequest ? (event.command ? shorthand(event.command) : event.kind) : event.error ? 'failed' : 'ok';
+  const { markup, reach } = square(
+    '',
+    event.count > 1 ? `${isRequest ? event.kind : what} ×${event.count}` : what.slice(0, 14),
+  );
+  const side = place.x < width / 2 - 1 ? -1 : 1;
+  const way = radius + TIMER_GAP + reach + 2 + 24 * (isRequest ? 1 - progress : progress);
+  const x = clamp(place.x + side * way, reach, width - reach);
+  // Where the edge of the figure is in the way, it comes from the side without a caption.
+  const y = place.y + (place.isAbove ? 1 : -1) * Math.min(radius + 20, Math.abs(place.x + side * way - x) * 2);
+  return html`<g class="client" transform="translate(${x} ${y})">${markup}</g>`;
+}

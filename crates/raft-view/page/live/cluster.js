@@ -1,0 +1,105 @@
+// The live cluster as the fault buttons, the write box and the stories use it: act, wait for the outcome, replay it.
+
+/** @import {Action, Control} from '#live/control' */
+/** @import {Feed} from '#live/feed' */
+/** @import {Nodes} from '#live/nodes' */
+/** @import {Event, EventOf} from '#model/format' */
+/** @import {View} from '#view' */
+import { Failure } from '#live/nodes';
+import { between } from '#model/sorted';
+
+/** How long a replay goes on after its last sentence begins, in units of the film. */
+const TAIL = 3;
+
+export class Cluster {
+  /** @param {View} view @param {Feed} feed @param {Nodes} nodes @param {Control | undefined} control */
+  constructor(view, feed, nodes, control) {
+    this.view = view;
+    this.feed = feed;
+    this.nodes = nodes;
+    this.control = control;
+  }
+
+  get history() {
+    return this.view.recording.history;
+  }
+
+  /** The latest state. */
+  get world() {
+    return this.history.world;
+  }
+
+  /** Returns the present time. A server that is killed next takes hardly any unread events with it. */
+  async now() {
+    this.view.player.goToEnd();
+    await this.feed.catchUp();
+    return this.history.end;
+  }
+
+  /**
+   * @template {Event['type']} Type
+   * @param {Type} type
+   * @param {number} from
+   */
+  eventsSince(type, from) {
+    return /** @type {EventOf<Type>[]} */ (
+      between(this.history.events, from, Infinity).filter((event) => event.type === type)
+    );
+  }
+
+  /** @param {Action} action */
+  async act(action) {
+    if (!this.control) throw new Failure('this cluster has no fault controls');
+    return this.control.send(action);
+  }
+
+  /** @param {number} id */
+  addressOf(id) {
+    const address = this.feed.sources.get(id)?.address;
+    if (address === undefined) throw new Failure(`n${id} has no known address`, 0);
+    return address;
+  }
+
+  /** Returns the failure of a write, if any. @param {number} id @param {string} key @param {string} value @param {number} timeoutMs */
+  async write(id, key, value, timeoutMs) {
+    try {
+      await this.nodes.write(this.addressOf(id), key, value, timeoutMs);
+      return undefined;
+    } catch (error) {
+      if (error instanceof Failure) return error;
+      throw error;
+    }
+  }
+
+  /**
+   * Waits until `find` returns something. Patience is counted in rounds, so it grows on a slow machine.
+   * @template Found
+   * @param {() => Found | undefined | false} find
+   * @param {number} rounds
+   */
+  async until(find, rounds) {
+    await this.feed.catchUp();
+    for (let round = 0; round < rounds && !find(); round++) await this.feed.next();
+    return find() || undefined;
+  }
+
+  /** Returns the leader, once all servers that it reaches follow it and know that its whole log is committed. */
+  settledLeader() {
+    const leader = this.world.leader();
+    if (!leader || leader.log.findLast((run) => run.index <= leader.commit)?.term !== leader.term) return undefined;
+    const followers = this.world.reachedBy(leader).map((id) => this.world.server(id));
+    // Under load the followers are always a little behind, so it is enough that they have committed in its term.
+    const isInStep = followers.every(
+      (one) => one.leader === leader.id && one.log.findLast((run) => run.index <= one.commit)?.term === leader.term,
+    );
+    return isInStep && followers.length > leader.members.voters.length / 2 ? leader : undefined;
+  }
+
+  /** Replays the sentences after a time, up to the present or up to `to`. @param {number} from */
+  replay(from, to = Infinity) {
+    const { film, moments } = this.history;
+    const told = between(moments, from, to);
+    if (told.length > 0) this.view.player.replay(told[0].t, film.timeAt(film.at(told[told.length - 1].t) + TAIL));
+    this.view.refresh();
+  }
+}

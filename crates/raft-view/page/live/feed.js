@@ -1,0 +1,146 @@
+// Keeps a recording up to date: polls every member in rounds, and goes on without those that do not respond.
+
+/** @import {Control} from '#live/control' */
+/** @import {Nodes} from '#live/nodes' */
+/** @import {Player} from '#model/player' */
+/** @import {Recording} from '#model/recording' */
+import { Source } from '#live/source';
+
+/** Between two rounds. Each poll costs a server some time. */
+const INTERVAL_MS = 220;
+/** How long a round waits for a response. */
+const PATIENCE_MS = 1_500;
+/** Some minutes of an idle cluster, or half a minute of a busy one. Beyond it, the older half is discarded. */
+const MAX_EVENTS = 100_000;
+
+/** @type {(ms: number) => Promise<void>} */
+const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+
+export class Feed {
+  /** The server that served the page. */
+  home;
+  /** By node ID. @type {Map<number, Source>} */
+  sources = new Map();
+  /** Whether polling has stopped because the reader looks at events that it would push out. */
+  isFull = false;
+  #recording;
+  #player;
+  #nodes;
+  #control;
+  /** Who waits for the next round. @type {(() => void)[]} */
+  #waiting = [];
+  #hurry = () => {};
+  #isHurried = false;
+  #isControlPending = false;
+
+  /** @param {Recording} recording @param {Player} player @param {Nodes} nodes @param {Control | undefined} control */
+  constructor(recording, player, nodes, control) {
+    this.#recording = recording;
+    this.#player = player;
+    this.#nodes = nodes;
+    this.#control = control;
+    this.home = new Source(nodes, location.host, false);
+  }
+
+  /** Polls for ever, while the page is visible. @param {() => void} onRound */
+  async run(onRound) {
+    for (;;) {
+      while (document.hidden)
+        await new Promise((resolve) => document.addEventListener('visibilitychange', resolve, { once: true }));
+      const waiting = this.#waiting.splice(0);
+      this.#isHurried = false;
+      this.isFull = !this.#makeRoom();
+      if (!this.isFull) await this.#round();
+      onRound();
+      for (const resolve of waiting) resolve();
+      if (this.#isHurried) continue;
+      await new Promise((resolve) => {
+        this.#hurry = () => resolve(undefined);
+        setTimeout(resolve, INTERVAL_MS);
+      });
+    }
+  }
+
+  /** Resolves after the next round. @returns {Promise<void>} */
+  next() {
+    return new Promise((resolve) => this.#waiting.push(resolve));
+  }
+
+  /** Starts a round now, and resolves when the recording has everything that happened before. */
+  catchUp() {
+    for (const source of this.#all()) source.retryNow();
+    this.#isHurried = true;
+    this.#hurry();
+    return this.next();
+  }
+
+  #all() {
+    return [...new Set([this.home, ...this.sources.values()])];
+  }
+
+  #makeRoom() {
+    const { events } = this.#recording.history;
+    if (events.length < MAX_EVENTS) return true;
+    const { t } = events[events.length - MAX_EVENTS / 2];
+    if (this.#player.t < t) return false;
+    this.#recording.discardUpTo(t);
+    return true;
+  }
+
+  async #round() {
+    const began = performance.now();
+    const isStopped = (/** @type {Source} */ source) =>
+      ['down', 'paused'].includes(this.#control?.processOf(source.header?.node) ?? '');
+    const polls = this.#all().map((source) => (isStopped(source) ? undefined : source.poll()));
+    await Promise.race([Promise.all([...polls, this.#pollControl()]), sleep(PATIENCE_MS)]);
+
+    const recording = this.#recording;
+    recording.add(this.#all().flatMap((source) => source.take()));
+    if (recording.origin !== undefined) recording.add(this.#control?.takeFaults(recording.origin) ?? []);
+    const responsive = this.#all().filter((source) => source.respondedAt >= began);
+    for (const source of this.#all()) {
+      if (responsive.includes(source)) source.isSilent = false;
+      // A kill or a pause explains the silence better than a gap.
+      else if (!isStopped(source)) this.#reportSilence(source);
+    }
+    const headers = responsive.flatMap(({ header }) => header ?? []);
+    // Up to the earliest response, no event of these servers is missing.
+    recording.release(Math.min(...headers.map(({ node, t }) => recording.timeOf(node, t))));
+    if (headers.length > 0) this.#followMembers(headers.flatMap(({ addresses }) => Object.entries(addresses)));
+  }
+
+  async #pollControl() {
+    const control = this.#control;
+    if (!control || this.#isControlPending) return;
+    this.#isControlPending = true;
+    await control.send({ do: 'status' }).catch(() => {
+      control.status = undefined;
+    });
+    this.#isControlPending = false;
+  }
+
+  /** @param {Source} source */
+  #reportSilence(source) {
+    if (source.isSilent || !source.header) return;
+    source.isSilent = true;
+    this.#recording.add([{ t: source.header.t, node: source.header.node, type: 'gap', reason: 'missed' }]);
+  }
+
+  /** @param {[string, string][]} members IDs and addresses */
+  #followMembers(members) {
+    const addresses = new Map(members.map(([id, address]) => [Number(id), address]));
+    const isFirst = this.sources.size === 0;
+    // The browser reaches the page's own server by the address that it used, whatever that server advertises.
+    if (this.home.header) this.sources.set(this.home.header.node, this.home);
+    for (const [id, source] of this.sources) {
+      if (source === this.home || addresses.get(id) === source.address) continue;
+      this.#reportSilence(source);
+      this.sources.delete(id);
+    }
+    for (const [id, address] of addresses) {
+      if (this.sources.has(id) || !URL.canParse(`http://${address}`)) continue;
+      this.sources.set(id, new Source(this.#nodes, address, !isFirst));
+      this.#isHurried = true;
+    }
+  }
+}

@@ -1,0 +1,81 @@
+// Requests to the servers (`docs/formats-recording.md`). User and password stay in this object, and nowhere else.
+
+import { fromLines } from '#model/format';
+
+/** A request that did not succeed. */
+export class Failure extends Error {
+  /** @param {string} message @param {number} [status] absent if there was no response @param {boolean} [maybeApplied] */
+  constructor(message, status, maybeApplied = status === undefined) {
+    super(message);
+    this.status = status;
+    this.maybeApplied = maybeApplied;
+  }
+}
+
+/**
+ * Sends JSON, and returns the text of a successful response.
+ * @param {string} url
+ * @param {object} body
+ * @param {{authorization?: string, credentials: RequestCredentials, timeoutMs: number}} options
+ */
+export async function post(url, body, { authorization, credentials, timeoutMs }) {
+  const headers = { 'Content-Type': 'application/json', ...(authorization && { Authorization: authorization }) };
+  const request = {
+    method: 'POST',
+    headers,
+    credentials,
+    body: JSON.stringify(body),
+    signal: AbortSignal.timeout(timeoutMs),
+  };
+  const noResponse = () => Promise.reject(new Failure(`no response from ${new URL(url).host}`));
+  const response = await fetch(url, request).catch(noResponse);
+  const text = await response.text().catch(noResponse);
+  if (response.ok) return text;
+  const isJson = response.headers.get('Content-Type')?.includes('json');
+  const { error, maybe_applied = false } = isJson ? JSON.parse(text) : { error: text.trim(), maybe_applied: false };
+  throw new Failure(error, response.status, maybe_applied);
+}
+
+/** A paused server accepts a request and never responds. */
+const TIMEOUT_MS = 10_000;
+
+export class Nodes {
+  /** @type {string | undefined} */
+  #authorization;
+
+  get hasLogin() {
+    return this.#authorization !== undefined;
+  }
+
+  /** @param {string} user @param {string} password */
+  logIn(user, password) {
+    const bytes = new TextEncoder().encode(`${user}:${password}`);
+    this.#authorization = `Basic ${btoa(String.fromCharCode(...bytes))}`;
+  }
+
+  /** @param {string} address @param {string | undefined} after a cursor */
+  async events(address, after) {
+    return fromLines(await this.#post(address, 'events', { detail: 'values', after }));
+  }
+
+  /** @param {string} address @param {string} key @param {string} value @param {number} timeoutMs */
+  async write(address, key, value, timeoutMs) {
+    await this.#post(address, 'write', { key, value, timeout_ms: timeoutMs });
+  }
+
+  /** Reads linearizably. @param {string} address @param {string} key @returns {Promise<string | null>} */
+  async read(address, key) {
+    return JSON.parse(await this.#post(address, 'read', { key })).value;
+  }
+
+  /** @param {string} address @param {string} call @param {object} body */
+  #post(address, call, body) {
+    // A browser shows its client certificate to another member only as credentials.
+    const options = {
+      authorization: this.#authorization,
+      credentials: /** @type {const} */ ('include'),
+      timeoutMs: TIMEOUT_MS,
+    };
+    return post(`${location.protocol}//${address}/view/${call}`, body, options);
+  }
+}

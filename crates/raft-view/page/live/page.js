@@ -1,0 +1,95 @@
+// What a live page has beyond a recording: the feed, the login, faults, writes and stories.
+
+/** @import {View} from '#view' */
+import { attributeAt, element, show } from '#draw/dom';
+import { Cluster } from '#live/cluster';
+import { Control } from '#live/control';
+import { Faults } from '#live/faults';
+import { Feed } from '#live/feed';
+import { Nodes } from '#live/nodes';
+import { save } from '#live/save';
+import { WriteBox } from '#live/write';
+import { MILLISECOND } from '#model/format';
+import { between } from '#model/sorted';
+import { Guide } from '#stories/guide';
+import { html } from '#text/markup';
+import { duration } from '#text/words';
+
+/** @param {View} view */
+export function goLive(view) {
+  const [nodes, control] = [new Nodes(), Control.of(location.hash)];
+  const feed = new Feed(view.recording, view.player, nodes, control);
+  const cluster = new Cluster(view, feed, nodes, control);
+  const [faults, writeBox, guide] = [new Faults(cluster), new WriteBox(cluster), new Guide(cluster)];
+  view.drawExtras = () => {
+    // A fault or a write from elsewhere would spoil a story.
+    faults.draw(!guide.isTelling);
+    writeBox.draw(!guide.isTelling);
+    guide.draw();
+    drawLogin(cluster);
+    show('trouble', html`${troubleOf(cluster)}`);
+  };
+
+  element('link').hidden = true;
+  element('live').hidden = false;
+  element('save').hidden = false;
+  element('save').addEventListener('click', () => save(view.recording));
+  element('source').addEventListener(
+    'click',
+    (event) => attributeAt(event, 'data-election') === '' && replayElection(cluster),
+  );
+  const login = element('login', HTMLFormElement);
+  login.addEventListener('submit', (event) => {
+    event.preventDefault();
+    const [user, password] = ['user', 'password'].map((name) => String(new FormData(login).get(name)));
+    nodes.logIn(user, password);
+    login.reset();
+    feed.catchUp();
+  });
+  // The controls of another run of the cluster have another token.
+  addEventListener('hashchange', () => location.reload());
+  feed.run(() => view.refresh());
+}
+
+/** @param {Cluster} cluster */
+function drawLogin({ feed, nodes }) {
+  const failure = [feed.home, ...feed.sources.values()].find((source) => source.failure?.status === 401)?.failure;
+  element('login').hidden = !failure;
+  show(
+    'login-prompt',
+    html`${failure && (nodes.hasLogin ? `Not signed in: ${failure.message}.` : 'This cluster has users.')}`,
+  );
+}
+
+/** Says why the page shows less than it could. @param {Cluster} cluster */
+function troubleOf({ feed, control }) {
+  if (feed.isFull) return 'Recording is suspended, to keep what you are looking at. Live resumes it.';
+  const { failure } = feed.home;
+  if (failure?.status === 401) return undefined;
+  if (failure?.status !== undefined) return `${location.host} sends no events: ${failure.message}.`;
+  const silence =
+    performance.now() - Math.max(feed.home.respondedAt, ...[...feed.sources.values()].map((one) => one.respondedAt));
+  if (
+    Number.isFinite(silence) &&
+    silence > 2_000 &&
+    !document.hidden &&
+    [...feed.sources.values()].every((one) => one.isSilent)
+  ) {
+    return `No server has responded for ${duration(Math.floor(silence / 1000) * 1000 * MILLISECOND)}. This is what was recorded until then.`;
+  }
+  if (control && !control.status && feed.sources.size > 0)
+    return 'The fault controls do not respond. Open the address that “cargo xtask cluster” printed last.';
+  return undefined;
+}
+
+/** Replays from what came just before the leader's candidacy, which is usually its cause. @param {Cluster} cluster */
+function replayElection(cluster) {
+  const leader = cluster.world.leader();
+  if (!leader?.candidacy) return;
+  const { max } = cluster.view.recording.timing;
+  const { t } = leader.candidacy;
+  const won = between(cluster.history.moments, t - 1, Infinity).find(
+    ({ mark }) => mark === `n${leader.id} leads term ${leader.term}`,
+  );
+  cluster.replay(t - 1.5 * max, (won?.t ?? t) + max);
+}

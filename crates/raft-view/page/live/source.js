@@ -1,0 +1,72 @@
+// The events of one server, read by polling.
+
+/** @import {Nodes} from '#live/nodes' */
+/** @import {Event, EventOf} from '#model/format' */
+import { Failure } from '#live/nodes';
+
+/** A server that keeps failing is asked less often. */
+const EAGER_RETRIES = 10;
+const RETRY_MS = 2_000;
+
+export class Source {
+  /** That of its last response. @type {EventOf<'header'> | undefined} */
+  header;
+  /** Why its last poll failed. @type {Failure | undefined} */
+  failure;
+  /** When it last responded, by `performance.now`. */
+  respondedAt = -Infinity;
+  /** Whether the recording has been told that its events are missing. */
+  isSilent = false;
+  #nodes;
+  #cursor;
+  /** @type {Event[]} */
+  #events = [];
+  /** @type {Promise<void> | undefined} */
+  #pending;
+  #failures = 0;
+  #retryAt = 0;
+
+  /** @param {Nodes} nodes @param {string} address @param {boolean} isNew whether to read from the start of its process */
+  constructor(nodes, address, isNew) {
+    this.#nodes = nodes;
+    this.address = address;
+    this.#cursor = isNew ? '0-0' : undefined;
+  }
+
+  /** Polls, unless a poll is pending. Resolves when it ends, or at once if that is not worth waiting for. */
+  async poll() {
+    if (this.#pending || performance.now() < this.#retryAt) return;
+    this.#pending = this.#read().finally(() => {
+      this.#pending = undefined;
+    });
+    // Only a server that has timed out is slow to fail.
+    if (this.#failures <= EAGER_RETRIES) await this.#pending;
+  }
+
+  /** Ends the wait after failures, whose cause may be gone. */
+  retryNow() {
+    [this.#failures, this.#retryAt] = [0, 0];
+  }
+
+  /** Returns the events since the last call. */
+  take() {
+    return this.#events.splice(0);
+  }
+
+  async #read() {
+    try {
+      do {
+        const events = await this.#nodes.events(this.address, this.#cursor);
+        this.header = events.find((event) => event.type === 'header');
+        this.#cursor = this.header?.cursor;
+        this.#events.push(...events);
+      } while (this.header?.more);
+      [this.failure, this.#failures, this.respondedAt] = [undefined, 0, performance.now()];
+    } catch (error) {
+      this.failure = error instanceof Failure ? error : new Failure(`invalid response from ${this.address}`);
+      // Each wrong password costs the server a hash, and may lock the user out.
+      if (this.failure.status === 401) this.#retryAt = Infinity;
+      else if (++this.#failures > EAGER_RETRIES) this.#retryAt = performance.now() + RETRY_MS;
+    }
+  }
+}

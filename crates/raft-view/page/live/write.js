@@ -1,0 +1,61 @@
+// The write box: sets a key through any server, and replays that write from the request to the last follower.
+
+/** @import {Cluster} from '#live/cluster' */
+import { element, show } from '#draw/dom';
+import { html } from '#text/markup';
+import { quoted } from '#text/words';
+
+const TIMEOUT_MS = 3_000;
+
+export class WriteBox {
+  #cluster;
+  #form = element('write', HTMLFormElement);
+  #isBusy = false;
+
+  /** @param {Cluster} cluster */
+  constructor(cluster) {
+    this.#cluster = cluster;
+    this.#form.addEventListener('submit', async (event) => {
+      event.preventDefault();
+      if (this.#isBusy) return;
+      const [key, value, node] = ['key', 'value', 'node'].map((name) => String(new FormData(this.#form).get(name)));
+      this.#isBusy = true;
+      await this.#write(Number(node), key, value);
+      this.#isBusy = false;
+    });
+  }
+
+  /** @param {boolean} isOffered */
+  draw(isOffered) {
+    const { sources } = this.#cluster.feed;
+    this.#form.hidden = !isOffered || ![...sources.values()].some(({ header }) => header?.may_write);
+    const ids = [...sources.keys()].sort((a, b) => a - b);
+    show('through', html`${ids.map((id) => html`<option value="${id}">n${id}</option>`)}`);
+  }
+
+  /** @param {number} id @param {string} key @param {string} value */
+  async #write(id, key, value) {
+    const cluster = this.#cluster;
+    Object.assign(cluster.view, { picked: '', followed: key });
+    show('remark', html`<p>Writing through n${id}…</p>`);
+    const from = await cluster.now();
+    const failure = await cluster.write(id, key, value, TIMEOUT_MS);
+    // The followers learn of the commit with the next heartbeat.
+    const written = await cluster.now();
+    await cluster.until(() => cluster.history.end > written + 2 * cluster.view.recording.timing.heartbeat, 10);
+
+    const request = cluster
+      .eventsSince('request', from)
+      .find((one) => one.node === id && (one.command?.key ?? key) === key);
+    const isTold = request && cluster.history.moments.some(({ t }) => t === request.t);
+    const outcome = failure
+      ? html`The write through n${id} failed: “${failure.message}”. ${failure.maybeApplied ? 'It may still be applied.' : 'It was not applied.'}`
+      : html`n${id} has set ${quoted(key)} to ${quoted(value)}.`;
+    show(
+      'remark',
+      html`<p>${outcome} ${!isTold && !failure && 'The cluster is too busy to follow a single write.'}</p>`,
+    );
+    if (isTold) cluster.replay(request.t - 1);
+    cluster.view.refresh();
+  }
+}

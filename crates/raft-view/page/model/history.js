@@ -1,0 +1,157 @@
+// Everything that follows from a list of events in order of time: the world at any time, the messages, the sentences
+// and the film. It only grows at its end; `Recording` builds a new one if the past changes.
+
+/** @import {Event, EventOf, Run} from '#model/format' */
+/** @import {Message} from '#model/messages' */
+/** @import {Look, Server} from '#model/world' */
+import { Film } from '#model/film';
+import { MILLISECOND } from '#model/format';
+import { runAt } from '#model/log';
+import { Messages } from '#model/messages';
+import { countUntil } from '#model/sorted';
+import { lookOf, World } from '#model/world';
+import { Narrator } from '#text/narrator';
+
+/** @typedef {{t: number, look: Look, term: number, isInterrupted: boolean}} Phase a server's state from a time on */
+/** @typedef {{t: number, node: number, run: Run, isCommitted: boolean}} Proposal entries that a leader has appended */
+
+/** So many events are applied, at most, to get the world at some time. */
+const CHECKPOINT_EVERY = 256;
+/** The first requests to all servers are answered within this time. */
+const FIRST_POLLS = 500 * MILLISECOND;
+/** The events that always get room in the film. Messages and role changes get it unless they only repeat. */
+const NOTABLE = new Set(['term', 'append', 'sync', 'commit', 'apply', 'members', 'snapshot', 'request', 'response']);
+
+export class History {
+  /** @type {Event[]} */
+  events = [];
+  /** The world after the last event. */
+  world = new World();
+  /** @type {Map<number, Phase[]>} */
+  lanes = new Map();
+  /** @type {Proposal[]} */
+  proposals = [];
+  /** @type {EventOf<'request' | 'response'>[]} */
+  clients = [];
+  film;
+  #narrator;
+  #messages = new Messages();
+  /** @type {World[]} */
+  #checkpoints = [];
+  /** @type {Proposal[]} */
+  #undecided = [];
+  /** The last message that each server has received. @type {Map<number, Message>} */
+  #causes = new Map();
+
+  /** @param {number} start */
+  constructor(start) {
+    this.film = new Film(start);
+    this.#narrator = new Narrator(start);
+  }
+
+  get start() {
+    return this.film.start;
+  }
+
+  /** The time by which the servers that are there from the start have all reported their state. */
+  get opening() {
+    const firsts = [...this.lanes.values()].map((lane) => lane.find(({ look }) => look !== 'unknown')?.t ?? Infinity);
+    return Math.max(this.start, ...firsts.filter((t) => t < this.start + FIRST_POLLS));
+  }
+
+  get end() {
+    return this.film.end;
+  }
+
+  get messages() {
+    return this.#messages.all;
+  }
+
+  get moments() {
+    return this.#narrator.moments;
+  }
+
+  /** @param {number} t */
+  worldAt(t) {
+    const count = countUntil(this.events, t);
+    if (count === this.events.length) return this.world;
+    const checkpoint = Math.floor(count / CHECKPOINT_EVERY);
+    const world = this.#checkpoints[checkpoint].copy();
+    for (const event of this.events.slice(checkpoint * CHECKPOINT_EVERY, count)) world.apply(event);
+    return world;
+  }
+
+  /** Lets time pass without events. @param {number} t */
+  extendTo(t) {
+    this.film.end = Math.max(this.film.end, t);
+  }
+
+  /** @param {Event} event not earlier than the last */
+  push(event) {
+    if (this.events.length % CHECKPOINT_EVERY === 0) this.#checkpoints.push(this.world.copy());
+    this.events.push(event);
+    this.extendTo(event.t);
+    const before = this.world.server(event.node);
+    this.world.apply(event);
+    const server = this.world.server(event.node);
+
+    this.#followMessages(event);
+    this.#followProposals(event, before, server);
+    this.#followLane(event.t, server);
+    if (event.type === 'gone') this.#followLane(event.t, this.world.server(event.peer));
+    if (event.type === 'request' || event.type === 'response') this.clients.push(event);
+
+    const moment = this.#narrator.tell(event, before, this.world);
+    if (moment) this.film.mark(moment.t);
+    if (moment || NOTABLE.has(event.type)) this.#highlight(event);
+  }
+
+  /** @param {Event} event */
+  #followMessages(event) {
+    if (event.type === 'send' && !this.#messages.send(event, this.world).isRoutine) this.#highlight(event);
+    if (event.type === 'receive') {
+      const message = this.#messages.receive(event);
+      this.#causes.set(event.node, message);
+      if (!message.isRoutine) this.#highlight(event);
+    }
+    if (event.type === 'lost') this.#messages.lose(event);
+    if (event.type === 'fault') this.#messages.forgetRoutine();
+    // A killed server takes its unread events with it.
+    const isKilled = event.type === 'fault' && event.fault === 'kill';
+    if (event.type === 'gap' || isKilled) this.#messages.overlook(event.node);
+  }
+
+  /** Gives an event room in the film, and with it the message that caused it. @param {Event} event */
+  #highlight({ t, node }) {
+    this.film.mark(t);
+    const cause = this.#causes.get(node);
+    if (cause?.received !== t) return;
+    cause.isRoutine = false;
+    this.film.mark(cause.t);
+  }
+
+  /** @param {Event} event @param {Server} before @param {Server} server */
+  #followProposals(event, before, server) {
+    if (event.type === 'append' && server.role === 'leader' && event.entries.length > 0) {
+      const proposal = { t: event.t, node: event.node, run: event.entries[0], isCommitted: false };
+      this.proposals.push(proposal);
+      this.#undecided.push(proposal);
+    }
+    if (server.commit <= before.commit) return;
+    for (const proposal of this.#undecided.filter(({ run }) => run.index <= server.commit)) {
+      const { index, term } = proposal.run;
+      proposal.isCommitted = (runAt(server, index)?.term ?? server.base.term) === term;
+    }
+    this.#undecided = this.#undecided.filter(({ run }) => run.index > server.commit);
+  }
+
+  /** @param {number} t @param {Server} server */
+  #followLane(t, server) {
+    const lane = this.lanes.get(server.id) ?? [];
+    const [last, look, { term }] = [lane.at(-1), lookOf(server), server];
+    const isInterrupted = look !== 'down' && (server.gap !== undefined || server.process === 'paused');
+    if (last?.look === look && last.term === term && last.isInterrupted === isInterrupted) return;
+    lane.push({ t, look, term, isInterrupted });
+    this.lanes.set(server.id, lane);
+  }
+}

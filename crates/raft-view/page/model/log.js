@@ -1,0 +1,51 @@
+// The end of a server's log, as runs of entries. A log is never changed in place, so checkpoints can share it.
+
+/** @import {Position, Run} from '#model/format' */
+/** @typedef {{base: Position, log: Run[]}} Log */
+
+/** More than any figure shows. */
+const DETAILED_RUNS = 24;
+const MAX_RUNS = 64;
+
+/** @type {(run: Run) => number} */
+export const endOf = (run) => run.index + run.count - 1;
+
+/** @type {(runs: Run[]) => number} */
+export const countOf = (runs) => runs.reduce((sum, run) => sum + run.count, 0);
+
+/** @param {Log} server */
+export function lastIndex({ base, log }) {
+  const last = log.at(-1);
+  return last ? endOf(last) : base.index;
+}
+
+/** Returns the run with an entry, if it is recorded. @type {(server: Log, index: number) => Run | undefined} */
+export const runAt = ({ log }, index) => log.findLast((run) => run.index <= index && index <= endOf(run));
+
+/** Returns the log with `entries` in place of all from their first index on. @type {(log: Run[], entries: Run[]) => Run[]} */
+export function appended(log, entries) {
+  const from = entries[0]?.index ?? Infinity;
+  const kept = log
+    .filter((run) => run.index < from)
+    .map((run) => (endOf(run) < from ? run : { ...run, count: from - run.index }));
+  const runs = [...kept, ...entries];
+  return runs.length > MAX_RUNS ? summarised(runs) : runs;
+}
+
+/** Keeps only the terms of older entries. @param {Run[]} runs */
+function summarised(runs) {
+  /** @type {Run[]} */
+  const terms = [];
+  for (const { index, count, term } of runs.slice(0, -DETAILED_RUNS)) {
+    const last = terms.at(-1);
+    if (last?.term === term) last.count += count;
+    else terms.push({ index, count, term });
+  }
+  return [...terms.slice(-DETAILED_RUNS), ...runs.slice(-DETAILED_RUNS)];
+}
+
+/** Returns the log without the entries up to `index`. @type {(log: Run[], index: number) => Run[]} */
+export const compacted = (log, index) =>
+  log
+    .filter((run) => endOf(run) > index)
+    .map((run) => (run.index > index ? run : { ...run, index: index + 1, count: endOf(run) - index }));

@@ -1,0 +1,96 @@
+// What is moving at one time: messages on their way, clients' requests, and election timers.
+
+/** @import {EventOf} from '#model/format' */
+/** @import {Message} from '#model/messages' */
+/** @import {Recording} from '#model/recording' */
+/** @import {Server, World} from '#model/world' */
+import { QUIET } from '#model/film';
+import { direction, isHeartbeat, SECOND } from '#model/format';
+import { lossOf } from '#model/messages';
+import { between, countUntil } from '#model/sorted';
+import { lookOf } from '#model/world';
+
+/** @typedef {{message: Message, progress: number, loss?: string}} Flight past a progress of 1, it shows its loss */
+/** @typedef {{event: EventOf<'request' | 'response'>, progress: number}} Errand */
+/** @typedef {{flights: Flight[], errands: Errand[], timers: Map<number, number>}} Motion */
+
+/** How long in the film something moves whose duration is not recorded. */
+export const UNTIMED = 1.6;
+/** The progress up to which a lost message stays in sight. */
+const LINGER = 1.6;
+/** More messages than these would be a blur. */
+const MAX_FLIGHTS = 32;
+/** So many of the latest messages may still be on their way. */
+const CANDIDATES = 400;
+
+/** @type {(server: Server) => boolean} */
+const hasTimer = (server) => !['leader', 'down', 'unknown'].includes(lookOf(server));
+
+/** @param {Recording} recording @param {World} world at `t` @param {number} t @param {boolean} isPlaying @returns {Motion} */
+export function motionAt({ history, timing }, world, t, isPlaying) {
+  const { film, messages } = history;
+  const [x, [from, to]] = [film.at(t), film.stretchAt(t)];
+  const count = countUntil(messages, t);
+  const flights = messages.slice(Math.max(0, count - CANDIDATES), count).flatMap((message) => {
+    const { received, isRoutine } = message;
+    // While quiet time rushes past, single heartbeats would only flicker.
+    if (isRoutine && (received === undefined || (isPlaying && to.t - from.t > QUIET))) return [];
+    if (received !== undefined && received <= t) return [];
+    const [start, loss] = [film.at(message.t), lossOf(message, history.end)];
+    const progress = (x - start) / (received === undefined ? UNTIMED : film.at(received) - start);
+    return progress < (loss ? LINGER : 1) ? [{ message, progress, loss }] : [];
+  });
+
+  const clients = between(history.clients, film.timeAt(x - UNTIMED), t).slice(-world.servers.size);
+  const errands = clients.map((event) => ({ event, progress: (x - film.at(event.t)) / UNTIMED }));
+
+  const isRushing = isPlaying && to.t - from.t > 2 * timing.max;
+  const timers = new Map();
+  for (const server of world.shown().filter(hasTimer)) {
+    if (!server.timer) continue;
+    const elapsed = (server.process === 'paused' ? (server.pausedAt ?? t) : t) - server.timer.t;
+    const isBlurred = isRushing && server.process === 'running';
+    timers.set(server.id, (isBlurred ? (timing.min + timing.max) / 2 : server.timer.us - elapsed) / timing.max);
+  }
+  return { flights: flights.slice(-MAX_FLIGHTS), errands, timers };
+}
+
+/**
+ * The present is too fast to watch. Like a stroboscope, this takes the latest message on each link and shows it slowly:
+ * first the requests, then the replies.
+ */
+export class Stroboscope {
+  #cycle = -1;
+  /** @type {Message[]} */
+  #sample = [];
+  /** The election timeouts before and after the sample's requests arrive. @type {Map<number, number>[]} */
+  #timeouts = [new Map(), new Map()];
+
+  /** @param {Recording} recording @param {number} cycles grows by one for each sample @returns {Motion} */
+  motion({ history, timing }, cycles) {
+    const { world, end } = history;
+    const followers = world.shown().filter(hasTimer);
+    if (Math.floor(cycles) !== this.#cycle) {
+      this.#cycle = Math.floor(cycles);
+      const recent = between(history.messages, end - SECOND / 3, end);
+      const complete = recent.filter((one) => one.received !== undefined || one.obstacle);
+      // Under load, entries say more than the heartbeats between them.
+      const ranked = [...complete, ...complete.filter((one) => !isHeartbeat(one.body) && world.leader())];
+      this.#sample = [...new Map(ranked.map((one) => [direction(one.from, one.to), one])).values()];
+      const timeouts = followers.map((one) => /** @type {const} */ ([one.id, one.timer?.us ?? timing.min]));
+      this.#timeouts = [this.#timeouts[1], new Map(timeouts)];
+    }
+    const phase = (cycles % 1) * 2.4;
+    const flights = this.#sample.flatMap((message) => {
+      const [progress, loss] = [phase - (message.body.kind.endsWith('Reply') ? 1 : 0), lossOf(message, end)];
+      return progress >= 0 && progress < (loss ? LINGER : 1) ? [{ message, progress, loss }] : [];
+    });
+    const elapsed = (((phase + 1.4) % 2.4) / 2.4) * timing.heartbeat;
+    const timers = followers.map(({ id, process, timer, pausedAt = end }) => {
+      const sampled = this.#timeouts[phase < 1 ? 0 : 1].get(id) ?? timing.min;
+      const left = process === 'paused' ? (timer ? timer.t + timer.us - pausedAt : 0) : sampled - elapsed;
+      return /** @type {const} */ ([id, left / timing.max]);
+    });
+    return { flights, errands: [], timers: new Map(timers) };
+  }
+}

@@ -1,0 +1,130 @@
+// The playhead: where it is in a recording, and how it moves. It has no clock; the page tells it how much time passed.
+
+/** @import {Recording} from '#model/recording' */
+import { SECOND } from '#model/format';
+import { clamp, countUntil } from '#model/sorted';
+
+/** By how much real time is slowed down. 0 is the reading pace: each sentence stays as long as it takes to read. */
+export const SLOWDOWNS = [0, 1000, 300, 100, 30, 10];
+
+/** The fastest reading pace, in units of the film a second. A message then takes most of a second. */
+const MAX_PACE = 2.2;
+const SECONDS_PER_CHARACTER = 0.04;
+/** At a fixed speed, no stretch without a notable event takes more seconds than this. */
+const LONGEST_STRETCH = 2;
+/** With reduced motion, the playhead jumps to the next sentence after so many seconds. */
+const SECONDS_PER_JUMP = 5;
+/** A step stops this far into a sentence's film, where its messages have left their sender. */
+const LEAD_IN = 0.7;
+
+export class Player {
+  /** @type {'live' | 'playing' | 'paused'} */
+  mode;
+  slowdown = 0;
+  /** Whether to jump from sentence to sentence instead of moving. */
+  jumps = false;
+  #t = 0;
+  /** Where playing ends. */
+  #until = Infinity;
+  #sinceJump = 0;
+  #recording;
+  #isLive;
+
+  /** @param {Recording} recording @param {boolean} isLive whether the recording grows */
+  constructor(recording, isLive) {
+    this.#recording = recording;
+    this.#isLive = isLive;
+    this.mode = isLive ? 'live' : 'paused';
+    this.#t = recording.history.opening;
+  }
+
+  get t() {
+    const { start, end } = this.#recording.history;
+    return this.mode === 'live' ? end : clamp(this.#t, start, end);
+  }
+
+  /** The sentence at the playhead; none before the first. */
+  get moment() {
+    const { moments } = this.#recording.history;
+    return moments[countUntil(moments, this.t) - 1];
+  }
+
+  /** Pauses at a time. @param {number} t */
+  seek(t) {
+    [this.mode, this.#t] = ['paused', t];
+  }
+
+  /** Goes to the present, or to the end of a recording that is complete. */
+  goToEnd() {
+    if (this.#isLive) this.mode = 'live';
+    else this.seek(this.#recording.history.end);
+  }
+
+  /** Plays a stretch, and then goes to the end. @param {number} from @param {number} until */
+  replay(from, until) {
+    [this.mode, this.#t, this.#until, this.#sinceJump] = ['playing', from, until, 0];
+  }
+
+  toggle() {
+    const { opening, end } = this.#recording.history;
+    if (this.mode !== 'paused') this.seek(this.t);
+    else if (this.t < end) this.replay(this.t, this.t < this.#until ? this.#until : Infinity);
+    else if (this.#isLive) this.goToEnd();
+    else this.replay(opening, Infinity);
+  }
+
+  /** Pauses at the next or the previous sentence. @param {1 | -1} direction */
+  step(direction) {
+    const { moments, opening } = this.#recording.history;
+    const [t, current] = [this.t, countUntil(moments, this.t) - 1];
+    const near = [current - 1, current, current + 1].filter((i) => i in moments).map((i) => this.#stopAt(i));
+    const stop = direction > 0 ? near.find((one) => one > t) : near.findLast((one) => one < t);
+    if (stop !== undefined || direction < 0) this.seek(stop ?? opening);
+    else this.goToEnd();
+  }
+
+  /** @param {number} index of a moment */
+  #stopAt(index) {
+    const { moments, film } = this.#recording.history;
+    const [from, to] = [film.at(moments[index].t), film.at(moments[index + 1]?.t ?? film.end)];
+    return Math.max(moments[index].t, film.timeAt(Math.min(from + LEAD_IN, (from + to) / 2)));
+  }
+
+  /** Moves the playhead, if it is playing. @param {number} seconds since the last call */
+  advance(seconds) {
+    if (this.mode !== 'playing') return;
+    if (this.jumps) this.#jump(seconds);
+    else this.#t = this.slowdown ? this.#afterSlowedTime(seconds) : this.#afterReading(seconds);
+    const { film } = this.#recording.history;
+    // The film of a live recording keeps growing by a little, so its very end is never reached.
+    if (this.mode === 'playing' && film.at(this.#t) >= film.at(this.#until) - 0.01) this.goToEnd();
+  }
+
+  /** @param {number} seconds */
+  #jump(seconds) {
+    this.#sinceJump += seconds;
+    if (this.#sinceJump < SECONDS_PER_JUMP) return;
+    const { moments, end } = this.#recording.history;
+    const next = countUntil(moments, this.t);
+    [this.#t, this.#sinceJump] = [next in moments ? this.#stopAt(next) : end, 0];
+  }
+
+  /** @param {number} seconds */
+  #afterSlowedTime(seconds) {
+    const [from, to] = this.#recording.history.film.stretchAt(this.t);
+    const rushed = Math.min(to.t, this.t + (seconds * (to.t - from.t)) / LONGEST_STRETCH);
+    return Math.max(rushed, this.t + (seconds * SECOND) / this.slowdown);
+  }
+
+  /** @param {number} seconds */
+  #afterReading(seconds) {
+    const { moments, film, opening } = this.#recording.history;
+    const next = countUntil(moments, this.t);
+    const moment = moments[next - 1];
+    const [from, to] = [moment?.t ?? opening, Math.min(moments[next]?.t ?? film.end, this.#until)];
+    const characters = moment?.text.source.replace(/<[^>]*>|\s+(?=\s)/g, '').length ?? 80;
+    const pace = Math.min(MAX_PACE, (film.at(to) - film.at(from)) / (1 + characters * SECONDS_PER_CHARACTER));
+    // It stops at each sentence, so that a slow frame skips none.
+    return Math.min(Math.max(to, this.t), film.timeAt(film.at(this.t) + seconds * Math.max(pace, 0.05)));
+  }
+}

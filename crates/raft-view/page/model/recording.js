@@ -1,0 +1,103 @@
+// Merges the events of all servers into one history, on one clock, within a bounded memory.
+
+/** @import {Event, EventOf} from '#model/format' */
+import { Clocks } from '#model/clocks';
+import { MILLISECOND } from '#model/format';
+import { History } from '#model/history';
+import { countUntil } from '#model/sorted';
+
+/** @type {(a: Event, b: Event) => number} */
+const byTime = (a, b) => a.t - b.t;
+
+export class Recording {
+  /** Its times count from `origin`, which leaves a number room for fractions of a microsecond. */
+  history = new History(0);
+  /** @type {number | undefined} */
+  origin;
+  /** The latest header of each server. @type {Map<number, EventOf<'header'>>} */
+  headers = new Map();
+  #clocks = new Clocks();
+  /** Events that wait for the earlier ones of other servers. @type {Event[]} */
+  #held = [];
+  /** The time of each server's last event, by its own clock. @type {Map<number, number>} */
+  #latest = new Map();
+
+  /** Creates a recording that is complete. @param {Event[]} events */
+  static of(events) {
+    const recording = new Recording();
+    recording.add(events);
+    recording.release(Infinity);
+    return recording;
+  }
+
+  /** The servers' timer settings, or the defaults if no header names them. */
+  get timing() {
+    const [header] = this.headers.values();
+    const [min, max] = header?.election_ms ?? [150, 300];
+    return { heartbeat: (header?.heartbeat_ms ?? 30) * MILLISECOND, min: min * MILLISECOND, max: max * MILLISECOND };
+  }
+
+  /** Converts a time of a server's clock. @param {number} node @param {number} t */
+  timeOf(node, t) {
+    return t - (this.origin ?? t) + this.#clocks.shiftOf(node);
+  }
+
+  /** Adds events, which the history gets with `release`. @param {Event[]} events those of each server in order */
+  add(events) {
+    for (const event of events.toSorted(byTime)) {
+      this.origin ??= event.t;
+      this.#clocks.observe(event);
+      if (event.type === 'header') this.headers.set(event.node, event);
+      else this.#hold(event);
+    }
+    const steps = this.#clocks.adjust();
+    if (steps.size === 0) return;
+    const shift = (/** @type {Event} */ event) => ({ ...event, t: event.t + (steps.get(event.node) ?? 0) });
+    this.#held = this.#held.map(shift);
+    this.#rebuild(this.history.events.map(shift));
+  }
+
+  /** @param {Event} event */
+  #hold(event) {
+    // A server learns only afterwards that a reader has missed events.
+    const isMissed = event.type === 'gap' && event.reason === 'missed';
+    const t = (isMissed ? this.#latest.get(event.node) : undefined) ?? event.t;
+    this.#latest.set(event.node, t);
+    this.#held.push({ ...event, t: this.timeOf(event.node, t) });
+  }
+
+  /** Passes the events up to a time to the history. @param {number} until */
+  release(until) {
+    this.#held.sort(byTime);
+    const due = this.#held.splice(0, countUntil(this.#held, until));
+    const last = this.history.events.at(-1)?.t ?? Infinity;
+    // Events are late only if a server has not responded for a while, so the cost of starting over is rare.
+    if (due.length > 0 && due[0].t < last) this.#rebuild(this.history.events.concat(due));
+    else for (const event of due) this.history.push(event);
+    if (Number.isFinite(until)) this.history.extendTo(until);
+  }
+
+  /** Replaces the events up to a time with the state that they add up to. @param {number} t */
+  discardUpTo(t) {
+    const { events } = this.history;
+    this.#rebuild(
+      this.history
+        .worldAt(t)
+        .toEvents(t)
+        .concat(events.slice(countUntil(events, t))),
+    );
+  }
+
+  /** Returns the history as the events of a file. @returns {Event[]} */
+  toEvents() {
+    const headers = [...this.headers.values()].map((header) => ({ ...header, t: this.history.start }));
+    return [...headers, ...this.history.events].map((event) => ({ ...event, t: event.t + (this.origin ?? 0) }));
+  }
+
+  /** @param {Event[]} events */
+  #rebuild(events) {
+    events.sort(byTime);
+    this.history = new History(events[0]?.t ?? 0);
+    for (const event of events) this.history.push(event);
+  }
+}

@@ -1,0 +1,241 @@
+// The state of a cluster at one time, and how an event changes it.
+
+/** @import {Event, EventOf, Members, Position, Role, Run} from '#model/format' */
+import { direction, isGrant } from '#model/format';
+import { appended, compacted } from '#model/log';
+
+/**
+ * A server is replaced, never changed, so that copies of a world can share it.
+ * @typedef {object} Server
+ * @property {number} id
+ * @property {number} [incarnation] absent until its first state
+ * @property {'running' | 'paused' | 'killed' | 'exited'} process `exited` is only what a peer has concluded
+ * @property {number} [pausedAt]
+ * @property {string} [gap] why its events are missing at present
+ * @property {Role} role
+ * @property {string} [reason] of its last role change
+ * @property {{t: number, reason: string}} [candidacy] when and why it last ceased to be a follower
+ * @property {number} term
+ * @property {number} [vote]
+ * @property {number} [leader]
+ * @property {number[]} grants who has granted it a vote in the current round
+ * @property {{t: number, us: number}} [timer]
+ * @property {Position} base
+ * @property {Run[]} log
+ * @property {number} [pendingWrite] the number of its last write, until that is durable
+ * @property {number} synced
+ * @property {number} commit
+ * @property {number} applied
+ * @property {Members} members
+ */
+
+/** @typedef {Role | 'down' | 'unknown'} Look */
+
+/** @type {(id: number) => Server} */
+const unknownServer = (id) => ({
+  id,
+  process: 'running',
+  gap: 'missed',
+  role: 'follower',
+  term: 0,
+  grants: [],
+  base: { index: 0, term: 0 },
+  log: [],
+  synced: 0,
+  commit: 0,
+  applied: 0,
+  members: { voters: [], learners: [] },
+});
+
+/** @type {(server: Server) => boolean} */
+export const isDown = (server) => server.process === 'killed' || server.process === 'exited';
+
+/** Returns how a server is drawn. Under load its role stays known: elections are always recorded. @type {(server: Server) => Look} */
+export function lookOf(server) {
+  if (isDown(server)) return 'down';
+  return server.gap === 'missed' && server.process !== 'paused' ? 'unknown' : server.role;
+}
+
+/** @type {(members: Members) => number[]} */
+export const votersOf = (members) => [...new Set([...(members.old_voters ?? []), ...members.voters])];
+
+/** @type {(members: Members) => number[]} */
+export const idsOf = (members) => [...votersOf(members), ...members.learners];
+
+/** @type {(voters: number[]) => number} */
+export const majorityOf = (voters) => Math.floor(voters.length / 2) + 1;
+
+export class World {
+  /** @type {Map<number, Server>} */
+  servers = new Map();
+  /** The directions that are cut. @type {Set<string>} */
+  cuts = new Set();
+  /** The milliseconds by which a direction is delayed. @type {Map<string, number>} */
+  delays = new Map();
+
+  copy() {
+    const [servers, cuts, delays] = [new Map(this.servers), new Set(this.cuts), new Map(this.delays)];
+    return Object.assign(new World(), { servers, cuts, delays });
+  }
+
+  /** @param {number} id */
+  server(id) {
+    return this.servers.get(id) ?? unknownServer(id);
+  }
+
+  /** @param {number} from @param {number} to */
+  isCut(from, to) {
+    return this.cuts.has(direction(from, to));
+  }
+
+  /** Returns the running leader of the latest term. */
+  leader() {
+    const leaders = [...this.servers.values()].filter((one) => lookOf(one) === 'leader' && one.process === 'running');
+    return leaders.sort((a, b) => a.term - b.term).at(-1);
+  }
+
+  /** Returns the configuration of the leader, or else of the server that has committed most. */
+  members() {
+    const best = this.leader() ?? [...this.servers.values()].sort((a, b) => a.commit - b.commit).at(-1);
+    return (best ?? unknownServer(0)).members;
+  }
+
+  /** Returns the members, and other servers while they are recorded, by ID. */
+  shown() {
+    const recorded = [...this.servers.values()].filter((one) => !isDown(one) && one.gap !== 'missed');
+    const ids = new Set([...idsOf(this.members()), ...recorded.map((one) => one.id)]);
+    return [...ids].sort((a, b) => a - b).map((id) => this.server(id));
+  }
+
+  /** Returns the voters that a server can exchange messages with, itself included. @param {Server} server */
+  reachedBy({ id, members }) {
+    const isLinked = (/** @type {number} */ peer) => !this.isCut(id, peer) && !this.isCut(peer, id);
+    return votersOf(members).filter((peer) => this.server(peer).process === 'running' && isLinked(peer));
+  }
+
+  /** The only place that changes a world. @param {Event} event */
+  apply(event) {
+    const server = this.server(event.node);
+    if (event.type === 'fault') return this.#applyFault(server, event);
+    // Any event of its own shows that a server runs and is recorded.
+    if (server.process === 'exited') this.#change(server.id, { process: 'running' });
+    if (server.gap && server.incarnation !== undefined) this.#change(server.id, { gap: undefined });
+    if (event.type === 'gone' && this.server(event.peer).process !== 'killed') {
+      this.#change(event.peer, { process: 'exited' });
+    }
+    const changes = changesBy(event, server);
+    if (changes) this.#change(server.id, changes);
+  }
+
+  /** @param {Server} server @param {EventOf<'fault'>} event */
+  #applyFault(server, { t, node, fault, peer = 0, ms }) {
+    const link = direction(node, peer);
+    if (fault === 'kill') this.#change(node, { process: 'killed' });
+    // It stays down until its first event.
+    if (fault === 'restart' && isDown(server)) this.#change(node, { process: 'exited' });
+    if (fault === 'pause') this.#change(node, { process: 'paused', pausedAt: t });
+    if (fault === 'resume' && server.process === 'paused') this.#change(node, { process: 'running' });
+    if (fault === 'cut') this.cuts.add(link);
+    if (fault === 'heal') this.cuts.delete(link);
+    if (fault === 'heal' || fault === 'delay') this.delays.delete(link);
+    if (fault === 'delay' && ms) this.delays.set(link, ms);
+  }
+
+  /** @param {number} id @param {Partial<Server>} changes */
+  #change(id, changes) {
+    this.servers.set(id, { ...this.server(id), ...changes });
+  }
+
+  /** Returns events from which this world is built again. @param {number} t @returns {Event[]} */
+  toEvents(t) {
+    /** @type {Event[]} */
+    const events = [];
+    for (const server of this.servers.values()) {
+      const { id: node, incarnation, role, term, vote, leader, base, log, synced, commit, applied, members } = server;
+      const state = { role, term, vote, leader, base, log, synced, commit, applied, members };
+      if (incarnation !== undefined) events.push({ t, node, type: 'state', incarnation, ...state });
+      if (server.gap) events.push({ t, node, type: 'gap', reason: server.gap });
+      if (isDown(server)) events.push({ t, node, type: 'fault', fault: 'kill' });
+      if (server.process === 'exited') events.push({ t, node, type: 'fault', fault: 'restart' });
+      if (server.process === 'paused') events.push({ t, node, type: 'fault', fault: 'pause' });
+    }
+    for (const link of new Set([...this.cuts, ...this.delays.keys()])) {
+      const [node, peer] = link.split('>').map(Number);
+      if (this.cuts.has(link)) events.push({ t, node, type: 'fault', fault: 'cut', peer });
+      if (this.delays.has(link))
+        events.push({ t, node, type: 'fault', fault: 'delay', peer, ms: this.delays.get(link) });
+    }
+    return events;
+  }
+}
+
+/** @param {Event} event @param {Server} server @returns {Partial<Server> | undefined} */
+function changesBy(event, server) {
+  switch (event.type) {
+    case 'state':
+      return changesByState(event, server);
+    case 'gap':
+      return { gap: event.reason, timer: undefined, pendingWrite: undefined };
+    case 'role':
+      return changesByRole(event, server);
+    case 'term':
+      return { term: event.term, vote: event.vote };
+    case 'leader':
+      return { leader: event.leader };
+    case 'timer':
+      return { timer: { t: event.t, us: event.us } };
+    case 'append': {
+      const synced = Math.min(server.synced, (event.entries[0]?.index ?? Infinity) - 1);
+      return { log: appended(server.log, event.entries), synced };
+    }
+    case 'write':
+      return { pendingWrite: event.number };
+    case 'sync': {
+      const isPending = (server.pendingWrite ?? 0) > event.number;
+      return { synced: event.index, pendingWrite: isPending ? server.pendingWrite : undefined };
+    }
+    case 'commit':
+      return { commit: event.index };
+    case 'apply':
+      return { applied: event.index };
+    case 'members':
+      return { members: event.members };
+    case 'snapshot':
+      return { base: event.base, log: compacted(server.log, event.base.index) };
+    case 'receive':
+      return changesByVote(event, server);
+    default:
+      return undefined;
+  }
+}
+
+/** @param {EventOf<'state'>} event @param {Server} server @returns {Partial<Server>} */
+function changesByState(event, server) {
+  const { incarnation, role, term, vote, leader, base, log, synced, commit, applied, members } = event;
+  const state = { incarnation, role, term, vote, leader, base, log, synced, commit, applied, members, gap: undefined };
+  const isRestarted = incarnation !== server.incarnation;
+  if (!isRestarted && term === server.term && role === server.role) return state;
+  const unknown = { reason: undefined, candidacy: undefined, timer: undefined, pendingWrite: undefined };
+  return { ...state, ...unknown, grants: [server.id], process: isRestarted ? 'running' : server.process };
+}
+
+/** @param {EventOf<'role'>} event @param {Server} server @returns {Partial<Server>} */
+function changesByRole({ t, from, role, term, reason }, server) {
+  return {
+    role,
+    term,
+    reason,
+    vote: term === server.term ? server.vote : undefined,
+    candidacy: from === 'follower' && role !== 'follower' ? { t, reason } : server.candidacy,
+    grants: role === 'leader' ? server.grants : [server.id],
+    timer: role === 'leader' ? undefined : server.timer,
+  };
+}
+
+/** @param {EventOf<'receive'>} event @param {Server} server @returns {Partial<Server> | undefined} */
+function changesByVote({ peer, message }, { role, term, grants }) {
+  const counts =
+    (message.kind === 'PreVoteReply' && role === 'pre-candidate') ||
+    (message.kind === 'RequestVoteReply' && role === 'candidate' && message.term === term);
+  return counts && isGrant(message) && !grants.includes(peer) ? { grants: [...grants, peer] } : undefined;
+}

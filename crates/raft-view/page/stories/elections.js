@@ -1,0 +1,86 @@
+// Two stories: an election, and one in which the votes are split.
+
+/** @import {Cluster} from '#live/cluster' */
+/** @import {Stage} from '#stories/stage' */
+import { linksBetween } from '#live/control';
+import { MILLISECOND } from '#model/format';
+import { majorityOf } from '#model/world';
+import { html, listed } from '#text/markup';
+import { duration } from '#text/words';
+
+/** @param {Stage} stage */
+export async function election(stage) {
+  const { cluster } = stage;
+  const { voters } = cluster.world.members();
+  await stage.ask(
+    html`Only the leader appends to the log. If it dies, the others elect a new one in a new <em>term</em>: a candidate needs
+      the votes of a majority, ${majorityOf(voters)} of ${voters.length}. Kill the leader’s process, and watch.`,
+    'Kill the leader',
+  );
+  const old = await stage.restore();
+  const from = await cluster.now();
+  await stage.act({ do: 'kill', id: old.id });
+  const leader = await stage.leader(({ id, term }) => term > old.term && id !== old.id);
+  const killed = await stage.expect('the kill', () => cluster.eventsSince('fault', from).at(0));
+  const won = cluster.eventsSince('role', from).findLast(({ role }) => role === 'leader');
+  cluster.replay(killed.t - 1);
+  await stage.ask(
+    html`${stage.chip(leader.id)} won term ${leader.term}${won && `, ${duration(won.t - killed.t)} after the kill`}. Below
+      is what the servers recorded, in slow motion. When you have seen it, restart ${stage.chip(old.id)}. Will it lead again?`,
+    `Restart n${old.id}`,
+  );
+  const back = await cluster.now();
+  const last = await stage.restore();
+  cluster.replay(back);
+  return html`${stage.chip(old.id)} came back in term ${old.term}, learned of a later one, and fetched the entries that it
+    had missed. ${last.id !== old.id && 'It follows: nobody deposes a working leader.'} All servers agree on term ${last.term}.`;
+}
+
+/** @param {Stage} stage */
+export async function splitVote(stage) {
+  const { cluster } = stage;
+  // Followers of a dead leader start within half the minimum timeout of each other. Two become candidates if they start
+  // within one delay, and a round trip must stay well below the timeout.
+  const ms = Math.round((0.36 * cluster.view.recording.timing.min) / MILLISECOND);
+  await stage.ask(
+    html`Each server has one vote in a term, and a candidate votes for itself. If several start at once, none may get a
+      majority. On a fast network that is rare, so this delays the followers’ messages by ${ms} ms, and then kills the leader.`,
+    'Delay and kill',
+  );
+  const { split, old, from } = await stage.attempt('one candidate was far enough ahead to win', async (old, from) => {
+    const followers = old.members.voters.filter((id) => id !== old.id);
+    const links = followers.flatMap((id, i) => linksBetween([id], followers.slice(i + 1)));
+    await stage.act({ do: 'delay', ms, links });
+    await stage.act({ do: 'kill', id: old.id });
+    const hasEnded = () =>
+      cluster
+        .eventsSince('role', from)
+        .some((one) => one.role === 'leader' || (one.from === 'candidate' && one.cause === 'no_outcome'));
+    // On a slow machine the delay can make every pre-vote time out, so this does not wait for long.
+    await cluster.until(hasEnded, 12);
+    await stage.act({ do: 'heal' });
+    await stage.leader(({ id }) => id !== old.id);
+    const split = splitSince(cluster, from);
+    return split && { split, old, from };
+  });
+  const leader = await stage.leader();
+  cluster.replay(from);
+  await stage.ask(
+    html`${listed(split.candidates.map((id) => stage.chip(id)))} were all candidates in term ${split.term}, and nobody won it.
+      Each then waited for a <em>random</em> time, so one got ahead: ${stage.chip(leader.id)} leads term ${leader.term}. Below
+      is the replay.`,
+    `Restart n${old.id}`,
+  );
+  await stage.restore();
+  return html`Term ${split.term} never had a leader, so no log has an entry of it. A split vote costs time, but never
+    safety: two candidates cannot both get a majority.`;
+}
+
+/** Finds a term with several candidates and no winner. @param {Cluster} cluster @param {number} from */
+function splitSince(cluster, from) {
+  const changes = cluster.eventsSince('role', from);
+  const whoWas = (/** @type {string} */ role, /** @type {number} */ term) =>
+    changes.filter((one) => one.role === role && one.term === term).map(({ node }) => node);
+  const terms = changes.map(({ term }) => ({ term, candidates: whoWas('candidate', term).sort((a, b) => a - b) }));
+  return terms.find(({ term, candidates }) => candidates.length > 1 && whoWas('leader', term).length === 0);
+}

@@ -1,0 +1,127 @@
+// Two stories about a network partition: the minority refuses writes, and its log is repaired afterwards.
+
+/** @import {Server} from '#model/world' */
+/** @import {Stage} from '#stories/stage' */
+import { linksBetween } from '#live/control';
+import { lastIndex, runAt } from '#model/log';
+import { majorityOf } from '#model/world';
+import { html, listed } from '#text/markup';
+import { quoted, tile } from '#text/words';
+
+/** The only key that the stories write. */
+const KEY = 'story';
+/** How long a write without a majority waits. */
+const FUTILE_MS = 1_000;
+
+/** Returns the largest minority with the leader in it. @param {Server} leader */
+function minorityWith({ id, members: { voters } }) {
+  return [id, ...voters.filter((other) => other !== id)].slice(0, voters.length - majorityOf(voters));
+}
+
+/** @param {Stage} stage */
+export async function minority(stage) {
+  const { cluster } = stage;
+  const { voters } = cluster.world.members();
+  const needed = `${majorityOf(voters)} of ${voters.length}`;
+  await stage.ask(
+    html`A write counts only once a <em>majority</em> has it on disk: ${needed} servers. Any two majorities share a server,
+      so every later leader finds it. This sets ${quoted(KEY)} to ${quoted('A')}, and then splits the network, with the
+      leader on the smaller side.`,
+    'Split the network',
+  );
+  await stage.write((await stage.restore()).id, KEY, 'A');
+  const old = await stage.restore();
+  const few = minorityWith(old);
+  const cut = await cluster.now();
+  await stage.act({ do: 'cut', links: linksBetween(few, voters) });
+  const leader = await stage.leader(({ id }) => !few.includes(id) && cluster.world.server(old.id).role !== 'leader');
+  cluster.replay(cut);
+  await stage.ask(
+    html`The larger side elected ${stage.chip(leader.id)}, and ${stage.chip(old.id)} stepped down; the replay is below.
+      ${stage.chip(old.id)} still runs, and clients still reach it. What if one asks it to set ${quoted(KEY)} to ${quoted('B')}?`,
+    `Write B through n${old.id}`,
+  );
+
+  const asked = await cluster.now();
+  const failure = await cluster.write(old.id, KEY, 'B', FUTILE_MS);
+  if (!failure) throw new Error(`n${old.id} accepted the write; the links were healed from elsewhere`);
+  await cluster.now();
+  cluster.replay(asked);
+  await stage.ask(
+    html`It refused. ${stage.chip(old.id)} reaches ${few.length} of ${voters.length} servers, and cannot tell whether the others
+      are dead or carry on without it. If both sides accepted writes, ${quoted(KEY)} would have two values, and one would be
+      lost. Only one side can have a majority, so only that side may write.`,
+    `Write C through n${leader.id}`,
+  );
+
+  const accepted = await cluster.now();
+  await stage.write(leader.id, KEY, 'C');
+  await cluster.feed.next();
+  cluster.replay(accepted);
+  await stage.ask(
+    html`That succeeded: ${needed} servers have ${quoted('C')} on disk. The log of
+      ${listed(few.map((id) => stage.chip(id)))} is behind, but nothing in it contradicts the others.`,
+    'Heal the network',
+  );
+
+  const healed = await cluster.now();
+  await stage.restore();
+  const value = await stage.read(old.id, KEY);
+  if (value !== 'C') throw new Error(`another client has changed “${KEY}”`);
+  await cluster.now();
+  cluster.replay(healed);
+  return html`${stage.chip(old.id)} has caught up, and a read through it returns ${quoted(value)}. Both acknowledged writes,
+    ${quoted('A')} and ${quoted('C')}, are in every log; ${quoted('B')} is in none, and its client was told so. The minority
+    gave up availability, and nothing was lost.`;
+}
+
+/** @param {Stage} stage */
+export async function repair(stage) {
+  const { cluster } = stage;
+  await stage.ask(
+    html`A leader that is cut off does not know it at first, and still appends what clients send. This cuts the leader off,
+      and at once asks it to set ${quoted(KEY)} to ${quoted('old')}.`,
+    'Cut off and write',
+  );
+  const { old, stray, from } = await stage.attempt(
+    'the leader stepped down before the write reached it',
+    async (leader, from) => {
+      await stage.act({ do: 'cut', links: linksBetween([leader.id], leader.members.voters) });
+      const failure = await cluster.write(leader.id, KEY, 'old', FUTILE_MS);
+      const next = await stage.leader(
+        ({ id }) => id !== leader.id && cluster.world.server(leader.id).role !== 'leader',
+      );
+      const old = cluster.world.server(leader.id);
+      const run = old.log.findLast(({ command }) => command?.key === KEY) ?? old.log.at(-1);
+      const isStray = failure && run && run.index > old.commit && runAt(next, run.index)?.term !== run.term;
+      return isStray ? { old, stray: { index: run.index, term: run.term }, from } : undefined;
+    },
+  );
+  const leader = await stage.leader();
+  cluster.replay(from);
+  await stage.ask(
+    html`${stage.chip(old.id)} appended ${tile(stray)} but could not commit it, and its client got no success. Meanwhile
+      ${stage.chip(leader.id)} was elected, and put another entry at index ${stray.index}: the logs conflict. Below is the replay.`,
+    `Write through n${leader.id}`,
+  );
+
+  const written = await cluster.now();
+  await stage.write(leader.id, KEY, 'new');
+  await cluster.feed.next();
+  cluster.replay(written);
+  await stage.ask(
+    html`The majority has committed ${quoted('new')}. Compare the logs at index ${stray.index}: the same index, but different
+      terms. That is how a leader will detect the conflict.`,
+    'Heal the network',
+  );
+
+  const healed = await cluster.now();
+  await stage.restore();
+  await stage.expect('the repair', () => {
+    const server = cluster.world.server(old.id);
+    return lastIndex(server) >= stray.index && runAt(server, stray.index)?.term !== stray.term;
+  });
+  cluster.replay(healed);
+  return html`The leader found the last entry on which both logs agree, and ${stage.chip(old.id)} replaced everything after it.
+    ${tile(stray)} is gone. That is safe: it was never committed, so no client was told that it had succeeded.`;
+}

@@ -1,0 +1,148 @@
+// What a story can do: say something, wait for the reader, act on the cluster, and check what happened.
+
+/** @import {Cluster} from '#live/cluster' */
+/** @import {Action} from '#live/control' */
+/** @import {Server} from '#model/world' */
+/** @import {Markup} from '#text/markup' */
+import { html } from '#text/markup';
+import { chip } from '#text/words';
+
+/** @typedef {{text: Markup, button?: string, proceed?: () => void}} Prompt */
+
+/** About a minute. Only a cluster in real trouble takes that long. */
+const PATIENCE_ROUNDS = 240;
+const MAX_ATTEMPTS = 12;
+
+export class Stage {
+  /** @type {Prompt} */
+  prompt = { text: html`Preparing the cluster…` };
+  #isLeft = false;
+
+  /** @param {Cluster} cluster */
+  constructor(cluster) {
+    this.cluster = cluster;
+  }
+
+  /** Makes the story's next step throw. */
+  leave() {
+    this.#isLeft = true;
+    this.prompt.proceed?.();
+  }
+
+  #checkPresence() {
+    if (this.#isLeft) throw new Error('the reader has left');
+  }
+
+  /** @param {number} id */
+  chip(id) {
+    return chip(this.cluster.world.server(id));
+  }
+
+  /** @param {Markup} text */
+  say(text) {
+    this.prompt = { text };
+    this.cluster.view.refresh();
+  }
+
+  /** Waits until the reader presses the button. @param {Markup} text @param {string} button */
+  async ask(text, button) {
+    this.#checkPresence();
+    await new Promise((resolve) => {
+      this.prompt = { text, button, proceed: () => resolve(undefined) };
+      this.cluster.view.refresh();
+    });
+    this.#checkPresence();
+    this.say(text);
+    this.cluster.view.player.goToEnd();
+  }
+
+  /** @param {Action} action */
+  act(action) {
+    this.#checkPresence();
+    return this.cluster.act(action);
+  }
+
+  /**
+   * Waits until `find` returns something, and throws if it does not.
+   * @template Found
+   * @param {string} what is expected
+   * @param {() => Found | undefined | false} find
+   * @returns {Promise<Found>}
+   */
+  async expect(what, find) {
+    const found = await this.cluster.until(() => this.#isLeft || find(), PATIENCE_ROUNDS);
+    this.#checkPresence();
+    if (!found) throw new Error(`${what} did not happen`);
+    return /** @type {Found} */ (found);
+  }
+
+  /** Waits for a leader that all servers in its reach follow. @param {(leader: Server) => boolean} [isWanted] */
+  leader(isWanted = () => true) {
+    return this.expect('an election', () => {
+      const leader = this.cluster.settledLeader();
+      return leader && isWanted(leader) && leader;
+    });
+  }
+
+  /** Ends all faults. */
+  async endFaults() {
+    const { nodes, cut, delayed } = await this.cluster.act({ do: 'status' });
+    if (cut.length + delayed.length > 0) await this.cluster.act({ do: 'heal' });
+    for (const { id, process } of nodes) {
+      if (process !== 'running') await this.cluster.act({ do: process === 'down' ? 'restart' : 'resume', id });
+    }
+  }
+
+  /** Ends all faults, and returns the leader once all voters follow it. */
+  async restore() {
+    this.#checkPresence();
+    await this.endFaults();
+    const { cluster } = this;
+    return this.leader(
+      (leader) => !leader.members.old_voters && cluster.world.reachedBy(leader).length === leader.members.voters.length,
+    );
+  }
+
+  /**
+   * Repeats an experiment that depends on timing, each time on a healthy cluster, until it returns something.
+   * @template Outcome
+   * @param {string} miss what went otherwise
+   * @param {(leader: Server, from: number) => Promise<Outcome | undefined>} experiment
+   * @returns {Promise<Outcome>}
+   */
+  async attempt(miss, experiment) {
+    for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
+      const outcome = await experiment(await this.restore(), await this.cluster.now());
+      if (outcome !== undefined) return outcome;
+      this.say(html`This time ${miss}. That is chance, so the story tries again: attempt ${attempt + 1}…`);
+    }
+    throw new Error(`in ${MAX_ATTEMPTS} attempts, ${miss}`);
+  }
+
+  /** Writes until it succeeds. @param {number} id @param {string} key @param {string} value */
+  async write(id, key, value) {
+    await this.#retry(() => this.cluster.nodes.write(this.cluster.addressOf(id), key, value, 5_000));
+  }
+
+  /** @param {number} id @param {string} key */
+  read(id, key) {
+    return this.#retry(() => this.cluster.nodes.read(this.cluster.addressOf(id), key));
+  }
+
+  /**
+   * A request may meet an election that the story did not cause.
+   * @template Result
+   * @param {() => Promise<Result>} request
+   */
+  async #retry(request) {
+    for (let attempt = 1; ; attempt++) {
+      this.#checkPresence();
+      try {
+        return await request();
+      } catch (error) {
+        if (attempt === MAX_ATTEMPTS) throw error;
+        await this.cluster.feed.next();
+      }
+    }
+  }
+}

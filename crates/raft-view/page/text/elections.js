@@ -1,0 +1,153 @@
+// The sentences about elections: role changes and votes.
+
+/** @import {EventOf} from '#model/format' */
+/** @import {Scene, Sentence} from '#text/narrator' */
+import { isGrant } from '#model/format';
+import { lastIndex } from '#model/log';
+import { isDown, majorityOf, votersOf } from '#model/world';
+import { html, listed } from '#text/markup';
+import { chip, tile } from '#text/words';
+
+/** @typedef {(event: EventOf<'role'>, scene: Scene) => Sentence | undefined} RoleSentence */
+
+/** By the cause of the change. @type {Record<string, RoleSentence>} */
+const ROLE_CHANGES = {
+  no_leader(_, { me, before, world }) {
+    const hasExited = before.leader !== undefined && isDown(world.server(before.leader));
+    const waited = hasExited ? html`The wait of ${me} is over.` : html`The election timer of ${me} runs out.`;
+    return {
+      section: '§ 9.6',
+      text: html`${waited} Before it starts an election, it asks whether it could win: a pre-vote, which changes no term.`,
+    };
+  },
+
+  no_outcome({ from, term }, { me, before, world }) {
+    const rivals = world.shown().filter((one) => one.term === term && one.vote === one.id && !isDown(one));
+    if (from === 'candidate' && rivals.length > 1) {
+      return {
+        section: '§ 3.4',
+        text: html`The votes of term ${term} are split between ${listed(rivals.map(chip))}. Each waits for a random time,
+          and ${me} tries again.`,
+        mark: 'split vote',
+        once: `split ${term}`,
+      };
+    }
+    const { voters } = before.members;
+    return {
+      section: from === 'candidate' ? '§ 3.4' : '§ 9.6',
+      text: html`${me} has ${before.grants.length} of ${voters.length} ${from === 'candidate' ? 'votes' : 'pre-votes'} and
+        needs ${majorityOf(voters)}. It keeps asking, but without a majority it cannot lead.`,
+    };
+  },
+
+  pre_vote_won: ({ term }, { me }) => ({
+    section: '§ 3.4',
+    text: html`${me} could win. It starts term ${term}, votes for itself, and requests the others’ votes.`,
+    mark: `election, term ${term}`,
+  }),
+
+  transfer: ({ term }, { me }) => ({
+    section: '§ 3.10',
+    text: html`${me} is the leader’s transfer target. It starts term ${term} at once, without a pre-vote.`,
+    mark: `election, term ${term}`,
+  }),
+
+  election_won: ({ node, term }, { me, server }) => ({
+    section: '§ 3.6.2',
+    text: html`With ${server.grants.length} of ${votersOf(server.members).length} votes, ${me} leads term ${term}. It
+      appends a no-op, ${tile({ index: lastIndex(server) + 1, term })}: once that is committed, so is everything before it.`,
+    mark: `n${node} leads term ${term}`,
+  }),
+
+  votes_denied: (_, { me }) => ({
+    section: '§ 3.4',
+    text: html`Too many servers have denied their vote: ${me} cannot win, and is a follower again.`,
+  }),
+
+  higher_term({ node, from, term }, { me }) {
+    // A follower's new term is told by what it does next.
+    if (from === 'follower') return undefined;
+    const isLeader = from === 'leader';
+    return {
+      section: '§ 3.3',
+      text: html`${me} learns that term ${term} has begun, and ${isLeader ? 'steps down' : 'becomes a follower'}: the later
+        term always wins.`,
+      mark: isLeader ? `n${node} steps down` : undefined,
+    };
+  },
+
+  leader_heard: ({ term }, { me }) => ({
+    section: '§ 3.4',
+    text: html`${me} hears from the leader of term ${term}, and follows it.`,
+  }),
+
+  no_longer_voter: ({ node }, { me }) => ({
+    section: '§ 4.2.2',
+    text: html`${me} is no longer a voter, and steps down.`,
+    mark: `n${node} steps down`,
+  }),
+
+  quorum_lost: ({ node }, { me, server }) => ({
+    section: '§ 6.2',
+    text: html`${me} has not heard from a majority, ${majorityOf(server.members.voters)} of
+      ${server.members.voters.length} servers, for an election timeout. It could commit nothing, so it steps down.`,
+    mark: `n${node} steps down`,
+  }),
+
+  disk_stalled: ({ node }, { me }) => ({
+    section: '§ 3.8',
+    text: html`The disk of ${me} is stalled. It steps down, so that a server with a working disk can lead.`,
+    mark: `n${node} steps down`,
+  }),
+};
+
+/** @type {RoleSentence} */
+export function tellRole(event, scene) {
+  const { node, from, role, term, cause, reason } = event;
+  const sentence = Object.hasOwn(ROLE_CHANGES, cause)
+    ? ROLE_CHANGES[cause](event, scene)
+    : { text: html`${scene.me} becomes a ${role} in term ${term}.` };
+  return sentence && { once: `${cause} ${node} ${from} ${term}`, logged: `n${node} logs “${reason}”`, ...sentence };
+}
+
+/** @param {EventOf<'gone'>} event @param {Scene} scene @returns {Sentence | undefined} */
+export function tellGone({ peer }, { server, world }) {
+  if (server.leader !== peer) return undefined;
+  return {
+    section: '§ 3.4',
+    text: html`Connections to ${chip(world.server(peer))} are refused: the leader’s process has exited. Its followers
+      skip the election timeout, and each waits only a short random time.`,
+    once: `gone ${server.term}`,
+  };
+}
+
+/** @param {EventOf<'send'>} event @param {Scene} scene @returns {Sentence | undefined} */
+export function tellVote({ peer, message }, { me, server, world }) {
+  if (!('cause' in message)) return undefined;
+  const { kind, cause, term, reason } = message;
+  const [candidate, isPreVote] = [chip(world.server(peer)), kind === 'PreVoteReply'];
+  const once = `${kind} ${cause} ${peer} ${term}`;
+  if (isGrant(message)) {
+    const text = isPreVote
+      ? html`${me} hears no leader either, and would vote for ${candidate}. That promises nothing yet.`
+      : html`${me} grants its only vote of term ${term} to ${candidate}, whose log is at least as up-to-date as its own.`;
+    return { section: isPreVote ? '§ 9.6' : '§ 3.6.1', text, once };
+  }
+  const denies = html`${me} denies ${candidate} its ${isPreVote ? 'pre-vote' : 'vote'}`;
+  const chosen = server.vote === server.id ? 'itself' : chip(world.server(server.vote ?? 0));
+  /** @type {Map<string, Sentence>} */
+  const denials = new Map([
+    ['hears_leader', { section: '§ 4.2.3', text: html`${denies}: it is in contact with a leader.` }],
+    ['stale_term', { section: '§ 3.3', text: html`${denies}: term ${term} has already begun.` }],
+    ['voted', { section: '§ 3.4', text: html`${denies}: it has one vote in term ${term}, and gave it to ${chosen}.` }],
+    [
+      'log_behind',
+      {
+        section: '§ 3.6.1',
+        text: html`${denies}: its own log is more up-to-date, and a leader must have every committed entry.`,
+      },
+    ],
+    ['not_a_member', { section: '§ 4.2.3', text: html`${denies}: ${candidate} is no longer a member.` }],
+  ]);
+  return { once, ...(denials.get(cause) ?? { text: html`${denies}: ${reason}.` }) };
+}

@@ -1,0 +1,75 @@
+// The sentences about faults and restarts.
+
+/** @import {EventOf} from '#model/format' */
+/** @import {World} from '#model/world' */
+/** @import {Scene, Sentence} from '#text/narrator' */
+import { majorityOf } from '#model/world';
+import { html, listed } from '#text/markup';
+import { chip, names } from '#text/words';
+
+/** @param {EventOf<'fault'>} event @param {Scene} scene @returns {Sentence | undefined} */
+export function tellFault({ node, fault, ms }, { me, before, world }) {
+  const who = before.role === 'leader' ? html`The leader, ${me},` : me;
+  switch (fault) {
+    case 'kill':
+      return {
+        section: '§ 3.8',
+        text: html`${who} is killed. Only what is on its disk remains: its term, its vote and its log.`,
+        mark: `n${node} killed`,
+      };
+    case 'pause':
+      return {
+        section: '§ 3.4',
+        text: html`${who} is paused. To the others, a paused server and a cut link look the same: silence.`,
+        mark: `n${node} paused`,
+      };
+    case 'resume':
+      return {
+        section: '§ 3.3',
+        text: html`${me} resumes where it was, and does not know yet what it has missed.`,
+        mark: `n${node} resumes`,
+      };
+    case 'cut':
+      return { ...tellCuts(world), replaces: 'cut' };
+    case 'heal': {
+      const text = world.cuts.size === 0 ? html`The network is whole again.` : html`Some links work again.`;
+      return { section: '§ 3.3', text, mark: 'healed', replaces: 'heal' };
+    }
+    case 'delay': {
+      const text = ms ? html`Messages on the marked links now take ${ms} ms longer.` : html`The delay ends.`;
+      return { text, mark: ms ? `${ms} ms delay` : undefined, replaces: 'delay' };
+    }
+    default:
+      return undefined;
+  }
+}
+
+/** @param {World} world @returns {Sentence} */
+function tellCuts(world) {
+  const { voters } = world.members();
+  const hasMajority = (/** @type {number} */ id) =>
+    voters.filter((peer) => !world.isCut(id, peer) && !world.isCut(peer, id)).length >= majorityOf(voters);
+  const minority = voters.filter((id) => !hasMajority(id));
+  if (minority.length === 0) {
+    const text = html`The marked links are cut. Every server still reaches a majority.`;
+    return { section: '§ 3.3', text, mark: 'link cut' };
+  }
+  const servers = listed(minority.map((id) => chip(world.server(id))));
+  return {
+    section: '§ 3.4',
+    text: html`The network cuts ${servers} off from the majority. No server is told: messages just stop arriving.`,
+    mark: `${names(minority)} cut off`,
+  };
+}
+
+/** @param {EventOf<'state'>} event @param {Scene} scene @returns {Sentence | undefined} */
+export function tellRestart({ node, incarnation, term }, { me, before }) {
+  if (before.incarnation === incarnation || (before.incarnation === undefined && before.process === 'running')) {
+    return undefined;
+  }
+  return {
+    section: '§ 3.8',
+    text: html`${me} is back, as a follower in term ${term}. Its log was on disk; who leads, it has to learn again.`,
+    mark: `n${node} restarts`,
+  };
+}

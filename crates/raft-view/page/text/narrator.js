@@ -1,0 +1,102 @@
+// Turns events into moments: one sentence each, which says what happens and why.
+
+/** @import {Event} from '#model/format' */
+/** @import {Server, World} from '#model/world' */
+/** @import {Markup} from '#text/markup' */
+/** @import {Section} from '#text/words' */
+import { MILLISECOND } from '#model/format';
+import { tellGone, tellRole, tellVote } from '#text/elections';
+import { tellFault, tellRestart } from '#text/faults';
+import { html } from '#text/markup';
+import { Replication, tellLogMessage, tellMembers, tellSnapshot } from '#text/replication';
+import { chip } from '#text/words';
+
+/**
+ * @typedef {object} Sentence
+ * @property {Markup} text
+ * @property {Section} [section]
+ * @property {string} [logged] the server's own words
+ * @property {string} [mark] its label in the timeline
+ * @property {string} [once] sentences with the same value are told once, until the next fault
+ * @property {string} [replaces] it replaces a sentence with the same value just before it
+ */
+/** @typedef {Sentence & {t: number}} Moment */
+
+/** The circumstances of an event. */
+export class Scene {
+  /** @param {Server} before its server before it @param {World} world after it */
+  constructor(before, world) {
+    this.before = before;
+    this.world = world;
+    this.server = world.server(before.id);
+  }
+
+  get me() {
+    return chip(this.server);
+  }
+}
+
+/** A partition is reported as one fault for each direction, within this time. */
+const AT_ONCE = 5 * MILLISECOND;
+
+export class Narrator {
+  /** @type {Moment[]} */
+  moments = [];
+  #start;
+  /** @type {Set<string>} */
+  #told = new Set();
+  #replication = new Replication();
+
+  /** @param {number} start what happens at this time only describes the beginning */
+  constructor(start) {
+    this.#start = start;
+  }
+
+  /** Returns the moment that an event adds, if any. @param {Event} event @param {Server} before @param {World} world */
+  tell(event, before, world) {
+    if (event.type === 'fault' && event.t === this.#start) return undefined;
+    if (event.type === 'fault') this.#told.clear();
+    const sentence = this.#sentence(event, new Scene(before, world));
+    if (!sentence || (sentence.once && this.#told.has(sentence.once))) return undefined;
+    if (sentence.once) this.#told.add(sentence.once);
+    const last = this.moments.at(-1);
+    if (last && sentence.replaces && sentence.replaces === last.replaces && event.t - last.t < AT_ONCE)
+      this.moments.pop();
+    // Each sentence needs an instant of its own.
+    const moment = { ...sentence, t: Math.max(event.t, (this.moments.at(-1)?.t ?? -Infinity) + 1) };
+    this.moments.push(moment);
+    return moment;
+  }
+
+  /** @param {Event} event @param {Scene} scene @returns {Sentence | undefined} */
+  #sentence(event, scene) {
+    switch (event.type) {
+      case 'state':
+        return tellRestart(event, scene);
+      case 'fault':
+        return tellFault(event, scene);
+      case 'gone':
+        return tellGone(event, scene);
+      case 'role':
+        return tellRole(event, scene);
+      case 'send':
+        return tellVote(event, scene) ?? tellLogMessage(event, scene);
+      case 'request':
+        return this.#replication.tellRequest(event, scene);
+      case 'append':
+        return this.#replication.tellAppend(event, scene);
+      case 'commit':
+        return this.#replication.tellCommit(event, scene);
+      case 'response':
+        return this.#replication.tellResponse(event, scene);
+      case 'members':
+        return tellMembers(event, scene);
+      case 'snapshot':
+        return tellSnapshot(event, scene);
+      case 'note':
+        return { text: html`${event.node > 0 && html`${scene.me}: `}${event.text}`, mark: 'note' };
+      default:
+        return undefined;
+    }
+  }
+}

@@ -1,0 +1,98 @@
+// How servers, entries, commands and times are written. In a sentence they look as they do in the figure.
+
+/** @import {Command, Members, Position, Run} from '#model/format' */
+/** @import {Server} from '#model/world' */
+import { MILLISECOND, SECOND } from '#model/format';
+import { countOf, endOf } from '#model/log';
+import { lookOf } from '#model/world';
+import { html } from '#text/markup';
+
+/** The sections of Ongaro's dissertation that the page cites. */
+const SECTIONS = {
+  '§ 3.3': 'Raft basics',
+  '§ 3.4': 'Leader election',
+  '§ 3.5': 'Log replication',
+  '§ 3.6.1': 'Election restriction',
+  '§ 3.6.2': 'Committing entries from previous terms',
+  '§ 3.8': 'Persisted state and server restarts',
+  '§ 3.10': 'Leadership transfer extension',
+  '§ 4.2.1': 'Catching up new servers',
+  '§ 4.2.2': 'Removing the current leader',
+  '§ 4.2.3': 'Disruptive servers',
+  '§ 4.3': 'Arbitrary configuration changes using joint consensus',
+  '§ 5.1': 'Snapshotting memory-based state machines',
+  '§ 6.2': 'Routing requests to the leader',
+  '§ 6.4': 'Processing read-only queries more efficiently',
+  '§ 9.6': 'Preventing disruptions when a server rejoins the cluster',
+  '§ 10.2.2': 'Batching and pipelining',
+};
+/** @typedef {keyof typeof SECTIONS} Section */
+
+/** Longer keys and values would push a sentence over the logs. */
+const MAX_QUOTED = 24;
+
+/** @type {(section: Section) => string} */
+export const cited = (section) => `${section} ${SECTIONS[section]}`;
+
+/** Returns the class with the colour of a term. @type {(term: number) => string} */
+export const colour = (term) => `term-${term % 4}`;
+
+/** @param {Server} server */
+export const chip = (server) =>
+  html`<span class="chip ${lookOf(server)} ${colour(server.term)}" data-server="${server.id}">n${server.id}</span>`;
+
+/** @param {Position} entry */
+export const tile = ({ index, term }) => html`<span class="tile ${colour(term)}">${index}</span>`;
+
+/** Returns "entry 5" or "entries 5 to 9". @param {Run[]} runs not empty */
+export function entries(runs) {
+  const last = runs[runs.length - 1];
+  if (countOf(runs) === 1) return html`entry ${tile(last)}`;
+  return html`entries ${tile(runs[0])} to ${tile({ index: endOf(last), term: last.term })}`;
+}
+
+/** @param {string} text from outside */
+export function quoted(text) {
+  const characters = [...text];
+  const shown = characters.length > MAX_QUOTED ? `${characters.slice(0, MAX_QUOTED).join('')}…` : text;
+  return html`<bdi class="data">${shown || '“”'}</bdi>`;
+}
+
+/** Returns what follows "asks to". @param {Command} [command] */
+export function deed(command) {
+  if (command?.key === undefined) return html`write`;
+  const { operation, key, value } = command;
+  if (operation === 'set') return html`set ${quoted(key)}${value !== undefined && html` to ${quoted(value)}`}`;
+  return html`${operation === 'del' ? 'delete' : 'change'} ${quoted(key)}`;
+}
+
+/** Returns the few characters that stand for a command. @param {Command} command */
+export function shorthand({ operation, key, value }) {
+  if (key === undefined) return operation === 'configuration' ? 'config' : operation;
+  if (operation !== 'set') return `${operation} ${key}`;
+  return value === undefined ? key : `${key}=${value}`;
+}
+
+/** @type {(ids: number[]) => string} */
+export const names = (ids) => ids.map((id) => `n${id}`).join(', ');
+
+/** @param {Members} members */
+export function configuration({ voters, learners, old_voters }) {
+  const voting = old_voters
+    ? `old voters ${names(old_voters)}; new voters ${names(voters)}`
+    : `voters ${names(voters)}`;
+  return learners.length > 0 ? `${voting}; learning: ${names(learners)}` : voting;
+}
+
+/** @type {(count: number) => string} */
+export const grouped = (count) => count.toLocaleString('en-US');
+
+/** Rounds to two digits. @type {(value: number) => string} */
+export const roughly = (value) => grouped(Number(value.toPrecision(2)));
+
+/** @param {number} us */
+export function duration(us) {
+  if (us < 10 * MILLISECOND) return `${roughly(us / MILLISECOND)}\u00a0ms`;
+  if (us < SECOND) return `${Math.round(us / MILLISECOND)}\u00a0ms`;
+  return us < 100 * SECOND ? `${roughly(us / SECOND)}\u00a0s` : `${Math.round(us / 60 / SECOND)}\u00a0min`;
+}

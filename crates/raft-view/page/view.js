@@ -1,0 +1,178 @@
+// Draws the page for the player's time, and again whenever something changes or moves.
+
+/** @import {Player} from '#model/player' */
+/** @import {Recording} from '#model/recording' */
+/** @import {World} from '#model/world' */
+import { element, show } from '#draw/dom';
+import { layOut } from '#draw/layout';
+import { drawLogs } from '#draw/logs';
+import { drawServers, drawTimers } from '#draw/ring';
+import { Timeline } from '#draw/timeline';
+import { drawTraffic } from '#draw/traffic';
+import { SECOND } from '#model/format';
+import { motionAt, Stroboscope } from '#model/motion';
+import { explain, explainKey } from '#text/explanations';
+import { html } from '#text/markup';
+import { summary } from '#text/summary';
+import { cited } from '#text/words';
+
+/** One sample of the live traffic takes so many milliseconds. */
+const SAMPLE_MS = 3200;
+/** The live view may stay open for hours, so it moves at 30 frames a second. */
+const LIVE_FRAME_MS = 30;
+/** A simulator counts from 0; a clock that is past this counts from 1970. */
+const YEAR = 365 * 24 * 3600 * SECOND;
+
+export class View {
+  /** What the reader has clicked, as `explain` takes it. */
+  picked = '';
+  /** The key whose entries are marked. @type {string | undefined} */
+  followed;
+  /** Draws the parts that only a live page has. */
+  drawExtras = () => {};
+  timeline = new Timeline();
+  #stroboscope = new Stroboscope();
+  #reducedMotion = matchMedia('(prefers-reduced-motion: reduce)');
+  #widths = { figure: 0, logs: 0, film: 0 };
+  #isStale = true;
+  #isScheduled = false;
+  #lastFrame = 0;
+
+  /** @param {Recording} recording @param {Player} player */
+  constructor(recording, player) {
+    this.recording = recording;
+    this.player = player;
+    const observer = new ResizeObserver(() => {
+      const [figure, logs, film] = ['figure', 'logs', 'film'].map((id) => element(id).clientWidth);
+      this.#widths = { figure, logs, film };
+      this.refresh();
+    });
+    observer.observe(element('film'));
+    this.#reducedMotion.addEventListener('change', () => this.refresh());
+  }
+
+  /** Draws everything with the next frame. */
+  refresh() {
+    this.#isStale = true;
+    this.#schedule();
+  }
+
+  #schedule() {
+    if (!this.#isScheduled) requestAnimationFrame((now) => this.#frame(now));
+    this.#isScheduled = true;
+  }
+
+  /** @param {number} now in milliseconds */
+  #frame(now) {
+    const { player } = this;
+    this.#isScheduled = false;
+    if (this.#widths.film === 0) return;
+    player.jumps = this.#reducedMotion.matches;
+    const wasPlaying = player.mode === 'playing';
+    if (this.#isStale || wasPlaying || now - this.#lastFrame >= LIVE_FRAME_MS) {
+      // After a pause or in a hidden tab, the last frame is long ago.
+      player.advance(Math.min(0.1, (now - this.#lastFrame) / 1000));
+      const world = this.recording.history.worldAt(player.t);
+      if (this.#isStale || wasPlaying) this.#drawState(world);
+      this.#drawMotion(world, now);
+      [this.#isStale, this.#lastFrame] = [false, now];
+    }
+    if (player.mode === 'playing' || (player.mode === 'live' && !player.jumps)) this.#schedule();
+  }
+
+  /** @param {World} world */
+  #layout(world) {
+    return layOut(
+      world.shown().map(({ id }) => id),
+      this.#widths.figure,
+    );
+  }
+
+  /** @param {World} world @param {number} now */
+  #drawMotion(world, now) {
+    const { player, recording, picked } = this;
+    const layout = this.#layout(world);
+    // With reduced motion, each sample stands still with its requests half way.
+    const cycles = player.jumps ? Math.floor(now / SAMPLE_MS) + 0.2 : now / SAMPLE_MS;
+    const motion =
+      player.mode === 'live'
+        ? this.#stroboscope.motion(recording, cycles)
+        : motionAt(recording, world, player.t, player.mode === 'playing' && !player.jumps);
+    show('timers', drawTimers(motion.timers, layout));
+    show('traffic', drawTraffic(motion, layout, { picked, hasLabels: element('labels', HTMLInputElement).checked }));
+  }
+
+  /** @param {World} world */
+  #drawState(world) {
+    const { player, picked, followed } = this;
+    const layout = this.#layout(world);
+    element('ring').setAttribute('height', String(layout.height));
+    show('servers', drawServers(world, layout, { picked, isLive: player.mode === 'live' }));
+
+    const isNarrow = this.#widths.logs < 480;
+    const options = {
+      count: isNarrow ? 8 : 10,
+      digits: isNarrow ? 4 : 7,
+      isCompact: isNarrow || layout.places.size > 4,
+    };
+    element('logs').style.setProperty('--columns', String(options.count));
+    element('logs').classList.toggle('compact', options.isCompact);
+    show('logs', drawLogs(world, { ...options, picked, followed }));
+
+    this.#drawSentence(world);
+    this.#drawExplanation(world);
+    this.#drawTransport();
+    this.timeline.draw(this.recording.history, player.t, this.#widths.film);
+    this.drawExtras();
+  }
+
+  /** @param {World} world */
+  #drawSentence(world) {
+    const { player, recording } = this;
+    const moment = player.mode === 'live' ? undefined : player.moment;
+    const { text, section, logged } = moment ?? summary(recording, player.t);
+    const leader = player.mode === 'live' ? world.leader() : undefined;
+    const election =
+      leader?.candidacy &&
+      html`elected at ${this.#clock(leader.candidacy.t).slice(0, 8)}, after “${leader.candidacy.reason}”
+        ${leader.candidacy.t >= recording.history.start && html`<button type="button" class="link" data-election>Replay</button>`}`;
+    const sources = [section && cited(section), logged, election].filter(Boolean);
+    // A screen reader could not keep up with a replay.
+    element('now').ariaLive = player.mode === 'paused' ? 'polite' : 'off';
+    show('sentence', text);
+    show('source', html`${sources.map((source, i) => [i > 0 && ' · ', source])}`);
+  }
+
+  /** @param {World} world */
+  #drawExplanation(world) {
+    const explained = explain(this.picked, { history: this.recording.history, world, t: this.player.t });
+    const sentence = explained ?? (this.followed === undefined ? undefined : explainKey(this.followed, world));
+    const source = [sentence?.section && cited(sentence.section), sentence?.logged].filter(Boolean).join(' · ');
+    show(
+      'explanation',
+      html`${sentence && html`<p>${sentence.text}</p>`}${source && html`<p class="soft">${source}</p>`}`,
+    );
+  }
+
+  #drawTransport() {
+    const { mode, t } = this.player;
+    const { film } = this.recording.history;
+    show('play', html`${mode === 'paused' ? 'Play' : 'Pause'}`);
+    show('clock', html`${mode === 'live' ? this.#clock(t).slice(0, 8) : this.#clock(t)}`);
+    element('live').ariaPressed = String(mode === 'live');
+    element('link', HTMLAnchorElement).href = `#t=${t.toFixed(2)}`;
+    const position = element('position', HTMLInputElement);
+    position.valueAsNumber = film.at(t) / (film.length || 1);
+    position.ariaValueText = this.#clock(t);
+  }
+
+  /** @param {number} t */
+  #clock(t) {
+    const us = Math.floor(t) + (this.recording.origin ?? 0);
+    const fraction = String(us % SECOND)
+      .padStart(6, '0')
+      .replace(/(...)(...)/, '$1\u202f$2');
+    if (us < YEAR) return `${Math.floor(us / SECOND)}.${fraction}\u00a0s`;
+    return `${new Date(us / 1000).toTimeString().slice(0, 8)}.${fraction}`;
+  }
+}

@@ -1,0 +1,193 @@
+//! The page as one HTML document. Its files are in `page/`.
+//!
+//! The scripts are ES modules that import each other as `#name`. An import map resolves each name to a `data:` URL with
+//! the module's source, so the files need no build step, and the document needs no other file.
+
+use std::fmt::Write;
+
+use crate::event::{Event, to_lines};
+
+const TEMPLATE: &str = include_str!("../page/index.html");
+const STYLE: &str = include_str!("../page/style.css");
+
+macro_rules! modules {
+    ($($name:literal),* $(,)?) => { &[$(($name, include_str!(concat!("../page/", $name, ".js")))),*] };
+}
+
+/// The name and the source of each module.
+const MODULES: &[(&str, &str)] = modules![
+    "draw/dom",
+    "draw/layout",
+    "draw/logs",
+    "draw/ring",
+    "draw/timeline",
+    "draw/traffic",
+    "input",
+    "live/cluster",
+    "live/control",
+    "live/faults",
+    "live/feed",
+    "live/nodes",
+    "live/page",
+    "live/save",
+    "live/source",
+    "live/write",
+    "main",
+    "model/clocks",
+    "model/columns",
+    "model/film",
+    "model/format",
+    "model/history",
+    "model/log",
+    "model/messages",
+    "model/motion",
+    "model/player",
+    "model/recording",
+    "model/sorted",
+    "model/world",
+    "stories/elections",
+    "stories/guide",
+    "stories/membership",
+    "stories/partitions",
+    "stories/stage",
+    "text/elections",
+    "text/explanations",
+    "text/faults",
+    "text/markup",
+    "text/narrator",
+    "text/replication",
+    "text/summary",
+    "text/words",
+    "view",
+];
+
+/// Returns the page that shows the cluster of the server that serves it. Serve it with the
+/// [`content_security_policy`] for the same `nonce`.
+#[must_use]
+pub fn live_page(nonce: &str) -> String {
+    document("Raft in slow motion", nonce, "")
+}
+
+/// Returns the `Content-Security-Policy` of [`live_page`]. `nonce` is base64, and random for each response.
+///
+/// The page may connect to any host: members can be added while it is open.
+#[must_use]
+pub fn content_security_policy(nonce: &str) -> String {
+    format!(
+        "default-src 'none'; script-src 'nonce-{nonce}'; style-src 'nonce-{nonce}'; img-src data:; \
+         connect-src http: https:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+    )
+}
+
+/// Returns a self-contained page that plays `events`. Those of each server must be in order.
+///
+/// If the last event is a note, the page offers it as the violation that a trace has found.
+#[must_use]
+pub fn recording_page(title: &str, events: &[Event]) -> String {
+    // JSON has a `<` only in strings. Without one, nothing can end the element or start a comment. The line break tells
+    // a recording without events from a live page.
+    document(title, "", &format!("\n{}", to_lines(events).replace('<', "\\u003c")))
+}
+
+/// Fills the template in one pass, so that a value is never searched for placeholders.
+fn document(title: &str, nonce: &str, events: &str) -> String {
+    let (title, nonce, imports) = (escape_html(title), escape_html(nonce), import_map());
+    let values = [("title", &*title), ("nonce", &nonce), ("style", STYLE), ("imports", &imports), ("events", events)];
+    let mut document = String::new();
+    for part in TEMPLATE.split("{{") {
+        let placeholder =
+            values.iter().find_map(|(name, value)| Some([*value, part.strip_prefix(name)?.strip_prefix("}}")?]));
+        document.extend(placeholder.unwrap_or([part, ""]));
+    }
+    document
+}
+
+fn import_map() -> String {
+    let imports = MODULES.iter().map(|(name, source)| format!("\"#{name}\":\"{}\"", data_url(source)));
+    format!("{{\"imports\":{{\n{}\n}}}}", imports.collect::<Vec<_>>().join(",\n"))
+}
+
+/// Encodes what has a meaning in a URL, in a JSON string or in a script element.
+fn data_url(source: &str) -> String {
+    let mut url = "data:text/javascript;charset=utf-8,".to_owned();
+    for byte in source.bytes() {
+        if (b' '..=b'~').contains(&byte) && !b"%#?\"\\<".contains(&byte) {
+            url.push(char::from(byte));
+        } else {
+            write!(url, "%{byte:02X}").expect("only memory is written to");
+        }
+    }
+    url
+}
+
+fn escape_html(text: &str) -> String {
+    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use super::*;
+    use crate::event::{Kind, from_lines};
+
+    const HOSTILE: &str = "</script><!--<script>\"&{{events}}";
+
+    fn events_in(page: &str) -> &str {
+        let (_, rest) = page.split_once("type=\"application/x-ndjson\">").unwrap();
+        rest.split_once("</script>").unwrap().0
+    }
+
+    fn scripts_in(directory: &Path, prefix: &str) -> Vec<String> {
+        let entries = std::fs::read_dir(directory).unwrap().map(Result::unwrap);
+        let scripts = entries.flat_map(|entry| {
+            let name = format!("{prefix}{}", entry.file_name().to_str().unwrap());
+            if entry.path().is_dir() {
+                scripts_in(&entry.path(), &format!("{name}/"))
+            } else {
+                name.strip_suffix(".js").map(str::to_owned).into_iter().collect()
+            }
+        });
+        scripts.collect()
+    }
+
+    #[test]
+    fn every_module_is_embedded() {
+        let mut files = scripts_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join("page"), "");
+        files.sort();
+        assert_eq!(files, MODULES.iter().map(|(name, _)| *name).collect::<Vec<_>>());
+    }
+
+    #[test]
+    fn the_import_map_is_json_that_cannot_end_its_element() {
+        let map: serde_json::Value = serde_json::from_str(&import_map()).unwrap();
+        assert_eq!(map["imports"].as_object().unwrap().len(), MODULES.len());
+        assert!(!import_map().contains('<'));
+        assert_eq!(data_url("a <\"#%\\?\n§"), "data:text/javascript;charset=utf-8,a %3C%22%23%25%5C%3F%0A%C2%A7");
+    }
+
+    #[test]
+    fn the_live_page_runs_only_by_its_nonce() {
+        let page = live_page("bm9uY2U=");
+        assert_eq!(page.matches(" nonce=\"bm9uY2U=\"").count(), 3, "the style, the import map and the first module");
+        assert_eq!(events_in(&page), "");
+        let policy = content_security_policy("bm9uY2U=");
+        assert!(policy.contains("script-src 'nonce-bm9uY2U=';"), "{policy}");
+        assert!(policy.contains("frame-ancestors 'none'"), "{policy}");
+    }
+
+    #[test]
+    fn hostile_text_stays_text() {
+        let events = [Event { t: 1, node: 1, kind: Kind::Note { text: HOSTILE.to_owned() } }];
+        let page = recording_page(HOSTILE, &events);
+        assert_eq!(from_lines(events_in(&page).as_bytes()).unwrap(), events);
+        assert!(page.contains("<title>&lt;/script&gt;&lt;!--&lt;script&gt;&quot;&amp;{{events}}</title>"));
+        assert!(!page.contains("<!--"));
+        assert_eq!(page.matches("<script").count(), live_page("").matches("<script").count());
+    }
+
+    #[test]
+    fn an_empty_recording_is_not_a_live_page() {
+        assert_eq!(events_in(&recording_page("empty", &[])), "\n");
+    }
+}
