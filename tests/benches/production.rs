@@ -1,4 +1,4 @@
-//! What TLS, scrapes, users and an HTTP flood cost writers: `cargo bench -p raftd-tests --bench production [-- PART ..]`.
+//! What TLS, scrapes, users, a viewer and an HTTP flood cost writers: `cargo bench -p raftd-tests --bench production [-- PART ..]`.
 //!
 //! Each part alternates rounds without and with its feature, on two clusters of three nodes. The speed of a machine drifts, so
 //! rounds are short, and the result is the median ratio of neighbouring rounds.
@@ -8,7 +8,7 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use bytes::Bytes;
 use clap::{Parser, ValueEnum};
 use kv_client::{Client, ClientConfig, Credentials, Options, Password, Tls};
@@ -29,17 +29,18 @@ const FLOOD_CONNECTIONS: usize = 16;
 const FLOOD_PATHS: [&str; 4] = ["/metrics", "/readyz?verbose", "/livez", "/version"];
 /// A connection is replaced after this many requests, so that the flood includes accepting them.
 const REQUESTS_PER_CONNECTION: usize = 100;
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 const PASSWORD: &str = "password of the bench";
 
 #[derive(Parser)]
 struct Plan {
     /// The parts to run
-    #[arg(default_values = ["tls", "scrapes", "users", "flood"])]
+    #[arg(default_values = ["tls", "scrapes", "users", "viewer", "flood"])]
     parts: Vec<Part>,
     /// Rounds of each side
     #[arg(long, default_value_t = 41, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
-    /// Length of a round, in ms; a second at least for scrapes
+    /// Length of a round, in ms; a second at least for scrapes and the viewer
     #[arg(long, default_value_t = 300)]
     window_ms: u64,
     /// Writes in flight
@@ -55,6 +56,7 @@ enum Part {
     Tls,
     Scrapes,
     Users,
+    Viewer,
     Flood,
 }
 
@@ -96,6 +98,7 @@ fn report(part: Part, sides: &[Vec<Round>; 2]) {
         Part::Tls => ("plaintext, and TLS for clients and peers", 0.85),
         Part::Scrapes => ("no scrapes, and all nodes scraped each second", 0.99),
         Part::Users => ("no users, and a user with a role for one prefix", 0.97),
+        Part::Viewer => ("no viewer, and one that follows all nodes as the page does", 0.99),
         Part::Flood => ("an HTTP flood at a non-member, and at the leader", 0.95),
     };
     println!("{title} (goal for writes: {goal})");
@@ -141,7 +144,11 @@ fn prepare(part: Part, is_on: bool) -> Result<Setup> {
 
 fn measure(plan: &Plan, part: Part, setup: &Setup) -> Result<Round> {
     let Setup { is_on, clients, runtime, cluster, non_member } = setup;
-    let window = Duration::from_millis(if part == Part::Scrapes { plan.window_ms.max(1_000) } else { plan.window_ms });
+    let window = Duration::from_millis(if matches!(part, Part::Scrapes | Part::Viewer) {
+        plan.window_ms.max(1_000)
+    } else {
+        plan.window_ms
+    });
     let (requests, pause) = if let Some(non_member) = non_member {
         let target = if *is_on { cluster.address(cluster.leader()) } else { non_member.address(1) };
         (FLOOD_PATHS.repeat(FLOOD_CONNECTIONS).into_iter().map(|path| (target.clone(), path)).collect(), None)
@@ -153,7 +160,11 @@ fn measure(plan: &Plan, part: Part, setup: &Setup) -> Result<Round> {
     let servers = (1..=NODES).map(|id| cluster.address(NODES + id)).chain(non_member.iter().map(|it| it.address(1)));
     let scrape_all = || servers.clone().map(|address| scrape(&address)).collect::<Vec<_>>();
     let (before, began) = (scrape_all(), Instant::now());
-    let http = std::thread::spawn(move || request_all(requests, pause, began + window));
+    let viewed = (part == Part::Viewer && *is_on).then(|| cluster.endpoints());
+    let http = std::thread::spawn(move || match viewed {
+        Some(nodes) => view(nodes, began + window),
+        None => request_all(requests, pause, began + window),
+    });
     let writes = runtime.block_on(write(clients, plan.in_flight, began + window))? as f64;
     let seconds = began.elapsed().as_secs_f64();
     let responses = http.join().ok().context("the HTTP client panicked")?? as f64;
@@ -225,6 +236,34 @@ async fn write(clients: &[Client], in_flight: usize, end: Instant) -> Result<u64
     writers.join_all().await.into_iter().sum()
 }
 
+/// Polls the events of all nodes until `end`. Returns the number of responses.
+fn view(nodes: Vec<String>, end: Instant) -> Result<u64> {
+    runtime()?.block_on(async {
+        let mut viewers = JoinSet::new();
+        for address in nodes {
+            viewers.spawn(async move {
+                let mut stream = BufReader::new(TcpStream::connect(&address).await?);
+                let (mut responses, mut after) = (0, None);
+                while Instant::now() < end {
+                    let body = serde_json::to_string(&raft_view::Request::new(after, raft_view::Detail::Values))?;
+                    let head =
+                        format!("POST /view/events HTTP/1.1\r\nHost: {address}\r\nContent-Length: {}", body.len());
+                    stream.write_all(format!("{head}\r\n\r\n{body}").as_bytes()).await?;
+                    let lines = read_response(&mut stream).await?;
+                    let first = raft_view::from_lines(lines.split(|byte| *byte == b'\n').next().unwrap_or_default())?;
+                    let Some(raft_view::Kind::Header(header)) = first.first().map(|event| &event.kind) else {
+                        bail!("{address} sent no header");
+                    };
+                    (responses, after) = (responses + 1, Some(header.cursor));
+                    tokio::time::sleep_until(end.min(Instant::now() + POLL_INTERVAL).into()).await;
+                }
+                Ok(responses)
+            });
+        }
+        viewers.join_all().await.into_iter().sum()
+    })
+}
+
 /// Repeats each request on a connection of its own until `end`. Returns the number of responses.
 fn request_all(requests: Vec<(String, &str)>, pause: Option<Duration>, end: Instant) -> Result<u64> {
     runtime()?.block_on(async {
@@ -251,7 +290,7 @@ fn request_all(requests: Vec<(String, &str)>, pause: Option<Duration>, end: Inst
     })
 }
 
-async fn read_response(stream: &mut BufReader<TcpStream>) -> Result<()> {
+async fn read_response(stream: &mut BufReader<TcpStream>) -> Result<Vec<u8>> {
     let mut head = String::new();
     while !head.ends_with("\r\n\r\n") {
         ensure!(stream.read_line(&mut head).await? > 0, "the server closed an HTTP connection");
@@ -260,6 +299,7 @@ async fn read_response(stream: &mut BufReader<TcpStream>) -> Result<()> {
     ensure!(head.starts_with("HTTP/1.1 200") || head.starts_with("HTTP/1.1 503"), "unexpected response: {head}");
     let size_bytes =
         head.lines().find_map(|line| line.strip_prefix("content-length: ")).context("no content-length")?;
-    stream.read_exact(&mut vec![0; size_bytes.parse()?]).await?;
-    Ok(())
+    let mut body = vec![0; size_bytes.parse()?];
+    stream.read_exact(&mut body).await?;
+    Ok(body)
 }

@@ -51,7 +51,7 @@ fn curl_is_served_over_http_1_and_2() {
     wait_for_readyz(&address, 200, "passed");
     let member = format!("Origin: http://{address}");
     let cases: [(&str, &[&str], u16, &str); 12] = [
-        ("/", &[], 200, "/metrics"),
+        ("/", &[], 200, "content-type: text/html"),
         ("/livez", &["-H", "Host: other.example"], 200, "\nok\n"),
         ("/livez", &["--head"], 200, "content-length: 3\r\n"),
         ("/readyz", &[], 200, "\nok\n"),

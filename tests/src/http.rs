@@ -13,9 +13,25 @@ const PATIENCE: Duration = Duration::from_secs(60);
 /// # Errors
 /// If there is no HTTP response.
 pub fn get(address: &str, path: &str) -> io::Result<(u16, String)> {
+    exchange(address, &format!("GET {path} HTTP/1.0\r\nHost: {address}\r\n\r\n"))
+}
+
+/// Sends `body` to `path`, with further headers.
+///
+/// # Errors
+/// As [`get`].
+pub fn post(address: &str, path: &str, headers: &[&str], body: &str) -> io::Result<(u16, String)> {
+    let (headers, length) = (headers.iter().flat_map(|header| [header, "\r\n"]).collect::<String>(), body.len());
+    exchange(
+        address,
+        &format!("POST {path} HTTP/1.0\r\nHost: {address}\r\n{headers}Content-Length: {length}\r\n\r\n{body}"),
+    )
+}
+
+fn exchange(address: &str, request: &str) -> io::Result<(u16, String)> {
     let (mut stream, mut response) = (TcpStream::connect(address)?, String::new());
     stream.set_read_timeout(Some(PATIENCE))?;
-    stream.write_all(format!("GET {path} HTTP/1.0\r\nHost: {address}\r\n\r\n").as_bytes())?;
+    stream.write_all(request.as_bytes())?;
     stream.read_to_string(&mut response)?;
     let status = response.split(' ').nth(1).and_then(|status| status.parse().ok());
     let body = response.split_once("\r\n\r\n").map(|(_, body)| body.to_owned());

@@ -47,8 +47,7 @@ impl Client {
     /// # Errors
     /// The reason of the last node.
     pub async fn backup(&self, consistency: Consistency) -> Result<Backup, Error> {
-        // The socket in a data directory grants rights that other addresses do not.
-        let is_pinned = raft_net::socket_path(&self.shared.state.routing().first()).is_some();
+        let is_pinned = self.shared.state.routing().is_pinned;
         let addresses = match consistency {
             Consistency::Linearizable | Consistency::Lease if !is_pinned => followers_first(self.status().await?.nodes),
             Consistency::Linearizable | Consistency::Lease | Consistency::Local | Consistency::LocalFrom { .. } => {

@@ -66,7 +66,12 @@ impl Client {
             Error::new(ErrorKind::Server, format!("cannot get random numbers from the operating system: {error}"))
         })?;
         let state = ClientState::new(config, options.is_one_shot, u128::from_ne_bytes(seed))?;
-        let pool = Pool::new(Arc::clone(state.cluster()), options.tls);
+        let mut pool = Pool::new(Arc::clone(state.cluster()), options.tls);
+        if let Some(server) = options.in_process {
+            let mut routing = state.routing();
+            routing.is_pinned = true;
+            pool.in_process = Some((routing.first(), server));
+        }
         Ok(Self { shared: Arc::new(Shared { state, pool, credentials: options.credentials }) })
     }
 

@@ -79,7 +79,7 @@ impl Connection {
         let tasks = [reader.abort_handle(), writer.abort_handle()];
         let slots = Semaphore::new(MAX_IN_FLIGHT);
         let is_local = socket.peer_address().is_some_and(|address| address.ip().to_canonical().is_loopback());
-        let is_confidential = encryption.is_some() || is_local || raft_net::socket_path(dialer.address()).is_some();
+        let is_confidential = encryption.is_some() || is_local || dialer.is_direct();
         let (logins, last_denial) = Default::default();
         let connection = Self { socket, overhead_bytes, slots, in_flight, tasks, is_confidential, logins, last_denial };
         Ok((Arc::new(connection), welcome))

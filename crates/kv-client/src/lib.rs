@@ -64,6 +64,7 @@ mod operations;
 mod options;
 mod pool;
 mod random;
+mod recording;
 mod request;
 mod routing;
 mod session;

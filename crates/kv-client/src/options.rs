@@ -17,6 +17,8 @@ pub struct Options {
     pub credentials: Option<Credentials>,
     /// Whether the program writes once and exits: see [`Client::connect_one_shot`](crate::Client::connect_one_shot).
     pub is_one_shot: bool,
+    /// A server in this process that takes the place of the first endpoint. The client stays with it.
+    pub in_process: Option<raft_net::InProcess>,
 }
 
 /// The certificates of a client.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
-use raft_net::{Dialer, Encryption, Welcome};
+use raft_net::{Dialer, Encryption, InProcess, Welcome};
 use tokio::runtime::{self, Handle};
 use tokio::time::{Instant, timeout_at};
 
@@ -22,6 +22,8 @@ pub(crate) struct Pool {
     runtimes: Mutex<HashMap<runtime::Id, Servers>>,
     cluster: Arc<Cluster>,
     tls: Option<Tls>,
+    /// Used for its address in place of TCP.
+    pub(crate) in_process: Option<(Arc<str>, InProcess)>,
 }
 
 /// The servers of one runtime, by address.
@@ -64,7 +66,7 @@ impl PooledConnection {
 impl Pool {
     /// A pool without connections. `cluster` learns from their handshakes.
     pub(crate) fn new(cluster: Arc<Cluster>, tls: Option<Tls>) -> Self {
-        Self { runtimes: Mutex::default(), cluster, tls }
+        Self { runtimes: Mutex::default(), cluster, tls, in_process: None }
     }
 
     /// Returns the connection to `address`, opened within `limit` if there is none.
@@ -165,7 +167,11 @@ impl Pool {
                 "cannot connect to {address}: the client is connected to {MAX_SERVERS} servers, its limit"
             ));
         }
-        let server = Arc::new(Server::new(Arc::new(Dialer::new(address))));
+        let dialer = match &self.in_process {
+            Some((name, server)) if **name == *address => Dialer::new(address).in_process(server.clone()),
+            Some(_) | None => Dialer::new(address),
+        };
+        let server = Arc::new(Server::new(Arc::new(dialer)));
         servers.insert(address.to_owned(), Arc::clone(&server));
         Ok(server)
     }

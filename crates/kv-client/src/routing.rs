@@ -22,12 +22,15 @@ pub(crate) struct Routing {
     next: usize,
     leader: Option<Arc<str>>,
     ignored_until: BTreeMap<Arc<str>, Instant>,
+    /// The client stays with its first endpoint, which grants rights that other addresses do not.
+    pub(crate) is_pinned: bool,
 }
 
 impl Routing {
     pub(crate) fn new(endpoints: &[String]) -> Self {
+        let is_pinned = endpoints.first().is_some_and(|first| raft_net::socket_path(first).is_some());
         let endpoints = endpoints.iter().map(|endpoint| endpoint.as_str().into()).collect();
-        Self { endpoints, next: 0, leader: None, ignored_until: BTreeMap::new() }
+        Self { endpoints, next: 0, leader: None, ignored_until: BTreeMap::new(), is_pinned }
     }
 
     /// The server for the next request: the leader if one is known, else the next endpoint.
@@ -43,9 +46,7 @@ impl Routing {
     /// A server named the leader's address.
     pub(crate) fn learn_leader(&mut self, address: &str, now: Instant) {
         let is_ignored = self.ignored_until.get(address).is_some_and(|until| now < *until);
-        // The socket in a data directory grants rights that the leader's address does not.
-        let is_pinned = self.endpoints.first().is_some_and(|first| raft_net::socket_path(first).is_some());
-        if !address.is_empty() && !is_pinned && !is_ignored && self.leader.as_deref() != Some(address) {
+        if !address.is_empty() && !self.is_pinned && !is_ignored && self.leader.as_deref() != Some(address) {
             self.leader = Some(address.into());
         }
     }

@@ -104,6 +104,16 @@ impl Log {
         if index == self.base.index { Some(self.base) } else { self.entry(index).map(|entry| entry.position) }
     }
 
+    /// The first and the last position of each term in the log, from the latest term backwards.
+    pub fn terms(&self) -> impl Iterator<Item = (LogPosition, LogPosition)> {
+        let span = |last: &Entry| {
+            let first = self.entries.partition_point(|entry| entry.position.term < last.position.term);
+            Some((self.entries.get(first)?.position, last.position))
+        };
+        let before = move |(first, _): &(LogPosition, LogPosition)| span(self.entry(first.index.previous())?);
+        core::iter::successors(self.entries.back().and_then(span), before)
+    }
+
     /// The index of the first entry of `term`, if the log has it.
     pub(crate) fn first_of_term(&self, term: Term) -> Option<LogIndex> {
         self.term_starts.get(&term).copied().filter(|first| *first > self.base.index)

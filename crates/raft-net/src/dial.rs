@@ -18,6 +18,7 @@ use tokio::time::error::Elapsed;
 use tokio::time::{Instant, sleep_until, timeout};
 
 use crate::handshake::{Announcement, ConnectError, Connection, Hello, StreamConnection, Welcome, run_handshake};
+use crate::in_process::InProcess;
 use crate::names::{Known, Lookup, Name};
 use crate::resolver::resolve;
 use crate::stream::{Encryption, Stream};
@@ -33,6 +34,7 @@ const LOOKUP_DELAY: Duration = Duration::from_millis(50);
 /// Connects to a `HOST:PORT` repeatedly, and remembers its addresses and which of them works.
 pub struct Dialer {
     name: Name,
+    in_process: Option<InProcess>,
 }
 
 impl Dialer {
@@ -45,7 +47,19 @@ impl Dialer {
     /// Creates a dialer with its own way to resolve names. An address such as `127.0.0.1:7001` is never looked up.
     #[must_use]
     pub fn with_lookup(address: impl Into<String>, lookup: Lookup) -> Self {
-        Self { name: Name::new(address.into(), lookup) }
+        Self { name: Name::new(address.into(), lookup), in_process: None }
+    }
+
+    /// Lets [`Self::open`] reach a server in this process. The address then only names it in errors.
+    #[must_use]
+    pub fn in_process(self, server: InProcess) -> Self {
+        Self { in_process: Some(server), ..self }
+    }
+
+    /// Whether [`Self::open`] reaches the server without TCP.
+    #[must_use]
+    pub fn is_direct(&self) -> bool {
+        self.in_process.is_some() || unix::socket_path(self.address()).is_some()
     }
 
     /// Returns the `HOST:PORT`.
@@ -57,7 +71,7 @@ impl Dialer {
     /// Whether an address is known or the last lookup has failed, so that there is no lookup to wait for.
     #[must_use]
     pub fn is_resolved(&self) -> bool {
-        self.name.is_resolved() || unix::socket_path(self.address()).is_some()
+        self.name.is_resolved() || self.is_direct()
     }
 
     /// Connects and does the handshake, all within `limit`. A slower lookup continues for the next attempt.
@@ -108,8 +122,12 @@ impl Dialer {
     ) -> Result<(StreamConnection, Welcome, Announcement), ConnectError> {
         let address = || self.address().to_owned();
         let shake_hands = |stream| run_handshake(stream, self.address(), hello, announcement, max_frame_bytes);
-        if let Some(path) = unix::socket_path(self.address()) {
-            let stream = unix::connect(path).await;
+        let direct = match (&self.in_process, unix::socket_path(self.address())) {
+            (Some(server), _) => Some(Ok(server.connect())),
+            (None, Some(path)) => Some(unix::connect(path).await),
+            (None, None) => None,
+        };
+        if let Some(stream) = direct {
             let stream = stream.map_err(|source| ConnectError::Unreachable { address: address(), source })?;
             let connected = timeout(limit, shake_hands(stream)).await;
             return connected.map_err(|_| ConnectError::Timeout { address: address(), timeout: limit })?;

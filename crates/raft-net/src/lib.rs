@@ -39,6 +39,7 @@ mod dial;
 mod former_names;
 mod frame;
 mod handshake;
+mod in_process;
 mod names;
 #[cfg(feature = "peer")]
 pub mod peer;
@@ -56,6 +57,7 @@ pub use handshake::{
     LinkKind, MAGIC, OtherProtocol, PROTOCOL_VERSIONS, PeerHello, Role, StreamConnection, VersionRange, Welcome,
     accept, accept_announcing, accept_stream,
 };
+pub use in_process::InProcess;
 pub use names::Lookup;
 pub use progress::{acknowledged_bytes, unacknowledged_for, write_out};
 pub use resolver::{resolve, start_resolver};

@@ -266,6 +266,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             Some(Ok((done, duration))) => {
                 if let DiskCompletion::Persisted(_) = done {
                     self.meter.note_fsync(duration);
+                    self.server.replica_mut().note_sync_duration(duration);
                 }
                 self.server.handle_disk(self.now(), done);
             }

@@ -71,6 +71,7 @@ mod node;
 mod os_random;
 mod peer_message;
 mod read_queue;
+mod recorder;
 mod replica;
 mod server;
 mod service;

@@ -82,6 +82,13 @@ pub trait StateMachine: Send + Sized + 'static {
         1
     }
 
+    /// What a recording shows of `command`.
+    ///
+    /// Default: only that it is a command.
+    fn describe_command(_command: &Bytes) -> raft_view::Command {
+        raft_view::Command::new("command")
+    }
+
     /// The revision of the state: a number that [`StateMachine::apply`] never lowers, equal after the same commands on
     /// every replica and after [`StateMachine::restore`]. A local read can require a minimum
     /// ([`crate::Access::read_local`]), which gives its client monotonic reads.

@@ -24,6 +24,12 @@ impl MonotonicClock {
         Self { started: read() }
     }
 
+    /// The Unix time of instant 0. It lets viewers align the recordings of servers; no decision depends on it.
+    pub(crate) fn unix_origin(&self) -> Duration {
+        let unix = Duration::try_from(clock_gettime(ClockId::Realtime)).unwrap_or_default();
+        unix.saturating_sub(self.now().since(Instant::default()))
+    }
+
     pub(crate) fn now(&self) -> Instant {
         Instant::default().after(read().saturating_sub(self.started))
     }

@@ -193,6 +193,11 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         &self.replica
     }
 
+    /// The replica, for its recorder.
+    pub const fn replica_mut(&mut self) -> &mut Replica<M, Waiter<M, S::Waiter>> {
+        &mut self.replica
+    }
+
     /// Whether the service serves network clients.
     pub fn serves_clients(&self) -> bool {
         self.service.serves_clients()
@@ -330,6 +335,7 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
 
     /// Handles a frame from a client. Each request gets exactly one response frame, at any time.
     pub fn handle_frame(&mut self, now: Instant, connection: ConnectionId, frame: Frame) {
+        self.replica.note_time(now);
         let mut access = Access { replica: &mut self.replica };
         self.service.handle_frame(now, connection, frame, &mut access, &mut self.replies);
     }

@@ -119,6 +119,12 @@ impl<M: StateMachine, W> Access<'_, M, W> {
         self.replica.read_local(Waiter::Service(waiter), revision, deadline);
     }
 
+    /// Queues other work among the reads, so that it delays no heartbeat either ([`Service::last_effort`]). The answer is
+    /// [`Answer::ReadReady`].
+    pub fn defer(&mut self, waiter: W) {
+        self.replica.defer(Waiter::Service(waiter));
+    }
+
     /// Transfers leadership to `to`, or to the most up-to-date follower (§3.10). Answered once the new leader is known,
     /// by `deadline`.
     pub fn transfer(&mut self, now: Instant, waiter: W, to: Option<NodeId>, deadline: Instant) {

@@ -8,6 +8,7 @@
 //! ```
 
 mod event;
+mod follow;
 mod log;
 mod message;
 mod page;

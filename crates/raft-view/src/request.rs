@@ -2,6 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
+/// To a server without a recorder, the 0 is a request for no details.
+const PAYLOAD_PREFIX: &[u8] = b"\0events";
+/// Longer payloads are not parsed.
+const MAX_REQUEST_BYTES: usize = 256;
+
 /// A request for events.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -18,6 +23,19 @@ impl Request {
     #[must_use]
     pub const fn new(after: Option<Cursor>, detail: Detail) -> Self {
         Self { after, detail }
+    }
+
+    /// Encodes it for raftd's native protocol.
+    #[must_use]
+    pub fn to_payload(self) -> Vec<u8> {
+        [PAYLOAD_PREFIX, &serde_json::to_vec(&self).expect("only memory is written to")].concat()
+    }
+
+    /// Decodes what [`Request::to_payload`] returns; `None` for anything else.
+    #[must_use]
+    pub fn from_payload(payload: &[u8]) -> Option<Self> {
+        serde_json::from_slice(payload.strip_prefix(PAYLOAD_PREFIX).filter(|json| json.len() <= MAX_REQUEST_BYTES)?)
+            .ok()
     }
 }
 

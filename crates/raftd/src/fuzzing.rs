@@ -18,7 +18,7 @@ use crate::tls::Tls;
 
 static ROUTES: LazyLock<Arc<Routes>> = LazyLock::new(|| {
     let monitor = Monitor::start(Path::new(""), Arc::default(), Tls::default(), http::limits());
-    Arc::new(Routes { monitor: monitor.expect("a test can start a thread"), hosts: Vec::new() })
+    Arc::new(Routes::without_node(monitor.expect("a test can start a thread")))
 });
 
 /// Returns what a recovering server responds to a connection from a trusted proxy that sends `bytes`.
@@ -42,8 +42,11 @@ async fn serve(mut stream: Stream) -> io::Result<()> {
         protocol @ (Protocol::Http1 | Protocol::Http2) => {
             let (is_http2, caller, stopping) =
                 (protocol == Protocol::Http2, Caller::default(), CancellationToken::new());
-            http::serve(Arc::clone(&ROUTES), HttpConnection { stream, is_http2, caller, probes_only: None, stopping })
-                .await;
+            http::serve(
+                Arc::clone(&ROUTES),
+                HttpConnection { stream, is_http2, caller, probes_only: None, serves_clients: true, stopping },
+            )
+            .await;
         }
         Protocol::Native | Protocol::Redis | Protocol::Proxy => {}
     }

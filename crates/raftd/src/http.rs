@@ -1,18 +1,21 @@
-//! HTTP/1 and HTTP/2: metrics, probes and the version.
+//! HTTP/1 and HTTP/2: metrics, probes, the version and the live view.
 //!
-//! Runs on the listener's runtime, and reaches the node only through the samples of `metrics`.
+//! Runs on the listener's runtime, and reaches the node only through the samples of `metrics` and the clients of `gateway`.
 //!
 //! | file | decides |
 //! |---|---|
 //! | `connection` | the limits of a connection, and when it ends |
 //! | `guards` | which requests a foreign web page may have caused |
 //! | `routes` | the response to each request |
+//! | `view` | the requests of the live view |
 
 mod connection;
 mod guards;
+mod response;
 mod routes;
 #[cfg(test)]
 mod tests;
+mod view;
 
 pub(crate) use self::connection::{limits, serve};
 pub(crate) use self::routes::Routes;

@@ -21,10 +21,12 @@
 //! | `offline` | the tools for stopped nodes: `raftd log`, `replay`, `verify`, `restore`, `recover` |
 
 pub mod cli;
+mod command_summary;
 pub mod config;
 pub mod exit;
 #[doc(hidden)]
 pub mod fuzzing;
+mod gateway;
 mod http;
 mod listener;
 mod log_options;

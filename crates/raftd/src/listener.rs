@@ -111,7 +111,9 @@ impl Listener {
                 let is_http_listen = serves == Serves { clients: false, peers: false };
                 let probes_only = policy::restriction(&self.config, proof).filter(|_| !is_http_listen);
                 let (is_http2, stopping) = (protocol == Protocol::Http2, self.gateways.stopping.clone());
-                self.pass_to_gateway(HttpConnection { stream, is_http2, caller, probes_only, stopping }, &slots).await;
+                let connection =
+                    HttpConnection { stream, is_http2, caller, probes_only, serves_clients: serves.clients, stopping };
+                self.pass_to_gateway(connection, &slots).await;
                 Ok(Routed::Done)
             }
             Protocol::Redis => {

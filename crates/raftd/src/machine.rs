@@ -107,6 +107,10 @@ impl StateMachine for KvMachine {
         self.store.expected_keys(command)
     }
 
+    fn describe_command(command: &Bytes) -> raft_view::Command {
+        crate::command_summary::of(command)
+    }
+
     fn feature_levels(&self) -> FeatureLevels {
         self.levels
     }

@@ -119,6 +119,11 @@ impl Monitor {
         self.sampler.latest().node.as_ref().ok().map(|node| node.feature_level)
     }
 
+    /// Whether users were enabled at the latest sample.
+    pub(crate) fn has_users(&self) -> bool {
+        self.sampler.latest().node.as_ref().is_ok_and(|node| node.has_users)
+    }
+
     /// The members' addresses for clients at the latest sample.
     pub(crate) fn member_addresses(&self) -> Arc<[String]> {
         self.sampler.latest().node.as_ref().map(|node| Arc::clone(&node.member_addresses)).unwrap_or_default()

@@ -13,6 +13,7 @@ use tracing::{info, warn};
 
 use crate::config::{Config, HostPort};
 use crate::exit::RunError;
+use crate::gateway::{Arrivals, Gateway};
 use crate::http::{self, Routes};
 use crate::listener::{Gateways, Listener, ServeHttp, Statistics};
 use crate::logging;
@@ -118,7 +119,7 @@ async fn serve(config: &Config, tls: Tls, gateways: &Gateways, reload: impl Fn()
     let service = ClientService::new(service_limits(config)).with_users(initial_root(config)?, config.has_audit_log);
     let machine = KvMachine::new().held_at(config.max_feature_level());
     tls.warnings().for_each(|warning| warn!("{warning}"));
-    let (listener, monitor) = listener_with_http(config, tls, gateways)?;
+    let (listener, monitor, mut arrivals) = listener_with_http(config, tls, gateways)?;
     let watched = Arc::clone(&monitor);
     let manager = ServiceManager::connect(move || watched.is_live())
         .map_err(|error| RunError::failed_at("cannot start the thread for systemd", error))?;
@@ -148,6 +149,7 @@ async fn serve(config: &Config, tls: Tls, gateways: &Gateways, reload: impl Fn()
     loop {
         tokio::select! {
             ended = node.ended() => return ended.map_err(RunError::failed),
+            Some((stream, caller)) = arrivals.recv() => node.serve_client(stream, caller),
             (stream, root) = root_socket.accept(&handle) => node.serve_client(stream, root),
             asked = signals.next() => match asked {
                 Asked::Stop(name) => break info!("{name}: stopping"),
@@ -157,6 +159,7 @@ async fn serve(config: &Config, tls: Tls, gateways: &Gateways, reload: impl Fn()
     }
     // While the directory is still locked.
     drop(root_socket);
+    drop(arrivals);
     trimming.abort();
     manager.report_stopping();
     gateways.stopping.cancel();
@@ -180,13 +183,20 @@ async fn serve(config: &Config, tls: Tls, gateways: &Gateways, reload: impl Fn()
 }
 
 /// Creates the listener, and the monitor behind its HTTP routes.
-fn listener_with_http(config: &Config, tls: Tls, gateways: &Gateways) -> Result<(Listener, Arc<Monitor>), RunError> {
+fn listener_with_http(
+    config: &Config,
+    tls: Tls,
+    gateways: &Gateways,
+) -> Result<(Listener, Arc<Monitor>, Arrivals), RunError> {
     let statistics = Arc::new(Statistics::default());
-    let monitor = Monitor::start(config.data_dir(), Arc::clone(&statistics), tls.clone(), http::limits())
+    let max_connections = usize::try_from(config.limits().connections).unwrap_or(usize::MAX);
+    let (gateway, arrivals) = Gateway::new(config.client_address(1).to_string(), max_connections);
+    let limits = http::limits().into_iter().chain([gateway.limit()]).collect();
+    let monitor = Monitor::start(config.data_dir(), Arc::clone(&statistics), tls.clone(), limits)
         .map_err(|error| RunError::failed_at("cannot start the thread that measures disk space", error))?;
-    let routes = Arc::new(Routes::new(config, Arc::clone(&monitor)));
+    let routes = Arc::new(Routes::new(config, Arc::clone(&monitor), gateway));
     let serve: ServeHttp = Box::new(move |connection| Box::pin(http::serve(Arc::clone(&routes), connection)));
-    Ok((Listener::new(config.network().clone(), tls, statistics, gateways.clone(), serve), monitor))
+    Ok((Listener::new(config.network().clone(), tls, statistics, gateways.clone(), serve), monitor, arrivals))
 }
 
 /// Prints the `ready` line. A stalled reader or a full disk does not keep the server from serving.

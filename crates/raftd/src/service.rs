@@ -10,6 +10,7 @@
 //! | `reads`, `lease_reads` | how recent the state must be that a read sees |
 //! | `watch_requests`, `watch` | which watches this node serves, and which events they receive |
 //! | `members`, `backup` | the answers about members, and the pieces of a backup |
+//! | `recording` | who sees how much of the protocol's events |
 //! | `maintenance` | what the leader proposes by itself |
 //! | `latencies`, `metrics` | what is measured |
 
@@ -23,6 +24,7 @@ mod maintenance;
 mod members;
 mod metrics;
 mod reads;
+mod recording;
 mod request;
 mod response;
 mod users;
@@ -172,7 +174,13 @@ impl ClientService {
                     context.node.read(Waiting::Client(request), deadline);
                 }
             }
-            RequestBody::NodeStatus => members::reply_status(&request, self.statistics.clone(), context),
+            RequestBody::NodeStatus => match raft_view::Request::from_payload(&payload) {
+                Some(wanted) => {
+                    request.read = Some(Read::Events(wanted));
+                    context.node.defer(Waiting::Client(request));
+                }
+                None => members::reply_status(&request, self.statistics.clone(), context),
+            },
             RequestBody::TransferLeadership { to } => {
                 let to = to.map(|id| NodeId::new(id).ok_or_else(|| request_error(Failure::NotAVoter))).transpose()?;
                 context.node.transfer(now, Waiting::Client(request), to, deadline);
@@ -250,7 +258,7 @@ impl ClientService {
             }
             Some(Read::Rights(_)) => return Err(unconfirmed()),
             Some(Read::Watch) => self.watches.cancel_pending(request.id),
-            Some(Read::Query(_) | Read::QueryAt(..) | Read::Members | Read::Backup) | None => {}
+            Some(Read::Query(_) | Read::QueryAt(..) | Read::Members | Read::Backup | Read::Events(_)) | None => {}
         }
         Err(request_error(failure))
     }
@@ -280,6 +288,9 @@ impl ClientService {
             Some(Read::Members) => {
                 let body = ResponseBody::Members(members::body(context.node.members(), context.node));
                 members::reply(&request, body, context);
+            }
+            Some(Read::Events(wanted)) => {
+                self.last_effort = recording::reply(&request, wanted, &mut self.users, context)?
             }
             Some(Read::Watch) => self.watches.start_pending(&request, &self.users.callers, context)?,
             Some(Read::Backup) => context.node.copy_state(context.now, Waiting::Client(request), None),
@@ -366,7 +377,10 @@ impl Service<KvMachine> for ClientService {
 
     fn is_short(&self, waiter: &Waiting) -> bool {
         let Waiting::Client(request) = waiter else { return true };
-        !matches!(request.read, Some(Read::Query(Query::Scan { .. } | Query::Leases { .. }) | Read::QueryAt(..)))
+        !matches!(
+            request.read,
+            Some(Read::Query(Query::Scan { .. } | Query::Leases { .. }) | Read::QueryAt(..) | Read::Events(_))
+        )
     }
 
     fn handle_left(&mut self, connection: ConnectionId, replies: &mut Replies) {

@@ -39,6 +39,8 @@ pub enum Right<'a> {
         /// Keys below this one are not read.
         from: &'a [u8],
     },
+    /// The permission to write some key.
+    WriteAny,
 }
 
 impl<'a> Right<'a> {
@@ -123,12 +125,13 @@ impl Index {
     }
 
     pub(super) fn check(&self, identity: Identity, right: Right<'_>) -> Result<(), Denial> {
-        let Some(Rights { read, .. }) = self.limited(identity)? else { return Ok(()) };
+        let Some(Rights { read, write, .. }) = self.limited(identity)? else { return Ok(()) };
         match right {
             Right::None | Right::User => Ok(()),
             Right::Account(_) | Right::Root => Err(Denial::Root),
             Right::ReadKey(key) => read.key(key),
             Right::ReadPrefix { prefix, from } => read.prefix(prefix, from),
+            Right::WriteAny => write.roles.iter().any(|spans| !spans.is_empty()).then_some(()).ok_or(Denial::Write),
         }
     }
 

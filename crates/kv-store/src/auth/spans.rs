@@ -36,6 +36,10 @@ impl End {
 pub(super) struct Spans(Vec<(Vec<u8>, End)>);
 
 impl Spans {
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     /// The union of these keys.
     pub(super) fn of<'a>(keys: impl Iterator<Item = &'a Keys>) -> Self {
         let span = |keys: &Keys| match keys {

@@ -59,6 +59,17 @@ impl Raft {
         self.role.name()
     }
 
+    /// When its election timer runs out (§3.4); `None` for a leader.
+    #[must_use]
+    pub const fn election_deadline(&self) -> Option<Instant> {
+        match &self.role {
+            Role::Follower(follower) => Some(follower.election_deadline),
+            Role::PreCandidate(pre_candidate) => Some(pre_candidate.election_deadline),
+            Role::Candidate(candidate) => Some(candidate.election_deadline),
+            Role::Leader(_) => None,
+        }
+    }
+
     /// If it is the leader: cluster time, as its next entry would be stamped (rule 6).
     #[must_use]
     pub const fn leader_time(&self, now: Instant) -> Option<ClusterTime> {

@@ -9,6 +9,7 @@ use super::pending::{self, Kind, NEVER, RequestId, Requester};
 use super::{MemberRequest, Replica};
 use crate::answer::{Answer, CopyCursor, Failure};
 use crate::machine::StateMachine;
+use crate::recorder::Observation;
 
 /// How often deadlines are checked.
 const EXPIRY_INTERVAL: Duration = Duration::from_millis(50);
@@ -21,7 +22,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     pub(super) fn admit_command(&mut self, requester: Requester<W>, command: Bytes, deadline: Instant) {
         let was_forwarded = matches!(requester, Requester::Follower { .. });
-        let Some(request) = self.admit(Kind::Command, requester, deadline) else { return };
+        let Some(request) = self.admit(Kind::Command, Some(&command), requester, deadline) else { return };
         // A follower forwards the command and leaves it to the leader to estimate its cost.
         let effort = if self.shared.is_leader() { self.machine.expected_effort(&command) } else { 0 };
         self.requests.admit_command(&mut self.shared, request, command, effort, deadline, was_forwarded);
@@ -30,7 +31,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     /// Requests a linearizable read for a client that waits until `deadline`.
     pub fn read(&mut self, waiter: W, deadline: Instant) {
         self.shared.counters.reads += 1;
-        let Some(request) = self.admit(Kind::Read, Requester::Client(waiter), deadline) else { return };
+        let Some(request) = self.admit(Kind::Read, None, Requester::Client(waiter), deadline) else { return };
         match self.refusal_to_read() {
             Some(refusal) => self.shared.fail(request, refusal),
             None => self.requests.reads.admit(request),
@@ -41,7 +42,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     /// reached `revision`. No other server is involved.
     pub fn read_local(&mut self, waiter: W, revision: u64, deadline: Instant) {
         self.shared.counters.local_reads += 1;
-        let Some(request) = self.admit(Kind::Read, Requester::Client(waiter), deadline) else { return };
+        let Some(request) = self.admit(Kind::Read, None, Requester::Client(waiter), deadline) else { return };
         if self.machine.revision() >= revision && !self.is_quarantined() {
             self.shared.answer(request, Answer::ReadReady);
         } else if let Some(refusal) = self.refusal_to_read() {
@@ -49,6 +50,16 @@ impl<M: StateMachine, W> Replica<M, W> {
         } else {
             self.requests.reads.admit_local(request, revision);
         }
+    }
+
+    /// Answers with [`Answer::ReadReady`] at once, and counts no read.
+    pub(crate) fn defer(&mut self, waiter: W) {
+        self.answers.push((waiter, Answer::ReadReady));
+    }
+
+    /// Notes when the next requests arrive.
+    pub(crate) const fn note_time(&mut self, now: Instant) {
+        self.shared.now = now;
     }
 
     fn refusal_to_read(&self) -> Option<Failure> {
@@ -65,7 +76,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     pub(super) fn admit_transfer(&mut self, requester: Requester<W>, to: Option<NodeId>, deadline: Instant) {
         let was_forwarded = matches!(requester, Requester::Follower { .. });
-        if let Some(request) = self.admit(Kind::Transfer, requester, deadline) {
+        if let Some(request) = self.admit(Kind::Transfer, None, requester, deadline) {
             self.requests.transfer(&mut self.shared, request, to, deadline, was_forwarded);
         }
     }
@@ -73,7 +84,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     /// Requests a change of the membership by `deadline`.
     pub fn change_membership(&mut self, now: Instant, waiter: W, wanted: MemberRequest, deadline: Instant) {
         self.shared.now = now;
-        let Some(request) = self.admit(Kind::MemberChange, Requester::Client(waiter), deadline) else { return };
+        let Some(request) = self.admit(Kind::MemberChange, None, Requester::Client(waiter), deadline) else { return };
         let refusal = self.disk_full.refusal(&self.shared);
         self.membership.request_change(&mut self.shared, request, wanted, refusal);
         self.settle();
@@ -83,7 +94,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     /// new one is taken.
     pub fn copy_state(&mut self, now: Instant, waiter: W, covers: Option<LogIndex>) {
         self.shared.now = now;
-        if let Some(request) = self.admit(Kind::StateCopy, Requester::Client(waiter), NEVER) {
+        if let Some(request) = self.admit(Kind::StateCopy, None, Requester::Client(waiter), NEVER) {
             self.snapshots.begin_copy(&mut self.shared, request, covers);
         }
     }
@@ -91,14 +102,30 @@ impl<M: StateMachine, W> Replica<M, W> {
     /// Continues a copy at `place`.
     pub fn continue_copy(&mut self, now: Instant, waiter: W, place: CopyCursor) {
         self.shared.now = now;
-        if let Some(request) = self.admit(Kind::StateCopy, Requester::Client(waiter), NEVER) {
+        if let Some(request) = self.admit(Kind::StateCopy, None, Requester::Client(waiter), NEVER) {
             self.snapshots.continue_copy(&mut self.shared, request, place);
         }
     }
 
-    fn admit(&mut self, kind: Kind, requester: Requester<W>, deadline: Instant) -> Option<RequestId> {
+    fn admit(
+        &mut self,
+        kind: Kind,
+        command: Option<&Bytes>,
+        requester: Requester<W>,
+        deadline: Instant,
+    ) -> Option<RequestId> {
+        let is_of_client = matches!(requester, Requester::Client(_));
         match self.pending.admit(kind, requester, deadline) {
-            Ok(request) => Some(request),
+            Ok(request) => {
+                if is_of_client {
+                    self.shared.record(Observation::Requested {
+                        id: request.to_short_number(),
+                        kind: kind.name(),
+                        command,
+                    });
+                }
+                Some(request)
+            }
             Err(requester) => {
                 self.reply(requester, Answer::Failed(Failure::Overloaded));
                 None
@@ -111,6 +138,9 @@ impl<M: StateMachine, W> Replica<M, W> {
         let mut answers = std::mem::take(&mut self.shared.answers);
         for (request, answer) in answers.drain(..) {
             if let Some(requester) = self.pending.take(request) {
+                if let Requester::Client(_) = requester {
+                    self.shared.record(Observation::Answered { id: request.to_short_number(), answer: &answer });
+                }
                 self.reply(requester, answer);
             }
         }

@@ -19,6 +19,7 @@ mod log_repair;
 mod membership;
 mod peers;
 mod pending;
+mod recording;
 mod requests;
 mod scrub;
 mod shared;
@@ -56,6 +57,7 @@ use crate::event::NodeEvent;
 use crate::jobs::{DiskCompletion, DiskJob, SnapshotJob};
 use crate::machine::StateMachine;
 use crate::peer_message::PeerMessage;
+use crate::recorder::{Observation, Recorder};
 
 /// How much work is applied in one iteration of the event loop ([`StateMachine::last_effort`]), and how much is read: a
 /// few milliseconds each.
@@ -183,7 +185,8 @@ impl<M: StateMachine, W> Replica<M, W> {
                 None
             }
         };
-        let mut shared = Shared::new(config, formed, covered, ClusterClock::new(last_stamp, now), now);
+        let mut shared =
+            Shared::new(config, formed, covered, ClusterClock::new(last_stamp, now), M::describe_command, now);
         let ignored = list_ignored(&shared);
         shared.events.extend(ignored);
         let forming = if shared.formed.is_none() { Some(Box::new(Forming::new(&shared, formation))) } else { None };
@@ -286,7 +289,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.answer_requests();
         Outputs {
             peers: self.membership.take_new_links(&self.shared),
-            messages: std::mem::take(&mut self.shared.messages),
+            messages: self.shared.take_messages(),
             jobs: std::mem::take(&mut self.shared.disk_jobs),
             snapshot_jobs: self.snapshots.take_jobs(),
             answers: std::mem::take(&mut self.answers),
@@ -303,6 +306,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             DiskCompletion::Persisted(number) => {
                 self.shared.counters.writes_confirmed = number.0;
                 self.snapshots.note_batch();
+                self.shared.record(Observation::Persisted(number));
                 self.shared.step(Input::Persisted(number));
                 self.settle();
                 self.snapshots.finish(&self.shared);
@@ -326,6 +330,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.membership.linked_processes().for_each(|process| formed.raft.note_link(process));
         self.shared.formed = Some(formed);
         self.forming = None;
+        self.shared.with_running_recorder(Recorder::resume);
         self.membership.note_change();
         self.membership.introduce(&mut self.shared);
     }

@@ -12,6 +12,7 @@ use super::{Inquiry, PeerIdentity, Replica, formation};
 use crate::answer::{Answer, Failure};
 use crate::machine::{FeatureLevels, StateMachine};
 use crate::peer_message::PeerMessage;
+use crate::recorder::Observation;
 
 impl<M: StateMachine, W> Replica<M, W> {
     /// Handles a message from a peer. The handshake has checked that the peer is of this cluster or may want to join.
@@ -30,6 +31,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             // The link is from before the raise and about to be closed.
             return;
         }
+        shared.record(Observation::Received(from.id, &message));
         match message {
             PeerMessage::Raft(Message { body: Body::AppendEntries { entries, .. }, .. })
             | PeerMessage::Before { entries }
@@ -87,6 +89,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     /// Handles a message that the link to `to` did not take, for the reason `why`. It is lost.
     pub fn handle_send_failed(&mut self, now: Instant, to: NodeId, message: &PeerMessage, why: SendError) {
         self.shared.now = now;
+        self.shared.record(Observation::Lost(to, message, why));
         match message {
             PeerMessage::Raft(_) if message.link() == LinkKind::Bulk => {
                 self.shared.step(Input::Unreachable { peer: to });
@@ -160,6 +163,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     /// Handles a refused connection at the address of `peer`: its process has exited.
     pub fn handle_gone(&mut self, now: Instant, peer: NodeId) {
         self.shared.now = now;
+        self.shared.record(Observation::Gone(peer));
         self.shared.step(Input::Gone { peer });
         self.settle();
     }

@@ -25,6 +25,11 @@ impl RequestId {
         self.data().as_ffi()
     }
 
+    /// Converts the ID for recordings: JavaScript's integers have 53 bits.
+    pub(super) fn to_short_number(self) -> u64 {
+        self.to_number() % (1 << 53)
+    }
+
     pub(super) fn from_number(number: u64) -> Self {
         KeyData::from_ffi(number).into()
     }
@@ -40,6 +45,17 @@ pub(super) enum Kind {
 }
 
 impl Kind {
+    /// Its name in recordings.
+    pub(super) const fn name(self) -> &'static str {
+        match self {
+            Self::Command => "write",
+            Self::Read => "read",
+            Self::Transfer => "transfer",
+            Self::MemberChange => "members",
+            Self::StateCopy => "backup",
+        }
+    }
+
     /// The maximum number of pending requests of this kind. Further ones are answered with `Overloaded`.
     const fn limit(self) -> usize {
         match self {

@@ -20,6 +20,7 @@ use crate::counters::Counters;
 use crate::event::NodeEvent;
 use crate::jobs::DiskJob;
 use crate::peer_message::PeerMessage;
+use crate::recorder::{Describe, Observation, Recorder, Subject};
 
 /// A formed cluster (rule 2).
 #[derive(Debug)]
@@ -51,6 +52,7 @@ pub(super) struct Shared {
     pub(super) disk_jobs: Vec<DiskJob>,
     pub(super) answers: Vec<(RequestId, Answer)>,
     pub(super) events: Vec<NodeEvent>,
+    pub(super) recorder: Recorder,
     consequences: VecDeque<Consequence>,
     /// Empty between steps; kept to reuse its memory.
     effects: Vec<Effect>,
@@ -90,9 +92,11 @@ impl Shared {
         formed: Option<Formed>,
         applied: LogIndex,
         clock: ClusterClock,
+        describe: Describe,
         now: Instant,
     ) -> Self {
         Self {
+            recorder: Recorder::new(config.protocol.id, config.protocol.incarnation, describe),
             now,
             config,
             formed,
@@ -190,6 +194,37 @@ impl Shared {
         self.messages.extend(others.map(|peer| (peer, message.clone())));
     }
 
+    // --- recording -----------------------------------------------------------------------------------------------
+
+    pub(super) fn recorder(&mut self) -> (&mut Recorder, Subject<'_>) {
+        let raft = self.formed.as_ref().map(|formed| &*formed.raft);
+        (&mut self.recorder, Subject { now: self.now, raft, applied: self.applied })
+    }
+
+    /// Costs one comparison while nobody watches.
+    #[inline]
+    pub(super) fn with_running_recorder(&mut self, function: impl FnOnce(&mut Recorder, Subject<'_>)) {
+        if self.recorder.is_running() {
+            let (recorder, subject) = self.recorder();
+            function(recorder, subject);
+        }
+    }
+
+    #[inline]
+    pub(super) fn record(&mut self, observation: Observation<'_>) {
+        self.with_running_recorder(|recorder, subject| recorder.record(subject, observation));
+    }
+
+    /// Takes the messages that the driver sends now.
+    pub(super) fn take_messages(&mut self) -> Vec<(NodeId, PeerMessage)> {
+        let messages = std::mem::take(&mut self.messages);
+        self.with_running_recorder(|recorder, subject| {
+            messages.iter().for_each(|(to, message)| recorder.record(subject, Observation::Sent(*to, message)));
+            recorder.advance(subject);
+        });
+        messages
+    }
+
     // --- steps of the protocol -----------------------------------------------------------------------------------
 
     /// Steps the protocol. Its new state is visible at once; other topics are notified when the current one is done.
@@ -202,6 +237,10 @@ impl Shared {
         let Some(Formed { raft, .. }) = &mut self.formed else { return };
         let (before, was_transferring) = (LeadershipState::of(raft), raft.transfer_target().is_some());
         step(raft, &mut self.effects);
+        if self.recorder.is_running() {
+            let subject = Subject { now: self.now, raft: Some(raft), applied: self.applied };
+            self.recorder.record(subject, Observation::Stepped(&self.effects));
+        }
         let after = LeadershipState::of(raft);
         if !was_transferring && raft.transfer_target().is_some() {
             self.consequences.push_back(Consequence::TransferStarted);

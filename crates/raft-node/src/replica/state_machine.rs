@@ -11,6 +11,7 @@ use crate::event::NodeEvent;
 use crate::jobs::{SnapshotDone, SnapshotJob};
 use crate::machine::StateMachine;
 use crate::peer_message::PeerMessage;
+use crate::recorder::Observation;
 
 impl<M: StateMachine, W> Replica<M, W> {
     /// Applies committed entries within the budget of this iteration. A restarted server has its whole log to apply,
@@ -20,6 +21,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             self.apply_next();
             self.send_state_hash();
         }
+        self.shared.record(Observation::Applied);
         self.requests.reads.answer_ready(&mut self.shared, self.machine.revision());
     }
 

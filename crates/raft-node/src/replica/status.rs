@@ -213,6 +213,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         let mut limits = vec![
             Limit::new("pending_reads", MAX_PENDING_READS).with_use(self.pending.reads()),
             self.snapshots.copy_limit(self.shared.now),
+            self.shared.recorder.limit(),
             Limit::new("voters", MAX_VOTERS).with_use(members.voters.len()),
             Limit::new("learners", MAX_LEARNERS).with_use(members.learners.len()),
             Limit::new("uncommitted_log_bytes", config.max_uncommitted_bytes)

@@ -11,6 +11,7 @@
 //! - `state_check`: a server whose state diverges is quarantined and restored (rule 10).
 //! - `disk_full`, `disk_stalls`: disks without space (F8), and disks that do not respond (F9, H2).
 //! - `long_commands`, `replay`, `idle_snapshots`: long work delays neither heartbeats nor clients.
+//! - `recording`: what viewers get, and what they cost.
 //! - `messages`: the encoding of messages between nodes (rule 11), and the rejection of invalid ones.
 //! - `node`, `connections`, `embedding`: `Node` with threads, sockets and files.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test that fails may panic")]
@@ -37,6 +38,7 @@ mod moved_members;
 mod node;
 mod random;
 mod reads;
+mod recording;
 mod replay;
 mod router;
 mod snapshot_ahead;

@@ -181,7 +181,7 @@ fn local_read_waits_for_a_restarted_server_to_replay_its_log() {
     let write = propose_and_wait(&mut cluster, follower);
     cluster.crash(follower);
     cluster.start(follower);
-    assert_eq!(cluster.replica(follower).machine().numbers, [], "it does not know the commit index yet");
+    assert_eq!(cluster.replica(follower).machine().numbers, [0_u64; 0], "it does not know the commit index yet");
     let read = cluster.read_local(follower, 1);
     assert_eq!(cluster.answer(read), None);
     assert_eq!(cluster.wait_for_answer(read), Answer::ReadReady);

@@ -101,6 +101,12 @@ impl HostPort {
         self.ip().is_some_and(|ip| ip.is_unspecified())
     }
 
+    /// Whether only this machine reaches the address.
+    pub(crate) fn is_loopback(&self) -> bool {
+        matches!(&self.host, Host::Name(name) if name.eq_ignore_ascii_case("localhost"))
+            || self.ip().is_some_and(|ip| ip.to_canonical().is_loopback())
+    }
+
     fn ip(&self) -> Option<IpAddr> {
         match &self.host {
             Host::Name(_) => None,

@@ -35,6 +35,8 @@ pub(crate) struct NetworkConfig {
     pub(crate) peer_names: Vec<String>,
     pub(crate) peer_tls: TlsMode,
     pub(crate) http_listen: Option<HostPort>,
+    /// `None` without `--protocols`.
+    pub(crate) serves_view: Option<bool>,
     /// In lower case.
     pub(crate) allowed_hosts: Vec<String>,
     pub(crate) trusted_proxies: Vec<IpNet>,
@@ -84,6 +86,7 @@ impl NetworkConfig {
             peer_files,
             peer_names,
             http_listen: reader.optional(Later::HttpListen, |text| text.parse::<HostPort>()?.dialable())?,
+            serves_view: reader.list(Later::Protocols, parse_protocol)?.into_iter().max(),
             allowed_hosts: reader.list(Later::AllowedHosts, parse_host)?,
             trusted_proxies: reader.list(Later::TrustedProxies, parse_network)?,
         })
@@ -106,6 +109,11 @@ fn parse_client_mode(text: &str) -> Result<TlsMode, Problem> {
 fn parse_peer_mode(text: &str) -> Result<TlsMode, Problem> {
     let mode = [TlsMode::Accept, TlsMode::Dial, TlsMode::Require].into_iter().find(|mode| mode.to_string() == text);
     mode.ok_or(Problem::Expected("accept, dial or require"))
+}
+
+/// Returns whether it is the live view.
+fn parse_protocol(text: &str) -> Result<bool, Problem> {
+    ["view", "none"].contains(&text).then_some(text == "view").ok_or(Problem::Expected("view or none"))
 }
 
 fn parse_host(text: &str) -> Result<String, Problem> {

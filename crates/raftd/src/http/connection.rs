@@ -1,6 +1,4 @@
 //! Serves one connection, within limits.
-//!
-//! No route reads a request's body, so a body takes no more memory than the connection's buffer.
 
 use std::convert::Infallible;
 use std::pin::{Pin, pin};
@@ -19,6 +17,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::debug;
 
 use super::routes::{Client, Routes};
+use super::view::{MAX_BODY_BYTES, Viewer};
 use crate::listener::HttpConnection;
 
 /// The maximum size of a request's line and headers. Beyond it the response is 431.
@@ -40,6 +39,7 @@ pub(super) const DRAIN_LIMIT: Duration = Duration::from_secs(3);
 pub(crate) fn limits() -> Vec<Limit> {
     vec![
         Limit::new("http_header_bytes", MAX_HEADER_BYTES),
+        Limit::new("http_body_bytes", MAX_BODY_BYTES),
         Limit::new("http_streams", MAX_STREAMS),
         Limit::of_time("http_first_request_seconds", FIRST_REQUEST_LIMIT),
         Limit::of_time("http_idle_seconds", IDLE_LIMIT),
@@ -49,13 +49,18 @@ pub(crate) fn limits() -> Vec<Limit> {
 
 /// Serves the requests of a connection until it ends.
 pub(crate) async fn serve(routes: Arc<Routes>, connection: HttpConnection) {
-    let HttpConnection { stream, is_http2, caller, probes_only, stopping } = connection;
+    let HttpConnection { stream, is_http2, caller, probes_only, serves_clients, stopping } = connection;
+    let client = Arc::new(Client {
+        viewer: Viewer::new(caller.clone()),
+        probes_only,
+        serves_clients,
+        stopping: stopping.clone(),
+    });
     let requested = Notify::new();
     let service = service_fn(|request: Request<Incoming>| {
         requested.notify_one();
-        let client = Client { is_encrypted: caller.is_encrypted, probes_only, stopping: stopping.clone() };
-        let (routes, (request, _body)) = (Arc::clone(&routes), request.into_parts());
-        async move { Ok::<_, Infallible>(routes.respond(&request, &client).await) }
+        let (routes, client, (request, body)) = (Arc::clone(&routes), Arc::clone(&client), request.into_parts());
+        async move { Ok::<_, Infallible>(routes.respond(&request, body, &client).await) }
     });
     let (stream, end) = (TokioIo::new(stream), wait_for_end(&requested, probes_only.is_none(), &stopping));
     let served = if is_http2 {

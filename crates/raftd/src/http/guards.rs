@@ -93,7 +93,12 @@ impl Known<'_> {
             Some(_) | None => return false,
         };
         let mut own = self.members.iter().map(String::as_str).chain(target.map(Authority::as_str));
-        own.any(|own| own.strip_suffix(default_port).unwrap_or(own).eq_ignore_ascii_case(authority))
+        // People type `localhost` for a member that advertises 127.0.0.1.
+        let alias = authority.strip_prefix("localhost:").map(|port| format!("127.0.0.1:{port}"));
+        own.any(|own| {
+            own.strip_suffix(default_port).unwrap_or(own).eq_ignore_ascii_case(authority)
+                || alias.as_deref() == Some(own)
+        })
     }
 }
 

@@ -4,13 +4,17 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use http_body_util::Full;
+use hyper::body::Incoming;
 use hyper::header::{self, HeaderName, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Method, Response, StatusCode};
 use tokio_util::sync::CancellationToken;
 
 use super::guards::{self, Known};
+use super::response::{json, response, text};
+use super::view::{self, Call, Viewer};
 use crate::config::Config;
+use crate::gateway::Gateway;
 use crate::listener::Restriction;
 use crate::metrics::{Check, Format, Monitor, VERSION};
 
@@ -22,7 +26,7 @@ raftd, a replicated key-value database. Read and write it with raftctl.
 /readyz    200 while it can serve clients, else 503; /readyz?verbose lists the checks
 /version   its version";
 
-/// In every response: no browser may store it, frame it, embed it or run it.
+/// In every response that does not set them: no browser may store it, frame it, embed it or run it.
 const HEADERS: [(HeaderName, &str); 5] = [
     (header::CACHE_CONTROL, "no-store"),
     (header::CONTENT_SECURITY_POLICY, "default-src 'none'; frame-ancestors 'none'"),
@@ -33,14 +37,18 @@ const HEADERS: [(HeaderName, &str); 5] = [
 
 /// What all connections share.
 pub(crate) struct Routes {
-    pub(crate) monitor: Arc<Monitor>,
+    monitor: Arc<Monitor>,
     /// The names of this server, with or without a port.
-    pub(crate) hosts: Vec<String>,
+    hosts: Vec<String>,
+    gateway: Gateway,
+    /// Whether the live view is served; `None` for while users are enabled.
+    serves_view: Option<bool>,
 }
 
 /// The connection of a request.
 pub(super) struct Client {
-    pub(super) is_encrypted: bool,
+    pub(super) viewer: Viewer,
+    pub(super) serves_clients: bool,
     pub(super) probes_only: Option<Restriction>,
     pub(super) stopping: CancellationToken,
 }
@@ -52,6 +60,7 @@ enum Route {
     Livez,
     Readyz,
     Version,
+    View(Call),
 }
 
 impl Route {
@@ -62,33 +71,45 @@ impl Route {
             "/livez" => Some(Self::Livez),
             "/readyz" => Some(Self::Readyz),
             "/version" => Some(Self::Version),
+            "/view/events" => Some(Self::View(Call::Events)),
+            "/view/write" => Some(Self::View(Call::Write)),
+            "/view/read" => Some(Self::View(Call::Read)),
             _ => None,
         }
     }
 }
 
 impl Routes {
-    pub(crate) fn new(config: &Config, monitor: Arc<Monitor>) -> Self {
+    pub(crate) fn new(config: &Config, monitor: Arc<Monitor>, gateway: Gateway) -> Self {
         let (advertised, network) = (config.client_address(0), config.network());
         let listed = config.cluster().and_then(|members| members.get(&config.id()));
         let own =
             [Some(&advertised), Some(config.listen()), network.http_listen.as_ref(), config.advertise_peer(), listed];
         let hosts = own.into_iter().flatten().map(ToString::to_string).chain(network.allowed_hosts.clone()).collect();
-        Self { monitor, hosts }
+        let is_local = config.listen().is_loopback() && network.trusted_proxies.is_empty();
+        Self { monitor, hosts, gateway, serves_view: network.serves_view.or(is_local.then_some(true)) }
     }
 
-    pub(super) async fn respond(&self, request: &Parts, client: &Client) -> Response<Full<Bytes>> {
-        let (mut head, body) = self.guard(request, client).await.into_parts();
-        head.headers.extend(HEADERS.map(|(name, value)| (name, HeaderValue::from_static(value))));
+    /// The routes of a server whose node never starts, for tests.
+    pub(crate) fn without_node(monitor: Arc<Monitor>) -> Self {
+        let (gateway, _) = Gateway::new("localhost:1".to_owned(), usize::MAX);
+        Self { monitor, hosts: Vec::new(), gateway, serves_view: Some(true) }
+    }
+
+    pub(super) async fn respond(&self, request: &Parts, body: Incoming, client: &Client) -> Response<Full<Bytes>> {
+        let (mut head, body) = self.guard(request, body, client).await.into_parts();
+        for (name, value) in HEADERS {
+            head.headers.entry(name).or_insert(HeaderValue::from_static(value));
+        }
         head.headers.insert(header::CONTENT_LENGTH, body.len().into());
         Response::from_parts(head, if request.method == Method::HEAD { Full::default() } else { Full::new(body) })
     }
 
-    async fn guard(&self, request: &Parts, client: &Client) -> Response<Bytes> {
+    async fn guard(&self, request: &Parts, body: Incoming, client: &Client) -> Response<Bytes> {
         let route = Route::of(request.uri.path());
         // An orchestrator has no certificate, and may send any `Host`.
         if let Some(Route::Livez | Route::Readyz) = route {
-            return self.route(route, request, client).await;
+            return self.route(route, request, body, client).await;
         }
         if let Some(restriction) = client.probes_only {
             let status = match restriction {
@@ -98,29 +119,45 @@ impl Routes {
             return text(status, &restriction.to_string());
         }
         let known = Known { hosts: &self.hosts, members: &self.monitor.member_addresses() };
-        match guards::validate(request, client.is_encrypted, &known) {
+        match guards::validate(request, client.viewer.caller.is_encrypted, &known) {
             Ok(origin) => {
-                let mut response = self.route(route, request, client).await;
-                response
-                    .headers_mut()
-                    .extend(origin.map(|origin| (header::ACCESS_CONTROL_ALLOW_ORIGIN, origin.clone())));
+                let mut response = self.route(route, request, body, client).await;
+                if let Some(origin) = origin {
+                    let headers = response.headers_mut();
+                    headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, origin.clone());
+                    // A browser shows its certificate to another origin only as credentials.
+                    if let Some(Route::View(_)) = route {
+                        headers.insert(header::ACCESS_CONTROL_ALLOW_CREDENTIALS, HeaderValue::from_static("true"));
+                    }
+                }
                 response
             }
             Err(rejection) => text(rejection.status(), &rejection.to_string()),
         }
     }
 
-    async fn route(&self, route: Option<Route>, request: &Parts, client: &Client) -> Response<Bytes> {
+    async fn route(&self, route: Option<Route>, request: &Parts, body: Incoming, client: &Client) -> Response<Bytes> {
         let Some(route) = route else {
             return text(StatusCode::NOT_FOUND, "not found; this server has /metrics, /livez, /readyz and /version");
         };
-        if request.method != Method::GET && request.method != Method::HEAD {
-            let mut response = text(StatusCode::METHOD_NOT_ALLOWED, "method not allowed; use GET or HEAD");
-            response.headers_mut().insert(header::ALLOW, HeaderValue::from_static("GET, HEAD"));
+        let [usual, other] =
+            if let Route::View(_) = route { [Method::POST, Method::OPTIONS] } else { [Method::GET, Method::HEAD] };
+        if request.method != usual && request.method != other {
+            let mut response =
+                text(StatusCode::METHOD_NOT_ALLOWED, &format!("method not allowed; use {usual} or {other}"));
+            response.headers_mut().extend(format!("{usual}, {other}").parse().map(|allowed| (header::ALLOW, allowed)));
             return response;
         }
         match route {
-            Route::Index => text(StatusCode::OK, INDEX),
+            Route::Index => match self.check_view(client) {
+                Ok(()) => view::page(),
+                Err(reason) => text(StatusCode::OK, &format!("{INDEX}\n\n{reason}")),
+            },
+            Route::View(_) if request.method == Method::OPTIONS => view::preflight(),
+            Route::View(call) => match self.check_view(client) {
+                Ok(()) => client.viewer.respond(&self.gateway, call, &request.headers, body).await,
+                Err(reason) => text(StatusCode::FORBIDDEN, reason),
+            },
             Route::Metrics => {
                 let format = accepted_format(request);
                 response(StatusCode::OK, format.content_type(), self.monitor.scrape(format).await)
@@ -140,12 +177,24 @@ impl Routes {
         }
     }
 
+    /// An upgrade must not open a cluster to browsers, and `--http-listen` asks for no certificate.
+    fn check_view(&self, client: &Client) -> Result<(), &'static str> {
+        match self.serves_view {
+            _ if !client.serves_clients => Err("the live view is served on the address for clients only"),
+            Some(false) => Err("the live view is not among this node's --protocols"),
+            None if !self.monitor.has_users() => {
+                Err("the live view needs a loopback address without a proxy, users, or --protocols view")
+            }
+            Some(true) | None => Ok(()),
+        }
+    }
+
     fn version(&self) -> Response<Bytes> {
         let level = self.monitor.feature_level().map_or_else(|| "null".to_owned(), |level| level.to_string());
         let supported = kv_store::FEATURE_LEVEL;
-        let json =
+        let version =
             format!(r#"{{"version":"{VERSION}","feature_level":{level},"supported_feature_level":{supported}}}"#);
-        response(StatusCode::OK, "application/json", (json + "\n").into())
+        json(StatusCode::OK, version)
     }
 }
 
@@ -172,15 +221,4 @@ fn probe(name: &str, checks: &[Check], request: &Parts) -> Response<Bytes> {
         Some(reason) => format!("[-]{name} failed: {reason}\n"),
     };
     text(status, &format!("{}{name} check {verdict}", checks.iter().map(line).collect::<String>()))
-}
-
-fn text(status: StatusCode, lines: &str) -> Response<Bytes> {
-    response(status, "text/plain; charset=utf-8", format!("{lines}\n").into())
-}
-
-fn response(status: StatusCode, content_type: &'static str, body: Bytes) -> Response<Bytes> {
-    let mut response = Response::new(body);
-    *response.status_mut() = status;
-    response.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static(content_type));
-    response
 }

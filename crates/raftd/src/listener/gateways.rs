@@ -26,6 +26,8 @@ pub(crate) struct HttpConnection {
     pub(crate) caller: Caller,
     /// A restricted connection lasts no longer than a handshake may.
     pub(crate) probes_only: Option<Restriction>,
+    /// Whether it came to the address for clients.
+    pub(crate) serves_clients: bool,
     /// Cancelled when the server begins to stop.
     pub(crate) stopping: CancellationToken,
 }

@@ -20,10 +20,11 @@ pub(super) struct NodeSample {
     pub(super) incarnation: u64,
     pub(super) feature_level: u32,
     pub(super) is_disk_full: bool,
+    pub(super) has_users: bool,
     pub(super) keys: usize,
     pub(super) revision: u64,
     pub(super) oldest_revision: u64,
-    /// The members' addresses for clients, as far as they are known.
+    /// The members' addresses for clients; for peers, of those that this node has not met.
     pub(super) member_addresses: Arc<[String]>,
 }
 
@@ -34,7 +35,8 @@ impl NodeSample {
         node.with_service(move |service, replica| {
             let (status, store) = (replica.status(), replica.machine().store());
             metrics.limits.extend(service.limits(store));
-            let addresses = status.members.iter().filter_map(|member| replica.client_address(member.id));
+            let addresses =
+                status.members.iter().map(|member| replica.client_address(member.id).unwrap_or(&member.address));
             Self {
                 member_addresses: addresses.map(str::to_owned).collect(),
                 status,
@@ -43,6 +45,7 @@ impl NodeSample {
                 incarnation: replica.incarnation().0,
                 feature_level: replica.feature_level(),
                 is_disk_full: replica.is_disk_full(),
+                has_users: store.auth().is_enabled(),
                 keys: store.key_count(),
                 revision: store.revision().0,
                 oldest_revision: store.oldest_revision().0,

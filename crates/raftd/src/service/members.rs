@@ -74,7 +74,7 @@ pub(super) fn body(members: raft_node::Members, node: &Node<'_>) -> Members {
     }
 }
 
-fn node_status(node: &Node<'_>) -> NodeStatus {
+pub(super) fn node_status(node: &Node<'_>) -> NodeStatus {
     let status: Status = node.status();
     let address = |id| node.replica.client_address(id).map(str::to_owned);
     NodeStatus {

@@ -72,6 +72,7 @@ pub(super) enum Read {
     /// The revision at which a watch starts.
     Watch,
     Backup,
+    Events(raft_view::Request),
     /// The rights for this request.
     Rights(Box<RequestBody>),
     /// The users and roles, for this request.
@@ -83,6 +84,7 @@ impl Read {
     pub(super) fn right(&self) -> Right<'_> {
         match self {
             Self::Query(query) | Self::QueryAt(query, _) => Right::to_read(query),
+            Self::Events(_) => Right::User,
             Self::Members | Self::Backup => Right::Root,
             Self::Watch | Self::Rights(_) | Self::Users(_) => Right::None,
         }

@@ -95,6 +95,12 @@ impl Users {
         if is_in_doubt { Ok(Rights::Unconfirmed) } else { verdict.map(|()| Rights::Current) }
     }
 
+    /// Checks that this node has applied every change of users in its log.
+    pub(in crate::service) fn check_applied(&mut self, context: &Context<'_, '_>) -> Result<(), RequestError> {
+        self.check_initialized(context)?;
+        if self.unapplied.exist(context.node) || is_restoring(context.node) { Err(behind()) } else { Ok(()) }
+    }
+
     /// Decides about a request after its read index.
     pub(in crate::service) fn admit_confirmed(
         &self,

@@ -1,0 +1,37 @@
+//! What a recording shows of a command. Changes of users show nothing but their kind.
+
+use bytes::Bytes;
+use kv_store::auth::{Action, Attributed};
+use kv_store::{ClusterCommand, Command, Entry};
+use raft_view::Command as Summary;
+
+pub(crate) fn of(command: &Bytes) -> Summary {
+    match Attributed::decode(command).map(|entry| entry.map(|entry| entry.action)) {
+        Some(Ok(Action::Write(envelope))) => of_client(&envelope.command),
+        Some(Ok(_)) => Summary::new("users"),
+        Some(Err(_)) => Summary::new("unreadable"),
+        None => match Entry::decode(command) {
+            Ok(Entry::Client(envelope)) => of_client(&envelope.command),
+            Ok(Entry::Cluster(ClusterCommand::Compact { .. })) => Summary::new("compact"),
+            Ok(Entry::Cluster(ClusterCommand::Expire)) => Summary::new("expire"),
+            Ok(Entry::Cluster(ClusterCommand::SetQuota { .. })) => Summary::new("quota"),
+            Err(_) => Summary::new("unreadable"),
+        },
+    }
+}
+
+fn of_client(command: &Command) -> Summary {
+    match command {
+        Command::Set { key, value, .. } | Command::SetLeased { key, value, .. } => {
+            Summary::new("set").with_key(key).with_value(value)
+        }
+        Command::Delete { key } => Summary::new("del").with_key(key),
+        Command::DeletePrefix { prefix } => Summary::new("del-prefix").with_key(prefix),
+        Command::CompareAndSwap { key, new, .. } => Summary::new("cas").with_key(key).with_value(new),
+        Command::Increment { key, .. } => Summary::new("incr").with_key(key),
+        Command::Transact(_) => Summary::new("txn"),
+        Command::GrantLease { .. } => Summary::new("grant"),
+        Command::KeepAlive { .. } => Summary::new("keep-alive"),
+        Command::RevokeLease { .. } => Summary::new("revoke"),
+    }
+}
