@@ -30,5 +30,6 @@ mod stalled_disk;
 mod tls;
 mod top;
 mod users;
+mod view;
 mod watches;
 mod workspace_rules;

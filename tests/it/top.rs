@@ -31,6 +31,8 @@ fn reports_have_the_figures_of_the_metrics_while_a_node_is_down() {
     );
     let text = ctl.clone().with("--output", "text").run(&["top", "--interval", "500ms", "--count", "2"]).text();
     assert_eq!(text.matches("node 3 is unreachable\n").count(), 2, "{text}");
+    let with_logs = || ctl.clone().with("--output", "text").run(&["top", "--interval", "500ms"]).text();
+    until(with_logs, |text| text.contains("TERMS FROM INDEX"));
     assert!(!text.contains('\u{1b}'), "{text}");
 
     assert_eq!(cluster.ctl_of(3).run(&["top"]).code, 3);

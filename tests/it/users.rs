@@ -19,10 +19,10 @@ use serde_json::json;
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Every password contains it.
-const SECRET: &str = "s3cr3t";
+pub(crate) const SECRET: &str = "s3cr3t";
 
 /// A file with the password `SECRET-name`, as Notepad saves it.
-fn password_file(cluster: &Cluster, name: &str) -> String {
+pub(crate) fn password_file(cluster: &Cluster, name: &str) -> String {
     let path = cluster.folder().join(format!("{name}.password"));
     std::fs::write(&path, format!("\u{feff}{SECRET}-{name}\r\n")).unwrap();
     path.display().to_string()
@@ -32,7 +32,7 @@ fn anonymous(cluster: &Cluster) -> Ctl {
     cluster.ctl().with("--timeout", "60s")
 }
 
-fn user(cluster: &Cluster, name: &str) -> Ctl {
+pub(crate) fn user(cluster: &Cluster, name: &str) -> Ctl {
     anonymous(cluster).with("--user", name).with("--password-file", &password_file(cluster, name))
 }
 
@@ -51,7 +51,7 @@ fn denied(ctl: &Ctl, command: &str) -> String {
 }
 
 /// A cluster that formed with a root password. The user `alice` may read and write `app/`.
-fn secured(size: u64) -> Cluster {
+pub(crate) fn secured(size: u64) -> Cluster {
     let mut cluster = Cluster::new(size, &[]);
     let root = password_file(&cluster, "root");
     cluster.set_flags(&["--initial-root-password-file", &root, "--audit-log"]);

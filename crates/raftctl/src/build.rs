@@ -8,19 +8,21 @@ use std::time::Duration;
 
 use kv_client::{LeaseChoice, LeaseId, MemberChange, Revision, WatchRequest, WatchTarget};
 use kv_store::MAX_TTL_MS;
+use raft_view::Detail;
 
 use crate::arguments::{Arguments, duration};
 use crate::bench::{Mix, Plan};
 use crate::command::{Command, Shell, ShellCommand, ValueSource};
 use crate::request::{NO_COMMAND, Request};
-use crate::txn;
 use crate::words::printable;
+use crate::{record, txn};
 
 /// Returns the request of the command `name` if there is no [`Command`] for it.
 pub(crate) fn newer(name: &str, arguments: &Arguments) -> Option<Request> {
     let word = arguments.word(0);
     match name {
         "top" => top_request(arguments).ok(),
+        "record" => record_request(arguments).ok(),
         "health" => Some(Request::Health),
         "del" if arguments.has("--all") && !arguments.has("--prefix") && word.is_none() => Some(Request::DeleteAll),
         "backup" if word == Some(b"-") && !arguments.is_literal(0) => Some(Request::BackupToOutput),
@@ -213,11 +215,29 @@ pub(crate) fn hash(arguments: &Arguments) -> Result<Command, String> {
 }
 
 pub(crate) fn backup(arguments: &Arguments) -> Result<Command, String> {
+    Ok(Command::Backup { file: new_file(arguments)? })
+}
+
+pub(crate) fn record(arguments: &Arguments) -> Result<Command, String> {
+    record_request(arguments).map(Command::from)
+}
+
+fn record_request(arguments: &Arguments) -> Result<Request, String> {
+    if arguments.word(0) == Some(b"-") && !arguments.is_literal(0) {
+        return Err("a recording is not written to standard output; name a file, such as election.html".to_owned());
+    }
+    let length = Duration::from_secs(arguments.number("--seconds", 10, 1, 600)?);
+    let detail = if arguments.has("--values") { Detail::Values } else { Detail::Keys };
+    Ok(Request::Record(record::Plan { file: new_file(arguments)?, length, detail }))
+}
+
+/// The file to create, which is the first positional argument.
+fn new_file(arguments: &Arguments) -> Result<PathBuf, String> {
     let file = PathBuf::from(OsString::from_vec(word(arguments, 0)));
     if file.file_name().is_none() {
         return Err("invalid FILE: expected the name of a file that does not exist".to_owned());
     }
-    Ok(Command::Backup { file })
+    Ok(file)
 }
 
 pub(crate) fn bench(arguments: &Arguments) -> Result<Command, String> {

@@ -137,6 +137,7 @@ impl Session {
             Request::Users(request) => request.execute(&self.client).await.map(Reply::Users),
             Request::DeleteAll => self.run(request.into()).await,
             Request::Top { .. } => unreachable!("it runs only as a single command"),
+            Request::Record(plan) => crate::record::run(&self.client, plan).await.map(Reply::Recorded),
             Request::Health => self.health().await,
             Request::BackupToOutput => backup::to_output(&self.client, self.reads).await.map(Reply::from),
         };

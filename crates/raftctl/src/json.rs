@@ -29,6 +29,10 @@ pub(crate) fn object_of(result: &Result<Reply, Failed>) -> Json {
     match result {
         Ok(Reply::Answer(answer, details)) => answer_object(answer, details),
         Ok(Reply::Healthy { revision }) => json!({"ok": true, "op": "health", "revision": revision}),
+        Ok(Reply::Recorded(recorded)) => json!({
+            "ok": true, "op": "record", "file": recorded.file, "ms": recorded.length.as_millis(),
+            "events": recorded.events, "nodes": recorded.nodes, "missing": recorded.missing,
+        }),
         Ok(Reply::Users(reply)) => users_object(reply),
         Err(failed) => joined([failure_object(&failed.failure), json!({"error": failed.name()})]),
     }

@@ -4,6 +4,7 @@ use kv_client::Details;
 
 use crate::answer::{Answer, Page};
 use crate::failure::Exit;
+use crate::record::Recorded;
 use crate::users::UsersReply;
 
 /// The answer to a request.
@@ -13,6 +14,8 @@ pub(crate) enum Reply {
     Answer(Answer, Details),
     /// `user`, `role`, `auth`
     Users(UsersReply),
+    /// `record`
+    Recorded(Recorded),
     /// `health`
     Healthy {
         /// The revision of the read.
@@ -25,7 +28,7 @@ impl Reply {
     pub(crate) const fn exit(&self) -> Exit {
         match self {
             Self::Answer(answer, _) => answer.exit(),
-            Self::Healthy { .. } | Self::Users(_) => Exit::DONE,
+            Self::Healthy { .. } | Self::Users(_) | Self::Recorded(_) => Exit::DONE,
         }
     }
 }
@@ -41,7 +44,7 @@ impl From<Reply> for Answer {
     fn from(reply: Reply) -> Self {
         match reply {
             Reply::Answer(answer, _) => answer,
-            Reply::Users(_) => Self::Told,
+            Reply::Users(_) | Reply::Recorded(_) => Self::Told,
             Reply::Healthy { revision } => Self::Scanned(Page { items: Vec::new(), next: None, revision }),
         }
     }

@@ -5,9 +5,10 @@ use std::time::Duration;
 
 use crate::command::Command;
 use crate::failure::{Failure, FailureKind};
+use crate::record;
 use crate::users::UsersRequest;
 
-/// Why there is no [`Command`] for `user`, `role` and `auth`.
+/// Why there is no [`Command`] for `user`, `role`, `auth` and `record`.
 pub(crate) const NO_COMMAND: &str = "only `raftctl::run` executes this command; programs can use `kv_client::Client`";
 
 /// A valid command line.
@@ -25,6 +26,8 @@ pub(crate) enum Request {
     BackupToOutput,
     /// `top`
     Top { interval: Duration, count: Option<u64> },
+    /// `record`
+    Record(record::Plan),
 }
 
 impl Request {
@@ -37,6 +40,7 @@ impl Request {
             Self::Health => "health",
             Self::BackupToOutput => "backup",
             Self::Top { .. } => "top",
+            Self::Record(_) => "record",
         }
     }
 
@@ -45,7 +49,7 @@ impl Request {
         match self {
             Self::Command(command) => command.writes(),
             Self::DeleteAll | Self::Users(_) => true,
-            Self::Health | Self::BackupToOutput | Self::Top { .. } => false,
+            Self::Health | Self::BackupToOutput | Self::Top { .. } | Self::Record(_) => false,
         }
     }
 
@@ -63,14 +67,14 @@ impl Request {
                 "`backup -` writes to standard output, which carries the results here; run `raftctl backup -` on its own",
             ),
             Self::Top { .. } => Some("`top` takes over the output; run `raftctl top` on its own"),
-            Self::DeleteAll | Self::Health => None,
+            Self::DeleteAll | Self::Health | Self::Record(_) => None,
         }
     }
 
     /// Converts to the nearest released command, for programs that use the library.
     pub(crate) fn into_released(self) -> Result<Command, Failure> {
-        if matches!(self, Self::Users(_)) {
-            return Err(Failure::unsent(self.op(), true, FailureKind::Usage, NO_COMMAND));
+        if matches!(self, Self::Users(_) | Self::Record(_)) {
+            return Err(Failure::unsent(self.op(), self.writes(), FailureKind::Usage, NO_COMMAND));
         }
         Ok(self.into())
     }
@@ -81,7 +85,7 @@ impl From<Request> for Command {
     fn from(request: Request) -> Self {
         match request {
             Request::Command(command) => command,
-            Request::Users(request) => Self::Help { topic: Some(request.op().to_owned()) },
+            Request::Users(_) | Request::Record(_) => Self::Help { topic: Some(request.op().to_owned()) },
             Request::DeleteAll => Self::DeletePrefix { prefix: Vec::new() },
             Request::Health => Self::Scan { prefix: Vec::new(), from: None, limit: 1, keys_only: true, revision: None },
             Request::Top { .. } => Self::Status,

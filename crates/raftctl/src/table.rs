@@ -254,16 +254,31 @@ pub const COMMANDS: &[CommandSpec] = &[
     CommandSpec {
         name: "top",
         usage: "[--interval TIME] [--count N]",
-        summary: "show the nodes' rates, latencies, memory and disk, live",
+        summary: "show the nodes' roles, logs, rates, latencies and sizes, live",
         flags: &[
             FlagSpec::valued("--interval", "TIME", "time between updates, 500ms to 1h (default 1s)"),
-            FlagSpec::valued("--count", "N", "print N reports instead of the live view"),
+            FlagSpec::valued("--count", "N", "print N reports instead of a live screen"),
         ],
         notes: "Press q to quit. Without a terminal, or with --output json, it prints one report.\n\
                 Rates and percentiles are those of the last interval, measured at the node that\n\
                 received the requests. W: writes, R: reads, FSYNC: p99, LAG: unapplied entries.",
         examples: &["top", "top --interval 5s --count 12"],
         build: build::top,
+        ..COMMAND
+    },
+    CommandSpec {
+        name: "record",
+        usage: "FILE.html [--seconds N] [--values]",
+        summary: "record the protocol, to replay it in a browser in slow motion",
+        words: (1, 1),
+        flags: &[
+            FlagSpec::valued("--seconds", "N", "how long to record, 1 to 600 (default 10)"),
+            FlagSpec::switch("--values", "include the beginning of each value"),
+        ],
+        notes: "It needs no leader. Ctrl-C ends the recording early and saves it. FILE must not exist.\n\
+                It contains the beginning of each written key; with users, only if root records.",
+        examples: &["record election.html", "record writes.html --seconds 3 --values"],
+        build: build::record,
         ..COMMAND
     },
     CommandSpec {

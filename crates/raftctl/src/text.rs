@@ -10,6 +10,7 @@ use bytes::Bytes;
 use kv_client::{Details, Expiry, LeaseInfo, LevelBlocker, LevelStatus, MemberAddresses, Members};
 
 use crate::answer::{Answer, DURABILITY, Entry, Event, Hashes, Measured, Node, Page, Status, Step};
+use crate::record::Recorded;
 use crate::reply::Reply;
 use crate::words::quote;
 
@@ -48,7 +49,14 @@ pub(crate) fn render_reply(reply: &Reply, is_terminal: bool) -> Text {
         Reply::Answer(answer, details) => render_detailed(answer, details, is_terminal),
         Reply::Users(reply) => users::render(reply),
         Reply::Healthy { revision } => Text::line(format!("healthy, revision {revision}")),
+        Reply::Recorded(recorded) => render_recorded(recorded),
     }
+}
+
+fn render_recorded(Recorded { file, length, events, missing, .. }: &Recorded) -> Text {
+    let missing: String = missing.iter().map(|id| format!("; node {id} has sent none")).collect();
+    let (seconds, file) = (length.as_secs_f64(), quote(file.as_bytes()));
+    Text::line(format!("recorded {events} events in {seconds:.1} s{missing}; open {file} in a browser"))
 }
 
 fn render_detailed(answer: &Answer, details: &Details, is_terminal: bool) -> Text {

@@ -5,11 +5,13 @@
 //! | file | content |
 //! |---|---|
 //! | `figures` | rates and percentiles from two surveys of the nodes |
+//! | `protocol` | logs and role changes from the nodes' events |
 //! | `columns`, `units` | the figures as text |
 //! | `report`, `screen` | the layouts: plain text and JSON; the terminal |
 
 mod columns;
 mod figures;
+mod protocol;
 mod report;
 mod screen;
 #[cfg(test)]
@@ -18,9 +20,10 @@ mod units;
 
 use std::io::{self, IsTerminal, Write};
 use std::pin::pin;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use kv_client::Client;
+use raft_view::Detail;
 use ratatui::DefaultTerminal;
 use ratatui::crossterm::event::{self, Event, KeyCode, KeyEvent, KeyModifiers};
 use tokio::signal::unix::{SignalKind, signal};
@@ -29,6 +32,7 @@ use tokio::time::{Interval, MissedTickBehavior};
 
 use self::figures::Figures;
 use crate::failure::Failure;
+use crate::feed::Feed;
 use crate::output::{Form, wants_colour};
 
 /// Shows the figures of each `interval` on standard output: `count` reports, or without a count on a terminal until the user quits.
@@ -47,12 +51,20 @@ pub(crate) async fn run(
         Ok(survey) => Figures::new(survey),
         Err(failure) => return Ok(Err(failure)),
     };
+    let mut feed = Feed::start(client, &figures.cluster, Detail::Protocol);
     if form == Form::Text && count.is_none() && has_screen() {
-        let shown = show(&mut ratatui::try_init()?, client, ticks, figures).await;
+        let shown = show(&mut ratatui::try_init()?, client, ticks, feed, figures).await;
         return shown.and(ratatui::try_restore()).map(Ok);
     }
     for number in 0..count.unwrap_or(1) {
-        match survey(client, &mut ticks).await {
+        let mut next = pin!(survey(client, &mut ticks));
+        let surveyed = loop {
+            tokio::select! {
+                surveyed = &mut next => break surveyed,
+                polled = feed.next() => figures.protocol.follow(polled, Instant::now()),
+            }
+        };
+        match surveyed {
             Ok(survey) => figures.update(survey),
             Err(failure) => return Ok(Err(failure)),
         }
@@ -80,6 +92,7 @@ async fn show(
     terminal: &mut DefaultTerminal,
     client: &Client,
     mut ticks: Interval,
+    mut feed: Feed,
     mut figures: Figures,
 ) -> io::Result<()> {
     // By default these would leave the terminal in raw mode.
@@ -91,6 +104,7 @@ async fn show(
             terminal.draw(|frame| screen::draw(frame.buffer_mut(), &figures, interval, wants_colour()))?;
             tokio::select! {
                 surveyed = &mut next => break surveyed,
+                polled = feed.next() => figures.protocol.follow(polled, Instant::now()),
                 event = events.recv() => if event.as_ref().is_none_or(is_quit) { return Ok(()) },
                 _ = terminated.recv() => return Ok(()),
                 _ = interrupted.recv() => return Ok(()),

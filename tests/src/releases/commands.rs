@@ -25,7 +25,7 @@ const COMMANDS: &str = r#"
     raftd --id 4 --data-dir d --listen 127.0.0.1:7004 --join 127.0.0.1:7001,127.0.0.1:7002 --check-config | settings
     certificates
     echo secret > password
-    raftd --id 1 --data-dir d --listen 127.0.0.1:7001 --cert-file server.pem --key-file server-key.pem --trusted-ca-file ca.pem --client-cert-auth --client-tls accept --peer-cert-file peer.pem --peer-key-file peer-key.pem --peer-trusted-ca-file peer-ca.pem --peer-cert-allowed-name peer --peer-tls dial --http-listen 127.0.0.1:7501 --allowed-hosts db --trusted-proxies 127.0.0.9 --initial-root-password-file password --audit-log --check-config > secured.toml; settings < secured.toml
+    raftd --id 1 --data-dir d --listen 127.0.0.1:7001 --cert-file server.pem --key-file server-key.pem --trusted-ca-file ca.pem --client-cert-auth --client-tls accept --peer-cert-file peer.pem --peer-key-file peer-key.pem --peer-trusted-ca-file peer-ca.pem --peer-cert-allowed-name peer --peer-tls dial --http-listen 127.0.0.1:7501 --protocols view --allowed-hosts db --trusted-proxies 127.0.0.9 --initial-root-password-file password --audit-log --check-config > secured.toml; settings < secured.toml
     raftd --config secured.toml --check-config | settings
     raftctl --cacert ca.pem --cert root.pem --key root-key.pem --endpoints $NOBODY --timeout 1s get a
     start 1 2 3 --cluster 1=127.0.0.1:7001,2=127.0.0.1:7002,3=127.0.0.1:7003 --segment-size 64KiB --history-bytes 4KiB
@@ -113,6 +113,7 @@ const COMMANDS: &str = r#"
     shaped raftctl watch a --from 1
     shaped raftctl del --all
     raftctl top --interval 500ms --count 1 > /dev/null
+    shaped raftctl record recording.html --seconds 2 --values
     printf 'role add app\nrole grant app read a\nrole grant app write --prefix b\nrole grant app readwrite --from c --to d\nrole list\n' | raftctl | shape
     printf 'user add alice --no-password\nuser passwd alice --new-password-file password\nuser grant alice app\nuser list\n' | raftctl | shape
     export RAFTCTL_NEW_PASSWORD=secret; shaped raftctl auth enable

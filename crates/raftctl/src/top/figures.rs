@@ -6,6 +6,8 @@ use std::collections::{BTreeMap, VecDeque};
 
 use kv_client::{ClusterStatus, NodeReport, NodeStatistics};
 
+use super::protocol::{Piece, Protocol};
+
 /// How many intervals are kept: one for each column of a very wide chart.
 pub(super) const MAX_TREND: usize = 512;
 
@@ -21,6 +23,7 @@ pub(super) struct Figures {
     pub(super) trend: VecDeque<Option<Activity>>,
     /// Why no node is reachable.
     pub(super) outage: Option<String>,
+    pub(super) protocol: Protocol,
 }
 
 /// What is known of one node.
@@ -49,7 +52,14 @@ pub(super) struct Rates(BTreeMap<u64, f64>);
 
 impl Figures {
     pub(super) fn new((cluster, statistics): Survey) -> Self {
-        Self { cluster, statistics, activities: BTreeMap::new(), trend: VecDeque::new(), outage: None }
+        Self {
+            cluster,
+            statistics,
+            activities: BTreeMap::new(),
+            trend: VecDeque::new(),
+            outage: None,
+            protocol: Protocol::default(),
+        }
     }
 
     pub(super) fn update(&mut self, (cluster, statistics): Survey) {
@@ -74,6 +84,12 @@ impl Figures {
             statistics: self.statistics.get(&report.id),
             activity: self.activities.get(&report.id),
         })
+    }
+
+    /// The logs of the reachable nodes.
+    pub(super) fn logs(&self, max_width: usize) -> Vec<Vec<Piece>> {
+        let reachable = self.cluster.nodes.iter().filter(|node| node.status.is_some());
+        self.protocol.logs(&reachable.map(|node| node.id).collect::<Vec<_>>(), max_width)
     }
 
     /// The latest activity of all nodes together.

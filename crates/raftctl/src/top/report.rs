@@ -1,5 +1,7 @@
 //! The figures of one interval, for pipes and programs.
 
+use std::time::Instant;
+
 use serde_json::{Value, json};
 
 use super::columns;
@@ -9,6 +11,10 @@ pub(super) fn text(figures: &Figures) -> String {
     let mut lines = vec![columns::summary(figures)];
     lines.extend(figures.store().map(|store| columns::store(store).map(|(text, _)| text).join(", ")));
     lines.extend(columns::table(figures, usize::MAX));
+    let protocol = figures.logs(usize::MAX).into_iter().chain(figures.protocol.changes(Instant::now()));
+    lines.extend(
+        protocol.map(|pieces| pieces.into_iter().map(|(text, _)| text).collect::<String>().trim_end().to_owned()),
+    );
     lines.extend(columns::warnings(figures));
     lines.join("\n")
 }

@@ -1,21 +1,25 @@
 //! The layout on a terminal. A small one loses the charts first, and the nodes last. Colour only repeats what the text says.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Constraint::{Fill, Length};
 use ratatui::layout::{Layout, Margin, Rect};
 use ratatui::style::{Color, Style, Stylize};
-use ratatui::text::{Line, Text};
+use ratatui::text::{Line, Span, Text};
 use ratatui::widgets::{Block, BorderType, LineGauge, RenderDirection, Sparkline, Widget};
 
 use super::figures::{Activity, Figures, Node};
+use super::protocol::Piece;
 use super::{columns, units};
 use crate::text::harmless;
 
 /// The least size of a chart, with its border.
 const CHART_HEIGHT: u16 = 4;
 const CHART_WIDTH: u16 = 24;
+
+/// Terms take these in turn, as in the live view.
+const TERM_COLOURS: [Color; 4] = [Color::Blue, Color::Red, Color::Yellow, Color::Green];
 
 struct Chart {
     title: &'static str,
@@ -48,8 +52,10 @@ const CHARTS: [[Chart; 2]; 2] = [
 pub(super) fn draw(buffer: &mut Buffer, figures: &Figures, interval: Duration, has_colour: bool) {
     let mut free = buffer.area;
     let nodes = nodes(figures, free.width.saturating_sub(2));
-    let nodes_height = u16::try_from(nodes.height()).unwrap_or(u16::MAX);
-    let gap = u16::from(free.height.saturating_sub(nodes_height) >= 3 * CHART_HEIGHT);
+    let parts =
+        [nodes, logs(figures, free.width.saturating_sub(2)), coloured(figures.protocol.changes(Instant::now()))];
+    let height = |text: &Text<'_>| u16::try_from(text.height()).unwrap_or(u16::MAX);
+    let gap = u16::from(parts.iter().map(height).fold(free.height, u16::saturating_sub) >= 3 * CHART_HEIGHT);
     let mut take = |height: u16, gap: u16| {
         let taken = Rect { height: height.min(free.height), ..free };
         let used = height.saturating_add(gap).min(free.height);
@@ -57,7 +63,9 @@ pub(super) fn draw(buffer: &mut Buffer, figures: &Figures, interval: Duration, h
         taken.inner(Margin::new(1, 0))
     };
     header(figures).render(take(1, gap), buffer);
-    nodes.render(take(nodes_height, gap), buffer);
+    for part in parts.iter().filter(|part| part.height() > 0) {
+        part.render(take(height(part), gap), buffer);
+    }
     draw_store(buffer, take(1, 0), figures);
     let [charts, footer_area] = Layout::vertical([Fill(1), Length(1)]).areas(free);
     draw_charts(buffer, charts, figures);
@@ -93,6 +101,20 @@ fn nodes(figures: &Figures, width: u16) -> Text<'static> {
     let rows =
         columns::table(figures, width.into()).into_iter().zip(styles).map(|(row, style)| Line::styled(row, style));
     rows.chain(columns::warnings(figures).into_iter().map(|warning| Line::from(warning).yellow())).collect()
+}
+
+fn logs(figures: &Figures, width: u16) -> Text<'static> {
+    let mut text = coloured(figures.logs(width.into()));
+    text.lines.iter_mut().take(1).for_each(|titles| titles.style = Style::new().reversed());
+    text
+}
+
+fn coloured(lines: Vec<Vec<Piece>>) -> Text<'static> {
+    let span = |(text, term): Piece| {
+        let colour = term.and_then(|term| TERM_COLOURS.get(term as usize % TERM_COLOURS.len()));
+        Span::styled(text, colour.map_or(Style::new(), |colour| Style::new().fg(*colour).bold()))
+    };
+    lines.into_iter().map(|pieces| pieces.into_iter().map(span).collect::<Line<'_>>()).collect()
 }
 
 fn draw_store(buffer: &mut Buffer, area: Rect, figures: &Figures) {

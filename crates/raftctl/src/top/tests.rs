@@ -5,6 +5,7 @@ use ratatui::style::Color;
 
 use super::figures::{MAX_TREND, Survey};
 use super::*;
+use crate::feed::Polled;
 
 /// Node 1 leads and serves 1,000 writes a second, node 2 is of an earlier release, node 3 is down.
 fn survey_at(seconds: u64, change: impl Fn(&mut NodeStatistics)) -> Survey {
@@ -126,4 +127,43 @@ fn numbers_have_at_most_three_digits() {
     assert_eq!([15.6, 1_250.1, 32e6].map(units::latency), ["16us", "1.3ms", "32s"]);
     assert_eq!([0, 1_000, 256 << 20].map(units::size), ["0B", "1.0KiB", "256MiB"]);
     assert_eq!([119_999, 120_000, 7_200_000, 172_800_000].map(units::uptime), ["119s", "2m", "2h", "2d"]);
+}
+
+fn polled(node: u64, lines: &[&str]) -> Polled {
+    let lines: String = lines.iter().map(|fields| format!(r#"{{"node":{node},{fields}}}"#)).collect();
+    Polled { node, events: Ok(raft_view::from_lines(lines.as_bytes()).unwrap()) }
+}
+
+#[test]
+fn logs_are_aligned_and_role_changes_have_their_reasons_in_order() {
+    let state = r#""t":9000000,"type":"state","incarnation":1,"role":"follower","term":6,"base":{"index":2,"term":5},
+        "log":[{"index":3,"count":2,"term":5},{"index":5,"count":2,"term":6}],"synced":6,"commit":4,"applied":4,
+        "members":{"voters":[1,2,3],"learners":[]}"#;
+    let (mut figures, now) = (figures(|_| ()), Instant::now());
+    let elected = [
+        state,
+        r#""t":8000000,"type":"term","term":7,"vote":1"#,
+        r#""t":8000000,"type":"role","from":"candidate","role":"leader","term":7,"cause":"","reason":"won\u001b""#,
+        r#""t":8000000,"type":"append","entries":[{"index":6,"count":2,"term":7}]"#,
+    ];
+    let voted = r#""t":6000000,"type":"role","from":"leader","role":"follower","term":6,"cause":"","reason":"alone""#;
+    for poll in [polled(1, &elected), polled(2, &[state, voted]), polled(3, &[state])] {
+        figures.protocol.follow(poll, now);
+    }
+    let expected = [
+        "ID  TERM  VOTE  COMMIT    LAST  TERMS FROM INDEX 1, (UNCOMMITTED)",
+        "1      7     1       4       7   ·  ·  5  5 (6)(7)(7)",
+        "2      6     -       4       6   ·  ·  5  5 (6)(6)",
+    ];
+    assert_eq!(lines(&drawn(&figures, 80, 12, true)).get(7..10), Some(&expected.map(str::to_owned)[..]));
+    let text = |pieces: Vec<protocol::Piece>| pieces.into_iter().map(|(text, _)| text).collect::<String>();
+    let changes: Vec<String> = figures.protocol.changes(now).into_iter().map(text).collect();
+    assert_eq!(
+        changes,
+        ["  3s ago  term 6  n2 leader → follower: alone", "  1s ago  term 7  n1 candidate → leader: won\\u{1b}"]
+    );
+
+    let far = r#""t":9000000,"type":"append","entries":[{"index":8,"count":1999,"term":7}]"#;
+    figures.protocol.follow(polled(1, &[far]), now);
+    assert!(report::text(&figures).contains("6   2.0k behind\n"), "{}", report::text(&figures));
 }
