@@ -12,6 +12,7 @@
 //! | `world/connections` | what lies between the servers |
 //! | `world/power`, `world/rot`, `world/twins`, `world/faults` | all that can go wrong |
 //! | `world/client`, `world/watcher`, `world/operator`, `workload` | programs that use the cluster |
+//! | `world/recording` | a run for the live view |
 //! | `checkers/` | what must hold, one property per file |
 //! | `coverage` | what was exercised; without it a pass is UNKNOWN |
 //! | `run`, `shrink`, `runner`, `trace` | one run; a failing one made smaller; many; in words |
@@ -27,6 +28,8 @@ mod disk;
 mod network;
 mod node;
 mod random;
+#[cfg(test)]
+mod recording_tests;
 mod run;
 mod runner;
 mod scenario;
@@ -76,6 +79,9 @@ pub(crate) struct Arguments {
     /// Writes the trace of a single seed, or of the failing one, to this file
     #[arg(long)]
     trace: Option<PathBuf>,
+    /// Writes the same as a page that plays it in a browser
+    #[arg(long, value_name = "FILE.html")]
+    view: Option<PathBuf>,
     /// Threads [default: one for each core]
     #[arg(long)]
     threads: Option<usize>,

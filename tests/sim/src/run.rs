@@ -12,6 +12,7 @@ use crate::coverage::{Count, Coverage};
 use crate::node::{Node, index_of};
 use crate::scenario::{LATEST_LEVEL, Scenario};
 use crate::time::{MILLIS, SECONDS, Time};
+use crate::trace::Keep;
 use crate::workload::Request;
 use crate::world::World;
 use crate::world::client::Client;
@@ -28,6 +29,7 @@ pub(crate) struct Ended {
     /// How many operations clients have begun.
     pub(crate) operations: u64,
     pub(crate) lines: Vec<String>,
+    pub(crate) recording: Vec<raft_view::Event>,
 }
 
 /// How long an election or an operation may take once all faults have ended: ten maximum election timeouts, and the
@@ -53,8 +55,8 @@ fn patience_to_agree(world: &World) -> Time {
 const MOST_TO_FINISH: Time = 120 * SECONDS;
 
 /// Runs a scenario. A failed assertion of the servers is a violation like any other.
-pub(crate) fn play(scenario: &Scenario, keeps_lines: bool) -> Ended {
-    let mut world = World::new(scenario.clone(), keeps_lines);
+pub(crate) fn play(scenario: &Scenario, keep: Keep) -> Ended {
+    let mut world = World::new(scenario.clone(), keep);
     let outcome = catch_unwind(AssertUnwindSafe(|| play_phases(&mut world)));
     if let Err(panic) = outcome {
         let what = panic
@@ -66,7 +68,8 @@ pub(crate) fn play(scenario: &Scenario, keeps_lines: bool) -> Ended {
     }
     let left: u64 = world.clients.iter().map(|client| client.operations_left).sum();
     let share = world.scenario.operations.div_ceil(world.scenario.clients as u64);
-    let World { violation, coverage, trace, now, clients, .. } = world;
+    let World { violation, coverage, trace, recording, now, clients, .. } = world;
+    let recording = recording.map(|recording| recording.finish(violation.as_ref())).unwrap_or_default();
     Ended {
         violation,
         coverage,
@@ -75,6 +78,7 @@ pub(crate) fn play(scenario: &Scenario, keeps_lines: bool) -> Ended {
         simulated: now,
         operations: share * clients.len() as u64 - left,
         lines: trace.into_lines(),
+        recording,
     }
 }
 

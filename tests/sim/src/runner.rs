@@ -15,6 +15,7 @@ use crate::run::{Ended, play};
 use crate::scenario::{PlannedFault, Scenario};
 use crate::shrink::shrink;
 use crate::time::SECONDS;
+use crate::trace::Keep;
 
 /// How many lines of a failing run's trace are printed.
 const TRACE_LINES: usize = 60;
@@ -91,10 +92,7 @@ fn keep_faults(all: &[PlannedFault], list: &str) -> Result<Vec<PlannedFault>> {
 
 fn run_one(arguments: &Arguments, seed: u64) -> Result<ExitCode> {
     let scenario = scenario_of(arguments, seed)?;
-    let ended = play(&scenario, true);
-    if let Some(path) = &arguments.trace {
-        write_trace(path, &ended.lines)?;
-    }
+    let ended = play_and_save(arguments, &scenario)?;
     println!(
         "seed {seed}: {} servers, {} faults, {} operations, digest {:016x}",
         scenario.nodes,
@@ -113,6 +111,10 @@ fn run_one(arguments: &Arguments, seed: u64) -> Result<ExitCode> {
         Some(violation) => {
             print_tail(&ended.lines);
             println!("FAILED {violation}");
+            if arguments.view.is_none() {
+                let given: Vec<String> = std::env::args().skip(1).collect();
+                println!("in a browser: cargo xtask sim {} --view seed-{seed}.html", given.join(" "));
+            }
             Ok(ExitCode::FAILURE)
         }
     }
@@ -129,6 +131,9 @@ fn run_many(arguments: &Arguments) -> Result<ExitCode> {
             explain(arguments, *seed, violation)?;
         }
         return Ok(ExitCode::FAILURE);
+    }
+    if arguments.view.is_some() {
+        println!("no seed failed, so there is no recording; choose one with --seed");
     }
     let missing = summary.coverage.missing();
     if !arguments.quiet {
@@ -168,9 +173,9 @@ fn play_all(arguments: &Arguments) -> Result<Summary> {
                 return;
             }
             let Ok(scenario) = scenario_of(arguments, seed) else { return };
-            let mut ended = play(&scenario, false);
+            let mut ended = play(&scenario, Keep::Digest);
             if seed - arguments.from < arguments.twice && ended.violation.is_none() {
-                let again = play(&scenario, false);
+                let again = play(&scenario, Keep::Digest);
                 if again.digest != ended.digest {
                     let what = format!("digests {:016x} and {:016x}", ended.digest, again.digest);
                     ended.violation = Some(Violation::new("Equal seeds give equal runs", what));
@@ -193,22 +198,33 @@ fn explain(arguments: &Arguments, seed: u64, violation: &Violation) -> Result<()
     println!("{violation}\nmaking seed {seed} smaller ..");
     let scenario = scenario_of(arguments, seed)?;
     let shrunk = shrink(&scenario, violation.property);
-    let ended = play(&shrunk.scenario, true);
-    if let Some(path) = &arguments.trace {
-        write_trace(path, &ended.lines)?;
-    }
+    let ended = play_and_save(arguments, &shrunk.scenario)?;
     print_tail(&ended.lines);
     if let Some(violation) = ended.violation {
         println!("FAILED {violation}");
     }
     let faults: Vec<String> = shrunk.kept.iter().map(usize::to_string).collect();
     let faults = if faults.is_empty() { "none".to_owned() } else { faults.join(",") };
-    println!(
-        "plays it again: cargo xtask sim --seed {seed} --nodes {} --ops {} --faults {faults} --trace FILE",
-        shrunk.scenario.nodes, shrunk.scenario.operations
-    );
-    println!("as it was:      cargo xtask sim --seed {seed}");
+    let Scenario { nodes, operations, .. } = shrunk.scenario;
+    let reduced = format!("cargo xtask sim --seed {seed} --nodes {nodes} --ops {operations} --faults {faults}");
+    println!("replay it:    {reduced} --trace FILE");
+    println!("in a browser: {reduced} --view seed-{seed}.html");
+    println!("unreduced:    cargo xtask sim --seed {seed}");
     Ok(())
+}
+
+/// Plays a scenario, and writes the files that the command line requests.
+fn play_and_save(arguments: &Arguments, scenario: &Scenario) -> Result<Ended> {
+    let ended = play(scenario, if arguments.view.is_some() { Keep::Recording } else { Keep::Lines });
+    if let Some(path) = &arguments.trace {
+        write_trace(path, &ended.lines)?;
+    }
+    if let Some(path) = &arguments.view {
+        let page = raft_view::recording_page(&format!("Seed {}", scenario.seed), &ended.recording);
+        std::fs::write(path, page).with_context(|| format!("cannot write {}", path.display()))?;
+        println!("recorded {} events; open {} in a browser", ended.recording.len(), path.display());
+    }
+    Ok(ended)
 }
 
 fn print_tail(lines: &[String]) {

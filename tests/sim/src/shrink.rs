@@ -2,6 +2,7 @@
 
 use crate::run::play;
 use crate::scenario::{PlannedFault, Scenario};
+use crate::trace::Keep;
 
 /// The most runs for that.
 const MAX_RUNS: usize = 200;
@@ -39,7 +40,8 @@ impl Shrinker {
             return false;
         }
         self.runs += 1;
-        let fails = play(&scenario, false).violation.is_some_and(|violation| violation.property == self.property);
+        let fails =
+            play(&scenario, Keep::Digest).violation.is_some_and(|violation| violation.property == self.property);
         if fails {
             self.best = Shrunk { scenario, kept };
         }

@@ -2,11 +2,12 @@
 
 use crate::run::play;
 use crate::scenario::Scenario;
+use crate::trace::Keep;
 
 #[test]
 fn some_seeds_pass() {
     for seed in 0..6 {
-        let ended = play(&Scenario::of(seed, Some(200)), false);
+        let ended = play(&Scenario::of(seed, Some(200)), Keep::Digest);
         assert_eq!(
             ended.violation.map(|violation| violation.to_string()),
             None,
@@ -17,10 +18,10 @@ fn some_seeds_pass() {
 
 #[test]
 fn equal_seeds_give_equal_runs() {
-    let play_one = |seed, keeps_lines| play(&Scenario::of(seed, Some(300)), keeps_lines);
-    let (once, again) = (play_one(11, true), play_one(11, true));
-    assert_eq!(once.lines, again.lines);
+    let play_one = |seed, keep| play(&Scenario::of(seed, Some(300)), keep);
+    let (once, again) = (play_one(11, Keep::Lines), play_one(11, Keep::Recording));
+    assert_eq!(once.lines, again.lines, "recording changes nothing");
     assert_eq!(once.digest, again.digest);
-    assert_eq!(once.digest, play_one(11, false).digest, "keeping the trace changes nothing");
-    assert_ne!(once.digest, play_one(12, false).digest);
+    assert_eq!(once.digest, play_one(11, Keep::Digest).digest, "keeping the trace changes nothing");
+    assert_ne!(once.digest, play_one(12, Keep::Digest).digest);
 }

@@ -4,6 +4,15 @@
 
 use crate::time::{SECONDS, Time};
 
+/// What is kept of a run. Each includes those before it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Keep {
+    Digest,
+    Lines,
+    /// The events for the live view.
+    Recording,
+}
+
 /// The events so far.
 #[derive(Debug)]
 pub(crate) struct Trace {

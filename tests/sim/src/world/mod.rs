@@ -8,6 +8,7 @@ mod disk_work;
 mod faults;
 mod operator;
 mod power;
+mod recording;
 mod rot;
 mod server;
 mod twins;
@@ -21,6 +22,7 @@ use raft_node::{Caller, ConnectionId};
 
 use self::client::Client;
 use self::operator::Operator;
+use self::recording::Recording;
 use self::twins::Twins;
 use self::watcher::Watcher;
 use crate::checkers::{Checkers, Violation};
@@ -30,7 +32,7 @@ use crate::node::{Node, ProcessEvent};
 use crate::random::Random;
 use crate::scenario::Scenario;
 use crate::time::{MILLIS, SECONDS, Time};
-use crate::trace::Trace;
+use crate::trace::{Keep, Trace};
 
 /// How long the disk is idle before the end of the log is marked, as in the node's disk thread.
 pub(crate) const DISK_IDLE: Time = 5 * MILLIS;
@@ -118,6 +120,7 @@ pub(crate) struct World {
     pub(crate) checkers: Checkers,
     pub(crate) coverage: Coverage,
     pub(crate) trace: Trace,
+    pub(crate) recording: Option<Recording>,
     /// What a partition holds back until it ends.
     held_back: Vec<(usize, usize, Event)>,
     /// How to end each fault in progress.
@@ -135,7 +138,7 @@ pub(crate) struct World {
 }
 
 impl World {
-    pub(crate) fn new(scenario: Scenario, keeps_lines: bool) -> Self {
+    pub(crate) fn new(scenario: Scenario, keep: Keep) -> Self {
         let count = scenario.machines();
         let mut world = Self {
             now: 0,
@@ -155,7 +158,8 @@ impl World {
             generations: vec![0; scenario.settings.keys],
             checkers: Checkers::new(count, scenario.twin),
             coverage: Coverage::default(),
-            trace: Trace::new(keeps_lines),
+            trace: Trace::new(keep >= Keep::Lines),
+            recording: (keep == Keep::Recording).then(Recording::default),
             held_back: Vec::new(),
             reversals: BTreeMap::new(),
             twins: Twins::default(),
@@ -215,6 +219,7 @@ impl World {
             }
             self.trace.mix(at ^ (event_number(&event) << 56));
             self.dispatch(event);
+            self.record_faults();
         }
         self.now = self.now.max(end);
     }

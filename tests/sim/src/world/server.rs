@@ -214,6 +214,7 @@ impl World {
                 self.require(Err(Violation::new("Clients and servers understand each other", what)));
             }
         }
+        self.record_process(node, process, clock);
         process.server.renew_view(&mut process.view);
         self.hash_password(node, process);
         self.work_disk(node, process);
@@ -222,6 +223,7 @@ impl World {
 
     /// The first iteration of a process: nothing has arrived, but time has passed.
     pub(crate) fn first_step(&mut self, node: usize, process: &mut Process, clock: Instant) {
+        self.record_process(node, process, clock);
         self.deliver_events(node, process, clock, clock);
         self.execute_actions(node, process, clock);
         self.schedule_wakeup(node, process);
