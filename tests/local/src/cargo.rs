@@ -86,6 +86,19 @@ pub fn build(command: &mut Command) -> Result<Built> {
 pub struct Built(Vec<PathBuf>);
 
 impl Built {
+    /// The programs with these names that an earlier build has left in `directory`.
+    ///
+    /// # Errors
+    /// If one of them does not exist.
+    pub fn in_directory(directory: &Path, names: &[&str]) -> Result<Self> {
+        let find = |name: &&str| {
+            let path = std::path::absolute(directory.join(name)).context("cannot make a path absolute")?;
+            ensure!(path.is_file(), "{} does not exist; build it first", path.display());
+            Ok(path)
+        };
+        names.iter().map(find).collect::<Result<_>>().map(Self)
+    }
+
     /// The path of the program with this name.
     ///
     /// # Errors

@@ -1,5 +1,6 @@
 //! The commands for a cluster that another terminal has started.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
 
 use anyhow::{Context, Result, bail};
@@ -7,7 +8,7 @@ use anyhow::{Context, Result, bail};
 use super::Target;
 use super::control::{self, NodeReport, ProcessState, Reply, Report, Request};
 use super::folder::{Folder, shown};
-use super::links::{self, Cut};
+use super::links::{self, Link, Selection};
 use super::view::{self, View};
 
 /// Sends a request to the supervisor and prints what was done.
@@ -15,7 +16,7 @@ use super::view::{self, View};
 /// # Errors
 /// As [`control::ask`].
 pub(crate) fn ask_node(folder: &Folder, request: Request) -> Result<ExitCode> {
-    if let Reply::Done { message } = control::ask(folder, request)? {
+    if let Reply::Done { message } | Reply::Added { message, .. } = control::ask(folder, request)? {
         println!("{message}");
     }
     Ok(ExitCode::SUCCESS)
@@ -34,7 +35,7 @@ pub(crate) fn kill(folder: &Folder, target: Target) -> Result<ExitCode> {
 /// # Errors
 /// If the node is unknown, or there is no leader.
 pub(crate) fn isolate(folder: &Folder, target: Target) -> Result<ExitCode> {
-    ask_node(folder, Request::Cut { cut: Cut::Around(find(folder, target)?) })
+    ask_node(folder, Request::Cut { cut: Selection::Around(find(folder, target)?) })
 }
 
 fn find(folder: &Folder, target: Target) -> Result<u64> {
@@ -91,10 +92,32 @@ pub(crate) fn describe(folder: &Folder, report: &Report, view: &View) -> String 
         let flags = raftd_local::certificates::client_flags(shown(certificates).as_ref(), "root");
         text += &format!("  for raftctl and curl: {}\n", flags.join(" "));
     }
-    if let Some(cut) = links::in_words(&report.cut) {
-        text += &format!("  cut: {cut}\n");
+    text + &describe_live_view(report) + &describe_links(report)
+}
+
+/// The address of the page with its controls, at a running node. The token is in the fragment, which a browser sends to no server.
+fn describe_live_view(report: &Report) -> String {
+    let running = report.nodes.iter().find(|node| node.is_running());
+    let Some((node, controls)) = running.zip(report.controls.as_ref()) else { return String::new() };
+    let page = format!("{}/#control={}&token={}", node.address, controls.port, controls.token);
+    let Some(certificates) = &report.certificates else { return format!("  live view: http://{page}\n") };
+    let tls = shown(certificates);
+    format!(
+        "  live view: https://{page}\n    \
+         the browser must trust the CA {tls}/ca.pem, and import the client certificate that this creates:\n    \
+         openssl pkcs12 -export -in {tls}/root.pem -inkey {tls}/root-key.pem -out {tls}/root.p12\n"
+    )
+}
+
+/// A line for each delay, and one for the cuts.
+fn describe_links(report: &Report) -> String {
+    let mut delays: BTreeMap<u32, BTreeSet<Link>> = BTreeMap::new();
+    for (link, ms) in &report.delayed {
+        delays.entry(*ms).or_default().insert(*link);
     }
-    text
+    let delays = delays.iter().map(|(ms, links)| (format!("delayed by {ms} ms"), links));
+    let lines = delays.chain([("cut".to_owned(), &report.cut)]);
+    lines.filter_map(|(what, links)| Some(format!("  {what}: {}\n", links::in_words(links)?))).collect()
 }
 
 /// Deletes the cluster and its data.

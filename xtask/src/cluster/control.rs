@@ -14,18 +14,19 @@ use anyhow::{Context, Result, bail};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use super::faults::FaultEvent;
 use super::folder::Folder;
-use super::links::{Cut, Link};
+use super::links::{Link, Selection};
 
 /// The socket's name in the cluster's folder.
 const SOCKET: &str = "control.sock";
-/// The longest line that either side accepts. A report of nine nodes with all links cut has about 4 KiB.
+/// The longest line that either side accepts. A report of nine nodes with all links cut and delayed, and all its faults, has about 25 KiB.
 const MAX_LINE_BYTES: u64 = 64 * 1024;
 /// How long the supervisor waits for the request of a new connection.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// A request of a front.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// A request of a front, or of the live view.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", tag = "request")]
 pub(crate) enum Request {
     Status,
@@ -42,10 +43,23 @@ pub(crate) enum Request {
         id: u64,
     },
     Cut {
-        cut: Cut,
+        cut: Selection,
     },
-    /// Restore all links.
-    Heal,
+    /// End the cuts and delays of these links, or of all.
+    Heal {
+        links: Option<Selection>,
+    },
+    /// Delay these links, or all.
+    Delay {
+        ms: u32,
+        links: Option<Selection>,
+    },
+    /// Start a new node. It becomes a voter after the response.
+    Add,
+    /// Remove a node from the configuration, then stop it and delete its data.
+    Remove {
+        id: u64,
+    },
     Down,
     /// Continue without the lifeline, until [`Request::Down`].
     Detach,
@@ -57,11 +71,12 @@ pub(crate) enum Request {
 #[serde(rename_all = "snake_case", tag = "reply")]
 pub(crate) enum Reply {
     Done { message: String },
+    Added { id: u64, message: String },
     Status(Report),
     Failed { message: String },
 }
 
-/// The state of the cluster.
+/// The state of the cluster. A detached supervisor may be older than the front, and lack the fields that have a default.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Report {
     /// The client that was built together with the servers.
@@ -71,6 +86,29 @@ pub(crate) struct Report {
     pub(crate) nodes: Vec<NodeReport>,
     /// The links that are cut.
     pub(crate) cut: BTreeSet<Link>,
+    /// The links that are delayed, each with its milliseconds.
+    #[serde(default)]
+    pub(crate) delayed: Vec<(Link, u32)>,
+    /// The latest faults, oldest first.
+    #[serde(default)]
+    pub(crate) faults: Vec<FaultEvent>,
+    #[serde(default)]
+    pub(crate) controls: Option<Controls>,
+}
+
+/// What the live view needs to reach the controls.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Controls {
+    /// On 127.0.0.1.
+    pub(crate) port: u16,
+    pub(crate) token: String,
+}
+
+/// Without the token, which must not reach a log.
+impl std::fmt::Debug for Controls {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.debug_struct("Controls").field("port", &self.port).finish_non_exhaustive()
+    }
 }
 
 /// The state of one node.
@@ -80,6 +118,13 @@ pub(crate) struct NodeReport {
     /// `HOST:PORT`.
     pub(crate) address: String,
     pub(crate) process: ProcessState,
+}
+
+impl NodeReport {
+    /// Whether it has a process that is not paused.
+    pub(crate) fn is_running(&self) -> bool {
+        matches!(self.process, ProcessState::Running { .. })
+    }
 }
 
 /// Whether a server is running.
@@ -174,17 +219,23 @@ pub(crate) fn is_served(folder: &Folder) -> bool {
     matches!(connect(folder), Ok(Some(_)))
 }
 
+/// Sends a request to the supervisor and returns its response, which may be a failure.
+///
+/// # Errors
+/// If no cluster is running.
+pub(crate) fn exchange(folder: &Folder, request: &Request) -> Result<Reply> {
+    let stream = open(folder, request)?;
+    read_line(&stream).with_context(|| format!("the supervisor of {} ended before it responded", folder.name()))
+}
+
 /// Sends a request to the supervisor and returns its response.
 ///
 /// # Errors
 /// If no cluster is running, or the request failed.
 pub(crate) fn ask(folder: &Folder, request: Request) -> Result<Reply> {
-    let stream = open(folder, request)?;
-    let reply =
-        read_line(&stream).with_context(|| format!("the supervisor of {} ended before it responded", folder.name()))?;
-    match reply {
+    match exchange(folder, &request)? {
         Reply::Failed { message } => bail!(message),
-        Reply::Done { .. } | Reply::Status(_) => Ok(reply),
+        reply @ (Reply::Done { .. } | Reply::Added { .. } | Reply::Status(_)) => Ok(reply),
     }
 }
 
@@ -195,7 +246,9 @@ pub(crate) fn ask(folder: &Folder, request: Request) -> Result<Reply> {
 pub(crate) fn report(folder: &Folder) -> Result<Report> {
     match ask(folder, Request::Status)? {
         Reply::Status(report) => Ok(report),
-        Reply::Done { .. } | Reply::Failed { .. } => bail!("unexpected response from the supervisor"),
+        Reply::Done { .. } | Reply::Added { .. } | Reply::Failed { .. } => {
+            bail!("unexpected response from the supervisor")
+        }
     }
 }
 
@@ -204,14 +257,14 @@ pub(crate) fn report(folder: &Folder) -> Result<Report> {
 /// # Errors
 /// As [`ask`].
 pub(crate) fn events(folder: &Folder) -> Result<UnixStream> {
-    open(folder, Request::Events)
+    open(folder, &Request::Events)
 }
 
-fn open(folder: &Folder, request: Request) -> Result<UnixStream> {
+fn open(folder: &Folder, request: &Request) -> Result<UnixStream> {
     let Some(stream) = connect(folder)? else {
         bail!("cluster {} is not running; start it with `cargo xtask cluster up{}`", folder.name(), folder.name_flag());
     };
-    write_line(&stream, &request).context("the supervisor does not accept requests")?;
+    write_line(&stream, request).context("the supervisor does not accept requests")?;
     Ok(stream)
 }
 
@@ -260,12 +313,19 @@ mod tests {
         write_line(&mut line, &Request::Kill { id: 2 }).unwrap();
         assert_eq!(String::from_utf8(line.clone()).unwrap(), "{\"request\":\"kill\",\"id\":2}\n");
         assert_eq!(read_line::<Request>(line.as_slice()).unwrap(), Request::Kill { id: 2 });
-        for cut in [Cut::Between(1, 2), Cut::OneWay(Link { from: 1, to: 2 }), Cut::Around(1)] {
+        for cut in [Selection::Between(1, 2), Selection::OneWay(Link { from: 1, to: 2 }), Selection::Around(1)] {
             let mut line = Vec::new();
-            write_line(&mut line, &Request::Cut { cut }).unwrap();
+            write_line(&mut line, &Request::Cut { cut: cut.clone() }).unwrap();
             assert_eq!(read_line::<Request>(line.as_slice()).unwrap(), Request::Cut { cut });
         }
         assert!(read_line::<Request>(&b""[..]).is_err());
         assert!(read_line::<Request>(&b"{\"request\":\"explode\"}\n"[..]).is_err());
+    }
+
+    #[test]
+    fn messages_without_the_optional_fields_are_valid() {
+        assert_eq!(read_line::<Request>(&br#"{"request":"heal"}"#[..]).unwrap(), Request::Heal { links: None });
+        let status = br#"{"reply":"status","raftctl":"r","certificates":null,"nodes":[],"cut":[]}"#;
+        assert!(matches!(read_line(&status[..]).unwrap(), Reply::Status(Report { controls: None, .. })));
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! target/cluster/NAME.lock              locked by the supervisor while it runs
-//! target/cluster/NAME/cluster.json      the nodes and their addresses, which never change
+//! target/cluster/NAME/cluster.json      the nodes and their addresses
 //! target/cluster/NAME/control.sock      the supervisor's control socket
 //! target/cluster/NAME/supervisor.log
 //! target/cluster/NAME/tls               the certificates, if the cluster uses TLS
@@ -10,7 +10,7 @@
 //! target/cluster/NAME/n1/raftd.log      node 1's log, over all its starts
 //! ```
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fs::{self, File, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -21,14 +21,8 @@ use raftd_local::cargo::target_directory;
 use raftd_local::certificates;
 use raftd_local::log::last_lines;
 use raftd_local::ports::is_free;
-use serde::{Deserialize, Serialize};
 
-/// Node N of the first cluster listens on this port + N.
-const FIRST_PORT_BASE: u16 = 7000;
-/// The distance to the ports of the next cluster.
-const PORT_BASE_STEP: u16 = 100;
-/// Below 32768, where Linux starts to assign ports to outgoing connections: a restarted node finds its port free.
-const LAST_PORT_BASE: u16 = 30000;
+use super::formation::Formation;
 
 /// How often, and at what interval, a port is tried while servers of an earlier run are ending.
 const PORT_TRIES: u32 = 40;
@@ -39,20 +33,6 @@ const PORT_TRY_INTERVAL: Duration = Duration::from_millis(50);
 pub(crate) struct Folder {
     name: String,
     path: PathBuf,
-}
-
-/// The nodes of a cluster and their addresses, as in `--cluster`. Kept, because the servers keep them.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Formation {
-    /// `HOST:PORT` by node ID.
-    pub(crate) nodes: BTreeMap<u64, String>,
-}
-
-impl Formation {
-    /// The value of `--cluster`.
-    pub(crate) fn cluster_list(&self) -> String {
-        self.nodes.iter().map(|(id, address)| format!("{id}={address}")).collect::<Vec<_>>().join(",")
-    }
 }
 
 impl Folder {
@@ -168,7 +148,7 @@ impl Folder {
         }
         // New clusters that start at the same time must not choose the same ports.
         let _ports = lock_ports(&self.path.with_file_name(".ports.lock"))?;
-        let formation = choose_ports(nodes.unwrap_or(3), &self.ports_of_other_clusters())?;
+        let formation = Formation::on_free_ports(nodes.unwrap_or(3), &self.ports_of_other_clusters())?;
         self.keep(&formation)?;
         Ok(formation)
     }
@@ -185,7 +165,11 @@ impl Folder {
         }
     }
 
-    fn keep(&self, formation: &Formation) -> Result<()> {
+    /// Stores the nodes. The caller holds the lock.
+    ///
+    /// # Errors
+    /// If their file cannot be written.
+    pub(crate) fn keep(&self, formation: &Formation) -> Result<()> {
         fs::create_dir_all(&self.path).with_context(|| format!("cannot create {}", self.path.display()))?;
         let path = self.formation_file();
         let draft = path.with_extension("draft");
@@ -202,13 +186,25 @@ impl Folder {
             let text = fs::read(entry.path().join("cluster.json")).ok()?;
             serde_json::from_slice::<Formation>(&text).ok()
         });
-        formations.flat_map(|formation| formation.nodes.into_values()).filter_map(|address| port_of(&address)).collect()
+        formations.flat_map(|formation| formation.ports().collect::<Vec<_>>()).collect()
     }
 
     /// The last lines of a node's log, indented.
     pub(crate) fn log_tail(&self, id: u64) -> String {
         let lines = last_lines(&self.log_file(id), 12).unwrap_or_else(|error| format!("(no log: {error})\n"));
         lines.lines().map(|line| format!("    {line}\n")).collect()
+    }
+
+    /// Removes the data of a node that is not running. Its log stays.
+    ///
+    /// # Errors
+    /// If a file cannot be removed.
+    pub(crate) fn remove_data(&self, id: u64) -> Result<()> {
+        let path = self.data_directory(id);
+        match fs::remove_dir_all(&path) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+            removed => removed.with_context(|| format!("cannot remove {}", path.display())),
+        }
     }
 
     /// Removes the cluster's folder. The caller holds the lock.
@@ -233,24 +229,6 @@ fn lock_ports(path: &Path) -> Result<File> {
     let file = open_lock(path)?;
     file.lock().with_context(|| format!("cannot lock {}", path.display()))?;
     Ok(file)
-}
-
-fn port_of(address: &str) -> Option<u16> {
-    address.rsplit_once(':')?.1.parse().ok()
-}
-
-/// Consecutive ports for `nodes` nodes: from 7001 if they are free, otherwise from 7101, 7201, ..
-fn choose_ports(nodes: u64, taken: &BTreeSet<u16>) -> Result<Formation> {
-    let bases = (FIRST_PORT_BASE..=LAST_PORT_BASE).step_by(usize::from(PORT_BASE_STEP));
-    for base in bases {
-        let ports: Vec<(u64, u16)> = (1..=nodes).zip(base + 1..).collect();
-        let free = |port: u16| !taken.contains(&port) && is_free(&format!("127.0.0.1:{port}"));
-        if ports.iter().all(|(_, port)| free(*port)) {
-            let nodes = ports.into_iter().map(|(id, port)| (id, format!("127.0.0.1:{port}"))).collect();
-            return Ok(Formation { nodes });
-        }
-    }
-    bail!("no {nodes} consecutive ports are free on 127.0.0.1 between {FIRST_PORT_BASE} and {LAST_PORT_BASE}")
 }
 
 /// Checks the ports before the servers bind them, for an error that says what to do.
@@ -279,8 +257,6 @@ pub(crate) fn shown(path: &Path) -> String {
 
 #[cfg(test)]
 mod tests {
-    use std::net::TcpListener;
-
     use super::*;
 
     #[test]
@@ -291,27 +267,5 @@ mod tests {
         for bad in ["", "..", "a/b", "-x", "a b", "\u{e9}", &"x".repeat(65)] {
             assert!(Folder::new(bad).is_err(), "{bad:?}");
         }
-    }
-
-    #[test]
-    fn ports_are_consecutive_and_not_those_of_others() {
-        let first = choose_ports(3, &BTreeSet::new()).unwrap();
-        let first_ports: Vec<u16> = first.nodes.values().filter_map(|address| port_of(address)).collect();
-        assert_eq!(first_ports.len(), 3);
-        assert!(first_ports.windows(2).all(|pair| pair[0] + 1 == pair[1]));
-
-        let taken = BTreeSet::from([first_ports[2]]);
-        let second = choose_ports(3, &taken).unwrap();
-        assert!(second.nodes.values().all(|address| !first.nodes.values().any(|other| other == address)));
-
-        let _held = TcpListener::bind(second.nodes.get(&2).unwrap()).unwrap();
-        let third = choose_ports(3, &taken).unwrap();
-        assert_ne!(third, second);
-    }
-
-    #[test]
-    fn the_cluster_list_has_the_syntax_of_raftd() {
-        let nodes = BTreeMap::from([(1, "127.0.0.1:7001".to_owned()), (2, "127.0.0.1:7002".to_owned())]);
-        assert_eq!(Formation { nodes }.cluster_list(), "1=127.0.0.1:7001,2=127.0.0.1:7002");
     }
 }

@@ -20,6 +20,8 @@ use super::view::{self, View};
 use super::{SUPERVISE, command};
 use crate::child::itself;
 
+const PROGRAMS: [&str; 2] = ["raftd", "raftctl"];
+
 /// A local cluster elects a leader within a second; a slow disk and a large log take longer to recover.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(60);
 /// How often the status is requested until there is a leader.
@@ -30,7 +32,10 @@ const LOOK_INTERVAL: Duration = Duration::from_millis(100);
 /// # Errors
 /// If any of that fails. Servers that were started are stopped.
 pub(crate) fn up(folder: &Folder, options: &UpOptions) -> Result<ExitCode> {
-    let programs = build_programs(&["raftd", "raftctl"], options.release)?;
+    let programs = match &options.programs {
+        Some(directory) => Built::in_directory(directory, &PROGRAMS)?,
+        None => build_programs(&PROGRAMS, options.release)?,
+    };
     let signals = Signals::catch().context("cannot catch signals")?;
     let supervisor = Supervisor::start(folder, options, &programs)?;
     let (report, view) = wait_for_leader(folder, &signals)?;
@@ -42,7 +47,7 @@ pub(crate) fn up(folder: &Folder, options: &UpOptions) -> Result<ExitCode> {
     }
     let events = control::events(folder)?;
     print(&format!(
-        "from another terminal: cargo xtask cluster status|kill|restart|pause|resume|cut|isolate|heal|down{}\n",
+        "from another terminal: cargo xtask cluster status|kill|restart|pause|resume|cut|isolate|delay|heal|add|remove|down{}\n",
         folder.name_flag()
     ));
     if stdin().is_terminal() {
@@ -88,7 +93,7 @@ impl Supervisor {
             .with_context(|| format!("the supervisor failed; see {}", folder.supervisor_log().display()))?;
         match reply {
             Reply::Failed { message } => bail!(message),
-            Reply::Done { .. } | Reply::Status(_) => Ok(supervisor),
+            Reply::Done { .. } | Reply::Added { .. } | Reply::Status(_) => Ok(supervisor),
         }
     }
 

@@ -1,21 +1,24 @@
-//! The links between the nodes, and which of them are cut.
+//! The links between the nodes, and which of them are cut or delayed.
 //!
 //! A server dials each of its peers and sends only on links that it dialled (ADR 0006). With `--dial`, each of these directed links goes
 //! through a proxy of its own ([`super::proxy`]), so that each direction can be cut by itself, without root. Clients reach the nodes
 //! directly.
 //!
-//! The proxies exist from the start, because a running server cannot change whom it dials. They and the cuts outlast restarts of the
-//! servers.
+//! A running server cannot change whom it dials, so the proxies exist from the start, also those of nodes that may be added later.
+//! They and their conditions outlast restarts of the servers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::str::FromStr;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, ensure};
 use serde::{Deserialize, Serialize};
 
-use super::folder::Formation;
-use super::proxy::Proxy;
+use super::formation::Formation;
+use super::proxy::{Condition, Proxy};
+
+/// Far beyond an election timeout; a longer delay would show nothing new.
+pub(crate) const MAX_DELAY_MS: u32 = 1000;
 
 /// The direction from one node to another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -30,47 +33,61 @@ impl Link {
     }
 }
 
-/// The links that one command cuts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The links that one command changes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Cut {
+pub(crate) enum Selection {
     /// Both directions between two nodes, `A-B`.
     Between(u64, u64),
     /// One direction, `A>B`: what A sends to B.
     OneWay(Link),
     /// Both directions between a node and all others.
     Around(u64),
+    /// Any directions.
+    Links(BTreeSet<Link>),
 }
 
-impl Cut {
-    /// The nodes it names.
-    pub(crate) fn nodes(self) -> Vec<u64> {
-        match self {
-            Self::Between(one, other) => vec![one, other],
-            Self::OneWay(link) => vec![link.from, link.to],
-            Self::Around(id) => vec![id],
+impl Selection {
+    /// The selected links between the nodes of `formation`; all of them without a selection.
+    ///
+    /// # Errors
+    /// If it names an unknown node, or a link from a node to itself.
+    pub(crate) fn resolve(selection: Option<&Self>, formation: &Formation) -> Result<BTreeSet<Link>> {
+        let ids = || formation.nodes.keys().copied();
+        let all = ids().flat_map(|from| ids().map(move |to| Link { from, to })).filter(|link| link.from != link.to);
+        let links = match selection {
+            None => all.collect(),
+            Some(&Self::Between(from, to)) => BTreeSet::from([Link { from, to }, Link { from, to }.reversed()]),
+            Some(&Self::OneWay(link)) => BTreeSet::from([link]),
+            Some(&Self::Around(id)) => {
+                formation.address(id)?;
+                all.filter(|link| link.from == id || link.to == id).collect()
+            }
+            Some(Self::Links(links)) => links.clone(),
+        };
+        for &Link { from, to } in &links {
+            formation.address(from).and(formation.address(to))?;
+            ensure!(from != to, no_link_to_itself(from));
         }
+        Ok(links)
     }
 
-    fn meets(self, link: Link) -> bool {
-        match self {
-            Self::Between(from, to) => [link, link.reversed()].contains(&Link { from, to }),
-            Self::OneWay(cut) => link == cut,
-            Self::Around(id) => link.from == id || link.to == id,
-        }
-    }
-
-    /// Its effect, in words.
-    pub(crate) fn effect(self) -> String {
+    /// The effect of cutting them, in words.
+    pub(crate) fn effect_of_cut(&self) -> String {
         match self {
             Self::Between(one, other) => format!("nodes {one} and {other} cannot reach each other"),
             Self::OneWay(Link { from, to }) => format!("messages from node {from} to node {to} are lost"),
             Self::Around(id) => format!("node {id} and its peers cannot reach each other; clients reach all nodes"),
+            Self::Links(links) => format!("messages on {} links are lost", links.len()),
         }
     }
 }
 
-impl FromStr for Cut {
+fn no_link_to_itself(id: u64) -> String {
+    format!("node {id} has no link to itself; name two different nodes")
+}
+
+impl FromStr for Selection {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
@@ -81,24 +98,35 @@ impl FromStr for Cut {
         let id = |text: &str| text.parse().map_err(|_| expected());
         let (from, to): (u64, u64) = (id(from)?, id(to)?);
         if from == to {
-            return Err(format!("node {from} has no link to itself; name two different nodes"));
+            return Err(no_link_to_itself(from));
         }
         Ok(if way == ">" { Self::OneWay(Link { from, to }) } else { Self::Between(from, to) })
     }
 }
 
-/// The links that are cut, as arguments of `cut`; `None` if there are none.
-pub(crate) fn in_words(cut: &BTreeSet<Link>) -> Option<String> {
+/// Links as arguments of `cut`; `None` if there are none.
+pub(crate) fn in_words(links: &BTreeSet<Link>) -> Option<String> {
     let word = |link: &Link| {
         let Link { from, to } = link;
-        match cut.contains(&link.reversed()) {
+        match links.contains(&link.reversed()) {
             true if from < to => Some(format!("{from}-{to}")),
             true => None,
             false => Some(format!("{from}>{to}")),
         }
     };
-    let words: Vec<String> = cut.iter().filter_map(word).collect();
+    let words: Vec<String> = links.iter().filter_map(word).collect();
     (!words.is_empty()).then(|| words.join(", "))
+}
+
+/// What a command does to links.
+#[derive(Clone, Copy)]
+pub(crate) enum LinkChange {
+    Cut,
+    /// Ends a cut and a delay.
+    Heal,
+    Delay {
+        ms: u32,
+    },
 }
 
 /// The proxies for all links of a cluster.
@@ -107,16 +135,17 @@ pub(crate) struct Links {
 }
 
 impl Links {
-    /// Opens a proxy for each link.
+    /// Opens a proxy for each link that the cluster can ever have.
     ///
     /// # Errors
     /// If the system is out of ports, threads or file descriptors.
     pub(crate) fn open(formation: &Formation) -> Result<Self> {
         let mut proxies = BTreeMap::new();
-        for (&to, address) in &formation.nodes {
+        let nodes = formation.possible_nodes();
+        for (&to, address) in &nodes {
             let target: SocketAddr =
                 address.parse().with_context(|| format!("invalid address of node {to}: {address}"))?;
-            for &from in formation.nodes.keys().filter(|from| **from != to) {
+            for &from in nodes.keys().filter(|from| **from != to) {
                 let proxy = Proxy::open(format!("link {from}>{to}"), target)
                     .with_context(|| format!("cannot open the link from node {from} to node {to}"))?;
                 proxies.insert(Link { from, to }, proxy);
@@ -125,37 +154,43 @@ impl Links {
         Ok(Self { proxies })
     }
 
-    /// The value of a node's `--dial`; `None` for a node without peers.
-    pub(crate) fn dial_list(&self, id: u64) -> Option<String> {
-        let own = self.proxies.iter().filter(|(link, _)| link.from == id);
-        let items: Vec<String> = own.map(|(link, proxy)| format!("{}={}", link.to, proxy.address())).collect();
-        (!items.is_empty()).then(|| items.join(","))
+    /// The address that node `id` dials for each possible peer.
+    pub(crate) fn dialled_by(&self, id: u64) -> impl Iterator<Item = (u64, SocketAddr)> {
+        let own = self.proxies.iter().filter(move |(link, _)| link.from == id);
+        own.map(|(link, proxy)| (link.to, proxy.address()))
     }
 
-    /// Cuts links. When this returns, nothing passes.
+    /// Changes links at the same time, and returns those that were different before. When this returns, the change is in force.
     ///
     /// # Errors
-    /// If the cluster has no such link.
-    pub(crate) fn cut(&mut self, cut: Cut) -> Result<()> {
-        let met: Vec<&mut Proxy> =
-            self.proxies.iter_mut().filter(|(link, _)| cut.meets(**link)).map(|(_, proxy)| proxy).collect();
-        if met.is_empty() {
-            bail!("nothing to cut: the cluster has only one node");
+    /// If a delay is too long, or a proxy has ended.
+    pub(crate) fn change(&mut self, links: &BTreeSet<Link>, change: LinkChange) -> Result<Vec<Link>> {
+        if let LinkChange::Delay { ms } = change {
+            ensure!(ms <= MAX_DELAY_MS, "invalid delay of {ms} ms: expected at most {MAX_DELAY_MS}");
         }
-        met.into_iter().try_for_each(Proxy::cut)
-    }
-
-    /// Restores all links.
-    ///
-    /// # Errors
-    /// If a proxy has ended.
-    pub(crate) fn heal(&mut self) -> Result<()> {
-        self.proxies.values_mut().try_for_each(Proxy::heal)
+        let mut changed = Vec::new();
+        for (link, proxy) in self.proxies.iter_mut().filter(|(link, _)| links.contains(link)) {
+            let condition = match change {
+                LinkChange::Cut => Condition { is_cut: true, ..proxy.condition() },
+                LinkChange::Heal => Condition::default(),
+                LinkChange::Delay { ms } => Condition { delay_ms: ms, ..proxy.condition() },
+            };
+            if condition != proxy.condition() {
+                proxy.request(condition)?;
+                changed.push((*link, proxy));
+            }
+        }
+        changed.into_iter().map(|(link, proxy)| proxy.confirm().map(|()| link)).collect()
     }
 
     /// The links that are cut.
     pub(crate) fn all_cut(&self) -> BTreeSet<Link> {
-        self.proxies.iter().filter(|(_, proxy)| proxy.is_cut()).map(|(link, _)| *link).collect()
+        self.proxies.iter().filter(|(_, proxy)| proxy.condition().is_cut).map(|(link, _)| *link).collect()
+    }
+
+    /// The links that are delayed, each with its milliseconds.
+    pub(crate) fn all_delayed(&self) -> Vec<(Link, u32)> {
+        self.proxies.iter().map(|(link, proxy)| (*link, proxy.condition().delay_ms)).filter(|(_, ms)| *ms > 0).collect()
     }
 }
 
@@ -163,59 +198,67 @@ impl Links {
 mod tests {
     use super::*;
 
-    fn three() -> Links {
-        // These addresses are never dialled.
-        Links::open(&Formation { nodes: (1..=3).map(|id| (id, format!("127.0.0.1:{id}"))).collect() }).unwrap()
+    /// Three nodes, which are never dialled.
+    fn three() -> Formation {
+        Formation::at(7000, 3)
+    }
+
+    fn resolve(selection: &Selection) -> Result<BTreeSet<Link>> {
+        Selection::resolve(Some(selection), &three())
     }
 
     #[test]
-    fn invalid_cuts_are_rejected() {
-        assert_eq!("1-3".parse(), Ok(Cut::Between(1, 3)));
-        assert_eq!("3>1".parse(), Ok(Cut::OneWay(Link { from: 3, to: 1 })));
+    fn invalid_selections_are_rejected() {
+        assert_eq!("1-3".parse(), Ok(Selection::Between(1, 3)));
+        assert_eq!("3>1".parse(), Ok(Selection::OneWay(Link { from: 3, to: 1 })));
         for bad in ["", "1", "1-", "-2", ">", "1-2-3", "1->2", "1>>2", "1<2", "a-b", "leader-2", "1 - 2", "1,2"] {
-            assert!(bad.parse::<Cut>().unwrap_err().contains("expected two node IDs"), "{bad:?}");
+            assert!(bad.parse::<Selection>().unwrap_err().contains("expected two node IDs"), "{bad:?}");
         }
         for same in ["2-2", "2>2"] {
-            assert!(same.parse::<Cut>().unwrap_err().contains("no link to itself"), "{same:?}");
+            assert!(same.parse::<Selection>().unwrap_err().contains("no link to itself"), "{same:?}");
+        }
+        let with = |from, to| Selection::Links([Link { from: 1, to: 2 }, Link { from, to }].into());
+        for (bad, why) in [
+            (with(2, 2), "no link to itself"),
+            (with(3, 4), "unknown node 4"),
+            (Selection::Around(0), "unknown node 0"),
+        ] {
+            assert!(resolve(&bad).unwrap_err().to_string().contains(why), "{bad:?}");
         }
     }
 
     #[test]
-    fn each_cut_affects_exactly_its_links() {
-        let links = [("1-2", "1-2"), ("2-1", "1-2"), ("2>1", "2>1"), ("1>3", "1>3")];
-        let cuts = links.map(|(cut, words)| (cut.parse().unwrap(), words));
-        for (cut, words) in cuts.into_iter().chain([(Cut::Around(2), "1-2, 2-3"), (Cut::Around(3), "1-3, 2-3")]) {
-            let mut links = three();
-            assert_eq!(in_words(&links.all_cut()), None);
-            links.cut(cut).unwrap();
-            assert_eq!(in_words(&links.all_cut()).as_deref(), Some(words), "{cut:?}");
-            links.heal().unwrap();
-            assert_eq!(in_words(&links.all_cut()), None);
+    fn each_selection_has_exactly_its_links() {
+        let parsed = [("1-2", "1-2"), ("2-1", "1-2"), ("2>1", "2>1"), ("1>3", "1>3")];
+        let parsed = parsed.map(|(text, words)| (text.parse().unwrap(), words));
+        let around = [(Selection::Around(2), "1-2, 2-3"), (Selection::Around(3), "1-3, 2-3")];
+        for (selection, words) in parsed.into_iter().chain(around) {
+            assert_eq!(in_words(&resolve(&selection).unwrap()).as_deref(), Some(words), "{selection:?}");
         }
+        assert_eq!(in_words(&Selection::resolve(None, &three()).unwrap()).as_deref(), Some("1-2, 1-3, 2-3"));
+        assert_eq!(in_words(&Selection::resolve(None, &Formation::at(7000, 1)).unwrap()), None);
     }
 
     #[test]
-    fn cuts_add_up() {
-        let mut links = three();
+    fn cuts_and_delays_add_up_until_they_are_healed() {
+        let mut links = Links::open(&three()).unwrap();
+        let select = |text: &str| resolve(&text.parse().unwrap()).unwrap();
         for (cut, words) in [("3>1", "3>1"), ("1>2", "1>2, 3>1"), ("1-3", "1>2, 1-3"), ("2>1", "1-2, 1-3")] {
-            links.cut(cut.parse().unwrap()).unwrap();
+            assert_eq!(links.change(&select(cut), LinkChange::Cut).unwrap().len(), 1, "only changes are returned");
             assert_eq!(in_words(&links.all_cut()).as_deref(), Some(words));
         }
+        links.change(&select("1-2"), LinkChange::Delay { ms: MAX_DELAY_MS }).unwrap();
+        assert!(links.change(&select("1-2"), LinkChange::Delay { ms: MAX_DELAY_MS + 1 }).is_err());
+        links.change(&select("2>1"), LinkChange::Heal).unwrap();
+        assert_eq!(in_words(&links.all_cut()).as_deref(), Some("1>2, 1-3"));
+        assert_eq!(links.all_delayed(), [(Link { from: 1, to: 2 }, MAX_DELAY_MS)]);
     }
 
     #[test]
-    fn each_node_dials_each_peer_at_an_address_of_its_own() {
-        let links = three();
-        let lists: Vec<String> = (1..=3).filter_map(|id| links.dial_list(id)).collect();
-        assert!(lists[1].starts_with("1=127.0.0.1:") && lists[1].contains(",3=127.0.0.1:"), "{lists:?}");
+    fn each_node_dials_each_possible_peer_at_an_address_of_its_own() {
+        let links = Links::open(&three()).unwrap();
+        assert!(links.dialled_by(2).map(|(peer, _)| peer).eq([1, 3, 4, 5, 6, 7, 8, 9]));
         let addresses: BTreeSet<SocketAddr> = links.proxies.values().map(Proxy::address).collect();
-        assert_eq!((lists.len(), addresses.len()), (3, 6));
-    }
-
-    #[test]
-    fn a_single_node_has_no_links() {
-        let mut links = Links::open(&Formation { nodes: [(1, "127.0.0.1:1".to_owned())].into() }).unwrap();
-        assert_eq!(links.dial_list(1), None);
-        assert!(links.cut(Cut::Around(1)).unwrap_err().to_string().contains("only one node"));
+        assert_eq!(addresses.len(), 9 * 8);
     }
 }

@@ -5,35 +5,43 @@
 //! - the *front*, which the user started. It builds the programs, waits for a leader, prints, and runs the REPL ([`front`],
 //!   [`command`]);
 //! - the *supervisor*, in a session of its own, so that Ctrl-C does not reach it. It starts the servers and signals them
-//!   ([`supervisor`], [`server`]);
+//!   ([`supervisor`], [`nodes`], [`server`]), adds and removes members ([`members`]), and records what it did ([`faults`]);
 //! - the *servers*, which the kernel kills with the supervisor ([`crate::child`]).
 //!
 //! The front holds the writing end of a pipe that the supervisor reads: the *lifeline*. However the front ends, the pipe closes and
 //! the supervisor stops the servers. Only `--detach` lets them outlive the front.
 //!
-//! The servers dial proxies in the supervisor instead of each other, one for each directed link, so that links can be cut ([`links`],
-//! [`proxy`]).
+//! The servers dial proxies in the supervisor instead of each other, one for each directed link, so that links can be cut and delayed
+//! ([`links`], [`proxy`]).
 //!
 //! All files lie in one folder ([`folder`]). The supervisor holds its lock and serves the control socket, through which other terminals
-//! reach it ([`control`]).
+//! reach it ([`control`]). The live view reaches that socket through a gateway ([`http`]).
 
 mod command;
 mod control;
+mod faults;
 mod folder;
+mod formation;
 mod front;
+mod http;
+mod lane;
 mod links;
+mod members;
+mod nodes;
 mod proxy;
 mod server;
 mod signals;
 mod supervisor;
 mod view;
 
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::{Result, bail};
 use clap::Subcommand;
 
-use links::Cut;
+use control::Request;
+use links::{MAX_DELAY_MS, Selection};
 pub(crate) use supervisor::{SuperviseArguments, supervise};
 
 /// The hidden subcommand that runs the supervisor.
@@ -86,26 +94,49 @@ enum Action {
     Cut {
         /// `A-B` for both directions, `'A>B'` (quoted for the shell) for what A sends to B
         #[arg(value_name = "A-B")]
-        cut: Cut,
+        cut: Selection,
     },
     /// Cut all links of a node; clients still reach it
     Isolate {
         /// Node ID, or `leader`
         node: Target,
     },
-    /// Restore all links
-    Heal,
+    /// Delay the messages between nodes
+    Delay {
+        /// Milliseconds in each direction; 0 ends the delay
+        #[arg(value_parser = clap::value_parser!(u32).range(..=i64::from(MAX_DELAY_MS)))]
+        ms: u32,
+        /// `A-B` or `'A>B'`, as for `cut` [default: all links]
+        #[arg(value_name = "A-B")]
+        links: Option<Selection>,
+    },
+    /// Restore links: end their cuts and delays
+    Heal {
+        /// `A-B` or `'A>B'`, as for `cut` [default: all links]
+        #[arg(value_name = "A-B")]
+        links: Option<Selection>,
+    },
+    /// Start a new node, which joins and becomes a voter
+    Add,
+    /// Remove a node from the cluster, stop it and delete its data
+    Remove {
+        /// Node ID
+        id: u64,
+    },
 }
 
 /// The options of `cargo xtask cluster up`.
 #[derive(clap::Args, Default, PartialEq)]
 struct UpOptions {
     /// Number of nodes [default: 3, or that of the existing cluster]
-    #[arg(short, long, value_parser = clap::value_parser!(u64).range(1..=9))]
+    #[arg(short, long, value_parser = clap::value_parser!(u64).range(1..=u64::from(formation::MAX_NODES)))]
     nodes: Option<u64>,
     /// Build with optimisations
     #[arg(long)]
     release: bool,
+    /// Build nothing: run the raftd and raftctl in this directory
+    #[arg(long, value_name = "DIR", conflicts_with = "release")]
+    programs: Option<PathBuf>,
     /// Leave the servers running until `cargo xtask cluster down`
     #[arg(long)]
     detach: bool,
@@ -141,18 +172,23 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     match &arguments.action {
         None => front::up(&folder, &arguments.up),
         Some(_) if arguments.up != UpOptions::default() => {
-            bail!("-n, --release, --detach and --tls are flags of `up`, and follow it")
+            bail!("-n, --release, --programs, --detach and --tls are flags of `up`, and follow it")
         }
         Some(Action::Up(options)) => front::up(&folder, options),
         Some(Action::Status) => command::status(&folder),
         Some(Action::Kill { node }) => command::kill(&folder, *node),
-        Some(Action::Restart { id }) => command::ask_node(&folder, control::Request::Restart { id: *id }),
-        Some(Action::Pause { id }) => command::ask_node(&folder, control::Request::Pause { id: *id }),
-        Some(Action::Resume { id }) => command::ask_node(&folder, control::Request::Resume { id: *id }),
-        Some(Action::Down) => command::ask_node(&folder, control::Request::Down),
+        Some(Action::Restart { id }) => command::ask_node(&folder, Request::Restart { id: *id }),
+        Some(Action::Pause { id }) => command::ask_node(&folder, Request::Pause { id: *id }),
+        Some(Action::Resume { id }) => command::ask_node(&folder, Request::Resume { id: *id }),
+        Some(Action::Down) => command::ask_node(&folder, Request::Down),
         Some(Action::Rm) => command::remove(&folder),
-        Some(Action::Cut { cut }) => command::ask_node(&folder, control::Request::Cut { cut: *cut }),
+        Some(Action::Cut { cut }) => command::ask_node(&folder, Request::Cut { cut: cut.clone() }),
         Some(Action::Isolate { node }) => command::isolate(&folder, *node),
-        Some(Action::Heal) => command::ask_node(&folder, control::Request::Heal),
+        Some(Action::Delay { ms, links }) => {
+            command::ask_node(&folder, Request::Delay { ms: *ms, links: links.clone() })
+        }
+        Some(Action::Heal { links }) => command::ask_node(&folder, Request::Heal { links: links.clone() }),
+        Some(Action::Add) => command::ask_node(&folder, Request::Add),
+        Some(Action::Remove { id }) => command::ask_node(&folder, Request::Remove { id: *id }),
     }
 }

@@ -1,8 +1,8 @@
-//! A proxy for one directed link, which a node dials instead of its peer, so that the link can be cut.
+//! A proxy for one directed link, which a node dials instead of its peer, so that the link can be cut and delayed.
 //!
-//! It is a thread of the supervisor that forwards bytes, and writes each chunk before it reads the next. It waits for file descriptors
-//! only: its listener, its connections, and the commands of the supervisor. A command is confirmed once it is in force: when
-//! [`Proxy::cut`] returns, not one more byte passes.
+//! It is a thread of the supervisor that forwards bytes ([`super::lane`]). It waits for its listener, its connections, the end of a
+//! delay, and the commands of the supervisor. A command is confirmed once it is in force: when [`Proxy::confirm`] returns after a cut,
+//! not one more byte passes.
 //!
 //! **Cut** means silence, as in a network that loses packets. The thread reads, writes, accepts and closes nothing, and the kernel drops
 //! packets for its sockets without acknowledging them. Open connections stay open, new ones get no response, and neither side notices
@@ -11,20 +11,24 @@
 //! **Healed**, the link is open for new connections. Those that were cut stay silent, as behind a firewall that has lost their state: the
 //! servers must notice that and dial again. No stream continues after a gap.
 //!
-//! Bounds: [`MAX_CONNECTIONS`], as many that the latest cut has silenced, and for each [`CHUNK_BYTES`] in either direction.
+//! **Delayed** is what the dialling server sends. Its peer sends its own messages on the reverse link.
+//!
+//! Bounds: [`MAX_CONNECTIONS`] with a bounded lane in either direction, and as many that the latest cut has silenced.
 
 use std::io::{self, Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
 use std::os::fd::AsFd;
 use std::os::unix::net::UnixStream;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use raftd_local::wait::wait_ready;
 use rustix::event::{PollFd, PollFlags};
 use socket2::{SockFilter, SockRef};
 
-/// How much is read at once, and buffered until it is written.
+use super::lane::Lane;
+
+/// How much is read at once.
 const CHUNK_BYTES: usize = 64 * 1024;
 /// A server has two connections to a peer; the others are for those that are ending.
 const MAX_CONNECTIONS: usize = 16;
@@ -33,12 +37,32 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long the proxy pauses when the process is out of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
+const ENDED: &str = "the proxy of a link has ended; see supervisor.log, and restart the cluster with `down` and `up`";
+
+/// The state of a link. The default is a healthy one.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Condition {
+    pub(crate) is_cut: bool,
+    pub(crate) delay_ms: u32,
+}
+
+impl Condition {
+    fn to_command(self) -> [u8; 5] {
+        let [a, b, c, d] = self.delay_ms.to_le_bytes();
+        [u8::from(self.is_cut), a, b, c, d]
+    }
+
+    fn from_command([is_cut, delay_ms @ ..]: [u8; 5]) -> Self {
+        Self { is_cut: is_cut != 0, delay_ms: u32::from_le_bytes(delay_ms) }
+    }
+}
+
 /// The supervisor's end of a proxy. Dropping it ends the proxy and its connections.
 pub(crate) struct Proxy {
     address: SocketAddr,
-    /// A byte cuts the link, or restores it if it is cut; a byte back confirms that.
+    /// Each command is a new condition; a byte back confirms it.
     commands: UnixStream,
-    is_cut: bool,
+    condition: Condition,
 }
 
 impl Proxy {
@@ -51,16 +75,21 @@ impl Proxy {
         listener.set_nonblocking(true).context("cannot set up a listener")?;
         let address = listener.local_addr().context("a listener has no address")?;
         let (commands, received) = UnixStream::pair().context("out of file descriptors")?;
-        let chunk = vec![0; CHUNK_BYTES].into();
-        let forwarder =
-            Forwarder { listener, target, commands: received, connections: Vec::new(), silenced: Vec::new(), chunk };
+        let forwarder = Forwarder {
+            listener,
+            target,
+            commands: received,
+            delay: Duration::ZERO,
+            connections: Vec::new(),
+            silenced: Vec::new(),
+        };
         let run = move || match forwarder.run() {
             Err(error) if error.kind() != io::ErrorKind::UnexpectedEof => eprintln!("a link's proxy ended: {error}"),
             // The supervisor's end was dropped.
             Err(_) | Ok(()) => {}
         };
         std::thread::Builder::new().name(name).spawn(run).context("cannot start a thread")?;
-        Ok(Self { address, commands, is_cut: false })
+        Ok(Self { address, commands, condition: Condition::default() })
     }
 
     /// The address to dial.
@@ -68,34 +97,25 @@ impl Proxy {
         self.address
     }
 
-    pub(crate) fn is_cut(&self) -> bool {
-        self.is_cut
+    pub(crate) fn condition(&self) -> Condition {
+        self.condition
     }
 
-    /// Cuts the link, unless it is cut. When this returns, nothing passes.
+    /// Begins to change the link's condition. [`Proxy::confirm`] must follow; in between, other links can change at the same time.
     ///
     /// # Errors
     /// If the proxy's thread has ended.
-    pub(crate) fn cut(&mut self) -> Result<()> {
-        if self.is_cut { Ok(()) } else { self.toggle() }
+    pub(crate) fn request(&mut self, condition: Condition) -> Result<()> {
+        self.condition = condition;
+        self.commands.write_all(&condition.to_command()).context(ENDED)
     }
 
-    /// Restores the link, if it is cut.
+    /// Waits until the requested condition is in force. That takes [`CONNECT_TIMEOUT`] at most: nothing else delays the thread.
     ///
     /// # Errors
     /// If the proxy's thread has ended.
-    pub(crate) fn heal(&mut self) -> Result<()> {
-        if self.is_cut { self.toggle() } else { Ok(()) }
-    }
-
-    /// The confirmation takes [`CONNECT_TIMEOUT`] at most: nothing else delays the thread.
-    fn toggle(&mut self) -> Result<()> {
-        let confirmed = self.commands.write_all(&[0]).and_then(|()| self.commands.read_exact(&mut [0]));
-        confirmed.context(
-            "the proxy of a link has ended; see supervisor.log, and restart the cluster with `down` and `up`",
-        )?;
-        self.is_cut = !self.is_cut;
-        Ok(())
+    pub(crate) fn confirm(&mut self) -> Result<()> {
+        self.commands.read_exact(&mut [0]).context(ENDED)
     }
 }
 
@@ -104,54 +124,67 @@ struct Forwarder {
     listener: TcpListener,
     target: SocketAddr,
     commands: UnixStream,
+    delay: Duration,
     connections: Vec<Connection>,
-    /// Those that the latest cut has silenced. Closing them would notify both sides.
-    silenced: Vec<Connection>,
-    /// The buffer for reading, shared by all connections: nothing stays in it.
-    chunk: Box<[u8]>,
+    /// The sockets that the latest cut has silenced. Closing them would notify both sides.
+    silenced: Vec<TcpStream>,
 }
 
 impl Forwarder {
     /// Runs until the supervisor's end is dropped, which is an [`io::ErrorKind::UnexpectedEof`].
     fn run(mut self) -> io::Result<()> {
+        let (mut is_cut, mut buffer) = (false, vec![0; CHUNK_BYTES]);
         loop {
-            self.forward_until_command()?;
-            self.take_command()?;
-            self.cut()?;
-            self.confirm()?;
-            // Until the next command, which restores the link, the thread does nothing.
-            self.take_command()?;
-            SockRef::from(&self.listener).detach_filter()?;
-            self.confirm()?;
+            // While the link is cut, the thread only waits for the next command.
+            if !is_cut {
+                self.forward_until_command(&mut buffer)?;
+            }
+            let mut command = [0; 5];
+            self.commands.read_exact(&mut command)?;
+            let condition = Condition::from_command(command);
+            match (is_cut, condition.is_cut) {
+                (false, true) => self.cut()?,
+                (true, false) => SockRef::from(&self.listener).detach_filter()?,
+                (false, false) | (true, true) => {}
+            }
+            is_cut = condition.is_cut;
+            self.delay = Duration::from_millis(condition.delay_ms.into());
+            self.commands.write_all(&[0])?;
         }
     }
 
-    fn forward_until_command(&mut self) -> io::Result<()> {
+    fn forward_until_command(&mut self, buffer: &mut [u8]) -> io::Result<()> {
         loop {
             let mut ready = self.wait()?.into_iter();
             let mut next = || ready.next().unwrap_or(false);
             if next() {
                 return Ok(());
             }
+            let has_new = self.connections.len() < MAX_CONNECTIONS && next();
             self.connections.retain_mut(|connection| {
-                let (back, forth) = (next(), next());
-                connection.forward(back, forth, &mut self.chunk).is_ok()
+                let readable = connection.readers(self.delay).map(|reader| reader.is_some() && next());
+                connection.forward(readable, self.delay, buffer).is_ok()
             });
-            if next() {
+            if has_new {
                 self.accept();
             }
         }
     }
 
-    /// Returns whether there is a command, then for each connection which of its directions can progress, then whether there is a new
-    /// connection.
+    /// Waits until something can progress. Returns whether there is a command, then whether there is a new connection if there is room
+    /// for one, then which of the connections' readers have bytes.
     fn wait(&self) -> io::Result<Vec<bool>> {
         let mut polled = vec![PollFd::new(&self.commands, PollFlags::IN)];
-        polled.extend(self.connections.iter().flat_map(Connection::sources));
         if self.connections.len() < MAX_CONNECTIONS {
             polled.push(PollFd::new(&self.listener, PollFlags::IN));
         }
-        wait_ready(&mut polled, None)
+        let readers = self.connections.iter().flat_map(|connection| connection.readers(self.delay)).flatten();
+        polled.extend(readers.map(|reader| PollFd::new(reader, PollFlags::IN)));
+        let now = Instant::now();
+        let writers = self.connections.iter().flat_map(|connection| connection.writers(self.delay)).flatten();
+        let (blocked, waiting): (Vec<_>, Vec<_>) = writers.partition(|(_, due)| *due <= now);
+        polled.extend(blocked.into_iter().map(|(writer, _)| PollFd::new(writer, PollFlags::OUT)));
+        wait_ready(&mut polled, waiting.into_iter().map(|(_, due)| due - now).min())
     }
 
     /// Accepts a connection and dials the target. If that fails, the connection is closed, and the server dials again.
@@ -170,19 +203,8 @@ impl Forwarder {
         drop_packets(&self.listener)?;
         // Those that the kernel has accepted already are closed: nothing was sent on them yet.
         while self.listener.accept().is_ok() {}
-        self.silenced = std::mem::take(&mut self.connections);
-        self.silenced.iter().try_for_each(|connection| {
-            drop_packets(&connection.near)?;
-            drop_packets(&connection.far)
-        })
-    }
-
-    fn take_command(&mut self) -> io::Result<()> {
-        self.commands.read_exact(&mut [0])
-    }
-
-    fn confirm(&mut self) -> io::Result<()> {
-        self.commands.write_all(&[0])
+        self.silenced = self.connections.drain(..).flat_map(|connection| [connection.near, connection.far]).collect();
+        self.silenced.iter().try_for_each(drop_packets)
     }
 }
 
@@ -199,9 +221,9 @@ struct Connection {
     /// To the target.
     far: TcpStream,
     /// Read from `near`, not written to `far` yet.
-    forth: Vec<u8>,
+    forth: Lane,
     /// Read from `far`, not written to `near` yet.
-    back: Vec<u8>,
+    back: Lane,
 }
 
 impl Connection {
@@ -211,204 +233,37 @@ impl Connection {
             stream.set_nodelay(true)?;
             stream.set_nonblocking(true)?;
         }
-        Ok(Self { near, far, forth: Vec::new(), back: Vec::new() })
+        Ok(Self { near, far, forth: Lane::default(), back: Lane::default() })
     }
 
-    /// The events that the two directions wait for, back first.
-    fn sources(&self) -> [PollFd<'_>; 2] {
-        [source(&self.far, &self.near, &self.back), source(&self.near, &self.far, &self.forth)]
+    /// The sockets to read from, back first. Once a side has ended, only its remaining bytes pass.
+    fn readers(&self, delay: Duration) -> [Option<&TcpStream>; 2] {
+        let is_open = !self.back.has_ended() && !self.forth.has_ended();
+        [
+            (is_open && self.back.has_room(Duration::ZERO)).then_some(&self.far),
+            (is_open && self.forth.has_room(delay)).then_some(&self.near),
+        ]
     }
 
-    /// Forwards in the directions that can progress. Back first: a rejection passes before the end of the server that sent it.
-    fn forward(&mut self, back: bool, forth: bool, chunk: &mut [u8]) -> io::Result<()> {
+    /// The sockets that have something to write, and when.
+    fn writers(&self, delay: Duration) -> [Option<(&TcpStream, Instant)>; 2] {
+        [Some(&self.near).zip(self.back.due(Duration::ZERO)), Some(&self.far).zip(self.forth.due(delay))]
+    }
+
+    /// Reads in the directions that have bytes, and writes what is due. Back first: a rejection passes before the end of the server
+    /// that sent it.
+    fn forward(&mut self, [back, forth]: [bool; 2], delay: Duration, buffer: &mut [u8]) -> io::Result<()> {
+        let now = Instant::now();
         if back {
-            copy_once(&self.far, &self.near, &mut self.back, chunk)?;
+            self.back.read(&self.far, buffer, now);
         }
+        self.back.write(&self.near, Duration::ZERO, now)?;
         if forth {
-            copy_once(&self.near, &self.far, &mut self.forth, chunk)?;
+            self.forth.read(&self.near, buffer, now);
         }
-        Ok(())
-    }
-}
-
-/// Waits for the writer if something is buffered, otherwise for the reader.
-fn source<'a>(from: &'a TcpStream, to: &'a TcpStream, buffered: &[u8]) -> PollFd<'a> {
-    if buffered.is_empty() { PollFd::new(from, PollFlags::IN) } else { PollFd::new(to, PollFlags::OUT) }
-}
-
-/// Reads once if nothing is buffered, and writes once. The end of `from` is an error; everything before it has been written.
-fn copy_once(mut from: &TcpStream, mut to: &TcpStream, buffered: &mut Vec<u8>, chunk: &mut [u8]) -> io::Result<()> {
-    if buffered.is_empty() {
-        let Some(count) = unless_blocked(from.read(chunk))? else { return Ok(()) };
-        if count == 0 {
-            return Err(io::ErrorKind::UnexpectedEof.into());
-        }
-        buffered.extend(chunk.iter().take(count));
-    }
-    let taken = unless_blocked(to.write(buffered))?.unwrap_or(0);
-    buffered.drain(..taken);
-    Ok(())
-}
-
-fn unless_blocked(count: io::Result<usize>) -> io::Result<Option<usize>> {
-    match count {
-        Ok(count) => Ok(Some(count)),
-        Err(error) if error.kind() == io::ErrorKind::WouldBlock => Ok(None),
-        Err(error) => Err(error),
+        self.forth.write(&self.far, delay, now)
     }
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// A proxy and its target.
-    struct Setup {
-        target: TcpListener,
-        proxy: Proxy,
-    }
-
-    impl Setup {
-        fn new() -> Self {
-            let target = TcpListener::bind("127.0.0.1:0").unwrap();
-            let proxy = Proxy::open("test".to_owned(), target.local_addr().unwrap()).unwrap();
-            Self { target, proxy }
-        }
-
-        fn dial(&self) -> TcpStream {
-            patient(TcpStream::connect(self.proxy.address()).unwrap())
-        }
-
-        /// A connection through the proxy: the dialer's end and the target's.
-        fn connect(&self) -> (TcpStream, TcpStream) {
-            let near = self.dial();
-            (near, patient(self.target.accept().unwrap().0))
-        }
-    }
-
-    /// Sets a timeout, only to fail instead of hanging.
-    fn patient(stream: TcpStream) -> TcpStream {
-        stream.set_read_timeout(Some(Duration::from_secs(30))).unwrap();
-        stream
-    }
-
-    fn send(mut stream: &TcpStream, text: &str) {
-        stream.write_all(text.as_bytes()).unwrap();
-    }
-
-    #[track_caller]
-    fn receive(mut stream: &TcpStream, text: &str) {
-        let mut received = vec![0; text.len()];
-        stream.read_exact(&mut received).unwrap();
-        assert_eq!(String::from_utf8_lossy(&received), text);
-    }
-
-    /// Everything up to the end of the connection, which may be a reset.
-    #[track_caller]
-    fn rest(mut stream: &TcpStream) -> String {
-        let mut received = Vec::new();
-        if let Err(error) = stream.read_to_end(&mut received) {
-            assert_eq!(error.kind(), io::ErrorKind::ConnectionReset);
-        }
-        String::from_utf8(received).unwrap()
-    }
-
-    #[test]
-    fn bytes_pass_in_both_directions_and_the_end_of_one_side_ends_both() {
-        let setup = Setup::new();
-        let (near, far) = setup.connect();
-        send(&near, "hello");
-        receive(&far, "hello");
-        send(&far, "welcome");
-        receive(&near, "welcome");
-        send(&near, "last words");
-        drop(near);
-        assert_eq!(rest(&far), "last words");
-
-        let (near, far) = setup.connect();
-        send(&far, "refused");
-        drop(far);
-        assert_eq!(rest(&near), "refused");
-    }
-
-    /// More than all buffers between them hold, in writes and reads of different sizes.
-    #[test]
-    fn a_slow_reader_gets_everything_in_order() {
-        const WORDS: u32 = 8 << 20;
-        let setup = Setup::new();
-        let (mut near, mut far) = setup.connect();
-        let writer = std::thread::spawn(move || {
-            let all: Vec<u8> = (0..WORDS).flat_map(u32::to_be_bytes).collect();
-            near.write_all(&all).unwrap();
-        });
-        let mut chunk = vec![0; 12_000];
-        let mut expected = 0..WORDS;
-        while !expected.is_empty() {
-            let count = chunk.len().min(4 * expected.len());
-            far.read_exact(&mut chunk[..count]).unwrap();
-            for word in chunk[..count].chunks_exact(4) {
-                assert_eq!(Some(u32::from_be_bytes(word.try_into().unwrap())), expected.next());
-            }
-        }
-        writer.join().unwrap();
-        assert_eq!(rest(&far), "");
-    }
-
-    #[test]
-    fn an_unreachable_target_closes_the_new_connection_only() {
-        let Setup { target, proxy } = Setup::new();
-        let address = target.local_addr().unwrap();
-        drop(target);
-        assert_eq!(rest(&TcpStream::connect(proxy.address()).unwrap()), "");
-        let setup = Setup { target: TcpListener::bind(address).unwrap(), proxy };
-        let (near, far) = setup.connect();
-        send(&near, "back again");
-        receive(&far, "back again");
-    }
-
-    /// Checks that neither bytes nor the end have arrived.
-    #[track_caller]
-    fn receive_nothing(mut stream: &TcpStream) {
-        stream.set_nonblocking(true).unwrap();
-        let read = stream.read(&mut [0; 16]).map_err(|error| error.kind());
-        assert_eq!(read, Err(io::ErrorKind::WouldBlock));
-        stream.set_nonblocking(false).unwrap();
-    }
-
-    #[test]
-    fn bytes_sent_during_a_cut_are_lost_and_their_connections_stay_silent() {
-        let mut setup = Setup::new();
-        let (near, far) = setup.connect();
-        send(&near, "before");
-        receive(&far, "before");
-        setup.proxy.cut().unwrap();
-        setup.proxy.cut().unwrap();
-        assert!(setup.proxy.is_cut());
-        send(&near, "lost");
-        send(&far, "lost as well");
-        let address = setup.proxy.address();
-        let dialled = std::thread::spawn(move || patient(TcpStream::connect(address).unwrap()));
-
-        setup.proxy.heal().unwrap();
-        setup.proxy.heal().unwrap();
-        assert!(!setup.proxy.is_cut());
-        // The next connection at the target is the one that was dialled during the cut.
-        let (new_far, new_near) = (patient(setup.target.accept().unwrap().0), dialled.join().unwrap());
-        send(&new_near, "after");
-        receive(&new_far, "after");
-        [&near, &far].into_iter().for_each(receive_nothing);
-    }
-
-    /// As between servers: the process at one side ends, and the other one does not notice.
-    #[test]
-    fn an_end_during_a_cut_is_not_noticed() {
-        let mut setup = Setup::new();
-        let (near, far) = setup.connect();
-        setup.proxy.cut().unwrap();
-        drop(near);
-        receive_nothing(&far);
-        setup.proxy.heal().unwrap();
-        let _later = setup.connect();
-        receive_nothing(&far);
-    }
-}
+mod tests;

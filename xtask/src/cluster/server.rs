@@ -12,7 +12,8 @@ use raftd_local::certificates::server_flags;
 use rustix::process::Signal;
 
 use super::control::ProcessState;
-use super::folder::{Folder, Formation};
+use super::folder::Folder;
+use super::formation::Formation;
 use super::links::Links;
 use crate::child::bound_to_us;
 
@@ -33,6 +34,8 @@ struct Running {
     is_paused: bool,
     /// Whether a command asked for its end.
     end_requested: bool,
+    /// When it is killed, if it was asked to stop.
+    stop_deadline: Option<Instant>,
 }
 
 /// How a server's process ended.
@@ -65,6 +68,11 @@ impl Server {
         }
     }
 
+    /// Whether it is running or paused.
+    pub(crate) fn has_process(&self) -> bool {
+        self.running.is_some()
+    }
+
     /// Readable when the process has ended; `None` if there is none.
     pub(crate) fn end_source(&self) -> Option<BorrowedFd<'_>> {
         self.running.as_ref().map(|running| running.process.as_fd())
@@ -80,7 +88,7 @@ impl Server {
         }
         let mut command = self.command(folder, formation, links, raftd)?;
         let process = Process::start(&mut command).with_context(|| format!("cannot start node {}", self.id))?;
-        self.running = Some(Running { process, is_paused: false, end_requested: false });
+        self.running = Some(Running { process, is_paused: false, end_requested: false, stop_deadline: None });
         Ok(())
     }
 
@@ -92,9 +100,15 @@ impl Server {
         let log = log.with_context(|| format!("cannot open {}", path.display()))?;
         let mut command = bound_to_us(raftd);
         command.arg("--id").arg(self.id.to_string()).arg("--data-dir").arg(data);
-        command.arg("--listen").arg(&self.address).arg("--cluster").arg(formation.cluster_list());
-        if let Some(list) = links.dial_list(self.id) {
-            command.arg("--dial").arg(list);
+        let dial: Vec<String> = links.dialled_by(self.id).map(|(peer, proxy)| format!("{peer}={proxy}")).collect();
+        command.arg("--listen").arg(&self.address).arg("--dial").arg(dial.join(","));
+        // Through the proxies, so that a cut also stops requests to join. A server that is a member already sends none.
+        let peers = links.dialled_by(self.id).filter(|(peer, _)| formation.nodes.contains_key(peer));
+        let join: Vec<String> = peers.map(|(_, proxy)| proxy.to_string()).collect();
+        if let Some(list) = formation.cluster_list() {
+            command.arg("--cluster").arg(list);
+        } else if !join.is_empty() {
+            command.arg("--join").arg(join.join(","));
         }
         command.args(folder.certificates().iter().flat_map(|folder| server_flags(folder)));
         command.stdin(Stdio::null()).stdout(log.try_clone().context("out of file descriptors")?).stderr(log);
@@ -136,28 +150,29 @@ impl Server {
     pub(crate) fn request_stop(&mut self) {
         if let Some(running) = &mut self.running {
             running.end_requested = true;
+            running.stop_deadline.get_or_insert(Instant::now() + STOP_TIMEOUT);
             // Fails only if the process has ended.
             let _ = running.process.signal(Signal::TERM).and_then(|()| running.process.signal(Signal::CONT));
             running.is_paused = false;
         }
     }
 
-    /// Waits for the end of a process that was asked to stop, and kills it at `deadline`.
+    /// When the process is to be killed; `None` unless it was asked to stop.
+    pub(crate) fn stop_deadline(&self) -> Option<Instant> {
+        self.running.as_ref()?.stop_deadline
+    }
+
+    /// Waits for the end of a process that was asked to stop, and kills it at its deadline.
     ///
     /// # Errors
     /// If the system cannot wait for it.
-    pub(crate) fn finish_stop(&mut self, deadline: Instant) -> Result<Option<End>> {
-        let Some(running) = &mut self.running else { return Ok(None) };
+    pub(crate) fn finish_stop(&mut self) -> Result<()> {
+        let Some(Running { process, stop_deadline: Some(deadline), .. }) = &mut self.running else { return Ok(()) };
         let left = deadline.saturating_duration_since(Instant::now());
-        if running.process.wait(left).context("cannot wait for a server")?.is_none() {
+        if process.wait(left).context("cannot wait for a server")?.is_none() {
             eprintln!("node {} did not stop in time: killing it", self.id);
         }
-        self.take_end().map(Some)
-    }
-
-    /// When a process that is asked to stop is killed.
-    pub(crate) fn stop_deadline() -> Instant {
-        Instant::now() + STOP_TIMEOUT
+        self.take_end().map(drop)
     }
 
     /// Takes the process, which is killed unless it has ended, and returns how it ended.

@@ -1,9 +1,11 @@
 //! The parent of a cluster's servers. It stops them and ends when its lifeline closes, or on `down`.
 //!
-//! One event loop waits for file descriptors: the lifeline, the control socket, and a pidfd for each server. The proxies of the links
-//! have a thread each. The servers are started by the thread of the loop, since the kernel kills them when the thread that started
-//! them ends.
+//! One event loop waits for file descriptors: the lifeline, the control socket, and a pidfd for each server and for the current
+//! membership change. A request that takes time, a restart or a removal, is answered in a later iteration. The proxies of the links
+//! and the gateway of the live view have threads of their own. The servers are started by the thread of the loop, since the kernel
+//! kills them when the thread that started them ends.
 
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::stdin;
 use std::os::fd::AsFd;
@@ -12,13 +14,17 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Instant;
 
-use anyhow::{Context, Result, anyhow, bail};
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use raftd_local::wait::wait_readable;
 
-use super::control::{self, Event, NodeReport, Reply, Report, Request};
-use super::folder::{Folder, Formation};
-use super::links::{Cut, Links};
+use super::control::{self, Event, Reply, Report, Request};
+use super::folder::Folder;
+use super::http::Gateway;
+use super::links::{LinkChange, Selection};
+use super::members::{Changes, Outcome};
+use super::nodes::Nodes;
 use super::server::{End, Server};
+use super::view;
 
 /// The most fronts that are notified when servers end.
 const MAX_WATCHERS: usize = 16;
@@ -52,7 +58,7 @@ pub(crate) fn supervise(arguments: &SuperviseArguments) -> Result<ExitCode> {
     rustix::process::setsid().context("cannot create a session")?;
     match Supervisor::start(arguments) {
         Ok(supervisor) => {
-            control::write_line(std::io::stdout(), &Reply::Done { message: "started".to_owned() })?;
+            control::write_line(std::io::stdout(), &done("started"))?;
             supervisor.run()?;
             Ok(ExitCode::SUCCESS)
         }
@@ -65,11 +71,16 @@ pub(crate) fn supervise(arguments: &SuperviseArguments) -> Result<ExitCode> {
 
 struct Supervisor {
     folder: Folder,
-    formation: Formation,
-    raftd: PathBuf,
     raftctl: PathBuf,
-    servers: Vec<Server>,
-    links: Links,
+    nodes: Nodes,
+    changes: Changes,
+    gateway: Gateway,
+    /// The requests that wait for a server to stop, by node ID.
+    restarts: BTreeMap<u64, Caller>,
+    /// The request that waits for a removal. There is one at a time, so that two cannot remove the last two nodes.
+    removal: Option<Caller>,
+    /// Why the latest attempt to change each member failed. It is logged when it changes.
+    obstacles: BTreeMap<u64, String>,
     /// Fronts that are notified when servers end.
     watchers: Vec<UnixStream>,
     listener: UnixListener,
@@ -80,12 +91,21 @@ struct Supervisor {
     lock: File,
 }
 
-/// The events of one iteration.
-struct Ready {
-    lifeline: bool,
-    control: bool,
-    /// Indexes in `servers` of those that ended.
-    ended: Vec<usize>,
+/// A request, and the connection that waits for its response.
+struct Caller {
+    request: Request,
+    stream: UnixStream,
+}
+
+/// What the loop waits for.
+#[derive(Clone, Copy)]
+enum Source {
+    /// The end of this node's server.
+    Server(u64),
+    /// The end of an attempt to change the members.
+    Change,
+    Lifeline,
+    Control,
 }
 
 impl Supervisor {
@@ -104,119 +124,171 @@ impl Supervisor {
             folder.use_tls()?;
         }
         let listener = control::listen(&folder)?;
-        let links = Links::open(&formation)?;
-        let servers = formation.nodes.iter().map(|(id, address)| Server::new(*id, address.clone())).collect();
-        let mut supervisor = Self {
+        let own = folder.clone();
+        let gateway = Gateway::open(folder.certificates().is_some(), move |request| control::exchange(&own, request))?;
+        formation.nodes.values().for_each(|address| gateway.allow_page_of(address));
+        let mut changes = Changes::default();
+        for id in formation.joining() {
+            changes.add(id, formation.address(id)?);
+        }
+        let supervisor = Self {
+            nodes: Nodes::start(folder.clone(), formation, arguments.raftd.clone())?,
             folder,
-            formation,
-            raftd: arguments.raftd.clone(),
             raftctl: arguments.raftctl.clone(),
-            servers,
-            links,
+            changes,
+            gateway,
+            restarts: BTreeMap::new(),
+            removal: None,
+            obstacles: BTreeMap::new(),
             watchers: Vec::new(),
             listener,
             attached: true,
             began: Instant::now(),
             lock,
         };
-        for server in &mut supervisor.servers {
-            // If one fails, the others are killed when they are dropped.
-            server.start(&supervisor.folder, &supervisor.formation, &supervisor.links, &supervisor.raftd)?;
-        }
         supervisor.log("started");
         Ok(supervisor)
     }
 
     fn run(mut self) -> Result<()> {
         loop {
-            let ready = self.wait()?;
-            for index in ready.ended {
-                self.note_end(index)?;
+            for source in self.wait()? {
+                match source {
+                    Source::Server(id) => self.take_end(id)?,
+                    Source::Change => {
+                        let outcome = self.changes.finish_attempt(Instant::now())?;
+                        self.handle_outcome(outcome);
+                    }
+                    Source::Lifeline => {
+                        self.log("the lifeline closed");
+                        return self.stop_all();
+                    }
+                    Source::Control => {
+                        let Some(asker) = self.serve_one() else { continue };
+                        self.stop_all()?;
+                        // The next supervisor may start before `down` returns.
+                        drop(self.lock);
+                        return control::write_line(&asker, &done("all nodes stopped; their data is kept")).or(Ok(()));
+                    }
+                }
             }
-            if ready.lifeline {
-                self.log("the lifeline closed");
-                return self.stop_all();
-            }
-            if ready.control
-                && let Some(asker) = self.serve_one()
-            {
-                self.stop_all()?;
-                // The next supervisor may start before `down` returns.
-                drop(self.lock);
-                let message = "all nodes stopped; their data is kept".to_owned();
-                return control::write_line(&asker, &Reply::Done { message }).or(Ok(()));
-            }
+            self.handle_deadlines(Instant::now())?;
         }
     }
 
-    fn wait(&self) -> Result<Ready> {
-        let lifeline = stdin();
-        let mut sources = vec![self.listener.as_fd()];
-        let mut running = Vec::new();
-        for (index, server) in self.servers.iter().enumerate() {
-            if let Some(source) = server.end_source() {
-                sources.push(source);
-                running.push(index);
-            }
-        }
-        if self.attached {
-            sources.push(lifeline.as_fd());
-        }
-        let ready = wait_readable(&sources, None).context("cannot wait for events")?;
-        let mut ready = ready.into_iter();
-        let control = ready.next().unwrap_or(false);
-        // `zip` advances its first side first: with `running` there, it takes nothing from `ready` that it does not use.
-        let ended =
-            running.into_iter().zip(ready.by_ref()).filter_map(|(index, ended)| ended.then_some(index)).collect();
-        Ok(Ready { lifeline: ready.next().unwrap_or(false), control, ended })
+    /// Waits for events or the next deadline. The servers come first: the other events may replace or remove their processes.
+    fn wait(&self) -> Result<Vec<Source>> {
+        let (lifeline, now) = (stdin(), Instant::now());
+        let servers =
+            self.nodes.servers().filter_map(|server| Some((Source::Server(server.id()), server.end_source()?)));
+        let (sources, descriptors): (Vec<_>, Vec<_>) = servers
+            .chain(self.changes.end_source().map(|source| (Source::Change, source)))
+            .chain(self.attached.then(|| (Source::Lifeline, lifeline.as_fd())))
+            .chain([(Source::Control, self.listener.as_fd())])
+            .unzip();
+        let deadline = self.nodes.servers().filter_map(Server::stop_deadline).chain(self.changes.due(now)).min();
+        let timeout = deadline.map(|deadline| deadline.saturating_duration_since(now));
+        let ready = wait_readable(&descriptors, timeout).context("cannot wait for events")?;
+        Ok(sources.into_iter().zip(ready).filter_map(|(source, is_ready)| is_ready.then_some(source)).collect())
     }
 
-    /// Takes the process of a server that ended, and notifies the watchers.
-    fn note_end(&mut self, index: usize) -> Result<()> {
-        let Some(server) = self.servers.get_mut(index) else { return Ok(()) };
-        let end = server.take_end()?;
-        let id = server.id();
-        self.notify(id, end);
+    fn handle_deadlines(&mut self, now: Instant) -> Result<()> {
+        let has_passed = |deadline: Option<Instant>| deadline.is_some_and(|deadline| deadline <= now);
+        let overdue = self.nodes.servers().filter(|server| has_passed(server.stop_deadline()));
+        for id in overdue.map(Server::id).collect::<Vec<_>>() {
+            self.log(&format!("node {id} did not stop in time: killing it"));
+            self.take_end(id)?;
+        }
+        if has_passed(self.changes.due(now))
+            && let Some(outcome) = self.changes.start_attempt(view::raftctl(&self.report()), now)
+        {
+            self.handle_outcome(outcome);
+        }
         Ok(())
     }
 
-    fn notify(&mut self, id: u64, end: End) {
+    fn take_end(&mut self, id: u64) -> Result<()> {
+        self.nodes.take_end(id).map(|end| self.handle_end(id, end))
+    }
+
+    /// Notifies the watchers of a server's end, and completes its restart.
+    fn handle_end(&mut self, id: u64, end: End) {
         let event = &Event { id, how: end.how, requested: end.requested };
         self.log(&format!("node {} ended: {}", event.id, event.how));
         // A watcher that does not read is dropped once its buffer is full.
         self.watchers.retain(|watcher| control::write_line(watcher, event).is_ok());
+        if let Some(caller) = self.restarts.remove(&id) {
+            self.finish_restart(id, &caller);
+        }
+    }
+
+    fn handle_outcome(&mut self, outcome: Outcome) {
+        let (id, result) = match outcome {
+            Outcome::Retrying { id, why } => {
+                if self.obstacles.insert(id, why.clone()).as_ref() != Some(&why) {
+                    self.log(&format!("retrying the membership change of node {id}: {why}"));
+                }
+                return;
+            }
+            Outcome::Promoted { id } => {
+                self.obstacles.remove(&id);
+                return match self.nodes.note_voter(id) {
+                    Ok(()) => self.log(&format!("node {id} is a voter")),
+                    Err(error) => self.log(&format!("node {id} is a voter, but {error:#}")),
+                };
+            }
+            Outcome::Removed { id } => (id, self.finish_removal(id)),
+            Outcome::NotRemoved { id, message } => (id, Err(anyhow!(message))),
+        };
+        self.obstacles.remove(&id);
+        if let Some(caller) = self.removal.take() {
+            self.respond(&caller, result);
+        }
     }
 
     /// Serves one connection. Returns it if it asked for `down`.
     fn serve_one(&mut self) -> Option<UnixStream> {
         let (stream, _) = self.listener.accept().ok()?;
         // A connection without a request only checks that the supervisor is running.
-        let request = control::read_request(&stream).ok()?;
-        let reply = match request {
-            Request::Down => return Some(stream),
+        let caller = Caller { request: control::read_request(&stream).ok()?, stream };
+        let result = match caller.request {
+            Request::Down => return Some(caller.stream),
             Request::Events => {
-                self.watch(stream);
+                self.watch(caller.stream);
+                return None;
+            }
+            Request::Restart { id } => {
+                self.begin_restart(id, caller);
+                return None;
+            }
+            Request::Remove { id } => {
+                self.begin_removal(id, caller);
                 return None;
             }
             Request::Status => Ok(Reply::Status(self.report())),
             Request::Detach => {
                 self.attached = false;
-                Ok(Reply::Done { message: "the nodes keep running".to_owned() })
+                Ok(done("the nodes keep running"))
             }
             Request::Kill { id } => self.kill(id),
-            Request::Restart { id } => self.restart(id),
-            Request::Pause { id } => self.server(id).and_then(Server::pause).map(|()| done(id, "paused")),
-            Request::Resume { id } => self.server(id).and_then(Server::resume).map(|()| done(id, "resumed")),
-            Request::Cut { cut } => self.cut(cut),
-            Request::Heal => self.links.heal().map(|()| Reply::Done { message: "all links restored".to_owned() }),
+            Request::Pause { id } => self.nodes.pause(id).map(|()| done(format!("node {id} paused"))),
+            Request::Resume { id } => self.nodes.resume(id).map(|()| done(format!("node {id} resumed"))),
+            Request::Cut { ref cut } => self.cut(cut),
+            Request::Heal { ref links } => self.heal(links.as_ref()),
+            Request::Delay { ms, ref links } => self.delay(ms, links.as_ref()),
+            Request::Add => self.add(),
         };
-        let reply = reply.unwrap_or_else(|error| Reply::Failed { message: format!("{error:#}") });
-        if request != Request::Status {
-            self.log(&format!("{request:?}: {reply:?}"));
+        self.respond(&caller, result);
+        None
+    }
+
+    fn respond(&self, caller: &Caller, result: Result<Reply>) {
+        let reply = result.unwrap_or_else(|error| Reply::Failed { message: format!("{error:#}") });
+        if caller.request != Request::Status {
+            self.log(&format!("{:?}: {reply:?}", caller.request));
         }
         // If the front has left, its request was carried out all the same.
-        let _ = control::write_line(&stream, &reply);
-        None
+        let _ = control::write_line(&caller.stream, &reply);
     }
 
     fn watch(&mut self, stream: UnixStream) {
@@ -226,57 +298,105 @@ impl Supervisor {
     }
 
     fn kill(&mut self, id: u64) -> Result<Reply> {
-        let end = self.server(id)?.kill()?;
-        self.notify(id, end);
+        let end = self.nodes.kill(id)?;
+        self.handle_end(id, end);
         let flag = self.folder.name_flag();
-        Ok(done(id, &format!("killed; restart it on its data with `cargo xtask cluster restart {id}{flag}`")))
+        Ok(done(format!("node {id} killed; restart it on its data with `cargo xtask cluster restart {id}{flag}`")))
     }
 
-    fn restart(&mut self, id: u64) -> Result<Reply> {
-        let server = find(&mut self.servers, id)?;
-        server.request_stop();
-        let end = server.finish_stop(Server::stop_deadline())?;
-        server.start(&self.folder, &self.formation, &self.links, &self.raftd)?;
-        end.into_iter().for_each(|end| self.notify(id, end));
-        Ok(done(id, "started"))
-    }
-
-    fn cut(&mut self, cut: Cut) -> Result<Reply> {
-        for id in cut.nodes() {
-            self.server(id)?;
+    fn begin_restart(&mut self, id: u64, caller: Caller) {
+        match self.nodes.server(id) {
+            Err(error) => self.respond(&caller, Err(error)),
+            Ok(server) if server.stop_deadline().is_some() => {
+                self.respond(&caller, Err(anyhow!("node {id} is restarting already; wait for that")));
+            }
+            Ok(server) if server.has_process() => {
+                server.request_stop();
+                self.restarts.insert(id, caller);
+            }
+            Ok(_) => self.finish_restart(id, &caller),
         }
-        self.links.cut(cut)?;
-        let message =
-            format!("{}; restore all links with `cargo xtask cluster heal{}`", cut.effect(), self.folder.name_flag());
-        Ok(Reply::Done { message })
     }
 
-    fn server(&mut self, id: u64) -> Result<&mut Server> {
-        find(&mut self.servers, id)
+    fn finish_restart(&mut self, id: u64, caller: &Caller) {
+        let started = self.nodes.start_again(id);
+        self.respond(caller, started.map(|()| done(format!("node {id} started"))));
+    }
+
+    fn cut(&mut self, cut: &Selection) -> Result<Reply> {
+        self.nodes.change_links(Some(cut), LinkChange::Cut)?;
+        ensure!(self.nodes.formation().nodes.len() > 1, "nothing to cut: the cluster has only one node");
+        let flag = self.folder.name_flag();
+        Ok(done(format!("{}; restore all links with `cargo xtask cluster heal{flag}`", cut.effect_of_cut())))
+    }
+
+    fn heal(&mut self, links: Option<&Selection>) -> Result<Reply> {
+        self.nodes.change_links(links, LinkChange::Heal)?;
+        Ok(done(if links.is_some() { "link restored" } else { "all links restored" }))
+    }
+
+    fn delay(&mut self, ms: u32, links: Option<&Selection>) -> Result<Reply> {
+        self.nodes.change_links(links, LinkChange::Delay { ms })?;
+        let which = if links.is_some() { "that link" } else { "all links" };
+        let flag = self.folder.name_flag();
+        Ok(done(match ms {
+            0 => format!("no delay on {which}"),
+            _ => format!("messages on {which} arrive {ms} ms later; end that with `cargo xtask cluster heal{flag}`"),
+        }))
+    }
+
+    fn add(&mut self) -> Result<Reply> {
+        let id = self.nodes.add()?;
+        let address = self.nodes.formation().address(id)?;
+        self.gateway.allow_page_of(address);
+        self.changes.add(id, address);
+        Ok(Reply::Added {
+            id,
+            message: format!("node {id} started at {address}; it becomes a voter once it has caught up"),
+        })
+    }
+
+    fn begin_removal(&mut self, id: u64, caller: Caller) {
+        if let Err(error) = self.validate_removal(id) {
+            return self.respond(&caller, Err(error));
+        }
+        self.changes.remove(id, Instant::now());
+        self.removal = Some(caller);
+    }
+
+    fn validate_removal(&self, id: u64) -> Result<()> {
+        self.nodes.formation().address(id)?;
+        ensure!(self.nodes.formation().nodes.len() > 1, "node {id} is the last node; add another one first");
+        ensure!(self.removal.is_none(), "another removal is in progress; retry when it is done");
+        Ok(())
+    }
+
+    fn finish_removal(&mut self, id: u64) -> Result<Reply> {
+        let had_process = self.nodes.server(id)?.has_process();
+        let removed = self.nodes.remove(id);
+        if had_process {
+            self.handle_end(id, End { how: "removed".to_owned(), requested: true });
+        }
+        removed.map(|()| done(format!("node {id} removed and stopped; its data is deleted")))
     }
 
     fn report(&self) -> Report {
-        let report = |server: &Server| NodeReport {
-            id: server.id(),
-            address: server.address().to_owned(),
-            process: server.state(),
-        };
         Report {
             certificates: self.folder.certificates(),
             raftctl: self.raftctl.clone(),
-            nodes: self.servers.iter().map(report).collect(),
-            cut: self.links.all_cut(),
+            nodes: self.nodes.reports(),
+            cut: self.nodes.links().all_cut(),
+            delayed: self.nodes.links().all_delayed(),
+            faults: self.nodes.faults(),
+            controls: Some(self.gateway.controls()),
         }
     }
 
-    /// Stops all servers at the same time.
     fn stop_all(&mut self) -> Result<()> {
         control::remove_socket(&self.folder);
-        self.servers.iter_mut().for_each(Server::request_stop);
-        let deadline = Server::stop_deadline();
-        for server in &mut self.servers {
-            server.finish_stop(deadline)?;
-        }
+        // Kills the current attempt. The next supervisor resumes the additions.
+        self.changes = Changes::default();
+        self.nodes.stop_all()?;
         self.log("stopped");
         Ok(())
     }
@@ -287,12 +407,6 @@ impl Supervisor {
     }
 }
 
-fn find(servers: &mut [Server], id: u64) -> Result<&mut Server> {
-    let known: Vec<String> = servers.iter().map(|server| server.id().to_string()).collect();
-    let found = servers.iter_mut().find(|server| server.id() == id);
-    found.ok_or_else(|| anyhow!("unknown node {id}; the nodes are {}", known.join(", ")))
-}
-
-fn done(id: u64, what: &str) -> Reply {
-    Reply::Done { message: format!("node {id} {what}") }
+fn done(message: impl Into<String>) -> Reply {
+    Reply::Done { message: message.into() }
 }

@@ -7,7 +7,7 @@ use anyhow::{Context, Result, anyhow};
 use raftd_local::certificates::client_flags;
 use serde::Deserialize;
 
-use super::control::Report;
+use super::control::{NodeReport, Report};
 
 /// The fields of `raftctl status` that are shown.
 #[derive(Debug, Default, Deserialize)]
@@ -37,7 +37,10 @@ impl View {
 
 /// A `raftctl` that connects to the cluster.
 pub(crate) fn raftctl(report: &Report) -> Command {
-    let endpoints: Vec<&str> = report.nodes.iter().map(|node| node.address.as_str()).collect();
+    // The running nodes first: a paused one accepts a connection and costs a timeout.
+    let mut nodes: Vec<&NodeReport> = report.nodes.iter().collect();
+    nodes.sort_by_key(|node| !node.is_running());
+    let endpoints: Vec<&str> = nodes.iter().map(|node| node.address.as_str()).collect();
     let mut command = Command::new(&report.raftctl);
     command.args(["--endpoints", &endpoints.join(",")]);
     command.args(report.certificates.iter().flat_map(|folder| client_flags(folder, "root")));
