@@ -2,14 +2,15 @@
 
 use std::io::{BufRead, BufReader};
 use std::os::fd::{AsFd as _, OwnedFd};
+use std::path::PathBuf;
 use std::process::{ChildStdout, Command, Output, Stdio};
 use std::time::Duration;
 
 use raftd_local::Process;
-use raftd_local::cargo::workspace_root;
+use raftd_local::cargo::{target_directory, workspace_root};
 use raftd_local::wait::wait_readable;
 use raftd_tests::Ctl;
-use raftd_tests::programs::xtask;
+use raftd_tests::programs::{programs, xtask};
 use rustix::process::{Pid, PidfdFlags, Signal, kill_process, pidfd_open};
 use serde_json::json;
 
@@ -19,26 +20,31 @@ const TRIES: u32 = 12;
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A cluster with its own name. Dropping it stops and deletes the cluster.
-struct Local {
+pub(crate) struct Local {
     name: String,
 }
 
 /// `cargo xtask cluster up` in the foreground.
-struct Front {
+pub(crate) struct Front {
     process: Process,
     _stdout: BufReader<ChildStdout>,
-    servers: Vec<Server>,
+    pub(crate) servers: Vec<Server>,
 }
 
-struct Server {
+pub(crate) struct Server {
     address: String,
-    pid: Pid,
+    pub(crate) pid: Pid,
     pidfd: OwnedFd,
 }
 
 impl Local {
-    fn new(test: &str) -> Self {
+    pub(crate) fn new(test: &str) -> Self {
         Self { name: format!("it-{test}-{}", std::process::id()) }
+    }
+
+    /// A file in the cluster's folder.
+    pub(crate) fn file(&self, name: &str) -> PathBuf {
+        target_directory().expect("the current directory exists").join("cluster").join(&self.name).join(name)
     }
 
     fn xtask(&self, words: &[&str]) -> Output {
@@ -52,14 +58,14 @@ impl Local {
     }
 
     #[track_caller]
-    fn done(&self, words: &[&str]) -> String {
+    pub(crate) fn done(&self, words: &[&str]) -> String {
         let output = self.xtask(words);
         assert!(output.status.success(), "{words:?}: {output:?}");
         String::from_utf8_lossy(&output.stdout).into_owned()
     }
 
     #[track_caller]
-    fn rejected(&self, words: &[&str]) -> String {
+    pub(crate) fn rejected(&self, words: &[&str]) -> String {
         let output = self.xtask(words);
         assert_eq!(output.status.code(), Some(1), "{words:?}: {output:?}");
         String::from_utf8_lossy(&output.stderr).into_owned()
@@ -75,8 +81,15 @@ impl Local {
     }
 
     /// Starts the cluster in the foreground and waits until it is ready.
-    fn up(&self) -> Front {
-        let mut process = Process::start(self.command(&["up"]).stdout(Stdio::piped())).expect("cargo has built it");
+    pub(crate) fn up(&self) -> Front {
+        self.up_with(&[])
+    }
+
+    /// As [`Local::up`], with these flags.
+    pub(crate) fn up_with(&self, flags: &[&str]) -> Front {
+        let mut command = self.command(&["up"]);
+        command.args(flags).arg("--programs").arg(programs().raftd.parent().expect("a program lies in a folder"));
+        let mut process = Process::start(command.stdout(Stdio::piped())).expect("cargo has built it");
         let mut stdout = BufReader::new(process.take_stdout().expect("standard output is piped"));
         let mut all = String::new();
         while !all.contains("stops the nodes") {
@@ -88,7 +101,7 @@ impl Local {
 }
 
 /// Parses lines such as `  node 1  127.0.0.1:7001  pid 4711  leader ..`.
-fn servers(table: &str) -> Vec<Server> {
+pub(crate) fn servers(table: &str) -> Vec<Server> {
     let server = |line: &str| {
         let words: Vec<&str> = line.split_whitespace().collect();
         let ["node", _, address, "pid", pid, ..] = words.as_slice() else { return None };
@@ -169,7 +182,7 @@ impl Front {
 
 impl Server {
     /// Waits for its end. Returns `false` if it does not end.
-    fn ends(&self) -> bool {
+    pub(crate) fn ends(&self) -> bool {
         wait_readable(&[self.pidfd.as_fd()], Some(PATIENCE)).expect("a pidfd can be waited for").contains(&true)
     }
 }
@@ -227,7 +240,7 @@ fn no_server_outlives_the_supervisor() {
     again.ctl().run(&["set", "k", "v"]).done();
 }
 
-fn parent_of(pid: Pid) -> Pid {
+pub(crate) fn parent_of(pid: Pid) -> Pid {
     let status = std::fs::read_to_string(format!("/proc/{}/status", pid.as_raw_nonzero())).expect("the process runs");
     let parent = status.lines().find_map(|line| line.strip_prefix("PPid:")).expect("every process has a parent");
     parent.trim().parse().ok().and_then(Pid::from_raw).expect("a parent has a number")
@@ -238,6 +251,7 @@ fn another_terminal_controls_the_cluster() {
     let local = Local::new("commands");
     assert!(local.rejected(&["status"]).contains("is not running"));
     assert!(local.rejected(&["rm"]).contains("unknown cluster"));
+    assert!(local.rejected(&["up", "--programs", "docs"]).contains("docs/raftd does not exist"));
     let mut front = local.up();
     let ctl = front.ctl();
     ctl.run(&["set", "k", "0"]).done();

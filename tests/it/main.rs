@@ -14,6 +14,7 @@ mod http;
 mod import_direction;
 mod leader_transfer;
 mod local_cluster;
+mod local_controls;
 mod locks;
 mod main_job;
 mod membership;
