@@ -441,6 +441,7 @@ fn warnings_name_valid_but_suspicious_settings() {
         warnings("--cluster 1=a:7001,2=b:1,3=c:1 --dial 2=p:1 --dial 4=p:2"),
         [Warning::DialsStranger { id: node(4) }]
     );
+    assert_eq!(warnings("--cluster 1=a:7001,2=b:1,3=c:1 --dial 2=p:1 --dial 3=p:2 --dial 4=p:3"), []);
     let differs = Warning::PeerPortDiffers { address: address("a:1"), listen: address("127.0.0.1:7001") };
     assert_eq!(warnings("--cluster 1=a:1,2=b:1,3=c:1"), [differs]);
     assert_eq!(warnings("--cluster 1=a:1,2=b:1,3=c:1 --advertise-peer a:1"), []);

@@ -355,7 +355,9 @@ fn warnings(config: &Config) -> Vec<Warning> {
         if cluster.len().is_multiple_of(2) {
             warnings.push(Warning::EvenCluster { members: cluster.len() });
         }
-        let strangers = config.dial.keys().filter(|id| !cluster.contains_key(id));
+        // Once every peer has its address, further ones are no typo: they are for nodes that join later.
+        let may_be_typo = cluster.keys().any(|id| *id != config.id && !config.dial.contains_key(id));
+        let strangers = config.dial.keys().filter(|id| may_be_typo && !cluster.contains_key(id));
         warnings.extend(strangers.map(|id| Warning::DialsStranger { id: *id }));
     }
     warnings.extend(peer_port_differs(config));
