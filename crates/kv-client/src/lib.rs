@@ -23,7 +23,7 @@
 //! # Modules
 //! | module | decides |
 //! |---|---|
-//! | `operations`, `membership`, `survey`, `users` | what can be requested |
+//! | `operations`, `membership`, `survey`, `users`, `recording` | what can be requested |
 //! | `builders` | short ways to write it |
 //! | `watch` | how changes are followed from node to node |
 //! | `cursor` | where a watch resumes |

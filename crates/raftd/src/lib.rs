@@ -16,7 +16,8 @@
 //! | [`server`] | the running server: starts the node, handles signals |
 //! | `listener`, `tls` | one port for every protocol; the certificates |
 //! | [`service`], [`machine`] | client requests, watches and maintenance; the store as a state machine |
-//! | `http`, `metrics` | `/metrics` and the probes; the samples of the node behind them |
+//! | `http`, `metrics` | `/metrics`, the probes and the live view; the samples of the node behind them |
+//! | `gateway` | native clients on behalf of other protocols |
 //! | [`logging`] | the log, which never blocks the server |
 //! | `offline` | the tools for stopped nodes: `raftd log`, `replay`, `verify`, `restore`, `recover` |
 
