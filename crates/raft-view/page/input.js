@@ -2,7 +2,7 @@
 
 /** @import {View} from '#view' */
 import { attributeAt, element, show } from '#draw/dom';
-import { SLOWDOWNS } from '#model/player';
+
 import { html } from '#text/markup';
 
 /** How far Shift and an arrow key move, in units of the film. */
@@ -32,10 +32,7 @@ function toggle(view, pick) {
 /** @param {View} view */
 function listenToTransport({ player, recording }) {
   const [speed, position] = [element('speed', HTMLSelectElement), element('position', HTMLInputElement)];
-  show(
-    'speed',
-    html`${SLOWDOWNS.map((by) => html`<option value="${by}">${by ? `1/${by}` : 'reading pace'}</option>`)}`,
-  );
+
   speed.addEventListener('input', () => {
     player.slowdown = Number(speed.value);
   });
@@ -56,6 +53,9 @@ function listenToPointer(view) {
   for (const id of ['servers', 'logs']) {
     element(id).addEventListener('click', (event) => toggle(view, attributeAt(event, 'data-pick') ?? ''));
   }
+  document.addEventListener('pointermove', ({ timeStamp }) => {
+    view.lastInput = timeStamp;
+  });
   // A server that is pointed at is marked wherever it appears.
   document.addEventListener('pointerover', (event) => {
     const id = attributeAt(event, 'data-server');

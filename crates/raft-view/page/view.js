@@ -9,19 +9,18 @@ import { drawLogs } from '#draw/logs';
 import { drawServers, drawTimers } from '#draw/ring';
 import { Timeline } from '#draw/timeline';
 import { drawTraffic } from '#draw/traffic';
-import { SECOND } from '#model/format';
 import { motionAt, Stroboscope } from '#model/motion';
 import { explain, explainKey } from '#text/explanations';
 import { html } from '#text/markup';
 import { summary } from '#text/summary';
-import { cited } from '#text/words';
+import { cited, clock } from '#text/words';
 
 /** One sample of the live traffic takes so many milliseconds. */
 const SAMPLE_MS = 3200;
 /** The live view may stay open for hours, so it moves at 30 frames a second. */
 const LIVE_FRAME_MS = 30;
-/** A simulator counts from 0; a clock that is past this counts from 1970. */
-const YEAR = 365 * 24 * 3600 * SECOND;
+/** It rests when the reader has done nothing for so long. */
+const REST_AFTER_MS = 5 * 60_000;
 
 export class View {
   /** What the reader has clicked, as `explain` takes it. */
@@ -30,6 +29,8 @@ export class View {
   followed;
   /** Draws the parts that only a live page has. */
   drawExtras = () => {};
+  /** When the reader last did something, by `performance.now`. */
+  lastInput = 0;
   timeline = new Timeline();
   #stroboscope = new Stroboscope();
   #reducedMotion = matchMedia('(prefers-reduced-motion: reduce)');
@@ -77,7 +78,12 @@ export class View {
       this.#drawMotion(world, now);
       [this.#isStale, this.#lastFrame] = [false, now];
     }
-    if (player.mode === 'playing' || (player.mode === 'live' && !player.jumps)) this.#schedule();
+    if (player.mode === 'playing' || (player.mode === 'live' && !this.#isStill(now))) this.#schedule();
+  }
+
+  /** Whether the live samples stand still. @param {number} now */
+  #isStill(now) {
+    return this.player.jumps || now - this.lastInput > REST_AFTER_MS;
   }
 
   /** @param {World} world */
@@ -92,8 +98,8 @@ export class View {
   #drawMotion(world, now) {
     const { player, recording, picked } = this;
     const layout = this.#layout(world);
-    // With reduced motion, each sample stands still with its requests half way.
-    const cycles = player.jumps ? Math.floor(now / SAMPLE_MS) + 0.2 : now / SAMPLE_MS;
+    // A still sample has its requests half way.
+    const cycles = this.#isStill(now) ? Math.floor(now / SAMPLE_MS) + 0.2 : now / SAMPLE_MS;
     const motion =
       player.mode === 'live'
         ? this.#stroboscope.motion(recording, cycles)
@@ -131,11 +137,10 @@ export class View {
     const { player, recording } = this;
     const moment = player.mode === 'live' ? undefined : player.moment;
     const { text, section, logged } = moment ?? summary(recording, player.t);
-    const leader = player.mode === 'live' ? world.leader() : undefined;
+    const candidacy = player.mode === 'live' ? world.leader()?.candidacy : undefined;
+    const replay = html`<button type="button" class="link" data-election>Replay</button>`;
     const election =
-      leader?.candidacy &&
-      html`elected at ${this.#clock(leader.candidacy.t).slice(0, 8)}, after “${leader.candidacy.reason}”
-        ${leader.candidacy.t >= recording.history.start && html`<button type="button" class="link" data-election>Replay</button>`}`;
+      candidacy && html`elected at ${clock(recording, candidacy.t, 0)}, after “${candidacy.reason}” ${replay}`;
     const sources = [section && cited(section), logged, election].filter(Boolean);
     // A screen reader could not keep up with a replay.
     element('now').ariaLive = player.mode === 'paused' ? 'polite' : 'off';
@@ -158,21 +163,12 @@ export class View {
     const { mode, t } = this.player;
     const { film } = this.recording.history;
     show('play', html`${mode === 'paused' ? 'Play' : 'Pause'}`);
-    show('clock', html`${mode === 'live' ? this.#clock(t).slice(0, 8) : this.#clock(t)}`);
+    show('clock', html`${mode === 'live' ? `live, ${clock(this.recording, t, 0)}` : clock(this.recording, t, 6)}`);
+    element('sampled').hidden = mode !== 'live';
     element('live').ariaPressed = String(mode === 'live');
-    element('link', HTMLAnchorElement).href = `#t=${t.toFixed(2)}`;
+    element('link', HTMLAnchorElement).href = `#t=${t}`;
     const position = element('position', HTMLInputElement);
     position.valueAsNumber = film.at(t) / (film.length || 1);
-    position.ariaValueText = this.#clock(t);
-  }
-
-  /** @param {number} t */
-  #clock(t) {
-    const us = Math.floor(t) + (this.recording.origin ?? 0);
-    const fraction = String(us % SECOND)
-      .padStart(6, '0')
-      .replace(/(...)(...)/, '$1\u202f$2');
-    if (us < YEAR) return `${Math.floor(us / SECOND)}.${fraction}\u00a0s`;
-    return `${new Date(us / 1000).toTimeString().slice(0, 8)}.${fraction}`;
+    position.ariaValueText = clock(this.recording, t, 6);
   }
 }

@@ -16,6 +16,7 @@ macro_rules! modules {
 
 /// The name and the source of each module.
 const MODULES: &[(&str, &str)] = modules![
+    "draw/contents",
     "draw/dom",
     "draw/layout",
     "draw/logs",
@@ -56,6 +57,7 @@ const MODULES: &[(&str, &str)] = modules![
     "text/markup",
     "text/narrator",
     "text/replication",
+    "text/requests",
     "text/summary",
     "text/words",
     "view",
@@ -81,7 +83,7 @@ pub fn content_security_policy(nonce: &str) -> String {
 
 /// Returns a self-contained page that plays `events`. Those of each server must be in order.
 ///
-/// If the last event is a note, the page offers it as the violation that a trace has found.
+/// A note that begins with `VIOLATION ` gets a shortcut beside the title.
 #[must_use]
 pub fn recording_page(title: &str, events: &[Event]) -> String {
     // JSON has a `<` only in strings. Without one, nothing can end the element or start a comment. The line break tells

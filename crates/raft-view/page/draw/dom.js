@@ -22,7 +22,11 @@ export const attributeAt = ({ target }, name) =>
 /** @type {WeakMap<Element, string>} */
 const shown = new WeakMap();
 
-/** Shows markup in an element. Its nodes are changed in place, so that focus and clicks survive. @param {string} id @param {Markup} markup */
+/**
+ * Shows markup in an element. Its nodes are changed in place, so that focus and clicks survive.
+ * @param {string} id
+ * @param {Markup} markup
+ */
 export function show(id, { source }) {
   const parent = element(id);
   if (shown.get(parent) === source) return;

@@ -2,12 +2,13 @@
 
 /** @typedef {{x: number, y: number}} Point */
 /** @typedef {{left: number, top: number, right: number, bottom: number}} Box */
-/** @typedef {{width: number, height: number, radius: number, places: Map<number, Point & {isAbove: boolean}>}} Layout */
+/** @typedef {Point & {isAbove: boolean}} Place `isAbove` is the side of its caption */
+/** @typedef {{width: number, height: number, radius: number, places: Map<number, Place>}} Layout */
 
 /** From the disc to the election timer around it. */
 export const TIMER_GAP = 8;
 /** The room for a server's two lines of text. */
-const CAPTION = { width: 124, height: 50 };
+const CAPTION = { width: 124, height: 52 };
 
 /** @param {number[]} ids @param {number} width @returns {Layout} */
 export function layOut(ids, width) {
@@ -50,7 +51,7 @@ export const boxAround = ({ x, y }, reach) => ({
 export const overlap = (a, b) => a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
 
 /**
- * Returns a point on the way between two servers. Each direction keeps to its right, so requests and replies never meet.
+ * Returns a point on the way between two servers. Each direction keeps to its right, so that messages never meet.
  * @param {Point} from
  * @param {Point} to
  * @param {{clearance: number, share: number, aside: number}} where `clearance` is left out at both ends

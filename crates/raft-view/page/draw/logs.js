@@ -6,7 +6,7 @@
 import { columnsOf } from '#model/columns';
 import { lastIndex, runAt } from '#model/log';
 import { isDown, lookOf } from '#model/world';
-import { html } from '#text/markup';
+import { classes, html } from '#text/markup';
 import { chip, colour, shorthand } from '#text/words';
 
 /** @typedef {{count: number, isCompact: boolean, digits: number, picked: string, followed?: string}} Options */
@@ -27,9 +27,10 @@ export function drawLogs(world, options) {
   const rows = servers.map((server) => [
     chip(server),
     drawEarlier(server, all[0].first - 1, options),
-    all.map((column) => drawCell(server, column, options)),
+    all.map((column) => drawCell(server, column, world, options)),
   ]);
-  return html`${EMPTY}${EMPTY}${all.map((column) => html`<span class="index">${heading(column, options.digits)}</span>`)}${rows}`;
+  const headings = all.map((column) => html`<span class="index">${heading(column, options.digits)}</span>`);
+  return html`${EMPTY}${EMPTY}${headings}${rows}`;
 }
 
 /** @param {Column} column @param {number} digits */
@@ -43,12 +44,13 @@ function drawEarlier(server, last, { picked }) {
   if (last < 1 || lastIndex(server) < 1) return EMPTY;
   const pick = `earlier:${server.id}`;
   const isApplied = server.applied >= last && !isDown(server);
-  return html`<button type="button" class="cell earlier ${isApplied && 'applied'} ${pick === picked && 'picked'}" data-pick="${pick}"
-    aria-label="earlier entries of n${server.id}"></button>`;
+  const style = classes('cell earlier', isApplied && 'applied', pick === picked && 'picked');
+  const label = `earlier entries of n${server.id}`;
+  return html`<button type="button" class="${style}" data-pick="${pick}" aria-label="${label}"></button>`;
 }
 
-/** @param {Server} server @param {Column} column @param {Options} options */
-function drawCell(server, { first, last }, options) {
+/** @param {Server} server @param {Column} column @param {World} world @param {Options} options */
+function drawCell(server, { first, last }, world, options) {
   const index = Math.min(last, lastIndex(server));
   if (index < first) return EMPTY;
   const run = runAt(server, index);
@@ -60,11 +62,15 @@ function drawCell(server, { first, last }, options) {
     index <= server.commit && 'committed',
     index <= server.applied && !isStale && 'applied',
   ].filter(Boolean);
-  const isFollowed = options.followed !== undefined && run.command?.key === options.followed;
-  const content = first < index ? `×${index - first + 1}` : contentOf(run);
-  return html`<button type="button" class="cell ${colour(run.term)} ${progress.join(' ')} ${isStale && 'stale'} ${isFollowed && 'followed'} ${pick === options.picked && 'picked'}"
-    data-pick="${pick}" aria-label="${[`n${server.id}`, `entry ${index}`, `term ${run.term}`, content, ...progress].filter(Boolean).join(', ')}"
-    ><span>${run.term}</span>${!options.isCompact && html`<span>${content || '\u00a0'}</span>`}</button>`;
+  const command = world.commandAt(server, index);
+  const isFollowed = options.followed !== undefined && command?.key === options.followed;
+  const content = first < index ? `×${index - first + 1}` : contentOf({ ...run, command });
+  const marks = [isStale && 'stale', isFollowed && 'followed', pick === options.picked && 'picked'];
+  const style = classes('cell', colour(run.term), ...progress, ...marks);
+  const label = [`n${server.id}`, `entry ${index}`, `term ${run.term}`, content, ...progress].filter(Boolean);
+  const lines = options.isCompact ? [run.term] : [run.term, content || '\u00a0'];
+  return html`<button type="button" class="${style}" data-pick="${pick}"
+    aria-label="${label.join(', ')}">${lines.map((line) => html`<span>${line}</span>`)}</button>`;
 }
 
 /** @param {Run} run */

@@ -2,17 +2,23 @@
 
 /** @import {Layout, Point} from '#draw/layout' */
 /** @import {Server, World} from '#model/world' */
+/** @import {Markup} from '#text/markup' */
 import { onTheWay, TIMER_GAP } from '#draw/layout';
 import { direction } from '#model/format';
 import { clamp } from '#model/sorted';
 import { idsOf, lookOf, majorityOf, votersOf } from '#model/world';
-import { html } from '#text/markup';
+import { classes, html } from '#text/markup';
 import { colour } from '#text/words';
 
-/** Makes a part of a figure a button. @type {(pick: string, label: string) => import('#text/markup').Markup} */
+/** @typedef {{picked: string, isLive: boolean}} Options */
+
+/** Servers are this small on a phone, or if there are more than seven. */
+const SMALL_RADIUS = 28;
+
+/** Makes a part of a figure a button. @type {(pick: string, label: string) => Markup} */
 export const pickable = (pick, label) => html`data-pick="${pick}" tabindex="0" role="button" aria-label="${label}"`;
 
-/** @param {World} world @param {Layout} layout @param {{picked: string, isLive: boolean}} options */
+/** @param {World} world @param {Layout} layout @param {Options} options */
 export function drawServers(world, layout, options) {
   const servers = world.shown();
   const links = servers.flatMap((a, i) =>
@@ -31,40 +37,54 @@ function drawLink(a, b, world, { places, radius }, picked) {
   const isUsed =
     places.size <= 3 || [a, b].some((one) => ['leader', 'candidate', 'pre-candidate'].includes(lookOf(one)));
   const state = there && back ? 'cut' : isDelayed ? 'delayed' : isUsed || there || back ? '' : 'unused';
-  const [from, to] = [0, 1].map((share) => onTheWay(p, q, { clearance: radius + TIMER_GAP, share, aside: 0 }));
+  const [from, to] = [0, 1].map((share) => onTheWay(p, q, { clearance: radius, share, aside: 0 }));
   const ends = html`x1="${from.x}" y1="${from.y}" x2="${to.x}" y2="${to.y}"`;
   const pick = `link:${a.id}:${b.id}`;
-  return html`<g class="${picked === pick && 'picked'}" ${pickable(pick, `link between n${a.id} and n${b.id}${there || back ? ', cut' : ''}`)}>
-    <line class="reach" ${ends}/><line class="wire ${state}" ${ends}/>${there !== back && drawBarrier(there ? p : q, there ? q : p)}</g>`;
+  const label = `link between n${a.id} and n${b.id}${there || back ? ', cut' : ''}`;
+  const barrier = there !== back && (there ? drawBarrier(p, q) : drawBarrier(q, p));
+  return html`<g class="${picked === pick && 'picked'}" ${pickable(pick, label)}>
+    <line class="reach" ${ends}/><line class="wire ${state}" ${ends}/>${barrier}</g>`;
 }
 
-/** An arrow that runs into a bar, on the side of the one direction that is cut. @param {Point} from @param {Point} to */
+/**
+ * An arrow that runs into a bar, on the side of the one direction that is cut.
+ * @param {Point} from
+ * @param {Point} to
+ */
 function drawBarrier(from, to) {
   const { x, y, heading } = onTheWay(from, to, { clearance: 0, share: 0.5, aside: 10 });
   const degrees = (Math.atan2(heading.y, heading.x) * 180) / Math.PI;
-  return html`<path class="barrier" transform="translate(${x} ${y}) rotate(${degrees})" d="M0 -7V7M-20 0H-4M-9 -4L-4 0L-9 4"/>`;
+  return html`<path class="barrier" transform="translate(${x} ${y}) rotate(${degrees})"
+    d="M0 -7V7M-20 0H-4M-9 -4L-4 0L-9 4"/>`;
 }
 
-/** @param {Server} server @param {World} world @param {Layout} layout @param {{picked: string, isLive: boolean}} options */
+/** @param {Server} server @param {World} world @param {Layout} layout @param {Options} options */
 function drawServer(server, world, { places, radius }, { picked, isLive }) {
   const { x, y, isAbove } = places.get(server.id) ?? { x: 0, y: 0, isAbove: false };
   const [look, pick] = [lookOf(server), `server:${server.id}`];
   const [role, facts] = captionOf(server, world, isLive);
-  const line = isAbove ? -radius - 32 : radius + 27;
-  const hasCaption = places.size <= 5 || role !== 'follower';
-  return html`<g class="server ${look} ${role === 'learner' && role} ${colour(server.term)} ${picked === pick && 'picked'}"
-    transform="translate(${x} ${y})" data-server="${server.id}" ${pickable(pick, `n${server.id}, ${role}, ${facts}`)}>
-    <circle class="disc" r="${radius}"/>${look === 'candidate' && drawVotes(server, radius)}
-    <text class="name" y="7">n${server.id}</text>
-    ${hasCaption && html`<text class="role" y="${line}">${role}</text><text class="facts" y="${line + 17}">${facts}</text>`}</g>`;
+  // A crowded ring has no room for all that could be said.
+  const [hasRole, hasFacts] = [places.size <= 5 || role !== 'follower', places.size <= 5 || radius > SMALL_RADIUS];
+  const line = isAbove ? -radius - (hasFacts ? 34 : 16) : radius + (hasFacts ? 29 : 24);
+  const style = classes('server', look, role === 'learner' && role, colour(server.term), picked === pick && 'picked');
+  return html`<g class="${style}" transform="translate(${x} ${y})" data-server="${server.id}"
+    ${pickable(pick, `n${server.id}, ${role}, ${facts}`)}>
+    <circle class="disc" r="${radius}"/>
+    ${look === 'candidate' ? drawVotes(server, radius) : html`<text class="name" y="7">n${server.id}</text>`}
+    ${hasRole && html`<text class="role" y="${line}">${role}</text>`}
+    ${hasRole && hasFacts && html`<text class="facts" y="${line + 17}">${facts}</text>`}</g>`;
 }
 
 /** A candidate fills up with its votes, and is full at a majority. @param {Server} server @param {number} radius */
-function drawVotes({ grants, members }, radius) {
+function drawVotes({ id, grants, members }, radius) {
   const share = Math.min(0.99, grants.length / majorityOf(votersOf(members)));
   const level = radius - 2 * radius * share;
   const half = Math.sqrt(radius ** 2 - level ** 2);
-  return html`<path class="votes" d="M${-half} ${level}A${radius} ${radius} 0 ${level < 0 ? 1 : 0} 0 ${half} ${level}Z"/>`;
+  // Its name keeps clear of the surface.
+  const isSubmerged = level < 0;
+  const y = isSubmerged ? Math.max(7, level + 20) : Math.min(7, level - radius / 4);
+  const path = html`M${-half} ${level}A${radius} ${radius} 0 ${Number(isSubmerged)} 0 ${half} ${level}Z`;
+  return html`<path class="votes" d="${path}"/><text class="name ${isSubmerged && 'submerged'}" y="${y}">n${id}</text>`;
 }
 
 /** @param {Server} server @param {World} world @param {boolean} isLive @returns {[string, string]} */
@@ -79,11 +99,14 @@ function captionOf(server, world, isLive) {
   const title = role === 'follower' ? position : role;
   if (pendingWrite !== undefined && !isLive) return [title, `term ${term}, syncing`];
   if (role === 'leader') return [title, `term ${term}`];
-  if (role !== 'follower') return [title, `term ${term}, ${grants.length} of ${votersOf(members).length}`];
+  if (role !== 'follower') return [title, `term ${term}, ${grants.length} of ${votersOf(members).length} votes`];
   return [title, vote === undefined ? `term ${term}` : `term ${term}, voted n${vote}`];
 }
 
-/** @param {Map<number, number>} timers what is left of each, as a share of the longest election timeout @param {Layout} layout */
+/**
+ * @param {Map<number, number>} timers what is left of each, as a share of the longest election timeout
+ * @param {Layout} layout
+ */
 export function drawTimers(timers, { places, radius }) {
   const r = radius + TIMER_GAP;
   const arcs = [...places].map(([id, { x, y }]) => {

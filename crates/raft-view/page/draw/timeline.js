@@ -8,13 +8,13 @@ import { countOf } from '#model/log';
 import { lossOf } from '#model/messages';
 import { UNTIMED } from '#model/motion';
 import { between, clamp, countUntil } from '#model/sorted';
-import { html } from '#text/markup';
-import { colour, duration } from '#text/words';
+import { classes, html } from '#text/markup';
+import { colour, colourOf, duration } from '#text/words';
 
 /** Pixels for a unit of the film, unless all of it fits at a larger scale. */
 const SCALE = 5;
 const LEFT = 30;
-const RIGHT = 10;
+const RIGHT = 3;
 /** Above the lanes are two rows of labels. */
 const TOP = 48;
 /** The least distance between two rounds of heartbeats, in pixels. */
@@ -92,7 +92,9 @@ export class Timeline {
     show(
       'diagram',
       html`<g>${drawFolds(view)}</g><g>${drawFlights(view)}</g><g>${drawLanes(view)}</g>
-        <rect class="margin" width="${LEFT}" height="100%"/><g>${names}</g><g>${drawProposals(view)}</g><g>${drawMarks(view)}</g>`,
+        <rect class="margin" width="${LEFT}" height="100%"/>
+        <rect class="margin" x="${width - RIGHT}" width="${RIGHT}" height="100%"/>
+        <g>${names}</g><g>${drawProposals(view)}</g><g>${drawMarks(view)}</g>`,
     );
     return view;
   }
@@ -106,7 +108,8 @@ function drawFolds(view) {
     const [middle, reach] = [(left + right) / 2, widthOf(text, '12px') / 2 + 3];
     const hasRoom = middle - reach >= free && middle + reach <= view.width;
     if (hasRoom) free = middle + reach;
-    return html`<rect class="fold" x="${left}" y="${TOP - 10}" width="${right - left}" height="${view.bottom - TOP + 20}"/>
+    return html`<rect class="fold" x="${left}" y="${TOP - 10}" width="${right - left}"
+      height="${view.bottom - TOP + 20}"/>
       ${hasRoom && html`<text class="span" x="${middle}" y="${view.bottom + 25}">${text}</text>`}`;
   });
 }
@@ -118,7 +121,8 @@ function drawLanes(view) {
     const phases = lane.slice(Math.max(0, countUntil(lane, view.from) - 1), countUntil(lane, view.to));
     return phases.map(({ t, look, term, isInterrupted }, i) => {
       const [left, right] = [view.x(Math.max(t, view.from)), view.x(phases[i + 1]?.t ?? view.to)];
-      return html`<path class="lane ${look} ${isInterrupted && 'interrupted'} ${colour(term)}" d="M${left} ${y}H${right}"/>`;
+      const style = classes('lane', look, isInterrupted && 'interrupted', colour(term));
+      return html`<path class="${style}" d="M${left} ${y}H${right}"/>`;
     });
   });
 }
@@ -134,7 +138,7 @@ function drawFlights(view) {
     if (isRoutine && (received === undefined || body.kind !== 'Heartbeat')) continue;
     if (isRoutine && view.x(t) < (lastRoutine.get(to) ?? 0) + ROUTINE_SPACING) continue;
     if (isRoutine) lastRoutine.set(to, view.x(t));
-    const style = `${body.term > 0 ? colour(body.term) : 'client'} ${isRoutine ? 'routine' : ''}`;
+    const style = `${colourOf(body)} ${isRoutine ? 'routine' : ''}`;
     paths.set(style, (paths.get(style) ?? '') + lineOf(message, view));
   }
   return [...paths].map(([style, path]) => html`<path class="flight ${style}" d="${path}"/>`);

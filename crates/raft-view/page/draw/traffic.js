@@ -12,7 +12,7 @@ import { countOf } from '#model/log';
 import { clamp } from '#model/sorted';
 import { pickOf } from '#text/explanations';
 import { html } from '#text/markup';
-import { colour, shorthand } from '#text/words';
+import { colour, colourOf, shorthand } from '#text/words';
 
 /** @typedef {{markup: Markup, reach: number}} Shape `reach` is half its width */
 
@@ -34,7 +34,7 @@ export function drawTraffic({ flights, errands }, layout, { picked, hasLabels })
     const isNamed = (hasLabels && !(located.length > 4 && named.has(words))) || pick === picked;
     const box = isNamed && words ? placeLabel(words, place, shape.reach, layout, taken) : undefined;
     if (box) named.add(words);
-    return html`<g class="message ${body.term > 0 ? colour(body.term) : 'client'} ${pick === picked && 'picked'}"
+    return html`<g class="message ${colourOf(body)} ${pick === picked && 'picked'}"
       transform="translate(${place.x} ${place.y})" ${pickable(pick, `${body.kind} from n${from} to n${to}`)}>
       <circle class="reach" r="7"/>${shape.markup}
       ${box && html`<text class="label" x="${box.left - place.x}" y="${box.top - place.y + 13}">${words}</text>`}</g>`;
@@ -60,7 +60,8 @@ const circle = (style, sign) => ({ markup: html`<circle class="shape ${style}" r
 /** @param {string} style @param {string} text @returns {Shape} */
 export function square(style, text) {
   const reach = Math.max(9, widthOf(text, '12px') / 2 + 4);
-  const markup = html`<rect class="shape ${style}" x="${-reach}" y="-9" width="${2 * reach}" height="18"/><text class="sign" y="4">${text}</text>`;
+  const markup = html`<rect class="shape ${style}" x="${-reach}" y="-9" width="${2 * reach}" height="18"/>
+    <text class="sign" y="4">${text}</text>`;
   return { markup, reach };
 }
 
@@ -139,7 +140,11 @@ function placeLabel(words, { x, y, heading }, reach, layout, taken) {
   return box;
 }
 
-/** A request on its way in, or a response on its way out. No term has given it a colour. @param {Errand} errand @param {Layout} layout */
+/**
+ * A request on its way in, or a response on its way out. No term has given it a colour.
+ * @param {Errand} errand
+ * @param {Layout} layout
+ */
 function drawErrand({ event, progress }, { places, radius, width }) {
   const place = places.get(event.node);
   if (!place) return undefined;

@@ -60,7 +60,13 @@ export class Cluster {
     return address;
   }
 
-  /** Returns the failure of a write, if any. @param {number} id @param {string} key @param {string} value @param {number} timeoutMs */
+  /**
+   * Returns the failure of a write, if any.
+   * @param {number} id
+   * @param {string} key
+   * @param {string} value
+   * @param {number} timeoutMs
+   */
   async write(id, key, value, timeoutMs) {
     try {
       await this.nodes.write(this.addressOf(id), key, value, timeoutMs);
@@ -98,7 +104,7 @@ export class Cluster {
   /** Replays the sentences after a time, up to the present or up to `to`. @param {number} from */
   replay(from, to = Infinity) {
     const { film, moments } = this.history;
-    const told = between(moments, from, to);
+    const told = between(moments, from, to).filter(({ isRoutine }) => !isRoutine);
     if (told.length > 0) this.view.player.replay(told[0].t, film.timeAt(film.at(told[told.length - 1].t) + TAIL));
     this.view.refresh();
   }

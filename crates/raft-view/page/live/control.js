@@ -69,12 +69,16 @@ export class Control {
     return status;
   }
 
-  /** @param {number | undefined} id */
-  processOf(id) {
-    return this.status?.nodes.find((node) => node.id === id)?.process;
+  /** @param {string} address */
+  processOf(address) {
+    const port = new URL(`http://${address}`).port;
+    return this.status?.nodes.find((node) => node.address.endsWith(`:${port}`))?.process;
   }
 
-  /** Returns the faults since the last call. The first returns those in effect, as events at `start`. @param {number} start */
+  /**
+   * Returns the faults since the last call. The first returns those in effect, as events at `start`.
+   * @param {number} start
+   */
   takeFaults(start) {
     if (!this.status) return [];
     const [{ faults }, known] = [this.status, this.#known];

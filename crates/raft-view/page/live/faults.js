@@ -1,7 +1,7 @@
 // The fault buttons. They act on the server or link that is picked, else on the leader.
 
 /** @import {Cluster} from '#live/cluster' */
-/** @import {Action, Link, Status} from '#live/control' */
+/** @import {Action, Status} from '#live/control' */
 import { attributeAt, element, show } from '#draw/dom';
 import { linksBetween } from '#live/control';
 import { html } from '#text/markup';
@@ -10,8 +10,10 @@ import { html } from '#text/markup';
 
 /** Long enough to see, and short enough for a leader to keep its majority. */
 const DELAY_MS = 40;
-/** How many rounds a fault's consequences get before they are replayed. */
-const AFTERMATH_ROUNDS = 8;
+/** How many maximum election timeouts the cluster gets to settle after a fault, before the replay starts anyway. */
+const AFTERMATH = 6;
+/** If no server is left, the cluster's time stands still. */
+const MAX_ROUNDS = 40;
 
 export class Faults {
   #cluster;
@@ -31,7 +33,8 @@ export class Faults {
     const status = isOffered ? this.#cluster.control?.status : undefined;
     const buttons = (status ? this.#offers(status) : []).map(
       ([title, action]) =>
-        html`<button type="button" data-action="${JSON.stringify(action)}" aria-disabled="${String(this.#isBusy)}">${title}</button>`,
+        html`<button type="button" data-action="${JSON.stringify(action)}"
+          aria-disabled="${String(this.#isBusy)}">${title}</button>`,
     );
     show('faults', html`${buttons}`);
   }
@@ -46,7 +49,7 @@ export class Faults {
       return [process === 'down' ? [`Restart n${id}`, { do: 'restart', id }] : [`Resume n${id}`, { do: 'resume', id }]];
     });
     if (status.cut.length + status.delayed.length > 0) repairs.push(['Heal links', { do: 'heal' }]);
-    if (kind === 'link') return [...linkOffers(Number(a), Number(b)), ...repairs];
+    if (kind === 'link') return [...linkOffers(Number(a), Number(b), status), ...repairs];
 
     const running = status.nodes.filter(({ process }) => process === 'running').map(({ id }) => id);
     const id = kind === 'server' ? Number(a) : (world.leader()?.id ?? running[0]);
@@ -71,19 +74,20 @@ export class Faults {
   async #inject(action) {
     const cluster = this.#cluster;
     this.#isBusy = true;
+    cluster.view.followed = undefined;
     show('remark', html``);
     try {
       const from = await cluster.now();
       const { added } = await cluster.act(action);
-      // A cut or a pause has no consequence before an election timeout has passed.
-      const earliest = from + 1.5 * cluster.view.recording.timing.max;
+
       const isOver = () => {
+        const timeouts = (cluster.history.end - from) / cluster.view.recording.timing.max;
         const members = cluster.settledLeader()?.members;
-        return (
-          cluster.history.end > earliest && members && !members.old_voters && (!added || members.voters.includes(added))
-        );
+        if (added) return members?.voters.includes(added) && !members.old_voters;
+        // A cut or a pause has no consequence before an election timeout has passed.
+        return timeouts > (members ? 1.5 : AFTERMATH);
       };
-      await cluster.until(isOver, AFTERMATH_ROUNDS * (added ? 4 : 1));
+      await cluster.until(isOver, MAX_ROUNDS);
       cluster.replay(from);
     } catch (error) {
       show('remark', html`<p>That failed: ${error instanceof Error && error.message}.</p>`);
@@ -93,14 +97,11 @@ export class Faults {
   }
 }
 
-/** @param {number} a @param {number} b @returns {Offer[]} */
-function linkOffers(a, b) {
-  const links = linksBetween([a], [b]);
-  /** @type {(link: Link) => Offer} */
-  const oneWay = (link) => [`Cut n${link[0]} to n${link[1]}`, { do: 'cut', links: [link] }];
-  return [
-    ['Cut both ways', { do: 'cut', links }],
-    ...links.map(oneWay),
-    ['Delay', { do: 'delay', ms: DELAY_MS, links }],
-  ];
+/** @param {number} a @param {number} b @param {Status} status @returns {Offer[]} */
+function linkOffers(a, b, { cut }) {
+  const links = linksBetween([a], [b]).filter((link) => !cut.some((other) => String(other) === String(link)));
+  /** @type {Offer[]} */
+  const oneWay = links.map((link) => [`Cut n${link[0]} to n${link[1]}`, { do: 'cut', links: [link] }]);
+  if (links.length < 2) return oneWay;
+  return [['Cut both ways', { do: 'cut', links }], ...oneWay, ['Delay', { do: 'delay', ms: DELAY_MS, links }]];
 }

@@ -6,8 +6,8 @@
 /** @import {Recording} from '#model/recording' */
 import { Source } from '#live/source';
 
-/** Between two rounds. Each poll costs a server some time. */
-const INTERVAL_MS = 220;
+/** Between the end of a round and the next. Each poll costs a server some time. */
+const INTERVAL_MS = 200;
 /** How long a round waits for a response. */
 const PATIENCE_MS = 1_500;
 /** Some minutes of an idle cluster, or half a minute of a busy one. Beyond it, the older half is discarded. */
@@ -30,6 +30,7 @@ export class Feed {
   /** Who waits for the next round. @type {(() => void)[]} */
   #waiting = [];
   #hurry = () => {};
+
   #isHurried = false;
   #isControlPending = false;
 
@@ -51,7 +52,8 @@ export class Feed {
       this.#isHurried = false;
       this.isFull = !this.#makeRoom();
       if (!this.isFull) await this.#round();
-      onRound();
+      // The first round only finds the members, and would flash a cluster of one.
+      if (!this.#isHurried) onRound();
       for (const resolve of waiting) resolve();
       if (this.#isHurried) continue;
       await new Promise((resolve) => {
@@ -90,7 +92,7 @@ export class Feed {
   async #round() {
     const began = performance.now();
     const isStopped = (/** @type {Source} */ source) =>
-      ['down', 'paused'].includes(this.#control?.processOf(source.header?.node) ?? '');
+      ['down', 'paused'].includes(this.#control?.processOf(source.address) ?? '');
     const polls = this.#all().map((source) => (isStopped(source) ? undefined : source.poll()));
     await Promise.race([Promise.all([...polls, this.#pollControl()]), sleep(PATIENCE_MS)]);
 

@@ -4,7 +4,11 @@ import { fromLines } from '#model/format';
 
 /** A request that did not succeed. */
 export class Failure extends Error {
-  /** @param {string} message @param {number} [status] absent if there was no response @param {boolean} [maybeApplied] */
+  /**
+   * @param {string} message
+   * @param {number} [status] absent if there was no response
+   * @param {boolean} [maybeApplied]
+   */
   constructor(message, status, maybeApplied = status === undefined) {
     super(message);
     this.status = status;

@@ -9,11 +9,15 @@ import { Feed } from '#live/feed';
 import { Nodes } from '#live/nodes';
 import { save } from '#live/save';
 import { WriteBox } from '#live/write';
-import { MILLISECOND } from '#model/format';
+import { SECOND } from '#model/format';
 import { between } from '#model/sorted';
+import { idsOf } from '#model/world';
 import { Guide } from '#stories/guide';
 import { html } from '#text/markup';
 import { duration } from '#text/words';
+
+/** A shorter silence of all servers is not reported. */
+const SILENCE_SECONDS = 2;
 
 /** @param {View} view */
 export function goLive(view) {
@@ -62,24 +66,27 @@ function drawLogin({ feed, nodes }) {
 }
 
 /** Says why the page shows less than it could. @param {Cluster} cluster */
-function troubleOf({ feed, control }) {
+function troubleOf({ feed, control, world }) {
   if (feed.isFull) return 'Recording is suspended, to keep what you are looking at. Live resumes it.';
-  const { failure } = feed.home;
+  const { failure, header } = feed.home;
   if (failure?.status === 401) return undefined;
   if (failure?.status !== undefined) return `${location.host} sends no events: ${failure.message}.`;
-  const silence =
-    performance.now() - Math.max(feed.home.respondedAt, ...[...feed.sources.values()].map((one) => one.respondedAt));
-  if (
-    Number.isFinite(silence) &&
-    silence > 2_000 &&
-    !document.hidden &&
-    [...feed.sources.values()].every((one) => one.isSilent)
-  ) {
-    return `No server has responded for ${duration(Math.floor(silence / 1000) * 1000 * MILLISECOND)}. This is what was recorded until then.`;
+  if (!header) return undefined;
+
+  // Members send events only to the page of a member.
+  const members = control?.status?.nodes.map(({ id }) => id) ?? idsOf(world.server(header.node).members);
+  const other = [...feed.sources].find(([id]) => members.includes(id));
+  if (other && !members.includes(header.node)) {
+    const link = html`<a href="//${other[1].address}/${location.hash}">the page of n${other[0]}</a>`;
+    return html`This page came from n${header.node}, which is not a member. Continue on ${link}.`;
   }
-  if (control && !control.status && feed.sources.size > 0)
-    return 'The fault controls do not respond. Open the address that “cargo xtask cluster” printed last.';
-  return undefined;
+  const sources = [...feed.sources.values()];
+  const seconds = Math.floor((performance.now() - Math.max(...sources.map((one) => one.respondedAt))) / 1000);
+  if (seconds >= SILENCE_SECONDS && sources.every((one) => one.isSilent)) {
+    return `No server has responded for ${duration(seconds * SECOND)}. This is what was recorded until then.`;
+  }
+  if (!control || control.status) return undefined;
+  return 'The fault controls do not respond. Open the address that “cargo xtask cluster” printed last.';
 }
 
 /** Replays from what came just before the leader's candidacy, which is usually its cause. @param {Cluster} cluster */

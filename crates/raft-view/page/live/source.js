@@ -26,7 +26,11 @@ export class Source {
   #failures = 0;
   #retryAt = 0;
 
-  /** @param {Nodes} nodes @param {string} address @param {boolean} isNew whether to read from the start of its process */
+  /**
+   * @param {Nodes} nodes
+   * @param {string} address
+   * @param {boolean} isNew whether to read from the start of its process
+   */
   constructor(nodes, address, isNew) {
     this.#nodes = nodes;
     this.address = address;

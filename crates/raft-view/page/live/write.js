@@ -27,10 +27,13 @@ export class WriteBox {
 
   /** @param {boolean} isOffered */
   draw(isOffered) {
-    const { sources } = this.#cluster.feed;
+    const { sources, home } = this.#cluster.feed;
     this.#form.hidden = !isOffered || ![...sources.values()].some(({ header }) => header?.may_write);
     const ids = [...sources.keys()].sort((a, b) => a - b);
-    show('through', html`${ids.map((id) => html`<option value="${id}">n${id}</option>`)}`);
+    const select = element('through', HTMLSelectElement);
+    if (ids.join() === [...select.options].map(({ value }) => value).join()) return;
+    const chosen = ids.includes(Number(select.value)) ? Number(select.value) : home.header?.node;
+    select.replaceChildren(...ids.map((id) => new Option(`n${id}`, String(id), false, id === chosen)));
   }
 
   /** @param {number} id @param {string} key @param {string} value */
@@ -49,7 +52,8 @@ export class WriteBox {
       .find((one) => one.node === id && (one.command?.key ?? key) === key);
     const isTold = request && cluster.history.moments.some(({ t }) => t === request.t);
     const outcome = failure
-      ? html`The write through n${id} failed: “${failure.message}”. ${failure.maybeApplied ? 'It may still be applied.' : 'It was not applied.'}`
+      ? html`The write through n${id} failed: “${failure.message}”. It
+        ${failure.maybeApplied ? 'may still be' : 'was not'} applied.`
       : html`n${id} has set ${quoted(key)} to ${quoted(value)}.`;
     show(
       'remark',

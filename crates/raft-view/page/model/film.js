@@ -60,7 +60,11 @@ export class Film {
     return this.#stretch(countUntil(this.#frames, t) - 1);
   }
 
-  /** Returns the stretches between two times in which nothing notable happens. @param {number} from @param {number} to */
+  /**
+   * Returns the stretches between two times in which nothing notable happens.
+   * @param {number} from
+   * @param {number} to
+   */
   quietStretches(from, to) {
     const first = Math.max(0, countUntil(this.#frames, from) - 1);
     const stretches = Array.from({ length: countUntil(this.#frames, to) - first }, (_, i) => this.#stretch(first + i));

@@ -5,7 +5,7 @@
 /** @import {Message} from '#model/messages' */
 /** @import {Look, Server} from '#model/world' */
 import { Film } from '#model/film';
-import { MILLISECOND } from '#model/format';
+import { direction, isHeartbeat, SECOND } from '#model/format';
 import { runAt } from '#model/log';
 import { Messages } from '#model/messages';
 import { countUntil } from '#model/sorted';
@@ -18,7 +18,7 @@ import { Narrator } from '#text/narrator';
 /** So many events are applied, at most, to get the world at some time. */
 const CHECKPOINT_EVERY = 256;
 /** The first requests to all servers are answered within this time. */
-const FIRST_POLLS = 500 * MILLISECOND;
+const FIRST_POLLS = SECOND;
 /** The events that always get room in the film. Messages and role changes get it unless they only repeat. */
 const NOTABLE = new Set(['term', 'append', 'sync', 'commit', 'apply', 'members', 'snapshot', 'request', 'response']);
 
@@ -42,6 +42,10 @@ export class History {
   #undecided = [];
   /** The last message that each server has received. @type {Map<number, Message>} */
   #causes = new Map();
+  /** The time of each server's last notable event. @type {Map<number, number>} */
+  #highlights = new Map();
+  /** The time of the last message in each direction. @type {Map<string, number>} */
+  #sends = new Map();
 
   /** @param {number} start */
   constructor(start) {
@@ -108,7 +112,15 @@ export class History {
 
   /** @param {Event} event */
   #followMessages(event) {
-    if (event.type === 'send' && !this.#messages.send(event, this.world).isRoutine) this.#highlight(event);
+    if (event.type === 'send') {
+      const message = this.#messages.send(event, this.world);
+      // Heartbeats that confirm a read look like all others. A server that has been paused replies to many at once.
+      const link = direction(event.node, event.peer);
+      const isConsequence = this.#highlights.get(event.node) === event.t && this.#sends.get(link) !== event.t;
+      if (isConsequence && isHeartbeat(event.message)) message.isRoutine = false;
+      this.#sends.set(link, event.t);
+      if (!message.isRoutine) this.#highlight(event);
+    }
     if (event.type === 'receive') {
       const message = this.#messages.receive(event);
       this.#causes.set(event.node, message);
@@ -124,6 +136,7 @@ export class History {
   /** Gives an event room in the film, and with it the message that caused it. @param {Event} event */
   #highlight({ t, node }) {
     this.film.mark(t);
+    this.#highlights.set(node, t);
     const cause = this.#causes.get(node);
     if (cause?.received !== t) return;
     cause.isRoutine = false;

@@ -22,7 +22,10 @@ export function lastIndex({ base, log }) {
 /** Returns the run with an entry, if it is recorded. @type {(server: Log, index: number) => Run | undefined} */
 export const runAt = ({ log }, index) => log.findLast((run) => run.index <= index && index <= endOf(run));
 
-/** Returns the log with `entries` in place of all from their first index on. @type {(log: Run[], entries: Run[]) => Run[]} */
+/**
+ * Returns the log with `entries` in place of all from their first index on.
+ * @type {(log: Run[], entries: Run[]) => Run[]}
+ */
 export function appended(log, entries) {
   const from = entries[0]?.index ?? Infinity;
   const kept = log

@@ -4,7 +4,7 @@
 /** @import {World} from '#model/world' */
 import { direction, isHeartbeat, MILLISECOND, SECOND } from '#model/format';
 import { countUntil } from '#model/sorted';
-import { isDown } from '#model/world';
+import { isDown, lookOf } from '#model/world';
 
 /**
  * @typedef {object} Message
@@ -75,7 +75,9 @@ export class Messages {
     const early = link.take(content, ({ received = -Infinity }) => (t - received <= MAX_INVERSION ? 0 : Infinity));
     if (early) return early;
     /** @type {Message} */
-    const message = { t, from, to, body, isRoutine: link.repeats(body, content) };
+    const message = { t, from, to, body, isRoutine: true };
+    // The first heartbeat that is worth seeing is one with both ends.
+    if (!isHeartbeat(body) || lookOf(world.server(to)) !== 'unknown') message.isRoutine = link.repeats(body, content);
     if (world.isCut(from, to)) message.obstacle = 'the link is cut';
     else if (isDown(world.server(to))) message.obstacle = `n${to} is down`;
     else if (world.server(to).gap) message.isUnobserved = true;
@@ -97,7 +99,14 @@ export class Messages {
     }
     const transit = Math.min(link.transit, MAX_INVERSION);
     /** @type {Message} */
-    const message = { t: t - transit, from, to, body, received: t, isRoutine: link.repeats(body, content) };
+    const message = {
+      t: t - transit,
+      from,
+      to,
+      body,
+      received: t,
+      isRoutine: isHeartbeat(body) || link.repeats(body, content),
+    };
     link.keepOpen(content, message);
     this.all.splice(countUntil(this.all, message.t), 0, message);
     return message;
@@ -130,7 +139,10 @@ export class Messages {
   }
 }
 
-/** Returns why a message is lost, as far as the events up to `end` show. @type {(message: Message, end: number) => string | undefined} */
+/**
+ * Returns why a message is lost, as far as the events up to `end` show.
+ * @type {(message: Message, end: number) => string | undefined}
+ */
 export function lossOf({ t, received, obstacle, isUnobserved }, end) {
   if (received !== undefined) return undefined;
   return obstacle ?? (!isUnobserved && end - t > MAX_TRANSIT ? 'it never arrived' : undefined);

@@ -26,7 +26,13 @@ const CANDIDATES = 400;
 /** @type {(server: Server) => boolean} */
 const hasTimer = (server) => !['leader', 'down', 'unknown'].includes(lookOf(server));
 
-/** @param {Recording} recording @param {World} world at `t` @param {number} t @param {boolean} isPlaying @returns {Motion} */
+/**
+ * @param {Recording} recording
+ * @param {World} world at `t`
+ * @param {number} t
+ * @param {boolean} isPlaying
+ * @returns {Motion}
+ */
 export function motionAt({ history, timing }, world, t, isPlaying) {
   const { film, messages } = history;
   const [x, [from, to]] = [film.at(t), film.stretchAt(t)];

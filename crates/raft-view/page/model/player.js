@@ -4,12 +4,11 @@
 import { SECOND } from '#model/format';
 import { clamp, countUntil } from '#model/sorted';
 
-/** By how much real time is slowed down. 0 is the reading pace: each sentence stays as long as it takes to read. */
-export const SLOWDOWNS = [0, 1000, 300, 100, 30, 10];
-
 /** The fastest reading pace, in units of the film a second. A message then takes most of a second. */
 const MAX_PACE = 2.2;
 const SECONDS_PER_CHARACTER = 0.04;
+/** In seconds. Under load, thousands of messages lie between two sentences. */
+const LONGEST_SENTENCE = 12;
 /** At a fixed speed, no stretch without a notable event takes more seconds than this. */
 const LONGEST_STRETCH = 2;
 /** With reduced motion, the playhead jumps to the next sentence after so many seconds. */
@@ -20,6 +19,7 @@ const LEAD_IN = 0.7;
 export class Player {
   /** @type {'live' | 'playing' | 'paused'} */
   mode;
+  /** By how much real time is slowed down. 0 is the reading pace: each sentence stays as long as it takes to read. */
   slowdown = 0;
   /** Whether to jump from sentence to sentence instead of moving. */
   jumps = false;
@@ -76,10 +76,11 @@ export class Player {
   /** Pauses at the next or the previous sentence. @param {1 | -1} direction */
   step(direction) {
     const { moments, opening } = this.#recording.history;
-    const [t, current] = [this.t, countUntil(moments, this.t) - 1];
-    const near = [current - 1, current, current + 1].filter((i) => i in moments).map((i) => this.#stopAt(i));
-    const stop = direction > 0 ? near.find((one) => one > t) : near.findLast((one) => one < t);
-    if (stop !== undefined || direction < 0) this.seek(stop ?? opening);
+    const current = countUntil(moments, this.t) - 1;
+    const isPastIt = current in moments && this.#stopAt(current) < this.t;
+    const target = direction < 0 && isPastIt ? current : current + direction;
+    if (target in moments) this.seek(this.#stopAt(target));
+    else if (direction < 0) this.seek(opening);
     else this.goToEnd();
   }
 
@@ -123,8 +124,13 @@ export class Player {
     const moment = moments[next - 1];
     const [from, to] = [moment?.t ?? opening, Math.min(moments[next]?.t ?? film.end, this.#until)];
     const characters = moment?.text.source.replace(/<[^>]*>|\s+(?=\s)/g, '').length ?? 80;
-    const pace = Math.min(MAX_PACE, (film.at(to) - film.at(from)) / (1 + characters * SECONDS_PER_CHARACTER));
+    const length = film.at(to) - film.at(from);
+    const pace = clamp(
+      length / (1 + characters * SECONDS_PER_CHARACTER),
+      0.05,
+      Math.max(MAX_PACE, length / LONGEST_SENTENCE),
+    );
     // It stops at each sentence, so that a slow frame skips none.
-    return Math.min(Math.max(to, this.t), film.timeAt(film.at(this.t) + seconds * Math.max(pace, 0.05)));
+    return Math.min(Math.max(to, this.t), film.timeAt(film.at(this.t) + seconds * pace));
   }
 }

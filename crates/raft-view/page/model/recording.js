@@ -21,6 +21,7 @@ export class Recording {
   #held = [];
   /** The time of each server's last event, by its own clock. @type {Map<number, number>} */
   #latest = new Map();
+  #discarded = -Infinity;
 
   /** Creates a recording that is complete. @param {Event[]} events */
   static of(events) {
@@ -70,6 +71,8 @@ export class Recording {
   release(until) {
     this.#held.sort(byTime);
     const due = this.#held.splice(0, countUntil(this.#held, until));
+    // An event from the discarded past is still later than what the state says about its server.
+    for (const event of due) event.t = Math.max(event.t, this.#discarded);
     const last = this.history.events.at(-1)?.t ?? Infinity;
     // Events are late only if a server has not responded for a while, so the cost of starting over is rare.
     if (due.length > 0 && due[0].t < last) this.#rebuild(this.history.events.concat(due));
@@ -79,6 +82,7 @@ export class Recording {
 
   /** Replaces the events up to a time with the state that they add up to. @param {number} t */
   discardUpTo(t) {
+    this.#discarded = t;
     const { events } = this.history;
     this.#rebuild(
       this.history

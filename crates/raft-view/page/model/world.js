@@ -2,7 +2,7 @@
 
 /** @import {Event, EventOf, Members, Position, Role, Run} from '#model/format' */
 import { direction, isGrant } from '#model/format';
-import { appended, compacted } from '#model/log';
+import { appended, compacted, runAt } from '#model/log';
 
 /**
  * A server is replaced, never changed, so that copies of a world can share it.
@@ -18,6 +18,7 @@ import { appended, compacted } from '#model/log';
  * @property {number} term
  * @property {number} [vote]
  * @property {number} [leader]
+ * @property {boolean} [isLeaderGone] whether that leader's host has refused a connection
  * @property {number[]} grants who has granted it a vote in the current round
  * @property {{t: number, us: number}} [timer]
  * @property {Position} base
@@ -50,7 +51,10 @@ const unknownServer = (id) => ({
 /** @type {(server: Server) => boolean} */
 export const isDown = (server) => server.process === 'killed' || server.process === 'exited';
 
-/** Returns how a server is drawn. Under load its role stays known: elections are always recorded. @type {(server: Server) => Look} */
+/**
+ * Returns how a server is drawn. Under load its role stays known: elections are always recorded.
+ * @type {(server: Server) => Look}
+ */
 export function lookOf(server) {
   if (isDown(server)) return 'down';
   return server.gap === 'missed' && server.process !== 'paused' ? 'unknown' : server.role;
@@ -105,6 +109,18 @@ export class World {
     const recorded = [...this.servers.values()].filter((one) => !isDown(one) && one.gap !== 'missed');
     const ids = new Set([...idsOf(this.members()), ...recorded.map((one) => one.id)]);
     return [...ids].sort((a, b) => a - b).map((id) => this.server(id));
+  }
+
+  /**
+   * Returns what an entry of a server does. Large batches are recorded without commands, but entries with the same
+   * index and term are equal on all servers.
+   * @param {Server} server
+   * @param {number} index
+   */
+  commandAt(server, index) {
+    const term = runAt(server, index)?.term;
+    const copies = [server, ...this.servers.values()].map((one) => runAt(one, index));
+    return copies.find((run) => run?.command && run.term === term)?.command;
   }
 
   /** Returns the voters that a server can exchange messages with, itself included. @param {Server} server */
@@ -181,7 +197,9 @@ function changesBy(event, server) {
     case 'term':
       return { term: event.term, vote: event.vote };
     case 'leader':
-      return { leader: event.leader };
+      return { leader: event.leader, isLeaderGone: false };
+    case 'gone':
+      return event.peer === server.leader ? { isLeaderGone: true } : undefined;
     case 'timer':
       return { timer: { t: event.t, us: event.us } };
     case 'append': {

@@ -13,8 +13,8 @@ export async function election(stage) {
   const { cluster } = stage;
   const { voters } = cluster.world.members();
   await stage.ask(
-    html`Only the leader appends to the log. If it dies, the others elect a new one in a new <em>term</em>: a candidate needs
-      the votes of a majority, ${majorityOf(voters)} of ${voters.length}. Kill the leader’s process, and watch.`,
+    html`Only the leader appends to the log. If it dies, the others elect a new one in a new <em>term</em>: a candidate
+      needs the votes of a majority, ${majorityOf(voters)} of ${voters.length}. Kill the leader’s process, and watch.`,
     'Kill the leader',
   );
   const old = await stage.restore();
@@ -22,29 +22,32 @@ export async function election(stage) {
   await stage.act({ do: 'kill', id: old.id });
   const leader = await stage.leader(({ id, term }) => term > old.term && id !== old.id);
   const killed = await stage.expect('the kill', () => cluster.eventsSince('fault', from).at(0));
-  const won = cluster.eventsSince('role', from).findLast(({ role }) => role === 'leader');
+  const won = cluster.eventsSince('role', killed.t).findLast(({ role }) => role === 'leader');
   cluster.replay(killed.t - 1);
   await stage.ask(
-    html`${stage.chip(leader.id)} won term ${leader.term}${won && `, ${duration(won.t - killed.t)} after the kill`}. Below
-      is what the servers recorded, in slow motion. When you have seen it, restart ${stage.chip(old.id)}. Will it lead again?`,
+    html`${stage.chip(leader.id)} won term ${leader.term}${won && `, ${duration(won.t - killed.t)} after the kill`}.
+      Below is what the servers recorded, in slow motion. When you have seen it, restart ${stage.chip(old.id)}. Will it
+      lead again?`,
     `Restart n${old.id}`,
   );
   const back = await cluster.now();
   const last = await stage.restore();
   cluster.replay(back);
-  return html`${stage.chip(old.id)} came back in term ${old.term}, learned of a later one, and fetched the entries that it
-    had missed. ${last.id !== old.id && 'It follows: nobody deposes a working leader.'} All servers agree on term ${last.term}.`;
+  const follows = 'It is a follower now: a server that returns does not depose a working leader.';
+  return html`${stage.chip(old.id)} came back in term ${old.term}, learned of a later one, and fetched the entries that
+    it had missed. ${last.id !== old.id && follows} All servers agree on term ${last.term}.`;
 }
 
 /** @param {Stage} stage */
 export async function splitVote(stage) {
   const { cluster } = stage;
-  // Followers of a dead leader start within half the minimum timeout of each other. Two become candidates if they start
-  // within one delay, and a round trip must stay well below the timeout.
-  const ms = Math.round((0.36 * cluster.view.recording.timing.min) / MILLISECOND);
+  // Two followers both become candidates if their timers run out within one delay of each other. With a longer delay,
+  // their pre-votes would time out.
+  const ms = Math.round((0.5 * cluster.view.recording.timing.min) / MILLISECOND);
   await stage.ask(
     html`Each server has one vote in a term, and a candidate votes for itself. If several start at once, none may get a
-      majority. On a fast network that is rare, so this delays the followers’ messages by ${ms} ms, and then kills the leader.`,
+      majority. On a fast network that is rare, so this delays the followers’ messages by ${ms} ms, and then kills the
+      leader.`,
     'Delay and kill',
   );
   const { split, old, from } = await stage.attempt('one candidate was far enough ahead to win', async (old, from) => {
@@ -57,7 +60,8 @@ export async function splitVote(stage) {
         .eventsSince('role', from)
         .some((one) => one.role === 'leader' || (one.from === 'candidate' && one.cause === 'no_outcome'));
     // On a slow machine the delay can make every pre-vote time out, so this does not wait for long.
-    await cluster.until(hasEnded, 12);
+    const deadline = from + 8 * cluster.view.recording.timing.max;
+    await stage.expect('an election', () => hasEnded() || cluster.history.end > deadline);
     await stage.act({ do: 'heal' });
     await stage.leader(({ id }) => id !== old.id);
     const split = splitSince(cluster, from);
@@ -66,9 +70,9 @@ export async function splitVote(stage) {
   const leader = await stage.leader();
   cluster.replay(from);
   await stage.ask(
-    html`${listed(split.candidates.map((id) => stage.chip(id)))} were all candidates in term ${split.term}, and nobody won it.
-      Each then waited for a <em>random</em> time, so one got ahead: ${stage.chip(leader.id)} leads term ${leader.term}. Below
-      is the replay.`,
+    html`${listed(split.candidates.map((id) => stage.chip(id)))} were candidates at once in term ${split.term}, and none
+      won it. Each then waited for a <em>random</em> time, so one got ahead: ${stage.chip(leader.id)} leads term
+      ${leader.term}. Below is the replay.`,
     `Restart n${old.id}`,
   );
   await stage.restore();

@@ -9,7 +9,10 @@ import { minority, repair } from '#stories/partitions';
 import { Stage } from '#stories/stage';
 import { html } from '#text/markup';
 
-/** Each returns its conclusion, and leaves the cluster healthy. @type {[string, (stage: Stage) => Promise<Markup>][]} */
+/**
+ * Each returns its conclusion, and leaves the cluster healthy.
+ * @type {[string, (stage: Stage) => Promise<Markup>][]}
+ */
 const STORIES = [
   ['An election', election],
   ['A split vote', splitVote],
@@ -58,13 +61,10 @@ export class Guide {
       : ['proceed', stage.prompt.button ?? 'Running…'];
     const isWaiting = !outcome && !stage.prompt.button;
     element('story').dataset.state = outcome ?? (isWaiting ? 'running' : 'asking');
-    show(
-      'story',
-      html`<p>${stage.prompt.text}</p><div class="row">${
-        title &&
-        html`<button type="button" class="${!isWaiting && 'primary'}" data-story="${choice}" aria-disabled="${String(isWaiting)}">${title}</button>`
-      }<button type="button" class="link soft" data-story="close">Close</button></div>`,
-    );
+    const button = html`<button type="button" class="${!isWaiting && 'primary'}" data-story="${choice}"
+      aria-disabled="${String(isWaiting)}">${title}</button>`;
+    const close = html`<button type="button" class="link soft" data-story="close">Close</button>`;
+    show('story', html`<p>${stage.prompt.text}</p><div class="row">${title && button}${close}</div>`);
   }
 
   #close() {
@@ -100,7 +100,8 @@ async function tell(story, stage) {
       () => false,
     );
     stage.say(
-      html`The story has stopped: ${error instanceof Error && error.message}. ${isHealed && 'Its faults have been ended.'}`,
+      html`The story has stopped: ${error instanceof Error && error.message}.
+        ${isHealed && 'Its faults have been ended.'}`,
     );
     return 'failed';
   }

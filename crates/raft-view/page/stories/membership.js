@@ -9,8 +9,9 @@ import { tile } from '#text/words';
 export async function newMember(stage) {
   const { cluster } = stage;
   await stage.ask(
-    html`Servers cannot all switch to a new list of voters at the same instant. In between, a majority of the old list and one
-      of the new might decide differently. So the cluster passes through a <em>joint configuration</em>, which needs both.`,
+    html`Servers cannot all switch to a new list of voters at the same instant. In between, a majority of the old list
+      and one of the new might decide differently. So the cluster passes through a <em>joint configuration</em>, which
+      needs both.`,
     'Add a server',
   );
   await stage.restore();
@@ -29,7 +30,7 @@ export async function newMember(stage) {
     `Remove n${id} again`,
   );
   const removal = await cluster.now();
-  await stage.act({ do: 'remove', id });
+  await stage.retry(() => stage.act({ do: 'remove', id }));
   const last = await stage.leader(({ members }) => !members.voters.includes(id) && !members.old_voters);
   cluster.replay(removal);
   return html`The cluster has ${last.members.voters.length} voters again. Configurations are entries in the log like any

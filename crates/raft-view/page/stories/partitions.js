@@ -24,9 +24,9 @@ export async function minority(stage) {
   const { voters } = cluster.world.members();
   const needed = `${majorityOf(voters)} of ${voters.length}`;
   await stage.ask(
-    html`A write counts only once a <em>majority</em> has it on disk: ${needed} servers. Any two majorities share a server,
-      so every later leader finds it. This sets ${quoted(KEY)} to ${quoted('A')}, and then splits the network, with the
-      leader on the smaller side.`,
+    html`A write counts only once a <em>majority</em> has it on disk: ${needed} servers. Any two majorities share a
+      server, so every later leader finds it. This sets ${quoted(KEY)} to ${quoted('A')}, and then splits the network,
+      with the leader on the smaller side.`,
     'Split the network',
   );
   await stage.write((await stage.restore()).id, KEY, 'A');
@@ -34,11 +34,12 @@ export async function minority(stage) {
   const few = minorityWith(old);
   const cut = await cluster.now();
   await stage.act({ do: 'cut', links: linksBetween(few, voters) });
-  const leader = await stage.leader(({ id }) => !few.includes(id) && cluster.world.server(old.id).role !== 'leader');
+  const leader = await stage.leader(({ id }) => !few.includes(id) && cluster.world.server(old.id).leader === undefined);
   cluster.replay(cut);
   await stage.ask(
     html`The larger side elected ${stage.chip(leader.id)}, and ${stage.chip(old.id)} stepped down; the replay is below.
-      ${stage.chip(old.id)} still runs, and clients still reach it. What if one asks it to set ${quoted(KEY)} to ${quoted('B')}?`,
+      ${stage.chip(old.id)} still runs, and clients still reach it. What if one asks it to set ${quoted(KEY)} to
+      ${quoted('B')}?`,
     `Write B through n${old.id}`,
   );
 
@@ -47,10 +48,11 @@ export async function minority(stage) {
   if (!failure) throw new Error(`n${old.id} accepted the write; the links were healed from elsewhere`);
   await cluster.now();
   cluster.replay(asked);
+  const reach = few.length > 1 ? `only ${few.length} of ${voters.length} servers` : 'no other server';
   await stage.ask(
-    html`It refused. ${stage.chip(old.id)} reaches ${few.length} of ${voters.length} servers, and cannot tell whether the others
-      are dead or carry on without it. If both sides accepted writes, ${quoted(KEY)} would have two values, and one would be
-      lost. Only one side can have a majority, so only that side may write.`,
+    html`It refused. ${stage.chip(old.id)} reaches ${reach}, and cannot tell whether the others are dead or carry on
+      without it. If both sides accepted writes, ${quoted(KEY)} would have two values, and one would be lost. Only one
+      side can have a majority, so only that side may write.`,
     `Write C through n${leader.id}`,
   );
 
@@ -69,25 +71,28 @@ export async function minority(stage) {
   const value = await stage.read(old.id, KEY);
   if (value !== 'C') throw new Error(`another client has changed “${KEY}”`);
   await cluster.now();
+  const appended = cluster.eventsSince('append', asked).flatMap(({ entries }) => entries);
+  if (appended.some(({ command }) => command?.key === KEY && command.value === 'B'))
+    throw new Error('a server has appended B');
   cluster.replay(healed);
-  return html`${stage.chip(old.id)} has caught up, and a read through it returns ${quoted(value)}. Both acknowledged writes,
-    ${quoted('A')} and ${quoted('C')}, are in every log; ${quoted('B')} is in none, and its client was told so. The minority
-    gave up availability, and nothing was lost.`;
+  return html`${stage.chip(old.id)} has caught up, and a read through it returns ${quoted(value)}. Both acknowledged
+    writes, ${quoted('A')} and ${quoted('C')}, are in every log; ${quoted('B')} is in none, and its client got an error.
+    The minority gave up availability, and nothing was lost.`;
 }
 
 /** @param {Stage} stage */
 export async function repair(stage) {
   const { cluster } = stage;
   await stage.ask(
-    html`A leader that is cut off does not know it at first, and still appends what clients send. This cuts the leader off,
-      and at once asks it to set ${quoted(KEY)} to ${quoted('old')}.`,
+    html`A leader that is cut off does not know it at first, and still appends what clients send. This cuts the leader
+      off, and at once asks it to set ${quoted(KEY)} to ${quoted('D')}.`,
     'Cut off and write',
   );
   const { old, stray, from } = await stage.attempt(
     'the leader stepped down before the write reached it',
     async (leader, from) => {
       await stage.act({ do: 'cut', links: linksBetween([leader.id], leader.members.voters) });
-      const failure = await cluster.write(leader.id, KEY, 'old', FUTILE_MS);
+      const failure = await cluster.write(leader.id, KEY, 'D', FUTILE_MS);
       const next = await stage.leader(
         ({ id }) => id !== leader.id && cluster.world.server(leader.id).role !== 'leader',
       );
@@ -101,17 +106,18 @@ export async function repair(stage) {
   cluster.replay(from);
   await stage.ask(
     html`${stage.chip(old.id)} appended ${tile(stray)} but could not commit it, and its client got no success. Meanwhile
-      ${stage.chip(leader.id)} was elected, and put another entry at index ${stray.index}: the logs conflict. Below is the replay.`,
+      ${stage.chip(leader.id)} was elected, and put another entry at index ${stray.index}: the logs conflict. Below is
+      the replay.`,
     `Write through n${leader.id}`,
   );
 
   const written = await cluster.now();
-  await stage.write(leader.id, KEY, 'new');
+  await stage.write(leader.id, KEY, 'E');
   await cluster.feed.next();
   cluster.replay(written);
   await stage.ask(
-    html`The majority has committed ${quoted('new')}. Compare the logs at index ${stray.index}: the same index, but different
-      terms. That is how a leader will detect the conflict.`,
+    html`The majority has committed ${quoted('E')}. Compare the logs at index ${stray.index}: the same index, but
+      different terms. That is how a leader will detect the conflict.`,
     'Heal the network',
   );
 
@@ -122,6 +128,7 @@ export async function repair(stage) {
     return lastIndex(server) >= stray.index && runAt(server, stray.index)?.term !== stray.term;
   });
   cluster.replay(healed);
-  return html`The leader found the last entry on which both logs agree, and ${stage.chip(old.id)} replaced everything after it.
-    ${tile(stray)} is gone. That is safe: it was never committed, so no client was told that it had succeeded.`;
+  return html`The leader found the last entry on which both logs agree, and ${stage.chip(old.id)} replaced everything
+    after it. ${tile(stray)} is gone. That is safe: it was never committed, so no client was told that it had
+    succeeded.`;
 }

@@ -11,7 +11,8 @@ import { chip } from '#text/words';
 
 /** About a minute. Only a cluster in real trouble takes that long. */
 const PATIENCE_ROUNDS = 240;
-const MAX_ATTEMPTS = 12;
+/** An experiment succeeds more often than not. */
+const MAX_ATTEMPTS = 30;
 
 export class Stage {
   /** @type {Prompt} */
@@ -121,12 +122,12 @@ export class Stage {
 
   /** Writes until it succeeds. @param {number} id @param {string} key @param {string} value */
   async write(id, key, value) {
-    await this.#retry(() => this.cluster.nodes.write(this.cluster.addressOf(id), key, value, 5_000));
+    await this.retry(() => this.cluster.nodes.write(this.cluster.addressOf(id), key, value, 5_000));
   }
 
   /** @param {number} id @param {string} key */
   read(id, key) {
-    return this.#retry(() => this.cluster.nodes.read(this.cluster.addressOf(id), key));
+    return this.retry(() => this.cluster.nodes.read(this.cluster.addressOf(id), key));
   }
 
   /**
@@ -134,7 +135,7 @@ export class Stage {
    * @template Result
    * @param {() => Promise<Result>} request
    */
-  async #retry(request) {
+  async retry(request) {
     for (let attempt = 1; ; attempt++) {
       this.#checkPresence();
       try {

@@ -12,12 +12,12 @@ import { chip, tile } from '#text/words';
 
 /** By the cause of the change. @type {Record<string, RoleSentence>} */
 const ROLE_CHANGES = {
-  no_leader(_, { me, before, world }) {
-    const hasExited = before.leader !== undefined && isDown(world.server(before.leader));
-    const waited = hasExited ? html`The wait of ${me} is over.` : html`The election timer of ${me} runs out.`;
+  no_leader(_, { me, before }) {
+    const waited = before.isLeaderGone ? html`The wait of ${me} is over.` : html`The election timer of ${me} runs out.`;
     return {
       section: '§ 9.6',
-      text: html`${waited} Before it starts an election, it asks whether it could win: a pre-vote, which changes no term.`,
+      text: html`${waited} Before it starts an election, it asks whether it could win: a pre-vote, which changes no
+        term.`,
     };
   },
 
@@ -26,8 +26,8 @@ const ROLE_CHANGES = {
     if (from === 'candidate' && rivals.length > 1) {
       return {
         section: '§ 3.4',
-        text: html`The votes of term ${term} are split between ${listed(rivals.map(chip))}. Each waits for a random time,
-          and ${me} tries again.`,
+        text: html`The votes of term ${term} are split between ${listed(rivals.map(chip))}. Each waits for a random
+          time, and ${me} tries again.`,
         mark: 'split vote',
         once: `split ${term}`,
       };
@@ -35,8 +35,8 @@ const ROLE_CHANGES = {
     const { voters } = before.members;
     return {
       section: from === 'candidate' ? '§ 3.4' : '§ 9.6',
-      text: html`${me} has ${before.grants.length} of ${voters.length} ${from === 'candidate' ? 'votes' : 'pre-votes'} and
-        needs ${majorityOf(voters)}. It keeps asking, but without a majority it cannot lead.`,
+      text: html`${me} has ${before.grants.length} of ${voters.length} ${from === 'candidate' ? 'votes' : 'pre-votes'}
+        and needs ${majorityOf(voters)}. It keeps asking, but without a majority it cannot lead.`,
     };
   },
 
@@ -55,7 +55,8 @@ const ROLE_CHANGES = {
   election_won: ({ node, term }, { me, server }) => ({
     section: '§ 3.6.2',
     text: html`With ${server.grants.length} of ${votersOf(server.members).length} votes, ${me} leads term ${term}. It
-      appends a no-op, ${tile({ index: lastIndex(server) + 1, term })}: once that is committed, so is everything before it.`,
+      appends a no-op, ${tile({ index: lastIndex(server) + 1, term })}: once that is committed, so is everything before
+      it.`,
     mark: `n${node} leads term ${term}`,
   }),
 
@@ -65,13 +66,13 @@ const ROLE_CHANGES = {
   }),
 
   higher_term({ node, from, term }, { me }) {
-    // A follower's new term is told by what it does next.
-    if (from === 'follower') return undefined;
+    // Their new term is told by what they do next.
+    if (from === 'follower' || from === 'pre-candidate') return undefined;
     const isLeader = from === 'leader';
     return {
       section: '§ 3.3',
-      text: html`${me} learns that term ${term} has begun, and ${isLeader ? 'steps down' : 'becomes a follower'}: the later
-        term always wins.`,
+      text: html`${me} learns that term ${term} has begun, and ${isLeader ? 'steps down' : 'becomes a follower'}: the
+        later term always wins.`,
       mark: isLeader ? `n${node} steps down` : undefined,
     };
   },
@@ -130,14 +131,15 @@ export function tellVote({ peer, message }, { me, server, world }) {
   if (isGrant(message)) {
     const text = isPreVote
       ? html`${me} hears no leader either, and would vote for ${candidate}. That promises nothing yet.`
-      : html`${me} grants its only vote of term ${term} to ${candidate}, whose log is at least as up-to-date as its own.`;
+      : html`${me} grants its only vote of term ${term} to ${candidate}, whose log is at least as up-to-date as its
+        own.`;
     return { section: isPreVote ? '§ 9.6' : '§ 3.6.1', text, once };
   }
   const denies = html`${me} denies ${candidate} its ${isPreVote ? 'pre-vote' : 'vote'}`;
   const chosen = server.vote === server.id ? 'itself' : chip(world.server(server.vote ?? 0));
   /** @type {Map<string, Sentence>} */
   const denials = new Map([
-    ['hears_leader', { section: '§ 4.2.3', text: html`${denies}: it is in contact with a leader.` }],
+    ['hears_leader', { section: '§ 4.2.3', text: html`${denies}: it has heard from a leader too recently.` }],
     ['stale_term', { section: '§ 3.3', text: html`${denies}: term ${term} has already begun.` }],
     ['voted', { section: '§ 3.4', text: html`${denies}: it has one vote in term ${term}, and gave it to ${chosen}.` }],
     [

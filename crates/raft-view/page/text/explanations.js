@@ -18,7 +18,11 @@ import { chip, configuration, deed, duration, entries, quoted, tile } from '#tex
 /** Names a message for `explain`. @type {(message: Message) => string} */
 export const pickOf = ({ t, from, to, body }) => `message:${from}:${to}:${t}:${body.kind}`;
 
-/** @param {string} pick a kind and its numbers, such as `link:1:2` @param {Context} context @returns {Sentence | undefined} */
+/**
+ * @param {string} pick a kind and its numbers, such as `link:1:2`
+ * @param {Context} context
+ * @returns {Sentence | undefined}
+ */
 export function explain(pick, context) {
   const [kind, ...rest] = pick.split(':');
   const [a, b, c] = rest.map(Number);
@@ -49,8 +53,9 @@ function explainServer(server, { t }) {
   if (server.process === 'paused') rule = 'Its process is paused.';
   return {
     section: isLearner ? '§ 4.2.1' : '§ 3.4',
-    text: html`${chip(server)} is a ${isLearner ? 'learner' : role} in term ${term}${vote !== undefined && `, and voted for n${vote}`}.
-      Its log ends at index ${lastIndex(server)}, committed up to ${commit} and applied up to ${applied}. ${rule}`,
+    text: html`${chip(server)} is a ${isLearner ? 'learner' : role} in term
+      ${term}${vote !== undefined && `, and voted for n${vote}`}. Its log ends at index ${lastIndex(server)}, committed
+      up to ${commit} and applied up to ${applied}. ${rule}`,
     logged: reason && `its last role change: “${reason}”`,
   };
 }
@@ -74,18 +79,25 @@ function explainLink(a, b, { history, world, t }) {
   return { text: html`${describe(a, b)} ${describe(b, a)}` };
 }
 
-/** @param {Server} server @param {number} first @param {number} index @param {Context} context @returns {Sentence | undefined} */
+/**
+ * @param {Server} server
+ * @param {number} first
+ * @param {number} index
+ * @param {Context} context
+ * @returns {Sentence | undefined}
+ */
 function explainEntry(server, first, index, { world }) {
   const run = runAt(server, index);
   if (!run) return undefined;
   const holders = world.shown().filter((one) => runAt(one, index)?.term === run.term);
   const isCommitted = holders.some((one) => one.commit >= index);
-  let content = run.command && html`: ${run.command.key === undefined ? run.command.operation : deed(run.command)}`;
-  if (run.command?.operation === 'no-op') content = html`: a no-op, which a leader appends to commit what came before`;
+  const command = world.commandAt(server, index);
+  let content = command && html`: ${command.key === undefined ? command.operation : deed(command)}`;
+  if (command?.operation === 'no-op') content = html`: a no-op, which a leader appends to commit what came before`;
   if (run.members) content = html`: a configuration with ${configuration(run.members)}`;
   let fate = 'Not committed: another leader may replace it.';
-  if (isCommitted)
-    fate = `Committed${index > server.commit ? `, though n${server.id} does not know yet` : ''}: every later leader has it.`;
+  const though = index > server.commit ? `, though n${server.id} does not know yet` : '';
+  if (isCommitted) fate = `Committed${though}: every later leader has it.`;
   return {
     section: isCommitted ? '§ 3.6.1' : '§ 3.5',
     text: html`${first < index ? `Entries from ${first} up to` : 'Entry'} ${tile({ index, term: run.term })} of term
@@ -112,8 +124,8 @@ function explainMessage(message, { history, world }) {
   const { section, text } = meaningOf(body);
   return {
     section,
-    text: html`${body.kind} from ${chip(world.server(from))} to ${chip(world.server(to))}${body.term > 0 && ` in term ${body.term}`},
-      ${fate}. “${text}”`,
+    text: html`${body.kind} from ${chip(world.server(from))} to
+      ${chip(world.server(to))}${body.term > 0 && ` in term ${body.term}`}, ${fate}. “${text}”`,
   };
 }
 
@@ -135,7 +147,8 @@ function meaningOf(body) {
       const then = body.entries.length > 0 ? html`append ${entries(body.entries)}` : 'acknowledge it';
       return {
         section: '§ 3.5',
-        text: html`If you have ${tile(body.prev)} of term ${body.prev.term}, ${then}. My commit index is ${body.commit}.`,
+        text: html`If you have ${tile(body.prev)} of term ${body.prev.term}, ${then}. My commit index is
+          ${body.commit}.`,
       };
     }
     case 'AppendEntriesReply': {
@@ -171,12 +184,21 @@ function meaningOf(body) {
   }
 }
 
-/** Says where the latest write of a key has been applied. @param {string} key @param {World} world @returns {Sentence} */
+/**
+ * Says where the latest write of a key has been applied.
+ * @param {string} key
+ * @param {World} world
+ * @returns {Sentence}
+ */
 export function explainKey(key, world) {
   const running = world.shown().filter((server) => !isDown(server));
+  const writes = running
+    .flatMap(({ log }) => log.filter(({ command }) => command?.operation === 'set' && command.key === key))
+    .sort((a, b) => a.index - b.index);
+  if (writes.length === 0) return { text: html`None of the latest entries sets ${quoted(key)}.` };
   const reads = running.map((server) => {
-    const command = server.log.findLast((run) => run.command?.key === key && run.index <= server.applied)?.command;
-    const value = command?.operation === 'set' ? quoted(command.value ?? '…') : 'its earlier state';
+    const last = writes.findLast(({ index, term }) => index <= server.applied && runAt(server, index)?.term === term);
+    const value = last ? quoted(last.command?.value ?? '…') : 'its earlier state';
     return html`${value} on ${chip(server)}`;
   });
   return { text: html`A local read of ${quoted(key)} finds ${listed(reads)}.` };

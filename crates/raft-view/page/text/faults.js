@@ -9,12 +9,15 @@ import { chip, names } from '#text/words';
 
 /** @param {EventOf<'fault'>} event @param {Scene} scene @returns {Sentence | undefined} */
 export function tellFault({ node, fault, ms }, { me, before, world }) {
-  const who = before.role === 'leader' ? html`The leader, ${me},` : me;
+  const isLeader = before.role === 'leader';
+  const who = isLeader ? html`The leader, ${me},` : me;
   switch (fault) {
     case 'kill':
       return {
-        section: '§ 3.8',
-        text: html`${who} is killed. Only what is on its disk remains: its term, its vote and its log.`,
+        section: isLeader ? '§ 3.4' : '§ 3.8',
+        text: isLeader
+          ? html`${who} is killed. Its heartbeats stop, so nothing resets the followers’ election timers.`
+          : html`${who} is killed. Only what is on its disk remains: its term, its vote and its log.`,
         mark: `n${node} killed`,
       };
     case 'pause':
@@ -32,7 +35,7 @@ export function tellFault({ node, fault, ms }, { me, before, world }) {
     case 'cut':
       return { ...tellCuts(world), replaces: 'cut' };
     case 'heal': {
-      const text = world.cuts.size === 0 ? html`The network is whole again.` : html`Some links work again.`;
+      const text = world.cuts.size === 0 ? html`All links work normally again.` : html`Some links work again.`;
       return { section: '§ 3.3', text, mark: 'healed', replaces: 'heal' };
     }
     case 'delay': {

@@ -27,3 +27,6 @@ export const html = (strings, ...parts) =>
 /** Returns "a, b and c". @type {(parts: Part[]) => Markup} */
 export const listed = (parts) =>
   html`${parts.map((part, i) => [i === 0 ? '' : i === parts.length - 1 ? ' and ' : ', ', part])}`;
+
+/** Joins the names of the classes that apply. @type {(...names: (string | false)[]) => string} */
+export const classes = (...names) => names.filter(Boolean).join(' ');

@@ -1,6 +1,6 @@
 // Turns events into moments: one sentence each, which says what happens and why.
 
-/** @import {Event} from '#model/format' */
+/** @import {Event, EventOf} from '#model/format' */
 /** @import {Server, World} from '#model/world' */
 /** @import {Markup} from '#text/markup' */
 /** @import {Section} from '#text/words' */
@@ -8,7 +8,8 @@ import { MILLISECOND } from '#model/format';
 import { tellGone, tellRole, tellVote } from '#text/elections';
 import { tellFault, tellRestart } from '#text/faults';
 import { html } from '#text/markup';
-import { Replication, tellLogMessage, tellMembers, tellSnapshot } from '#text/replication';
+import { tellLogMessage, tellMembers, tellRepair, tellSnapshot } from '#text/replication';
+import { Requests } from '#text/requests';
 import { chip } from '#text/words';
 
 /**
@@ -17,6 +18,7 @@ import { chip } from '#text/words';
  * @property {Section} [section]
  * @property {string} [logged] the server's own words
  * @property {string} [mark] its label in the timeline
+ * @property {boolean} [isRoutine] whether a replay may end before it
  * @property {string} [once] sentences with the same value are told once, until the next fault
  * @property {string} [replaces] it replaces a sentence with the same value just before it
  */
@@ -45,7 +47,7 @@ export class Narrator {
   #start;
   /** @type {Set<string>} */
   #told = new Set();
-  #replication = new Replication();
+  #requests = new Requests();
 
   /** @param {number} start what happens at this time only describes the beginning */
   constructor(start) {
@@ -55,10 +57,11 @@ export class Narrator {
   /** Returns the moment that an event adds, if any. @param {Event} event @param {Server} before @param {World} world */
   tell(event, before, world) {
     if (event.type === 'fault' && event.t === this.#start) return undefined;
-    if (event.type === 'fault') this.#told.clear();
+    if (event.type === 'fault' && event.fault !== 'heal') this.#told.clear();
     const sentence = this.#sentence(event, new Scene(before, world));
     if (!sentence || (sentence.once && this.#told.has(sentence.once))) return undefined;
     if (sentence.once) this.#told.add(sentence.once);
+    if (sentence.mark) this.#requests.resetExamples();
     const last = this.moments.at(-1);
     if (last && sentence.replaces && sentence.replaces === last.replaces && event.t - last.t < AT_ONCE)
       this.moments.pop();
@@ -82,21 +85,30 @@ export class Narrator {
       case 'send':
         return tellVote(event, scene) ?? tellLogMessage(event, scene);
       case 'request':
-        return this.#replication.tellRequest(event, scene);
+        return this.#requests.tellRequest(event, scene);
       case 'append':
-        return this.#replication.tellAppend(event, scene);
+        if (scene.server.role === 'leader') return this.#requests.tellProposal(event, scene);
+        return tellRepair(event, scene) ?? this.#requests.tellCopy(event, scene);
       case 'commit':
-        return this.#replication.tellCommit(event, scene);
+        return this.#requests.tellCommit(event, scene);
       case 'response':
-        return this.#replication.tellResponse(event, scene);
+        return this.#requests.tellResponse(event, scene);
       case 'members':
         return tellMembers(event, scene);
       case 'snapshot':
         return tellSnapshot(event, scene);
       case 'note':
-        return { text: html`${event.node > 0 && html`${scene.me}: `}${event.text}`, mark: 'note' };
+        return tellNote(event, scene);
       default:
         return undefined;
     }
   }
+}
+
+/** @param {EventOf<'note'>} event @param {Scene} scene @returns {Sentence} */
+function tellNote({ node, text }, { me }) {
+  // The simulator's words for a property that does not hold.
+  const [, violation] = text.match(/^VIOLATION (.*)/s) ?? [];
+  if (violation) return { text: html`A property is violated: ${violation}`, mark: 'violation' };
+  return { text: html`${me} logs: “${text}”.`, once: `note ${node} ${text}` };
 }

@@ -10,6 +10,7 @@ import { chip, duration, roughly } from '#text/words';
 
 /** From so many entries a second on, the rate says more than the heartbeats. */
 const BUSY = 10;
+const RATE_SECONDS = 2;
 
 /** @param {Recording} recording @param {number} t @returns {Sentence} */
 export function summary({ history, timing }, t) {
@@ -30,8 +31,10 @@ export function summary({ history, timing }, t) {
       so writes continue.`;
     return { section: '§ 3.5', text };
   }
-  const earlier = history.worldAt(t - SECOND).server(leader.id);
-  const rate = earlier.role === 'leader' ? leader.commit - earlier.commit : 0;
+  const unseen = voters.map((id) => world.server(id)).filter((one) => lookOf(one) === 'unknown');
+  if (unseen.length > 0) return { text: html`${leads}. There are no events from ${listed(unseen.map(chip))}.` };
+  const earlier = history.worldAt(t - RATE_SECONDS * SECOND).server(leader.id);
+  const rate = earlier.role === 'leader' ? (leader.commit - earlier.commit) / RATE_SECONDS : 0;
   if (rate >= BUSY) {
     const text = html`${leads}, and commits about ${roughly(rate)} entries a second. Each is on the disks of a majority
       before its client gets a response.`;
@@ -56,8 +59,8 @@ function withoutLeader(world) {
   }
   const text =
     largest < majorityOf(voters)
-      ? html`There is no leader, so writes fail. An election needs ${majorityOf(voters)} of ${voters.length} servers that
-          run and reach each other.`
+      ? html`There is no leader, so writes fail. An election needs ${majorityOf(voters)} of ${voters.length} servers
+        that run and reach each other.`
       : html`There is no leader. The server whose election timer runs out first will ask for votes.`;
   return { section: '§ 3.4', text };
 }

@@ -1,6 +1,7 @@
 // How servers, entries, commands and times are written. In a sentence they look as they do in the figure.
 
-/** @import {Command, Members, Position, Run} from '#model/format' */
+/** @import {Body, Command, Members, Position, Run} from '#model/format' */
+/** @import {Recording} from '#model/recording' */
 /** @import {Server} from '#model/world' */
 import { MILLISECOND, SECOND } from '#model/format';
 import { countOf, endOf } from '#model/log';
@@ -30,6 +31,8 @@ const SECTIONS = {
 
 /** Longer keys and values would push a sentence over the logs. */
 const MAX_QUOTED = 24;
+/** A simulator counts from 0; a clock that is past this counts from 1970. */
+const YEAR = 365 * 24 * 3600 * SECOND;
 
 /** @type {(section: Section) => string} */
 export const cited = (section) => `${section} ${SECTIONS[section]}`;
@@ -96,3 +99,20 @@ export function duration(us) {
   if (us < SECOND) return `${Math.round(us / MILLISECOND)}\u00a0ms`;
   return us < 100 * SECOND ? `${roughly(us / SECOND)}\u00a0s` : `${Math.round(us / 60 / SECOND)}\u00a0min`;
 }
+
+/**
+ * Returns the time of day, or the seconds of a simulation.
+ * @param {Recording} recording
+ * @param {number} t
+ * @param {0 | 1 | 6} decimals
+ */
+export function clock({ origin = 0 }, t, decimals) {
+  const us = Math.floor(t) + origin;
+  const digits = String(us % SECOND).padStart(6, '0');
+  const fraction = decimals > 0 ? `.${digits.slice(0, decimals).replace(/...(?=.)/, '$&\u202f')}` : '';
+  if (us < YEAR) return `${Math.floor(us / SECOND)}${fraction}\u00a0s`;
+  return `${new Date(us / MILLISECOND).toTimeString().slice(0, 8)}${fraction}`;
+}
+
+/** Only a leader gives a forwarded write a term. @type {(body: Body) => string} */
+export const colourOf = (body) => (body.kind.startsWith('Forward') ? 'client' : colour(body.term));

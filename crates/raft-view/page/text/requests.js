@@ -1,0 +1,165 @@
+// The sentences about clients' requests. One at a time is told from the request to the response; where they crowd, a
+// few examples are, and then only a rate.
+
+/** @import {Command, EventOf, Run} from '#model/format' */
+/** @import {Scene, Sentence} from '#text/narrator' */
+import { MILLISECOND, SECOND } from '#model/format';
+import { lastIndex, runAt } from '#model/log';
+import { majorityOf } from '#model/world';
+import { html } from '#text/markup';
+import { chip, deed, duration, entries, roughly, tile } from '#text/words';
+
+/** A request is always told after so long without another of its kind. */
+const CALM = 300 * MILLISECOND;
+/** So many others are told after each notable moment. */
+const EXAMPLES = 2;
+/** An example needs this time after the last, for the sentences of both. */
+const EXAMPLE_SPACING = 100 * MILLISECOND;
+/** Requests that follow each other faster overlap, and make no example. */
+const OVERLAP = 5 * MILLISECOND;
+/** A later response is one to another request with the same ID, after a restart. */
+const MAX_DURATION = 5 * SECOND;
+
+/** Whether a server has proposed a command by itself. @type {(command?: Command) => boolean} */
+const isInternal = (command) => ['quota', 'compact', 'expire'].includes(command?.operation ?? '');
+
+export class Requests {
+  /** The request that is being told. @type {EventOf<'request'> | undefined} */
+  #request;
+  /** The entry that is being told. @type {Run | undefined} */
+  #entry;
+  #awaitsEntry = false;
+  /** When the last request of each kind was seen. @type {Map<string, number>} */
+  #seen = new Map();
+  #lastTold = -Infinity;
+  /** How many examples of each kind were told. @type {Map<string, number>} */
+  #examples = new Map();
+  /** Since when the rate is measured, the log's end then, and the rate told last. */
+  #rate = { t: -Infinity, index: 0, told: 0 };
+
+  /** Something notable has happened, after which requests are worth seeing again. */
+  resetExamples() {
+    this.#examples.clear();
+    this.#rate.told = 0;
+  }
+
+  /** Decides whether to tell a request. @param {string} kind @param {number} t */
+  #admits(kind, t) {
+    const [pause, examples] = [t - (this.#seen.get(kind) ?? -Infinity), this.#examples.get(kind) ?? 0];
+    this.#seen.set(kind, t);
+    const isExample = examples < EXAMPLES && pause >= OVERLAP && t - this.#lastTold >= EXAMPLE_SPACING;
+    if (pause < CALM && !isExample) return false;
+    this.#examples.set(kind, examples + 1);
+    this.#lastTold = t;
+    return true;
+  }
+
+  /** @param {EventOf<'request'>} event @param {Scene} scene @returns {Sentence | undefined} */
+  tellRequest(event, { me, server, world }) {
+    const { t, node, kind, command } = event;
+    if (!['write', 'read'].includes(kind) || isInternal(command) || !this.#admits(kind, t)) return undefined;
+    [this.#request, this.#awaitsEntry] = [event, kind === 'write'];
+    const asks = html`A client asks ${me} to ${kind === 'read' ? 'read' : deed(command)}.`;
+    if (server.leader === undefined) {
+      const text = html`${asks} That needs a leader, and ${me} knows none.`;
+      return { section: '§ 6.2', text, once: `no leader for ${node} ${text.source}` };
+    }
+    const leader = server.leader === node ? undefined : chip(world.server(server.leader));
+    if (kind === 'read') {
+      const how = leader
+        ? html`Its own state may be stale, so it asks ${leader} how far the log is committed.`
+        : html`It must first be sure that it still leads, by a round of heartbeats or by a lease.`;
+      return { section: '§ 6.4', text: html`${asks} ${how}` };
+    }
+    if (!leader) return { section: '§ 3.5', text: asks };
+    return { section: '§ 6.2', text: html`${asks} Only the leader may append, so it forwards that to ${leader}.` };
+  }
+
+  /** @param {EventOf<'response'>} event @param {Scene} scene @returns {Sentence | undefined} */
+  tellResponse({ t, node, id, error }, { me, server, world }) {
+    const request = this.#request;
+    if (request?.node !== node || request.id !== id || t - request.t > MAX_DURATION) return undefined;
+    const [{ kind }, took] = [request, duration(t - request.t)];
+    if (error === undefined && kind === 'read') {
+      const text = html`${me} has applied everything that was committed when the read began, and responds. That took
+        ${took}, and no log entry.`;
+      return { section: '§ 6.4', text };
+    }
+    if (error === undefined) {
+      return { section: '§ 3.5', text: html`Only now does ${me} report success to the client, after ${took}.` };
+    }
+    const [{ voters }, reached] = [server.members, world.reachedBy(server).length];
+    const failure = { logged: `the client gets “${error}”`, once: `fails ${node} ${kind}` };
+    if (reached >= majorityOf(voters)) return { ...failure, section: '§ 6.2', text: html`${me} fails the ${kind}.` };
+    const reach = reached > 1 ? `${reached} of ${voters.length} servers` : 'no other server';
+    const text = html`${me} fails the ${kind}. It reaches ${reach}, and a ${kind} is safe only with a majority,
+      ${majorityOf(voters)} of ${voters.length}.`;
+    return { ...failure, section: '§ 3.5', text };
+  }
+
+  /** @param {EventOf<'append'>} event of a leader @param {Scene} scene @returns {Sentence | undefined} */
+  tellProposal({ t, entries: runs }, scene) {
+    const [run] = runs;
+    if (!run || run.members || isInternal(run.command)) return undefined;
+    // The election has a sentence of its own.
+    if (run.command?.operation === 'no-op') {
+      this.#entry = run;
+      return undefined;
+    }
+    const isAwaited = this.#awaitsEntry && t - this.#lastTold < SECOND;
+    this.#awaitsEntry = false;
+    if (!isAwaited && !this.#admits('write', t)) return this.#tellRate(t, scene);
+    this.#entry = run;
+    const { me, server, world } = scene;
+    const text =
+      world.reachedBy(server).length < majorityOf(server.members.voters)
+        ? html`${me} appends ${entries(runs)}, but cannot get it to a majority. It stays uncommitted.`
+        : html`${me} appends ${entries(runs)} and sends it to the followers. It is not committed yet.`;
+    return { section: '§ 3.5', text };
+  }
+
+  /** Tells the rate again only if it has halved or doubled. @param {number} t @param {Scene} scene */
+  #tellRate(t, scene) {
+    const [since, index] = [this.#rate, lastIndex(scene.server)];
+    if (t - since.t < SECOND) return undefined;
+    const rate = t - since.t < 2 * SECOND ? ((index - since.index) * SECOND) / (t - since.t) : 0;
+    const isNews = rate > 0 && (rate > 2 * since.told || rate < since.told / 2);
+    this.#rate = { t, index, told: isNews ? rate : since.told };
+    if (!isNews) return undefined;
+    const text = html`${scene.me} appends about ${roughly(Math.ceil(rate))} entries a second. It does not wait for one
+      to be committed before it sends the next.`;
+    return /** @type {Sentence} */ ({ section: '§ 10.2.2', text, isRoutine: true });
+  }
+
+  /** @param {EventOf<'append'>} event of a follower @param {Scene} scene @returns {Sentence | undefined} */
+  tellCopy({ entries: [run] }, scene) {
+    const entry = this.#entry;
+    if (!entry || run?.index !== entry.index || run.term !== entry.term) return undefined;
+    if (entry.command?.operation === 'no-op') return undefined;
+    const text = html`The entry before ${tile(run)} matches the leader’s, so ${scene.me} appends it. It acknowledges
+      once the entry is on its disk.`;
+    return { section: '§ 3.5', text, once: `copy ${run.index}` };
+  }
+
+  /** @param {EventOf<'commit'>} event @param {Scene} scene @returns {Sentence | undefined} */
+  tellCommit({ index }, scene) {
+    const [entry, { before, server }] = [this.#entry, scene];
+    if (!entry || before.commit >= entry.index || index < entry.index) return undefined;
+    if (runAt(server, entry.index)?.term !== entry.term) return undefined;
+    if (server.role !== 'leader') {
+      this.#entry = undefined;
+      const text = html`The leader’s next message carries its commit index. So ${scene.me} learns that ${tile(entry)}
+        is committed, and applies it.`;
+      return { section: '§ 3.5', text };
+    }
+    if (entry.command?.operation === 'no-op') {
+      const text = html`${tile(entry)} is on the disks of a majority: committed, and with it everything before.
+        ${scene.me} now serves reads and writes.`;
+      return { section: '§ 3.6.2', text };
+    }
+    const { voters } = server.members;
+    const text = html`${tile(entry)} is on the disks of a majority, ${majorityOf(voters)} of ${voters.length}. That
+      makes it committed: every later leader will have it.`;
+    return { section: '§ 3.5', text };
+  }
+}
