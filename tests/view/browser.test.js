@@ -1,0 +1,219 @@
+// The page in Chromium, served by a real cluster. The tests share the cluster.
+//
+// A slow machine can cause an election at any time, so no test relies on who leads.
+
+import assert from 'node:assert/strict';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { after, before, beforeEach, describe, test } from 'node:test';
+import { pathToFileURL } from 'node:url';
+import { launch, NEEDS_BROWSER, Reader } from './support/browser.js';
+import { Cluster } from './support/cluster.js';
+
+const HEALTHY = /^n(\d) leads term (\d+)\. Its heartbeats/;
+const HOSTILE = '</script><!--<img src=x>';
+
+const STORIES = {
+  'An election': /came back in term \d+, learned of a later one/,
+  'A split vote': /Term \d+ never had a leader/,
+  'A minority refuses': /a read through it returns C/,
+  'A log is repaired': /replaced everything after it/,
+  'A member is added': /has 3 voters again/,
+};
+
+describe('the page', NEEDS_BROWSER, () => {
+  const cluster = new Cluster();
+  let browser;
+  let directory;
+
+  before(async () => {
+    directory = await mkdtemp(path.join(tmpdir(), 'raftd-view-'));
+    browser = await launch();
+    await cluster.start();
+  });
+
+  after(async () => {
+    await browser?.close();
+    await cluster.stop();
+    await rm(directory, { recursive: true });
+  });
+
+  // So that one failure does not cause the next.
+  beforeEach(() => cluster.endFaults());
+
+  async function openLive(t, url = cluster.url, options = {}) {
+    const reader = await Reader.open(t, browser, url, options);
+    await reader.sees('#sentence', HEALTHY);
+    return reader;
+  }
+
+  /** Returns the live sentence's match, after whatever replay has begun. */
+  async function seesLive(reader, pattern) {
+    await reader.page.locator('#faults [aria-disabled=true]').first().waitFor({ state: 'detached' });
+    await reader.click('Live');
+    return reader.sees('#sentence', pattern);
+  }
+
+  test('shows the leader that raftctl names', async (t) => {
+    const reader = await openLive(t);
+    // They may differ while an election is in progress.
+    for (let attempt = 1; ; attempt++) {
+      const [, id, term] = await reader.sees('#sentence', HEALTHY);
+      const { nodes } = JSON.parse(await cluster.raftctl(['--output', 'json', 'status']));
+      if (nodes.some((node) => node.role === 'leader' && `${node.id} ${node.term}` === `${id} ${term}`)) break;
+      assert.ok(attempt < 200, `the page shows n${id} in term ${term}, but ${JSON.stringify(nodes)}`);
+    }
+    await reader.page
+      .getByRole('button', { name: /^n\d, leader, term/ })
+      .first()
+      .waitFor();
+  });
+
+  test('kills the leader by a click, and shows the next with its reason', async (t) => {
+    const reader = await openLive(t);
+    await reader.click(/^Kill n/);
+    const [, killed] = await reader.sees('#faults', /Restart n(\d)/);
+    const [, next, term] = await seesLive(reader, new RegExp(`^n(\\d) leads term (\\d+) without n${killed}`));
+    const sentences = (await reader.readAll()).join('\n');
+    assert.match(sentences, new RegExp(`n${killed},? is killed`));
+    assert.match(sentences, /logs “no leader for \d+ ms”/);
+    assert.match(sentences, new RegExp(`n${next} leads term ${term}.*logs “a majority voted for it”`));
+    await reader.click(`Restart n${killed}`);
+    await seesLive(reader, HEALTHY);
+  });
+
+  test('is read-only without the token, outlives its server, and reconnects', async (t) => {
+    const reader = await openLive(t, new URL(cluster.url).origin);
+    assert.equal(await reader.page.locator('#faults button, #stories button').count(), 0);
+    await cluster.xtask('kill', '1');
+    await reader.page.getByRole('button', { name: /^n1, (unknown|down)/ }).waitFor();
+    await cluster.xtask('restart', '1');
+    await reader.page.getByRole('button', { name: /^n1, (follower|leader)/ }).waitFor();
+    await reader.sees('#sentence', HEALTHY);
+  });
+
+  test('follows a write, as text however hostile, and saves a recording that replays the same', async (t) => {
+    const reader = await openLive(t);
+    await reader.write(HOSTILE, '"><b>secret', 'n2');
+    await reader.click('Live');
+    await reader.sees('#explanation', /finds "><b>secret on n1, "><b>secret on n2 and "><b>secret on n3/);
+    // From here on, the live page's recording no longer grows.
+    await reader.page.context().setOffline(true);
+    await reader.sees('#trouble', /^No server has responded/);
+    const live = await reader.readAll();
+    assert.ok(
+      live.some((sentence) => sentence.includes(`asks n2 to set ${HOSTILE} to "><b>secret`)),
+      live.join('\n'),
+    );
+    assert.equal(await reader.page.locator('main img, main b').count(), 0);
+
+    const file = path.join(directory, 'saved.html');
+    const [download] = await Promise.all([reader.page.waitForEvent('download'), reader.click('Save recording')]);
+    await download.saveAs(file);
+    const saved = await readFile(file, 'utf8');
+    assert.ok(!saved.includes(cluster.url.split('token=')[1]), 'the token is in the file');
+    assert.ok(!saved.includes('secret'), 'a value is in the file');
+
+    const player = await Reader.open(t, browser, pathToFileURL(file).href, { offline: true });
+    const replayed = await player.readAll();
+    const expected = live.map((sentence) => sentence.replace(' to "><b>secret', ''));
+    assert.deepEqual(replayed, expected);
+    assert.equal(await player.page.locator('main img, #write:visible').count(), 0);
+
+    await player.page.keyboard.press('ArrowLeft');
+    const moment = await player.text('#clock');
+    const link = await player.page.getByRole('link', { name: 'Link to this moment' }).evaluate(({ href }) => href);
+    await (await Reader.open(t, browser, link)).sees('#clock', new RegExp(moment));
+  });
+
+  test('plays what raftctl has recorded', async (t) => {
+    const file = path.join(directory, 'recorded.html');
+    await cluster.raftctl(['record', file, '--seconds', '1']);
+    const reader = await Reader.open(t, browser, pathToFileURL(file).href, { offline: true });
+    await reader.page.keyboard.press('End');
+    await reader.page
+      .getByRole('button', { name: /^n3, entry \d+, term \d+/ })
+      .first()
+      .waitFor();
+    assert.doesNotMatch(await reader.text('#clock'), /live/);
+  });
+
+  test('is used by keyboard, and moves', async (t) => {
+    const reader = await openLive(t, cluster.url, { reducedMotion: 'no-preference' });
+    const { keyboard } = reader.page;
+    await reader.page.locator('#traffic .message').first().waitFor({ state: 'attached' });
+    await keyboard.press('2');
+    await reader.sees('#explanation', /^n2 is a/);
+    await reader.sees('#faults', /Kill n2/);
+    await keyboard.press('Escape');
+    assert.equal(await reader.text('#explanation'), '');
+    await keyboard.press('Home');
+    const start = await reader.text('#clock');
+    // The first instants may lie within one microsecond.
+    for (let press = 0; press < 8; press++) await keyboard.press('Shift+ArrowRight');
+    assert.notEqual(await reader.text('#clock'), start);
+    await reader.page.getByRole('button', { name: /^link between n1 and n2/ }).focus();
+    await keyboard.press('Tab');
+    await keyboard.press('Enter');
+    await reader.sees('#explanation', /^From n1 to n3/);
+    await reader.page.locator('#position').press(' ');
+    assert.equal(await reader.text('#play'), 'Pause');
+    await keyboard.press('End');
+    await reader.sees('#clock', /^live/);
+  });
+
+  test('fits a phone', async (t) => {
+    const { page } = await openLive(t, cluster.url, { viewport: { width: 360, height: 740 } });
+    assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 360);
+  });
+
+  for (const [title, conclusion] of Object.entries(STORIES)) {
+    test(`tells the story “${title}” to its end`, async (t) => {
+      const reader = await openLive(t);
+      await reader.click(title);
+      for (;;) {
+        const panel = reader.page.locator('#story:is([data-state=asking], [data-state=done], [data-state=failed])');
+        if ((await panel.getAttribute('data-state')) !== 'asking') break;
+        await panel.locator('.primary').click();
+        await reader.text('#story');
+      }
+      assert.match(await reader.text('#story'), conclusion);
+      const { nodes, cut, delayed } = await cluster.control({ do: 'status' });
+      assert.deepEqual([nodes.map((node) => node.process), cut, delayed], [['running', 'running', 'running'], [], []]);
+    });
+  }
+
+  test('ends the faults of a story that is closed', async (t) => {
+    const reader = await openLive(t);
+    await reader.click('An election');
+    await reader.click('Kill the leader');
+    await reader.sees('#story', /Restart n/);
+    await reader.click('Close');
+    await reader.sees('#sentence', HEALTHY);
+  });
+
+  // Last, since it enables users.
+  test('asks for a password, and offers no write to a user who may only read', async (t) => {
+    await cluster.raftctl(['role', 'add', 'readers']);
+    await cluster.raftctl(['role', 'grant', 'readers', 'read', '--prefix', 'app/']);
+    await cluster.raftctl(['user', 'add', 'ana'], { RAFTCTL_NEW_PASSWORD: 'pässword of ana' });
+    await cluster.raftctl(['user', 'grant', 'ana', 'readers']);
+    await cluster.raftctl(['auth', 'enable'], { RAFTCTL_NEW_PASSWORD: 'password of root' });
+    const reader = await Reader.open(t, browser, new URL(cluster.url).origin);
+    const signIn = async (password) => {
+      await reader.page.getByLabel('User').fill('ana');
+      await reader.page.getByLabel('Password').fill(password);
+      await reader.click('Sign in');
+    };
+    await signIn('wrong');
+    await reader.sees('#login-prompt', /^Not signed in/);
+    await signIn('pässword of ana');
+    await reader.sees('#sentence', HEALTHY);
+    assert.equal(await reader.page.locator('#login:visible, #write:visible').count(), 0);
+    assert.equal(
+      await reader.page.evaluate(() => localStorage.length + sessionStorage.length + document.cookie.length),
+      0,
+    );
+  });
+});

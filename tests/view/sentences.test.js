@@ -1,0 +1,68 @@
+// What the page says.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Recording } from '../../crates/raft-view/page/model/recording.js';
+import { html } from '../../crates/raft-view/page/text/markup.js';
+import { summary } from '../../crates/raft-view/page/text/summary.js';
+import { ELECTION, fault, historyOf, plain, role, run, START } from './support/events.js';
+
+const told = (...events) => historyOf(...events).moments.map(plain);
+const ISOLATE_N3 = [1, 2].flatMap((peer) => [fault(10, 3, 'cut', peer), fault(10, peer, 'cut', 3)]);
+
+test('a template escapes everything but markup', () => {
+  const hostile = `<b a="'">&`;
+  assert.equal(html`<i>${[hostile, html`<br>`]}</i>`.source, '<i>&#60;b a=&#34;&#39;&#34;&#62;&#38;<br></i>');
+});
+
+test('an election is told step by step, with its sections', () => {
+  const { moments } = historyOf(...ELECTION);
+  assert.deepEqual(
+    moments.map(({ section }) => section),
+    ['§ 3.4', '§ 9.6', '§ 9.6', '§ 3.4', '§ 3.6.1', '§ 3.6.2'],
+  );
+  assert.match(plain(moments[1]), /^The election timer of n2 runs out/);
+  assert.match(plain(moments[5]), /^With 2 of 3 votes, n2 leads term 2/);
+});
+
+test('after a refused connection, no election timeout is claimed', () => {
+  const sentences = told({ t: 2_000, node: 2, type: 'gone', peer: 1 }, ...ELECTION);
+  assert.match(sentences[1], /^Connections to n1 are refused/);
+  assert.match(sentences[2], /^The wait of n2 is over/);
+});
+
+test('a partition is one sentence, and futile pre-votes are told once', () => {
+  const retries = [1, 2, 3].map((i) => role(i * 200_000, 3, 'pre-candidate', 'pre-candidate', 1, 'no_outcome'));
+  const sentences = told(...ISOLATE_N3, ...retries);
+  assert.equal(sentences.length, 2);
+  assert.match(sentences[0], /cuts n3 off from the majority/);
+  assert.match(sentences[1], /^n3 has 1 of 3 pre-votes and needs 2/);
+});
+
+test('a minority says why it fails a write', () => {
+  const request = { t: 500_000, node: 3, type: 'request', id: 7, kind: 'write', count: 1 };
+  const response = { t: 900_000, node: 3, type: 'response', id: 7, count: 1, error: 'no leader' };
+  assert.match(
+    told(...ISOLATE_N3, request, response).at(-1),
+    /reaches no other server, and a write is safe only with a majority, 2 of 3/,
+  );
+});
+
+test('a crowd of writes becomes a rate', () => {
+  const batches = Array.from({ length: 250 }, (_, i) => ({
+    t: (i + 1) * 10_000,
+    node: 1,
+    type: 'append',
+    entries: [run(2 + i * 100, 1, 100)],
+  }));
+  const sentences = told(...batches);
+  assert.equal(sentences.length, 3, 'two examples, and the rate');
+  assert.match(sentences[2], /about 10,000 entries a second/);
+});
+
+test('the summary says whether writes can succeed', () => {
+  const after = (...events) => plain(summary(Recording.of([...START, ...events]), 100));
+  assert.match(after(fault(1, 2, 'kill')), /without n2. 2 of 3 servers are a majority/);
+  assert.match(after(fault(1, 2, 'kill'), fault(2, 3, 'pause')), /reaches no majority/);
+  assert.match(after(fault(1, 1, 'kill'), fault(2, 3, 'kill')), /no leader, so writes fail/);
+});

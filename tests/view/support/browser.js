@@ -1,0 +1,96 @@
+// Chromium, and a reader who uses the page in it. Nothing here sleeps: every step waits for a condition.
+
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import path from 'node:path';
+import { chromium } from 'playwright-core';
+
+const onPath = (process.env.PATH ?? '').split(path.delimiter).map((directory) => path.join(directory, 'chromium'));
+const executablePath = process.env.CHROMIUM ?? onPath.find(existsSync);
+
+/** The options of a suite that needs the browser. */
+export const NEEDS_BROWSER = { skip: !executablePath && 'SKIPPED: no chromium on PATH, and CHROMIUM is not set' };
+
+/** Reached only if something is broken. */
+const PATIENCE_MS = 120_000;
+
+/** The browser logs every failed request: to a server that is killed, or one that does not know its members yet. */
+const EXPECTED_ERRORS = /^Failed to load resource|^Access to fetch at '[^']*\/view\/events' .* blocked by CORS/;
+
+export const launch = () => chromium.launch({ executablePath, args: ['--disable-gpu', '--disable-quic'] });
+
+export class Reader {
+  /** Exceptions, violations of the content security policy, and whatever else the page logs as an error. */
+  #errors = [];
+
+  /** Opens a page until the end of a test, which fails if the page has had an error. */
+  static async open(test, browser, url, options = {}) {
+    // Without motion the page needs far less CPU.
+    const context = await browser.newContext({ reducedMotion: 'reduce', ...options });
+    const reader = new Reader(await context.newPage());
+    test.after(async () => {
+      await context.close();
+      assert.deepEqual(reader.#errors, []);
+    });
+    await reader.page.goto(url);
+    return reader;
+  }
+
+  constructor(page) {
+    this.page = page;
+    page.setDefaultTimeout(PATIENCE_MS);
+    page.on('pageerror', (error) => this.#errors.push(error.stack));
+    page.on(
+      'console',
+      (line) => line.type() === 'error' && !EXPECTED_ERRORS.test(line.text()) && this.#errors.push(line.text()),
+    );
+  }
+
+  /** Returns the text of an element, once the page has drawn what was done last. */
+  async text(selector) {
+    await this.page.evaluate(() => new Promise(requestAnimationFrame));
+    return (await this.page.locator(selector).textContent()).replace(/\s+/g, ' ').trim();
+  }
+
+  /** Waits until an element's text matches, and returns the match. */
+  async sees(selector, pattern) {
+    const match = ([selector, source]) =>
+      document.querySelector(selector)?.textContent.replace(/\s+/g, ' ').match(source);
+    const found = await this.page
+      .waitForFunction(match, [selector, pattern.source], { polling: 50 })
+      .catch(async (error) => {
+        throw new Error(`${selector} does not match ${pattern}: ${await this.text(selector)}`, { cause: error });
+      });
+    return found.jsonValue();
+  }
+
+  click(name) {
+    return this.page.getByRole('button', { name }).click();
+  }
+
+  /** Steps through everything that is recorded by now, and returns each sentence with its source. */
+  async readAll() {
+    const sentences = [];
+    await this.page.locator('#position').press('Home');
+    for (let last; ; ) {
+      await this.page.keyboard.press('ArrowRight');
+      const [sentence, clock] = [await this.text('#now'), await this.text('#clock')];
+      if (clock === last || clock.startsWith('live')) return [...new Set(sentences)];
+      sentences.push(sentence);
+      last = clock;
+    }
+  }
+
+  /** Writes with the page's form, again if an election comes in between. */
+  async write(key, value, node) {
+    await this.page.getByLabel('Key', { exact: true }).fill(key);
+    await this.page.getByLabel('Value').fill(value);
+    await this.page.getByLabel('Server', { exact: true }).selectOption(node);
+    for (let attempt = 0; attempt < 20; attempt++) {
+      await this.click('Write and follow');
+      const [outcome] = await this.sees('#remark', /has set|failed/);
+      if (outcome === 'has set') return;
+    }
+    assert.fail(await this.text('#remark'));
+  }
+}

@@ -1,0 +1,74 @@
+// A real cluster, started by `cargo xtask cluster` from the binaries that `cargo test --workspace` has built.
+
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import path from 'node:path';
+import { createInterface } from 'node:readline';
+import { promisify } from 'node:util';
+
+const root = path.resolve(import.meta.dirname, '../../..');
+const programs = path.resolve(root, process.env.CARGO_TARGET_DIR ?? 'target', 'debug');
+
+/** With the default timeouts, a busy test machine would cause elections all the time. */
+const TIMERS = { RAFTD_ELECTION_TIMEOUT: '400ms..800ms', RAFTD_HEARTBEAT_INTERVAL: '60ms' };
+
+export class Cluster {
+  /** The address of the page, with the fault controls. */
+  url = '';
+  #name = ['cluster', '--name', `view-${process.pid}`];
+  #supervisor;
+
+  async start() {
+    // Without `--detach`, the servers end with the supervisor.
+    this.#supervisor = spawn(path.join(programs, 'xtask'), [...this.#name, 'up', '--programs', programs], {
+      cwd: root,
+      env: { ...process.env, ...TIMERS },
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
+    process.once('exit', () => this.#supervisor.kill());
+    this.url = await new Promise((resolve, reject) => {
+      const hint = 'build with `cargo build -p xtask -p raftd -p raftctl`';
+      this.#supervisor.once('error', (error) => reject(new Error(`${error.message}; ${hint}`)));
+      this.#supervisor.once('exit', (status) => reject(new Error(`the cluster has ended with status ${status}`)));
+      createInterface(this.#supervisor.stdout).on('line', (line) => {
+        const [, url] = line.match(/live view: (\S+)/) ?? [];
+        if (url) resolve(url);
+      });
+    });
+  }
+
+  async stop() {
+    if (!this.url) return;
+    if (this.#supervisor.kill()) await once(this.#supervisor, 'exit');
+    await this.xtask('rm');
+  }
+
+  /** Runs `cargo xtask cluster`, as from a terminal. */
+  async xtask(...words) {
+    await promisify(execFile)(path.join(programs, 'xtask'), [...this.#name, ...words], { cwd: root });
+  }
+
+  /** Runs `raftctl`, and returns its output. */
+  async raftctl(words, variables = {}) {
+    const options = ['--endpoints', new URL(this.url).host, '--timeout', '60s'];
+    const env = { ...process.env, ...variables };
+    return (await promisify(execFile)(path.join(programs, 'raftctl'), [...options, ...words], { env })).stdout;
+  }
+
+  async endFaults() {
+    const { nodes } = await this.control({ do: 'heal' });
+    for (const { id } of nodes.filter((node) => node.process !== 'running')) await this.control({ do: 'restart', id });
+  }
+
+  /** Asks the fault controls, without the page. */
+  async control(action) {
+    const parameters = new URLSearchParams(new URL(this.url).hash.slice(1));
+    const response = await fetch(`http://127.0.0.1:${parameters.get('control')}/control`, {
+      method: 'POST',
+      headers: { Authorization: `Bearer ${parameters.get('token')}`, 'Content-Type': 'application/json' },
+      body: JSON.stringify(action),
+    });
+    if (!response.ok) throw new Error(await response.text());
+    return response.json();
+  }
+}
