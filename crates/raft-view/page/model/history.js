@@ -103,11 +103,14 @@ export class History {
     this.#followProposals(event, before, server);
     this.#followLane(event.t, server);
     if (event.type === 'gone') this.#followLane(event.t, this.world.server(event.peer));
-    if (event.type === 'request' || event.type === 'response') this.clients.push(event);
 
     const moment = this.#narrator.tell(event, before, this.world);
     if (moment) this.film.mark(moment.t);
-    if (moment || NOTABLE.has(event.type)) this.#highlight(event);
+    // Without a leader, a client retries many times a second.
+    const isFutile = event.type === 'request' ? server.leader === undefined : 'error' in event;
+    if (!moment && (isFutile || !NOTABLE.has(event.type))) return;
+    this.#highlight(event);
+    if (event.type === 'request' || event.type === 'response') this.clients.push(event);
   }
 
   /** @param {Event} event */
