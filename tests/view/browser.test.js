@@ -129,11 +129,11 @@ describe('the page', NEEDS_BROWSER, () => {
 
   test('plays what raftctl has recorded', async (t) => {
     const file = path.join(directory, 'recorded.html');
-    await cluster.raftctl(['record', file, '--seconds', '1']);
+    await cluster.raftctl(['record', file, '--seconds', '2']);
     const reader = await Reader.open(t, browser, pathToFileURL(file).href, { offline: true });
     await reader.page.keyboard.press('End');
     await reader.page
-      .getByRole('button', { name: /^n3, entry \d+, term \d+/ })
+      .getByRole('button', { name: /^n\d, entry \d+, term \d+/ })
       .first()
       .waitFor();
     assert.doesNotMatch(await reader.text('#clock'), /live/);

@@ -12,6 +12,9 @@ const programs = path.resolve(root, process.env.CARGO_TARGET_DIR ?? 'target', 'd
 /** With the default timeouts, a busy test machine would cause elections all the time. */
 const TIMERS = { RAFTD_ELECTION_TIMEOUT: '400ms..800ms', RAFTD_HEARTBEAT_INTERVAL: '60ms' };
 
+/** An exit status of `raftctl`. */
+const UNAVAILABLE = 3;
+
 export class Cluster {
   /** The address of the page, with the fault controls. */
   url = '';
@@ -52,7 +55,14 @@ export class Cluster {
   async raftctl(words, variables = {}) {
     const options = ['--endpoints', new URL(this.url).host, '--timeout', '60s'];
     const env = { ...process.env, ...variables };
-    return (await promisify(execFile)(path.join(programs, 'raftctl'), [...options, ...words], { env })).stdout;
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return (await promisify(execFile)(path.join(programs, 'raftctl'), [...options, ...words], { env })).stdout;
+      } catch (error) {
+        // `status` gives a node only a second, whatever the timeout.
+        if (error.code !== UNAVAILABLE || attempt === 10) throw error;
+      }
+    }
   }
 
   async endFaults() {
