@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use raft_core::{LogIndex, NodeId, Raft};
-use raft_view::{Event, Fault, Gap, Kind, Role, State};
+use raft_view::{Detail, Event, Fault, Gap, Kind, Role, State};
 
 use crate::scenario::{FaultKind, LATEST_LEVEL, PlannedFault, Scenario, Settings};
 use crate::time::{MILLIS, SECONDS, Time};
@@ -200,7 +200,9 @@ fn each_recording_of_the_documentation_can_be_made_and_is_linked() {
     let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs");
     let protocol = std::fs::read_to_string(docs.join("protocol.md")).unwrap();
     for example in &EXAMPLES {
-        let events = record(example).unwrap_or_else(|| panic!("no seed shows {}", example.name));
+        let mut events = record(example).unwrap_or_else(|| panic!("no seed shows {}", example.name));
+        // The keys of simulated clients tell a reader nothing.
+        events.iter_mut().for_each(|event| event.reduce_to(Detail::Protocol));
         let file = format!("recordings/{}.html", example.name);
         if std::env::var_os("UPDATE_GOLDENFILES").is_some() {
             std::fs::write(docs.join(&file), raft_view::recording_page(example.title, &events)).unwrap();
