@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { columnsOf } from '../../crates/raft-view/page/model/columns.js';
-import { lastIndex } from '../../crates/raft-view/page/model/log.js';
+import { firstConflict, lastIndex } from '../../crates/raft-view/page/model/log.js';
 import { lookOf } from '../../crates/raft-view/page/model/world.js';
 import { ELECTION, fault, historyOf, run, state } from './support/events.js';
 
@@ -98,4 +98,11 @@ test('unknown events, messages and causes are tolerated', () => {
     reason: '',
   };
   assert.equal(historyOf({ t: 1, node: 1, type: 'weather' }, message, role).moments.length, 1);
+});
+
+test('of the copies of a retried write, only those within the other log conflict with it', () => {
+  const base = { index: 0, term: 0 };
+  const stale = { base, commit: 1, log: [run(1, 1), run(2, 1), run(3, 1), run(4, 1)] };
+  assert.deepEqual(firstConflict(stale, { base, log: [run(1, 1), run(2, 2)] }), { index: 2, term: 1 });
+  assert.equal(firstConflict(stale, { base, log: [run(1, 1), run(2, 1)] }), undefined);
 });

@@ -23,6 +23,20 @@ export function lastIndex({ base, log }) {
 export const runAt = ({ log }, index) => log.findLast((run) => run.index <= index && index <= endOf(run));
 
 /**
+ * Returns the first entry at whose index the leader has another. Each retry of a write is appended again, so later
+ * entries may lie beyond the end of the leader's log.
+ * @param {Log & {commit: number}} server
+ * @param {Log} leader
+ */
+export function firstConflict(server, leader) {
+  for (let index = server.commit + 1; index <= lastIndex(server); index++) {
+    const [own, other] = [runAt(server, index), runAt(leader, index)];
+    if (own && other && own.term !== other.term) return { index, term: own.term };
+  }
+  return undefined;
+}
+
+/**
  * Returns the log with `entries` in place of all from their first index on.
  * @type {(log: Run[], entries: Run[]) => Run[]}
  */

@@ -3,7 +3,7 @@
 /** @import {Server} from '#model/world' */
 /** @import {Stage} from '#stories/stage' */
 import { linksBetween } from '#live/control';
-import { lastIndex, runAt } from '#model/log';
+import { firstConflict, lastIndex, runAt } from '#model/log';
 import { majorityOf } from '#model/world';
 import { html, listed } from '#text/markup';
 import { quoted, tile } from '#text/words';
@@ -97,9 +97,8 @@ export async function repair(stage) {
         ({ id }) => id !== leader.id && cluster.world.server(leader.id).role !== 'leader',
       );
       const old = cluster.world.server(leader.id);
-      const run = old.log.findLast(({ command }) => command?.key === KEY) ?? old.log.at(-1);
-      const isStray = failure && run && run.index > old.commit && runAt(next, run.index)?.term !== run.term;
-      return isStray ? { old, stray: { index: run.index, term: run.term }, from } : undefined;
+      const stray = firstConflict(old, next);
+      return failure && stray && { old, stray, from };
     },
   );
   const leader = await stage.leader();
