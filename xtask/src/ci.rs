@@ -1,5 +1,6 @@
 //! The CI gate (`.ci/run`): runs its steps until one fails, and exits with the status of that one.
 
+use std::io::ErrorKind;
 use std::process::{Command, ExitCode};
 use std::time::Instant;
 
@@ -21,6 +22,8 @@ enum Runs {
     Cargo(&'static [&'static str]),
     /// A program that an earlier step has built in the profile `sim`.
     Simulation(&'static str, &'static [&'static str]),
+    /// In the folder of the live view's tests. Skipped without npm, which nothing else needs.
+    Npm(&'static [&'static str]),
 }
 
 impl Step {
@@ -30,6 +33,10 @@ impl Step {
 
     const fn simulation(program: &'static str, arguments: &'static [&'static str]) -> Self {
         Self { name: program, runs: Runs::Simulation(program, arguments), environment: &[] }
+    }
+
+    const fn npm(name: &'static str, arguments: &'static [&'static str]) -> Self {
+        Self { name, runs: Runs::Npm(arguments), environment: &[] }
     }
 
     fn command(&self) -> Result<Command> {
@@ -44,6 +51,11 @@ impl Step {
                 command.current_dir(workspace_root()).args(arguments);
                 command
             }
+            Runs::Npm(arguments) => {
+                let mut command = Command::new("npm");
+                command.current_dir(workspace_root().join("tests/view")).args(arguments);
+                command
+            }
         };
         command.envs(self.environment.iter().copied());
         Ok(command)
@@ -53,6 +65,8 @@ impl Step {
 /// Cheap steps come first.
 const STEPS: &[Step] = &[
     Step::cargo("format", &["fmt", "--all", "--check"]),
+    Step::npm("tools for the page", &["ci", "--no-audit", "--no-fund"]),
+    Step::npm("lints and types of the page", &["run", "check"]),
     Step::cargo("lints", &["clippy", "--workspace", "--all-targets", "--", "-D", "warnings"]),
     // In the workspace, raft-node enables the feature `peer` of raft-net for all crates. The library must also compile without it.
     Step::cargo("lints of raft-net without peer", &["clippy", "-p", "raft-net", "--lib", "--", "-D", "warnings"]),
@@ -66,6 +80,8 @@ const STEPS: &[Step] = &[
         environment: &[("RUSTDOCFLAGS", "-D warnings")],
     },
     Step::cargo("tests", &["test", "--workspace"]),
+    // With the programs that the tests have built.
+    Step::npm("tests of the page", &["test"]),
     // In one build, so that common dependencies are compiled once.
     Step::cargo("simulations", &["build", "--profile", "sim", "-p", "raftd-sim", "-p", "raftd-model", "--bins"]),
     // A share of `cargo xtask sim`.
@@ -85,7 +101,13 @@ pub(crate) fn run() -> Result<ExitCode> {
         let words: Vec<_> = command.get_args().map(|word| word.to_string_lossy()).collect();
         eprintln!("\n==> {}: {} {}", step.name, command.get_program().display(), words.join(" "));
         let begin = Instant::now();
-        let status = command.status().with_context(|| format!("cannot start step {}", step.name))?;
+        let status = match command.status() {
+            Err(error) if error.kind() == ErrorKind::NotFound && matches!(step.runs, Runs::Npm(_)) => {
+                eprintln!("SKIPPED: npm is not installed");
+                continue;
+            }
+            status => status.with_context(|| format!("cannot start step {}", step.name))?,
+        };
         times.push((step.name, begin.elapsed()));
         if !status.success() {
             eprintln!("\nFAILED at {}: {status}", step.name);
