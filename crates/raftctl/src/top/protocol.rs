@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use raft_view::{Event, Kind, State};
 
-use super::units::{count, uptime};
+use super::units::uptime;
 use crate::feed::Polled;
 use crate::text::harmless;
 
@@ -57,7 +57,8 @@ impl Protocol {
         }
     }
 
-    /// The titles, and one line for each of `nodes` that sends events. Equal indexes are in one column.
+    /// The titles, and one line for each of `nodes` that sends events. Equal indexes are in one column, unless the logs
+    /// end too far apart: under load the nodes are sampled at different moments.
     pub(super) fn logs(&self, nodes: &[u64], max_width: usize) -> Vec<Vec<Piece>> {
         let states: Vec<_> = nodes.iter().filter_map(|id| Some((id, self.states.get(id)?))).collect();
         let Some(end) = states.iter().map(|(_, state)| state.last_index()).max() else { return Vec::new() };
@@ -68,18 +69,19 @@ impl Protocol {
         let titles = head(["ID", "TERM", "VOTE", "COMMIT", "LAST"].map(str::to_owned));
         let cell_width = 2 + states.iter().map(|(_, state)| state.term.to_string().len()).max().unwrap_or_default();
         let fitting = (max_width.saturating_sub(titles.len()) / cell_width).clamp(1, MAX_ENTRIES) as u64;
-        let first = end.saturating_sub(fitting) + 1;
+        let first_before = |last: u64| last.saturating_sub(fitting) + 1;
+        let common =
+            Some(first_before(end)).filter(|first| states.iter().all(|(_, state)| state.last_index() >= *first));
         let row = |(id, state): (&u64, &State)| {
             let vote = state.vote.map_or_else(|| "-".to_owned(), |vote| vote.to_string());
             let [id, term, commit, last] = [*id, state.term, state.commit, state.last_index()].map(|n| n.to_string());
             let mut pieces = vec![(head([id, term, vote, commit, last]), None)];
-            if state.last_index() < first && first > 1 {
-                pieces.push((format!(" {} behind", count((end - state.last_index()) as f64)), None));
-            }
+            let first = common.unwrap_or_else(|| first_before(state.last_index()));
             pieces.extend((first..=state.last_index()).map(|index| cell(state, index, cell_width)));
             pieces
         };
-        let titles = vec![(format!("{titles}TERMS FROM INDEX {first}, (UNCOMMITTED)"), None)];
+        let range = common.map_or_else(|| "UP TO LAST".to_owned(), |first| format!("FROM INDEX {first}"));
+        let titles = vec![(format!("{titles}TERMS {range}, (UNCOMMITTED)"), None)];
         std::iter::once(titles).chain(states.into_iter().map(row)).collect()
     }
 

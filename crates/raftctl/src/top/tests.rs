@@ -165,5 +165,6 @@ fn logs_are_aligned_and_role_changes_have_their_reasons_in_order() {
 
     let far = r#""t":9000000,"type":"append","entries":[{"index":8,"count":1999,"term":7}]"#;
     figures.protocol.follow(polled(1, &[far]), now);
-    assert!(report::text(&figures).contains("6   2.0k behind\n"), "{}", report::text(&figures));
+    let apart = report::text(&figures);
+    assert!(apart.contains("TERMS UP TO LAST") && apart.contains(expected[2]), "{apart}");
 }
