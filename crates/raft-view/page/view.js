@@ -141,7 +141,9 @@ export class View {
     const replay = html`<button type="button" class="link" data-election>Replay</button>`;
     const election =
       candidacy && html`elected at ${clock(recording, candidacy.t, 0)}, after “${candidacy.reason}” ${replay}`;
-    const sources = [section && cited(section), logged, election].filter(Boolean);
+    // Otherwise a leader could seem to commit what no follower has.
+    const sampled = world.shown().some(({ gap }) => gap === 'load') && 'the logs are samples from different moments';
+    const sources = [section && cited(section), logged, election, sampled].filter(Boolean);
     // A screen reader could not keep up with a replay.
     element('now').ariaLive = player.mode === 'paused' ? 'polite' : 'off';
     show('sentence', text);
