@@ -35,10 +35,13 @@ const PASSWORD: &str = "password of the bench";
 #[derive(Parser)]
 struct Plan {
     /// The parts to run
-    #[arg(default_values = ["tls", "scrapes", "users", "viewer", "flood"])]
+    #[arg(default_values = ["control", "tls", "scrapes", "users", "viewer", "flood"])]
     parts: Vec<Part>,
-    /// Rounds of each side
-    #[arg(long, default_value_t = 41, value_parser = clap::value_parser!(u32).range(1..))]
+    /// How often both clusters are started anew
+    #[arg(long, default_value_t = 4, value_parser = clap::value_parser!(u32).range(1..))]
+    pairs: u32,
+    /// Rounds of each cluster
+    #[arg(long, default_value_t = 25, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
     /// Length of a round, in ms; a second at least for scrapes and the viewer
     #[arg(long, default_value_t = 300)]
@@ -53,6 +56,8 @@ struct Plan {
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Part {
+    /// Two equal clusters: how far the ratios of the other parts can be trusted.
+    Control,
     Tls,
     Scrapes,
     Users,
@@ -81,11 +86,14 @@ struct Round {
 fn main() -> Result<()> {
     let plan = Plan::parse();
     for &part in plan.parts.iter().filter(|_| plan.bench) {
-        let setups = [prepare(part, false)?, prepare(part, true)?];
         let mut sides = [Vec::new(), Vec::new()];
-        for _ in 0..plan.rounds {
-            for (rounds, setup) in sides.iter_mut().zip(&setups) {
-                rounds.push(measure(&plan, part, setup)?);
+        for pair in 0..plan.pairs {
+            // Each side is as often the first to start, and the first in a round, as the other.
+            let order = if pair % 2 == 0 { [false, true] } else { [true, false] };
+            let setups = [prepare(part, order[0])?, prepare(part, order[1])?];
+            for setup in setups.iter().cycle().take(2 * plan.rounds as usize) {
+                let [off, on] = &mut sides;
+                if setup.is_on { on } else { off }.push(measure(&plan, part, setup)?);
             }
         }
         report(part, &sides);
@@ -95,6 +103,7 @@ fn main() -> Result<()> {
 
 fn report(part: Part, sides: &[Vec<Round>; 2]) {
     let (title, goal) = match part {
+        Part::Control => ("two equal clusters", 1.0),
         Part::Tls => ("plaintext, and TLS for clients and peers", 0.85),
         Part::Scrapes => ("no scrapes, and all nodes scraped each second", 0.99),
         Part::Users => ("no users, and a user with a role for one prefix", 0.97),

@@ -177,7 +177,17 @@ impl Recorder {
         }
     }
 
+    #[inline]
     pub(crate) fn record(&mut self, subject: Subject<'_>, observation: Observation<'_>) {
+        // Under load most time is in gaps, and these two come with every request.
+        if self.reported.is_some()
+            || !matches!(observation, Observation::Requested { .. } | Observation::Answered { .. })
+        {
+            self.observe(subject, observation);
+        }
+    }
+
+    fn observe(&mut self, subject: Subject<'_>, observation: Observation<'_>) {
         let Subject { now, raft: Some(raft), applied } = subject else { return };
         if observation.is_essential(raft) {
             self.resume(subject);
