@@ -93,33 +93,45 @@ pub fn recording_page(title: &str, events: &[Event]) -> String {
 
 /// Fills the template in one pass, so that a value is never searched for placeholders.
 fn document(title: &str, nonce: &str, events: &str) -> String {
-    let (title, nonce, imports) = (escape_html(title), escape_html(nonce), import_map());
-    let values = [("title", &*title), ("nonce", &nonce), ("style", STYLE), ("imports", &imports), ("events", events)];
-    let mut document = String::new();
+    let (title, nonce) = (escape_html(title), escape_html(nonce));
+    let sources: usize = MODULES.iter().map(|(_, source)| source.len()).sum();
+    // A server makes one for each request, so it is allocated once. Escapes add less than a quarter to the sources.
+    let mut document = String::with_capacity(TEMPLATE.len() + STYLE.len() + sources * 5 / 4 + events.len());
     for part in TEMPLATE.split("{{") {
-        let placeholder =
-            values.iter().find_map(|(name, value)| Some([*value, part.strip_prefix(name)?.strip_prefix("}}")?]));
-        document.extend(placeholder.unwrap_or([part, ""]));
+        let (name, rest) = part.split_once("}}").unwrap_or(("", part));
+        match name {
+            "title" => document.push_str(&title),
+            "nonce" => document.push_str(&nonce),
+            "style" => document.push_str(STYLE),
+            "imports" => write_import_map(&mut document),
+            "events" => document.push_str(events),
+            _ => assert!(name.is_empty(), "the template has the unknown placeholder {name}"),
+        }
+        document.push_str(rest);
     }
     document
 }
 
-fn import_map() -> String {
-    let imports = MODULES.iter().map(|(name, source)| format!("\"#{name}\":\"{}\"", data_url(source)));
-    format!("{{\"imports\":{{\n{}\n}}}}", imports.collect::<Vec<_>>().join(",\n"))
+fn write_import_map(out: &mut String) {
+    out.push_str("{\"imports\":{");
+    for (place, (name, source)) in MODULES.iter().enumerate() {
+        out.extend([if place == 0 { "\n\"#" } else { ",\n\"#" }, name, "\":\""]);
+        write_data_url(source, out);
+        out.push('"');
+    }
+    out.push_str("\n}}");
 }
 
 /// Encodes what has a meaning in a URL, in a JSON string or in a script element.
-fn data_url(source: &str) -> String {
-    let mut url = "data:text/javascript;charset=utf-8,".to_owned();
+fn write_data_url(source: &str, out: &mut String) {
+    out.push_str("data:text/javascript;charset=utf-8,");
     for byte in source.bytes() {
         if (b' '..=b'~').contains(&byte) && !b"%#?\"\\<".contains(&byte) {
-            url.push(char::from(byte));
+            out.push(char::from(byte));
         } else {
-            write!(url, "%{byte:02X}").expect("only memory is written to");
+            write!(out, "%{byte:02X}").expect("only memory is written to");
         }
     }
-    url
 }
 
 fn escape_html(text: &str) -> String {
@@ -162,10 +174,13 @@ mod tests {
 
     #[test]
     fn the_import_map_is_json_that_cannot_end_its_element() {
-        let map: serde_json::Value = serde_json::from_str(&import_map()).unwrap();
+        let (mut text, mut url) = (String::new(), String::new());
+        write_import_map(&mut text);
+        let map: serde_json::Value = serde_json::from_str(&text).unwrap();
         assert_eq!(map["imports"].as_object().unwrap().len(), MODULES.len());
-        assert!(!import_map().contains('<'));
-        assert_eq!(data_url("a <\"#%\\?\n§"), "data:text/javascript;charset=utf-8,a %3C%22%23%25%5C%3F%0A%C2%A7");
+        assert!(!text.contains('<'));
+        write_data_url("a <\"#%\\?\n§", &mut url);
+        assert_eq!(url, "data:text/javascript;charset=utf-8,a %3C%22%23%25%5C%3F%0A%C2%A7");
     }
 
     #[test]

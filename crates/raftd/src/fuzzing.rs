@@ -21,15 +21,19 @@ static ROUTES: LazyLock<Arc<Routes>> = LazyLock::new(|| {
     Arc::new(Routes::without_node(monitor.expect("a test can start a thread")))
 });
 
-/// Returns what a recovering server responds to a connection from a trusted proxy that sends `bytes`.
+/// Returns the first 4 KiB that a recovering server responds to a connection from a trusted proxy that sends `bytes`.
 ///
 /// # Errors
 /// If the connection is rejected before it is served.
 pub fn respond_to(bytes: &[u8]) -> io::Result<Vec<u8>> {
-    let ((mut responses, output), mut response) = (tokio::io::duplex(1 << 16), Vec::new());
+    let ((mut responses, output), mut response) = (tokio::io::duplex(1 << 14), Vec::new());
     let stream = Stream::new(tokio::io::join(Cursor::new(bytes.to_vec()), output), Socket::default());
     let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build()?;
-    runtime.block_on(async { tokio::try_join!(serve(stream), responses.read_to_end(&mut response)) })?;
+    let receive = async {
+        (&mut responses).take(4 << 10).read_to_end(&mut response).await?;
+        tokio::io::copy(&mut responses, &mut tokio::io::sink()).await
+    };
+    runtime.block_on(async { tokio::try_join!(serve(stream), receive) })?;
     Ok(response)
 }
 

@@ -79,6 +79,8 @@ pub(crate) async fn serve(routes: Arc<Routes>, connection: HttpConnection) {
             .header_read_timeout(None)
             // `printf 'GET ..' | nc` closes its half before the response.
             .half_close(true)
+            // Else a body is copied into the buffer.
+            .writev(true)
             .serve_connection(stream, service);
         run_until(end, connection, http1::Connection::graceful_shutdown).await
     };
