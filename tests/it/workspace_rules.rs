@@ -20,6 +20,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("raft-node", &["raft-core", "raft-storage", "raft-net", "raft-view"]),
     ("raft-tls", &["raft-net"]),
     ("kv-client", &["kv-store", "raft-net", "raft-tls", "raft-view"]),
+    ("etcd-api", &[]),
     (
         "raftd",
         &["raft-node", "kv-store", "kv-client", "raft-net", "raft-tls", "raft-view", "raft-storage", "raft-core"],

@@ -195,7 +195,7 @@ impl Attempts {
             RequestErrorKind::TooLarge => failed(ErrorKind::TooLarge, error, self.in_doubt),
             RequestErrorKind::Invalid => failed(ErrorKind::Invalid, error, self.in_doubt),
             RequestErrorKind::Denied | RequestErrorKind::Unauthenticated => {
-                Next::Failed(Error::denied(error.message).in_doubt(self.in_doubt))
+                Next::Failed(Error::denied_by(error).in_doubt(self.in_doubt))
             }
             RequestErrorKind::Conflict => failed(ErrorKind::Conflict, error, self.in_doubt),
             RequestErrorKind::Compacted { oldest } => Next::Failed(Error::compacted(error.message, oldest)),
@@ -209,39 +209,47 @@ impl Attempts {
 
     /// The store refused the envelope: the same on every replica.
     fn refused(&mut self, refusal: &Refusal) -> Next {
-        let failed = |kind, doubt| Next::Failed(Error::new(kind, refusal.to_string()).in_doubt(doubt));
+        let failed = |doubt| Next::Failed(Error::refused(refusal).in_doubt(doubt));
         match refusal {
-            Refusal::SessionExpired if self.was_in_doubt => failed(ErrorKind::SessionExpired, true),
-            Refusal::SessionExpired => self.renew(Renewal::Session, ErrorKind::SessionExpired, refusal),
-            Refusal::DeadlinePassed => self.renew(Renewal::Clock, ErrorKind::Timeout, refusal),
+            Refusal::SessionExpired if self.was_in_doubt => failed(true),
+            Refusal::SessionExpired => self.renew(Renewal::Session, refusal),
+            Refusal::DeadlinePassed => self.renew(Renewal::Clock, refusal),
             // The store says so only of what the client has called received: a bug of one of them, and then nothing is certain.
-            Refusal::AlreadyAnswered { .. } => failed(ErrorKind::Server, true),
+            Refusal::AlreadyAnswered { .. } => failed(true),
             // The replies that take the room may be in flight to other tasks of this client.
             Refusal::Overloaded { what: Limit::KeptReplies } if !self.was_in_doubt => {
-                self.renew(Renewal::Envelope, ErrorKind::Overloaded, refusal)
+                self.renew(Renewal::Envelope, refusal)
             }
             // An earlier attempt may still be in flight, and find room.
-            Refusal::Overloaded { .. } => failed(ErrorKind::Overloaded, self.was_in_doubt),
-            Refusal::WrongType(_) => failed(ErrorKind::WrongType, false),
-            Refusal::TooLarge { .. } | Refusal::TooManyOperations { .. } | Refusal::AnswerTooLarge => {
-                failed(ErrorKind::TooLarge, false)
-            }
-            Refusal::EmptyKey | Refusal::TtlOutOfRange | Refusal::AuthChange(_) => failed(ErrorKind::Invalid, false),
-            Refusal::NoSuchLease { .. } => failed(ErrorKind::NoSuchLease, false),
-            Refusal::NoSpace { .. } => failed(ErrorKind::NoSpace, false),
-            Refusal::Unreadable => failed(ErrorKind::Server, false),
+            Refusal::Overloaded { .. } => failed(self.was_in_doubt),
+            Refusal::WrongType(_)
+            | Refusal::TooLarge { .. }
+            | Refusal::TooManyOperations { .. }
+            | Refusal::AnswerTooLarge
+            | Refusal::EmptyKey
+            | Refusal::TtlOutOfRange
+            | Refusal::AuthChange(_)
+            | Refusal::NoSuchLease { .. }
+            | Refusal::NoSpace { .. }
+            | Refusal::NoSuchKey
+            | Refusal::LeaseExists { .. }
+            | Refusal::TooManyParts
+            | Refusal::TooManyKeys
+            | Refusal::Compacted { .. }
+            | Refusal::FutureRevision { .. }
+            | Refusal::Unreadable => failed(false),
             // Servers send a denial as an error.
-            Refusal::Denied(_) | _ => failed(ErrorKind::Server, self.was_in_doubt),
+            Refusal::Denied(_) | _ => failed(self.was_in_doubt),
         }
     }
 
     /// Nothing was applied, and a new envelope may do better.
-    fn renew(&mut self, renewal: Renewal, kind: ErrorKind, refusal: &Refusal) -> Next {
+    fn renew(&mut self, renewal: Renewal, refusal: &Refusal) -> Next {
         self.in_doubt = false;
         // The responses that fill the session are in flight: it is only a matter of time.
         self.renewals += u32::from(renewal != Renewal::Envelope);
         if self.renewals > MAX_RENEWALS {
-            return Next::Failed(Error::new(kind, refusal.to_string()));
+            return Next::Failed(Error::refused(refusal));
         }
         self.last_error = Some(match renewal {
             Renewal::Envelope => AttemptError::Full(refusal.to_string()),

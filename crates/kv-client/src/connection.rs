@@ -11,9 +11,9 @@ use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use kv_store::api::{RequestBody, RequestError, Response};
-use raft_net::{Announcement, Dialer, Encryption, FrameCodec, Hello, Socket, Stream, Welcome};
+use raft_net::{Announcement, Dialer, Encryption, Frame, FrameCodec, Hello, Socket, Stream, Welcome};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
-use tokio::sync::{Mutex, Semaphore, oneshot};
+use tokio::sync::{Mutex, Semaphore, mpsc, oneshot};
 use tokio::time::{Instant, timeout, timeout_at};
 use tokio_util::codec::Decoder;
 
@@ -23,16 +23,18 @@ use crate::feed::{FeedReceiver, WatchMessage, feed};
 use crate::in_flight::{InFlight, MAX_UNSENT_BYTES, Waiter, request_frame};
 
 /// How long a server may be silent towards watches, to which it sends something at least every 10 s. Then it counts as gone.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
+pub(crate) const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A request of more bytes than this may be in flight for longer than a response takes.
 const LARGE_BYTES: usize = 16 << 10;
 
 /// What a connection is for. Requests do not share one with watches: their responses would wait behind the events.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub(crate) enum Purpose {
     Requests,
     Watches,
+    /// One reader gets all frames that nobody else waits for, in order. The connection waits for it.
+    Stream(mpsc::Sender<Frame>),
 }
 
 /// An open connection. All requests to one server share one.
@@ -153,6 +155,11 @@ impl Connection {
         Some(Subscription { id, messages, connection: Arc::clone(self) })
     }
 
+    /// Sends a request whose response goes to the reader of [`Purpose::Stream`]. Returns its ID.
+    pub(crate) fn post(&self, body: RequestBody, payload: Bytes, timeout: Duration) -> u64 {
+        self.in_flight.post(body, payload, timeout)
+    }
+
     /// Accepts no more watches; existing ones continue.
     pub(crate) fn retire(&self) {
         self.in_flight.retire();
@@ -242,15 +249,16 @@ async fn read_frames(mut socket: ReadHalf<Stream>, mut buffer: BytesMut, purpose
     let mut codec = FrameCodec::new(MAX_FRAME_BYTES);
     let reason = loop {
         match codec.decode(&mut buffer) {
-            Ok(Some(frame)) => match in_flight.deliver(&frame) {
-                Ok(()) => continue,
-                Err(reason) => break reason,
+            Ok(Some(frame)) => match (in_flight.deliver(&frame), &purpose) {
+                (Ok(false), Purpose::Stream(frames)) if frames.send(frame).await.is_err() => return,
+                (Ok(_), _) => continue,
+                (Err(reason), _) => break reason,
             },
             Ok(None) => {}
             Err(error) => break format!("the server sent an invalid frame: {error}"),
         }
         let read = match purpose {
-            Purpose::Requests => socket.read_buf(&mut buffer).await,
+            Purpose::Requests | Purpose::Stream(_) => socket.read_buf(&mut buffer).await,
             Purpose::Watches => {
                 // Watches take what they have before there is more, so that only slow ones are ended.
                 tokio::task::yield_now().await;

@@ -25,7 +25,7 @@ pub struct Credentials {
 
 #[derive(Clone, Debug)]
 struct Secrets {
-    password: Password,
+    password: Option<Password>,
     token: Option<Token>,
 }
 
@@ -33,13 +33,23 @@ impl Credentials {
     /// The credentials of `user`. They are sent only over TLS or within this machine, and are not verified while
     /// users are not enabled.
     pub fn new(user: impl Into<String>, password: Password) -> Self {
-        Self { user: user.into(), secrets: Arc::new(Mutex::new(Secrets { password, token: None })) }
+        Self { user: user.into(), secrets: Arc::new(Mutex::new(Secrets { password: Some(password), token: None })) }
+    }
+
+    /// The credentials of `user` by a token that [`Self::token`] has returned. They end with it.
+    pub fn from_token(user: impl Into<String>, token: Token) -> Self {
+        Self { user: user.into(), secrets: Arc::new(Mutex::new(Secrets { password: None, token: Some(token) })) }
+    }
+
+    /// The token that a server has issued at the last login.
+    pub fn token(&self) -> Option<Token> {
+        self.secrets().token.clone()
     }
 
     /// Follows a change of the password, if it is this user's.
     pub(crate) fn note_password(&self, user: &str, password: Password) {
         if self.user == user {
-            *self.secrets() = Secrets { password, token: None };
+            *self.secrets() = Secrets { password: Some(password), token: None };
         }
     }
 
@@ -104,10 +114,13 @@ impl Credentials {
         let Secrets { password, token } = self.secrets().clone();
         if let Some(token) = token {
             match self.send(connection, AuthRequest::Token { user: self.user.clone(), token }, until).await {
-                Err(error) if error.kind == RequestErrorKind::Unauthenticated => self.secrets().token = None,
+                Err(error) if error.kind == RequestErrorKind::Unauthenticated && password.is_some() => {
+                    self.secrets().token = None;
+                }
                 verdict => return verdict,
             }
         }
+        let password = password.expect("credentials have a password or a token, which stays without one");
         self.send(connection, AuthRequest::Password { user: self.user.clone(), password }, until).await
     }
 

@@ -31,16 +31,21 @@ impl Cursor {
 
     /// Moves behind an event. `false`: it was delivered before.
     pub fn advance(&mut self, event: &WatchEvent) -> bool {
-        if event.revision == self.revision && self.repeated > 0 {
+        self.pass(event.revision, event.last)
+    }
+
+    /// The same for an event of `revision`.
+    pub fn pass(&mut self, revision: Revision, is_last: bool) -> bool {
+        if revision == self.revision && self.repeated > 0 {
             self.repeated -= 1;
             return false;
         }
-        if event.last {
-            *self = Self::new(event.revision.next());
-        } else if event.revision == self.revision {
+        if is_last {
+            *self = Self::new(revision.next());
+        } else if revision == self.revision {
             self.delivered += 1;
         } else {
-            *self = Self { delivered: 1, ..Self::new(event.revision) };
+            *self = Self { delivered: 1, ..Self::new(revision) };
         }
         true
     }

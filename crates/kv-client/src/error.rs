@@ -1,6 +1,7 @@
 //! Errors, and what the caller may conclude from them.
 
-use kv_store::Revision;
+use kv_store::api::{RequestError, RequestErrorKind};
+use kv_store::{Refusal, Revision};
 
 /// The class of an [`Error`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,16 +45,29 @@ pub struct Error {
     message: String,
     maybe_applied: bool,
     oldest: Option<Revision>,
-    is_denied: bool,
+    cause: Option<Cause>,
+}
+
+/// What [`ErrorKind`], whose variants are fixed, does not tell.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Cause {
+    Denied,
+    Unauthenticated,
+    Refused(Box<Refusal>),
 }
 
 impl Error {
     pub(crate) fn new(kind: ErrorKind, message: impl Into<String>) -> Self {
-        Self { kind, message: message.into(), maybe_applied: false, oldest: None, is_denied: false }
+        Self { kind, message: message.into(), maybe_applied: false, oldest: None, cause: None }
     }
 
     pub(crate) fn in_doubt(self, maybe_applied: bool) -> Self {
         Self { maybe_applied, ..self }
+    }
+
+    /// The error of a later batch is in doubt if earlier ones were applied.
+    pub(crate) fn in_doubt_if(self, was_partly_applied: bool) -> Self {
+        Self { maybe_applied: self.maybe_applied || was_partly_applied, ..self }
     }
 
     pub(crate) fn compacted(message: impl Into<String>, oldest: Revision) -> Self {
@@ -61,13 +75,59 @@ impl Error {
     }
 
     pub(crate) fn denied(message: impl Into<String>) -> Self {
-        Self { is_denied: true, ..Self::new(ErrorKind::Invalid, message) }
+        Self { cause: Some(Cause::Denied), ..Self::new(ErrorKind::Invalid, message) }
+    }
+
+    /// The error for a server's verdict on a user.
+    pub(crate) fn denied_by(error: RequestError) -> Self {
+        let cause =
+            if error.kind == RequestErrorKind::Unauthenticated { Cause::Unauthenticated } else { Cause::Denied };
+        Self { cause: Some(cause), ..Self::new(ErrorKind::Invalid, error.message) }
+    }
+
+    /// The error for a refusal of the store.
+    pub(crate) fn refused(refusal: &Refusal) -> Self {
+        let kind = match refusal {
+            Refusal::SessionExpired => ErrorKind::SessionExpired,
+            Refusal::DeadlinePassed => ErrorKind::Timeout,
+            Refusal::Overloaded { .. } => ErrorKind::Overloaded,
+            Refusal::WrongType(_) => ErrorKind::WrongType,
+            Refusal::TooLarge { .. }
+            | Refusal::TooManyOperations { .. }
+            | Refusal::AnswerTooLarge
+            | Refusal::TooManyParts
+            | Refusal::TooManyKeys => ErrorKind::TooLarge,
+            Refusal::EmptyKey
+            | Refusal::TtlOutOfRange
+            | Refusal::AuthChange(_)
+            | Refusal::NoSuchKey
+            | Refusal::LeaseExists { .. }
+            | Refusal::FutureRevision { .. } => ErrorKind::Invalid,
+            Refusal::NoSuchLease { .. } => ErrorKind::NoSuchLease,
+            Refusal::NoSpace { .. } => ErrorKind::NoSpace,
+            Refusal::Compacted { .. } => ErrorKind::Compacted,
+            Refusal::AlreadyAnswered { .. } | Refusal::Unreadable | Refusal::Denied(_) | _ => ErrorKind::Server,
+        };
+        let oldest = if let Refusal::Compacted { oldest } = refusal { Some(*oldest) } else { None };
+        Self { oldest, cause: Some(Cause::Refused(Box::new(refusal.clone()))), ..Self::new(kind, refusal.to_string()) }
+    }
+
+    /// The store's reason, if it has refused the request.
+    #[must_use]
+    pub fn refusal(&self) -> Option<&Refusal> {
+        if let Some(Cause::Refused(refusal)) = &self.cause { Some(refusal) } else { None }
+    }
+
+    /// Whether it [is denied](Self::is_denied) because the client has no user, or not any more.
+    #[must_use]
+    pub const fn is_unauthenticated(&self) -> bool {
+        matches!(self.cause, Some(Cause::Unauthenticated))
     }
 
     /// Whether the credentials are missing or wrong, or the user lacks a right. The kind is [`ErrorKind::Invalid`].
     #[must_use]
     pub const fn is_denied(&self) -> bool {
-        self.is_denied
+        matches!(self.cause, Some(Cause::Denied | Cause::Unauthenticated))
     }
 
     /// The oldest revision that can be read or watched from, if the requested one is compacted.

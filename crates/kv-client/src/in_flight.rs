@@ -169,29 +169,28 @@ impl InFlight {
         self.received_bytes.load(Ordering::Relaxed)
     }
 
-    /// Delivers a frame; `Err` says why the server cannot be understood.
-    pub(crate) fn deliver(&self, frame: &Frame) -> Result<(), String> {
+    /// Delivers a frame, and returns whether somebody waited for it. `Err` says why the server cannot be understood.
+    pub(crate) fn deliver(&self, frame: &Frame) -> Result<bool, String> {
         let unreadable = |error| format!("the server's response cannot be read: {error}");
         match frame.kind {
             FrameKind::Response => {
                 let response = Response::decode(&frame.header, &frame.payload).map_err(unreadable)?;
-                self.deliver_response(response, frame.payload.clone());
+                Ok(self.deliver_response(response, frame.payload.clone()))
             }
-            FrameKind::Push => self.deliver_push(frame).map_err(unreadable)?,
+            FrameKind::Push => self.deliver_push(frame).map_err(unreadable),
             FrameKind::Hello
             | FrameKind::Welcome
             | FrameKind::Refused
             | FrameKind::Request
             | FrameKind::Raft
             | FrameKind::Node => {
-                return Err(format!("the server sent a frame of kind {:?} where a response was due", frame.kind));
+                Err(format!("the server sent a frame of kind {:?} where a response was due", frame.kind))
             }
         }
-        Ok(())
     }
 
     /// Drops a response whose caller has left.
-    fn deliver_response(&self, response: Response, payload: Bytes) {
+    fn deliver_response(&self, response: Response, payload: Bytes) -> bool {
         let waiter = self.lock().waiters.remove(&response.id);
         match waiter {
             // The caller may have left just now.
@@ -200,13 +199,17 @@ impl InFlight {
             Some(Waiter::Watch(sender)) => {
                 _ = response.body.map_err(|error| sender.try_send(WatchMessage::Ended(error), 0))
             }
-            None => {}
+            None => return false,
         }
+        true
     }
 
     /// Ends a watch that is too slow. Drops what comes for a watch that has ended.
-    fn deliver_push(&self, frame: &Frame) -> Result<(), postcard::Error> {
+    fn deliver_push(&self, frame: &Frame) -> Result<bool, postcard::Error> {
         let push: Push = postcard::from_bytes(&frame.header)?;
+        if !self.lock().waiters.contains_key(&push.id) {
+            return Ok(false);
+        }
         let message = WatchMessage::read(push.body, &frame.payload)?;
         let is_too_slow = match self.lock().waiters.get(&push.id) {
             Some(Waiter::Watch(sender)) => !sender.try_send(message, frame.size_bytes()),
@@ -216,22 +219,24 @@ impl InFlight {
             tracing::debug!(id = push.id, "a watch is read too slowly; it resumes from the history later");
             self.end_watch(push.id);
         }
-        Ok(())
+        Ok(true)
     }
 
     /// Removes a watch and requests the server to end it, unless it has ended.
     pub(crate) fn end_watch(&self, id: u64) {
-        let request = {
-            let mut state = self.lock();
-            if state.waiters.remove(&id).is_none() {
-                return;
-            }
-            state.take_id()
-        };
-        let frame = request_frame(request, RequestBody::Unwatch { id }, Bytes::new(), UNWATCH_TIMEOUT);
-        if matches!(self.try_send(&frame), Ok(None)) {
+        let has_ended = self.lock().waiters.remove(&id).is_none();
+        if !has_ended {
+            self.post(RequestBody::Unwatch { id }, Bytes::new(), UNWATCH_TIMEOUT);
+        }
+    }
+
+    /// Sends a small request at once, and returns its ID. Nobody waits for its response here.
+    pub(crate) fn post(&self, body: RequestBody, payload: Bytes, timeout: Duration) -> u64 {
+        let id = self.lock().take_id();
+        if matches!(self.try_send(&request_frame(id, body, payload, timeout)), Ok(None)) {
             self.close("the server has stopped reading requests".to_owned());
         }
+        id
     }
 
     // --- the end -------------------------------------------------------------------------------------------------

@@ -23,9 +23,10 @@
 //! # Modules
 //! | module | decides |
 //! |---|---|
-//! | `operations`, `membership`, `survey`, `users`, `recording` | what can be requested |
+//! | `operations`, `ops`, `membership`, `survey`, `users`, `recording` | what can be requested |
 //! | `builders` | short ways to write it |
-//! | `watch` | how changes are followed from node to node |
+//! | `watch`, `keys_watch` | how changes are followed from node to node |
+//! | `watch_stream` | how many watches share one reader |
 //! | `cursor` | where a watch resumes |
 //! | `backup` | how a whole state is read |
 //! | `lock` | locks and elections, a recipe of leases and watches |
@@ -58,9 +59,11 @@ mod error;
 mod feed;
 mod former_names;
 mod in_flight;
+mod keys_watch;
 mod lock;
 mod membership;
 mod operations;
+mod ops;
 mod options;
 mod pool;
 mod random;
@@ -72,6 +75,7 @@ mod state;
 mod survey;
 mod users;
 mod watch;
+mod watch_stream;
 
 pub use backup::{Backup, BackupPiece};
 pub use client::Client;
@@ -80,25 +84,32 @@ pub use credentials::Credentials;
 pub use error::{Error, ErrorKind};
 #[allow(deprecated, reason = "they are for earlier programs")]
 pub use former_names::{Got, Transacted, Written};
+pub use keys_watch::{KeysNotice, KeysWatch};
 pub use kv_store::api::{
     Consistency, LeaderChange, Leadership, MemberChange, Members, NodeStatus, WatchEvent, WatchTarget,
 };
 pub use kv_store::auth::{
     AuthStatus, Change, Directory, Keys, Password, PasswordError, Permission, RoleInfo, UserInfo,
 };
+pub use kv_store::auth::{ChangeError, Token};
+pub use kv_store::ops::Page as OpPage;
+pub use kv_store::ops::{Compare, Condition, Get, KeyChange, KeyValue, LeaseEnd, Op, OpResult, Put, PutLease, Txn};
 pub use kv_store::{
     Comparison, Details, Expiry, Item, LeaseChoice, LeaseId, LeaseInfo, LevelBlocker, LevelStatus, MemberAddresses,
     NodeStatistics, Operation, OperationResult, Relation, Revision, Test, Transaction,
 };
+pub use kv_store::{Refusal, StateHash};
 pub use lock::Lock;
 pub use operations::{
     Detailed, GetResponse, Lease, Leases, Page, ScanRequest, SetOptions, TransactionResponse, WriteResponse,
 };
+pub use ops::{LeaseDetails, OpResponse, Range};
 pub use options::{Options, Tls};
 #[doc(hidden)]
 pub use raft_net::{host_of, socket_path};
 pub use survey::{ClusterStatus, HashReport, NodeReport};
 pub use watch::{Notice, Watch, WatchRequest};
+pub use watch_stream::{KeysWatchRequest, StreamMessage, WatchId, WatchStream};
 
 /// What the simulator of whole clusters drives in place of [`Client`]. Not for other programs: it may change in any release.
 #[doc(hidden)]

@@ -206,10 +206,7 @@ impl Client {
         let mut result = 0;
         loop {
             let batch = self.write(command.clone(), deadline).await;
-            let Outcome { revision, effect } = batch.map_err(|error| {
-                let maybe_applied = error.maybe_applied() || result > 0;
-                error.in_doubt(maybe_applied)
-            })?;
+            let Outcome { revision, effect } = batch.map_err(|error| error.in_doubt_if(result > 0))?;
             let (keys, more) = deleted(effect).map_err(|other| unexpected(&other).in_doubt(true))?;
             result += keys;
             if !more {
@@ -349,7 +346,7 @@ impl Client {
     }
 }
 
-fn leased(effect: Effect) -> Result<Lease, Effect> {
+pub(crate) fn leased(effect: Effect) -> Result<Lease, Effect> {
     match effect {
         Effect::Leased { id, ttl_ms } => Ok(Lease { id, ttl: Duration::from_millis(ttl_ms) }),
         other => Err(other),

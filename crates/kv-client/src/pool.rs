@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
-use raft_net::{Dialer, Encryption, InProcess, Welcome};
+use raft_net::{Dialer, Encryption, Frame, InProcess, Welcome};
 use tokio::runtime::{self, Handle};
+use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
 
 use crate::cluster::{Cluster, Greeting, outside};
@@ -117,6 +118,20 @@ impl Pool {
             connection.subscribe().ok_or_else(|| format!("{address} closed the connection at once"))
         };
         timeout_at(until, opening).await.unwrap_or_else(|_| Err(format!("{address} did not respond within {limit:?}")))
+    }
+
+    /// Opens a connection to `address` within `limit`, for one reader of all its frames. The pool does not keep it.
+    ///
+    /// # Errors
+    /// The reason why there is none.
+    pub(crate) async fn stream(
+        &self,
+        address: &str,
+        frames: mpsc::Sender<Frame>,
+        limit: Duration,
+    ) -> Result<Arc<Connection>, String> {
+        let (connection, welcome) = self.open(&self.server(address)?.dialer, Purpose::Stream(frames), limit).await?;
+        if self.learn(address, &welcome)?.is_outside { Err(outside(address)) } else { Ok(connection) }
     }
 
     async fn open(

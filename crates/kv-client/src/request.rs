@@ -5,6 +5,7 @@ use std::time::Instant;
 use bytes::Bytes;
 use kv_store::api::{Consistency, MemberChange, RequestBody};
 use kv_store::auth::{AuthRequest, Change};
+use kv_store::ops::{self, OpRequest};
 use kv_store::{Command, MAX_ENVELOPE_BYTES, Query, ReadOptions, Revision};
 
 use crate::cluster::later;
@@ -42,6 +43,13 @@ pub enum Request {
     ReadAuth(Box<AuthRequest>),
     /// A change of users or roles.
     ChangeAuth(Box<AuthChange>),
+    /// A read of [`kv_store::ops`].
+    ReadOp(ops::Read, Consistency),
+    /// The state hash of one node.
+    StateHash {
+        /// `None`: at its current revision.
+        revision: Option<Revision>,
+    },
 }
 
 /// Which state a read is about.
@@ -56,8 +64,14 @@ pub enum When {
 /// A command, and its envelope from the first attempt on.
 #[derive(Debug)]
 pub struct Write {
-    command: Command,
+    content: Content,
     sealed: Option<(Ticket, Bytes)>,
+}
+
+#[derive(Debug)]
+enum Content {
+    Command(Command),
+    Op(ops::Write),
 }
 
 /// A change of users or roles, and its sequence from the first attempt on.
@@ -79,14 +93,19 @@ impl Request {
 
     /// A write of `command`.
     pub const fn write(command: Command) -> Self {
-        Self::Write(Write { command, sealed: None })
+        Self::Write(Write { content: Content::Command(command), sealed: None })
+    }
+
+    /// A write of [`kv_store::ops`].
+    pub const fn write_op(write: ops::Write) -> Self {
+        Self::Write(Write { content: Content::Op(write), sealed: None })
     }
 
     /// Whether it changes something, so that it is in doubt until there is a response.
     pub(crate) const fn is_change(&self) -> bool {
         match self {
             Self::Write(_) | Self::TransferLeadership { .. } | Self::ChangeMembers { .. } | Self::ChangeAuth(_) => true,
-            Self::Read { .. } | Self::Members | Self::ReadAuth(_) => false,
+            Self::Read { .. } | Self::ReadOp(..) | Self::StateHash { .. } | Self::Members | Self::ReadAuth(_) => false,
         }
     }
 
@@ -99,7 +118,10 @@ impl Request {
 
     /// Whether it is about one node, and not about the cluster.
     pub(crate) const fn is_local(&self) -> bool {
-        matches!(self, Self::Read { when: When::Now(Consistency::Local | Consistency::LocalFrom { .. }), .. })
+        let (Self::Read { when: When::Now(consistency), .. } | Self::ReadOp(_, consistency)) = self else {
+            return matches!(self, Self::StateHash { .. });
+        };
+        matches!(consistency, Consistency::Local | Consistency::LocalFrom { .. })
     }
 
     /// The message, and its payload. A write is sealed once, at its first attempt: a retry sends the same bytes.
@@ -118,6 +140,10 @@ impl Request {
                 };
                 (body, options.to_payload())
             }
+            Self::ReadOp(read, consistency) => {
+                (RequestBody::Write, OpRequest::Read(read.clone(), client.not_behind(*consistency)).to_payload())
+            }
+            Self::StateHash { revision } => (RequestBody::StateHash { revision: *revision }, Bytes::new()),
             Self::Write(write) => (RequestBody::Write, write.envelope(client, deadline, now)?),
             Self::TransferLeadership { to } => (RequestBody::TransferLeadership { to: *to }, Bytes::new()),
             Self::ReadAuth(request) => (RequestBody::Write, request.to_payload()),
@@ -142,6 +168,8 @@ impl Request {
             | Self::TransferLeadership { .. }
             | Self::Members
             | Self::ChangeMembers { .. }
+            | Self::ReadOp(..)
+            | Self::StateHash { .. }
             | Self::ReadAuth(_) => None,
             Self::ChangeAuth(auth) => auth.ticket.take(),
         }
@@ -154,7 +182,10 @@ impl Write {
             return Ok(envelope.clone());
         }
         let ticket = take_ticket(client, deadline, now)?;
-        let envelope = ticket.header().seal(&client.principal, &self.command);
+        let envelope = match &self.content {
+            Content::Command(command) => ticket.header().seal(&client.principal, command),
+            Content::Op(write) => write.seal(ticket.header(), &client.principal),
+        };
         if envelope.len() > MAX_ENVELOPE_BYTES {
             let message = format!("the request has {} bytes, the limit is {MAX_ENVELOPE_BYTES}", envelope.len());
             return Err(Error::new(ErrorKind::TooLarge, message));

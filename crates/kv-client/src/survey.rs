@@ -8,9 +8,10 @@ use kv_store::{Details, LevelStatus, NodeStatistics, Query, ReadOptions, Revisio
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
-use crate::client::Client;
+use crate::client::{Client, unexpected};
 use crate::error::{Error, ErrorKind};
 use crate::operations::Detailed;
+use crate::request::Request;
 use crate::request::When;
 
 /// The longest wait for a node; half the timeout, if that is shorter.
@@ -94,6 +95,31 @@ impl Client {
         let mut found = self.survey().await?;
         let statistics = found.iter_mut().filter_map(|(id, view)| Some((*id, *view.statistics.take()?))).collect();
         Ok((summary(found), statistics))
+    }
+
+    /// The status of the first endpoint alone, with the members' addresses. Needs no leader and no user, and is not retried.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Unavailable`] if the node does not respond.
+    pub async fn node_status(&self) -> Result<Detailed<NodeStatus>, Error> {
+        let (address, limit) = (self.shared.state.routing().first(), self.shared.state.config.timeout);
+        match self.request_with_details(&address, RequestBody::NodeStatus, limit).await {
+            Ok((ResponseBody::NodeStatus(found), details)) => Ok(Detailed { found, details }),
+            Ok((other, _)) => Err(unexpected(&other)),
+            Err(reason) => Err(Error::new(ErrorKind::Unavailable, reason)),
+        }
+    }
+
+    /// The state hash of the first endpoint alone, at a recent revision or at its current one. Returns it with the
+    /// revision; `None` if that is not reached, or too old.
+    ///
+    /// # Errors
+    /// As [`Client::node_status`]; [`Error::is_denied`] without the role `root`.
+    pub async fn node_state_hash(&self, revision: Option<Revision>) -> Result<(Revision, Option<StateHash>), Error> {
+        match self.call(Request::StateHash { revision }, self.deadline()).await? {
+            (ResponseBody::StateHash { revision, hash }, _) => Ok((revision, hash)),
+            (other, _) => Err(unexpected(&other)),
+        }
     }
 
     /// Every node that responds, by ID.

@@ -20,7 +20,7 @@ use crate::error::{Error, ErrorKind};
 use crate::feed::WatchMessage;
 
 /// The pause before a watch tries the same nodes again, at first and at most.
-const PAUSES: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));
+pub(crate) const PAUSES: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));
 
 /// What [`Client::watch`] follows.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -206,10 +206,10 @@ const fn is_final(error: &RequestError) -> bool {
     )
 }
 
-fn refused(error: RequestError) -> Error {
+pub(crate) fn refused(error: RequestError) -> Error {
     match error.kind {
         RequestErrorKind::Compacted { oldest } => Error::compacted(error.message, oldest),
-        RequestErrorKind::Denied | RequestErrorKind::Unauthenticated => Error::denied(error.message),
+        RequestErrorKind::Denied | RequestErrorKind::Unauthenticated => Error::denied_by(error),
         RequestErrorKind::TooLarge => Error::new(ErrorKind::TooLarge, error.message),
         RequestErrorKind::Invalid => Error::new(ErrorKind::Invalid, error.message),
         RequestErrorKind::NoLeader | RequestErrorKind::LeaderChanged => Error::new(ErrorKind::NoLeader, error.message),

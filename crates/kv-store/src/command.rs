@@ -6,7 +6,9 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use crate::denial::{ChangeError, Denial};
-use crate::limits::{MAX_ANSWER_BYTES, MAX_TRANSACTION_OPERATIONS, MAX_TTL_MS};
+use crate::limits::{
+    MAX_ANSWER_BYTES, MAX_KEYS_LOOKED_AT, MAX_OP_DEPTH, MAX_OP_PARTS, MAX_TRANSACTION_OPERATIONS, MAX_TTL_MS,
+};
 use crate::transaction::{OperationResult, Transaction};
 use crate::types::{LeaseId, Revision};
 
@@ -301,6 +303,33 @@ pub enum Refusal {
     /// A change of users or roles is not possible.
     #[error("{0}")]
     AuthChange(ChangeError),
+    /// An operation keeps the value or the lease of a key that does not exist.
+    #[error("the key does not exist, so it has no value or lease to keep")]
+    NoSuchKey,
+    /// The chosen ID is taken.
+    #[error("lease {id} exists already; choose another ID, or let the store choose")]
+    LeaseExists {
+        /// The ID.
+        id: LeaseId,
+    },
+    /// An operation over [`crate::ops::MAX_OP_PARTS`] or [`crate::ops::MAX_OP_DEPTH`].
+    #[error("a transaction may have {MAX_OP_PARTS} operations and comparisons in all, nested {MAX_OP_DEPTH} deep")]
+    TooManyParts,
+    /// A transaction visits more than [`crate::MAX_KEYS_LOOKED_AT`] keys before its last comparison.
+    #[error("the transaction compares more than {MAX_KEYS_LOOKED_AT} keys; compare fewer at once")]
+    TooManyKeys,
+    /// The requested revision is compacted.
+    #[error("the revision is compacted, the oldest one left is {oldest}")]
+    Compacted {
+        /// The oldest revision that can be read.
+        oldest: Revision,
+    },
+    /// The requested revision is in the future.
+    #[error("the revision does not exist yet, the current one is {current}")]
+    FutureRevision {
+        /// The revision of the latest change.
+        current: Revision,
+    },
 }
 
 /// What has a limit.

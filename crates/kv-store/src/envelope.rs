@@ -25,7 +25,8 @@
 //! | 0 | 1 | format version, 2 |
 //! | 1 | rest | [`ClusterCommand`], in postcard; trailing bytes are an error |
 //!
-//! Version 3 adds the authenticated sender: [`crate::auth::Attributed`].
+//! Version 3 adds the authenticated sender: [`crate::auth::Attributed`]. Version 4 is version 1 with an operation in place of the
+//! command: [`crate::ops::OpEnvelope`].
 
 use bytes::{BufMut, Bytes};
 use postcard::ser_flavors::Size;
@@ -99,13 +100,17 @@ impl SessionHeader {
 
     /// The bytes of the [`Envelope`] with this header, a principal and a command.
     pub fn seal(&self, principal: &Principal, command: &Command) -> Bytes {
+        self.seal_as(ENVELOPE_VERSION, principal, command)
+    }
+
+    pub(crate) fn seal_as(&self, version: u8, principal: &Principal, command: &impl Serialize) -> Bytes {
         let answered = self.sequence.wrapping_sub(self.lowest_unanswered);
         let time_ns = self.deadline.0.wrapping_sub(self.birth.0);
         let rest = (self.sequence, answered, time_ns, principal.as_bytes(), command);
         let rest_bytes = postcard::serialize_with_flavor(&rest, Size::default()).expect("counting cannot fail");
 
         let mut out = Vec::with_capacity(FIXED_BYTES + rest_bytes);
-        out.put_u8(ENVELOPE_VERSION);
+        out.put_u8(version);
         out.put_u64_le(self.client.0);
         out.put_u64_le(self.birth.0);
         postcard::to_extend(&rest, out).expect("only memory is written to").into()
@@ -191,22 +196,12 @@ impl Envelope {
 
     /// The same for the envelope in `part`, which is the end of `bytes`.
     pub(crate) fn decode_part(bytes: &Bytes, part: &[u8]) -> Result<Self, EnvelopeError> {
-        let truncated = EnvelopeError::Truncated { size_bytes: bytes.len() };
-        let mut reader = Reader { rest: part };
-        match reader.array() {
-            Some([ENVELOPE_VERSION]) => {}
-            Some([found]) => return Err(EnvelopeError::UnknownVersion { found }),
-            None => return Err(truncated),
-        }
-        let session = session(&mut reader).ok_or_else(|| truncated.clone())?;
-        let principal_bytes = reader.varint().ok_or_else(|| truncated.clone())?;
-        let principal_bytes = usize::try_from(principal_bytes).unwrap_or(usize::MAX);
-        if principal_bytes > MAX_PRINCIPAL_BYTES {
-            return Err(EnvelopeError::PrincipalTooLong { size_bytes: principal_bytes });
-        }
-        let principal = Principal(bytes.slice_ref(reader.take(principal_bytes).ok_or(truncated)?));
-        let (command, rest) =
-            postcard::take_from_bytes::<BorrowedCommand<'_>>(reader.rest).map_err(EnvelopeError::Command)?;
+        let (session, principal, rest) = match *part {
+            [ENVELOPE_VERSION, ref rest @ ..] => decode_header(bytes, rest)?,
+            [found, ..] => return Err(EnvelopeError::UnknownVersion { found }),
+            [] => return Err(EnvelopeError::Truncated { size_bytes: bytes.len() }),
+        };
+        let (command, rest) = postcard::take_from_bytes::<BorrowedCommand<'_>>(rest).map_err(EnvelopeError::Command)?;
         if !rest.is_empty() {
             return Err(EnvelopeError::TrailingBytes { size_bytes: rest.len() });
         }
@@ -245,6 +240,23 @@ impl ClusterCommand {
     pub fn encode(&self) -> Bytes {
         postcard::to_extend(self, vec![CLUSTER_VERSION]).expect("only memory is written to").into()
     }
+}
+
+/// Reads session and principal from `part`, which is the end of `bytes` after the version. Returns them and the rest.
+#[inline]
+pub(crate) fn decode_header<'a>(
+    bytes: &Bytes,
+    part: &'a [u8],
+) -> Result<(SessionHeader, Principal, &'a [u8]), EnvelopeError> {
+    let truncated = || EnvelopeError::Truncated { size_bytes: bytes.len() };
+    let mut reader = Reader { rest: part };
+    let session = session(&mut reader).ok_or_else(truncated)?;
+    let principal_bytes = usize::try_from(reader.varint().ok_or_else(truncated)?).unwrap_or(usize::MAX);
+    if principal_bytes > MAX_PRINCIPAL_BYTES {
+        return Err(EnvelopeError::PrincipalTooLong { size_bytes: principal_bytes });
+    }
+    let principal = Principal(bytes.slice_ref(reader.take(principal_bytes).ok_or_else(truncated)?));
+    Ok((session, principal, reader.rest))
 }
 
 fn session(reader: &mut Reader<'_>) -> Option<SessionHeader> {

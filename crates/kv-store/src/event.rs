@@ -3,7 +3,8 @@
 use bytes::Bytes;
 
 use crate::history::{Change, KeyHistory};
-use crate::store::{Store, share};
+use crate::ops::{KeyChange, LeaseEnd};
+use crate::store::{Store, key_value, share};
 use crate::types::Revision;
 
 /// A change of one key by one revision, read from the store on demand.
@@ -13,6 +14,7 @@ pub struct Event<'a> {
     revision: Revision,
     history: KeyHistory<'a>,
     is_last: bool,
+    lease_end: Option<LeaseEnd>,
 }
 
 impl<'a> Event<'a> {
@@ -46,14 +48,28 @@ impl<'a> Event<'a> {
     pub fn previous(&self) -> Option<Bytes> {
         self.history.at(self.revision.previous()).map(|present| share(&present.value.bytes))
     }
+
+    /// All about it, as the last change of its revision. What the key was before is included if `previous`.
+    pub fn to_change(&self, previous: bool) -> KeyChange {
+        let at = |revision| self.history.at(revision).map(|present| key_value(self.key, &present, false));
+        let current = at(self.revision);
+        KeyChange {
+            key: current.as_ref().map_or_else(|| Bytes::copy_from_slice(self.key), |current| current.key.clone()),
+            revision: self.revision,
+            current,
+            previous: if previous { at(self.revision.previous()) } else { None },
+            lease_end: self.lease_end,
+            last: true,
+        }
+    }
 }
 
 /// The events of `revision`, in key order.
 pub(crate) fn of(store: &Store, revision: Revision) -> impl ExactSizeIterator<Item = Event<'_>> {
     let changed = store.changed(revision);
-    let count = changed.len();
+    let (count, lease_end) = (changed.len(), store.lease_end_at(revision));
     changed.enumerate().map(move |(place, (key, history))| {
         let is_last = place + 1 == count;
-        Event { key: key.bytes(), revision, history, is_last }
+        Event { key: key.bytes(), revision, history, is_last, lease_end }
     })
 }

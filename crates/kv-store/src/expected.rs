@@ -8,9 +8,10 @@ use bytes::Bytes;
 use crate::auth::{Action, Attributed};
 use crate::command::Command;
 use crate::envelope::Envelope;
-use crate::limits::MAX_KEYS_PER_COMMAND;
+use crate::keys::Keys;
+use crate::limits::{COMPACTED_KEYS_PER_COMMAND, MAX_KEYS_LOOKED_AT, MAX_KEYS_PER_COMMAND};
+use crate::ops::{Get, Op, OpEnvelope, Txn, Write};
 use crate::store::Store;
-use crate::transaction::{Operation, Transaction};
 
 /// The most keys to count for one command: that takes a few microseconds.
 const COUNTED_KEYS: usize = 64;
@@ -27,14 +28,18 @@ struct Counter<'a> {
 
 /// About how many keys the command in `entry` will visit; 1 for what is no command of a client.
 pub(crate) fn expected_keys(store: &Store, entry: &Bytes) -> usize {
+    let mut counter = Counter { store, left: COUNTED_KEYS };
     let envelope = match Attributed::decode(entry) {
-        None => Envelope::decode(entry),
+        None => match OpEnvelope::decode(entry) {
+            Some(envelope) => return envelope.map_or(1, |envelope| counter.write(&envelope.write)),
+            None => Envelope::decode(entry),
+        },
         Some(Ok(Attributed { action: Action::Write(envelope), .. })) => Ok(envelope),
+        Some(Ok(Attributed { action: Action::Op(envelope), .. })) => return counter.write(&envelope.write),
         Some(_) => return AUTH_CHANGE_KEYS,
     };
     let Ok(Envelope { command, .. }) = envelope else { return 1 };
-    let mut counter = Counter { store, left: COUNTED_KEYS };
-    match &command {
+    match command {
         Command::Set { .. }
         | Command::SetLeased { .. }
         | Command::CompareAndSwap { .. }
@@ -43,33 +48,46 @@ pub(crate) fn expected_keys(store: &Store, entry: &Bytes) -> usize {
         | Command::GrantLease { .. }
         | Command::KeepAlive { .. } => 1,
         Command::RevokeLease { id } => {
-            store.leases().get(*id).map_or(1, |lease| lease.keys.len().min(MAX_KEYS_PER_COMMAND))
+            store.leases().get(id).map_or(1, |lease| lease.keys.len().min(MAX_KEYS_PER_COMMAND))
         }
-        Command::DeletePrefix { prefix } => counter.keys(prefix, MAX_KEYS_PER_COMMAND),
-        Command::Transact(transaction) => counter.transaction(transaction),
+        Command::DeletePrefix { prefix } => counter.op(&Op::Delete(Keys::Prefix(prefix))),
+        Command::Transact(transaction) => counter.op(&Op::Txn(transaction.into())),
     }
 }
 
 impl Counter<'_> {
-    fn transaction(&mut self, transaction: &Transaction) -> usize {
-        let Transaction { comparisons, then, otherwise } = transaction;
-        let mut list = |operations: &[Operation]| operations.iter().map(|one| self.operation(one)).sum::<usize>();
-        comparisons.len() + list(then).max(list(otherwise))
-    }
-
-    fn operation(&mut self, operation: &Operation) -> usize {
-        match operation {
-            Operation::Get { .. } | Operation::Set { .. } | Operation::Delete { .. } => 1,
-            Operation::DeletePrefix { prefix } => self.keys(prefix, MAX_KEYS_PER_COMMAND),
-            Operation::Scan { prefix, limit, .. } => self.keys(prefix, usize::try_from(*limit).unwrap_or(usize::MAX)),
+    fn write(&mut self, write: &Write) -> usize {
+        match write {
+            Write::Op(op) => self.op(op),
+            Write::GrantLease { .. } => 1,
+            Write::Compact(_) => COMPACTED_KEYS_PER_COMMAND,
         }
     }
 
-    /// How many keys have `prefix`, at most `limit`.
-    fn keys(&mut self, prefix: &[u8], limit: usize) -> usize {
-        let counted = self.store.range(prefix, prefix).take(self.left.min(limit)).count();
+    fn op(&mut self, op: &Op) -> usize {
+        match op {
+            Op::Put(_) | Op::Increment { .. } => 1,
+            Op::Delete(keys) => self.keys(keys, MAX_KEYS_PER_COMMAND),
+            Op::Get(Get { keys, count: true, .. }) => self.keys(keys, MAX_KEYS_LOOKED_AT),
+            Op::Get(Get { keys, limit, .. }) => {
+                self.keys(keys, usize::try_from(*limit).unwrap_or(usize::MAX).min(MAX_KEYS_PER_COMMAND))
+            }
+            Op::Txn(Txn { compares, then, otherwise }) => {
+                let compared: usize = compares.iter().map(|compare| self.keys(&compare.keys, MAX_KEYS_LOOKED_AT)).sum();
+                let mut list = |ops: &[Op]| ops.iter().map(|op| self.op(op)).sum::<usize>();
+                compared + list(then).max(list(otherwise))
+            }
+        }
+    }
+
+    /// How many of `keys` exist, at most `limit`.
+    fn keys(&mut self, keys: &Keys, limit: usize) -> usize {
+        if matches!(keys, Keys::Key(_)) {
+            return 1;
+        }
+        let counted = self.store.within(keys).take(self.left.min(limit)).count();
         let is_whole = counted < self.left || counted == limit;
         self.left -= counted;
-        if is_whole { counted } else { limit.min(MAX_KEYS_PER_COMMAND).min(self.store.len()) }
+        if is_whole { counted } else { limit.min(self.store.len()) }
     }
 }

@@ -71,15 +71,32 @@ impl Leases {
         let id = loop {
             self.granted += 1;
             let id = LeaseId(scattered(self.granted));
-            // Only an invalid snapshot can have an ID that was not granted yet.
+            // A client may have chosen it.
             if !self.by_id.contains_key(&id) {
                 break id;
             }
         };
+        self.insert(id, ttl_ns, now, is_of_key);
+        id
+    }
+
+    /// Returns an unused ID below 2^63, after the `drawn` ones, and counts it there. The caller [skips](Self::skip) them.
+    pub(crate) fn draw_id(&self, drawn: &mut u64) -> LeaseId {
+        loop {
+            *drawn += 1;
+            let id = LeaseId(scattered(self.granted + *drawn));
+            if i64::try_from(id.0.get()).is_ok() && !self.by_id.contains_key(&id) {
+                return id;
+            }
+        }
+    }
+
+    /// Adds a lease with an unused ID that expires `ttl_ns` from now.
+    pub(crate) fn insert(&mut self, id: LeaseId, ttl_ns: u64, now: Stamp, is_of_key: bool) {
         let ends = now.plus_ns(ttl_ns);
         self.by_end.insert((ends, id));
-        self.by_id.insert(id, Lease { ttl_ns, ends, is_of_key, keys: BTreeSet::new() });
-        id
+        let before = self.by_id.insert(id, Lease { ttl_ns, ends, is_of_key, keys: BTreeSet::new() });
+        assert!(before.is_none(), "lease {id} is granted once");
     }
 
     /// Starts the TTL of a lease again at `now`. `false` if it is unknown.

@@ -48,6 +48,7 @@
 //! | 0 | the first release |
 //! | 1 | the session of a client that writes once expires after a second ([`SessionHeader::only`]); a history may begin with a revision that changed no key ([`KvStore::begin_new_history`]) |
 //! | 2 | users and roles ([`auth`]); entries that name their sender |
+//! | 3 | operations ([`ops`]): ranges, nested transactions, leases in transactions, values of 1.5 MiB |
 //!
 //! # Limits
 //! `limits` has each with its reason and what happens there.
@@ -76,9 +77,11 @@ mod former_names;
 mod hash;
 mod history;
 mod key;
+mod keys;
 mod lease;
 mod limits;
 mod machine;
+pub mod ops;
 mod past;
 mod query;
 mod reader;
@@ -94,6 +97,7 @@ pub use command::{ClusterCommand, Command, Effect, LeaseChoice, Limit, NotAnInte
 pub use details::{Details, Expiry, LevelBlocker, LevelStatus, MemberAddresses, ReadOptions};
 pub use envelope::{ENVELOPE_VERSION, Entry, Envelope, EnvelopeError, MAX_ENVELOPE_BYTES, Principal, SessionHeader};
 pub use event::Event;
+pub use keys::Keys;
 pub use limits::{
     COMPACTED_KEYS_PER_COMMAND, DEFAULT_HISTORY_BYTES, DEFAULT_QUOTA_BYTES, EXPIRED_KEYS_PER_COMMAND,
     EXPIRIES_PER_COMMAND, HISTORY_KEPT_NS, KEPT_HASHES, Limits, MAX_AHEAD_NS, MAX_ANSWER_BYTES, MAX_KEPT_BYTES,
@@ -103,6 +107,7 @@ pub use limits::{
 };
 pub use machine::{FEATURE_LEVEL, KvStore};
 pub use query::{Answer, Found, Item, LeaseInfo, Query, RevisionError};
+pub use session::Reply;
 pub use snapshot::{
     Damage, RestoringStore, SNAPSHOT_VERSION, SnapshotCheck, SnapshotCursor, SnapshotError, SnapshotSummary,
 };

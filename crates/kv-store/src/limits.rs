@@ -8,6 +8,19 @@ pub const MAX_KEY_BYTES: usize = 4 * 1024;
 /// queues without delaying heartbeats.
 pub const MAX_VALUE_BYTES: usize = 1024 * 1024;
 
+/// The largest value of an operation ([`crate::ops::Put`]): 1.5 MiB, as in etcd.
+pub const MAX_PUT_BYTES: usize = 1536 * 1024;
+
+/// The most operations and comparisons in one operation, nested ones included: eight lists of a transaction. More are refused
+/// ([`crate::Refusal::TooManyParts`]).
+pub const MAX_OP_PARTS: usize = 8 * MAX_TRANSACTION_OPERATIONS;
+
+/// How deep transactions may be nested, the outermost included. Deeper ones are refused in the same way.
+pub const MAX_OP_DEPTH: usize = 16;
+
+/// The longest TTL that an operation may ask for, in milliseconds: 285 years, as in etcd.
+pub const MAX_OP_TTL_MS: u64 = 9_000_000_000_000;
+
 /// The longest principal in an envelope. A longer one makes the envelope unreadable.
 pub const MAX_PRINCIPAL_BYTES: usize = 256;
 
@@ -113,6 +126,9 @@ pub const MAX_KEPT_BYTES: usize = 256 << 20;
 /// The longest reply to a command, encoded: twice [`MAX_ANSWER_BYTES`]. A transaction reads up to that in keys and values;
 /// with each of some 10,000 items come up to 36 bytes of sizes and revisions, and with each of 128 lists its next key.
 pub(crate) const MAX_REPLY_BYTES: usize = 2 * MAX_ANSWER_BYTES;
+
+/// The most bytes of the results of an operation, encoded: with its outcome they are a reply.
+pub(crate) const MAX_RESULT_BYTES: usize = MAX_REPLY_BYTES - 64;
 
 /// The limits of a state machine.
 ///

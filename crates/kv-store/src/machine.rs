@@ -9,19 +9,20 @@ use crate::command::{ClusterCommand, Effect, Outcome, Refusal};
 use crate::compaction::{self, Timeline};
 use crate::envelope::{Entry, Envelope, SessionHeader};
 use crate::event::{self, Event};
-use crate::execute::{execute, execute_for_cluster};
+use crate::execute::{self, execute, execute_for_cluster};
 use crate::expected::{AUTH_CHANGE_KEYS, expected_keys};
 use crate::lease::Lease;
 use crate::limits::{
     Limits, MAX_KEYS_LOOKED_AT, MAX_KEYS_PER_COMMAND, NEW_HISTORY_DISTANCE, Policy, SWEPT_KEYS_PER_COMMAND,
 };
+use crate::ops::{OPS_LEVEL, OpEnvelope, Read, Write};
 use crate::query::{Answer, Found, Item, LeaseInfo, Query, RevisionError};
 use crate::session::{Admission, Reply, Sender, Sessions};
 use crate::store::Store;
 use crate::types::{LeaseId, Revision, Stamp, StateHash};
 
 /// The highest [feature level](crate#feature-levels) that this crate knows.
-pub const FEATURE_LEVEL: u32 = 2;
+pub const FEATURE_LEVEL: u32 = 3;
 
 /// The replicated key-value store. Its state is a function of its [`Limits`] and the entries applied, in order, each at its
 /// feature level; two stores that applied the same are equal.
@@ -108,6 +109,14 @@ impl KvStore {
     /// # Panics
     /// If `index` does not increase. It may skip: the protocol has entries of its own.
     pub fn apply(&mut self, index: u64, stamp: Stamp, envelope: &Bytes) -> Result<Outcome, Refusal> {
+        self.apply_with_results(index, stamp, envelope).outcome
+    }
+
+    /// The same, with the results if the entry is an operation.
+    ///
+    /// # Panics
+    /// As [`Self::apply`].
+    pub fn apply_with_results(&mut self, index: u64, stamp: Stamp, envelope: &Bytes) -> Reply {
         assert!(index > self.applied_index, "entry {index} is applied after entry {}", self.applied_index);
         self.applied_index = index;
         // Stamps never decrease (rule 6). Should a leader ever violate this, all replicas continue with the higher one.
@@ -116,7 +125,7 @@ impl KvStore {
         self.store.begin_command();
 
         let before = self.store.revision();
-        let reply = self.apply_entry(envelope);
+        let reply = self.apply_entry(envelope).unwrap_or_else(|refusal| Err(refusal).into());
         if self.store.revision() > before {
             self.timeline.note(self.latest_stamp, self.store.revision());
         }
@@ -124,56 +133,86 @@ impl KvStore {
         reply
     }
 
-    fn apply_entry(&mut self, entry: &Bytes) -> Reply {
+    /// `Err` is a refusal of this attempt, which is not kept.
+    fn apply_entry(&mut self, entry: &Bytes) -> Result<Reply, Refusal> {
         if self.feature_level >= AUTH_LEVEL
             && let Some(attributed) = Attributed::decode(entry)
         {
             let Attributed { identity, action } = attributed.map_err(|_| Refusal::Unreadable)?;
             return match action {
                 Action::Write(envelope) => self.apply_of_client(identity, envelope),
+                Action::Op(envelope) => self.apply_op(identity, envelope),
                 Action::Change(session, change) => self.apply_change(identity, &session, *change),
-                Action::Initialize(_) if self.auth.was_enabled() => Ok(self.unchanged()),
-                Action::Initialize(hash) => self.change_auth(Change::Enable { password: Some(hash) }),
+                Action::Initialize(_) if self.auth.was_enabled() => Ok(Ok(self.unchanged()).into()),
+                Action::Initialize(hash) => Ok(self.change_auth(Change::Enable { password: Some(hash) }).into()),
             };
         }
-        match Entry::decode(entry) {
-            Ok(Entry::Client(envelope)) => self.apply_of_client(Identity::ANONYMOUS, envelope),
-            Ok(Entry::Cluster(command)) => Ok(execute_for_cluster(&mut self.store, &command, self.latest_stamp)),
-            Err(_) => Err(Refusal::Unreadable),
+        if let Some(envelope) = OpEnvelope::decode(entry) {
+            return self.apply_op(Identity::ANONYMOUS, envelope.map_err(|_| Refusal::Unreadable)?);
+        }
+        match Entry::decode(entry).map_err(|_| Refusal::Unreadable)? {
+            Entry::Client(envelope) => self.apply_of_client(Identity::ANONYMOUS, envelope),
+            Entry::Cluster(command) => Ok(Ok(execute_for_cluster(&mut self.store, &command, self.latest_stamp)).into()),
         }
     }
 
     /// Rights are checked after deduplication: the retry of an applied write gets its reply, whatever was revoked since.
     /// A denial is about one attempt, and is not kept.
-    fn apply_of_client(&mut self, identity: Identity, envelope: Envelope) -> Reply {
+    fn apply_of_client(&mut self, identity: Identity, envelope: Envelope) -> Result<Reply, Refusal> {
         let Envelope { session, principal: _, command } = envelope;
-        match self.sessions.admit(&session, self.sender(identity), self.latest_stamp, command.reads())? {
-            Admission::Repeated(reply) => reply,
-            Admission::Fresh => {
-                self.auth.check_command(identity, &command, self.store.leases()).map_err(Refusal::Denied)?;
-                let reply = execute(&mut self.store, &command, self.latest_stamp);
-                // A command that only reads may run again, and its reply may be large.
-                if !command.only_reads() {
-                    self.sessions.keep(&session, &reply);
-                }
-                reply
-            }
+        if let Admission::Repeated(kept) = self.admit(identity, &session, command.reads())? {
+            return Ok(kept);
         }
+        self.auth.check_command(identity, &command, self.store.leases()).map_err(Refusal::Denied)?;
+        let reply = execute(&mut self.store, &command, self.latest_stamp).into();
+        // A command that only reads may run again, and its reply may be large.
+        if !command.only_reads() {
+            self.sessions.keep(&session, &reply);
+        }
+        Ok(reply)
     }
 
-    fn apply_change(&mut self, identity: Identity, session: &SessionHeader, change: Change<PasswordHash>) -> Reply {
-        if let Admission::Repeated(kept) =
-            self.sessions.admit(session, self.sender(identity), self.latest_stamp, false)?
-        {
-            return kept;
+    fn apply_op(&mut self, identity: Identity, envelope: OpEnvelope) -> Result<Reply, Refusal> {
+        if self.feature_level < OPS_LEVEL {
+            return Err(Refusal::Unreadable);
+        }
+        let OpEnvelope { session, principal: _, write } = envelope;
+        let reads = matches!(&write, Write::Op(op) if op.reads());
+        if let Admission::Repeated(kept) = self.admit(identity, &session, reads)? {
+            return Ok(kept);
+        }
+        self.auth.check_write(identity, &write, self.store.leases()).map_err(Refusal::Denied)?;
+        let reply = match execute::ops::write(&mut self.store, &write, self.latest_stamp) {
+            Ok((outcome, results)) => Reply { outcome: Ok(outcome), results },
+            Err(refusal) => Err(refusal).into(),
+        };
+        self.sessions.keep(&session, &reply);
+        Ok(reply)
+    }
+
+    fn apply_change(
+        &mut self,
+        identity: Identity,
+        session: &SessionHeader,
+        change: Change<PasswordHash>,
+    ) -> Result<Reply, Refusal> {
+        if change == Change::EnableExisting && self.feature_level < OPS_LEVEL {
+            return Err(Refusal::Unreadable);
+        }
+        if let Admission::Repeated(kept) = self.admit(identity, session, false)? {
+            return Ok(kept);
         }
         self.auth.check(identity, Right::to_change(&change)).map_err(Refusal::Denied)?;
-        let reply = self.change_auth(change);
+        let reply = self.change_auth(change).into();
         self.sessions.keep(session, &reply);
-        reply
+        Ok(reply)
     }
 
-    fn change_auth(&mut self, change: Change<PasswordHash>) -> Reply {
+    fn admit(&mut self, identity: Identity, session: &SessionHeader, reads: bool) -> Result<Admission, Refusal> {
+        self.sessions.admit(session, self.sender(identity), self.latest_stamp, reads)
+    }
+
+    fn change_auth(&mut self, change: Change<PasswordHash>) -> Result<Outcome, Refusal> {
         self.store.charge(AUTH_CHANGE_KEYS);
         self.auth.change(change).map_err(Refusal::AuthChange)?;
         Ok(self.unchanged())
@@ -217,6 +256,12 @@ impl KvStore {
     /// The compaction that is due, even if [`Self::due_maintenance`] returns another command first: the history grows meanwhile.
     pub fn compaction(&self, now: Stamp, policy: &Policy) -> Option<ClusterCommand> {
         compaction::due(&self.store, &self.timeline, now, policy.history_bytes)
+    }
+
+    /// Serves a read of [`crate::ops`] at cluster time `now`. Returns its results
+    /// ([`OpResult::from_payload`](crate::ops::OpResult::from_payload)), and how many keys it visited.
+    pub fn read(&self, read: &Read, now: Stamp) -> (Result<Bytes, Refusal>, usize) {
+        execute::ops::read(&self.store, read, now.max(self.latest_stamp))
     }
 
     /// Reads the present state.

@@ -34,6 +34,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU64;
 
+use bytes::Bytes;
+
 use crate::command::{Limit, Outcome, Refusal};
 use crate::denial::Denial;
 use crate::envelope::SessionHeader;
@@ -43,7 +45,37 @@ use crate::limits::{
 use crate::types::{ClientId, Stamp};
 
 /// The reply to a command, the same for every retry.
-pub(crate) type Reply = Result<Outcome, Refusal>;
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Reply {
+    /// What the command did, or why it was refused.
+    pub outcome: Result<Outcome, Refusal>,
+    /// The results of an operation ([`crate::ops::OpResult::from_payload`]); empty for other commands.
+    pub results: Bytes,
+}
+
+impl From<Result<Outcome, Refusal>> for Reply {
+    fn from(outcome: Result<Outcome, Refusal>) -> Self {
+        Self { outcome, results: Bytes::new() }
+    }
+}
+
+impl Reply {
+    /// Adds its bytes: the outcome in postcard, then the results.
+    pub fn encode(&self, out: &mut Vec<u8>) {
+        *out = postcard::to_extend(&self.outcome, std::mem::take(out)).expect("only memory is written to");
+        out.extend_from_slice(&self.results);
+    }
+
+    /// Reads its bytes.
+    ///
+    /// # Errors
+    /// If they are truncated, or of a later version.
+    pub fn decode(bytes: &[u8]) -> Result<Self, postcard::Error> {
+        let (outcome, results) = postcard::take_from_bytes(bytes)?;
+        Ok(Self { outcome, results: Bytes::copy_from_slice(results) })
+    }
+}
 
 /// What to do with a command that is not refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -348,5 +380,6 @@ impl Session {
 
 /// The encoded size of a reply, which is the same on every replica, unlike its size in memory.
 fn encoded_bytes(reply: &Reply) -> usize {
-    postcard::serialize_with_flavor(reply, postcard::ser_flavors::Size::default()).expect("counting cannot fail")
+    let outcome = postcard::serialize_with_flavor(&reply.outcome, postcard::ser_flavors::Size::default());
+    outcome.expect("counting cannot fail") + reply.results.len()
 }

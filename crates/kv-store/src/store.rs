@@ -14,6 +14,7 @@
 
 mod change;
 mod keys;
+mod lease_ends;
 mod reading;
 mod restored;
 
@@ -33,8 +34,8 @@ use crate::past::SupersededVersions;
 use crate::types::{Revision, StateHash};
 use crate::version::VersionRef;
 
-pub(crate) use self::change::Change;
-pub(crate) use self::reading::{item, item_bytes, share};
+pub(crate) use self::lease_ends::LeaseEnds;
+pub(crate) use self::reading::{key_value, share};
 pub(crate) use self::restored::RestoredKeys;
 
 /// All keys with their histories.
@@ -56,6 +57,8 @@ pub(crate) struct Store {
     hash: StateHash,
     recent_hashes: RecentHashes,
     leases: Leases,
+    /// `None` before the first write of [`crate::ops`].
+    lease_ends: Option<LeaseEnds>,
     /// The cost of the existing keys, in replicated bytes.
     live_bytes: u64,
     /// The quota for `live_bytes`.
@@ -114,6 +117,7 @@ impl PartialEq for Store {
         numbers(self) == numbers(other)
             && live(self) == live(other)
             && self.leases == other.leases
+            && self.lease_ends == other.lease_ends
             && self.currents().eq(other.currents())
             && self.recent_hashes == other.recent_hashes
             && self.kept().eq(other.kept())
@@ -202,6 +206,7 @@ impl Store {
         let cost = keys.iter().map(|key| cost(key.bytes(), 0)).sum::<u64>() + self.past.forget(self.oldest) as u64;
         self.history_bytes -= cost;
         self.deleted_readable -= self.removed_at(self.oldest).count();
+        self.lease_ends.iter_mut().for_each(|ends| ends.forget(self.oldest));
         self.oldest = self.oldest.next();
     }
 
@@ -374,6 +379,7 @@ impl Store {
             hash: StateHash::default(),
             recent_hashes,
             leases,
+            lease_ends: None,
             live_bytes: 0,
             quota_bytes,
             touched_keys: 0,

@@ -2,12 +2,14 @@
 
 use bytes::Bytes;
 use kv_store::auth::{Action, Attributed};
+use kv_store::ops::{Op, OpEnvelope, Put, Write};
 use kv_store::{ClusterCommand, Command, Entry};
 use raft_view::Command as Summary;
 
 pub(crate) fn of(command: &Bytes) -> Summary {
     match Attributed::decode(command).map(|entry| entry.map(|entry| entry.action)) {
         Some(Ok(Action::Write(envelope))) => of_client(&envelope.command),
+        Some(Ok(Action::Op(envelope))) => of_op(&envelope.write),
         Some(Ok(_)) => Summary::new("users"),
         Some(Err(_)) => Summary::new("unreadable"),
         None => match Entry::decode(command) {
@@ -15,8 +17,24 @@ pub(crate) fn of(command: &Bytes) -> Summary {
             Ok(Entry::Cluster(ClusterCommand::Compact { .. })) => Summary::new("compact"),
             Ok(Entry::Cluster(ClusterCommand::Expire)) => Summary::new("expire"),
             Ok(Entry::Cluster(ClusterCommand::SetQuota { .. })) => Summary::new("quota"),
-            Err(_) => Summary::new("unreadable"),
+            Err(_) => match OpEnvelope::decode(command) {
+                Some(Ok(envelope)) => of_op(&envelope.write),
+                Some(Err(_)) | None => Summary::new("unreadable"),
+            },
         },
+    }
+}
+
+fn of_op(write: &Write) -> Summary {
+    match write {
+        Write::Op(Op::Put(Put { key, value, .. })) => {
+            Summary::new("set").with_key(key).with_value(value.as_deref().unwrap_or_default())
+        }
+        Write::Op(Op::Delete(keys)) => Summary::new("del").with_key(keys.start()),
+        Write::Op(Op::Increment { key, .. }) => Summary::new("incr").with_key(key),
+        Write::GrantLease { .. } => Summary::new("grant"),
+        Write::Compact(_) => Summary::new("compact"),
+        Write::Op(_) | _ => Summary::new("txn"),
     }
 }
 

@@ -36,6 +36,7 @@ pub mod machine;
 mod memory;
 mod metrics;
 mod offline;
+mod op_text;
 mod output;
 mod passwords;
 mod reload;

@@ -1,10 +1,7 @@
 //! The key-value store as the state machine of a node. `kv-store` and `raft-node` do not know each other.
 
 use bytes::Bytes;
-use kv_store::{
-    FEATURE_LEVEL, KvStore, Limits, Outcome, Refusal, RestoringStore, SnapshotCheck, SnapshotCursor, SnapshotError,
-    Stamp,
-};
+use kv_store::{FEATURE_LEVEL, KvStore, Limits, RestoringStore, SnapshotCheck, SnapshotCursor, SnapshotError, Stamp};
 use raft_core::{ClusterTime, LogIndex};
 use raft_node::{FeatureLevels, RestoreError, StateMachine};
 
@@ -74,19 +71,14 @@ fn refused(error: SnapshotError) -> RestoreError {
 
 /// The result of a command.
 #[derive(Debug)]
-pub struct Reply(Result<Outcome, Refusal>);
+pub struct Reply(kv_store::Reply);
 
 /// The leader sends it in this form to the node that forwarded the command.
 impl From<Reply> for Bytes {
     fn from(Reply(reply): Reply) -> Self {
-        postcard::to_allocvec(&reply).expect("encoding into a growing buffer cannot fail").into()
-    }
-}
-
-impl Reply {
-    /// Decodes a result. Returns `None` if its version is unknown.
-    pub(crate) fn decode(reply: &[u8]) -> Option<Result<Outcome, Refusal>> {
-        postcard::from_bytes(reply).ok()
+        let mut bytes = Vec::new();
+        reply.encode(&mut bytes);
+        bytes.into()
     }
 }
 
@@ -95,7 +87,7 @@ impl StateMachine for KvMachine {
     type Reply = Reply;
 
     fn apply(&mut self, index: LogIndex, stamp: ClusterTime, command: &Bytes) -> Reply {
-        Reply(self.store.apply(index.0, Stamp(stamp.0), command))
+        Reply(self.store.apply_with_results(index.0, Stamp(stamp.0), command))
     }
 
     // A transaction or a deletion may change thousands of keys.

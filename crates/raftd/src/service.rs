@@ -6,6 +6,7 @@
 //! | file | decides |
 //! |---|---|
 //! | `limits` | which requests are too large or malformed |
+//! | `level` | which requests the cluster's feature level allows |
 //! | `users`, `audit` | who sends a request, whether it is allowed, and what is logged about it |
 //! | `reads`, `lease_reads` | how recent the state must be that a read sees |
 //! | `watch_requests`, `watch` | which watches this node serves, and which events they receive |
@@ -19,6 +20,7 @@ mod backup;
 mod context;
 pub(crate) mod latencies;
 mod lease_reads;
+mod level;
 mod limits;
 mod maintenance;
 mod members;
@@ -37,7 +39,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use kv_store::api::{Consistency, Leadership, Request, RequestBody, RequestError, RequestErrorKind, ResponseBody};
 use kv_store::auth::{AuthRequest, PasswordHash, Right};
-use kv_store::{NodeStatistics, Query, ReadOptions, Refusal, RevisionError};
+use kv_store::ops::{self, Get, OPS_LEVEL, Op, OpRequest};
+use kv_store::{Keys, NodeStatistics, Query, ReadOptions, Refusal, Reply, RevisionError};
 use raft_core::{Instant, NodeId};
 use raft_net::{Frame, FrameKind};
 use raft_node::{Answer, Caller, ConnectionId, Failure, Replies, Service};
@@ -53,9 +56,9 @@ pub use self::request::{ClientRequest, Waiting};
 use self::request::{Read, RequestId};
 use self::response::{rejection, request_error};
 use self::users::{Rights, Users};
-use self::watch::Filter;
+use self::watch::{Filter, Form};
 use self::watch_requests::WatchRequests;
-use crate::machine::{KvMachine, Reply};
+use crate::machine::KvMachine;
 #[doc(hidden)]
 pub use crate::passwords::{DerivedKey, PasswordJob};
 
@@ -124,7 +127,7 @@ impl ClientService {
         if matches!(body, RequestBody::Write)
             && let Some(wanted) = AuthRequest::from_payload(&payload)
         {
-            let wanted = wanted.map_err(|error| rejection(RequestErrorKind::Invalid, error.to_string()))?;
+            let wanted = wanted.map_err(limits::malformed)?;
             return self.users.handle_request(request, wanted, payload.len(), context);
         }
         self.limits.check_keys(&body)?;
@@ -137,6 +140,40 @@ impl ClientService {
         request.read = Some(Read::Rights(Box::new(body)));
         context.node.read(Waiting::Client(request), deadline);
         Ok(())
+    }
+
+    /// Checks a read or a watch of [`kv_store::ops`], and passes it on.
+    fn handle_op_request(
+        &mut self,
+        mut request: ClientRequest,
+        wanted: OpRequest,
+        context: &mut Context<'_, '_>,
+    ) -> Result<(), RequestError> {
+        self.limits.check_op_request(&wanted)?;
+        let rights = self.users.admit_op(&request, &wanted, context)?;
+        match wanted {
+            OpRequest::Read(read, consistency) => {
+                request.read = Some(Read::Op(Box::new(read)));
+                self.read(
+                    request,
+                    if rights == Rights::Current { consistency } else { Consistency::Linearizable },
+                    context,
+                );
+            }
+            OpRequest::Watch { keys, from, previous } => {
+                self.watches.start(request, Filter { keys, previous, form: Form::Op }, from, rights, context)?;
+            }
+            OpRequest::Progress | _ => self.watches.request_progress(request.id),
+        }
+        Ok(())
+    }
+
+    fn read(&mut self, request: ClientRequest, consistency: Consistency, context: &mut Context<'_, '_>) {
+        if consistency == Consistency::Lease {
+            self.lease_reads.read(request, context);
+        } else {
+            request_read(request, consistency, context.node);
+        }
     }
 
     /// Answers a request at once, or passes it to the node.
@@ -152,18 +189,17 @@ impl ClientService {
         let now = context.now;
         match body {
             RequestBody::Write => {
-                let envelope = self.limits.check_envelope(&payload)?;
-                let entry = self.users.attribute(&request, &envelope, payload, context)?;
+                let (principal, is_op) = self.limits.check_envelope(&payload)?;
+                if is_op {
+                    level::check_level(OPS_LEVEL, "operations and etcd clients", context.node)?;
+                }
+                let entry = self.users.attribute(&request, &principal, payload, context)?;
                 self.limits.check_entry(&entry)?;
                 context.node.propose(Waiting::Client(request), entry, deadline);
             }
             RequestBody::Read { query, consistency } => {
                 request.read = Some(Read::Query(query));
-                if consistency == Consistency::Lease {
-                    self.lease_reads.read(request, context);
-                } else {
-                    request_read(request, consistency, context.node);
-                }
+                self.read(request, consistency, context);
             }
             RequestBody::ReadAt { query, revision } => {
                 request.read = Some(Read::QueryAt(query, revision));
@@ -190,7 +226,8 @@ impl ClientService {
                 context.node.read(Waiting::Client(request), deadline);
             }
             RequestBody::Watch { target, from, previous } => {
-                self.watches.start(request, Filter { target, previous }, from, rights, context)?;
+                let filter = Filter { keys: target.into(), previous, form: Form::Released };
+                self.watches.start(request, filter, from, rights, context)?;
             }
             RequestBody::Unwatch { id } => self.watches.end(&request, id, context),
             RequestBody::Backup { part } => backup::request_part(request, part, context),
@@ -214,13 +251,17 @@ impl ClientService {
         answer: Answer,
         context: &mut Context<'_, '_>,
     ) -> Result<(), RequestError> {
-        let id = request.id;
+        let (id, mut payload) = (request.id, Bytes::new());
         let body = match answer {
             Answer::ReadReady => return self.complete_read(request, context),
-            Answer::Applied(result) => match Reply::decode(&result).ok_or_else(unknown_version)? {
-                Err(Refusal::Denied(denial)) => return Err(users::refused(denial)),
-                reply => ResponseBody::Written(reply),
-            },
+            Answer::Applied(result) => {
+                let Reply { outcome, results, .. } = Reply::decode(&result).map_err(|_| unknown_version())?;
+                if let Err(Refusal::Denied(denial)) = outcome {
+                    return Err(users::refused(denial));
+                }
+                payload = results;
+                ResponseBody::Written(outcome)
+            }
             Answer::Transferred(raft_node::Leadership { leader, term }) => {
                 ResponseBody::Leadership(Leadership { leader: leader.as_u64(), term: term.0 })
             }
@@ -237,7 +278,7 @@ impl ClientService {
             Answer::Failed(failure) => return self.handle_failure(request, failure, context),
         };
         request.audit.log(Ok(&body));
-        context.reply(id, Ok(body));
+        context.reply_with(id, Ok(body), payload);
         Ok(())
     }
 
@@ -258,7 +299,8 @@ impl ClientService {
             }
             Some(Read::Rights(_)) => return Err(unconfirmed()),
             Some(Read::Watch) => self.watches.cancel_pending(request.id),
-            Some(Read::Query(_) | Read::QueryAt(..) | Read::Members | Read::Backup | Read::Events(_)) | None => {}
+            Some(Read::Query(_) | Read::QueryAt(..) | Read::Op(_) | Read::Members | Read::Backup | Read::Events(_))
+            | None => {}
         }
         Err(request_error(failure))
     }
@@ -276,6 +318,11 @@ impl ClientService {
             Some(Read::Users(wanted)) => self.users.handle_confirmed(request, *wanted, Ok(()), context)?,
             Some(Read::Query(query)) => {
                 let (result, examined) = ReadResult::of(&query, request.options, context.store());
+                self.last_effort = examined;
+                result.reply(id, context);
+            }
+            Some(Read::Op(read)) => {
+                let (result, examined) = ReadResult::of_op(&read, context);
                 self.last_effort = examined;
                 result.reply(id, context);
             }
@@ -330,7 +377,8 @@ impl Service<KvMachine> for ClientService {
         let timeout = Duration::from_millis(timeout_ms.into()).min(MAX_TIMEOUT);
         let is_write = matches!(body, RequestBody::Write);
         let options = if is_write { ReadOptions::default() } else { ReadOptions::from_payload(&frame.payload) };
-        let receipt = Receipt { operation: Operation::of(&body, &frame.payload), at: now };
+        let op = if is_write { OpRequest::from_payload(&frame.payload) } else { None };
+        let receipt = Receipt { operation: Operation::of(&body, &frame.payload, op.iter().flatten().next()), at: now };
         let mut request = ClientRequest::new(receipt, id, timeout, options);
         let mut context = Context::new(now, node, replies);
         let callers = &mut self.users.callers;
@@ -339,7 +387,11 @@ impl Service<KvMachine> for ClientService {
             request.audit = Audit::of(callers.name(connection), callers.address(connection), &body, &frame.payload);
         }
         let audit = request.audit.clone();
-        if let Err(error) = self.handle_request(request, body, frame.payload, &mut context) {
+        let handled = match op {
+            Some(op) => op.map_err(limits::malformed).and_then(|op| self.handle_op_request(request, op, &mut context)),
+            None => self.handle_request(request, body, frame.payload, &mut context),
+        };
+        if let Err(error) = handled {
             audit.log(Err(&error));
             context.reply(id, Err(error));
         }
@@ -377,6 +429,9 @@ impl Service<KvMachine> for ClientService {
 
     fn is_short(&self, waiter: &Waiting) -> bool {
         let Waiting::Client(request) = waiter else { return true };
+        if let Some(Read::Op(read)) = &request.read {
+            return matches!(**read, ops::Read::Op(Op::Get(Get { keys: Keys::Key(_), .. })));
+        }
         !matches!(
             request.read,
             Some(Read::Query(Query::Scan { .. } | Query::Leases { .. }) | Read::QueryAt(..) | Read::Events(_))

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::password::Password;
 use crate::denial::ChangeError;
+use crate::keys::Keys;
 use crate::limits::{MAX_KEY_BYTES, MAX_PRINCIPAL_BYTES};
 
 /// A change of users or roles. A client sends it with a [`Password`]; the log has its hash.
@@ -79,6 +80,9 @@ pub enum Change<P = Password> {
         /// The keys, exactly as they were granted.
         keys: Keys,
     },
+    /// Requires a user for requests, as etcd enables them: the user `root` must exist with the role `root`, and keeps its
+    /// password. Needs feature level 3.
+    EnableExisting,
 }
 
 /// What a role may do with keys.
@@ -91,23 +95,6 @@ pub enum Permission {
     Write,
     /// Both.
     ReadWrite,
-}
-
-/// The keys of a permission.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[non_exhaustive]
-pub enum Keys {
-    /// One key.
-    Key(Bytes),
-    /// All keys with this prefix.
-    Prefix(Bytes),
-    /// A range in key order.
-    Range {
-        /// The first key, inclusive.
-        from: Bytes,
-        /// The end, exclusive; `None`: there is none.
-        to: Option<Bytes>,
-    },
 }
 
 impl<P> Change<P> {
@@ -125,6 +112,7 @@ impl<P> Change<P> {
         match self {
             Self::Enable { .. } => Change::Enable { password },
             Self::Disable => Change::Disable,
+            Self::EnableExisting => Change::EnableExisting,
             Self::AddUser { user, .. } => Change::AddUser { user, password },
             Self::DeleteUser { user } => Change::DeleteUser { user },
             Self::SetPassword { user, .. } => Change::SetPassword { user, password },
@@ -143,7 +131,7 @@ impl<P> Change<P> {
     /// If every store would refuse it.
     pub fn validate(&self) -> Result<(), ChangeError> {
         match self {
-            Self::Enable { .. } | Self::Disable => Ok(()),
+            Self::Enable { .. } | Self::EnableExisting | Self::Disable => Ok(()),
             Self::AddUser { user, .. } | Self::DeleteUser { user } | Self::SetPassword { user, .. } => {
                 validate_name(user)
             }
@@ -181,6 +169,7 @@ impl<P> fmt::Display for Change<P> {
         let has = self.password().is_some();
         match self {
             Self::Enable { .. } => write!(f, "op=auth_enable has_password={has}"),
+            Self::EnableExisting => f.write_str("op=auth_enable"),
             Self::Disable => f.write_str("op=auth_disable"),
             Self::AddUser { user, .. } => write!(f, "op=user_add name={user:?} has_password={has}"),
             Self::DeleteUser { user } => write!(f, "op=user_delete name={user:?}"),
@@ -204,18 +193,5 @@ impl fmt::Display for Permission {
             Self::Write => "write",
             Self::ReadWrite => "readwrite",
         })
-    }
-}
-
-impl fmt::Display for Keys {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Key(key) => write!(f, "key=\"{}\"", key.escape_ascii()),
-            Self::Prefix(prefix) => write!(f, "prefix=\"{}\"", prefix.escape_ascii()),
-            Self::Range { from, to: None } => write!(f, "from=\"{}\"", from.escape_ascii()),
-            Self::Range { from, to: Some(to) } => {
-                write!(f, "from=\"{}\" to=\"{}\"", from.escape_ascii(), to.escape_ascii())
-            }
-        }
     }
 }

@@ -5,8 +5,8 @@
 //! | 1 | format version, 3 |
 //! | v | the ID of the user |
 //! | v | the number of the password that the user gave; 0 for none |
-//! | 1 | the action: 1, a write; 2, a change of users or roles; 3, the initial root password |
-//! | rest | 1: the rest of the client's envelope, unchanged; 2: session and change; 3: the hash; both in postcard |
+//! | 1 | the action: 1 and 4, a write; 2, a change of users or roles; 3, the initial root password |
+//! | rest | 1, 4: the rest of the client's envelope, unchanged; 2: session and change; 3: the hash; both in postcard |
 
 use bytes::Bytes;
 use serde::de::DeserializeOwned;
@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use super::change::Change;
 use super::password::PasswordHash;
 use crate::envelope::{Envelope, EnvelopeError, SessionHeader};
+use crate::ops::OpEnvelope;
 
 const VERSION: u8 = 3;
 const CHANGE: u8 = 2;
@@ -70,6 +71,8 @@ pub enum Action {
     Change(SessionHeader, Box<Change<PasswordHash>>),
     /// Enables users with this password for root, unless they were ever enabled.
     Initialize(PasswordHash),
+    /// An operation.
+    Op(OpEnvelope),
 }
 
 impl Attributed {
@@ -82,6 +85,7 @@ impl Attributed {
     pub fn encode(&self) -> Bytes {
         let action = match &self.action {
             Action::Write(envelope) => envelope.encode(),
+            Action::Op(envelope) => envelope.encode(),
             Action::Change(session, change) => encoded(&(CHANGE, session, change)),
             Action::Initialize(hash) => encoded(&(INITIALIZE, hash)),
         };
@@ -97,7 +101,10 @@ impl Attributed {
         let action = match rest {
             [CHANGE, rest @ ..] => decoded(rest).map(|(session, change)| Action::Change(session, change)),
             [INITIALIZE, rest @ ..] => decoded(rest).map(Action::Initialize),
-            _ => Envelope::decode_part(entry, rest).map(Action::Write),
+            _ => match OpEnvelope::decode_part(entry, rest) {
+                Some(envelope) => envelope.map(Action::Op),
+                None => Envelope::decode_part(entry, rest).map(Action::Write),
+            },
         };
         Some(action.map(|action| Self { identity, action }))
     }

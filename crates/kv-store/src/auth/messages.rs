@@ -10,10 +10,11 @@ use std::fmt;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use super::change::{Change, Keys, Permission};
+use super::change::{Change, Permission};
 use super::entry::{decoded, encoded};
 use super::password::Password;
 use crate::envelope::{EnvelopeError, SessionHeader};
+use crate::keys::Keys;
 use crate::types::Stamp;
 
 /// The first byte of a request. No envelope has this version.

@@ -21,7 +21,7 @@ mod tables;
 
 use xxhash_rust::xxh3::xxh3_128;
 
-pub use self::change::{Change, Keys, Permission};
+pub use self::change::{Change, Permission};
 pub use self::entry::{Action, Attributed, Identity};
 pub use self::messages::{AuthRequest, AuthResponse, AuthStatus, Directory, RoleInfo, Token, UserInfo};
 pub use self::password::{Password, PasswordError, PasswordHash};
@@ -30,8 +30,10 @@ pub use self::rights::Right;
 use self::tables::Tables;
 use crate::command::Command;
 pub use crate::denial::{ChangeError, Denial};
+pub use crate::keys::Keys;
 use crate::lease::Leases;
 pub use crate::limits::{MAX_AUTH_BYTES, MAX_PASSWORD_BYTES, MAX_ROLES, MAX_ROLES_PER_USER, MAX_USERS};
+use crate::ops::Write;
 
 /// The feature level that brings users.
 pub const AUTH_LEVEL: u32 = 2;
@@ -122,6 +124,11 @@ impl Auth {
     /// The same for all that a command may read or write.
     pub(crate) fn check_command(&self, identity: Identity, command: &Command, leases: &Leases) -> Result<(), Denial> {
         if self.is_enabled() { self.index.check_command(identity, command, leases) } else { Ok(()) }
+    }
+
+    /// The same for an operation.
+    pub(crate) fn check_write(&self, identity: Identity, write: &Write, leases: &Leases) -> Result<(), Denial> {
+        if self.is_enabled() { self.index.check_write(identity, write, leases) } else { Ok(()) }
     }
 
     /// Applies a change, or refuses it and changes nothing.

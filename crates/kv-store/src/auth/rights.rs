@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::sync::Arc;
 
+use bytes::Bytes;
+
 use super::ROOT;
 use super::change::{Change, Permission};
 use super::entry::Identity;
@@ -13,7 +15,9 @@ use super::tables::{Role, Tables, User};
 use crate::api::WatchTarget;
 use crate::command::{Command, LeaseChoice};
 use crate::denial::Denial;
+use crate::keys::Keys;
 use crate::lease::Leases;
+use crate::ops::{Get, Op, Put, PutLease, Read, Write};
 use crate::query::Query;
 use crate::transaction::{Operation, Transaction};
 use crate::types::LeaseId;
@@ -41,6 +45,10 @@ pub enum Right<'a> {
     },
     /// The permission to write some key.
     WriteAny,
+    /// The permission to read every possible one of these keys.
+    ReadKeys(&'a Keys),
+    /// The permission to read all that an operation compares and gets.
+    ReadOp(&'a Op),
 }
 
 impl<'a> Right<'a> {
@@ -53,6 +61,17 @@ impl<'a> Right<'a> {
             Query::Scan { prefix, from, .. } => Self::ReadPrefix { prefix, from: from.as_ref().unwrap_or(prefix) },
             // The details name the keys of all users.
             Query::Leases { .. } => Self::Root,
+        }
+    }
+
+    /// What a read of [`crate::ops`] needs.
+    pub const fn for_read(read: &'a Read) -> Self {
+        match read {
+            Read::Op(op) => Self::ReadOp(op),
+            Read::Past(get, _) => Self::ReadKeys(&get.keys),
+            Read::Lease { keys_from: None, .. } => Self::User,
+            // They may be those of any user.
+            Read::Lease { keys_from: Some(_), .. } => Self::Root,
         }
     }
 
@@ -132,7 +151,26 @@ impl Index {
             Right::ReadKey(key) => read.key(key),
             Right::ReadPrefix { prefix, from } => read.prefix(prefix, from),
             Right::WriteAny => write.roles.iter().any(|spans| !spans.is_empty()).then_some(()).ok_or(Denial::Write),
+            Right::ReadKeys(keys) => read.keys(keys),
+            Right::ReadOp(op) => read.read_by(op),
         }
+    }
+
+    pub(super) fn check_write(&self, identity: Identity, wanted: &Write, leases: &Leases) -> Result<(), Denial> {
+        let Some(Rights { read, write, .. }) = self.limited(identity)? else { return Ok(()) };
+        let op = match wanted {
+            Write::Op(op) => op,
+            Write::GrantLease { .. } => return Ok(()),
+            Write::Compact(_) => return Err(Denial::Root),
+        };
+        op.parts().try_for_each(|op| match op {
+            Op::Put(Put { key, lease: PutLease::Granted(id), .. }) => write.key(key).and(write.lease(*id, leases)),
+            Op::Put(Put { key, .. }) => write.key(key),
+            Op::Delete(keys) => write.keys(keys),
+            Op::Increment { key, .. } => write.key(key).and(read.key(key)),
+            Op::Get(_) | Op::Txn(_) => Ok(()),
+        })?;
+        read.read_by(op)
     }
 
     pub(super) fn check_command(&self, identity: Identity, command: &Command, leases: &Leases) -> Result<(), Denial> {
@@ -173,9 +211,24 @@ impl Granted {
         self.reach(key).map(drop)
     }
 
-    /// Ranges of several roles may cover a prefix together.
+    fn keys(&self, keys: &Keys) -> Result<(), Denial> {
+        if let Keys::Key(key) = keys { self.key(key) } else { self.range(keys.start(), &End::of(keys)) }
+    }
+
     fn prefix(&self, prefix: &[u8], from: &[u8]) -> Result<(), Denial> {
-        let (mut next, end) = (prefix.max(from), End::of_prefix(prefix));
+        self.range(prefix.max(from), &End::of(&Keys::Prefix(Bytes::copy_from_slice(prefix))))
+    }
+
+    /// All that an operation compares and gets, in both branches.
+    fn read_by(&self, op: &Op) -> Result<(), Denial> {
+        op.parts().try_for_each(|op| {
+            op.compares().iter().try_for_each(|compare| self.keys(&compare.keys))?;
+            if let Op::Get(Get { keys, .. }) = op { self.keys(keys) } else { Ok(()) }
+        })
+    }
+
+    /// Ranges of several roles may cover a range together.
+    fn range<'a>(&'a self, mut next: &'a [u8], end: &End) -> Result<(), Denial> {
         while end.is_above(next) {
             let End::Before(reached) = self.reach(next)? else { break };
             next = reached;

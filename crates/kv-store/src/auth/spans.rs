@@ -1,6 +1,6 @@
 //! Sets of keys as ranges in key order, so that a permission is found by a binary search.
 
-use super::change::Keys;
+use crate::keys::Keys;
 
 /// The end of a range, exclusive.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -11,16 +11,8 @@ pub(super) enum End {
 }
 
 impl End {
-    /// The end of the keys with `prefix`.
-    pub(super) fn of_prefix(prefix: &[u8]) -> Self {
-        let mut end = prefix.to_vec();
-        while let Some(last) = end.pop() {
-            if let Some(next) = last.checked_add(1) {
-                end.push(next);
-                return Self::Before(end);
-            }
-        }
-        Self::Open
+    pub(super) fn of(keys: &Keys) -> Self {
+        keys.end().map_or(Self::Open, |end| Self::Before(end.into()))
     }
 
     pub(super) fn is_above(&self, key: &[u8]) -> bool {
@@ -42,12 +34,7 @@ impl Spans {
 
     /// The union of these keys.
     pub(super) fn of<'a>(keys: impl Iterator<Item = &'a Keys>) -> Self {
-        let span = |keys: &Keys| match keys {
-            Keys::Key(key) => (key.to_vec(), End::Before([key, &[0][..]].concat())),
-            Keys::Prefix(prefix) => (prefix.to_vec(), End::of_prefix(prefix)),
-            Keys::Range { from, to } => (from.to_vec(), to.as_ref().map_or(End::Open, |to| End::Before(to.to_vec()))),
-        };
-        let mut spans: Vec<_> = keys.map(span).collect();
+        let mut spans: Vec<_> = keys.map(|keys| (keys.start().to_vec(), End::of(keys))).collect();
         spans.sort();
         spans.dedup_by(|(start, end), (_, earlier_end)| {
             let is_joined = !matches!(earlier_end, End::Before(gap) if gap < start);

@@ -5,10 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::ROOT;
-use super::change::{Change, Keys, Permission, validate_name};
+use super::change::{Change, Permission, validate_name};
 use super::messages::{Directory, RoleInfo, UserInfo};
 use super::password::PasswordHash;
 use crate::denial::ChangeError;
+use crate::keys::Keys;
 use crate::limits::{MAX_ROLES, MAX_ROLES_PER_USER, MAX_USERS};
 
 pub(super) type Role = BTreeMap<Keys, Permission>;
@@ -50,6 +51,7 @@ impl Tables {
                 root.roles.insert(ROOT.to_owned());
                 (self.is_enabled, self.was_enabled) = (true, true);
             }
+            Change::EnableExisting => (self.is_enabled, self.was_enabled) = (true, true),
             Change::Disable => self.is_enabled = false,
             Change::AddUser { user, password } => {
                 let added = User { id, password: numbered(password), roles: BTreeSet::new() };

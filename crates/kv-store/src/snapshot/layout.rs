@@ -8,14 +8,16 @@ use std::num::NonZeroU64;
 
 use bytes::BufMut;
 
-use super::{Damage, FIRST_VERSION, IDLE_VERSION, SNAPSHOT_VERSION, SnapshotError};
+use super::{AUTH_VERSION, Damage, FIRST_VERSION, IDLE_VERSION, SNAPSHOT_VERSION, SnapshotError};
 use crate::auth::{Auth, MAX_AUTH_BYTES};
 use crate::compaction::{MAX_MARKS, Timeline};
 use crate::hash::RecentHashes;
 use crate::lease::Lease;
-use crate::limits::{KEPT_HASHES, Limits, MAX_KEY_BYTES, MAX_REPLY_BYTES, MAX_VALUE_BYTES};
+use crate::limits::{KEPT_HASHES, Limits, MAX_KEY_BYTES, MAX_PUT_BYTES, MAX_REPLY_BYTES, MAX_VALUE_BYTES};
+use crate::ops::LeaseEnd;
 use crate::reader::Reader;
 use crate::session::{CachedReply, Reply, Session};
+use crate::store::LeaseEnds;
 use crate::types::{ClientId, LeaseId, Revision, Stamp, StateHash};
 use crate::version::{Value, Version, VersionRef};
 
@@ -69,6 +71,9 @@ fn content<'a>(reader: &mut Reader<'a>, size_bytes: usize) -> Result<&'a [u8], S
 ///
 /// | bytes | field |
 /// |---|---|
+/// | 1 | format version 4, only if an operation was ever applied |
+/// | 4 | e, the number of revisions in the history that have ended leases; only in version 4 |
+/// | 9 e | each revision (8), increasing, and the cause (1): 0 expired, 1 revoked; only in version 4 |
 /// | 1 | format version 3, only if users or roles were ever changed |
 /// | 4 | a, their size; only in version 3 |
 /// | a | users and roles, in postcard; only in version 3 |
@@ -90,6 +95,7 @@ fn content<'a>(reader: &mut Reader<'a>, size_bytes: usize) -> Result<&'a [u8], S
 /// | 8 | how many leases were ever granted |
 /// | 8 | leases |
 pub(super) struct Head {
+    pub(super) lease_ends: Option<LeaseEnds>,
     pub(super) auth: Auth,
     pub(super) applied_index: u64,
     pub(super) latest_stamp: Stamp,
@@ -110,9 +116,17 @@ pub(super) struct Head {
 
 impl Head {
     pub(super) fn encode(&self, out: &mut Vec<u8>) {
+        if let Some(LeaseEnds(ends)) = &self.lease_ends {
+            out.put_u8(SNAPSHOT_VERSION);
+            out.put_u32_le(u32::try_from(ends.len()).expect("four billion revisions take more than half a terabyte"));
+            for (revision, end) in ends {
+                out.put_u64_le(revision.0);
+                out.put_u8((*end == LeaseEnd::Revoked).into());
+            }
+        }
         if self.auth.version() > 0 {
             let auth = self.auth.encode();
-            out.put_u8(SNAPSHOT_VERSION);
+            out.put_u8(AUTH_VERSION);
             out.put_u32_le(u32::try_from(auth.len()).expect("at most MAX_AUTH_BYTES"));
             out.put_slice(&auth);
         }
@@ -147,6 +161,7 @@ impl Head {
     }
 
     pub(super) fn decode(reader: &mut Reader<'_>) -> Result<Self, Stop> {
+        let lease_ends = Self::take_lease_ends(reader)?;
         let (version, auth) = Self::decode_version(reader)?;
         let applied_index = count(reader)?;
         let latest_stamp = Stamp(number(reader)?);
@@ -169,6 +184,7 @@ impl Head {
         let quota_bytes = Some(number(reader)?).filter(|quota| *quota != NO_QUOTA);
         let (granted, leases) = (count(reader)?, number(reader)?);
         Ok(Self {
+            lease_ends: lease_ends.map(|bytes| decode_lease_ends(bytes, first_change, revision)).transpose()?,
             auth: auth.map_or_else(|| Some(Auth::default()), Auth::decode).ok_or(Damage::Auth)?,
             applied_index,
             latest_stamp,
@@ -187,11 +203,19 @@ impl Head {
         })
     }
 
+    /// Returns the bytes of the lease ends, in version 4.
+    fn take_lease_ends<'a>(reader: &mut Reader<'a>) -> Result<Option<&'a [u8]>, Stop> {
+        let Some(rest) = reader.rest.strip_prefix(&[SNAPSHOT_VERSION]) else { return Ok(None) };
+        reader.rest = rest;
+        let count = array(reader).map(u32::from_le_bytes)?;
+        content(reader, bounded(count, usize::MAX / 9).ok_or(Damage::LeaseEnds)? * 9).map(Some)
+    }
+
     /// Returns the version of the rest, and the bytes of users and roles if there are any.
     fn decode_version<'a>(reader: &mut Reader<'a>) -> Result<(u8, Option<&'a [u8]>), Stop> {
         match array(reader)? {
             [version @ (FIRST_VERSION | IDLE_VERSION)] => Ok((version, None)),
-            [SNAPSHOT_VERSION] => {
+            [AUTH_VERSION] => {
                 let size = array(reader).map(u32::from_le_bytes)?;
                 let auth = content(reader, bounded(size, MAX_AUTH_BYTES).ok_or(Damage::Auth)?)?;
                 let [version @ (FIRST_VERSION | IDLE_VERSION)] = array(reader)? else {
@@ -226,6 +250,15 @@ impl Head {
         let is_last = hashes.back() == Some(&state_hash);
         Ok(RecentHashes::ending_at(revision, hashes).filter(|_| is_last).ok_or(damage)?)
     }
+}
+
+fn decode_lease_ends(bytes: &[u8], first: Revision, last: Revision) -> Result<LeaseEnds, Damage> {
+    let decode = |&[revision @ .., cause]: &[u8; 9]| {
+        let revision = Some(Revision(u64::from_le_bytes(revision))).filter(|at| (first..=last).contains(at))?;
+        Some((revision, *[LeaseEnd::Expired, LeaseEnd::Revoked].get(usize::from(cause))?))
+    };
+    let ends: Option<VecDeque<_>> = bytes.as_chunks().0.iter().map(decode).collect();
+    ends.filter(|ends| ends.iter().is_sorted_by(|one, next| one.0 < next.0)).map(LeaseEnds).ok_or(Damage::LeaseEnds)
 }
 
 /// A session without its replies.
@@ -275,7 +308,7 @@ impl SessionItem {
 /// |---|---|
 /// | 8 | sequence of the request |
 /// | 4 | n, the reply's size |
-/// | n | reply, in postcard |
+/// | n | reply, in postcard; in version 4 the results of an operation may follow |
 pub(super) struct ReplyItem {
     pub(super) sequence: u64,
     pub(super) reply: Reply,
@@ -285,15 +318,18 @@ pub(super) struct ReplyItem {
 pub(super) fn encode_reply(sequence: u64, kept: &CachedReply, out: &mut Vec<u8>) {
     out.put_u64_le(sequence);
     out.put_u32_le(u32::try_from(kept.size_bytes).expect("a reply has a few bytes"));
-    *out = postcard::to_extend(&kept.reply, std::mem::take(out)).expect("only memory is written to");
+    kept.reply.encode(out);
 }
 
 impl ReplyItem {
-    pub(super) fn decode(reader: &mut Reader<'_>) -> Result<Self, Stop> {
+    pub(super) fn decode(reader: &mut Reader<'_>, has_ops: bool) -> Result<Self, Stop> {
         let sequence = number(reader)?;
         let size = array(reader).map(u32::from_le_bytes)?;
         let size_bytes = bounded(size, MAX_REPLY_BYTES).ok_or(Damage::ReplySize { size_bytes: size })?;
-        let reply = postcard::from_bytes(content(reader, size_bytes)?).map_err(Damage::Reply)?;
+        let reply = Reply::decode(content(reader, size_bytes)?).map_err(Damage::Reply)?;
+        if !has_ops && !reply.results.is_empty() {
+            return Err(Damage::ReplyOrder { sequence }.into());
+        }
         Ok(Self { sequence, reply, size_bytes })
     }
 }
@@ -382,12 +418,12 @@ pub(super) fn encode_version(version: VersionRef<'_>, out: &mut Vec<u8>) {
     if let Some(lease) = value.lease {
         out.put_u64_le(lease.0.get());
     }
-    out.put_u32_le(u32::try_from(value.bytes.len()).expect("a value has at most 1 MiB"));
+    out.put_u32_le(u32::try_from(value.bytes.len()).expect("a value has at most 1.5 MiB"));
     out.put_slice(&value.bytes);
 }
 
 /// Reads a version. The value is copied, so that it does not keep a piece in memory.
-pub(super) fn decode_version(reader: &mut Reader<'_>) -> Result<Version, Stop> {
+pub(super) fn decode_version(reader: &mut Reader<'_>, has_ops: bool) -> Result<Version, Stop> {
     let mod_revision = Revision(number(reader)?);
     let [kind] = array(reader)?;
     let became = match kind {
@@ -400,7 +436,8 @@ pub(super) fn decode_version(reader: &mut Reader<'_>) -> Result<Version, Stop> {
                 None
             };
             let size = array(reader).map(u32::from_le_bytes)?;
-            let size_bytes = bounded(size, MAX_VALUE_BYTES).ok_or(Damage::ValueSize { size_bytes: size })?;
+            let size_bytes = bounded(size, if has_ops { MAX_PUT_BYTES } else { MAX_VALUE_BYTES })
+                .ok_or(Damage::ValueSize { size_bytes: size })?;
             Some(Value { bytes: content(reader, size_bytes)?.into(), create_revision, version, lease })
         }
         found => return Err(Damage::VersionKind { found }.into()),

@@ -37,9 +37,12 @@ use crate::types::{LeaseId, StateHash};
 pub use restore::{RestoringStore, SnapshotCheck, SnapshotSummary};
 pub use take::SnapshotCursor;
 
-/// The latest version: with users and roles, which take feature level 2. This crate reads the ones before it, too, and
+/// The latest version: of a store that has applied an operation, which takes feature level 3. This crate reads the ones before it, too, and
 /// writes the oldest that can hold the state: so programs of the first release can check and restore most backups of today.
-pub const SNAPSHOT_VERSION: u8 = 3;
+pub const SNAPSHOT_VERSION: u8 = 4;
+
+/// With users and roles, which take feature level 2.
+const AUTH_VERSION: u8 = 3;
 
 /// The oldest revision has changed no key, which takes feature level 1.
 const IDLE_VERSION: u8 = 2;
@@ -245,4 +248,7 @@ pub enum Damage {
     /// They are too large, cannot be read, or contradict each other.
     #[error("the users and roles are invalid")]
     Auth,
+    /// They are out of order, outside the history, or of an unknown kind.
+    #[error("the ends of leases are invalid")]
+    LeaseEnds,
 }

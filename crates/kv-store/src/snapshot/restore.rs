@@ -261,7 +261,8 @@ impl Contents {
             open_session: None,
             timeline: head.timeline,
             leases_left: head.leases,
-            store: Store::restoring(head.revision, head.oldest, head.first_change, hashes, leases, head.quota_bytes),
+            store: Store::restoring(head.revision, head.oldest, head.first_change, hashes, leases, head.quota_bytes)
+                .with_lease_ends(head.lease_ends),
             keys_left: head.keys,
             last_key: Vec::new(),
             open_key: None,
@@ -277,7 +278,7 @@ impl Contents {
 
     fn take_item(&mut self, reader: &mut Reader<'_>, checked_keys: &mut Option<u64>) -> Result<(), Stop> {
         if let Some(open) = &mut self.open_session {
-            open.take_reply(reader)?;
+            open.take_reply(reader, &self.store)?;
             self.close_session();
         } else if self.sessions_left > 0 {
             self.open_session(SessionItem::decode(reader, &self.auth)?)?;
@@ -373,8 +374,8 @@ impl Contents {
 }
 
 impl OpenSession {
-    fn take_reply(&mut self, reader: &mut Reader<'_>) -> Result<(), Stop> {
-        let ReplyItem { sequence, reply, size_bytes } = ReplyItem::decode(reader)?;
+    fn take_reply(&mut self, reader: &mut Reader<'_>, store: &Store) -> Result<(), Stop> {
+        let ReplyItem { sequence, reply, size_bytes } = ReplyItem::decode(reader, store.lease_ends().is_some())?;
         if !self.session.restore_reply(sequence, reply, size_bytes) {
             return Err(Damage::ReplyOrder { sequence }.into());
         }
@@ -385,7 +386,7 @@ impl OpenSession {
 
 impl OpenKey {
     fn take_version(&mut self, reader: &mut Reader<'_>, store: &Store, is_kept: bool) -> Result<Revision, Stop> {
-        let version = decode_version(reader)?;
+        let version = decode_version(reader, store.lease_ends().is_some())?;
         let revision = version.mod_revision;
         if revision > store.revision() || !version.can_follow(self.latest.as_ref(), store.base()) {
             return Err(Damage::VersionOrder { revision: revision.0 }.into());

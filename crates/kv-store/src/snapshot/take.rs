@@ -131,6 +131,7 @@ impl SnapshotCursor {
     ) -> Self {
         let keys = store.history_count() as u64;
         let head = Head {
+            lease_ends: store.lease_ends().cloned(),
             auth: auth.clone(),
             applied_index,
             latest_stamp,

@@ -33,21 +33,6 @@ impl Store {
 }
 
 impl Change<'_> {
-    /// The store with this change so far.
-    pub(crate) fn store(&self) -> &Store {
-        self.store
-    }
-
-    /// The revision of this change.
-    pub(crate) const fn revision(&self) -> Revision {
-        self.revision
-    }
-
-    /// Counts keys that were only visited.
-    pub(crate) const fn note_visited(&mut self, keys: usize) {
-        self.store.touched_keys += keys;
-    }
-
     /// Writes a value: the next version of the key, or the first one if the key does not exist, or is `recreated`. Key
     /// and value are copied here, so that a small value never keeps a receive buffer in memory; an existing key also,
     /// as that costs less than a second search. Keys must come in order.

@@ -7,7 +7,9 @@ use bytes::Bytes;
 
 use super::Store;
 use crate::key::Key;
+use crate::keys::Keys;
 use crate::limits::{MAX_ANSWER_BYTES, MAX_KEYS_LOOKED_AT, MAX_KEYS_PER_COMMAND};
+use crate::ops::KeyValue;
 use crate::query::{Found, Item};
 use crate::types::{LeaseId, Revision};
 use crate::version::{Present, Value};
@@ -55,6 +57,17 @@ impl Store {
             .range(Bound::Included(start))
             .take_while(move |(key, _)| key.bytes().starts_with(prefix))
             .map(|(key, record)| (key, record.current.present()))
+    }
+
+    /// The existing ones of `keys`, in order.
+    pub(crate) fn within<'a>(&'a self, keys: &'a Keys) -> impl Iterator<Item = (&'a [u8], Present<'a>)> {
+        // One key is mostly found without a search.
+        let (single, many) = match keys {
+            Keys::Key(key) => (self.present(key).map(|present| (&**key, present)), None),
+            Keys::Prefix(_) | Keys::Range { .. } => (None, Some(self.present.range(Bound::Included(keys.start())))),
+        };
+        let many = many.into_iter().flatten().map(|(key, record)| (key.bytes(), record.current.present()));
+        single.into_iter().chain(many.take_while(|(key, _)| keys.contains(key)))
     }
 
     /// The first keys with `prefix`, at most `limit`, and whether there are more.
@@ -111,18 +124,23 @@ fn page<'a>(
 }
 
 /// How many bytes an item adds to a result.
-pub(crate) fn item_bytes(key: &[u8], present: &Present<'_>, key_only: bool) -> usize {
+fn item_bytes(key: &[u8], present: &Present<'_>, key_only: bool) -> usize {
     key.len() + if key_only { 0 } else { present.value.bytes.len() }
 }
 
-pub(crate) fn item(key: &[u8], present: &Present<'_>, key_only: bool) -> Item {
+fn item(key: &[u8], present: &Present<'_>, key_only: bool) -> Item {
+    key_value(key, present, key_only).into()
+}
+
+pub(crate) fn key_value(key: &[u8], present: &Present<'_>, key_only: bool) -> KeyValue {
     let Present { mod_revision, value } = present;
-    Item {
+    KeyValue {
         key: Bytes::copy_from_slice(key),
         value: if key_only { Bytes::new() } else { share(&value.bytes) },
         create_revision: value.create_revision,
         mod_revision: *mod_revision,
         version: value.version,
+        lease: value.lease,
     }
 }
 

@@ -8,8 +8,10 @@ use std::fmt;
 
 use bytes::Bytes;
 use kv_store::auth::{Action, Attributed, Identity};
+use kv_store::ops::{Op, OpEnvelope, Put, Write};
 use kv_store::{ClusterCommand, Command, Entry, Envelope, LeaseChoice, SessionHeader, Transaction};
 
+use crate::op_text::WriteText;
 use crate::output::{Quoted, Shortened};
 
 /// An encoded command.
@@ -22,6 +24,9 @@ impl fmt::Display for CommandText<'_> {
             // Without the payload, which may have a password hash.
             Some(Err(error)) => return write!(f, "op=unreadable why=\"{error}\""),
             None => {}
+        }
+        if let Some(Ok(envelope)) = OpEnvelope::decode(self.0) {
+            return write_op(f, &envelope);
         }
         match Entry::decode(self.0) {
             Ok(Entry::Client(Envelope { session, principal: _, command })) => {
@@ -49,10 +54,20 @@ fn write_attributed(f: &mut fmt::Formatter<'_>, entry: &Attributed) -> fmt::Resu
         Action::Write(envelope) => {
             write_session(f, &envelope.session).and_then(|()| write_command(f, &envelope.command))
         }
+        Action::Op(envelope) => write_op(f, envelope),
         Action::Change(session, change) => write_session(f, session).and_then(|()| write!(f, "{change}")),
         Action::Initialize(_) => f.write_str("op=auth_initialize"),
         _ => f.write_str("op=unknown"),
     }
+}
+
+fn write_op(f: &mut fmt::Formatter<'_>, envelope: &OpEnvelope) -> fmt::Result {
+    write_session(f, &envelope.session)?;
+    write!(f, "{}", WriteText(&envelope.write))?;
+    if let Write::Op(Op::Put(Put { value: Some(bytes), .. })) = &envelope.write {
+        write!(f, " {}", Shortened { name: "value", bytes })?;
+    }
+    Ok(())
 }
 
 fn write_command(f: &mut fmt::Formatter<'_>, command: &Command) -> fmt::Result {

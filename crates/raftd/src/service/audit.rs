@@ -8,8 +8,10 @@ use std::sync::Arc;
 use bytes::Bytes;
 use kv_store::api::{Backup, BackupPart, MemberChange, RequestBody, RequestError, ResponseBody};
 use kv_store::auth::AuthRequest;
+use kv_store::ops::OpEnvelope;
 use kv_store::{Command, Effect, Envelope, Operation, Outcome};
 
+use crate::op_text::WriteText;
 use crate::output::Quoted;
 
 /// The longest description of a request. A longer one ends in `..`.
@@ -65,7 +67,10 @@ fn describe(text: &mut Bounded, body: &RequestBody, payload: &Bytes) -> fmt::Res
             Some(Ok(AuthRequest::Token { user, .. })) => write!(text, "op=login name={user:?} by=token"),
             Some(Ok(AuthRequest::Change { change, .. })) => write!(text, "{change}"),
             Some(_) => Ok(()),
-            None => Envelope::decode(payload).map_or(Ok(()), |envelope| describe_command(text, &envelope.command)),
+            None => match OpEnvelope::decode(payload) {
+                Some(envelope) => envelope.map_or(Ok(()), |envelope| write!(text, "{}", WriteText(&envelope.write))),
+                None => Envelope::decode(payload).map_or(Ok(()), |envelope| describe_command(text, &envelope.command)),
+            },
         },
         RequestBody::TransferLeadership { to: None } => write!(text, "op=leader_transfer"),
         RequestBody::TransferLeadership { to: Some(id) } => write!(text, "op=leader_transfer id={id}"),

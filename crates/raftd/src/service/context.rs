@@ -1,8 +1,8 @@
 //! What each call of the service works with.
 
 use bytes::Bytes;
-use kv_store::KvStore;
 use kv_store::api::{NodeAddress, RequestError, ResponseBody};
+use kv_store::{KvStore, Stamp};
 use raft_core::Instant;
 use raft_node::{Access, Replies};
 
@@ -36,6 +36,10 @@ impl<'a, 'n> Context<'a, 'n> {
 
     pub(super) fn store(&self) -> &KvStore {
         self.node.machine().store()
+    }
+
+    pub(super) const fn cluster_time(&self) -> Stamp {
+        Stamp(self.node.replica.cluster_time().0)
     }
 
     pub(super) fn reply(&mut self, id: RequestId, body: Result<ResponseBody, RequestError>) {

@@ -5,6 +5,7 @@
 use kv_store::Refusal;
 use kv_store::api::{Consistency, RequestBody, RequestError, RequestErrorKind, ResponseBody};
 use kv_store::auth::AuthRequest;
+use kv_store::ops::OpRequest;
 use raft_core::Instant;
 use raft_node::metrics::Histogram;
 
@@ -27,14 +28,17 @@ impl Operation {
     const ALL: [Self; 7] =
         [Self::Write, Self::Read, Self::LeaseRead, Self::LocalRead, Self::Backup, Self::Auth, Self::Other];
 
-    pub(super) fn of(body: &RequestBody, payload: &[u8]) -> Self {
+    /// `op` is the payload, if that is a read or a watch.
+    pub(super) fn of(body: &RequestBody, payload: &[u8], op: Option<&OpRequest>) -> Self {
         match body {
-            RequestBody::Write if AuthRequest::from_payload(payload).is_some() => Self::Auth,
-            RequestBody::Write => Self::Write,
-            RequestBody::Read { consistency: Consistency::Linearizable, .. } => Self::Read,
-            RequestBody::Read { consistency: Consistency::Lease, .. } => Self::LeaseRead,
-            RequestBody::Read { consistency: Consistency::Local | Consistency::LocalFrom { .. }, .. }
-            | RequestBody::ReadAt { .. } => Self::LocalRead,
+            RequestBody::Write => match op {
+                Some(OpRequest::Read(_, consistency)) => Self::of_read(*consistency),
+                Some(_) => Self::Other,
+                None if AuthRequest::from_payload(payload).is_some() => Self::Auth,
+                None => Self::Write,
+            },
+            RequestBody::Read { consistency, .. } => Self::of_read(*consistency),
+            RequestBody::ReadAt { .. } => Self::LocalRead,
             RequestBody::Backup { .. } => Self::Backup,
             RequestBody::NodeStatus
             | RequestBody::StateHash { .. }
@@ -43,6 +47,14 @@ impl Operation {
             | RequestBody::ChangeMembers { .. }
             | RequestBody::Watch { .. }
             | RequestBody::Unwatch { .. } => Self::Other,
+        }
+    }
+
+    const fn of_read(consistency: Consistency) -> Self {
+        match consistency {
+            Consistency::Linearizable => Self::Read,
+            Consistency::Lease => Self::LeaseRead,
+            Consistency::Local | Consistency::LocalFrom { .. } => Self::LocalRead,
         }
     }
 

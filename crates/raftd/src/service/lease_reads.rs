@@ -6,7 +6,6 @@
 //! one, as do those beyond the iteration's budget.
 
 use kv_store::api::Consistency;
-use kv_store::auth::Right;
 use raft_core::Term;
 
 use super::context::Context;
@@ -36,18 +35,16 @@ struct LeaseRead {
 impl LeaseReads {
     /// Reads the store if this node has a lease; otherwise the read becomes a linearizable one.
     pub(super) fn read(&mut self, request: ClientRequest, context: &mut Context<'_, '_>) {
-        match (context.node.use_lease(context.now), &request.read) {
-            // Taking the lease applies entries, which may revoke the right.
-            (Some(term), Some(Read::Query(query)))
-                if self.examined < MAX_KEYS_EXAMINED
-                    && context.store().auth().check(request.identity, Right::to_read(query)).is_ok() =>
-            {
-                let (result, examined) = ReadResult::of(query, request.options, context.store());
-                self.examined += examined;
-                self.unconfirmed.push(LeaseRead { request, result, term });
-            }
-            _ => request_read(request, Consistency::Lease, context.node),
-        }
+        let term = context.node.use_lease(context.now).filter(|_| self.examined < MAX_KEYS_EXAMINED);
+        // Taking the lease applies entries, which may revoke the right.
+        let is_allowed = |read: &&Read| context.store().auth().check(request.identity, read.right()).is_ok();
+        let (term, (result, examined)) = match (term, request.read.as_ref().filter(is_allowed)) {
+            (Some(term), Some(Read::Query(query))) => (term, ReadResult::of(query, request.options, context.store())),
+            (Some(term), Some(Read::Op(read))) => (term, ReadResult::of_op(read, context)),
+            _ => return request_read(request, Consistency::Lease, context.node),
+        };
+        self.examined += examined;
+        self.unconfirmed.push(LeaseRead { request, result, term });
     }
 
     /// Sends the results if the lease is still valid at `context.now`, which was read after them. Returns whether any

@@ -1,10 +1,11 @@
 //! The limits of client requests, checked before a request costs anything. The store checks most of them, too.
 
 use bytes::Bytes;
-use kv_store::api::{RequestBody, RequestError, RequestErrorKind, WatchTarget};
+use kv_store::api::{RequestBody, RequestError, RequestErrorKind};
+use kv_store::ops::{Get, MAX_OP_PARTS, MAX_PUT_BYTES, Op, OpEnvelope, OpRequest, Put, Read, Write};
 use kv_store::{
-    Command, Envelope, MAX_KEY_BYTES, MAX_TRANSACTION_OPERATIONS, MAX_VALUE_BYTES, Operation, Policy, Query,
-    Transaction,
+    Command, Envelope, EnvelopeError, Keys, MAX_KEY_BYTES, MAX_TRANSACTION_OPERATIONS, MAX_VALUE_BYTES, Operation,
+    Policy, Principal, Query, Transaction,
 };
 
 use super::response::rejection;
@@ -46,7 +47,7 @@ impl ServiceLimits {
         if let RequestBody::Read { query, .. } | RequestBody::ReadAt { query, .. } = body {
             self.check_query(query)
         } else if let RequestBody::Watch { target, .. } = body {
-            self.check_target(target)
+            self.check_range(&target.clone().into())
         } else {
             Ok(())
         }
@@ -56,12 +57,65 @@ impl ServiceLimits {
         check_size("the request", entry.len(), self.request_bytes)
     }
 
-    pub(super) fn check_envelope(&self, envelope: &Bytes) -> Result<Envelope, RequestError> {
+    /// Checks a write. Returns its principal, and whether it is an operation.
+    pub(super) fn check_envelope(&self, envelope: &Bytes) -> Result<(Principal, bool), RequestError> {
         self.check_entry(envelope)?;
-        let envelope =
-            Envelope::decode(envelope).map_err(|error| rejection(RequestErrorKind::Invalid, error.to_string()))?;
-        self.check_command(&envelope.command)?;
-        Ok(envelope)
+        if let Some(decoded) = OpEnvelope::decode(envelope) {
+            let OpEnvelope { principal, write, .. } = decoded.map_err(malformed)?;
+            if let Write::Op(op) = &write {
+                self.check_op(op)?;
+            }
+            return Ok((principal, true));
+        }
+        let Envelope { principal, command, .. } = Envelope::decode(envelope).map_err(malformed)?;
+        self.check_command(&command).map(|()| (principal, false))
+    }
+
+    /// Checks a read or a watch.
+    pub(super) fn check_op_request(&self, request: &OpRequest) -> Result<(), RequestError> {
+        match request {
+            OpRequest::Read(Read::Op(op), _) => self.check_op(op),
+            OpRequest::Read(Read::Past(Get { keys, .. }, _), _) | OpRequest::Watch { keys, .. } => {
+                self.check_range(keys)
+            }
+            OpRequest::Read(Read::Lease { keys_from: Some(from), .. }, _) => {
+                check_size("the start key", from.len(), self.key_bytes)
+            }
+            OpRequest::Read(..) | OpRequest::Progress | _ => Ok(()),
+        }
+    }
+
+    /// Both settings have the first release's limit as their maximum, which stands for that of operations.
+    fn check_op(&self, op: &Op) -> Result<(), RequestError> {
+        let value_bytes =
+            if self.value_bytes < MAX_VALUE_BYTES as u64 { self.value_bytes } else { MAX_PUT_BYTES as u64 };
+        let (parts, limit) =
+            (op.part_count(), self.transaction_operations * (MAX_OP_PARTS / MAX_TRANSACTION_OPERATIONS));
+        if parts > limit {
+            let message = format!("{parts} operations and comparisons in one transaction, the limit is {limit}");
+            return Err(rejection(RequestErrorKind::TooLarge, message));
+        }
+        op.parts().try_for_each(|op| match op {
+            Op::Get(Get { keys, .. }) | Op::Delete(keys) => self.check_range(keys),
+            Op::Put(Put { key, value, .. }) => {
+                self.check_key(key)?;
+                check_size("the value", value.as_ref().map_or(0, Bytes::len), value_bytes)
+            }
+            Op::Increment { key, .. } => self.check_key(key),
+            Op::Txn(_) | _ => op.compares().iter().try_for_each(|compare| self.check_range(&compare.keys)),
+        })
+    }
+
+    fn check_range(&self, keys: &Keys) -> Result<(), RequestError> {
+        match keys {
+            Keys::Key(key) => self.check_key(key),
+            // A client continues after a key by adding a zero byte.
+            Keys::Range { from, to } => [Some(from), to.as_ref()]
+                .into_iter()
+                .flatten()
+                .try_for_each(|bound| check_size("an end of the range", bound.len(), self.key_bytes + 1)),
+            Keys::Prefix(_) | _ => check_size("the prefix", keys.start().len(), self.key_bytes),
+        }
     }
 
     fn check_command(&self, command: &Command) -> Result<(), RequestError> {
@@ -103,13 +157,6 @@ impl ServiceLimits {
         })
     }
 
-    fn check_target(&self, target: &WatchTarget) -> Result<(), RequestError> {
-        match target {
-            WatchTarget::Key(key) => self.check_key(key),
-            WatchTarget::Prefix(prefix) => check_size("the prefix", prefix.len(), self.key_bytes),
-        }
-    }
-
     fn check_query(&self, query: &Query) -> Result<(), RequestError> {
         match query {
             Query::Get { key } => self.check_key(key),
@@ -132,6 +179,10 @@ impl ServiceLimits {
     fn check_value(&self, value: &[u8]) -> Result<(), RequestError> {
         check_size("the value", value.len(), self.value_bytes)
     }
+}
+
+pub(super) fn malformed(error: EnvelopeError) -> RequestError {
+    rejection(RequestErrorKind::Invalid, error.to_string())
 }
 
 pub(super) fn check_size(what: &str, size_bytes: usize, limit_bytes: u64) -> Result<(), RequestError> {

@@ -2,10 +2,11 @@
 
 use bytes::Bytes;
 use kv_store::api::{Consistency, RequestError, RequestErrorKind, ResponseBody};
-use kv_store::{Answer, KvStore, Query, ReadOptions, Revision};
+use kv_store::{KvStore, Query, ReadOptions, Revision, ops};
 
 use super::context::{Context, Node};
 use super::request::{ClientRequest, RequestId, Waiting};
+use super::response::unchanged;
 
 /// Asks the node to confirm that its state is recent enough for a read.
 pub(super) fn request_read(mut request: ClientRequest, consistency: Consistency, node: &mut Node<'_>) {
@@ -30,28 +31,39 @@ pub(super) fn behind(seen: Revision, store: &KvStore) -> RequestError {
     RequestError { kind: RequestErrorKind::Timeout, message, maybe_applied: false }
 }
 
-/// The result of a query of the current state.
+/// The response to a read of the current state.
 #[derive(Debug)]
 pub(super) struct ReadResult {
-    answer: Answer,
-    /// Empty if the client did not ask for details.
-    details: Bytes,
+    body: ResponseBody,
+    /// The details, if the client asked for them; or the results of an operation.
+    payload: Bytes,
 }
 
 impl ReadResult {
     /// Queries the store. Also returns how many keys were examined.
     pub(super) fn of(query: &Query, options: ReadOptions, store: &KvStore) -> (Self, usize) {
         let (answer, mut examined) = store.query_counted(query);
-        let mut details = Bytes::new();
+        let mut payload = Bytes::new();
         if options.details {
             let found = store.details(&answer.found);
             examined += found.expiries.len() + found.lease_keys.iter().map(Vec::len).sum::<usize>();
-            details = found.to_payload();
+            payload = found.to_payload();
         }
-        (Self { answer, details }, examined)
+        (Self { body: ResponseBody::Answer(answer), payload }, examined)
+    }
+
+    /// The same for an operation.
+    pub(super) fn of_op(read: &ops::Read, context: &Context<'_, '_>) -> (Self, usize) {
+        let store = context.store();
+        let (results, examined) = store.read(read, context.cluster_time());
+        let (body, payload) = match results {
+            Ok(payload) => (unchanged(store.revision()), payload),
+            Err(refusal) => (ResponseBody::Written(Err(refusal)), Bytes::new()),
+        };
+        (Self { body, payload }, examined)
     }
 
     pub(super) fn reply(self, id: RequestId, context: &mut Context<'_, '_>) {
-        context.reply_with(id, Ok(ResponseBody::Answer(self.answer)), self.details);
+        context.reply_with(id, Ok(self.body), self.payload);
     }
 }

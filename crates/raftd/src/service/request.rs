@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use kv_store::api::RequestBody;
 use kv_store::auth::{AuthRequest, Identity, Right};
-use kv_store::{Query, ReadOptions, Revision};
+use kv_store::{Query, ReadOptions, Revision, ops};
 use raft_core::Instant;
 use raft_node::ConnectionId;
 
@@ -68,6 +68,7 @@ impl ClientRequest {
 pub(super) enum Read {
     Query(Query),
     QueryAt(Query, Revision),
+    Op(Box<ops::Read>),
     Members,
     /// The revision at which a watch starts.
     Watch,
@@ -84,6 +85,7 @@ impl Read {
     pub(super) fn right(&self) -> Right<'_> {
         match self {
             Self::Query(query) | Self::QueryAt(query, _) => Right::to_read(query),
+            Self::Op(read) => Right::for_read(read),
             Self::Events(_) => Right::User,
             Self::Members | Self::Backup => Right::Root,
             Self::Watch | Self::Rights(_) | Self::Users(_) => Right::None,

@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use kv_store::api::{NodeAddress, RequestError, RequestErrorKind, Response, ResponseBody};
 use kv_store::auth::Denial;
+use kv_store::{Effect, Outcome, Revision};
 use raft_net::{Frame, FrameKind};
 use raft_node::{ChangeRefusal, ConnectionId, Failure};
 
@@ -20,6 +21,11 @@ pub(super) fn response(
     };
     let response = Response { id: id.number, leader, body };
     (id.connection, Frame::new(FrameKind::Response, &response, details))
+}
+
+/// The response to a request that travels as a write and changes nothing.
+pub(super) const fn unchanged(revision: Revision) -> ResponseBody {
+    ResponseBody::Written(Ok(Outcome { revision, effect: Effect::Kept }))
 }
 
 /// The error for a request that is certainly never applied.

@@ -20,9 +20,9 @@ mod tests;
 
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 
-use kv_store::api::{RequestError, RequestErrorKind, ResponseBody};
+use kv_store::SessionHeader;
+use kv_store::api::{RequestError, RequestErrorKind};
 use kv_store::auth::{AuthRequest, AuthResponse, AuthStatus, Change, Password, PasswordHash, Right};
-use kv_store::{Effect, Outcome, SessionHeader};
 use raft_core::Instant;
 use raft_node::metrics::Limit;
 
@@ -34,7 +34,7 @@ use self::queue::{Claim, MAX_WAITING, Queue};
 use super::context::Context;
 use super::latencies::Latencies;
 use super::request::{ClientRequest, Read, Waiting};
-use super::response::rejection;
+use super::response::{rejection, unchanged};
 use crate::passwords::{DerivedKey, PasswordJob};
 
 /// The largest request about users: a permission with two keys, and room to spare.
@@ -208,7 +208,7 @@ impl Users {
 }
 
 fn respond(request: &ClientRequest, response: &AuthResponse, context: &mut Context<'_, '_>) {
-    let body = ResponseBody::Written(Ok(Outcome { revision: context.store().revision(), effect: Effect::Kept }));
+    let body = unchanged(context.store().revision());
     if *response != AuthResponse::NotEnabled {
         request.audit.log(Ok(&body));
     }

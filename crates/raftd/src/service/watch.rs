@@ -15,26 +15,29 @@ mod synced;
 mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Bound;
+use std::ops::{Bound, RangeInclusive};
 use std::time::Duration;
 
 use bytes::Bytes;
-use kv_store::api::{Push, PushBody, RequestError, RequestErrorKind, WatchEvent};
-use kv_store::{KvStore, Revision};
+use kv_store::api::{Push, PushBody, RequestError, RequestErrorKind, ResponseBody};
+use kv_store::ops::{KeyChange, WatchPush};
+use kv_store::{Keys, KvStore, Revision};
 use raft_core::Instant;
 use raft_net::{Frame, FrameKind};
 use raft_node::metrics::Limit;
 use raft_node::{ConnectionId, IMMEDIATELY, Replies};
 
 use self::backlog::Backlogs;
-use self::events::{FRAME_BYTES, encode_frames, event_bytes, last_event, matches};
-pub(super) use self::synced::Filter;
+use self::events::{FRAME_BYTES, encode, encode_frames, event_bytes};
+pub(super) use self::events::{Filter, Form};
 use self::synced::SyncedWatches;
 use super::request::RequestId;
-use super::response::rejection;
+use super::response::{rejection, response, unchanged};
 
 /// The maximum number of watches of one node.
-pub(super) const MAX_WATCHES: usize = 100_000;
+const MAX_WATCHES: usize = 100_000;
+/// How many of them may have a range that is no prefix: a change may be compared with each.
+const MAX_RANGE_WATCHES: usize = 4_096;
 /// A watch with more new events than this in one iteration becomes unsynced, and so receives them one frame after the
 /// other.
 const MAX_BATCH_BYTES: usize = 1 << 20;
@@ -78,7 +81,7 @@ struct PendingWatch {
 struct EventBatch {
     first: Revision,
     /// Empty if they are too many.
-    events: Vec<WatchEvent>,
+    events: Vec<KeyChange>,
 }
 
 /// All watches of one node.
@@ -97,6 +100,10 @@ pub(super) struct Watches {
     backlogs: Backlogs,
     /// When the next progress notification of each watch is due.
     progress: BTreeSet<(Instant, RequestId)>,
+    /// The requests that wait until all watches of their connection are synced.
+    progress_requests: BTreeSet<RequestId>,
+    /// How many watches have a range that is no prefix.
+    ranges: usize,
 }
 
 impl Watches {
@@ -111,6 +118,8 @@ impl Watches {
             can_serve: false,
             backlogs: Backlogs::new(max_unwritten_bytes),
             progress: BTreeSet::new(),
+            progress_requests: BTreeSet::new(),
+            ranges: 0,
         }
     }
 
@@ -120,7 +129,20 @@ impl Watches {
     }
 
     pub(super) fn limits(&self) -> impl Iterator<Item = Limit> {
-        self.backlogs.limits().into_iter().chain([Limit::new("watches", MAX_WATCHES).with_use(self.len())])
+        let ranges = Limit::new("range_watches", MAX_RANGE_WATCHES).with_use(self.ranges);
+        self.backlogs.limits().into_iter().chain([Limit::new("watches", MAX_WATCHES).with_use(self.len()), ranges])
+    }
+
+    /// Checks that one more watch may start.
+    pub(super) fn check_room(&self, filter: &Filter) -> Result<(), RequestError> {
+        let message = if self.len() >= MAX_WATCHES {
+            format!("this node already serves {MAX_WATCHES} watches, its limit; use another node")
+        } else if is_range(filter) && self.ranges >= MAX_RANGE_WATCHES {
+            format!("this node already serves {MAX_RANGE_WATCHES} watches of ranges, its limit; watch a prefix")
+        } else {
+            return Ok(());
+        };
+        Err(rejection(RequestErrorKind::Overloaded, message))
     }
 
     /// Returns whether there is such a watch, pending or not.
@@ -155,6 +177,7 @@ impl Watches {
             );
             return Err(rejection(RequestErrorKind::Invalid, message));
         }
+        self.check_room(&filter)?;
         self.start(now, id, filter, from.unwrap_or(next), store, replies);
         Ok(true)
     }
@@ -185,40 +208,54 @@ impl Watches {
     ) {
         let cursor = Some(Cursor { revision: from, delivered: 0 });
         let progress_due = now.after(PROGRESS_INTERVAL);
+        let (form, revision) = (filter.form, store.revision());
+        self.ranges += usize::from(is_range(&filter));
         self.watches.insert(id, Watch { filter, cursor, is_active: true, progress_due });
         self.unsynced.insert(id);
         self.can_serve = true;
         self.progress.insert((progress_due, id));
-        self.push(id, PushBody::Watching { revision: store.revision() }, Bytes::new(), replies);
+        match form {
+            Form::Released => self.push(id, PushBody::Watching { revision }, Bytes::new(), replies),
+            Form::Op => replies.frames.push(response(id, None, Ok(unchanged(revision)), Bytes::new())),
+        }
     }
 
-    /// Removes a watch, pending or not. Returns whether it had started.
-    pub(super) fn remove(&mut self, id: RequestId) -> bool {
+    /// Ends a watch, pending or not: at its client's request, or for a reason that its client is told.
+    pub(super) fn end(&mut self, id: RequestId, reason: Option<RequestError>, replies: &mut Replies) {
         self.cancel_pending(id);
-        let Some(watch) = self.watches.remove(&id) else { return false };
+        let Some(watch) = self.watches.remove(&id) else { return };
+        self.ranges -= usize::from(is_range(&watch.filter));
         self.progress.remove(&(watch.progress_due, id));
         match watch.cursor {
             None => self.synced.remove(&watch.filter, id),
             Some(_) => _ = self.unsynced.remove(&id),
         }
-        true
+        match (watch.filter.form, reason) {
+            (Form::Released, reason) => {
+                replies.frames.push(response(id, None, reason.map_or(Ok(ResponseBody::Unwatched), Err), Bytes::new()));
+            }
+            (Form::Op, Some(reason)) => self.push(id, PushBody::Events, encode(&WatchPush::Ended(reason)), replies),
+            (Form::Op, None) => {}
+        }
     }
 
-    /// Removes all watches of a connection. Returns those that had started.
-    pub(super) fn remove_connection(&mut self, connection: ConnectionId) -> Vec<RequestId> {
-        let all = RequestId { connection, number: 0 }..=RequestId { connection, number: u64::MAX };
-        self.pending.extract_if(all.clone(), |_, _| true).for_each(drop);
-        let ids: Vec<RequestId> = self.watches.range(all).map(|(id, _)| *id).collect();
-        ids.iter().for_each(|id| _ = self.remove(*id));
+    /// Ends all watches of a connection.
+    pub(super) fn end_connection(&mut self, connection: ConnectionId, replies: &mut Replies) {
+        self.pending.extract_if(all_of(connection), |_, _| true).for_each(drop);
+        let ids: Vec<RequestId> = self.watches.range(all_of(connection)).map(|(id, _)| *id).collect();
+        ids.into_iter().for_each(|id| self.end(id, None, replies));
         self.backlogs.remove(connection);
-        ids
     }
 
-    /// Removes all watches that have started, and returns them.
-    pub(super) fn remove_all(&mut self) -> Vec<RequestId> {
+    /// Ends all watches that have started.
+    pub(super) fn end_all(&mut self, reason: &RequestError, replies: &mut Replies) {
         let ids: Vec<RequestId> = self.watches.keys().copied().collect();
-        ids.iter().for_each(|id| _ = self.remove(*id));
-        ids
+        ids.into_iter().for_each(|id| self.end(id, Some(reason.clone()), replies));
+    }
+
+    /// Answers a request with a revision, once all watches of its connection have received everything up to that.
+    pub(super) fn request_progress(&mut self, id: RequestId) {
+        self.progress_requests.insert(id);
     }
 
     /// Frames that were pushed to a connection have been written.
@@ -234,17 +271,14 @@ impl Watches {
         self.progress.first().map(|(due, _)| *due)
     }
 
-    /// Sends what is new. Returns the watches that were cancelled because the history no longer reaches back to them.
-    pub(super) fn advance(
-        &mut self,
-        now: Instant,
-        store: &KvStore,
-        replies: &mut Replies,
-    ) -> Vec<(RequestId, RequestError)> {
+    /// Sends what is new, and ends the watches that the history no longer reaches back to.
+    pub(super) fn advance(&mut self, now: Instant, store: &KvStore, replies: &mut Replies) {
         self.notify_synced(store, replies);
-        let cancelled = self.serve_unsynced(store, replies);
+        self.serve_unsynced(store, replies);
         self.notify_progress(now, replies);
-        cancelled
+        let is_synced = |id: &RequestId| self.unsynced.range(all_of(id.connection)).next().is_none();
+        let answer = |id| response(id, None, Ok(unchanged(self.synced_revision)), Bytes::new());
+        replies.frames.extend(self.progress_requests.extract_if(.., is_synced).map(answer));
     }
 
     // --- synced watches ------------------------------------------------------------------------------------------
@@ -261,7 +295,7 @@ impl Watches {
         }
         for (filter, EventBatch { first, events }) in self.new_events(store, first, current) {
             let size_bytes: usize = events.iter().map(event_bytes).sum();
-            let frames = if size_bytes > MAX_BATCH_BYTES { Vec::new() } else { encode_frames(&events) };
+            let frames = if size_bytes > MAX_BATCH_BYTES { Vec::new() } else { encode_frames(events, filter.form) };
             for id in self.synced.with_filter(&filter) {
                 if frames.is_empty() || !self.backlogs.has_room(id.connection) {
                     self.mark_unsynced(id, first);
@@ -292,7 +326,7 @@ impl Watches {
                     if let Some(before) = events.last_mut().filter(|before| before.revision == revision) {
                         before.last = false;
                     }
-                    let event = last_event(&change, filter.previous);
+                    let event = change.to_change(filter.previous);
                     size_bytes += event_bytes(&event);
                     events.push(event);
                     if size_bytes > MAX_BATCHES_BYTES {
@@ -324,10 +358,9 @@ impl Watches {
     // --- unsynced watches ----------------------------------------------------------------------------------------
 
     /// Sends each unsynced watch about one frame from the history, until the iteration has read enough.
-    fn serve_unsynced(&mut self, store: &KvStore, replies: &mut Replies) -> Vec<(RequestId, RequestError)> {
-        let mut cancelled = Vec::new();
+    fn serve_unsynced(&mut self, store: &KvStore, replies: &mut Replies) {
         if !std::mem::take(&mut self.can_serve) {
-            return cancelled;
+            return;
         }
         let mut changes_left = MAX_CHANGES_READ;
         for id in self.unsynced_in_turn() {
@@ -338,12 +371,10 @@ impl Watches {
             if self.backlogs.has_room(id.connection) {
                 self.last_served = Some(id);
                 if let Err(error) = self.serve(id, store, &mut changes_left, replies) {
-                    self.remove(id);
-                    cancelled.push((id, error));
+                    self.end(id, Some(error), replies);
                 }
             }
         }
-        cancelled
     }
 
     /// All unsynced watches, beginning after the one that was served last.
@@ -365,7 +396,7 @@ impl Watches {
         check_retained(cursor.revision, store)?;
         let events = read_history(cursor, &watch.filter, self.synced_revision, store, changes_left);
         let is_synced = cursor.revision > self.synced_revision;
-        for events in encode_frames(&events) {
+        for events in encode_frames(events, watch.filter.form) {
             self.push(id, PushBody::Events, events, replies);
         }
         if is_synced {
@@ -410,6 +441,14 @@ impl Watches {
     }
 }
 
+const fn is_range(filter: &Filter) -> bool {
+    matches!(filter.keys, Keys::Range { .. })
+}
+
+const fn all_of(connection: ConnectionId) -> RangeInclusive<RequestId> {
+    RequestId { connection, number: 0 }..=RequestId { connection, number: u64::MAX }
+}
+
 /// Reads about one frame of events, and advances the cursor past them, up to `last` at most.
 fn read_history(
     cursor: &mut Cursor,
@@ -417,15 +456,15 @@ fn read_history(
     last: Revision,
     store: &KvStore,
     changes_left: &mut usize,
-) -> Vec<WatchEvent> {
+) -> Vec<KeyChange> {
     let (mut events, mut size_bytes) = (Vec::new(), 0);
     while cursor.revision <= last && *changes_left > 0 && size_bytes < FRAME_BYTES {
-        let matching = store.events(cursor.revision).filter(|change| matches(&filter.target, change.key()));
+        let matching = store.events(cursor.revision).filter(|change| filter.keys.contains(change.key()));
         let mut rest = matching.skip(cursor.delivered).peekable();
         while size_bytes < FRAME_BYTES
             && let Some(change) = rest.next()
         {
-            let event = WatchEvent { last: rest.peek().is_none(), ..last_event(&change, filter.previous) };
+            let event = KeyChange { last: rest.peek().is_none(), ..change.to_change(filter.previous) };
             size_bytes += event_bytes(&event);
             events.push(event);
             cursor.delivered += 1;

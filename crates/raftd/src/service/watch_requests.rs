@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use bytes::Bytes;
 use kv_store::Revision;
 use kv_store::api::{RequestError, RequestErrorKind, ResponseBody};
 use kv_store::auth::Right;
@@ -12,9 +11,9 @@ use raft_node::{ConnectionId, Replies};
 
 use super::context::Context;
 use super::request::{ClientRequest, Read, RequestId, Waiting};
-use super::response::{denied, rejection, response};
+use super::response::{denied, rejection};
 use super::users::{Callers, Rights};
-use super::watch::{Filter, MAX_WATCHES, Watches, check_retained};
+use super::watch::{Filter, Watches, check_retained};
 
 /// A node without a leader for this long may be cut off, so its watches are cancelled and their clients use another
 /// node.
@@ -43,10 +42,7 @@ impl WatchRequests {
         context: &mut Context<'_, '_>,
     ) -> Result<(), RequestError> {
         let ClientRequest { id, deadline, .. } = request;
-        if self.watches.len() >= MAX_WATCHES {
-            let message = format!("this node already serves {MAX_WATCHES} watches, its limit; use another node");
-            return Err(rejection(RequestErrorKind::Overloaded, message));
-        }
+        self.watches.check_room(&filter)?;
         if self.is_leaderless(context.now) || is_outside(context) {
             return Err(no_leader());
         }
@@ -79,7 +75,7 @@ impl WatchRequests {
     ) -> Result<(), RequestError> {
         let id = request.id;
         if let Some((filter, from)) = self.watches.pending(id) {
-            let allowed = callers.check(request, Right::to_watch(&filter.target), context.store().auth());
+            let allowed = callers.check(request, Right::ReadKeys(&filter.keys), context.store().auth());
             let retained = from.map_or(Ok(()), |from| check_retained(from, context.store()));
             allowed.and(retained).inspect_err(|_| self.watches.cancel_pending(id))?;
         }
@@ -96,18 +92,16 @@ impl WatchRequests {
 
     /// Ends the watch that the request with this number started, with a response to both requests.
     pub(super) fn end(&mut self, request: &ClientRequest, number: u64, context: &mut Context<'_, '_>) {
-        let watch = RequestId { number, ..request.id };
-        if self.watches.remove(watch) {
-            context.reply(watch, Ok(ResponseBody::Unwatched));
-        }
+        self.watches.end(RequestId { number, ..request.id }, None, context.replies);
         context.reply(request.id, Ok(ResponseBody::Unwatched));
     }
 
     pub(super) fn end_connection(&mut self, connection: ConnectionId, replies: &mut Replies) {
-        let ended = self.watches.remove_connection(connection);
-        replies
-            .frames
-            .extend(ended.into_iter().map(|id| response(id, None, Ok(ResponseBody::Unwatched), Bytes::new())));
+        self.watches.end_connection(connection, replies);
+    }
+
+    pub(super) fn request_progress(&mut self, id: RequestId) {
+        self.watches.request_progress(id);
     }
 
     pub(super) fn note_written(&mut self, connection: ConnectionId, frames: usize, size_bytes: usize) {
@@ -123,20 +117,17 @@ impl WatchRequests {
         }
         let denial = |(id, filter): (RequestId, &Filter)| {
             let identity = callers.identity(id.connection, auth).unwrap_or_default();
-            Some((id, auth.check(identity, Right::to_watch(&filter.target)).err()?))
+            Some((id, auth.check(identity, Right::ReadKeys(&filter.keys)).err()?))
         };
         for (id, denial) in self.watches.started().filter_map(denial).collect::<Vec<_>>() {
-            self.watches.remove(id);
-            context.reply(id, Err(denied(denial)));
+            self.watches.end(id, Some(denied(denial)), context.replies);
         }
     }
 
     /// Sends new events, and cancels the watches that cannot continue.
     pub(super) fn advance(&mut self, context: &mut Context<'_, '_>) {
         let Context { now, node, replies, .. } = context;
-        for (id, error) in self.watches.advance(*now, node.machine().store(), replies) {
-            context.reply(id, Err(error));
-        }
+        self.watches.advance(*now, node.machine().store(), replies);
         let is_outside = is_outside(context);
         if context.node.has_leader() && !is_outside {
             self.leaderless_since = None;
@@ -144,8 +135,7 @@ impl WatchRequests {
         }
         self.leaderless_since.get_or_insert(context.now);
         if is_outside || self.is_leaderless(context.now) {
-            let cancelled = self.watches.remove_all().into_iter();
-            context.replies.frames.extend(cancelled.map(|id| response(id, None, Err(no_leader()), Bytes::new())));
+            self.watches.end_all(&no_leader(), context.replies);
         }
     }
 

@@ -6,9 +6,10 @@
 //! yet serves the past without a leader, like any node of a cluster without users.
 
 use bytes::Bytes;
-use kv_store::Envelope;
+use kv_store::Principal;
 use kv_store::api::{BackupPart, Consistency, RequestBody, RequestError, RequestErrorKind};
 use kv_store::auth::{AUTH_LEVEL, Attributed, Denial, Identity, Right};
+use kv_store::ops::OpRequest;
 use raft_core::{LogIndex, LogPosition, Payload};
 
 use super::Users;
@@ -28,7 +29,9 @@ pub(in crate::service) enum Rights {
 enum Route {
     /// It waits for a read index anyway, and is checked again then.
     Linearizable,
-    /// The leader decides. Its content is too large to wait here, so its client retries instead.
+    /// The store decides. Its content is too large to wait here, so its client retries instead.
+    Log,
+    /// The leader decides, and its client retries likewise.
     Leader,
     /// It reads the past, which any node knows, but by the rights of the present.
     History,
@@ -40,13 +43,21 @@ enum Route {
     Forwarded,
 }
 
+impl Route {
+    const fn of_read(consistency: Consistency) -> Self {
+        match consistency {
+            Consistency::Linearizable | Consistency::Lease => Self::Linearizable,
+            Consistency::Local | Consistency::LocalFrom { .. } => Self::Local,
+        }
+    }
+}
+
 /// What each request needs.
 fn needs(body: &RequestBody) -> (Right<'_>, Route) {
-    use Consistency::{Lease, Linearizable, Local, LocalFrom};
+    use Consistency::{Lease, Linearizable};
     match body {
-        RequestBody::Write => (Right::User, Route::Leader),
-        RequestBody::Read { query, consistency: Linearizable | Lease } => (Right::to_read(query), Route::Linearizable),
-        RequestBody::Read { query, consistency: Local | LocalFrom { .. } } => (Right::to_read(query), Route::Local),
+        RequestBody::Write => (Right::User, Route::Log),
+        RequestBody::Read { query, consistency } => (Right::to_read(query), Route::of_read(*consistency)),
         RequestBody::ReadAt { query, .. } => (Right::to_read(query), Route::History),
         RequestBody::Watch { target, .. } => (Right::to_watch(target), Route::History),
         RequestBody::NodeStatus | RequestBody::Unwatch { .. } => (Right::None, Route::Local),
@@ -69,21 +80,48 @@ impl Users {
         body: &RequestBody,
         context: &Context<'_, '_>,
     ) -> Result<Rights, RequestError> {
-        if request.identity == Identity::OWNER || matches!(body, RequestBody::NodeStatus | RequestBody::Unwatch { .. })
-        {
+        if matches!(body, RequestBody::NodeStatus | RequestBody::Unwatch { .. }) {
+            return Ok(Rights::Current);
+        }
+        self.admit_by(request, needs(body), context)
+    }
+
+    /// The same for a read or a watch of [`kv_store::ops`].
+    pub(in crate::service) fn admit_op(
+        &mut self,
+        request: &ClientRequest,
+        wanted: &OpRequest,
+        context: &Context<'_, '_>,
+    ) -> Result<Rights, RequestError> {
+        let needs = match wanted {
+            OpRequest::Read(read, consistency) => (Right::for_read(read), Route::of_read(*consistency)),
+            OpRequest::Watch { keys, .. } => (Right::ReadKeys(keys), Route::History),
+            // Like the status, it tells only the revision.
+            OpRequest::Progress | _ => return Ok(Rights::Current),
+        };
+        self.admit_by(request, needs, context)
+    }
+
+    fn admit_by(
+        &mut self,
+        request: &ClientRequest,
+        (right, route): (Right<'_>, Route),
+        context: &Context<'_, '_>,
+    ) -> Result<Rights, RequestError> {
+        if request.identity == Identity::OWNER {
             return Ok(Rights::Current);
         }
         self.check_initialized(context)?;
-        let (node, auth, (right, route)) = (&*context.node, context.store().auth(), needs(body));
+        let (node, auth) = (&*context.node, context.store().auth());
         let verdict = self.callers.check(request, right, auth);
         let mut is_behind = || self.unapplied.exist(node);
         let is_named = || self.callers.name(request.id.connection).is_some();
         let is_follower = || node.replica.leader() != Some(node.replica.id());
         let is_in_doubt = match (&verdict, route) {
-            (Ok(()), Route::Leader) if matches!(body, RequestBody::Write) => false,
-            (_, Route::Leader) if is_behind() => return Err(behind()),
-            (Err(_), Route::Leader) if is_named() && !node.has_leader() => return Err(behind()),
-            (_, Route::Leader) | (Ok(()), Route::Linearizable) => false,
+            (Ok(()), Route::Log) => false,
+            (_, Route::Log | Route::Leader) if is_behind() => return Err(behind()),
+            (Err(_), Route::Log | Route::Leader) if is_named() && !node.has_leader() => return Err(behind()),
+            (_, Route::Log | Route::Leader) | (Ok(()), Route::Linearizable) => false,
             (Err(_), Route::Local | Route::Snapshot) if !node.has_leader() => is_behind(),
             // A client without any proof costs the leader nothing.
             (Err(_), _) => is_named() || is_behind(),
@@ -111,18 +149,18 @@ impl Users {
         self.callers.check(request, needs(body).0, context.store().auth())
     }
 
-    /// Returns the entry for a client's envelope, given decoded and as it was sent.
+    /// Returns the entry for a client's envelope, as it was sent.
     pub(in crate::service) fn attribute(
         &self,
         request: &ClientRequest,
-        envelope: &Envelope,
+        principal: &Principal,
         encoded: Bytes,
         context: &Context<'_, '_>,
     ) -> Result<Bytes, RequestError> {
         if !context.store().is_auth_enabled() {
             return Ok(encoded);
         }
-        let claimed = envelope.principal.as_bytes();
+        let claimed = principal.as_bytes();
         if !claimed.is_empty() && self.callers.name(request.id.connection).map(str::as_bytes) != Some(claimed) {
             let message = "the principal of the request is not the user of its connection; leave it empty";
             return Err(rejection(RequestErrorKind::Denied, message.to_owned()));

@@ -6,11 +6,12 @@ use bytes::Bytes;
 use kv_store::SessionHeader;
 use kv_store::api::{RequestError, RequestErrorKind};
 use kv_store::auth::{AUTH_LEVEL, Action, Attributed, Change, Identity, PasswordHash, Right};
+use kv_store::ops::OPS_LEVEL;
 use raft_core::Instant;
-use raft_node::LevelBlockedReason;
 
 use super::{Purpose, Users, Work};
 use crate::service::context::{Context, Node};
+use crate::service::level::check_level;
 use crate::service::request::{ClientRequest, Waiting};
 use crate::service::response::rejection;
 
@@ -43,8 +44,8 @@ impl Users {
         let password = change.password().cloned();
         let right = if password.is_some() { Right::to_change(&change) } else { Right::User };
         self.callers.check(&request, right, context.store().auth())?;
-        check_level(context.node)?;
-        if matches!(change, Change::Enable { .. }) {
+        check_level(if change == Change::EnableExisting { OPS_LEVEL } else { AUTH_LEVEL }, "users", context.node)?;
+        if matches!(change, Change::Enable { .. } | Change::EnableExisting) {
             check_peers(context.node)?;
         }
         match password {
@@ -75,7 +76,7 @@ impl Users {
         if !context.node.has_leader() || self.unapplied.exist(context.node) {
             return None;
         }
-        let Err(error) = check_level(context.node).and_then(|()| check_peers(context.node)) else {
+        let Err(error) = check_level(AUTH_LEVEL, "users", context.node).and_then(|()| check_peers(context.node)) else {
             "it is being committed".clone_into(&mut initial.obstacle);
             return Some(Attributed::new(Identity::OWNER, Action::Initialize(initial.hash.clone())).encode());
         };
@@ -96,23 +97,6 @@ pub(super) fn propose(
     let entry = Attributed::new(request.identity, Action::Change(session, Box::new(change))).encode();
     let deadline = request.deadline;
     context.node.propose(Waiting::Client(request), entry, deadline);
-}
-
-/// Nothing is proposed above the feature level that this node has applied (rule 14).
-fn check_level(node: &mut Node<'_>) -> Result<(), RequestError> {
-    if node.machine().feature_level() >= AUTH_LEVEL {
-        return Ok(());
-    }
-    let blocked = node.replica.level_blocked();
-    let names: Vec<_> = blocked.iter().map(|one| format!("node {} ({})", one.by.as_u64(), one.reason.name())).collect();
-    let names = if names.is_empty() { "the next comparison of states".to_owned() } else { names.join(", ") };
-    let message = format!("users need feature level {AUTH_LEVEL}, which waits for {names}; see `raftctl status`");
-    if blocked.iter().any(|one| matches!(one.reason, LevelBlockedReason::Unsupported | LevelBlockedReason::Held)) {
-        return Err(rejection(RequestErrorKind::NotReady, message));
-    }
-    // A new cluster need not wait for its first regular comparison. Clients retry after this kind.
-    node.replica.compare_states_soon();
-    Err(rejection(RequestErrorKind::NoLeader, message))
 }
 
 /// Peers vouch for the senders of the entries that they forward, so not everybody may pose as one.

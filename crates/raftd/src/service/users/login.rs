@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use kv_store::Stamp;
 use kv_store::api::{RequestError, RequestErrorKind};
 use kv_store::auth::{AuthResponse, Password, Token};
 use raft_core::Instant;
@@ -52,7 +51,7 @@ impl Users {
         context: &mut Context<'_, '_>,
     ) -> Result<(), RequestError> {
         let stored = context.store().auth().password(&user);
-        let issued = stored.and_then(|(identity, hash)| Some((identity, key.token(hash, cluster_time(context))?)));
+        let issued = stored.and_then(|(identity, hash)| Some((identity, key.token(hash, context.cluster_time())?)));
         let (identity, token) = issued.ok_or_else(|| match rights {
             Rights::Current => rejection(RequestErrorKind::Denied, "wrong user name or password".to_owned()),
             Rights::Unconfirmed => RequestError {
@@ -74,7 +73,7 @@ impl Users {
     ) -> Result<AuthResponse, RequestError> {
         self.callers.begin_login(request.id.connection);
         let stored = context.store().auth().password(&user);
-        let Some((identity, _)) = stored.filter(|(_, hash)| passwords::is_valid(&token, hash, cluster_time(context)))
+        let Some((identity, _)) = stored.filter(|(_, hash)| passwords::is_valid(&token, hash, context.cluster_time()))
         else {
             let message = "the token is invalid or has expired; authenticate with the password";
             return Err(rejection(RequestErrorKind::Unauthenticated, message.to_owned()));
@@ -82,8 +81,4 @@ impl Users {
         self.callers.finish_login(request.id.connection, user, identity);
         Ok(AuthResponse::Authenticated(token))
     }
-}
-
-fn cluster_time(context: &Context<'_, '_>) -> Stamp {
-    Stamp(context.node.replica.cluster_time().0)
 }

@@ -13,6 +13,8 @@ use raft_net::{Frame, FrameKind};
 use raft_node::{Caller, ConnectionId, DiskQueue, NodeConfig, Randomness, RecoveredServer, Server, StateMachine};
 use raft_storage::{Formation, MemDisk, Options, Storage};
 
+use kv_store::api::ResponseBody;
+
 use super::*;
 use crate::machine::KvMachine;
 use crate::service::{ClientService, ServiceLimits};

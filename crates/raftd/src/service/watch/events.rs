@@ -1,50 +1,53 @@
 //! Changes as the events that clients receive.
 
 use bytes::Bytes;
-use kv_store::Event;
-use kv_store::api::{WatchEvent, WatchTarget};
+use kv_store::Keys;
+use kv_store::api::WatchEvent;
+use kv_store::ops::{KeyChange, KeyValue, WatchPush};
 
 /// The approximate size of one frame of events.
 pub(super) const FRAME_BYTES: usize = 64 << 10;
 
-pub(super) fn matches(target: &WatchTarget, key: &[u8]) -> bool {
-    match target {
-        WatchTarget::Key(wanted) => key == &**wanted,
-        WatchTarget::Prefix(prefix) => key.starts_with(prefix),
-    }
+/// What a watch receives. Watches with equal filters receive the same bytes.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::service) struct Filter {
+    pub(in crate::service) keys: Keys,
+    /// Whether events include the previous value.
+    pub(in crate::service) previous: bool,
+    pub(in crate::service) form: Form,
 }
 
-/// Returns a change as the last event of its revision.
-pub(super) fn last_event(change: &Event<'_>, previous: bool) -> WatchEvent {
-    WatchEvent {
-        key: Bytes::copy_from_slice(change.key()),
-        revision: change.revision(),
-        value: change.value(),
-        previous: if previous { change.previous() } else { None },
-        last: true,
-    }
+/// How a watch was requested.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::service) enum Form {
+    /// It begins with a push, and its response ends it.
+    Released,
+    /// It begins with its response, and a push ends it: [`kv_store::ops::OpRequest::Watch`].
+    Op,
 }
 
 /// The approximate size of an event in a frame.
-pub(super) fn event_bytes(event: &WatchEvent) -> usize {
-    let length = |value: &Option<Bytes>| value.as_ref().map_or(0, Bytes::len);
-    16 + event.key.len() + length(&event.value) + length(&event.previous)
+pub(super) fn event_bytes(event: &KeyChange) -> usize {
+    let length = |item: &Option<KeyValue>| item.as_ref().map_or(0, |item| item.key.len() + item.value.len());
+    16 + event.key.len() + length(&event.current) + length(&event.previous)
 }
 
 /// Encodes events as payloads of about [`FRAME_BYTES`].
-pub(super) fn encode_frames(events: &[WatchEvent]) -> Vec<Bytes> {
-    let mut frames = Vec::new();
-    let mut rest = events;
-    while !rest.is_empty() {
+pub(super) fn encode_frames(events: Vec<KeyChange>, form: Form) -> Vec<Bytes> {
+    let (mut frames, mut events) = (Vec::new(), events.into_iter().peekable());
+    while events.peek().is_some() {
         let mut size_bytes = 0;
-        let is_within = |event: &&WatchEvent| {
-            let fits = size_bytes < FRAME_BYTES;
-            size_bytes += event_bytes(event);
-            fits
-        };
-        let (frame, later) = rest.split_at(rest.iter().take_while(is_within).count());
-        frames.push(postcard::to_allocvec(frame).expect("encoding into a growing buffer cannot fail").into());
-        rest = later;
+        let frame = std::iter::from_fn(|| {
+            events.next_if(|_| size_bytes < FRAME_BYTES).inspect(|event| size_bytes += event_bytes(event))
+        });
+        frames.push(match form {
+            Form::Released => encode(&frame.map(WatchEvent::from).collect::<Vec<_>>()),
+            Form::Op => encode(&WatchPush::Changes(frame.collect())),
+        });
     }
     frames
+}
+
+pub(super) fn encode(payload: &impl serde::Serialize) -> Bytes {
+    postcard::to_allocvec(payload).expect("encoding into a growing buffer cannot fail").into()
 }

@@ -1,6 +1,6 @@
 //! Watches on a store. The simulator (`tests/sim`, `watcher`) tests them on whole clusters with faults.
 
-use kv_store::api::WatchTarget;
+use kv_store::api::{Response, WatchEvent};
 use kv_store::{ClientId, ClusterCommand, Command, Envelope, Principal, SessionHeader, Stamp};
 
 use super::backlog::MAX_UNWRITTEN_FRAMES;
@@ -37,8 +37,18 @@ impl Stage {
         self.watches.start(Instant(0), id, all(), Revision(from), &self.store, &mut self.replies);
     }
 
-    fn advance(&mut self) -> Vec<(RequestId, RequestError)> {
-        self.watches.advance(Instant(0), &self.store, &mut self.replies)
+    fn advance(&mut self) {
+        self.watches.advance(Instant(0), &self.store, &mut self.replies);
+    }
+
+    /// The responses since the last call. Pushes are dropped.
+    fn responses(&mut self) -> Vec<(RequestId, Result<ResponseBody, RequestErrorKind>)> {
+        let responses = self.replies.frames.drain(..).filter(|(_, frame)| frame.kind == FrameKind::Response);
+        let read = |(connection, frame): (_, Frame)| {
+            let Response { id, body, .. } = Response::decode(&frame.header, &frame.payload).unwrap();
+            (RequestId { connection, number: id }, body.map_err(|error| error.kind))
+        };
+        responses.map(read).collect()
     }
 
     /// The revisions of all events that `id` received since the last call, and the number of its frames.
@@ -58,7 +68,7 @@ impl Stage {
 }
 
 fn all() -> Filter {
-    Filter { target: WatchTarget::Prefix(Bytes::new()), previous: false }
+    Filter { keys: Keys::Prefix(Bytes::new()), previous: false, form: Form::Released }
 }
 
 const fn id(connection: u64) -> RequestId {
@@ -113,7 +123,8 @@ fn a_pending_watch_ends_with_its_connection() {
     stage.watches.add_pending(id(1), all(), None);
     stage.watches.add_pending(id(2), all(), None);
     assert!(stage.watches.contains(id(1)), "its ID is taken");
-    assert_eq!(stage.watches.remove_connection(ConnectionId(1)), []);
+    stage.watches.end_connection(ConnectionId(1), &mut stage.replies);
+    assert_eq!(stage.responses(), []);
     assert_eq!(stage.watches.start_pending(Instant(0), id(1), &stage.store, &mut stage.replies), Ok(false));
     assert_eq!(stage.watches.start_pending(Instant(0), id(2), &stage.store, &mut stage.replies), Ok(true));
     assert_eq!((stage.watches.len(), stage.replies.frames.len()), (1, 1));
@@ -128,7 +139,8 @@ fn removed_watches_leave_nothing_behind() {
     }
     stage.advance();
     for connection in 1..=3 {
-        assert_eq!(stage.watches.remove_connection(ConnectionId(connection)), [id(connection)]);
+        stage.watches.end_connection(ConnectionId(connection), &mut stage.replies);
+        assert_eq!(stage.responses(), [(id(connection), Ok(ResponseBody::Unwatched))]);
     }
     let Watches { watches, pending, synced, unsynced, backlogs, progress, .. } = &stage.watches;
     assert!(watches.is_empty() && pending.is_empty() && synced.is_empty() && unsynced.is_empty());
@@ -144,9 +156,8 @@ fn a_watch_behind_the_retained_history_is_cancelled() {
     stage.start(id(1), 1);
     let compact = ClusterCommand::Compact { aged: Revision(6), history_bytes: u64::MAX };
     stage.store.apply(11, Stamp(1), &compact.encode()).unwrap();
-    let cancelled = stage.advance();
-    let kinds: Vec<_> = cancelled.iter().map(|(id, error)| (*id, error.kind)).collect();
-    assert_eq!(kinds, [(id(1), RequestErrorKind::Compacted { oldest: Revision(6) })]);
+    stage.advance();
+    assert_eq!(stage.responses(), [(id(1), Err(RequestErrorKind::Compacted { oldest: Revision(6) }))]);
     assert_eq!(stage.watches.len(), 0);
 }
 
@@ -156,7 +167,7 @@ fn an_idle_watch_receives_the_revision_up_to_which_it_is_complete() {
     let later = Instant(0).after(PROGRESS_INTERVAL);
     for from in [1, 9] {
         let mut stage = Stage::new();
-        let key = Filter { target: WatchTarget::Key(Bytes::from_static(b"quiet")), previous: false };
+        let key = Filter { keys: Keys::Key(Bytes::from_static(b"quiet")), ..all() };
         stage.watches.start(Instant(0), id(1), key, Revision(from), &stage.store, &mut stage.replies);
         stage.set("k");
         stage.set("k");
@@ -168,4 +179,70 @@ fn an_idle_watch_receives_the_revision_up_to_which_it_is_complete() {
         assert_eq!(last.body, PushBody::Progress { revision: Revision(2) }, "from {from}");
         assert_eq!(stage.replies.frames.len(), 2);
     }
+}
+
+fn range(from: &'static str, to: Option<&'static str>) -> Filter {
+    Filter { keys: Keys::Range { from: from.into(), to: to.map(Bytes::from) }, ..all() }
+}
+
+#[test]
+fn a_range_receives_its_keys_whether_it_is_synced_or_not() {
+    let mut stage = Stage::new();
+    let ranges = [range("ab", Some("ad")), range("ab", None), range("b", Some("a"))];
+    for first in [0, 3] {
+        for (connection, filter) in (first..).zip(&ranges) {
+            stage.watches.start(
+                Instant(0),
+                id(connection),
+                filter.clone(),
+                Revision(1),
+                &stage.store,
+                &mut stage.replies,
+            );
+        }
+        stage.advance();
+        ["a", "ab", "acz", "ad", "b"].iter().filter(|_| first == 0).for_each(|key| stage.set(key));
+        stage.advance();
+        let received = [0, 1, 2].map(|place| stage.received(id(first + place)).0);
+        assert_eq!(received, [vec![2, 3], vec![2, 3, 4, 5], vec![]]);
+    }
+}
+
+#[test]
+fn watches_of_ranges_are_limited() {
+    let mut stage = Stage::new();
+    for connection in 0..MAX_RANGE_WATCHES as u64 {
+        stage.watches.start(
+            Instant(0),
+            id(connection),
+            range("a", None),
+            Revision(1),
+            &stage.store,
+            &mut stage.replies,
+        );
+    }
+    assert_eq!(stage.watches.check_room(&range("a", None)).unwrap_err().kind, RequestErrorKind::Overloaded);
+    assert_eq!(stage.watches.check_room(&all()), Ok(()));
+    stage.watches.end(id(0), None, &mut stage.replies);
+    assert_eq!(stage.watches.check_room(&range("a", None)), Ok(()));
+}
+
+#[test]
+fn requested_progress_waits_for_the_watches_of_its_own_connection() {
+    let mut stage = Stage::new();
+    stage.start(id(1), 1);
+    for _ in 0..=MAX_UNWRITTEN_FRAMES {
+        stage.set("k");
+        stage.advance();
+    }
+    let requests = [1, 2].map(|connection| RequestId { number: 8, ..id(connection) });
+    requests.into_iter().for_each(|request| stage.watches.request_progress(request));
+    stage.advance();
+    let complete = Ok(unchanged(stage.store.revision()));
+    assert_eq!(stage.responses(), [(requests[1], complete.clone())]);
+    stage.watches.note_written(ConnectionId(1), MAX_UNWRITTEN_FRAMES, 1 << 20);
+    stage.advance();
+    let kinds: Vec<_> = stage.replies.frames.iter().map(|(_, frame)| frame.kind).collect();
+    assert_eq!(kinds, [FrameKind::Push, FrameKind::Response], "the events come first");
+    assert_eq!(stage.responses(), [(requests[0], complete)]);
 }

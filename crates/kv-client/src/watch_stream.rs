@@ -1,0 +1,181 @@
+//! Any number of watches on one connection to one node, with one reader.
+//!
+//! Nothing is buffered for a watch: if the reader is slow, the node waits, and continues from its history. The stream does
+//! not resume at another node; [`KeysWatch`](crate::KeysWatch) does that for one watch.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use kv_store::api::{Push, PushBody, RequestBody, Response, ResponseBody};
+use kv_store::ops::{KeyChange, OpRequest, WatchPush};
+use kv_store::{Keys, Revision};
+use raft_net::{Frame, FrameKind};
+use tokio::sync::mpsc;
+use tokio::time::Instant;
+
+use crate::client::{Client, unexpected};
+use crate::connection::Connection;
+use crate::error::{Error, ErrorKind};
+use crate::watch::refused;
+
+/// How many frames wait for the reader. One has some 64 KiB, or one large change.
+const MAX_FRAMES: usize = 4;
+
+/// What a watch of a key, a prefix or a range follows.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KeysWatchRequest {
+    /// Whose changes.
+    pub keys: Keys,
+    /// The first revision whose changes are wanted, at most the next one. `None`: all changes after every write that was
+    /// acknowledged before.
+    pub from: Option<Revision>,
+    /// Include what each key was before.
+    pub previous: bool,
+}
+
+/// Identifies a watch of a stream.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct WatchId(u64);
+
+/// What a stream delivers.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum StreamMessage {
+    /// The watch has begun, when the store was at this revision.
+    Started(WatchId, Revision),
+    /// Changes, in order. A revision may continue in the next message of the watch.
+    Changes(WatchId, Vec<KeyChange>),
+    /// The watch has everything up to this revision. An idle watch hears that every 10 to 20 seconds.
+    Progress(WatchId, Revision),
+    /// The node has ended the watch, or has not started it.
+    Ended(WatchId, Error),
+    /// To [`WatchStream::request_progress`]: all watches have everything up to this revision, and nothing beyond.
+    AllProgress(Revision),
+}
+
+/// Watches that share a connection. Dropping it ends them.
+#[derive(Debug)]
+pub struct WatchStream {
+    connection: Arc<Connection>,
+    frames: mpsc::Receiver<Frame>,
+    timeout: Duration,
+    /// What is expected under each ID. Everything else is dropped.
+    expected: BTreeMap<u64, Expected>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Expected {
+    Watch,
+    Progress,
+}
+
+impl Client {
+    /// Opens a stream of watches to any of the endpoints. Tries each once.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Unavailable`] if none is reachable, or why the client cannot authenticate.
+    pub async fn watch_stream(&self) -> Result<WatchStream, Error> {
+        let (state, mut reason) = (&self.shared.state, String::new());
+        for address in state.endpoints_in_any_order().take(state.config.endpoints.len()) {
+            let (sender, frames) = mpsc::channel(MAX_FRAMES);
+            match self.shared.pool.stream(address, sender, state.config.connect_limit(0)).await {
+                Ok(connection) => {
+                    if let Some(credentials) = &self.shared.credentials {
+                        credentials
+                            .log_in(&connection, 0, Instant::from_std(self.deadline()))
+                            .await
+                            .map_err(refused)?;
+                    }
+                    return Ok(WatchStream {
+                        connection,
+                        frames,
+                        timeout: state.config.timeout,
+                        expected: BTreeMap::new(),
+                    });
+                }
+                Err(failure) => reason = failure,
+            }
+        }
+        let message =
+            format!("no endpoint is reachable; check the addresses and that the servers are running (last: {reason})");
+        Err(Error::new(ErrorKind::Unavailable, message))
+    }
+}
+
+impl WatchStream {
+    /// Requests a watch. [`StreamMessage::Started`] or [`StreamMessage::Ended`] follows. A stream whose reader lets
+    /// thousands of requests go unanswered is closed.
+    pub fn start(&mut self, request: KeysWatchRequest) -> WatchId {
+        let KeysWatchRequest { keys, from, previous } = request;
+        WatchId(self.post(&OpRequest::Watch { keys, from, previous }, Expected::Watch))
+    }
+
+    /// Ends a watch. Nothing more is delivered for it.
+    pub fn cancel(&mut self, WatchId(id): WatchId) {
+        if self.expected.remove(&id).is_some() {
+            self.connection.post(RequestBody::Unwatch { id }, Bytes::new(), self.timeout);
+        }
+    }
+
+    /// Requests [`StreamMessage::AllProgress`], which comes once all watches have caught up.
+    pub fn request_progress(&mut self) {
+        self.post(&OpRequest::Progress, Expected::Progress);
+    }
+
+    fn post(&mut self, request: &OpRequest, expected: Expected) -> u64 {
+        let id = self.connection.post(RequestBody::Write, request.to_payload(), self.timeout);
+        self.expected.insert(id, expected);
+        id
+    }
+
+    /// Waits for the next message. May be dropped and called again: nothing is lost.
+    ///
+    /// # Errors
+    /// The stream is over: [`ErrorKind::Unavailable`] if the connection has ended.
+    pub async fn next(&mut self) -> Result<StreamMessage, Error> {
+        loop {
+            let frame = if self.connection.is_open() { self.frames.recv().await } else { self.frames.try_recv().ok() };
+            let frame = frame.ok_or_else(|| Error::new(ErrorKind::Unavailable, self.connection.close_reason()))?;
+            let read = if frame.kind == FrameKind::Push { self.read_push(&frame) } else { self.read_response(&frame) };
+            if let Some(message) = read? {
+                if let StreamMessage::Ended(WatchId(id), _) = &message {
+                    self.expected.remove(id);
+                }
+                return Ok(message);
+            }
+        }
+    }
+
+    fn read_response(&mut self, frame: &Frame) -> Result<Option<StreamMessage>, Error> {
+        let Response { id, body, .. } =
+            Response::decode(&frame.header, &frame.payload).map_err(|error| unexpected(&error))?;
+        Ok(Some(match (self.expected.get(&id), body) {
+            (None, _) => return Ok(None),
+            (Some(Expected::Watch), Ok(ResponseBody::Written(Ok(outcome)))) => {
+                StreamMessage::Started(WatchId(id), outcome.revision)
+            }
+            (Some(Expected::Watch), Err(error)) => StreamMessage::Ended(WatchId(id), refused(error)),
+            (Some(Expected::Progress), Ok(ResponseBody::Written(Ok(outcome)))) => {
+                self.expected.remove(&id);
+                StreamMessage::AllProgress(outcome.revision)
+            }
+            (Some(Expected::Progress), Err(error)) => return Err(refused(error)),
+            (Some(_), Ok(other)) => return Err(unexpected(&other)),
+        }))
+    }
+
+    fn read_push(&self, frame: &Frame) -> Result<Option<StreamMessage>, Error> {
+        let Push { id, body } = postcard::from_bytes(&frame.header).map_err(|error| unexpected(&error))?;
+        Ok(Some(match body {
+            _ if !self.expected.contains_key(&id) => return Ok(None),
+            PushBody::Progress { revision } => StreamMessage::Progress(WatchId(id), revision),
+            PushBody::Events => match postcard::from_bytes(&frame.payload) {
+                Ok(WatchPush::Changes(changes)) => StreamMessage::Changes(WatchId(id), changes),
+                Ok(WatchPush::Ended(error)) => StreamMessage::Ended(WatchId(id), refused(error)),
+                other => return Err(unexpected(&other)),
+            },
+            PushBody::Watching { .. } => return Err(unexpected(&body)),
+        }))
+    }
+}

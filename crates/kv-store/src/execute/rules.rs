@@ -1,0 +1,45 @@
+//! What commands and operations have in common: the quota, the limits of leases, and the arithmetic.
+
+use crate::command::{Limit, NotAnInteger, Part, Refusal};
+use crate::limits::{MAX_LEASES, MAX_VALUE_BYTES};
+use crate::ops::check_size;
+use crate::store::Store;
+
+pub(super) const NS_PER_MS: u64 = 1_000_000;
+
+/// Whether the keys may cost so much more. They may always cost less.
+pub(super) fn check_quota(store: &Store, growth: i64) -> Result<(), Refusal> {
+    let live_bytes = store.live_bytes().saturating_add_signed(growth);
+    match store.quota_bytes() {
+        Some(quota_bytes) if growth > 0 && live_bytes > quota_bytes => {
+            Err(Refusal::NoSpace { live_bytes, quota_bytes })
+        }
+        Some(_) | None => Ok(()),
+    }
+}
+
+pub(super) fn check_value(value: &[u8]) -> Result<(), Refusal> {
+    check_size(Part::Value, value, MAX_VALUE_BYTES)
+}
+
+/// Whether there is room for one more lease.
+pub(super) const fn check_lease_count(leases: usize) -> Result<(), Refusal> {
+    if leases >= MAX_LEASES { Err(Refusal::Overloaded { what: Limit::Leases }) } else { Ok(()) }
+}
+
+pub(super) const fn ttl_ns(ttl_ms: u64, max_ms: u64) -> Result<u64, Refusal> {
+    if ttl_ms == 0 || ttl_ms > max_ms { Err(Refusal::TtlOutOfRange) } else { Ok(ttl_ms * NS_PER_MS) }
+}
+
+/// The sum of a stored value and `by`. A missing key counts as 0.
+pub(super) fn incremented(value: Option<&[u8]>, by: i64) -> Result<i64, Refusal> {
+    let old = value.map_or(Some(0), parse_integer).ok_or(Refusal::WrongType(NotAnInteger::Value))?;
+    old.checked_add(by).ok_or(Refusal::WrongType(NotAnInteger::Overflow))
+}
+
+/// Reads a decimal integer exactly as an increment writes it: `0`, or an optional `-` and digits of which the first is
+/// not 0, within 64 bits. Anything else, such as `+1`, `007`, `-0`, a blank or an empty text, is no integer.
+fn parse_integer(text: &[u8]) -> Option<i64> {
+    let text = std::str::from_utf8(text).ok()?;
+    text.parse::<i64>().ok().filter(|value| value.to_string() == text)
+}

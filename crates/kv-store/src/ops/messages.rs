@@ -1,0 +1,166 @@
+//! Operations on the wire and in the log.
+//!
+//! Each is the payload of [`RequestBody::Write`](crate::api::RequestBody::Write): older servers reject it as an envelope
+//! of an unknown version and keep the connection, which they would close at an unknown request. The response is that of a
+//! write, with [`OpResult`](super::OpResult)s as its payload.
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+use super::decode::Decoder;
+use super::op::{Get, Op};
+use super::result::KeyChange;
+use crate::api::{Consistency, RequestError};
+use crate::envelope::{EnvelopeError, Principal, SessionHeader, decode_header};
+use crate::keys::Keys;
+use crate::types::{LeaseId, Revision};
+
+/// The first byte of an [`OpEnvelope`].
+const VERSION: u8 = 4;
+/// The first byte of an [`OpRequest`]. No envelope has this version.
+const MARK: u8 = 0x81;
+
+/// A change of the store.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub enum Write {
+    /// Runs an operation. Its effect is [`Transacted`](crate::Effect::Transacted), without the results.
+    Op(Op),
+    /// Grants a lease.
+    GrantLease {
+        /// Its ID; `None`: the store chooses one below 2^63.
+        id: Option<LeaseId>,
+        /// Its TTL in milliseconds, 1 to [`MAX_OP_TTL_MS`](super::MAX_OP_TTL_MS).
+        ttl_ms: u64,
+    },
+    /// Compacts the history before this revision, a bounded part of it. Its effect is [`Deleted`](crate::Effect::Deleted),
+    /// and counts revisions; the client repeats it while that says `more`.
+    Compact(Revision),
+}
+
+/// A read of the store.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub enum Read {
+    /// Runs an operation that [only reads](Op::only_reads).
+    Op(Op),
+    /// Reads keys as they were at a revision.
+    Past(Get, Revision),
+    /// Reads a lease.
+    Lease {
+        /// The lease.
+        id: LeaseId,
+        /// Also its keys, from this one on.
+        keys_from: Option<Bytes>,
+    },
+}
+
+/// A [`Write`] with its session and principal: version 4 of [`Envelope`](crate::Envelope), with the same header.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OpEnvelope {
+    /// The session, and which request of it this is.
+    pub session: SessionHeader,
+    /// The client's name.
+    pub principal: Principal,
+    /// The change.
+    pub write: Write,
+}
+
+impl Write {
+    /// The bytes of its [`OpEnvelope`].
+    pub fn seal(&self, session: &SessionHeader, principal: &Principal) -> Bytes {
+        session.seal_as(VERSION, principal, self)
+    }
+}
+
+impl OpEnvelope {
+    /// Its bytes, on the wire and in the log.
+    pub fn encode(&self) -> Bytes {
+        self.write.seal(&self.session, &self.principal)
+    }
+
+    /// Reads an envelope; `None` if it has another version.
+    pub fn decode(bytes: &Bytes) -> Option<Result<Self, EnvelopeError>> {
+        Self::decode_part(bytes, bytes)
+    }
+
+    /// The same for the envelope in `part`, which is the end of `bytes`.
+    pub(crate) fn decode_part(bytes: &Bytes, part: &[u8]) -> Option<Result<Self, EnvelopeError>> {
+        let header = decode_header(bytes, part.strip_prefix(&[VERSION])?);
+        Some(header.and_then(|(session, principal, rest)| {
+            Ok(Self { session, principal, write: Decoder::whole(bytes, rest, Decoder::write)? })
+        }))
+    }
+}
+
+/// A request that changes nothing. It needs no feature level, as the node that receives it serves it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub enum OpRequest {
+    /// Reads the store.
+    Read(Read, Consistency),
+    /// Starts a watch. The response has the store's revision then. [`WatchPush`]es and progress notifications follow it,
+    /// until one ends the watch or [`Unwatch`](crate::api::RequestBody::Unwatch) does. So a watch is no request in flight,
+    /// and a connection can have any number.
+    Watch {
+        /// Whose changes.
+        keys: Keys,
+        /// The first revision to deliver, at most the next one; `None`: the one after every write acknowledged before.
+        from: Option<Revision>,
+        /// Include what each key was before.
+        previous: bool,
+    },
+    /// Returns a revision up to which all watches of the connection have received everything, and beyond which nothing.
+    Progress,
+}
+
+impl OpRequest {
+    /// The payload of the request.
+    pub fn to_payload(&self) -> Bytes {
+        postcard::to_allocvec(&(MARK, self)).expect("only memory is written to").into()
+    }
+
+    /// Reads the payload of a write; `None` if it is not marked as such a request.
+    pub fn from_payload(payload: &Bytes) -> Option<Result<Self, EnvelopeError>> {
+        Some(Decoder::whole(payload, payload.strip_prefix(&[MARK])?, Decoder::request))
+    }
+}
+
+/// The payload of [`PushBody::Events`](crate::api::PushBody::Events) for an [`OpRequest::Watch`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum WatchPush {
+    /// Changes, in order.
+    Changes(Vec<KeyChange>),
+    /// The server has ended the watch.
+    Ended(RequestError),
+}
+
+impl Decoder<'_> {
+    fn write(&mut self) -> postcard::Result<Write> {
+        Ok(match self.value::<u8>()? {
+            0 => Write::Op(self.op()?),
+            1 => Write::GrantLease { id: self.value()?, ttl_ms: self.value()? },
+            2 => Write::Compact(self.value()?),
+            _ => return Err(postcard::Error::DeserializeBadEnum),
+        })
+    }
+
+    fn read(&mut self) -> postcard::Result<Read> {
+        Ok(match self.value::<u8>()? {
+            0 => Read::Op(self.op()?),
+            1 => Read::Past(self.value()?, self.value()?),
+            2 => Read::Lease { id: self.value()?, keys_from: self.value()? },
+            _ => return Err(postcard::Error::DeserializeBadEnum),
+        })
+    }
+
+    fn request(&mut self) -> postcard::Result<OpRequest> {
+        Ok(match self.value::<u8>()? {
+            0 => OpRequest::Read(self.read()?, self.value()?),
+            1 => OpRequest::Watch { keys: self.value()?, from: self.value()?, previous: self.value()? },
+            2 => OpRequest::Progress,
+            _ => return Err(postcard::Error::DeserializeBadEnum),
+        })
+    }
+}

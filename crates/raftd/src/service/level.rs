@@ -1,0 +1,24 @@
+//! Nothing is proposed above the feature level that this node has applied (rule 14).
+
+use kv_store::api::{RequestError, RequestErrorKind};
+use raft_node::LevelBlockedReason;
+
+use super::context::Node;
+use super::response::rejection;
+
+/// Checks that the cluster has reached `level`, which `features` need.
+pub(super) fn check_level(level: u32, features: &str, node: &mut Node<'_>) -> Result<(), RequestError> {
+    if node.machine().feature_level() >= level {
+        return Ok(());
+    }
+    let blocked = node.replica.level_blocked();
+    let names: Vec<_> = blocked.iter().map(|one| format!("node {} ({})", one.by.as_u64(), one.reason.name())).collect();
+    let names = if names.is_empty() { "the next comparison of states".to_owned() } else { names.join(", ") };
+    let message = format!("{features} need feature level {level}, which waits for {names}; see `raftctl status`");
+    if blocked.iter().any(|one| matches!(one.reason, LevelBlockedReason::Unsupported | LevelBlockedReason::Held)) {
+        return Err(rejection(RequestErrorKind::NotReady, message));
+    }
+    // A new cluster need not wait for its first regular comparison. Clients retry after this kind.
+    node.replica.compare_states_soon();
+    Err(rejection(RequestErrorKind::NoLeader, message))
+}
