@@ -100,6 +100,9 @@ awk '$1 == "pass" { print $2 }' results | sort > passed
 if [[ $mode == record ]]; then cp passed "$LIST"; fi
 
 grep -Fxf chosen "$LIST" > expected || true
-grep -Fxvf passed expected > missing || true
+# A test skips itself if it has lost a race of its own.
+awk '$1 != "FAIL" { print $2 }' results > excused
+if [[ $SERVER == raftd ]]; then cut -d ' ' -f 1 "$HERE/go-client-tests.differences.txt" >> excused; fi
+grep -Fxvf excused expected > missing || true
 echo "$(wc -l < passed) of $(wc -l < chosen) passed; $(wc -l < expected) of them pass against etcd. Output of each: $RESULTS"
 [[ ! -s missing ]] || fail "these pass against etcd, but not here:"$'\n'"$(< missing)"

@@ -6,6 +6,7 @@ mod cluster_basics;
 mod command_line;
 mod data_model;
 mod disks;
+mod etcd;
 mod evil_frames;
 mod examples;
 mod exit_codes;

@@ -9,6 +9,7 @@ pub mod cluster;
 pub mod counter;
 pub mod ctl;
 pub mod disks;
+pub mod etcd;
 pub mod http;
 pub mod load;
 pub mod node;

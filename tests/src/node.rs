@@ -199,6 +199,14 @@ impl Node {
         kib * 1024
     }
 
+    /// The ID of its process.
+    ///
+    /// # Panics
+    /// If it is not running.
+    pub fn pid(&self) -> rustix::process::Pid {
+        self.process().pid()
+    }
+
     /// Sets how many files the server may open (`RLIMIT_NOFILE`); those that are open stay open. Returns the previous limit.
     ///
     /// # Panics

@@ -23,6 +23,10 @@ use crate::status::{Code, Status};
 /// The largest response, as in etcd's own client.
 const MAX_RESPONSE_BYTES: usize = i32::MAX as usize;
 
+/// How much a server may send ahead on one stream. The connection's window is many times that: the library derives from it
+/// how many small frames may wait, and closes the connection beyond that.
+const STREAM_WINDOW_BYTES: u32 = 256 << 10;
+
 /// A connection to one server. Clones share it.
 #[derive(Clone, Debug)]
 pub struct Client {
@@ -43,7 +47,9 @@ pub struct Responses<M> {
 }
 
 /// The requests of a stream.
-struct Outgoing(Box<dyn FnMut(&mut Context<'_>) -> Poll<Option<Bytes>> + Send>);
+struct Outgoing(Box<PollRequest>);
+
+type PollRequest = dyn FnMut(&mut Context<'_>) -> Poll<Option<Bytes>> + Send;
 
 impl Body for Outgoing {
     type Data = Bytes;
@@ -68,8 +74,11 @@ impl Client {
         is_encrypted: bool,
     ) -> Result<Self, Status> {
         let authority = address.parse().map_err(|_| Status::new(Code::InvalidArgument, "invalid address"))?;
-        let (requests, connection) =
-            http2::handshake(TokioExecutor::new(), TokioIo::new(stream)).await.map_err(broken)?;
+        let mut builder = http2::Builder::new(TokioExecutor::new());
+        builder
+            .initial_stream_window_size(STREAM_WINDOW_BYTES)
+            .initial_connection_window_size(128 * STREAM_WINDOW_BYTES);
+        let (requests, connection) = builder.handshake(TokioIo::new(stream)).await.map_err(broken)?;
         tokio::spawn(connection);
         let metadata = [(CONTENT_TYPE, grpc::CONTENT_TYPE), (TE, "trailers")];
         let metadata = metadata.into_iter().map(|(name, value)| (name, HeaderValue::from_static(value))).collect();

@@ -27,3 +27,8 @@ pub use json::Message;
 pub use messages::*;
 pub use method::Method;
 pub use status::{Code, Status};
+
+/// The README's examples are compiled as tests.
+#[cfg(doctest)]
+#[doc = include_str!("../README.md")]
+struct Readme;

@@ -1,6 +1,7 @@
-//! The messages of `etcdserverpb`, `mvccpb`, `authpb` and `grpc.health.v1`, with the fields that are served.
+//! The messages of `etcdserverpb`, `mvccpb`, `authpb`, `v3lockpb`, `v3electionpb` and `grpc.health.v1`.
 //!
-//! Messages with the same fields share a type. A `oneof` is its fields, which is the same on the wire.
+//! They have the fields that are served. Messages with the same fields share a type.
+//! A `oneof` is its fields, which is the same on the wire.
 
 use bytes::Bytes;
 
@@ -339,5 +340,47 @@ messages! {
         role: String [string, tag = 1],
         key: Bytes [bytes = "bytes", tag = 2],
         range_end: Bytes [bytes = "bytes", tag = 3],
+    }
+}
+
+// --- locks and elections ---------------------------------------------------------------------------------------------
+
+messages! {
+    /// Waits for a lock, or to become the leader with a value.
+    CampaignRequest {
+        name: Bytes [bytes = "bytes", tag = 1],
+        lease: i64 [int64, tag = 2],
+        value: Bytes [bytes = "bytes", tag = 3],
+    }
+    /// The lock is held, as long as this key exists.
+    LockResponse {
+        header: Option<ResponseHeader> [message, optional, tag = 1],
+        key: Bytes [bytes = "bytes", tag = 2],
+    }
+    /// Releases it.
+    UnlockRequest { key: Bytes [bytes = "bytes", tag = 1] }
+    /// The caller leads.
+    CampaignResponse {
+        header: Option<ResponseHeader> [message, optional, tag = 1],
+        leader: Option<LeaderKey> [message, optional, tag = 2],
+    }
+    /// The key of a leader.
+    LeaderKey {
+        name: Bytes [bytes = "bytes", tag = 1],
+        key: Bytes [bytes = "bytes", tag = 2],
+        rev: i64 [int64, tag = 3],
+        lease: i64 [int64, tag = 4],
+    }
+    /// Changes a leader's value; or, without one, resigns.
+    ProclaimRequest {
+        leader: Option<LeaderKey> [message, optional, tag = 1],
+        value: Bytes [bytes = "bytes", tag = 2],
+    }
+    /// Names an election.
+    ElectionName { name: Bytes [bytes = "bytes", tag = 1] }
+    /// Its leader.
+    LeaderResponse {
+        header: Option<ResponseHeader> [message, optional, tag = 1],
+        kv: Option<KeyValue> [message, optional, tag = 2],
     }
 }

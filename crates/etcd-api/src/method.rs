@@ -67,6 +67,13 @@ methods! {
     RoleDelete "/etcdserverpb.Auth/RoleDelete" "auth/role/delete",
     RoleGrantPermission "/etcdserverpb.Auth/RoleGrantPermission" "auth/role/grant",
     RoleRevokePermission "/etcdserverpb.Auth/RoleRevokePermission" "auth/role/revoke",
+    Lock "/v3lockpb.Lock/Lock" "lock/lock",
+    Unlock "/v3lockpb.Lock/Unlock" "lock/unlock",
+    Campaign "/v3electionpb.Election/Campaign" "election/campaign",
+    Proclaim "/v3electionpb.Election/Proclaim" "election/proclaim",
+    Leader "/v3electionpb.Election/Leader" "election/leader",
+    Observe "/v3electionpb.Election/Observe" "election/observe",
+    Resign "/v3electionpb.Election/Resign" "election/resign",
     HealthCheck "/grpc.health.v1.Health/Check" "health",
 }
 

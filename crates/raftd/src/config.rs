@@ -36,7 +36,7 @@ pub use address::{AddressError, HostPort};
 pub use error::{ConfigError, FileError, Problem};
 pub(crate) use flags::SettingFlags;
 pub(crate) use lists::parse_members;
-pub(crate) use network::{NetworkConfig, TlsMode};
+pub(crate) use network::{NetworkConfig, Protocols, TlsMode};
 pub use setting::Setting;
 pub use source::{Given, Origin};
 pub use valid::{Config, Limits, Timers};

@@ -8,20 +8,24 @@ use kv_client::{Client, ClientConfig, Credentials, Options};
 use raft_net::{InProcess, Stream};
 use raft_node::Caller;
 use raft_node::metrics::Limit;
-use tokio::sync::{Semaphore, mpsc};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
-/// The most clients at a time. Further requests are rejected.
-const MAX_CLIENTS: usize = 64;
+/// The most clients of viewers at a time. Further requests are rejected.
+const MAX_VIEWERS: usize = 64;
+/// The time for a request of an etcd client, as in etcd.
+const ETCD_TIMEOUT: Duration = Duration::from_secs(7);
 
 /// The connections that the node has to serve.
 pub(crate) type Arrivals = mpsc::Receiver<(Stream, Caller)>;
 
 /// Creates the clients.
+#[derive(Clone)]
 pub(crate) struct Gateway {
     address: String,
     node: mpsc::Sender<(Stream, Caller)>,
     max_clients: usize,
     slots: Arc<Semaphore>,
+    viewer_slots: Arc<Semaphore>,
 }
 
 /// Why there is no client.
@@ -37,30 +41,60 @@ impl Gateway {
     /// `address` names the node in errors. Each client is one more of its connections, so they get half of what other
     /// protocols leave to native clients, at most.
     pub(crate) fn new(address: String, max_connections: usize) -> (Self, Arrivals) {
-        let ((node, arrivals), max_clients) = (mpsc::channel(MAX_CLIENTS), MAX_CLIENTS.min(max_connections / 8));
-        (Self { address, node, max_clients, slots: Arc::new(Semaphore::new(max_clients)) }, arrivals)
+        let max_clients = (max_connections / 8).min(Semaphore::MAX_PERMITS);
+        let (node, arrivals) = mpsc::channel(max_clients.max(1));
+        let [slots, viewer_slots] = [max_clients, MAX_VIEWERS].map(|slots| Arc::new(Semaphore::new(slots)));
+        (Self { address, node, max_clients, slots, viewer_slots }, arrivals)
     }
 
-    pub(crate) fn limit(&self) -> Limit {
-        Limit::new("viewer_connections", self.max_clients)
+    pub(crate) fn limits(&self) -> [Limit; 2] {
+        [Limit::new("viewer_connections", self.max_viewers()), Limit::new("gateway_clients", self.max_clients)]
     }
 
+    fn max_viewers(&self) -> usize {
+        self.max_clients.min(MAX_VIEWERS)
+    }
+
+    /// A client for the live view.
     pub(crate) fn client(
         &self,
         caller: &Caller,
         credentials: Option<Credentials>,
         timeout: Duration,
     ) -> Result<Client, GatewayError> {
-        let slot = Arc::clone(&self.slots).try_acquire_owned().map_err(|_| GatewayError::Full(self.max_clients))?;
-        let (node, caller) = (self.node.clone(), caller.clone());
-        let accept = move |stream| {
-            let _held_by_the_client = &slot;
-            // The queue is full only while the node recovers or stops.
-            let _ = node.try_send((stream, caller.clone()));
-        };
+        let slot =
+            Arc::clone(&self.viewer_slots).try_acquire_owned().map_err(|_| GatewayError::Full(self.max_viewers()))?;
         let mut options = Options::default();
         (options.credentials, options.is_one_shot) = (credentials, true);
-        options.in_process = Some(InProcess::new(accept));
+        self.connect(caller.clone(), options, timeout, Some(slot))
+    }
+
+    /// The gateway of etcd's clients.
+    pub(crate) fn etcd(&self) -> etcd_gateway::Gateway {
+        let this = self.clone();
+        etcd_gateway::Gateway::new(Box::new(move |theirs, credentials| {
+            let (mut caller, mut options) = (Caller::default(), Options::default());
+            (caller.address, caller.is_encrypted, caller.user) =
+                (theirs.address, theirs.is_encrypted, theirs.user.clone());
+            (options.credentials, options.is_one_shot) = (credentials, caller.address.is_some());
+            this.connect(caller, options, ETCD_TIMEOUT, None).ok()
+        }))
+    }
+
+    fn connect(
+        &self,
+        caller: Caller,
+        mut options: Options,
+        timeout: Duration,
+        viewer_slot: Option<OwnedSemaphorePermit>,
+    ) -> Result<Client, GatewayError> {
+        let slot = Arc::clone(&self.slots).try_acquire_owned().map_err(|_| GatewayError::Full(self.max_viewers()))?;
+        let node = self.node.clone();
+        options.in_process = Some(InProcess::new(move |stream| {
+            let _held_by_the_client = (&slot, &viewer_slot);
+            // The queue is full only while the node recovers or stops.
+            let _ = node.try_send((stream, caller.clone()));
+        }));
         Ok(Client::with_options(ClientConfig { timeout, ..ClientConfig::new([&self.address]) }, options)?)
     }
 }

@@ -1,4 +1,4 @@
-//! HTTP/1 and HTTP/2: metrics, probes, the version and the live view.
+//! HTTP/1 and HTTP/2: metrics, probes, the version, the live view, and the way to the etcd API (`etcd-gateway`).
 //!
 //! Runs on the listener's runtime, and reaches the node only through the samples of `metrics` and the clients of `gateway`.
 //!

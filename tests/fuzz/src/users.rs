@@ -16,7 +16,7 @@ use crate::{seeds, snapshot};
 pub fn users(bytes: &[u8]) {
     for piece in pieces(bytes) {
         if let Some(Ok(entry)) = Attributed::decode(&piece) {
-            assert_eq!(Attributed::may_change_auth(&piece), !matches!(entry.action, Action::Write(_)));
+            assert_eq!(Attributed::may_change_auth(&piece), !matches!(entry.action, Action::Write(_) | Action::Op(_)));
             assert_eq!(Attributed::decode(&entry.encode()), Some(Ok(entry)));
         }
         if let Some(Ok(request)) = AuthRequest::from_payload(&piece) {

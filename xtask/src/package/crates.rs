@@ -14,7 +14,7 @@ use toml::{Table, Value};
 use crate::program::succeed;
 
 /// The crates, and their names in a registry.
-const NAMES: [(&str, &str); 10] = [
+const NAMES: [(&str, &str); 12] = [
     ("raft-core", "raftd-core"),
     ("raft-storage", "raftd-storage"),
     ("raft-net", "raftd-net"),
@@ -23,6 +23,8 @@ const NAMES: [(&str, &str); 10] = [
     ("raft-node", "raftd-node"),
     ("kv-store", "raftd-store"),
     ("kv-client", "raftd-client"),
+    ("etcd-api", "raftd-etcd-api"),
+    ("etcd-gateway", "raftd-etcd-gateway"),
     ("raftd", "raftd"),
     ("raftctl", "raftctl"),
 ];

@@ -36,10 +36,26 @@ pub(crate) struct NetworkConfig {
     pub(crate) peer_tls: TlsMode,
     pub(crate) http_listen: Option<HostPort>,
     /// `None` without `--protocols`.
-    pub(crate) serves_view: Option<bool>,
+    pub(crate) protocols: Option<Protocols>,
     /// In lower case.
     pub(crate) allowed_hosts: Vec<String>,
     pub(crate) trusted_proxies: Vec<IpNet>,
+}
+
+/// What the port serves besides native clients, probes and metrics.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Protocols {
+    pub(crate) view: bool,
+    pub(crate) etcd: bool,
+}
+
+impl Protocols {
+    pub(crate) const ALL: Self = Self { view: true, etcd: true };
+
+    /// `None` for an empty list.
+    fn of(names: &[&str]) -> Option<Self> {
+        (!names.is_empty()).then(|| Self { view: names.contains(&"view"), etcd: names.contains(&"etcd") })
+    }
 }
 
 /// The steps from plaintext to TLS. Nodes at neighbouring steps can talk to each other.
@@ -86,7 +102,7 @@ impl NetworkConfig {
             peer_files,
             peer_names,
             http_listen: reader.optional(Later::HttpListen, |text| text.parse::<HostPort>()?.dialable())?,
-            serves_view: reader.list(Later::Protocols, parse_protocol)?.into_iter().max(),
+            protocols: Protocols::of(&reader.list(Later::Protocols, parse_protocol)?),
             allowed_hosts: reader.list(Later::AllowedHosts, parse_host)?,
             trusted_proxies: reader.list(Later::TrustedProxies, parse_network)?,
         })
@@ -112,8 +128,8 @@ fn parse_peer_mode(text: &str) -> Result<TlsMode, Problem> {
 }
 
 /// Returns whether it is the live view.
-fn parse_protocol(text: &str) -> Result<bool, Problem> {
-    ["view", "none"].contains(&text).then_some(text == "view").ok_or(Problem::Expected("view or none"))
+fn parse_protocol(text: &str) -> Result<&'static str, Problem> {
+    ["view", "etcd", "none"].into_iter().find(|name| *name == text).ok_or(Problem::Expected("view, etcd or none"))
 }
 
 fn parse_host(text: &str) -> Result<String, Problem> {

@@ -156,7 +156,7 @@ settings! {
         PeerTls("peer-tls", Choice("accept|dial|require"), None),
         /// Further address for probes and metrics, on which TLS is optional
         HttpListen("http-listen", Address, None),
-        /// What the port serves besides native clients, probes and metrics: view, or none
+        /// What the port serves besides native clients, probes and metrics: view, etcd, or none
         Protocols("protocols", NameList, None),
         /// Host names that HTTP requests may use besides the advertised ones; * for any
         AllowedHosts("allowed-hosts", NameList, None),

@@ -2,18 +2,18 @@
 
 use std::convert::Infallible;
 use std::pin::{Pin, pin};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use etcd_gateway::STREAM_WINDOW_BYTES;
 use hyper::Request;
 use hyper::body::Incoming;
 use hyper::server::conn::{http1, http2};
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use raft_node::metrics::Limit;
-use tokio::sync::Notify;
+use tokio::sync::{Notify, Semaphore};
 use tokio::time::{sleep, timeout};
-use tokio_util::sync::CancellationToken;
 use tracing::debug;
 
 use super::routes::{Client, Routes};
@@ -22,10 +22,16 @@ use crate::listener::HttpConnection;
 
 /// The maximum size of a request's line and headers. Beyond it the response is 431.
 const MAX_HEADER_BYTES: u32 = 16 << 10;
-/// The maximum number of concurrent requests of an HTTP/2 connection. The client delays further ones.
-const MAX_STREAMS: u32 = 16;
-/// How much of request bodies an HTTP/2 client may send: the protocol's initial window.
-const WINDOW_BYTES: u32 = 65_535;
+/// The maximum number of concurrent requests of an HTTP/2 connection. The client delays further ones, so Kubernetes, with
+/// a stream for each watch, needs many.
+const MAX_STREAMS: u32 = 10_000;
+/// How many of them may be other requests than those of the etcd API. Further ones get 429.
+const MAX_RESPONSES: usize = 64;
+/// How many requests a client may have cancelled before the server has seen them. Beyond it the connection is closed.
+const MAX_CANCELLED_STREAMS: usize = 1_024;
+/// How much of request bodies an HTTP/2 client may send ahead on all streams. The library allows half as much for the
+/// overhead of small frames, 256 bytes each, and closes the connection beyond that: so it is many windows of a stream.
+const CONNECTION_WINDOW_BYTES: u32 = 128 * STREAM_WINDOW_BYTES;
 /// The time for the headers of the first request.
 pub(super) const FIRST_REQUEST_LIMIT: Duration = Duration::from_secs(10);
 /// The time from one request to the next: longer than the interval of a scraper. It also ends clients that send or read
@@ -41,6 +47,10 @@ pub(crate) fn limits() -> Vec<Limit> {
         Limit::new("http_header_bytes", MAX_HEADER_BYTES),
         Limit::new("http_body_bytes", MAX_BODY_BYTES),
         Limit::new("http_streams", MAX_STREAMS),
+        Limit::new("http_responses", MAX_RESPONSES),
+        Limit::new("etcd_request_bytes", etcd_gateway::MAX_REQUEST_BYTES),
+        Limit::new("etcd_connection_bytes", etcd_gateway::MAX_CONNECTION_BYTES),
+        Limit::new("etcd_node_bytes", etcd_gateway::MAX_NODE_BYTES),
         Limit::of_time("http_first_request_seconds", FIRST_REQUEST_LIMIT),
         Limit::of_time("http_idle_seconds", IDLE_LIMIT),
         Limit::of_time("http_connection_seconds", AGE_LIMIT),
@@ -54,7 +64,9 @@ pub(crate) async fn serve(routes: Arc<Routes>, connection: HttpConnection) {
         viewer: Viewer::new(caller.clone()),
         probes_only,
         serves_clients,
-        stopping: stopping.clone(),
+        stopping,
+        responses: Arc::new(Semaphore::new(MAX_RESPONSES)),
+        etcd: OnceLock::new(),
     });
     let requested = Notify::new();
     let service = service_fn(|request: Request<Incoming>| {
@@ -62,13 +74,15 @@ pub(crate) async fn serve(routes: Arc<Routes>, connection: HttpConnection) {
         let (routes, client, (request, body)) = (Arc::clone(&routes), Arc::clone(&client), request.into_parts());
         async move { Ok::<_, Infallible>(routes.respond(&request, body, &client).await) }
     });
-    let (stream, end) = (TokioIo::new(stream), wait_for_end(&requested, probes_only.is_none(), &stopping));
+    let (stream, end) = (TokioIo::new(stream), wait_for_end(&requested, &client));
     let served = if is_http2 {
         let connection = http2::Builder::new(TokioExecutor::new())
             .max_header_list_size(MAX_HEADER_BYTES)
             .max_concurrent_streams(MAX_STREAMS)
-            .initial_stream_window_size(WINDOW_BYTES)
-            .initial_connection_window_size(WINDOW_BYTES)
+            .max_pending_accept_reset_streams(MAX_CANCELLED_STREAMS)
+            .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
+            .initial_stream_window_size(STREAM_WINDOW_BYTES)
+            .auto_date_header(false)
             .serve_connection(stream, service);
         run_until(end, connection, http2::Connection::graceful_shutdown).await
     } else {
@@ -104,15 +118,21 @@ async fn run_until<C: Future<Output = hyper::Result<()>>>(
 }
 
 /// Returns when the connection has to be shut down.
-async fn wait_for_end(requested: &Notify, is_kept_alive: bool, stopping: &CancellationToken) {
+async fn wait_for_end(requested: &Notify, client: &Client) {
     // Also a stopping server responds to the first request, so that a probe learns the reason.
-    if timeout(FIRST_REQUEST_LIMIT, requested.notified()).await.is_err() || !is_kept_alive {
+    if timeout(FIRST_REQUEST_LIMIT, requested.notified()).await.is_err() || client.probes_only.is_some() {
         return;
     }
     let idle = async { while timeout(IDLE_LIMIT, requested.notified()).await.is_ok() {} };
-    tokio::select! {
-        () = idle => {}
-        () = sleep(AGE_LIMIT) => {}
-        () = stopping.cancelled() => {}
-    }
+    let limited = async {
+        tokio::select! {
+            () = idle => {}
+            () = sleep(AGE_LIMIT) => {}
+        }
+        // Like a native one, the connection of an etcd client lasts: its watches may be silent for days.
+        if client.etcd.get().is_some() {
+            std::future::pending::<()>().await;
+        }
+    };
+    client.stopping.run_until_cancelled(limited).await;
 }

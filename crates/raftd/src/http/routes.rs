@@ -1,19 +1,22 @@
 //! The response to each request.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
-use http_body_util::Full;
+use etcd_api::{Code, Status};
+use etcd_gateway::{ETCD_CLUSTER_VERSION, ETCD_VERSION};
+use http_body_util::{Either, Full};
 use hyper::body::Incoming;
 use hyper::header::{self, HeaderName, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Method, Response, StatusCode};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio_util::sync::CancellationToken;
 
 use super::guards::{self, Known};
 use super::response::{json, response, text};
 use super::view::{self, Call, Viewer};
-use crate::config::Config;
+use crate::config::{Config, Protocols};
 use crate::gateway::Gateway;
 use crate::listener::Restriction;
 use crate::metrics::{Check, Format, Monitor, VERSION};
@@ -24,7 +27,8 @@ raftd, a replicated key-value database. Read and write it with raftctl.
 /metrics   metrics for Prometheus
 /livez     200 while the server works, else 503
 /readyz    200 while it can serve clients, else 503; /readyz?verbose lists the checks
-/version   its version";
+/version   its version
+/v3/       the etcd API in JSON";
 
 /// In every response that does not set them: no browser may store it, frame it, embed it or run it.
 const HEADERS: [(HeaderName, &str); 5] = [
@@ -41,8 +45,9 @@ pub(crate) struct Routes {
     /// The names of this server, with or without a port.
     hosts: Vec<String>,
     gateway: Gateway,
-    /// Whether the live view is served; `None` for while users are enabled.
-    serves_view: Option<bool>,
+    etcd: etcd_gateway::Gateway,
+    /// `None`: all of them while users are enabled.
+    protocols: Option<Protocols>,
 }
 
 /// The connection of a request.
@@ -51,6 +56,24 @@ pub(super) struct Client {
     pub(super) serves_clients: bool,
     pub(super) probes_only: Option<Restriction>,
     pub(super) stopping: CancellationToken,
+    /// One for each response that is not written yet, except those of the etcd API, which counts bytes.
+    pub(super) responses: Arc<Semaphore>,
+    /// From its first call of the etcd API on.
+    pub(super) etcd: OnceLock<etcd_gateway::Connection>,
+}
+
+pub(super) type Body = Either<Full<Bytes>, etcd_gateway::ResponseBody>;
+
+/// The body of a response, which keeps its permit until it is written.
+struct Counted {
+    body: Bytes,
+    _permit: Option<OwnedSemaphorePermit>,
+}
+
+impl AsRef<[u8]> for Counted {
+    fn as_ref(&self) -> &[u8] {
+        &self.body
+    }
 }
 
 #[derive(Clone, Copy)]
@@ -60,6 +83,7 @@ enum Route {
     Livez,
     Readyz,
     Version,
+    Health,
     View(Call),
 }
 
@@ -71,6 +95,7 @@ impl Route {
             "/livez" => Some(Self::Livez),
             "/readyz" => Some(Self::Readyz),
             "/version" => Some(Self::Version),
+            "/health" => Some(Self::Health),
             "/view/events" => Some(Self::View(Call::Events)),
             "/view/write" => Some(Self::View(Call::Write)),
             "/view/read" => Some(Self::View(Call::Read)),
@@ -87,28 +112,74 @@ impl Routes {
             [Some(&advertised), Some(config.listen()), network.http_listen.as_ref(), config.advertise_peer(), listed];
         let hosts = own.into_iter().flatten().map(ToString::to_string).chain(network.allowed_hosts.clone()).collect();
         let is_local = config.listen().is_loopback() && network.trusted_proxies.is_empty();
-        Self { monitor, hosts, gateway, serves_view: network.serves_view.or(is_local.then_some(true)) }
+        let protocols = network.protocols.or(is_local.then_some(Protocols::ALL));
+        Self { monitor, hosts, etcd: gateway.etcd(), gateway, protocols }
     }
 
     /// The routes of a server whose node never starts, for tests.
     pub(crate) fn without_node(monitor: Arc<Monitor>) -> Self {
         let (gateway, _) = Gateway::new("localhost:1".to_owned(), usize::MAX);
-        Self { monitor, hosts: Vec::new(), gateway, serves_view: Some(true) }
+        Self { monitor, hosts: Vec::new(), etcd: gateway.etcd(), gateway, protocols: Some(Protocols::ALL) }
     }
 
-    pub(super) async fn respond(&self, request: &Parts, body: Incoming, client: &Client) -> Response<Full<Bytes>> {
-        let (mut head, body) = self.guard(request, body, client).await.into_parts();
-        for (name, value) in HEADERS {
-            head.headers.entry(name).or_insert(HeaderValue::from_static(value));
+    pub(super) async fn respond(&self, request: &Parts, body: Incoming, client: &Client) -> Response<Body> {
+        let mut response = if etcd_gateway::is_call(request) {
+            match self.admit_etcd(request, client) {
+                Ok(connection) => self.etcd.respond(request, body, connection).await,
+                Err(status) => etcd_gateway::reject(request, &status),
+            }
+            .map(Either::Right)
+        } else {
+            // Boxed, so that the future of each call of gRPC stays small.
+            Box::pin(self.respond_whole(request, body, client)).await.map(Either::Left)
+        };
+        if !etcd_gateway::is_grpc(request) {
+            for (name, value) in HEADERS {
+                response.headers_mut().entry(name).or_insert(HeaderValue::from_static(value));
+            }
         }
+        response
+    }
+
+    fn admit_etcd<'c>(&self, request: &Parts, client: &'c Client) -> Result<&'c etcd_gateway::Connection, Status> {
+        let denied = |reason: String| Status::new(Code::PermissionDenied, reason);
+        match client.probes_only {
+            Some(full @ Restriction::TooManyConnections) => {
+                return Err(Status::new(Code::Unavailable, full.to_string()));
+            }
+            Some(restriction) => return Err(denied(restriction.to_string())),
+            None => {}
+        }
+        // A page cannot reach this server in HTTP/2 by a name of its own, which needs a certificate; and it sends an origin.
+        if !etcd_gateway::is_grpc(request) || request.headers.contains_key(header::ORIGIN) {
+            let known = Known { hosts: &self.hosts, members: &self.monitor.member_addresses() };
+            guards::validate(request, client.viewer.caller.is_encrypted, &known)
+                .map_err(|why| denied(why.to_string()))?;
+        }
+        self.check_etcd(client).map_err(denied)?;
+        let raft_node::Caller { address, is_encrypted, user, .. } = &client.viewer.caller;
+        let caller = || etcd_gateway::Caller { address: *address, is_encrypted: *is_encrypted, user: user.clone() };
+        Ok(client.etcd.get_or_init(|| self.etcd.connection(caller(), client.stopping.clone())))
+    }
+
+    async fn respond_whole(&self, request: &Parts, body: Incoming, client: &Client) -> Response<Full<Bytes>> {
+        let permit = Arc::clone(&client.responses).try_acquire_owned().ok();
+        let response = match permit {
+            Some(_) => self.guard(request, body, client).await,
+            None => {
+                text(StatusCode::TOO_MANY_REQUESTS, "too many requests on this connection; read some responses first")
+            }
+        };
+        let (mut head, body) = response.into_parts();
         head.headers.insert(header::CONTENT_LENGTH, body.len().into());
-        Response::from_parts(head, if request.method == Method::HEAD { Full::default() } else { Full::new(body) })
+        let body = if request.method == Method::HEAD { Bytes::new() } else { body };
+        Response::from_parts(head, Full::new(Bytes::from_owner(Counted { body, _permit: permit })))
     }
 
     async fn guard(&self, request: &Parts, body: Incoming, client: &Client) -> Response<Bytes> {
         let route = Route::of(request.uri.path());
         // An orchestrator has no certificate, and may send any `Host`.
-        if let Some(Route::Livez | Route::Readyz) = route {
+        if let Some(Route::Livez | Route::Readyz | Route::Health) = route {
             return self.route(route, request, body, client).await;
         }
         if let Some(restriction) = client.probes_only {
@@ -156,7 +227,7 @@ impl Routes {
             Route::View(_) if request.method == Method::OPTIONS => view::preflight(),
             Route::View(call) => match self.check_view(client) {
                 Ok(()) => client.viewer.respond(&self.gateway, call, &request.headers, body).await,
-                Err(reason) => text(StatusCode::FORBIDDEN, reason),
+                Err(reason) => text(StatusCode::FORBIDDEN, &reason),
             },
             Route::Metrics => {
                 let format = accepted_format(request);
@@ -166,35 +237,55 @@ impl Routes {
                 let failure = (!self.monitor.is_live()).then(|| "the event loop does not respond".to_owned());
                 probe("livez", &[Check { name: "event_loop", failure }], request)
             }
-            Route::Readyz => {
-                let mut checks =
-                    client.stopping.run_until_cancelled(self.monitor.readiness()).await.unwrap_or_default();
-                let failure = client.stopping.is_cancelled().then(|| "the server is shutting down".to_owned());
-                checks.push(Check { name: "shutdown", failure });
-                probe("readyz", &checks, request)
+            Route::Readyz => probe("readyz", &self.readiness(client).await, request),
+            Route::Health => {
+                let reason = self.readiness(client).await.into_iter().find_map(|check| check.failure);
+                let status = if reason.is_none() { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
+                let health = reason.is_none().to_string();
+                json(status, serde_json::json!({ "health": health, "reason": reason.unwrap_or_default() }))
             }
-            Route::Version => self.version(),
+            Route::Version => self.version(client),
         }
     }
 
-    /// An upgrade must not open a cluster to browsers, and `--http-listen` asks for no certificate.
-    fn check_view(&self, client: &Client) -> Result<(), &'static str> {
-        match self.serves_view {
-            _ if !client.serves_clients => Err("the live view is served on the address for clients only"),
-            Some(false) => Err("the live view is not among this node's --protocols"),
+    async fn readiness(&self, client: &Client) -> Vec<Check> {
+        let mut checks = client.stopping.run_until_cancelled(self.monitor.readiness()).await.unwrap_or_default();
+        let failure = client.stopping.is_cancelled().then(|| "the server is shutting down".to_owned());
+        checks.push(Check { name: "shutdown", failure });
+        checks
+    }
+
+    fn check_view(&self, client: &Client) -> Result<(), String> {
+        self.check_protocol(("the live view", "view"), self.protocols.map(|protocols| protocols.view), client)
+    }
+
+    fn check_etcd(&self, client: &Client) -> Result<(), String> {
+        self.check_protocol(("the etcd API", "etcd"), self.protocols.map(|protocols| protocols.etcd), client)
+    }
+
+    /// An upgrade must not open a cluster to browsers and scanners, and `--http-listen` asks for no certificate.
+    fn check_protocol(
+        &self,
+        (what, name): (&str, &str),
+        is_listed: Option<bool>,
+        client: &Client,
+    ) -> Result<(), String> {
+        match is_listed {
+            _ if !client.serves_clients => Err(format!("{what} is served on the address for clients only")),
+            Some(false) => Err(format!("{what} is not among this node's --protocols")),
             None if !self.monitor.has_users() => {
-                Err("the live view needs a loopback address without a proxy, users, or --protocols view")
+                Err(format!("{what} needs a loopback address without a proxy, users, or --protocols {name}"))
             }
             Some(true) | None => Ok(()),
         }
     }
 
-    fn version(&self) -> Response<Bytes> {
+    fn version(&self, client: &Client) -> Response<Bytes> {
         let level = self.monitor.feature_level().map_or_else(|| "null".to_owned(), |level| level.to_string());
         let supported = kv_store::FEATURE_LEVEL;
-        let version =
-            format!(r#"{{"version":"{VERSION}","feature_level":{level},"supported_feature_level":{supported}}}"#);
-        json(StatusCode::OK, version)
+        let own = format!(r#""version":"{VERSION}","feature_level":{level},"supported_feature_level":{supported}"#);
+        let etcd = format!(r#","etcdserver":"{ETCD_VERSION}","etcdcluster":"{ETCD_CLUSTER_VERSION}""#);
+        json(StatusCode::OK, format!("{{{own}{}}}", if self.check_etcd(client).is_ok() { &etcd } else { "" }))
     }
 }
 

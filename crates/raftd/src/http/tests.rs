@@ -145,6 +145,6 @@ async fn a_stopping_server_is_not_ready_and_sends_goaway() {
     };
     check(&stopped(b"GET /readyz HTTP/1.1\r\n\r\n").await, 503, "[-]shutdown failed: the server is shutting down");
     let frames = stopped(HTTP2_REQUEST).await;
-    let (sixteen_streams, goaway) = ("\0\x03\0\0\0\x10", "\0\0\x08\x07\0\0\0\0\0");
-    assert!([sixteen_streams, goaway, "/readyz?verbose"].iter().all(|part| frames.contains(part)), "{frames:?}");
+    let (max_streams, goaway) = ("\0\x03\0\0\x27\x10", "\0\0\x08\x07\0\0\0\0\0");
+    assert!([max_streams, goaway, "/readyz?verbose"].iter().all(|part| frames.contains(part)), "{frames:?}");
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use kv_store::{ClusterCommand, Policy, Stamp};
-use raft_core::Instant;
+use raft_core::{ClusterTime, Instant};
 use raft_node::Answer;
 
 use super::context::Node;
@@ -15,6 +15,8 @@ use super::request::Waiting;
 /// How often the store is checked. A lease expires late by at most this, and the time to commit that.
 const INTERVAL: Duration = Duration::from_millis(50);
 const PROPOSAL_TIMEOUT: Duration = Duration::from_secs(5);
+/// Until this time, that of its first regular comparison of states, a cluster is in a hurry to raise its feature level.
+const NEW_CLUSTER: ClusterTime = ClusterTime(10_000_000_000);
 
 /// The approximate size of the history that one compaction removes.
 const COMPACTION_BYTES: u64 = 128 << 10;
@@ -37,6 +39,10 @@ impl Maintenance {
         self.is_leader = time.is_some();
         let Some(time) = time.filter(|_| self.pending_commands == 0 && now >= self.next_check) else { return false };
         self.next_check = now.after(INTERVAL);
+        // A follower that waits for the feature level cannot tell the leader.
+        if time < NEW_CLUSTER && node.machine().feature_level() < node.replica.supported_feature_levels().supported {
+            node.replica.compare_states_soon();
+        }
         let store = node.machine().store();
         let Some(first) = store.due_maintenance(Stamp(time.0), policy) else { return false };
         let excess_bytes = store.history_bytes().saturating_sub(policy.history_bytes);

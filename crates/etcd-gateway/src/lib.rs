@@ -1,0 +1,44 @@
+//! The etcd v3 API in front of raftd. `docs/etcd.md` says what is served, and what differs.
+//!
+//! ```
+//! use etcd_api::{Message, TxnRequest};
+//! use kv_client::{Op, Put};
+//!
+//! let request = TxnRequest::from_json(br#"{"success": [{"request_put": {"key": "YQ==", "value": "MQ=="}}]}"#).unwrap();
+//! let plan = etcd_gateway::translate::txn::plan(&request).unwrap();
+//! assert_eq!(plan.txn.then, [Op::Put(Put::new("a", "1"))]);
+//! ```
+//!
+//! The gateway is a client that listens: it turns each call into requests of [`kv_client`], and so inherits routing to the
+//! leader, users, and retries that never apply twice. gRPC and JSON share the typed handlers.
+//!
+//! | module | decides |
+//! |---|---|
+//! | `translate` | what a request means and what its response says; no I/O |
+//! | `serve` | which native requests a method makes |
+//! | `gateway` | which handler gets a call, and as which user |
+//! | `transport` | how messages travel in gRPC and in JSON |
+//! | `node` | which native client a call uses; what is known of the node |
+//! | `memory` | how much requests and unread responses may hold |
+
+mod gateway;
+mod memory;
+mod node;
+mod serve;
+pub mod translate;
+mod transport;
+
+pub use gateway::{Connection, Gateway, is_call};
+pub use memory::{MAX_CONNECTION_BYTES, MAX_NODE_BYTES};
+pub use node::{Caller, Connect};
+pub use transport::{MAX_REQUEST_BYTES, ResponseBody, STREAM_WINDOW_BYTES, is_grpc, reject};
+
+/// The version of etcd that the gateway claims. Kubernetes asks for progress notifications only from 3.5.13 on.
+pub const ETCD_VERSION: &str = "3.5.21";
+/// The version of the cluster that it claims.
+pub const ETCD_CLUSTER_VERSION: &str = "3.5.0";
+
+/// The README's examples are compiled as tests.
+#[cfg(doctest)]
+#[doc = include_str!("../README.md")]
+struct Readme;

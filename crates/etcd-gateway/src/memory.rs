@@ -1,0 +1,107 @@
+//! Bounds the memory of incomplete requests and unread responses.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use bytes::Bytes;
+use etcd_api::{Code, Status};
+
+/// For all connections together.
+pub const MAX_NODE_BYTES: usize = 1 << 30;
+/// For one connection, so that a client that reads nothing leaves room for the others. Also the largest response.
+pub const MAX_CONNECTION_BYTES: usize = 256 << 20;
+
+/// What one connection holds.
+#[derive(Debug)]
+pub(crate) struct Account {
+    own: AtomicUsize,
+    of_node: Arc<AtomicUsize>,
+}
+
+/// Some bytes of an account, until it is dropped.
+#[derive(Debug)]
+pub(crate) struct Charge {
+    account: Arc<Account>,
+    size_bytes: usize,
+}
+
+impl Account {
+    pub(crate) fn new(of_node: &Arc<AtomicUsize>) -> Arc<Self> {
+        Arc::new(Self { own: AtomicUsize::new(0), of_node: Arc::clone(of_node) })
+    }
+
+    /// A charge of nothing yet.
+    pub(crate) fn charge(self: &Arc<Self>) -> Charge {
+        Charge { account: Arc::clone(self), size_bytes: 0 }
+    }
+
+    /// The bytes of a response, which count until they are written.
+    pub(crate) fn hold(self: &Arc<Self>, bytes: Vec<u8>) -> Result<Bytes, Status> {
+        let mut charge = self.charge();
+        charge.add(bytes.capacity())?;
+        Ok(Bytes::from_owner(Held { bytes, _charge: charge }))
+    }
+}
+
+impl Charge {
+    pub(crate) fn add(&mut self, size_bytes: usize) -> Result<(), Status> {
+        self.size_bytes += size_bytes;
+        let own = self.account.own.fetch_add(size_bytes, Ordering::Relaxed) + size_bytes;
+        let of_node = self.account.of_node.fetch_add(size_bytes, Ordering::Relaxed) + size_bytes;
+        if own > MAX_CONNECTION_BYTES {
+            let limit = MAX_CONNECTION_BYTES >> 20;
+            let message =
+                format!("the messages of this connection exceed {limit} MiB; read fewer keys at once, with a limit");
+            return Err(Status::new(Code::ResourceExhausted, message));
+        }
+        if of_node > MAX_NODE_BYTES { Err(crate::translate::errors::TOO_MANY_REQUESTS) } else { Ok(()) }
+    }
+
+    /// Releases all but `size_bytes`.
+    pub(crate) fn shrink_to(&mut self, size_bytes: usize) {
+        let released = self.size_bytes.saturating_sub(size_bytes);
+        self.size_bytes -= released;
+        self.account.own.fetch_sub(released, Ordering::Relaxed);
+        self.account.of_node.fetch_sub(released, Ordering::Relaxed);
+    }
+}
+
+impl Drop for Charge {
+    fn drop(&mut self) {
+        self.shrink_to(0);
+    }
+}
+
+struct Held {
+    bytes: Vec<u8>,
+    _charge: Charge,
+}
+
+impl AsRef<[u8]> for Held {
+    fn as_ref(&self) -> &[u8] {
+        &self.bytes
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_connection_takes_only_its_share_and_returns_it() {
+        let node = Arc::default();
+        let full = |_| {
+            let mut charge = Account::new(&node).charge();
+            charge.add(MAX_CONNECTION_BYTES).unwrap();
+            assert!(charge.account.hold(vec![0]).is_err());
+            charge
+        };
+        let mut stalled: Vec<Charge> = (1..MAX_NODE_BYTES / MAX_CONNECTION_BYTES).map(full).collect();
+        let other = Account::new(&node);
+        assert_eq!(other.hold(vec![7]).unwrap(), [7][..]);
+        stalled.push(full(0));
+        assert_eq!(other.hold(vec![7]).unwrap_err().message, "etcdserver: too many requests");
+        drop(stalled);
+        assert_eq!(node.load(Ordering::Relaxed), 0);
+    }
+}

@@ -1,0 +1,161 @@
+//! The node behind the gateway: its native clients, and its status for the header of each response.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use etcd_api::{ResponseHeader, Status};
+use kv_client::{Client, Credentials, NodeStatus, Revision};
+use tokio::time::Instant;
+
+use crate::translate::{auth, errors, number};
+
+/// How long the status is used before the node is asked again.
+const STATUS_AGE: Duration = Duration::from_millis(200);
+/// A shared client without a call for this long is closed.
+const IDLE_LIMIT: Duration = Duration::from_secs(60);
+
+/// The other side of a connection.
+#[derive(Clone, Debug, Default)]
+pub struct Caller {
+    /// Its address; `None` for a native client that many connections share.
+    pub address: Option<SocketAddr>,
+    /// Whether the connection uses TLS.
+    pub is_encrypted: bool,
+    /// The common name of its verified certificate.
+    pub user: Option<String>,
+}
+
+impl Caller {
+    /// Whether it may send a password or a token.
+    pub(crate) fn is_confidential(&self) -> bool {
+        self.is_encrypted || self.address.is_none_or(|address| address.ip().to_canonical().is_loopback())
+    }
+}
+
+/// Returns a client that stays with the node and acts as `Caller`, or with these credentials; `None` if there are too many.
+/// One for a caller without an address is shared, and writes many times.
+pub type Connect = Box<dyn Fn(&Caller, Option<Credentials>) -> Option<Client> + Send + Sync>;
+
+/// Whom a call acts as. Calls of the same identity share a client, and so a connection and a session.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Identity {
+    Anonymous,
+    Certificate(String),
+    Token(String),
+}
+
+/// What each response says of the node.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct View {
+    cluster_id: u64,
+    member_id: u64,
+    term: u64,
+    pub(crate) revision: Revision,
+    pub(crate) has_leader: bool,
+}
+
+pub(crate) struct Node {
+    connect: Connect,
+    /// With the time of their last use.
+    shared: Mutex<BTreeMap<Identity, (Client, Instant)>>,
+    view: Mutex<Option<(View, Instant)>>,
+    /// Held while the node is asked, so that many calls share one request.
+    asking: tokio::sync::Mutex<()>,
+}
+
+impl Node {
+    pub(crate) fn new(connect: Connect) -> Arc<Self> {
+        Arc::new(Self {
+            connect,
+            shared: Mutex::default(),
+            view: Mutex::default(),
+            asking: tokio::sync::Mutex::default(),
+        })
+    }
+
+    /// The client that all calls of `identity` share.
+    pub(crate) fn shared_client(&self, identity: &Identity) -> Result<Client, Status> {
+        let now = Instant::now();
+        if let Some((client, used)) = lock(&self.shared).get_mut(identity) {
+            *used = now;
+            return Ok(client.clone());
+        }
+        lock(&self.shared).retain(|_, (_, used)| now < *used + IDLE_LIMIT);
+        let user = if let Identity::Certificate(user) = identity { Some(user.clone()) } else { None };
+        let client = self.own_client(&Caller { address: None, is_encrypted: user.is_some(), user }, identity)?;
+        Ok(lock(&self.shared).entry(identity.clone()).or_insert((client, now)).0.clone())
+    }
+
+    /// A client for one call, which the node knows by its address.
+    pub(crate) fn own_client(&self, caller: &Caller, identity: &Identity) -> Result<Client, Status> {
+        let credentials = if let Identity::Token(token) = identity { Some(auth::credentials(token)?) } else { None };
+        self.client_with(caller, credentials)
+    }
+
+    /// If there is no room for a client, the shared one that was idle longest makes some.
+    pub(crate) fn client_with(&self, caller: &Caller, credentials: Option<Credentials>) -> Result<Client, Status> {
+        let evict_and_connect = || {
+            let mut shared = lock(&self.shared);
+            let (idlest, _) = shared.iter().min_by_key(|(_, (_, used))| *used)?;
+            let idlest = idlest.clone();
+            shared.remove(&idlest);
+            (self.connect)(caller, credentials.clone())
+        };
+        (self.connect)(caller, credentials.clone()).or_else(evict_and_connect).ok_or(errors::TOO_MANY_REQUESTS)
+    }
+
+    /// Closes the shared client of a token that is not valid.
+    pub(crate) fn forget(&self, identity: &Identity) {
+        lock(&self.shared).remove(identity);
+    }
+
+    /// The node's status of a moment ago.
+    pub(crate) async fn view(&self) -> Result<View, Status> {
+        let recent = || lock(&self.view).filter(|(_, at)| at.elapsed() < STATUS_AGE).map(|(view, _)| view);
+        if let Some(view) = recent() {
+            return Ok(view);
+        }
+        let ask = async {
+            let _alone = self.asking.lock().await;
+            if let Some(view) = recent() {
+                return Ok(view);
+            }
+            let status = self.shared_client(&Identity::Anonymous)?.node_status().await;
+            let view = View::of(&status.map_err(errors::of)?.found);
+            // Both end in a moment, and calls must learn that at once.
+            if view.has_leader && view.revision > Revision(0) {
+                *lock(&self.view) = Some((view, Instant::now()));
+            }
+            Ok(view)
+        };
+        // Boxed, so that the future of every call stays small.
+        Box::pin(ask).await
+    }
+}
+
+impl View {
+    pub(crate) fn of(status: &NodeStatus) -> Self {
+        let cluster = status.cluster.as_deref().and_then(|cluster| u128::from_str_radix(cluster, 16).ok());
+        Self {
+            // Its lower half.
+            cluster_id: cluster.unwrap_or_default() as u64,
+            member_id: status.id,
+            term: status.term,
+            revision: status.revision,
+            has_leader: status.leader.is_some(),
+        }
+    }
+
+    /// The header of a response at `revision`. An empty store is at revision 1 for etcd's clients.
+    pub(crate) fn header(self, revision: Revision) -> Option<ResponseHeader> {
+        let Self { cluster_id, member_id, term, .. } = self;
+        Some(ResponseHeader { cluster_id, member_id, revision: number(revision.0).max(1), raft_term: term })
+    }
+}
+
+/// Each value is replaced whole, so a panic elsewhere does no harm.
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

@@ -1,0 +1,104 @@
+//! The service `Lease`.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::Duration;
+
+use etcd_api::{
+    Empty, HeaderResponse, LeaseGrantRequest, LeaseId, LeaseLeasesResponse, LeaseResponse, LeaseTimeToLiveRequest,
+    LeaseTimeToLiveResponse, Status,
+};
+use kv_client::{ErrorKind, Lease, WriteResponse};
+use tokio_util::task::AbortOnDropHandle;
+
+use super::Call;
+use crate::translate::{errors, lease_id, lease_number, number};
+use crate::transport::{Requests, Sink};
+
+/// The shortest TTL, as in etcd with its default election timeout.
+const MIN_TTL_SECONDS: i64 = 2;
+/// How many leases of one stream are renewed at a time. Each renewal is an entry of the log.
+const MAX_RENEWALS: usize = 256;
+
+pub(crate) async fn grant(call: Call, request: LeaseGrantRequest) -> Result<LeaseResponse, Status> {
+    let ttl = Duration::from_secs(request.ttl.max(MIN_TTL_SECONDS).cast_unsigned());
+    let granted = call.client().await?.grant_lease_with_id(lease_id(request.id), ttl).await;
+    granted.map(|granted| response(&call, granted)).map_err(|error| call.failure(error))
+}
+
+pub(crate) async fn revoke(call: Call, request: LeaseId) -> Result<HeaderResponse, Status> {
+    let revoked = call.client().await?.revoke_lease(lease_id(request.id).ok_or(errors::LEASE_NOT_FOUND)?).await;
+    revoked.map(|revoked| call.done(revoked.revision)).map_err(|error| call.failure(error))
+}
+
+/// Responds to each request, in order.
+pub(crate) async fn keep_alive(call: Call, mut requests: Requests, sink: &Sink) -> Result<(), Status> {
+    let (call, mut renewals, mut has_more) = (Arc::new(call), VecDeque::new(), true);
+    while has_more || !renewals.is_empty() {
+        let has_room = has_more && renewals.len() < MAX_RENEWALS;
+        tokio::select! {
+            request = requests.next::<LeaseId>(), if has_room => match request? {
+                Some(request) => renewals.push_back(AbortOnDropHandle::new(tokio::spawn(renew(Arc::clone(&call), request.id)))),
+                None => has_more = false,
+            },
+            Some(renewed) = async { Some(renewals.front_mut()?.await) } => {
+                renewals.pop_front();
+                sink.send(&renewed.map_err(|_| errors::STOPPED)??).await?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// A lease that has ended is no error, but has a TTL of 0.
+async fn renew(call: Arc<Call>, id: i64) -> Result<LeaseResponse, Status> {
+    if let Some(id) = lease_id(id) {
+        match call.node.shared_client(&call.identity)?.keep_alive(id).await {
+            Ok(renewed) => return Ok(response(&call, renewed)),
+            Err(error) if error.kind() == ErrorKind::NoSuchLease => {}
+            Err(error) => return Err(call.failure(error)),
+        }
+    }
+    Ok(LeaseResponse { header: call.present_header().await?, id, ttl: 0 })
+}
+
+/// An unknown lease is no error, but has a TTL of -1.
+pub(crate) async fn time_to_live(
+    call: Call,
+    request: LeaseTimeToLiveRequest,
+) -> Result<LeaseTimeToLiveResponse, Status> {
+    if let Some(id) = lease_id(request.id) {
+        match call.client().await?.lease(id, request.keys).await {
+            Ok(found) => {
+                return Ok(LeaseTimeToLiveResponse {
+                    header: call.header(found.revision),
+                    id: request.id,
+                    ttl: number(found.lease.left_ms / 1_000),
+                    granted_ttl: seconds(found.lease.ttl_ms),
+                    keys: found.keys,
+                });
+            }
+            Err(error) if error.kind() == ErrorKind::NoSuchLease => {}
+            Err(error) => return Err(call.failure(error)),
+        }
+    }
+    Ok(LeaseTimeToLiveResponse { header: call.present_header().await?, id: request.id, ttl: -1, ..Default::default() })
+}
+
+pub(crate) async fn list(call: Call, _: Empty) -> Result<LeaseLeasesResponse, Status> {
+    let mut found = call.client().await?.leases().await.map_err(|error| call.failure(error))?;
+    // As in etcd, the first to expire comes first.
+    found.leases.sort_by_key(|lease| lease.left_ms);
+    let leases = found.leases.iter().map(|lease| LeaseId { id: lease_number(lease.id) }).collect();
+    Ok(LeaseLeasesResponse { header: call.header(found.revision), leases })
+}
+
+fn response(call: &Call, WriteResponse { result, revision }: WriteResponse<Lease>) -> LeaseResponse {
+    let ttl = seconds(u64::try_from(result.ttl.as_millis()).unwrap_or(u64::MAX));
+    LeaseResponse { header: call.header(revision), id: lease_number(result.id), ttl }
+}
+
+/// Rounded up: 0 would mean that the lease has ended, and a native client may grant less than a second.
+const fn seconds(ttl_ms: u64) -> i64 {
+    number(ttl_ms.div_ceil(1_000))
+}

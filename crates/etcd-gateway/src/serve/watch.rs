@@ -1,0 +1,242 @@
+//! The service `Watch`: each stream is one native stream of watches.
+//!
+//! Nothing is queued here. While the client does not read, neither does this task, and the node continues from its history
+//! later. When the node cannot serve the watches, the stream ends, and the client resumes at any member.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use etcd_api::{Code, Status, WatchCreateRequest, WatchRequest, WatchResponse};
+use kv_client::{Error, ErrorKind, KeyChange, KeysWatchRequest, Revision, StreamMessage, WatchId, WatchStream};
+
+use super::Call;
+use crate::memory::Charge;
+use crate::translate::watch::{Watch, change_bytes};
+use crate::translate::{errors, number};
+use crate::transport::{Requests, Sink};
+
+/// The ID of a response that is about no watch, or about all.
+const NO_WATCH: i64 = -1;
+/// Clients open a new stream at once when one has failed.
+const FAILURE_PAUSE: Duration = Duration::from_millis(250);
+
+struct Stream<'a> {
+    call: Call,
+    sink: &'a Sink,
+    native: WatchStream,
+    watches: BTreeMap<WatchId, Entry>,
+    /// By the IDs that the client knows.
+    ids: BTreeMap<i64, WatchId>,
+    next_id: i64,
+    /// The watch whose client waits for `created`. No further request is read meanwhile: responses keep their order.
+    starting: Option<WatchId>,
+    /// How many requests for progress wait, the first at the node.
+    progress_requests: u8,
+}
+
+struct Entry {
+    id: i64,
+    watch: Watch,
+    /// For the changes that wait for the rest of their revision.
+    charge: Charge,
+}
+
+pub(crate) async fn serve(call: Call, requests: Requests, sink: &Sink) -> Result<(), Status> {
+    let served = async {
+        call.client().await?;
+        // It has a slot among the gateway's clients for as long as it lives.
+        let client = call.own_client()?;
+        let native = client.watch_stream().await.map_err(|error| call.failure(error))?;
+        let (watches, ids) = Default::default();
+        Stream { call, sink, native, watches, ids, next_id: 0, starting: None, progress_requests: 0 }
+            .run(requests)
+            .await
+    };
+    let result = served.await;
+    tokio::time::sleep(FAILURE_PAUSE).await;
+    result
+}
+
+impl Stream<'_> {
+    async fn run(&mut self, mut requests: Requests) -> Result<(), Status> {
+        // The watches outlive the last request: in JSON that is mostly the first.
+        let mut has_more = true;
+        loop {
+            tokio::select! {
+                request = requests.next::<WatchRequest>(), if has_more && self.starting.is_none() => match request? {
+                    Some(request) => self.handle_request(request).await?,
+                    None => has_more = false,
+                },
+                message = self.native.next() => {
+                    let message = message.map_err(|error| self.interruption(&error))?;
+                    self.handle_message(message).await?;
+                }
+            }
+        }
+    }
+
+    async fn handle_request(&mut self, request: WatchRequest) -> Result<(), Status> {
+        if let Some(create) = request.create_request {
+            return self.create(&create).await;
+        }
+        if let Some(native) = request.cancel_request.and_then(|cancel| self.ids.get(&cancel.watch_id).copied()) {
+            self.native.cancel(native);
+            let (watch_id, header) = (self.remove(native), self.call.present_header().await?);
+            return self
+                .sink
+                .send(&WatchResponse { header, watch_id, canceled: true, ..WatchResponse::default() })
+                .await;
+        }
+        if request.progress_request.is_some() {
+            if self.progress_requests == 0 {
+                self.native.request_progress();
+            }
+            self.progress_requests = self.progress_requests.saturating_add(1);
+        }
+        Ok(())
+    }
+
+    async fn create(&mut self, request: &WatchCreateRequest) -> Result<(), Status> {
+        let watch = match Watch::new(request) {
+            Ok(_) if request.watch_id != 0 && self.ids.contains_key(&request.watch_id) => {
+                return self.refuse("mvcc: duplicate watch ID provided on the WatchStream".to_owned()).await;
+            }
+            Ok(watch) => watch,
+            Err(reason) => return self.refuse(reason.to_owned()).await,
+        };
+        let mut id = request.watch_id;
+        if id == 0 {
+            id = (self.next_id..).find(|id| !self.ids.contains_key(id)).unwrap_or_default();
+            self.next_id = id + 1;
+        }
+        self.start(Entry { id, watch, charge: self.call.account.charge() });
+        Ok(())
+    }
+
+    fn start(&mut self, entry: Entry) {
+        let native = self.native.start(entry.watch.request.clone());
+        self.ids.insert(entry.id, native);
+        self.watches.insert(native, entry);
+        self.starting = Some(native);
+    }
+
+    /// Requests a watch again, from another revision.
+    fn restart(&mut self, native: WatchId, from: Option<Revision>) {
+        self.native.cancel(native);
+        if let Some(mut entry) = self.watches.remove(&native) {
+            entry.watch.request = KeysWatchRequest { from, ..entry.watch.request };
+            self.start(entry);
+        }
+    }
+
+    /// Returns the ID that the client knows.
+    fn remove(&mut self, native: WatchId) -> i64 {
+        let id = self.watches.remove(&native).map_or(NO_WATCH, |entry| entry.id);
+        self.ids.remove(&id);
+        id
+    }
+
+    async fn handle_message(&mut self, message: StreamMessage) -> Result<(), Status> {
+        let (watch_id, revision, created) = match message {
+            StreamMessage::Changes(native, changes) => return self.handle_changes(native, changes).await,
+            StreamMessage::Ended(native, error) => return self.handle_end(native, error).await,
+            StreamMessage::Started(native, revision) => {
+                let Some(Entry { id, watch, .. }) = self.watches.get(&native) else { return Ok(()) };
+                // Its start was in the future, and is not any more.
+                if watch.request.from.is_none() && (Revision(1)..=revision).contains(&watch.start()) {
+                    self.restart(native, Some(watch.start()));
+                    return Ok(());
+                }
+                self.starting = None;
+                (*id, revision, true)
+            }
+            StreamMessage::Progress(native, revision) => match self.watches.get(&native) {
+                Some(Entry { id, watch, .. }) if watch.wants_progress() && watch.has_reached(revision) => {
+                    (*id, revision, false)
+                }
+                Some(_) | None => return Ok(()),
+            },
+            StreamMessage::AllProgress(revision) => {
+                self.progress_requests -= 1;
+                if self.progress_requests > 0 {
+                    self.native.request_progress();
+                }
+                if !self.watches.values().all(|entry| entry.watch.has_reached(revision)) {
+                    return Ok(());
+                }
+                (NO_WATCH, revision, false)
+            }
+        };
+        self.sink
+            .send(&WatchResponse { header: self.call.header(revision), watch_id, created, ..Default::default() })
+            .await
+    }
+
+    async fn handle_changes(&mut self, native: WatchId, changes: Vec<KeyChange>) -> Result<(), Status> {
+        let Some(Entry { id, watch, charge }) = self.watches.get_mut(&native) else { return Ok(()) };
+        charge.add(changes.iter().map(change_bytes).sum())?;
+        let is_complete = changes.iter().any(|change| change.last);
+        let complete = watch.push(changes);
+        if is_complete {
+            charge.shrink_to(watch.incomplete().iter().map(change_bytes).sum());
+        }
+        let Some((responses, revision)) = complete else { return Ok(()) };
+        // A stream may outlive many terms.
+        self.call.view = self.call.node.view().await?;
+        for response in responses {
+            self.sink.send(&WatchResponse { header: self.call.header(revision), watch_id: *id, ..response }).await?;
+        }
+        Ok(())
+    }
+
+    async fn handle_end(&mut self, native: WatchId, error: Error) -> Result<(), Status> {
+        let was_starting = self.starting.take_if(|starting| *starting == native).is_some();
+        let is_from_past = self.watches.get(&native).is_some_and(|entry| entry.watch.request.from.is_some());
+        match error.kind() {
+            // The node does not wait for a future revision. So the watch begins now, and drops what comes before that.
+            ErrorKind::Invalid if was_starting && is_from_past && !error.is_denied() => {
+                self.restart(native, None);
+                return Ok(());
+            }
+            ErrorKind::Compacted | ErrorKind::Invalid | ErrorKind::TooLarge | ErrorKind::Overloaded => {}
+            ErrorKind::Timeout
+            | ErrorKind::NoLeader
+            | ErrorKind::Unavailable
+            | ErrorKind::NoSpace
+            | ErrorKind::SessionExpired
+            | ErrorKind::WrongType
+            | ErrorKind::Conflict
+            | ErrorKind::NoSuchLease
+            | ErrorKind::Server => return Err(self.interruption(&error)),
+        }
+        let (watch_id, header) = (self.remove(native), self.call.present_header().await?);
+        let response = WatchResponse { header, watch_id, ..WatchResponse::default() };
+        let Some(oldest) = error.oldest() else {
+            let Status { code, message } = self.call.failure(error);
+            let cancel_reason = format!("rpc error: code = {code:?} desc = {message}");
+            if was_starting {
+                return self.refuse(cancel_reason).await;
+            }
+            return self.sink.send(&WatchResponse { canceled: true, cancel_reason, ..response }).await;
+        };
+        if was_starting {
+            self.sink.send(&WatchResponse { created: true, ..response.clone() }).await?;
+        }
+        self.sink.send(&WatchResponse { canceled: true, compact_revision: number(oldest.0), ..response }).await
+    }
+
+    async fn refuse(&self, cancel_reason: String) -> Result<(), Status> {
+        let response = WatchResponse { created: true, canceled: true, cancel_reason, ..WatchResponse::default() };
+        self.sink
+            .send(&WatchResponse { header: self.call.present_header().await?, watch_id: NO_WATCH, ..response })
+            .await
+    }
+
+    /// The error that makes a client resume. After "no leader" it would give up, so only one that asked for that gets it.
+    fn interruption(&self, error: &Error) -> Status {
+        if self.call.needs_leader && error.kind() == ErrorKind::NoLeader {
+            return errors::NO_LEADER;
+        }
+        Status::new(Code::Unavailable, error.to_string())
+    }
+}

@@ -1,0 +1,58 @@
+//! Tokens and permissions.
+
+use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
+use bytes::Bytes;
+use etcd_api::{Code, Status, permission_type};
+use kv_client::{Credentials, Keys, Permission, Token};
+
+use super::errors;
+
+/// The token of etcd's clients: the native one with its user. Every node of the cluster accepts it.
+pub(crate) fn token(user: &str, token: &Token) -> String {
+    BASE64_URL_SAFE_NO_PAD.encode(postcard::to_allocvec(&(user, token)).expect("only memory is written to"))
+}
+
+pub(crate) fn credentials(token: &str) -> Result<Credentials, Status> {
+    let token = token.strip_prefix("Bearer ").unwrap_or(token);
+    let bytes = BASE64_URL_SAFE_NO_PAD.decode(token).map_err(|_| errors::INVALID_TOKEN)?;
+    let (user, token): (String, Token) = postcard::from_bytes(&bytes).map_err(|_| errors::INVALID_TOKEN)?;
+    Ok(Credentials::from_token(user, token))
+}
+
+pub(crate) fn permission(perm_type: i32) -> Result<Permission, Status> {
+    match perm_type {
+        permission_type::READ => Ok(Permission::Read),
+        permission_type::WRITE => Ok(Permission::Write),
+        permission_type::READWRITE => Ok(Permission::ReadWrite),
+        _ => Err(Status::new(Code::InvalidArgument, "invalid permType: expected READ, WRITE or READWRITE")),
+    }
+}
+
+pub(crate) fn granted(keys: &Keys, permission: Permission) -> etcd_api::Permission {
+    let zero = || Bytes::from_static(&[0]);
+    let perm_type = match permission {
+        Permission::Read => permission_type::READ,
+        Permission::Write => permission_type::WRITE,
+        Permission::ReadWrite | _ => permission_type::READWRITE,
+    };
+    let key = if keys.start().is_empty() { zero() } else { keys.start().clone() };
+    let range_end = if matches!(keys, Keys::Key(_)) { Bytes::new() } else { keys.end().unwrap_or_else(zero) };
+    etcd_api::Permission { perm_type, key, range_end }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_permission_is_listed_as_it_was_granted() {
+        for (key, range_end) in [("a", ""), ("a", "b"), ("a", "c"), ("a", "\0"), ("\0", "\0")] {
+            let sent = etcd_api::Permission {
+                perm_type: permission_type::WRITE,
+                key: key.into(),
+                range_end: range_end.into(),
+            };
+            assert_eq!(granted(&super::super::keys(&sent.key, &sent.range_end), Permission::Write), sent);
+        }
+    }
+}

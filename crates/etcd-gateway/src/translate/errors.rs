@@ -1,0 +1,101 @@
+//! The errors of etcd, to the letter: its clients compare the texts.
+
+use std::borrow::Cow;
+
+use etcd_api::{Code, Status};
+use kv_client::{ChangeError, Error, ErrorKind, Refusal};
+use kv_store::Part;
+
+macro_rules! errors {
+    ($($name:ident: $code:ident $text:literal,)*) => {$(
+        pub(crate) const $name: Status = Status { code: Code::$code, message: Cow::Borrowed(concat!("etcdserver: ", $text)) };
+    )*};
+}
+
+errors! {
+    EMPTY_KEY: InvalidArgument "key is not provided",
+    KEY_NOT_FOUND: InvalidArgument "key not found",
+    VALUE_PROVIDED: InvalidArgument "value is provided",
+    LEASE_PROVIDED: InvalidArgument "lease is provided",
+    TOO_MANY_OPS: InvalidArgument "too many operations in txn request",
+    DUPLICATE_KEY: InvalidArgument "duplicate key given in txn request",
+    INVALID_SORT: InvalidArgument "invalid sort option",
+    REQUEST_TOO_LARGE: InvalidArgument "request is too large",
+    COMPACTED: OutOfRange "mvcc: required revision has been compacted",
+    FUTURE_REVISION: OutOfRange "mvcc: required revision is a future revision",
+    NO_SPACE: ResourceExhausted "mvcc: database space exceeded",
+    TOO_MANY_REQUESTS: ResourceExhausted "too many requests",
+    LEASE_NOT_FOUND: NotFound "requested lease not found",
+    LEASE_EXISTS: FailedPrecondition "lease already exists",
+    TTL_TOO_LARGE: OutOfRange "too large lease TTL",
+    BAD_TRANSFEREE: FailedPrecondition "bad leader transferee",
+    NO_LEADER: Unavailable "no leader",
+    TIMEOUT: Unavailable "request timed out",
+    STOPPED: Unavailable "server stopped",
+    AUTH_NOT_ENABLED: FailedPrecondition "authentication is not enabled",
+    AUTH_FAILED: InvalidArgument "authentication failed, invalid user ID or password",
+    INVALID_TOKEN: Unauthenticated "invalid auth token",
+    USER_EMPTY: InvalidArgument "user name is empty",
+    ROLE_EMPTY: InvalidArgument "role name is empty",
+    PERMISSION_DENIED: PermissionDenied "permission denied",
+    PERMISSION_MISSING: InvalidArgument "permission not given",
+    USER_EXISTS: FailedPrecondition "user name already exists",
+    USER_NOT_FOUND: FailedPrecondition "user name not found",
+    ROLE_EXISTS: FailedPrecondition "role name already exists",
+    ROLE_NOT_FOUND: FailedPrecondition "role name not found",
+    ROLE_NOT_GRANTED: FailedPrecondition "role is not granted to the user",
+    PERMISSION_NOT_GRANTED: FailedPrecondition "permission is not granted to the role",
+    ROOT_USER_MISSING: FailedPrecondition "root user does not exist",
+    ROOT_ROLE_MISSING: FailedPrecondition "root user does not have root role",
+    INVALID_AUTH_MANAGEMENT: InvalidArgument "invalid auth management",
+}
+
+pub(crate) const NOT_CONFIDENTIAL: Status = Status {
+    code: Code::PermissionDenied,
+    message: Cow::Borrowed(
+        "passwords and tokens are rejected on a connection that is neither encrypted nor local; use TLS",
+    ),
+};
+
+/// The error of etcd for a native one. One that etcd does not have keeps its text.
+pub(crate) fn of(error: Error) -> Status {
+    let own = |code| Status::new(code, error.to_string());
+    if let Some(status) = error.refusal().and_then(of_refusal) {
+        return status;
+    }
+    match error.kind() {
+        _ if error.is_unauthenticated() => USER_EMPTY,
+        _ if error.is_denied() => PERMISSION_DENIED,
+        // Clients take every other error for a sign that nothing was applied.
+        _ if error.maybe_applied() => TIMEOUT,
+        ErrorKind::Timeout | ErrorKind::SessionExpired => TIMEOUT,
+        ErrorKind::NoLeader => NO_LEADER,
+        ErrorKind::Overloaded => TOO_MANY_REQUESTS,
+        ErrorKind::NoSpace => NO_SPACE,
+        ErrorKind::Compacted => COMPACTED,
+        ErrorKind::NoSuchLease => LEASE_NOT_FOUND,
+        ErrorKind::Unavailable => own(Code::Unavailable),
+        ErrorKind::TooLarge | ErrorKind::Invalid | ErrorKind::WrongType => own(Code::InvalidArgument),
+        ErrorKind::Conflict | ErrorKind::Server => own(Code::FailedPrecondition),
+    }
+}
+
+#[expect(clippy::wildcard_enum_match_arm, reason = "the kind of the error decides about the others")]
+const fn of_refusal(refusal: &Refusal) -> Option<Status> {
+    Some(match refusal {
+        Refusal::EmptyKey => EMPTY_KEY,
+        Refusal::NoSuchKey => KEY_NOT_FOUND,
+        Refusal::TooLarge { what: Part::Value, .. } => REQUEST_TOO_LARGE,
+        Refusal::TooManyParts => TOO_MANY_OPS,
+        Refusal::LeaseExists { .. } => LEASE_EXISTS,
+        Refusal::TtlOutOfRange => TTL_TOO_LARGE,
+        Refusal::FutureRevision { .. } => FUTURE_REVISION,
+        Refusal::AuthChange(ChangeError::UserExists) => USER_EXISTS,
+        Refusal::AuthChange(ChangeError::UnknownUser) => USER_NOT_FOUND,
+        Refusal::AuthChange(ChangeError::RoleExists) => ROLE_EXISTS,
+        Refusal::AuthChange(ChangeError::UnknownRole) => ROLE_NOT_FOUND,
+        Refusal::AuthChange(ChangeError::NotGranted) => ROLE_NOT_GRANTED,
+        Refusal::AuthChange(ChangeError::RootUser | ChangeError::RootRole) => INVALID_AUTH_MANAGEMENT,
+        _ => return None,
+    })
+}

@@ -1,0 +1,116 @@
+//! Streams of watches.
+
+use etcd_api::*;
+use raftd_tests::Cluster;
+use raftd_tests::etcd::connect;
+
+use super::*;
+
+fn of_key(key: impl Into<Bytes>) -> WatchCreateRequest {
+    WatchCreateRequest { key: key.into(), ..WatchCreateRequest::default() }
+}
+
+#[tokio::test]
+async fn one_stream_has_ten_thousand_watches() {
+    let cluster = Cluster::start(1);
+    let client = connect(&cluster.address(1)).await;
+    let mut watcher = Watcher::open(&client, (0..10_000).map(|number| of_key(format!("{number:05}")))).await;
+    for id in 0..10_000 {
+        let created = watcher.next().await;
+        assert_eq!((created.created, created.canceled, created.watch_id), (true, false, id));
+    }
+    fill(&client, 10_000).await;
+    watcher.requests.try_send(WatchRequest { progress_request: Some(Empty {}), ..WatchRequest::default() }).unwrap();
+    let mut notified = Vec::new();
+    let progress = loop {
+        let response = watcher.next().await;
+        let [event] = &*response.events else { break response };
+        assert_eq!(event.kv.as_ref().unwrap().key, format!("{:05}", response.watch_id));
+        notified.push(response.watch_id);
+    };
+    notified.sort_unstable();
+    assert!(notified.into_iter().eq(0..10_000), "progress comes after all events");
+    assert_eq!((progress.watch_id, progress.header.unwrap().revision), (-1, 101));
+}
+
+/// The stalled stream is behind by many times what all buffers on its way hold.
+#[tokio::test]
+async fn a_watcher_that_does_not_read_delays_nobody_and_misses_nothing() {
+    let cluster = Cluster::start(1);
+    let (slow, client) = (connect(&cluster.address(1)).await, connect(&cluster.address(1)).await);
+    let (mut stalled, mut reading) =
+        (Watcher::open(&slow, [of_key("k")]).await, Watcher::open(&client, [of_key("k")]).await);
+    assert!(stalled.next().await.created && reading.next().await.created);
+    let value = Bytes::from(vec![b'v'; 128 << 10]);
+    for _ in 0..200 {
+        let revision = put(&client, "k", value.clone()).await;
+        assert_eq!(reading.events_until(revision).await.len(), 1);
+    }
+    assert!(stalled.events_until(201).await.iter().map(revision_of).eq(2..=201));
+}
+
+#[tokio::test]
+async fn watches_are_created_and_cancelled_as_in_etcd() {
+    let cluster = Cluster::start(1);
+    let client = connect(&cluster.address(1)).await;
+    for _ in 2..=5 {
+        put(&client, "k", "").await;
+    }
+    client.call::<HeaderResponse>(Method::Compact, &CompactionRequest { revision: 4, physical: false }).await.unwrap();
+    let watches = [
+        WatchCreateRequest { start_revision: 8, watch_id: 1, ..of_key("k") },
+        WatchCreateRequest { watch_id: 1, ..of_key("k") },
+        WatchCreateRequest { range_end: "a".into(), ..of_key("k") },
+        WatchCreateRequest { start_revision: 3, ..of_key("k") },
+        of_key(vec![b'k'; 5_000]),
+        of_key("quiet"),
+    ];
+    let mut watcher = Watcher::open(&client, watches).await;
+    for expected in [
+        r#"{"watch_id":"1","created":true}"#,
+        r#"{"watch_id":"-1","created":true,"canceled":true,"cancel_reason":"mvcc: duplicate watch ID provided on the WatchStream"}"#,
+        r#"{"watch_id":"-1","created":true,"canceled":true,"cancel_reason":"mvcc: watcher range is empty"}"#,
+        r#"{"created":true}"#,
+        r#"{"canceled":true,"compact_revision":"4"}"#,
+        r#"{"watch_id":"-1","created":true,"canceled":true,"cancel_reason":"rpc error: code = InvalidArgument desc = the key has 5000 bytes, the limit is 4096"}"#,
+        r#"{"watch_id":"3","created":true}"#,
+    ] {
+        let mut response = watcher.next().await;
+        assert_eq!((response.header.take().unwrap().revision, &*response.to_json()), (5, expected));
+    }
+    for _ in 6..=8 {
+        put(&client, "k", "").await;
+    }
+    assert!(watcher.events_until(8).await.iter().map(revision_of).eq([8]), "it has waited for its start");
+    let cancel = WatchRequest { cancel_request: Some(WatchCancelRequest { watch_id: 1 }), ..WatchRequest::default() };
+    watcher.requests.try_send(cancel).unwrap();
+    assert!(watcher.next().await.canceled);
+    let revision = (put(&client, "k", "").await, put(&client, "quiet", "").await).1;
+    assert!(watcher.events_until(revision).await.iter().map(revision_of).eq([revision]));
+}
+
+/// After "no leader" a client gives up its watches; after any other reason it resumes.
+#[tokio::test]
+async fn a_node_without_a_leader_ends_its_streams() {
+    let mut cluster = Cluster::start(3);
+    let patient = connect(&cluster.address(1)).await;
+    let impatient = patient.clone().with_metadata("hasleader", "true").unwrap();
+    let revision = put(&patient, "k", "v").await;
+    let mut watchers = [Watcher::open(&patient, [of_key("k")]).await, Watcher::open(&impatient, [of_key("k")]).await];
+    for watcher in &mut watchers {
+        assert!(watcher.next().await.created);
+    }
+    [2, 3].into_iter().for_each(|id| cluster.node(id).kill());
+    for (watcher, is_impatient) in watchers.iter_mut().zip([false, true]) {
+        let end = watcher.responses.next().await.unwrap_err();
+        assert_eq!((end.code, end.message == "etcdserver: no leader"), (Code::Unavailable, is_impatient), "{end}");
+    }
+    let local = RangeRequest { serializable: true, ..all_keys() };
+    assert_eq!(
+        impatient.call::<RangeResponse>(Method::Range, &local).await.unwrap_err().message,
+        "etcdserver: no leader"
+    );
+    assert_eq!(range(&patient, local).await.header.unwrap().revision, revision);
+    let health: HealthCheckResponse = patient.call(Method::HealthCheck, &Empty {}).await.unwrap();
+    assert_eq!(health.status, serving_status::NOT_SERVING);
+}
