@@ -73,6 +73,15 @@ impl Certificates {
         })
     }
 
+    /// The same certificates, which ask servers for HTTP/2 (ALPN), as gRPC requires.
+    #[must_use]
+    pub fn asking_for_http2(mut self) -> Self {
+        if let Some(dialing) = &mut self.dialing {
+            Arc::make_mut(dialing).alpn_protocols = vec![b"h2".to_vec()];
+        }
+        self
+    }
+
     /// Returns when the first of this side's certificates expires, in seconds since 1970.
     #[must_use]
     pub fn expires_at(&self) -> Option<u64> {
