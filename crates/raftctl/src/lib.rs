@@ -42,6 +42,7 @@ pub mod table;
 pub mod text;
 mod top;
 pub mod txn;
+mod units;
 mod users;
 pub mod words;
 

@@ -6,7 +6,7 @@
 //! |---|---|
 //! | `figures` | rates and percentiles from two surveys of the nodes |
 //! | `protocol` | logs and role changes from the nodes' events |
-//! | `columns`, `units` | the figures as text |
+//! | `columns` | the figures as text |
 //! | `report`, `screen` | the layouts: plain text and JSON; the terminal |
 
 mod columns;
@@ -16,7 +16,6 @@ mod report;
 mod screen;
 #[cfg(test)]
 mod tests;
-mod units;
 
 use std::io::{self, IsTerminal, Write};
 use std::pin::pin;

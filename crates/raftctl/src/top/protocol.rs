@@ -5,9 +5,9 @@ use std::time::{Duration, Instant};
 
 use raft_view::{Event, Kind, State};
 
-use super::units::uptime;
 use crate::feed::Polled;
 use crate::text::harmless;
+use crate::units::uptime;
 
 /// How many role changes are kept: about one election.
 const MAX_CHANGES: usize = 5;

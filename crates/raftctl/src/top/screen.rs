@@ -9,10 +9,11 @@ use ratatui::style::{Color, Style, Stylize};
 use ratatui::text::{Line, Span, Text};
 use ratatui::widgets::{Block, BorderType, LineGauge, RenderDirection, Sparkline, Widget};
 
+use super::columns;
 use super::figures::{Activity, Figures, Node};
 use super::protocol::Piece;
-use super::{columns, units};
 use crate::text::harmless;
+use crate::units;
 
 /// The least size of a chart, with its border.
 const CHART_HEIGHT: u16 = 4;

@@ -1,19 +1,19 @@
 //! Numbers with a unit, short enough for a column.
 
-pub(super) fn count(number: f64) -> String {
+pub(crate) fn count(number: f64) -> String {
     // Less than one per second is not none.
     if 0.0 < number && number < 0.95 { format!("{number:.1}") } else { scaled(number, 1e3, &["", "k", "M", "G"]) }
 }
 
-pub(super) fn latency(duration_us: f64) -> String {
+pub(crate) fn latency(duration_us: f64) -> String {
     scaled(duration_us, 1e3, &["us", "ms", "s"])
 }
 
-pub(super) fn size(size_bytes: u64) -> String {
+pub(crate) fn size(size_bytes: u64) -> String {
     scaled(size_bytes as f64, 1_024.0, &["B", "KiB", "MiB", "GiB", "TiB", "PiB"])
 }
 
-pub(super) fn uptime(uptime_ms: u64) -> String {
+pub(crate) fn uptime(uptime_ms: u64) -> String {
     match uptime_ms / 1_000 {
         seconds @ ..120 => format!("{seconds}s"),
         seconds @ 120..7_200 => format!("{}m", seconds / 60),
