@@ -21,6 +21,7 @@ mod main_job;
 mod membership;
 mod monitoring;
 mod one_port;
+mod operations;
 mod operators_tools;
 mod outside;
 mod production;

@@ -37,7 +37,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "etcd-gateway",
         ],
     ),
-    ("raftctl", &["kv-client", "kv-store", "raft-view"]),
+    ("raftctl", &["kv-client", "kv-store", "raft-view", "etcd-api", "raft-net", "raft-tls"]),
     ("raftd-local", &[]),
     ("raftd-manuals", &["raftd", "raftctl"]),
     ("xtask", &["raftd-local"]),

@@ -1,21 +1,19 @@
 //! Builds commands from their arguments: one function for each row of the table. The number of arguments is already checked.
 
 use std::ffi::OsString;
-use std::num::NonZeroU64;
 use std::os::unix::ffi::OsStringExt;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use kv_client::{LeaseChoice, LeaseId, MemberChange, Revision, WatchRequest, WatchTarget};
-use kv_store::MAX_TTL_MS;
+use kv_client::{LeaseChoice, MemberChange, Revision, WatchRequest, WatchTarget};
 use raft_view::Detail;
 
-use crate::arguments::{Arguments, duration};
+use crate::arguments::{Arguments, duration, lease_id, time_to_live};
 use crate::bench::{Mix, Plan};
-use crate::command::{Command, Shell, ShellCommand, ValueSource};
+use crate::command::{Command, Shell, ShellCommand};
 use crate::request::{NO_COMMAND, Request};
 use crate::words::printable;
-use crate::{record, txn};
+use crate::{ops, record, txn};
 
 /// Returns the request of the command `name` if there is no [`Command`] for it.
 pub(crate) fn newer(name: &str, arguments: &Arguments) -> Option<Request> {
@@ -35,50 +33,19 @@ fn word(arguments: &Arguments, place: usize) -> Vec<u8> {
     arguments.word(place).unwrap_or_default().to_vec()
 }
 
-/// The key, which is the first positional argument.
-fn key(arguments: &Arguments) -> Result<Vec<u8>, String> {
-    let key = word(arguments, 0);
-    if key.is_empty() { Err("the key is empty".to_owned()) } else { Ok(key) }
-}
-
-/// The value of `--rev`.
-fn revision(arguments: &Arguments) -> Result<Option<u64>, String> {
-    let revision = arguments.number("--rev", 0, 0, u64::MAX)?;
-    Ok(arguments.has("--rev").then_some(revision))
-}
-
 pub(crate) fn get(arguments: &Arguments) -> Result<Command, String> {
-    Ok(Command::Get { key: key(arguments)?, revision: revision(arguments)?, raw: arguments.has("--raw") })
+    Ok(Command::Get { key: arguments.key()?, revision: arguments.revision()?, raw: arguments.has("--raw") })
 }
 
 pub(crate) fn set(arguments: &Arguments) -> Result<Command, String> {
-    let value = match word(arguments, 1) {
-        dash if dash == b"-" && !arguments.is_literal(1) => ValueSource::StandardInput,
-        value => ValueSource::Given(value),
-    };
+    let value = ops::value_source(arguments);
     let lease = match (arguments.value("--ttl"), arguments.value("--lease")) {
         (Some(_), Some(_)) => return Err("pass either --ttl or --lease, not both".to_owned()),
         (Some(ttl), None) => Some(LeaseChoice::Own { ttl_ms: time_to_live(ttl)? }),
         (None, Some(id)) => Some(LeaseChoice::Granted(lease_id(id)?)),
         (None, None) => None,
     };
-    Ok(Command::Set { key: key(arguments)?, value, if_absent: arguments.has("--if-absent"), lease })
-}
-
-/// Parses a TTL, in milliseconds.
-fn time_to_live(text: &[u8]) -> Result<u64, String> {
-    let ttl = std::str::from_utf8(text).ok().and_then(duration);
-    let ttl_ms = ttl.and_then(|ttl| u64::try_from(ttl.as_millis()).ok());
-    ttl_ms
-        .filter(|ttl_ms| (1..=MAX_TTL_MS).contains(ttl_ms))
-        .ok_or_else(|| format!("invalid TTL {}: expected 1ms to a year, such as 500ms, 10s, 5m or 1h", printable(text)))
-}
-
-/// Parses a lease ID, as `lease grant` prints it.
-fn lease_id(text: &[u8]) -> Result<LeaseId, String> {
-    let id = std::str::from_utf8(text).ok().and_then(|text| u64::from_str_radix(text, 16).ok());
-    let id = id.and_then(NonZeroU64::new).map(LeaseId);
-    id.ok_or_else(|| format!("invalid lease ID {}: expected one that `lease grant` printed", printable(text)))
+    Ok(Command::Set { key: arguments.key()?, value, if_absent: arguments.has("--if-absent"), lease })
 }
 
 pub(crate) fn transaction(arguments: &Arguments) -> Result<Command, String> {
@@ -87,10 +54,10 @@ pub(crate) fn transaction(arguments: &Arguments) -> Result<Command, String> {
 
 pub(crate) fn watch(arguments: &Arguments) -> Result<Command, String> {
     let target = match (arguments.word(0), arguments.value("--prefix")) {
-        (Some(_), None) => WatchTarget::Key(key(arguments)?.into()),
+        (Some(_), None) => WatchTarget::Key(arguments.key()?.into()),
         (None, Some(prefix)) => WatchTarget::Prefix(prefix.to_vec().into()),
         (Some(_), Some(_)) | (None, None) => {
-            return Err("expected watch KEY | --prefix P".to_owned());
+            return Err(ops::EXPECTED_WATCH.to_owned());
         }
     };
     let from = arguments.number("--from", 0, 0, u64::MAX)?;
@@ -108,21 +75,21 @@ pub(crate) fn lease(arguments: &Arguments) -> Result<Command, String> {
         (Some(b"keep-alive"), Some(id)) => Command::KeepAlive { id: lease_id(id)? },
         (Some(b"revoke"), Some(id)) => Command::RevokeLease { id: lease_id(id)? },
         (Some(b"list"), None) => Command::Leases,
-        (_, _) => return Err("expected lease grant TTL | keep-alive ID | revoke ID | list".to_owned()),
+        (_, _) => return Err(format!("expected lease {}", ops::LEASE_USAGE)),
     })
 }
 
 pub(crate) fn delete(arguments: &Arguments) -> Result<Command, String> {
     match (arguments.word(0), arguments.value("--prefix"), arguments.has("--all")) {
-        (Some(_), None, false) => Ok(Command::Delete { key: key(arguments)? }),
+        (Some(_), None, false) => Ok(Command::Delete { key: arguments.key()? }),
         (None, Some(prefix), false) => Ok(Command::DeletePrefix { prefix: prefix.to_vec() }),
         (None, None, true) => Ok(Request::DeleteAll.into()),
-        (_, _, _) => Err("expected del KEY | --prefix P | --all".to_owned()),
+        (_, _, _) => Err(format!("expected del {}", ops::DELETE_USAGE)),
     }
 }
 
 pub(crate) fn compare_and_swap(arguments: &Arguments) -> Result<Command, String> {
-    Ok(Command::CompareAndSwap { key: key(arguments)?, expected: word(arguments, 1), new: word(arguments, 2) })
+    Ok(Command::CompareAndSwap { key: arguments.key()?, expected: word(arguments, 1), new: word(arguments, 2) })
 }
 
 pub(crate) fn increment(arguments: &Arguments) -> Result<Command, String> {
@@ -133,7 +100,7 @@ pub(crate) fn increment(arguments: &Arguments) -> Result<Command, String> {
             .and_then(|text| text.parse().ok())
             .ok_or_else(|| format!("invalid BY {}: expected a 64-bit integer", printable(text)))?,
     };
-    Ok(Command::Increment { key: key(arguments)?, by })
+    Ok(Command::Increment { key: arguments.key()?, by })
 }
 
 pub(crate) fn scan(arguments: &Arguments) -> Result<Command, String> {
@@ -143,7 +110,7 @@ pub(crate) fn scan(arguments: &Arguments) -> Result<Command, String> {
         from: arguments.value("--from").map(<[u8]>::to_vec),
         limit: u32::try_from(limit).unwrap_or(u32::MAX),
         keys_only: arguments.has("--keys"),
-        revision: revision(arguments)?,
+        revision: arguments.revision()?,
     })
 }
 
@@ -206,12 +173,12 @@ fn new_member(text: &[u8]) -> Result<(u64, String), String> {
     Ok((node_id(id.as_bytes())?, address.to_owned()))
 }
 
-pub(crate) fn users(_: &Arguments) -> Result<Command, String> {
+pub(crate) fn no_command(_: &Arguments) -> Result<Command, String> {
     Err(NO_COMMAND.to_owned())
 }
 
 pub(crate) fn hash(arguments: &Arguments) -> Result<Command, String> {
-    Ok(Command::Hash { revision: revision(arguments)? })
+    Ok(Command::Hash { revision: arguments.revision()? })
 }
 
 pub(crate) fn backup(arguments: &Arguments) -> Result<Command, String> {

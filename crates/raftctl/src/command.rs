@@ -7,6 +7,10 @@ use kv_client::{LeaseChoice, LeaseId, MemberChange, Transaction, WatchRequest};
 
 use crate::bench::Plan;
 
+/// Why `set KEY -` runs only as a single command.
+pub(crate) const READS_STANDARD_INPUT: &str =
+    "`set KEY -` reads standard input, which carries the commands here; run `raftctl set KEY -` on its own";
+
 /// A valid command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Command {
@@ -223,9 +227,7 @@ impl Command {
     #[must_use]
     pub const fn one_shot_only(&self) -> Option<&'static str> {
         if matches!(self, Self::Set { value: ValueSource::StandardInput, .. }) {
-            Some(
-                "`set KEY -` reads standard input, which carries the commands here; run `raftctl set KEY -` on its own",
-            )
+            Some(READS_STANDARD_INPUT)
         } else if matches!(self, Self::Get { raw: true, .. }) {
             Some("--raw prints no newline before the next result; run `raftctl get KEY --raw` on its own")
         } else {

@@ -1,5 +1,7 @@
 //! Executes commands: a request to the cluster, then its answer.
 
+mod ops;
+
 use std::io::{self, Read as _, Write};
 
 use bytes::Bytes;
@@ -8,6 +10,7 @@ use kv_client::{
     Notice, Operation, OperationResult, Options, ScanRequest, SetOptions, Transaction, TransactionResponse, WatchEvent,
     WatchRequest, WriteResponse,
 };
+use kv_store::ops::MAX_PUT_BYTES;
 use kv_store::{MAX_VALUE_BYTES, Revision};
 
 use crate::answer::{Answer, Entry, Event, Hashes, Node, NodeState, Page, Status, Step, Value};
@@ -18,7 +21,7 @@ use crate::help;
 use crate::output::Output;
 use crate::reply::Reply;
 use crate::request::Request;
-use crate::{backup, bench};
+use crate::{backup, bench, import};
 
 /// A client and its configuration.
 #[derive(Debug)]
@@ -35,6 +38,9 @@ pub type Tell<'a> = AnswerSink<'a>;
 
 /// Receives all answers of a command but the last, and returns whether they are still read.
 pub type AnswerSink<'a> = dyn FnMut(Answer) -> bool + Send + 'a;
+
+/// The same for any request.
+type ReplySink<'a> = dyn FnMut(Reply) -> bool + Send + 'a;
 
 /// Executes `command`, and writes all its answers but the last.
 ///
@@ -61,7 +67,7 @@ pub(crate) async fn reply_to_output<Out: Write + Send, Notes: Write + Send>(
     output: &mut Output<Out, Notes>,
 ) -> io::Result<Result<Reply, Failed>> {
     let mut unwritable = None;
-    let mut sink = |answer: Answer| match output.write_reply(&Ok(answer.into())) {
+    let mut sink = |reply: Reply| match output.write_reply(&Ok(reply)) {
         Ok(_) => true,
         Err(error) => {
             unwritable = Some(error);
@@ -120,6 +126,7 @@ impl Session {
     /// # Errors
     /// The [`Failure`] to report.
     pub async fn execute(&self, command: Command, sink: &mut AnswerSink<'_>) -> Result<Answer, Failure> {
+        let sink = &mut |reply: Reply| sink(reply.into());
         self.reply(Request::Command(command), sink).await.map(Answer::from).map_err(|failed| failed.failure)
     }
 
@@ -127,11 +134,16 @@ impl Session {
     ///
     /// # Errors
     /// As [`Session::execute`].
-    pub(crate) async fn reply(&self, request: Request, sink: &mut AnswerSink<'_>) -> Result<Reply, Failed> {
+    pub(crate) async fn reply(&self, request: Request, sink: &mut ReplySink<'_>) -> Result<Reply, Failed> {
         let (op, writes) = (request.op(), request.writes());
         let result = match request {
             Request::Command(Command::Watch { request, count }) => {
                 return self.watch(request, count, sink).await.map(Reply::from);
+            }
+            Request::Ops(request) => return self.reply_to_ops(request, sink).await,
+            Request::Import(plan) => {
+                let copied = |imported| _ = sink(Reply::Imported(imported));
+                return import::run(&self.client, &plan, self.config.timeout, copied).await.map(Reply::Imported);
             }
             Request::Command(command) => self.run(command).await,
             Request::Users(request) => request.execute(&self.client).await.map(Reply::Users),
@@ -157,10 +169,7 @@ impl Session {
                 Answer::Get { key, found: got.item.map(value), revision: got.revision.0, raw }
             }
             Command::Set { key, value, if_absent, lease } => {
-                let value = match value {
-                    ValueSource::Given(value) => value,
-                    ValueSource::StandardInput => read_standard_input()?,
-                };
+                let value = read_value(value, MAX_VALUE_BYTES)?;
                 let written = client.set_with(key, value, SetOptions { if_absent, lease }).await?;
                 Answer::Set { set: written.result, revision: written.revision.0 }
             }
@@ -237,25 +246,21 @@ impl Session {
         &self,
         request: WatchRequest,
         count: Option<u64>,
-        sink: &mut AnswerSink<'_>,
+        sink: &mut ReplySink<'_>,
     ) -> Result<Answer, Failed> {
-        let failed = |error: &Error, resume: Option<Revision>| {
-            let mut failed = Failed::from_client("watch", false, error);
-            failed.failure.resume = resume.map(|resume| resume.0);
-            failed
-        };
         let from = request.from;
-        let mut watch = self.client.watch(request).await.map_err(|error| failed(&error, error.oldest().or(from)))?;
+        let mut watch =
+            self.client.watch(request).await.map_err(|error| watch_failed(&error, error.oldest().or(from)))?;
         let mut left = count.unwrap_or(u64::MAX);
-        let mut is_read = sink(Answer::Watching { revision: watch.began_at().0 });
+        let mut is_read = sink(Answer::Watching { revision: watch.began_at().0 }.into());
         while left > 0 && is_read {
             match watch.next().await {
                 Ok(Notice::Event(event)) => {
                     left -= 1;
-                    is_read = sink(Answer::Event(self::event(event)));
+                    is_read = sink(Answer::Event(self::event(event)).into());
                 }
                 Ok(Notice::Progress(_)) => {}
-                Err(error) => return Err(failed(&error, Some(watch.resume()))),
+                Err(error) => return Err(watch_failed(&error, Some(watch.resume()))),
             }
         }
         Ok(Answer::Told)
@@ -267,6 +272,12 @@ impl Session {
         let page = self.client.scan(no_key).await?;
         Ok(Reply::Healthy { revision: page.revision.0 })
     }
+}
+
+fn watch_failed(error: &Error, resume: Option<Revision>) -> Failed {
+    let mut failed = Failed::from_client("watch", false, error);
+    failed.failure.resume = resume.map(|resume| resume.0);
+    failed
 }
 
 /// Separates the details from what they belong to.
@@ -360,17 +371,21 @@ fn event(event: WatchEvent) -> Event {
     }
 }
 
-/// Reads the value of `set KEY -`.
-fn read_standard_input() -> Result<Vec<u8>, CommandError> {
-    let most = u64::try_from(MAX_VALUE_BYTES).unwrap_or(u64::MAX);
+/// The value of a `set`. Of standard input no more than `limit_bytes` are accepted.
+fn read_value(source: ValueSource, limit_bytes: usize) -> Result<Vec<u8>, CommandError> {
+    if let ValueSource::Given(value) = source {
+        return Ok(value);
+    }
+    let most = u64::try_from(limit_bytes).unwrap_or(u64::MAX);
     let mut value = Vec::new();
     std::io::stdin()
         .lock()
         .take(most + 1)
         .read_to_end(&mut value)
         .map_err(|error| CommandError::Input(FailureKind::Usage, format!("cannot read standard input: {error}")))?;
-    if value.len() > MAX_VALUE_BYTES {
-        let message = format!("standard input is longer than {MAX_VALUE_BYTES} bytes, the limit of a value");
+    if value.len() > limit_bytes {
+        let hint = if limit_bytes < MAX_PUT_BYTES { "; --large allows 1.5 MiB" } else { "" };
+        let message = format!("standard input is longer than {limit_bytes} bytes, the limit of a value{hint}");
         return Err(CommandError::Input(FailureKind::TooLarge, message));
     }
     Ok(value)

@@ -145,6 +145,11 @@ impl Failed {
         Self { failure: Failure::from_client(op, writes, error), is_denied: error.is_denied() }
     }
 
+    /// The same failure with the kind `denied`.
+    pub(crate) fn denied(failure: Failure) -> Self {
+        Self { failure, is_denied: true }
+    }
+
     /// The name of its kind.
     pub(crate) const fn name(&self) -> &'static str {
         if self.is_denied { "denied" } else { self.failure.kind.name() }
@@ -186,6 +191,8 @@ pub(crate) enum CommandError {
     Client(kv_client::Error),
     /// An input, or a file of this machine, is invalid.
     Input(FailureKind, String),
+    /// It failed after it had written.
+    Applied(FailureKind, String),
 }
 
 impl From<kv_client::Error> for CommandError {
@@ -200,6 +207,9 @@ impl CommandError {
         match self {
             Self::Client(error) => Failed::from_client(op, writes, &error),
             Self::Input(kind, message) => Failure::unsent(op, writes, kind, message).into(),
+            Self::Applied(kind, message) => {
+                Failure { maybe_applied: Some(true), ..Failure::unsent(op, writes, kind, message) }.into()
+            }
         }
     }
 }

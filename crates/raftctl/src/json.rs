@@ -3,6 +3,8 @@
 //! Keys and values are bytes. Valid UTF-8 appears as text under the field's name, anything else in base64 under that name with
 //! `_b64` appended.
 
+mod ops;
+
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use kv_client::{Details, Expiry, Keys, LeaseInfo, MemberAddresses, Permission, RoleInfo, UserInfo};
@@ -32,6 +34,13 @@ pub(crate) fn object_of(result: &Result<Reply, Failed>) -> Json {
         Ok(Reply::Recorded(recorded)) => json!({
             "ok": true, "op": "record", "file": recorded.file, "ms": recorded.length.as_millis(),
             "events": recorded.events, "nodes": recorded.nodes, "missing": recorded.missing,
+        }),
+        Ok(Reply::Ops(reply)) => ops::object(reply),
+        Ok(Reply::Imported(imported)) => json!({
+            "ok": true, "op": "import", "following": imported.is_following,
+            "keys": imported.keys, "bytes": imported.size_bytes, "leased": imported.leased,
+            "changes": imported.changes, "split_revisions": imported.split_revisions,
+            "etcd_revision": imported.etcd_revision, "revision": imported.revision,
         }),
         Ok(Reply::Users(reply)) => users_object(reply),
         Err(failed) => joined([failure_object(&failed.failure), json!({"error": failed.name()})]),

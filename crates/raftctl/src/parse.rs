@@ -8,6 +8,8 @@ use crate::build;
 use crate::command::Command;
 use crate::failure::{Failure, FailureKind};
 use crate::flags::Flags;
+use crate::import;
+use crate::ops::OpsRequest;
 use crate::request::Request;
 use crate::table::{self, COMMANDS, CommandSpec, FlagSpec};
 use crate::users::UsersRequest;
@@ -41,6 +43,12 @@ pub(crate) fn request(words: &[Vec<u8>]) -> Result<Request, Failure> {
     check_count(spec, arguments.words.len()).map_err(usage)?;
     if let Some(request) = UsersRequest::parse(spec.name, &arguments) {
         return request.map(Request::Users).map_err(usage);
+    }
+    if let Some(request) = OpsRequest::parse(spec.name, &arguments).map_err(usage)? {
+        return Ok(Request::Ops(request));
+    }
+    if spec.name == "import" {
+        return import::Plan::parse(&arguments).map(|plan| Request::Import(Box::new(plan))).map_err(usage);
     }
     match build::newer(spec.name, &arguments) {
         Some(request) => Ok(request),
@@ -291,7 +299,7 @@ mod tests {
             usage(line, "invalid lease ID");
         }
         for line in ["lease", "lease grant", "lease list 7f", "lease keep"] {
-            usage(line, "expected lease grant TTL | keep-alive ID | revoke ID | list");
+            usage(line, "expected lease grant TTL [--id ID] | keep-alive ID | revoke ID | list");
         }
     }
 

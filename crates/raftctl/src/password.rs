@@ -13,6 +13,12 @@ pub(crate) fn current(user: &str, file: Option<&Path>) -> Result<Password, Strin
     source.given(file).unwrap_or_else(|| source.prompt(&format!("Password of {user}: ")))
 }
 
+/// Returns the password of `user` in the etcd to import.
+pub(crate) fn of_etcd(user: &str, file: Option<&Path>) -> Result<Password, String> {
+    let source = Source { flag: "--etcd-password-file", variable: "RAFTCTL_ETCD_PASSWORD" };
+    source.given(file).unwrap_or_else(|| source.prompt(&format!("Password of {user} in etcd: ")))
+}
+
 /// Returns the password that `user` is to get. A typed one is asked for twice.
 pub(crate) fn new(user: &str, file: Option<&Path>) -> Result<Password, String> {
     let source = Source { flag: "--new-password-file", variable: "RAFTCTL_NEW_PASSWORD" };

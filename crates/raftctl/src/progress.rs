@@ -12,6 +12,15 @@ impl Progress {
         Self { is_terminal: io::stderr().is_terminal() }
     }
 
+    /// Removes the line, so that something else can be printed.
+    pub(crate) fn clear() {
+        Self::new().show("");
+    }
+
+    pub(crate) const fn is_terminal(&self) -> bool {
+        self.is_terminal
+    }
+
     pub(crate) fn show(&mut self, text: &str) {
         if self.is_terminal {
             let mut stderr = io::stderr().lock();

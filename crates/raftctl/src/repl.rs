@@ -228,9 +228,9 @@ impl<'a> Shell<'a> {
                 self.end_watches();
                 Ok(Ok(Answer::Told.into()))
             }
-            (Request::Command(command @ Command::Watch { .. }), Some(above)) => {
+            (request, Some(above)) if request.is_watch() => {
                 let above = above.clone();
-                Ok(self.start_watch(command, above).map(Reply::from).map_err(Failed::from))
+                Ok(self.start_watch(request, above).map(Reply::from).map_err(Failed::from))
             }
             (request, _) => self.run_until_interrupted(request, output),
         }
@@ -246,7 +246,7 @@ impl<'a> Shell<'a> {
             return Ok(Err(unwanted.into()));
         }
         let (op, writes) = (request.op(), request.writes());
-        let is_watch = matches!(request, Request::Command(Command::Watch { .. }));
+        let is_watch = request.is_watch();
         self.runtime.block_on(async {
             tokio::select! {
                 result = execute::reply_to_output(&self.session, request, output) => result,
@@ -264,31 +264,31 @@ impl<'a> Shell<'a> {
     }
 
     /// Starts a watch in the background.
-    fn start_watch(&mut self, command: Command, above: Above) -> Result<Answer, Failure> {
+    fn start_watch(&mut self, request: Request, above: Above) -> Result<Answer, Failure> {
         self.remove_finished_watches();
         if self.watches.len() >= MAX_WATCHES {
             let message = format!("{MAX_WATCHES} watches are already running; `unwatch` ends them");
-            return Err(Failure::unsent(command.op(), false, FailureKind::Overloaded, message));
+            return Err(Failure::unsent(request.op(), false, FailureKind::Overloaded, message));
         }
         let terminal = Terminal { out: io::stdout().is_terminal(), colour: output::wants_colour() };
         // Events go to standard output; on a terminal they appear above the line.
         if terminal.out {
-            self.follow(command, Output::new(self.form, terminal, above.clone(), above));
+            self.follow(request, Output::new(self.form, terminal, above.clone(), above));
         } else {
-            self.follow(command, Output::new(self.form, terminal, io::BufWriter::new(io::stdout()), above));
+            self.follow(request, Output::new(self.form, terminal, io::BufWriter::new(io::stdout()), above));
         }
         Ok(Answer::Told)
     }
 
     fn follow(
         &mut self,
-        command: Command,
+        request: Request,
         mut output: Output<impl Write + Send + 'static, impl Write + Send + 'static>,
     ) {
         let session = Arc::clone(&self.session);
         let watch = async move {
             // An event that cannot be printed ends the watch.
-            if let Ok(end) = execute::reply_to_output(&session, Request::Command(command), &mut output).await {
+            if let Ok(end) = execute::reply_to_output(&session, request, &mut output).await {
                 let _ = output.write_reply(&end);
             }
         };

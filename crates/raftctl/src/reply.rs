@@ -4,6 +4,8 @@ use kv_client::Details;
 
 use crate::answer::{Answer, Page};
 use crate::failure::Exit;
+use crate::import::Imported;
+use crate::ops::OpsReply;
 use crate::record::Recorded;
 use crate::users::UsersReply;
 
@@ -16,6 +18,10 @@ pub(crate) enum Reply {
     Users(UsersReply),
     /// `record`
     Recorded(Recorded),
+    /// The answer of an operation that no released answer fits.
+    Ops(OpsReply),
+    /// `import`
+    Imported(Imported),
     /// `health`
     Healthy {
         /// The revision of the read.
@@ -28,7 +34,8 @@ impl Reply {
     pub(crate) const fn exit(&self) -> Exit {
         match self {
             Self::Answer(answer, _) => answer.exit(),
-            Self::Healthy { .. } | Self::Users(_) | Self::Recorded(_) => Exit::DONE,
+            Self::Ops(reply) => reply.exit(),
+            Self::Healthy { .. } | Self::Users(_) | Self::Recorded(_) | Self::Imported(_) => Exit::DONE,
         }
     }
 }
@@ -44,7 +51,7 @@ impl From<Reply> for Answer {
     fn from(reply: Reply) -> Self {
         match reply {
             Reply::Answer(answer, _) => answer,
-            Reply::Users(_) | Reply::Recorded(_) => Self::Told,
+            Reply::Users(_) | Reply::Recorded(_) | Reply::Ops(_) | Reply::Imported(_) => Self::Told,
             Reply::Healthy { revision } => Self::Scanned(Page { items: Vec::new(), next: None, revision }),
         }
     }

@@ -3,12 +3,13 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::command::Command;
+use crate::command::{Command, READS_STANDARD_INPUT, ValueSource};
 use crate::failure::{Failure, FailureKind};
-use crate::record;
+use crate::ops::OpsRequest;
 use crate::users::UsersRequest;
+use crate::{import, record};
 
-/// Why there is no [`Command`] for `user`, `role`, `auth` and `record`.
+/// Why there is no [`Command`] for a request.
 pub(crate) const NO_COMMAND: &str = "only `raftctl::run` executes this command; programs can use `kv_client::Client`";
 
 /// A valid command line.
@@ -28,6 +29,10 @@ pub(crate) enum Request {
     Top { interval: Duration, count: Option<u64> },
     /// `record`
     Record(record::Plan),
+    /// A form that needs the store's operations.
+    Ops(OpsRequest),
+    /// `import`
+    Import(Box<import::Plan>),
 }
 
 impl Request {
@@ -41,6 +46,8 @@ impl Request {
             Self::BackupToOutput => "backup",
             Self::Top { .. } => "top",
             Self::Record(_) => "record",
+            Self::Ops(request) => request.op(),
+            Self::Import(_) => "import",
         }
     }
 
@@ -48,9 +55,15 @@ impl Request {
     pub(crate) const fn writes(&self) -> bool {
         match self {
             Self::Command(command) => command.writes(),
-            Self::DeleteAll | Self::Users(_) => true,
+            Self::Ops(request) => request.writes(),
+            Self::DeleteAll | Self::Users(_) | Self::Import(_) => true,
             Self::Health | Self::BackupToOutput | Self::Top { .. } | Self::Record(_) => false,
         }
+    }
+
+    /// Whether it is a `watch`, which the REPL runs in the background.
+    pub(crate) const fn is_watch(&self) -> bool {
+        matches!(self, Self::Command(Command::Watch { .. }) | Self::Ops(OpsRequest::Watch { .. }))
     }
 
     /// Whether it may delete every key by mistake: `del --prefix "$APP"` with an empty variable.
@@ -62,7 +75,9 @@ impl Request {
     pub(crate) const fn one_shot_only(&self) -> Option<&'static str> {
         match self {
             Self::Command(command) => command.one_shot_only(),
-            Self::Users(_) => None,
+            Self::Ops(OpsRequest::Set { value: Some(ValueSource::StandardInput), .. }) => Some(READS_STANDARD_INPUT),
+            Self::Users(_) | Self::Ops(_) => None,
+            Self::Import(_) => Some("`import` takes over Ctrl-C; run `raftctl import` on its own"),
             Self::BackupToOutput => Some(
                 "`backup -` writes to standard output, which carries the results here; run `raftctl backup -` on its own",
             ),
@@ -73,7 +88,7 @@ impl Request {
 
     /// Converts to the nearest released command, for programs that use the library.
     pub(crate) fn into_released(self) -> Result<Command, Failure> {
-        if matches!(self, Self::Users(_) | Self::Record(_)) {
+        if matches!(self, Self::Users(_) | Self::Record(_) | Self::Ops(_) | Self::Import(_)) {
             return Err(Failure::unsent(self.op(), self.writes(), FailureKind::Usage, NO_COMMAND));
         }
         Ok(self.into())
@@ -85,7 +100,9 @@ impl From<Request> for Command {
     fn from(request: Request) -> Self {
         match request {
             Request::Command(command) => command,
-            Request::Users(_) | Request::Record(_) => Self::Help { topic: Some(request.op().to_owned()) },
+            Request::Users(_) | Request::Record(_) | Request::Ops(_) | Request::Import(_) => {
+                Self::Help { topic: Some(request.op().to_owned()) }
+            }
             Request::DeleteAll => Self::DeletePrefix { prefix: Vec::new() },
             Request::Health => Self::Scan { prefix: Vec::new(), from: None, limit: 1, keys_only: true, revision: None },
             Request::Top { .. } => Self::Status,

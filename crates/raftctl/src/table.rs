@@ -3,6 +3,7 @@
 use crate::arguments::Arguments;
 use crate::build;
 use crate::command::Command;
+use crate::ops::{DELETE_USAGE, LEASE_USAGE};
 use crate::users::{AUTH_USAGE, ROLE_USAGE, USER_USAGE};
 use crate::words::printable;
 
@@ -70,6 +71,11 @@ impl FlagSpec {
 
 const REVISION: FlagSpec = FlagSpec::valued("--rev", "R", "read at revision R; --read is ignored");
 
+const FROM: FlagSpec = FlagSpec::valued("--from", "KEY", "start at KEY, inclusive");
+const TO: FlagSpec = FlagSpec::valued("--to", "END", "stop before the key END");
+const TTL: FlagSpec = FlagSpec::valued("--ttl", "TIME", "expire the key after TIME (500ms, 10s, 1h)");
+const LEASE: FlagSpec = FlagSpec::valued("--lease", "ID", "attach the key to an existing lease");
+
 const NEW_PASSWORD: &[FlagSpec] = &[
     FlagSpec::valued("--new-password-file", "FILE", "read the new password from FILE"),
     FlagSpec::switch("--no-password", "authenticate by client certificate only"),
@@ -105,15 +111,17 @@ pub const COMMANDS: &[CommandSpec] = &[
     CommandSpec {
         name: "set",
         aliases: &["put"],
-        usage: "KEY VALUE [--if-absent] [--ttl TIME] [--lease ID]",
+        usage: "KEY VALUE [--if-absent] [--ttl TIME] [--lease ID] [--keep-lease] [--large]",
         summary: "set the value of a key",
         words: (2, 2),
         flags: &[
             FlagSpec::switch("--if-absent", "only if the key does not exist; exit code 1 if it does"),
-            FlagSpec::valued("--ttl", "TIME", "expire the key after TIME (500ms, 10s, 1h)"),
-            FlagSpec::valued("--lease", "ID", "attach the key to an existing lease"),
+            TTL,
+            LEASE,
+            FlagSpec::switch("--keep-lease", "keep the key's lease or TTL; exit code 1 if the key does not exist"),
+            FlagSpec::switch("--large", "allow a value of up to 1.5 MiB instead of 1 MiB"),
         ],
-        notes: "Without --ttl or --lease the key does not expire, even if it did before.\n\
+        notes: "Without --ttl, --lease or --keep-lease the key does not expire, even if it did before.\n\
                 The value `-` is read from standard input; put `--` before a literal dash.",
         examples: &[
             "set config/color green",
@@ -126,20 +134,35 @@ pub const COMMANDS: &[CommandSpec] = &[
         build: build::set,
     },
     CommandSpec {
+        name: "touch",
+        usage: "KEY [--ttl TIME] [--lease ID] [--no-lease]",
+        summary: "write a key again with the same value, to change its expiry",
+        words: (1, 1),
+        flags: &[TTL, LEASE, FlagSpec::switch("--no-lease", "the key no longer expires")],
+        notes: "Without a flag the key keeps its lease or TTL too, and only its revision changes.\n\
+                Exit code 1 if the key does not exist.",
+        examples: &["touch job/7 --ttl 10s", "touch job/7 --no-lease"],
+        writes: true,
+        build: build::no_command,
+        ..COMMAND
+    },
+    CommandSpec {
         name: "del",
         aliases: &["rm"],
-        usage: "KEY | --prefix P | --all",
-        summary: "delete a key, all keys that begin with P, or all keys",
+        usage: DELETE_USAGE,
+        summary: "delete a key, all keys that begin with P, a range, or all keys",
         words: (0, 1),
         flags: &[
             FlagSpec::valued("--prefix", "P", "delete every key that begins with P"),
             FlagSpec::switch("--all", "delete every key"),
+            FlagSpec::valued("--from", "KEY", "delete every key from KEY on"),
+            TO,
         ],
         notes: "Exit code 1 if nothing was deleted.\n\
                 Keys are deleted in batches of 10,000; each batch is atomic.\n\
                 An empty P matches every key, as in `--prefix \"$APP\"` with APP unset:\n\
                 on a terminal raftctl asks first, a script gets a warning.",
-        examples: &["del config/color", "del --prefix session/"],
+        examples: &["del config/color", "del --prefix session/", "del --from log/2024 --to log/2026"],
         writes: true,
         build: build::delete,
     },
@@ -168,20 +191,31 @@ pub const COMMANDS: &[CommandSpec] = &[
     CommandSpec {
         name: "scan",
         aliases: &["ls"],
-        usage: "[PREFIX] [--limit N] [--from KEY] [--rev R] [--keys]",
+        usage: "[PREFIX] [--limit N] [--from KEY] [--to END] [--rev R] [--keys]",
         summary: "list keys that begin with PREFIX, in order",
         words: (0, 1),
         flags: &[
             FlagSpec::valued("--limit", "N", "at most N keys (default 1,000)"),
-            FlagSpec::valued("--from", "KEY", "start at KEY, inclusive"),
+            FROM,
+            TO,
             FlagSpec::switch("--keys", "print only the keys"),
             REVISION,
         ],
         notes: "A page also ends at 1 MiB, or earlier with --rev. If there are more keys,\n\
                 `next` is the --from of the next page. To read all pages at one revision, pass\n\
-                the first page's `revision` as --rev.",
+                the first page's `revision` as --rev. With --to, expiries are not shown.",
         examples: &["scan", "scan config/", "scan --keys --limit 10", "scan user/ --from user/500 --rev 12"],
         build: build::scan,
+        ..COMMAND
+    },
+    CommandSpec {
+        name: "count",
+        usage: "[PREFIX] [--from KEY] [--to END] [--rev R]",
+        summary: "count the keys that begin with PREFIX",
+        words: (0, 1),
+        flags: &[FROM, TO, REVISION],
+        examples: &["count", "count user/", "count --from a --to n --rev 12"],
+        build: build::no_command,
         ..COMMAND
     },
     CommandSpec {
@@ -189,16 +223,23 @@ pub const COMMANDS: &[CommandSpec] = &[
         usage: "'if COND && .. then OP; .. else OP; ..'",
         summary: "compare keys, then run one of two lists of operations, atomically",
         words: (1, 1),
-        notes: "Conditions: value(KEY), version(KEY), create(KEY), mod(KEY) with == != < <= > >=;\n\
-                exists(KEY), absent(KEY). An absent key has version 0, and its value equals no other.\n\
-                Operations: get KEY, set KEY VALUE, del KEY, del --prefix P,\n\
-                scan [P] [--limit N] [--keys]. Each sees the effects of those before it.\n\
+        notes: "Conditions: value(KEYS), version(KEYS), create(KEYS), mod(KEYS), lease(KEYS) with\n\
+                == != < <= > >=; exists(KEYS), absent(KEYS). KEYS is KEY, --prefix P, or\n\
+                --from KEY [--to END]: each existing key must meet the condition, and if there is none,\n\
+                an absent key must. That has version 0, the lease `none`, and a value that equals no other.\n\
+                Operations: get KEY, del KEYS, incr KEY [BY], a transaction in parentheses,\n\
+                set KEY VALUE [--ttl TIME | --lease ID | --keep-lease] [--large],\n\
+                touch KEY [--ttl TIME | --lease ID | --no-lease], count [P] [--from KEY] [--to END],\n\
+                scan [P] [--from KEY] [--to END] [--limit N] [--keys].\n\
+                Each sees the effects of those before it; conditions, also nested ones, see none.\n\
                 `if` and `else` are optional. At most 128 conditions or operations in each list.\n\
-                Exit code 1 if the conditions do not hold.",
+                Exit code 1 if the outermost conditions do not hold.",
         examples: &[
             "txn 'if value(a) == \"1\" && mod(b) < 7 then set b 2; get c else get a'",
             "txn 'if absent(lock) then set lock me'",
             "txn 'then set a 1; set b 2'",
+            "txn 'if absent(--prefix job/) then set job/1 me --ttl 10s; incr jobs'",
+            "txn 'then (if lease(a) == none then del a else touch b); count --from a --to n'",
         ],
         writes: true,
         build: build::transaction,
@@ -206,33 +247,66 @@ pub const COMMANDS: &[CommandSpec] = &[
     },
     CommandSpec {
         name: "watch",
-        usage: "KEY | --prefix P [--from REV] [--count N] [--prev]",
+        usage: "KEY | --prefix P | --from-key KEY [--to END] [--from REV] [--count N] [--prev] [--full]",
         summary: "stream changes, from now or from a revision",
         words: (0, 1),
         flags: &[
             FlagSpec::valued("--prefix", "P", "watch every key that begins with P"),
+            FlagSpec::valued("--from-key", "KEY", "watch every key from KEY on"),
+            TO,
             FlagSpec::valued("--from", "REV", "start at revision REV, which must not be compacted"),
             FlagSpec::valued("--count", "N", "end after N events"),
             FlagSpec::switch("--prev", "include the previous value"),
+            FlagSpec::switch(
+                "--full",
+                "include version, creation, lease, and whether a deleted key expired or was revoked",
+            ),
         ],
         notes: "Runs until Ctrl-C. In the REPL it runs in the background, until `unwatch` or\n\
                 Ctrl-C on an empty line. If its node fails, the watch resumes on another one\n\
                 without a gap. If it cannot, it reports the revision to resume from.",
-        examples: &["watch config/color", "watch --prefix config/ --prev", "watch lock --from 120 --count 1"],
+        examples: &[
+            "watch config/color",
+            "watch --prefix config/ --prev",
+            "watch lock --from 120 --count 1",
+            "watch --from-key a --to n --full",
+        ],
         build: build::watch,
         ..COMMAND
     },
     CommandSpec {
         name: "lease",
-        usage: "grant TTL | keep-alive ID | revoke ID | list",
+        usage: LEASE_USAGE,
         summary: "manage leases: their keys expire unless kept alive",
         words: (1, 2),
+        flags: &[
+            FlagSpec::valued("--id", "ID", "with `grant`: this hexadecimal ID; `conflict` if it is taken"),
+            FlagSpec::switch("--keys", "with `show`: list the lease's keys; with users, only root may"),
+        ],
         notes: "`set KEY VALUE --lease ID` attaches a key to a lease. When the lease is revoked,\n\
                 or not kept alive for TTL, its keys are deleted.\n\
                 The TTL does not run while there is no leader.",
-        examples: &["lease grant 10s", "lease keep-alive 5692161d100b05e5", "lease list"],
+        examples: &[
+            "lease grant 10s",
+            "lease keep-alive 5692161d100b05e5",
+            "lease list",
+            "lease grant 1m --id 7f",
+            "lease show 7f --keys",
+        ],
         writes: true,
         build: build::lease,
+        ..COMMAND
+    },
+    CommandSpec {
+        name: "compact",
+        usage: "REVISION",
+        summary: "discard the history before a revision",
+        words: (1, 1),
+        notes: "Afterwards reads and watches of earlier revisions fail with `compacted`. The cluster\n\
+                also compacts by itself, after 5 minutes. With users it needs the role root.",
+        examples: &["compact 1200"],
+        writes: true,
+        build: build::no_command,
         ..COMMAND
     },
     CommandSpec {
@@ -319,7 +393,7 @@ pub const COMMANDS: &[CommandSpec] = &[
                 everything else needs the role root.",
         examples: &["user add alice", "user add web.example.com --no-password", "user grant alice app", "user list"],
         writes: true,
-        build: build::users,
+        build: build::no_command,
         ..COMMAND
     },
     CommandSpec {
@@ -342,7 +416,7 @@ pub const COMMANDS: &[CommandSpec] = &[
             "role revoke app motd",
         ],
         writes: true,
-        build: build::users,
+        build: build::no_command,
         ..COMMAND
     },
     CommandSpec {
@@ -356,7 +430,7 @@ pub const COMMANDS: &[CommandSpec] = &[
                 `disable` keeps users and roles.",
         examples: &["auth enable", "auth status"],
         writes: true,
-        build: build::users,
+        build: build::no_command,
         ..COMMAND
     },
     CommandSpec {
@@ -383,6 +457,37 @@ pub const COMMANDS: &[CommandSpec] = &[
                 result to standard error; it is complete only if the exit code is 0.",
         examples: &["backup monday.raftd"],
         build: build::backup,
+        ..COMMAND
+    },
+    CommandSpec {
+        name: "import",
+        usage: "etcd ENDPOINT [--prefix P] [--once] [--replace] [--merge] [--from REV]",
+        summary: "copy the keys of a running etcd, then follow its changes",
+        words: (2, 2),
+        flags: &[
+            FlagSpec::valued("--prefix", "P", "only the keys that begin with P"),
+            FlagSpec::switch("--once", "stop after the copy; with --from, after catching up"),
+            FlagSpec::switch("--replace", "first delete the keys here that begin with P, or all keys"),
+            FlagSpec::switch("--merge", "keep the keys here, unless etcd has the same ones"),
+            FlagSpec::valued("--from", "REV", "resume an import: skip the copy, and follow from etcd's revision REV"),
+            FlagSpec::valued("--etcd-user", "NAME", "authenticate to etcd as this user"),
+            FlagSpec::valued("--etcd-password-file", "FILE", "its password; else RAFTCTL_ETCD_PASSWORD, else a prompt"),
+            FlagSpec::valued("--etcd-cacert", "FILE", "use TLS, and verify etcd with this CA certificate (PEM)"),
+            FlagSpec::valued("--etcd-cert", "FILE", "client certificate for etcd (PEM)"),
+            FlagSpec::valued("--etcd-key", "FILE", "private key of that certificate (PEM)"),
+        ],
+        notes: "ENDPOINT is HOST:PORT or a URL; separate several members by commas.\n\
+                To switch over, stop the clients of etcd and press Ctrl-C: the import catches up\n\
+                and prints etcd's last revision. A second Ctrl-C aborts it.\n\
+                Keys with a lease are skipped. Revisions, versions, history and users are not copied.\n\
+                Each revision of etcd is applied atomically, up to 1,023 keys and 2 MiB.\n\
+                Without --replace, --merge or --from, no key here may begin with P.",
+        examples: &[
+            "import etcd 127.0.0.1:2379",
+            "import etcd https://etcd-1:2379,https://etcd-2:2379 --etcd-cacert ca.pem --prefix app/ --once",
+        ],
+        writes: true,
+        build: build::no_command,
         ..COMMAND
     },
     CommandSpec {

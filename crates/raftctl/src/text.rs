@@ -2,6 +2,7 @@
 //!
 //! On a terminal keys and values are escaped, so that stored bytes cannot control it. A pipe gets them unchanged.
 
+mod ops;
 mod users;
 
 use std::fmt::Write as _;
@@ -10,8 +11,10 @@ use bytes::Bytes;
 use kv_client::{Details, Expiry, LeaseInfo, LevelBlocker, LevelStatus, MemberAddresses, Members};
 
 use crate::answer::{Answer, DURABILITY, Entry, Event, Hashes, Measured, Node, Page, Status, Step};
+use crate::import::Imported;
 use crate::record::Recorded;
 use crate::reply::Reply;
+use crate::units;
 use crate::words::quote;
 
 /// A rendered answer.
@@ -50,7 +53,25 @@ pub(crate) fn render_reply(reply: &Reply, is_terminal: bool) -> Text {
         Reply::Users(reply) => users::render(reply),
         Reply::Healthy { revision } => Text::line(format!("healthy, revision {revision}")),
         Reply::Recorded(recorded) => render_recorded(recorded),
+        Reply::Ops(reply) => ops::render(reply, is_terminal),
+        Reply::Imported(imported) => render_imported(imported),
     }
+}
+
+fn render_imported(imported: &Imported) -> Text {
+    let Imported { is_following, keys, size_bytes, leased, changes, split_revisions, etcd_revision, .. } = *imported;
+    let copied = format!("copied {keys} keys ({})", units::size(size_bytes));
+    if is_following {
+        return Text::note(format!(
+            "{copied}, skipped {leased} with a lease; following etcd after its revision {etcd_revision}\n\
+             to switch over, stop the clients of etcd, then press Ctrl-C"
+        ));
+    }
+    let text = Text::line(format!(
+        "{copied} and {changes} changes, skipped {leased} with a lease; etcd revision {etcd_revision}"
+    ));
+    let split = format!("revisions of etcd that were too large to apply atomically: {split_revisions}");
+    Text { note: if split_revisions > 0 { split } else { String::new() }, ..text }
 }
 
 fn render_recorded(Recorded { file, length, events, missing, .. }: &Recorded) -> Text {
@@ -105,26 +126,29 @@ fn render_detailed(answer: &Answer, details: &Details, is_terminal: bool) -> Tex
 
 fn render_transaction(succeeded: bool, results: &[Step], revision: u64, is_terminal: bool) -> Text {
     let mut text = Text::default();
-    for step in results {
-        match step {
-            Step::Get { found: Some(found), .. } => {
-                text.out.extend(shown(&found.value, is_terminal));
-                text.out.push(b'\n');
-            }
-            Step::Get { key, found: None } => text.out.extend(format!("not found: {}\n", quote(key)).into_bytes()),
-            Step::Set => text.out.extend(b"set\n"),
-            Step::Deleted { deleted, more } => {
-                let left = if *more { ", more remain" } else { "" };
-                text.out.extend(format!("deleted {deleted}{left}\n").into_bytes());
-            }
-            Step::Scanned { items, .. } => {
-                items.iter().for_each(|item| push_entry(&mut text.out, item, None, is_terminal))
-            }
-        }
-    }
-    let outcome = if succeeded { "done" } else { "conditions not met, ran `else`" };
-    text.out.extend(format!("{outcome}, revision {revision}\n").into_bytes());
+    results.iter().for_each(|step| push_step(&mut text.out, step, is_terminal));
+    text.out.extend(format!("{}, revision {revision}\n", outcome(succeeded)).into_bytes());
     text
+}
+
+const fn outcome(succeeded: bool) -> &'static str {
+    if succeeded { "done" } else { "conditions not met, ran `else`" }
+}
+
+fn push_step(out: &mut Vec<u8>, step: &Step, is_terminal: bool) {
+    match step {
+        Step::Get { found: Some(found), .. } => {
+            out.extend(shown(&found.value, is_terminal));
+            out.push(b'\n');
+        }
+        Step::Get { key, found: None } => out.extend(format!("not found: {}\n", quote(key)).into_bytes()),
+        Step::Set => out.extend(b"set\n"),
+        Step::Deleted { deleted, more } => {
+            let left = if *more { ", more remain" } else { "" };
+            out.extend(format!("deleted {deleted}{left}\n").into_bytes());
+        }
+        Step::Scanned { items, .. } => items.iter().for_each(|item| push_entry(out, item, None, is_terminal)),
+    }
 }
 
 /// Renders `13 set a<TAB>1`, followed by the previous value if requested.

@@ -2,20 +2,28 @@
 //!
 //! ```text
 //! transaction = [ "if" condition { "&&" condition } ] "then" operations [ "else" operations ]
-//! condition   = ( "value" | "version" | "create" | "mod" ) "(" word ")" relation word
-//!             | ( "exists" | "absent" ) "(" word ")"
+//! condition   = ( "value" | "version" | "create" | "mod" | "lease" ) "(" keys ")" relation word
+//!             | ( "exists" | "absent" ) "(" keys ")"
+//! keys        = word | "--prefix" word | "--from" word [ "--to" word ]
 //! relation    = "==" | "!=" | "<" | "<=" | ">" | ">="
 //! operations  = [ operation { ";" operation } [ ";" ] ]
-//! operation   = "get" word | "set" word word | "del" ( word | "--prefix" word )
-//!             | "scan" [ word ] [ "--limit" number ] [ "--keys" ]
+//! operation   = "get" word | "del" keys | "incr" word [ number ] | "(" transaction ")"
+//!             | "set" word word { lease | "--keep-lease" | "--large" } | "touch" word [ lease | "--no-lease" ]
+//!             | "scan" [ word ] { bound | "--limit" number | "--keys" } | "count" [ word ] { bound }
+//! lease       = "--ttl" word | "--lease" word
+//! bound       = "--from" word | "--to" word
 //! ```
 //!
 //! Words are separated by blanks and quoted as in [`crate::words`]; unquoted they have none of `( ) ; & = ! < > ' "`. A quoted
 //! `"then"` is an ordinary word. Errors name the column, counted in bytes from 1.
 
-use bytes::Bytes;
-use kv_client::{Comparison, Operation, Relation, Revision, Test, Transaction};
+mod released;
 
+use bytes::Bytes;
+use kv_client::{Compare, Condition, Get, Keys, Op, Put, PutLease, Relation, Revision, Test, Transaction, Txn};
+use kv_store::ops::MAX_OP_DEPTH;
+
+use crate::arguments::{keys_within, lease_id, time_to_live};
 use crate::words;
 
 /// The default `--limit` of a `scan`.
@@ -44,15 +52,31 @@ struct Token {
 
 const SIGNS: [&str; 10] = ["(", ")", ";", "&&", "==", "!=", "<=", ">=", "<", ">"];
 
-/// Parses a transaction.
+/// A transaction, in the oldest form that can express it: that one works with every server.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Parsed {
+    Released(Transaction),
+    General(Txn),
+}
+
+/// Parses a transaction that a [`Transaction`] can express.
 ///
 /// # Errors
 /// Names the column, and what was expected there.
 pub fn parse(text: &[u8]) -> Result<Transaction, String> {
-    let mut parser = Parser { tokens: tokens(text)?, at: 0 };
-    let transaction = parser.transaction()?;
+    match parse_any(text)? {
+        Parsed::Released(transaction) => Ok(transaction),
+        Parsed::General(_) => Err("a `Transaction` cannot express this; programs can use `kv_client::Txn`".to_owned()),
+    }
+}
+
+/// Parses any transaction.
+pub(crate) fn parse_any(text: &[u8]) -> Result<Parsed, String> {
+    let mut parser = Parser { tokens: tokens(text)?, at: 0, is_large: false };
+    let txn = parser.transaction(1)?;
     parser.expect_end()?;
-    Ok(transaction)
+    let released = released::transaction(&txn).filter(|_| !parser.is_large);
+    Ok(released.map_or(Parsed::General(txn), Parsed::Released))
 }
 
 fn tokens(text: &[u8]) -> Result<Vec<Token>, String> {
@@ -86,6 +110,8 @@ struct Parser {
     /// The last one is [`Kind::End`].
     tokens: Vec<Token>,
     at: usize,
+    /// Whether a `set` has `--large`.
+    is_large: bool,
 }
 
 impl Parser {
@@ -146,7 +172,34 @@ impl Parser {
         if key.is_empty() { Err(format!("column {column}: the key is empty")) } else { Ok(key) }
     }
 
-    fn number(&mut self, what: &str) -> Result<u64, String> {
+    /// Whether the token `ahead` of the next one is a word that can be left out, and so is no keyword.
+    fn is_argument(&self, ahead: usize) -> bool {
+        self.tokens.get(self.at + ahead).is_some_and(|token| match token.kind {
+            Kind::Bare => !matches!(&*token.word, b"else" | b"--limit" | b"--keys"),
+            Kind::Quoted => true,
+            Kind::Sign(_) | Kind::End => false,
+        })
+    }
+
+    /// Whether `flag` is next, with a value. Without one it is a key, as in the first release.
+    fn is_flag(&self, flag: &str) -> bool {
+        self.is_keyword(flag) && self.is_argument(1)
+    }
+
+    fn take_flag(&mut self, flag: &str) -> Option<Bytes> {
+        self.is_flag(flag).then(|| {
+            self.at += 1;
+            self.next().word.into()
+        })
+    }
+
+    /// Reads a word with `parse`.
+    fn parsed<T>(&mut self, what: &str, parse: fn(&[u8]) -> Result<T, String>) -> Result<T, String> {
+        let column = self.peek().column;
+        parse(&self.word(what)?).map_err(|error| format!("column {column}: {error}"))
+    }
+
+    fn number<T: std::str::FromStr>(&mut self, what: &str) -> Result<T, String> {
         let number = std::str::from_utf8(&self.peek().word).ok().and_then(|word| word.parse().ok());
         match number {
             Some(number) => {
@@ -157,45 +210,60 @@ impl Parser {
         }
     }
 
-    fn transaction(&mut self) -> Result<Transaction, String> {
-        let mut comparisons = Vec::new();
+    fn keys(&mut self) -> Result<Keys, String> {
+        let column = self.peek().column;
+        if let Some(prefix) = self.take_flag("--prefix") {
+            return Ok(Keys::Prefix(prefix));
+        }
+        let Some(from) = self.take_flag("--from") else { return self.key().map(Keys::Key) };
+        keys_within(b"", Some(&from), self.take_flag("--to").as_deref())
+            .map_err(|error| format!("column {column}: {error}"))
+    }
+
+    /// Reads a transaction; the outermost one has `depth` 1.
+    fn transaction(&mut self, depth: usize) -> Result<Txn, String> {
+        if depth > MAX_OP_DEPTH {
+            return Err(format!("column {}: transactions nest at most {MAX_OP_DEPTH} deep", self.peek().column));
+        }
+        let mut compares = Vec::new();
         if self.take_keyword("if") {
-            comparisons.push(self.condition()?);
+            compares.push(self.condition()?);
             while self.take_sign("&&") {
-                comparisons.push(self.condition()?);
+                compares.push(self.condition()?);
             }
         }
         if !self.take_keyword("then") {
-            return self.wrong(if comparisons.is_empty() { "`if` or `then`" } else { "`&&` or `then`" });
+            return self.wrong(if compares.is_empty() { "`if` or `then`" } else { "`&&` or `then`" });
         }
-        let then = self.operations()?;
-        let otherwise = if self.take_keyword("else") { self.operations()? } else { Vec::new() };
-        Ok(Transaction { comparisons, then, otherwise })
+        let then = self.operations(depth)?;
+        let otherwise = if self.take_keyword("else") { self.operations(depth)? } else { Vec::new() };
+        Ok(Txn { compares, then, otherwise })
     }
 
-    fn condition(&mut self) -> Result<Comparison, String> {
-        const FORMS: &str = "value(KEY), version(KEY), create(KEY), mod(KEY), exists(KEY) or absent(KEY)";
-        let name = self.peek().clone();
-        if name.kind != Kind::Bare {
-            return self.wrong(FORMS);
-        }
-        let is_known = [&b"value"[..], b"version", b"create", b"mod", b"exists", b"absent"].contains(&&*name.word);
-        if !is_known {
-            return self.wrong(FORMS);
-        }
-        self.at += 1;
-        self.expect_sign("(")?;
-        let key = self.key()?;
-        self.expect_sign(")")?;
-        let test = match &*name.word {
-            b"exists" => Test::Present,
-            b"absent" => Test::Absent,
-            b"value" => Test::Value(self.relation()?, self.word("a value")?),
-            b"version" => Test::Version(self.relation()?, self.number("a number")?),
-            b"create" => Test::CreateRevision(self.relation()?, Revision(self.number("a revision")?)),
-            _ => Test::ModRevision(self.relation()?, Revision(self.number("a revision")?)),
+    fn condition(&mut self) -> Result<Compare, String> {
+        const NAMES: [&str; 7] = ["value", "version", "create", "mod", "lease", "exists", "absent"];
+        let Some(name) = NAMES.into_iter().find(|name| self.take_keyword(name)) else {
+            return self
+                .wrong("value(KEY), version(KEY), create(KEY), mod(KEY), lease(KEY), exists(KEY) or absent(KEY)");
         };
-        Ok(Comparison { key, test })
+        self.expect_sign("(")?;
+        let keys = self.keys()?;
+        self.expect_sign(")")?;
+        let test = match name {
+            "exists" => Test::Present,
+            "absent" => Test::Absent,
+            "value" => Test::Value(self.relation()?, self.word("a value")?),
+            "version" => Test::Version(self.relation()?, self.number("a number")?),
+            "create" => Test::CreateRevision(self.relation()?, Revision(self.number("a revision")?)),
+            "mod" => Test::ModRevision(self.relation()?, Revision(self.number("a revision")?)),
+            _ => {
+                let relation = self.relation()?;
+                let is_none = self.take_keyword("none");
+                let id = if is_none { None } else { Some(self.parsed("a lease ID or `none`", lease_id)?) };
+                return Ok(Compare { keys, condition: Condition::Lease(relation, id) });
+            }
+        };
+        Ok(Compare::new(keys, test))
     }
 
     fn relation(&mut self) -> Result<Relation, String> {
@@ -214,10 +282,10 @@ impl Parser {
         Ok(relation)
     }
 
-    fn operations(&mut self) -> Result<Vec<Operation>, String> {
+    fn operations(&mut self, depth: usize) -> Result<Vec<Op>, String> {
         let mut operations = Vec::new();
-        while self.peek().kind != Kind::End && !self.is_keyword("else") {
-            operations.push(self.operation()?);
+        while !matches!(self.peek().kind, Kind::End | Kind::Sign(")")) && !self.is_keyword("else") {
+            operations.push(self.operation(depth)?);
             if !self.take_sign(";") {
                 break;
             }
@@ -225,170 +293,77 @@ impl Parser {
         Ok(operations)
     }
 
-    fn operation(&mut self) -> Result<Operation, String> {
+    fn operation(&mut self, depth: usize) -> Result<Op, String> {
         if self.take_keyword("get") {
-            Ok(Operation::Get { key: self.key()? })
+            Ok(Op::Get(Get::all(Keys::Key(self.key()?))))
         } else if self.take_keyword("set") {
-            Ok(Operation::Set { key: self.key()?, value: self.word("a value")? })
+            self.set().map(Op::Put)
+        } else if self.take_keyword("touch") {
+            let key = self.key()?;
+            let lease = if self.take_keyword("--no-lease") { Some(PutLease::None) } else { self.lease()? };
+            Ok(Op::Put(Put { key, value: None, lease: lease.unwrap_or(PutLease::Keep) }))
         } else if self.take_keyword("del") {
             if self.take_keyword("--prefix") {
-                return Ok(Operation::DeletePrefix { prefix: self.word("a prefix")? });
+                return Ok(Op::Delete(Keys::Prefix(self.word("a prefix")?)));
             }
-            Ok(Operation::Delete { key: self.key()? })
+            self.keys().map(Op::Delete)
+        } else if self.take_keyword("incr") {
+            let key = self.key()?;
+            Ok(Op::Increment { key, by: if self.is_argument(0) { self.number("a 64-bit integer")? } else { 1 } })
         } else if self.take_keyword("scan") {
-            self.scan()
+            self.listing(false).map(Op::Get)
+        } else if self.take_keyword("count") {
+            self.listing(true).map(Op::Get)
+        } else if self.take_sign("(") {
+            let nested = self.transaction(depth + 1)?;
+            if self.take_sign(")") { Ok(Op::Txn(nested)) } else { self.wrong("`;`, `else` or `)`") }
         } else {
-            self.wrong("get, set, del or scan")
+            self.wrong("get, set, touch, del, incr, scan, count or `(`")
         }
     }
 
-    fn scan(&mut self) -> Result<Operation, String> {
-        let is_flag = |parser: &Self| parser.is_keyword("--limit") || parser.is_keyword("--keys");
-        let is_word =
-            matches!(self.peek().kind, Kind::Bare | Kind::Quoted) && !is_flag(self) && !self.is_keyword("else");
-        let prefix = if is_word { self.word("a prefix")? } else { Bytes::new() };
-        let (mut limit, mut keys_only) = (DEFAULT_SCAN_LIMIT, false);
+    fn set(&mut self) -> Result<Put, String> {
+        let (key, value) = (self.key()?, Some(self.word("a value")?));
+        self.is_large |= self.take_keyword("--large");
+        let lease = if self.take_keyword("--keep-lease") { Some(PutLease::Keep) } else { self.lease()? };
+        self.is_large |= self.take_keyword("--large");
+        Ok(Put { key, value, lease: lease.unwrap_or(PutLease::None) })
+    }
+
+    fn lease(&mut self) -> Result<Option<PutLease>, String> {
+        if self.take_keyword("--ttl") {
+            Ok(Some(PutLease::Own { ttl_ms: self.parsed("a TTL", time_to_live)? }))
+        } else if self.take_keyword("--lease") {
+            Ok(Some(PutLease::Granted(self.parsed("a lease ID", lease_id)?)))
+        } else {
+            Ok(None)
+        }
+    }
+
+    /// Reads the arguments of `scan`, or of `count`.
+    fn listing(&mut self, count: bool) -> Result<Get, String> {
+        let column = self.peek().column;
+        let has_prefix = self.is_argument(0) && !self.is_flag("--from") && !self.is_flag("--to");
+        let prefix = if has_prefix { self.word("a prefix")? } else { Bytes::new() };
+        let (mut from, mut to, mut keys_only) = (None, None, count);
+        let mut limit = if count { 0 } else { DEFAULT_SCAN_LIMIT.into() };
         loop {
-            if self.take_keyword("--limit") {
-                limit = u32::try_from(self.number("a number of keys")?).unwrap_or(u32::MAX);
-            } else if self.take_keyword("--keys") {
+            if self.take_keyword("--from") {
+                from = Some(self.word("a key")?);
+            } else if self.take_keyword("--to") {
+                to = Some(self.word("a key")?);
+            } else if !count && self.take_keyword("--limit") {
+                limit = self.number("a number of keys")?;
+            } else if !count && self.take_keyword("--keys") {
                 keys_only = true;
             } else {
-                return Ok(Operation::Scan { prefix, limit, keys_only });
+                let keys = keys_within(&prefix, from.as_deref(), to.as_deref());
+                let keys = keys.map_err(|error| format!("column {column}: {error}"))?;
+                return Ok(Get { keys, limit, keys_only, count });
             }
         }
     }
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn set(key: &str, value: &str) -> Operation {
-        Operation::Set { key: key.to_owned().into(), value: value.to_owned().into() }
-    }
-
-    fn get(key: &str) -> Operation {
-        Operation::Get { key: key.to_owned().into() }
-    }
-
-    #[test]
-    fn the_example_of_the_help() {
-        let transaction = parse(b"if value(a) == \"1\" && mod(b) < 7 then set b 2; get c else get a").unwrap();
-        let comparison = |key: &str, test| Comparison { key: key.to_owned().into(), test };
-        let comparisons = vec![
-            comparison("a", Test::Value(Relation::Equal, "1".into())),
-            comparison("b", Test::ModRevision(Relation::Less, Revision(7))),
-        ];
-        let expected = Transaction { comparisons, then: vec![set("b", "2"), get("c")], otherwise: vec![get("a")] };
-        assert_eq!(transaction, expected);
-    }
-
-    #[test]
-    fn blanks_quotes_and_missing_parts() {
-        let then = |text: &str| parse(text.as_bytes()).unwrap().then;
-        assert_eq!(then("then set 'a b' \"then;\"; set k 'it''s'"), [set("a b", "then;"), set("k", "its")]);
-        assert_eq!(then("then set k $'a\\'\\x41'"), [set("k", "a'A")]);
-        assert_eq!(then("then"), []);
-        assert_eq!(then("if absent(k)then set k v;"), [set("k", "v")]);
-        assert_eq!(then("then set if then"), [set("if", "then")]);
-        let scan =
-            |prefix: &str, limit, keys_only| Operation::Scan { prefix: prefix.to_owned().into(), limit, keys_only };
-        assert_eq!(
-            then("then scan; scan p --keys --limit 3; scan --limit 2"),
-            [scan("", 1_000, false), scan("p", 3, true), scan("", 2, false)]
-        );
-        let prefix = |prefix: &str| Operation::DeletePrefix { prefix: prefix.to_owned().into() };
-        assert_eq!(
-            then("then del --prefix a/; del \"--prefix\""),
-            [prefix("a/"), Operation::Delete { key: "--prefix".into() }]
-        );
-        let transaction = parse(b"if exists(a) then else get a").unwrap();
-        assert_eq!((transaction.then, transaction.otherwise), (vec![], vec![get("a")]));
-    }
-
-    #[test]
-    fn every_relation() {
-        for (sign, relation) in [
-            ("==", Relation::Equal),
-            ("!=", Relation::NotEqual),
-            ("<", Relation::Less),
-            ("<=", Relation::LessOrEqual),
-            (">", Relation::Greater),
-            (">=", Relation::GreaterOrEqual),
-        ] {
-            let text = format!("if version(k){sign}5 && create(k) {sign} 6 then");
-            let tests: Vec<Test> =
-                parse(text.as_bytes()).unwrap().comparisons.into_iter().map(|one| one.test).collect();
-            assert_eq!(tests, [Test::Version(relation, 5), Test::CreateRevision(relation, Revision(6))]);
-        }
-    }
-
-    /// Invalid texts and their errors.
-    const REFUSED: &[(&str, &str)] = &[
-        ("", "column 1: expected `if` or `then`, found the end of the text"),
-        ("get a", "column 1: expected `if` or `then`, found `get`"),
-        ("if value(a) == 1", "column 17: expected `&&` or `then`, found the end of the text"),
-        ("if value(a) = 1 then", "column 13: unexpected `=`; write == or !="),
-        ("if value(a) == 1 & exists(b) then", "column 18: unexpected `&`; write &&"),
-        ("if value a == 1 then", "column 10: expected `(`, found `a`"),
-        ("if value() == 1 then", "column 10: expected a key, found `)`"),
-        ("if value('') == 1 then", "column 10: the key is empty"),
-        ("if value(a == 1 then", "column 12: expected `)`, found `==`"),
-        ("if value(a) then", "column 13: expected one of == != < <= > >=, found `then`"),
-        ("if mod(a) < x then", "column 13: expected a revision, found `x`"),
-        ("if version(a) == -1 then", "column 18: expected a number, found `-1`"),
-        (
-            "if colour(a) == 1 then",
-            "column 4: expected value(KEY), version(KEY), create(KEY), mod(KEY), exists(KEY) or absent(KEY), found `colour`",
-        ),
-        ("then set a", "column 11: expected a value, found the end of the text"),
-        ("then put a 1", "column 6: expected get, set, del or scan, found `put`"),
-        ("then get a get b", "column 12: expected `;`, `else` or the end of the text, found `get`"),
-        ("then get a else get b else get c", "column 23: expected `;`, `else` or the end of the text, found `else`"),
-        ("then scan a --limit x", "column 21: expected a number of keys, found `x`"),
-        ("then del --prefix", "column 18: expected a prefix, found the end of the text"),
-        ("then ;", "column 6: expected get, set, del or scan, found `;`"),
-    ];
-
-    #[test]
-    fn errors_name_the_column() {
-        for (text, expected) in REFUSED {
-            assert_eq!(parse(text.as_bytes()).unwrap_err(), *expected, "{text}");
-        }
-        let unclosed = parse(b"then set a 'b").unwrap_err();
-        assert!(unclosed.starts_with("the ' at column 12 is not closed"), "{unclosed}");
-    }
-
-    /// Several escaped quotes in a word, and a literal dollar before a quote.
-    #[test]
-    fn words_are_quoted_as_in_a_line() {
-        for word in [&b"a'b'c\n d"[..], b"\0'' ; then", b"$'"] {
-            let text = format!("then set k {}", words::quote(word));
-            let value = Operation::Set { key: "k".into(), value: word.to_vec().into() };
-            assert_eq!(parse(text.as_bytes()).map(|transaction| transaction.then), Ok(vec![value]), "{text}");
-        }
-        assert_eq!(parse(br"then set k \$'a\'; get b").unwrap().then, [set("k", r"$a\"), get("b")]);
-    }
-
-    /// With a quadratic parser this text takes minutes.
-    #[test]
-    fn long_words_are_read_in_one_pass() {
-        let value = vec![b'\\'; 1 << 20];
-        let text = [b"then set k '", &value[..], b"'"].concat();
-        assert_eq!(parse(&text).unwrap().then, [Operation::Set { key: "k".into(), value: value.into() }]);
-    }
-
-    #[test]
-    fn no_input_panics() {
-        let parts: [&[u8]; 12] =
-            [b"if", b"then", b"value(", b")", b"'", b"\"", b"\\", b"$'", b"\xff", b" ", b"==", b";"];
-        for one in parts {
-            for two in parts {
-                for three in parts {
-                    let _ = parse(&[one, two, three, one].concat());
-                }
-            }
-        }
-    }
-}
+mod tests;

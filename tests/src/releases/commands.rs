@@ -111,6 +111,14 @@ const COMMANDS: &str = r#"
     raftctl del --prefix bench/ > /dev/null
     while raftctl get a --rev 1 > /dev/null; do raftctl set filler $(printf '%05000d' 0) > /dev/null; done; raftctl get a --rev 1 | shape; raftctl get a --rev 1 > /dev/null
     shaped raftctl watch a --from 1
+    printf 'set r/1 x --large\ntouch r/1 --ttl 240h\nset r/1 y --keep-lease\ntouch r/1 --no-lease\ntouch absent\nscan --from r --to s\ncount r/\n' | raftctl | shape
+    shaped raftctl txn 'if lease(--prefix r/) == none then incr r/2; (if absent(--from r --to s) then else touch r/1); count r/'
+    R=$(raftctl set r/3 x | sed 's/.*"revision"://; s/}//'); raftctl watch --from-key r --to s --from $R --count 1 --full | shape
+    printf 'lease grant 240h --id 7f\nlease show 7f --keys\nlease revoke 7f\ndel --from r --to s\n' | raftctl | shape
+    shaped raftctl compact $(raftctl set r/4 x | sed 's/.*"revision"://; s/}//')
+    raftctl import etcd $NOBODY --prefix r/ --once --replace --etcd-user root --etcd-password-file password --etcd-cacert ca.pem --etcd-cert root.pem --etcd-key root-key.pem
+    raftctl import etcd $NOBODY --merge
+    raftctl import etcd $NOBODY --from 2
     shaped raftctl del --all
     raftctl top --interval 500ms --count 1 > /dev/null
     shaped raftctl record recording.html --seconds 2 --values

@@ -218,7 +218,7 @@ fn first_word(spec: &CommandSpec) -> &'static str {
 
 /// Whether this placeholder stands for a key or a prefix.
 fn names_key(name: &str) -> bool {
-    matches!(name, "KEY" | "PREFIX" | "P")
+    matches!(name, "KEY" | "END" | "PREFIX" | "P")
 }
 
 /// Removes the quotes of an unfinished word.
@@ -260,9 +260,9 @@ mod tests {
 
     #[test]
     fn later_words_are_flags_subcommands_or_topics_of_help() {
-        assert_eq!(words("scan p --"), (7, vec!["--limit", "--from", "--keys", "--rev"]));
-        assert_eq!(words("set k v --"), (8, vec!["--if-absent", "--ttl", "--lease"]));
-        assert_eq!(words("put k v --"), (8, vec!["--if-absent", "--ttl", "--lease"]));
+        assert_eq!(words("scan p --"), (7, vec!["--limit", "--from", "--to", "--keys", "--rev"]));
+        assert_eq!(words("set k v --"), (8, vec!["--if-absent", "--ttl", "--lease", "--keep-lease", "--large"]));
+        assert_eq!(words("put k v --"), (8, vec!["--if-absent", "--ttl", "--lease", "--keep-lease", "--large"]));
         assert_eq!(words("help st"), (5, vec!["status"]));
         assert_eq!(words("leader t"), (7, vec!["transfer"]));
         assert_eq!(words("member p"), (7, vec!["promote"]));
@@ -293,13 +293,19 @@ mod tests {
     fn the_rest_of_the_usage_is_hinted() {
         assert_eq!(hint("sta").as_deref(), Some("tus"));
         assert_eq!(hint("s"), None, "it may be several");
-        assert_eq!(hint("set "), Some("KEY VALUE [--if-absent] [--ttl TIME] [--lease ID]".to_owned()));
-        assert_eq!(hint("set k "), Some("VALUE [--if-absent] [--ttl TIME] [--lease ID]".to_owned()));
-        assert_eq!(hint("set k v --ttl 10s "), Some("[--if-absent] [--lease ID]".to_owned()));
+        assert_eq!(
+            hint("set "),
+            Some("KEY VALUE [--if-absent] [--ttl TIME] [--lease ID] [--keep-lease] [--large]".to_owned())
+        );
+        assert_eq!(
+            hint("set k "),
+            Some("VALUE [--if-absent] [--ttl TIME] [--lease ID] [--keep-lease] [--large]".to_owned())
+        );
+        assert_eq!(hint("set k v --ttl 10s "), Some("[--if-absent] [--lease ID] [--keep-lease] [--large]".to_owned()));
         assert_eq!(hint("set k v --ttl "), None);
         assert_eq!(hint("cas k 'a b' "), Some("NEW".to_owned()));
         assert_eq!(hint("cas k a b "), None);
-        assert_eq!(hint("del "), Some("KEY | --prefix P | --all".to_owned()));
+        assert_eq!(hint("del "), Some("KEY | --prefix P | --all | --from KEY [--to END]".to_owned()));
         assert_eq!(hint("del k "), None);
         for nothing in ["", "status ", "nonsense ", "get k"] {
             assert_eq!(hint(nothing), None, "{nothing}");

@@ -1,0 +1,64 @@
+//! Why an import ends early, and how to go on.
+
+use etcd_api::{Code, Status};
+
+use super::tally::{Phase, Tally};
+use crate::failure::{Failed, Failure, FailureKind};
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ImportError {
+    #[error("{0}")]
+    Usage(String),
+    #[error("the cluster has keys where etcd's would go; pass --replace to delete them first, or --merge to keep them")]
+    NotEmpty,
+    #[error("etcd: {0}")]
+    Etcd(Status),
+    #[error(
+        "etcd has compacted a revision that the import needs; pause or slow its compaction, and repeat with --replace"
+    )]
+    Compacted,
+    #[error("cannot import the key {key}: {reason}")]
+    TooLarge { key: String, reason: String },
+    #[error("{0}")]
+    Cluster(#[from] kv_client::Error),
+    #[error("interrupted")]
+    Interrupted,
+}
+
+impl ImportError {
+    pub(super) fn into_failed(self, tally: &Tally) -> Failed {
+        let of_kind = |kind| Failure::unsent("import", true, kind, "");
+        let mut failed = match &self {
+            Self::Usage(_) => of_kind(FailureKind::Usage).into(),
+            Self::NotEmpty => of_kind(FailureKind::Conflict).into(),
+            Self::Etcd(status) if is_denial(status) => Failed::denied(of_kind(FailureKind::Usage)),
+            Self::Etcd(Status { code: Code::Unavailable, .. }) => of_kind(FailureKind::Unavailable).into(),
+            Self::Etcd(_) => of_kind(FailureKind::Server).into(),
+            Self::Compacted => of_kind(FailureKind::Compacted).into(),
+            Self::TooLarge { .. } => of_kind(FailureKind::TooLarge).into(),
+            Self::Cluster(error) => Failed::from_client("import", true, error),
+            Self::Interrupted => of_kind(FailureKind::Timeout).into(),
+        };
+        let next = tally.imported.etcd_revision + 1;
+        let advice = match (&self, tally.phase) {
+            (Self::Compacted, _) => String::new(),
+            // Resuming would meet the same key again.
+            (Self::TooLarge { .. }, _) => "; shrink or delete it in etcd, and repeat with --replace".to_owned(),
+            (_, Phase::Following | Phase::CatchingUp) => {
+                failed.failure.resume = Some(next.cast_unsigned());
+                format!("; resume with --from {next}")
+            }
+            _ if tally.has_written => "; the copy is incomplete, repeat it with --replace".to_owned(),
+            (_, Phase::Connecting | Phase::Copying) => String::new(),
+        };
+        failed.failure.message = format!("{self}{advice}");
+        failed.failure.maybe_applied = Some(tally.has_written);
+        failed
+    }
+}
+
+/// etcd reports a wrong password and a missing user as invalid arguments.
+fn is_denial(status: &Status) -> bool {
+    matches!(status.code, Code::PermissionDenied | Code::Unauthenticated)
+        || ["authentication failed", "user name is empty"].iter().any(|text| status.message.contains(text))
+}

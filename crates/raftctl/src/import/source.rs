@@ -1,0 +1,323 @@
+//! The reads of an import from etcd. Once etcd has answered, a lost connection is retried without a limit.
+
+use std::io;
+use std::time::Duration;
+
+use bytes::Bytes;
+use etcd_api::{
+    AuthenticateResponse, Client, Code, Event, Login, Method, RangeRequest, RangeResponse, Responses, Status,
+    WatchCreateRequest, WatchRequest, WatchResponse, sort_order, sort_target,
+};
+use kv_client::Keys;
+use kv_store::ops::MAX_OP_PARTS;
+use raft_net::{Encryption, Stream};
+use raft_tls::{Certificates, Context, Files, Purpose};
+use tokio::net::TcpStream;
+use tokio::sync::mpsc;
+use tokio::time::{Instant, sleep, timeout, timeout_at};
+
+use super::error::ImportError;
+use super::plan::Plan;
+use super::tally::SharedTally;
+use crate::password;
+
+/// The pause before another attempt.
+const RETRY_PAUSE: Duration = Duration::from_millis(250);
+/// How often etcd is asked for its revision during a watch. That gives the lag, and finds a member that hangs.
+const PROBE_INTERVAL: Duration = Duration::from_secs(1);
+/// How long the revisions that have arrived are collected for one transaction, at most.
+const COLLECTING: Duration = Duration::from_millis(2);
+
+pub(super) struct Source<'a> {
+    plan: &'a Plan,
+    tally: &'a SharedTally,
+    tls: Option<Context>,
+    login: Option<Login>,
+    timeout: Duration,
+    /// How many connections have failed; selects the endpoint.
+    failures: usize,
+    /// Known once etcd has answered.
+    cluster_id: Option<u64>,
+    client: Option<Client>,
+    watch: Option<Watch>,
+}
+
+struct Watch {
+    responses: Responses<WatchResponse>,
+    /// Keeps the stream open.
+    _requests: mpsc::Sender<WatchRequest>,
+    probe_at: Instant,
+    has_events_since_probe: bool,
+}
+
+/// The keys of etcd at one revision, as far as needed to recognise them.
+///
+/// A watch of a prefix is silent about other revisions, and etcd before 3.4.25 may answer a request for progress ahead of
+/// the events.
+pub(super) struct Goal {
+    pub(super) revision: i64,
+    last_written: i64,
+    keys: i64,
+}
+
+impl Goal {
+    /// After the last write of a surviving key only the others change, and the count shows whether any of them is left.
+    pub(super) const fn is_reached(&self, applied: i64, keys: i64) -> bool {
+        applied >= self.revision || (applied >= self.last_written && keys == self.keys)
+    }
+}
+
+impl<'a> Source<'a> {
+    /// Reads the certificates and the password.
+    pub(super) fn new(plan: &'a Plan, timeout: Duration, tally: &'a SharedTally) -> Result<Self, ImportError> {
+        let (tls, login) = (tls(plan).map_err(ImportError::Usage)?, login(plan).map_err(ImportError::Usage)?);
+        Ok(Self { plan, tally, tls, login, timeout, failures: 0, cluster_id: None, client: None, watch: None })
+    }
+
+    /// Returns a revision, by default the current one, and the number of keys at it.
+    pub(super) async fn count(&mut self, at: Option<i64>) -> Result<(i64, i64), ImportError> {
+        let keys = self.keys_from(&self.plan.prefix);
+        let response = self.range(RangeRequest { revision: at.unwrap_or(0), count_only: true, ..keys }).await?;
+        Ok((at.unwrap_or_else(|| revision_of(&response)), response.count))
+    }
+
+    pub(super) async fn page(
+        &mut self,
+        from: &Bytes,
+        limit: usize,
+        revision: i64,
+    ) -> Result<RangeResponse, ImportError> {
+        self.range(RangeRequest { revision, limit: limit as i64, ..self.keys_from(from) }).await
+    }
+
+    /// Describes the keys as they are now.
+    pub(super) async fn goal(&mut self) -> Result<Goal, ImportError> {
+        // Without a prefix every revision has an event, so etcd need not sort its keys.
+        if self.plan.prefix.is_empty() {
+            let (revision, keys) = self.count(None).await?;
+            return Ok(Goal { revision, last_written: revision, keys });
+        }
+        let newest = RangeRequest {
+            limit: 1,
+            keys_only: true,
+            sort_target: sort_target::MOD,
+            sort_order: sort_order::DESCEND,
+            ..self.keys_from(&self.plan.prefix)
+        };
+        let response = self.range(newest).await?;
+        let last_written = response.kvs.first().map_or(0, |item| item.mod_revision);
+        Ok(Goal { revision: revision_of(&response), last_written, keys: response.count })
+    }
+
+    /// Waits for whole revisions after `applied`, and returns their events and the last of them. Cancelling it loses
+    /// nothing.
+    pub(super) async fn events_after(&mut self, applied: i64) -> Result<(Vec<Event>, i64), ImportError> {
+        loop {
+            // Taken, so that cancelling drops the watch along with its events: the next one repeats them.
+            let watch = match self.watch.take() {
+                Some(watch) => Ok(watch),
+                None => self.start_watch(applied).await?,
+            };
+            let collected = match watch {
+                Ok(watch) => self.collect(watch, applied).await?,
+                Err(status) => Err(status),
+            };
+            match collected {
+                Ok(events) => return Ok(events),
+                Err(status) => self.recover(status).await?,
+            }
+        }
+    }
+
+    /// The inner error is that of the stream, which may be retried.
+    async fn start_watch(&mut self, applied: i64) -> Result<Result<Watch, Status>, ImportError> {
+        let client = self.probe().await?.0;
+        let RangeRequest { key, range_end, .. } = self.keys_from(&self.plan.prefix);
+        let create = WatchCreateRequest {
+            key,
+            range_end,
+            start_revision: applied + 1,
+            progress_notify: true,
+            ..Default::default()
+        };
+        let (requests, receiver) = mpsc::channel(1);
+        let request = WatchRequest { create_request: Some(create), ..WatchRequest::default() };
+        requests.try_send(request).expect("the channel is new");
+        Ok(within(self.timeout, client.stream(Method::Watch, receiver)).await.map(|responses| Watch {
+            responses,
+            _requests: requests,
+            probe_at: Instant::now() + PROBE_INTERVAL,
+            has_events_since_probe: false,
+        }))
+    }
+
+    /// Collects revisions, and keeps the watch if it works. The inner error is as in [`Self::start_watch`].
+    async fn collect(
+        &mut self,
+        mut watch: Watch,
+        applied: i64,
+    ) -> Result<Result<(Vec<Event>, i64), Status>, ImportError> {
+        let (mut events, mut revision, mut until) = (Vec::new(), applied, None);
+        while events.len() < MAX_OP_PARTS && until.is_none_or(|until| Instant::now() < until) {
+            if until.is_none() && Instant::now() >= watch.probe_at {
+                let (failures, (_, current)) = (self.failures, self.probe().await?);
+                if failures != self.failures {
+                    // The watch is on the connection that has failed.
+                    return Ok(Ok((events, revision)));
+                }
+                let is_busy = std::mem::take(&mut watch.has_events_since_probe);
+                self.tally.change(|tally| tally.busy_revision = if is_busy { current } else { 0 });
+                watch.probe_at = Instant::now() + PROBE_INTERVAL;
+            }
+            let response = match timeout_at(until.unwrap_or(watch.probe_at), watch.responses.next()).await {
+                Err(_) => continue,
+                Ok(Ok(Some(response))) => response,
+                Ok(Ok(None)) => return Ok(Err(Status::new(Code::Unavailable, "the watch has ended"))),
+                Ok(Err(status)) => return Ok(Err(status)),
+            };
+            match response {
+                WatchResponse { compact_revision: 1.., .. } => return Err(ImportError::Compacted),
+                WatchResponse { canceled: true, cancel_reason, .. } => {
+                    let is_denied = cancel_reason.contains("permission denied");
+                    let code = if is_denied { Code::PermissionDenied } else { Code::Unavailable };
+                    return Ok(Err(Status::new(code, format!("the watch was cancelled: {cancel_reason}"))));
+                }
+                WatchResponse { created: true, .. } => {}
+                WatchResponse { header, events: more, .. } => {
+                    // A response without events is a periodic report that there were none.
+                    let last = more.last().and_then(|event| event.kv.as_ref()).map(|item| item.mod_revision);
+                    revision = revision.max(last.or(header.map(|header| header.revision)).unwrap_or_default());
+                    events.extend(more);
+                    watch.has_events_since_probe = true;
+                    until.get_or_insert_with(|| Instant::now() + COLLECTING);
+                }
+            }
+        }
+        self.watch = Some(watch);
+        Ok(Ok((events, revision)))
+    }
+
+    /// Returns a working connection, and the current revision.
+    async fn probe(&mut self) -> Result<(Client, i64), ImportError> {
+        let key = self.keys_from(&self.plan.prefix).key;
+        let response = self.range(RangeRequest { key, count_only: true, ..RangeRequest::default() }).await?;
+        Ok((self.client.clone().expect("it has just answered"), revision_of(&response)))
+    }
+
+    /// The keys with the prefix from `from` on. For etcd a zero byte stands for "no bound".
+    fn keys_from(&self, from: &Bytes) -> RangeRequest {
+        let unbounded = Bytes::from_static(&[0]);
+        let key = if from.is_empty() { unbounded.clone() } else { from.clone() };
+        let range_end = Keys::Prefix(self.plan.prefix.clone()).end().unwrap_or(unbounded);
+        RangeRequest { key, range_end, ..RangeRequest::default() }
+    }
+
+    async fn range(&mut self, request: RangeRequest) -> Result<RangeResponse, ImportError> {
+        let mut patience = self.timeout;
+        let response = loop {
+            let began = Instant::now();
+            match self.try_range(&request, patience).await {
+                Ok(response) => break response,
+                Err(status) => {
+                    // A large read may need longer than the timeout.
+                    if self.client.is_some() && began.elapsed() >= patience {
+                        patience *= 2;
+                    }
+                    self.recover(status).await?;
+                }
+            }
+        };
+        let cluster_id = response.header.as_ref().map_or(0, |header| header.cluster_id);
+        if *self.cluster_id.get_or_insert(cluster_id) != cluster_id {
+            let message = format!("{} belongs to another cluster than before", self.endpoint());
+            return Err(ImportError::Etcd(Status::new(Code::FailedPrecondition, message)));
+        }
+        self.tally.change(|tally| tally.outage = None);
+        Ok(response)
+    }
+
+    async fn try_range(&mut self, request: &RangeRequest, patience: Duration) -> Result<RangeResponse, Status> {
+        let client = match self.client.clone() {
+            Some(client) => client,
+            None => within(self.timeout, self.connect()).await?,
+        };
+        within(patience, self.client.insert(client).call(Method::Range, request)).await
+    }
+
+    /// Prepares another attempt, at the next endpoint, if one may succeed.
+    async fn recover(&mut self, status: Status) -> Result<(), ImportError> {
+        if status.message.contains("revision has been compacted") {
+            return Err(ImportError::Compacted);
+        }
+        let is_transient =
+            matches!(status.code, Code::Unavailable | Code::Unauthenticated | Code::Unknown | Code::Internal)
+                || status.message.contains("revision of auth store is old");
+        let reason = format!("{}: {status}", self.endpoint());
+        if !is_transient || (self.cluster_id.is_none() && self.failures + 1 >= self.plan.endpoints.len()) {
+            return Err(ImportError::Etcd(Status::new(status.code, reason)));
+        }
+        self.tally.change(|tally| tally.outage = Some(reason));
+        (self.client, self.watch, self.failures) = (None, None, self.failures + 1);
+        sleep(RETRY_PAUSE).await;
+        Ok(())
+    }
+
+    fn endpoint(&self) -> &'a str {
+        self.plan.endpoints.get(self.failures % self.plan.endpoints.len()).expect("the place is below the length")
+    }
+
+    async fn connect(&self) -> Result<Client, Status> {
+        let address = self.endpoint();
+        let stream = self.open(address).await.map_err(|error| Status::new(Code::Unavailable, error.to_string()))?;
+        // A member without a leader then ends the watch, instead of staying silent.
+        let client = Client::over(stream, address, self.tls.is_some()).await?.with_metadata("hasleader", "true")?;
+        let Some(login) = &self.login else { return Ok(client) };
+        let AuthenticateResponse { token, .. } = client.call(Method::Authenticate, login).await?;
+        client.with_metadata("token", &token)
+    }
+
+    async fn open(&self, address: &str) -> io::Result<Stream> {
+        let stream = Stream::tcp(TcpStream::connect(address).await?)?;
+        let Some(tls) = &self.tls else { return Ok(stream) };
+        tls.connect(stream, kv_client::host_of(address).unwrap_or(address).trim_matches(['[', ']'])).await
+    }
+}
+
+async fn within<T>(limit: Duration, call: impl Future<Output = Result<T, Status>>) -> Result<T, Status> {
+    timeout(limit, call).await.unwrap_or_else(|_| Err(Status::new(Code::Unavailable, "no response in time")))
+}
+
+fn revision_of(response: &RangeResponse) -> i64 {
+    response.header.as_ref().map_or(0, |header| header.revision)
+}
+
+fn tls(plan: &Plan) -> Result<Option<Context>, String> {
+    let Some(ca) = &plan.ca else { return Ok(None) };
+    let mut files = Files::default().with_trusted_ca(ca);
+    if let Some((certificate, key)) = &plan.identity {
+        files = files.with_identity(certificate, key);
+    }
+    let certificates = Certificates::load(&files, Purpose::Clients).map_err(|error| error.to_string())?;
+    Ok(Some(Context::new(certificates.asking_for_http2())))
+}
+
+fn login(plan: &Plan) -> Result<Option<Login>, String> {
+    let Some(name) = plan.user.clone() else { return Ok(None) };
+    let password = password::of_etcd(&name, plan.password_file.as_deref())?;
+    let password = str::from_utf8(password.expose()).map_err(|_| "the password for etcd is not UTF-8")?;
+    Ok(Some(Login { name, password: password.to_owned() }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_goal_is_reached_once_the_last_write_and_all_deletions_are_applied() {
+        let goal = Goal { revision: 20, last_written: 12, keys: 3 };
+        assert!(!goal.is_reached(11, 3), "a write is missing");
+        assert!(!goal.is_reached(12, 4), "a deletion is missing");
+        assert!(goal.is_reached(13, 3));
+        assert!(goal.is_reached(21, 9), "etcd has changed since");
+    }
+}

@@ -1,0 +1,379 @@
+//! The commands of `raftctl` that need operations, and its import from a real etcd.
+
+use std::io::{BufRead, BufReader, Write};
+use std::process::{ChildStdout, Command, Stdio};
+use std::time::Duration;
+
+use raftd_local::certificates;
+use raftd_local::ports::Ports;
+use raftd_local::process::Process;
+use raftd_tests::programs::{folder, programs};
+use raftd_tests::{Cluster, Ctl};
+use rustix::process::Signal;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+/// Only to fail instead of hanging.
+const PATIENCE: Duration = Duration::from_secs(60);
+const LEASE: &str = "000000000000007f";
+
+/// Runs a command whose words have no blanks.
+#[track_caller]
+fn done(ctl: &Ctl, line: &str) -> Value {
+    ctl.run(&line.split(' ').collect::<Vec<_>>()).done()
+}
+
+/// Returns the answer of a command that must end with `code`.
+#[track_caller]
+fn ended(ctl: &Ctl, line: &str, code: i32) -> Value {
+    let answer = ctl.run(&line.split(' ').collect::<Vec<_>>());
+    assert_eq!(answer.code, code, "{answer:?}");
+    answer.json()
+}
+
+/// The output of a script, as text.
+#[track_caller]
+fn text(ctl: &Ctl, script: &str) -> String {
+    let answer = ctl.clone().with("--output", "text").run_with_input(&[], script.as_bytes());
+    assert_eq!(answer.code, 0, "{answer:?}");
+    answer.text()
+}
+
+#[test]
+fn ranges_are_listed_counted_and_deleted() {
+    let cluster = Cluster::start(1);
+    let ctl = cluster.ctl();
+    let written = ctl.run(&["txn", "then set a 1; set b 2; set c 3; set d 4"]).done()["revision"].clone();
+    assert_eq!(text(&ctl, "scan --from b --to d\ncount\ncount --to c"), "b\t2\nc\t3\n4\n2\n");
+    let page = done(&ctl, "scan --to d --limit 2 --keys");
+    assert_eq!((page["items"].as_array().unwrap().len(), &page["next"]), (2, &json!("c")));
+    assert_eq!(done(&ctl, "scan --to d --limit 3")["more"], false);
+
+    let deleted = done(&ctl, "del --from b --to d");
+    assert_eq!(deleted["deleted"], 2);
+    assert_eq!(ended(&ctl, "del --from b --to d", 1)["deleted"], 0);
+    let past = format!("count --from b --rev {written}");
+    assert_eq!(done(&ctl, &past), json!({"ok": true, "op": "count", "count": 3, "revision": written}));
+    assert_eq!(done(&ctl, &format!("compact {}", deleted["revision"]))["oldest"], deleted["revision"]);
+    assert_eq!(ended(&ctl, &past, 6)["error"], "compacted");
+    assert_eq!(ended(&ctl, "compact 999", 2)["maybe_applied"], false);
+}
+
+#[test]
+fn values_and_leases_are_kept_and_leases_are_chosen_and_shown() {
+    let cluster = Cluster::start(1);
+    let ctl = cluster.ctl();
+    assert_eq!(done(&ctl, "lease grant 1h --id 7f")["id"], LEASE);
+    assert_eq!(ended(&ctl, "lease grant 1h --id 7f", 6)["error"], "conflict");
+    assert_eq!(ended(&ctl, "touch k", 1)["set"], false);
+    assert_eq!(ended(&ctl, "set k v --keep-lease", 1)["set"], false);
+
+    text(&ctl, "set k 1\ntouch k --lease 7f\nset k 2 --keep-lease\ntouch k");
+    let got = done(&ctl, "get k");
+    assert_eq!((&got["value"], &got["lease"], &got["version"]), (&json!("2"), &json!(LEASE), &json!(4)));
+    let shown = done(&ctl, "lease show 7f --keys");
+    assert_eq!((&shown["ttl_ms"], &shown["attached"]), (&json!(3_600_000), &json!([{"key": "k"}])));
+    assert!(shown["left_ms"].is_u64());
+    done(&ctl, "touch k --no-lease");
+    assert_eq!(done(&ctl, "lease show 7f")["keys"], 0);
+    assert_eq!(ended(&ctl, "lease show 80", 6)["error"], "no_such_lease");
+}
+
+#[test]
+fn a_large_value_needs_its_flag_and_is_read_like_any_other() {
+    let cluster = Cluster::start(1);
+    let (ctl, value) = (cluster.ctl(), vec![b'x'; (3 << 19) + 1]);
+    assert!(ctl.run_with_input(&["set", "k", "-"], &value[1..]).text().contains("--large"));
+    assert_eq!(ctl.run_with_input(&["set", "k", "-", "--large"], &value).json()["error"], "too_large");
+    ctl.run_with_input(&["set", "k", "-", "--large"], &value[1..]).done();
+    assert!(ctl.run(&["get", "k", "--raw"]).stdout == value[1..]);
+    assert_eq!(ended(&ctl, "set k v --large --if-absent", 1)["set"], false);
+    done(&ctl, "set l v");
+    assert_eq!(done(&ctl, "scan --to z")["next"], "l");
+    let twice = ctl.run(&["txn", "then get k; get k; incr n"]).done();
+    assert_eq!(twice["results"][1], json!({"op": "get", "key": "k", "more": true}));
+}
+
+#[test]
+fn transactions_nest_and_compare_leases_and_ranges() {
+    let cluster = Cluster::start(1);
+    let ctl = cluster.ctl();
+    done(&ctl, "lease grant 1h --id 7f");
+    let first = "if absent(--prefix j/) then set j/1 a --lease 7f; set j/2 b --ttl 1h; incr n 5; count j/";
+    let set = json!({"op": "set", "set": true});
+    assert_eq!(
+        ctl.run(&["txn", first]).done()["results"],
+        json!([set, set, {"op": "incr", "value": 5, "value_str": "5"}, {"op": "count", "count": 2}])
+    );
+    assert_eq!(ctl.run(&["txn", first]).code, 1);
+    let second = "txn 'if lease(j/1) == 7f then (if lease(--from j --to k) == none then else del --from j/2 --to k); \
+                  touch j/1; scan --to k'";
+    let out = text(&ctl, second);
+    assert!(out.starts_with("deleted 1\n(conditions not met, ran `else`)\nset\nj/1\ta\ndone, revision "), "{out}");
+}
+
+#[test]
+fn a_watch_follows_a_range_and_says_why_keys_went() {
+    let cluster = Cluster::start(1);
+    let ctl = cluster.ctl();
+    let from = done(&ctl, "lease grant 1h --id 7f")["revision"].as_u64().unwrap() + 1;
+    text(&ctl, "set b 1 --lease 7f\nset z 1\nlease revoke 7f\nset c 2 --ttl 1ms");
+    let watch = format!("watch --from-key b --to d --from {from}");
+    let mut script = ctl.script();
+    assert_eq!(script.ask(&format!("{watch} --count 4 --full --prev"))["op"], "watch");
+    let [set, revoked, _, expired] = [(); 4].map(|()| script.next());
+    assert_eq!((&set["lease"], &set["version"]), (&json!(LEASE), &json!(1)));
+    assert_eq!((&revoked["cause"], &revoked["prev"]), (&json!("revoked"), &json!("1")));
+    assert_eq!((&expired["key"], &expired["cause"]), (&json!("c"), &json!("expired")));
+    let revoked_at = from + 2;
+    assert_eq!(text(&ctl, &format!("{watch} --count 2")), format!("{from} set b\t1\n{revoked_at} del b\n"));
+    let full = text(&ctl, &format!("watch b --from {revoked_at} --count 1 --full"));
+    assert_eq!(full, format!("{revoked_at} del b\t(revoked)\n"));
+}
+
+/// One etcd on the loopback interface.
+struct Etcd {
+    process: Option<Process>,
+    folder: TempDir,
+    ports: Ports,
+    has_tls: bool,
+}
+
+impl Etcd {
+    /// `None` if etcd is not installed.
+    fn start(has_tls: bool) -> Option<Self> {
+        if ["etcd", "etcdctl"].iter().any(|program| Command::new(program).arg("--help").output().is_err()) {
+            eprintln!("skipped: etcd and etcdctl are not on the PATH");
+            return None;
+        }
+        let mut etcd = Self { process: None, folder: folder(), ports: Ports::reserve().unwrap(), has_tls };
+        certificates::create(etcd.folder.path()).unwrap();
+        etcd.restart();
+        Some(etcd)
+    }
+
+    fn url(&self) -> String {
+        format!("{}://{}", if self.has_tls { "https" } else { "http" }, self.ports.address(1))
+    }
+
+    fn kill(&mut self) {
+        if let Some(mut process) = self.process.take() {
+            process.kill().unwrap();
+        }
+    }
+
+    fn restart(&mut self) {
+        self.kill();
+        let (url, peer) = (self.url(), format!("http://{}", self.ports.address(2)));
+        let mut command = Command::new("etcd");
+        command.args(["--listen-client-urls", &url, "--advertise-client-urls", &url, "--listen-peer-urls", &peer]);
+        command.args(["--initial-advertise-peer-urls", &peer, "--initial-cluster", &format!("default={peer}")]);
+        command.args(["--max-txn-ops=5000", "--max-request-bytes=4000000"]);
+        if self.has_tls {
+            command.args(["--cert-file=server.pem", "--key-file=server-key.pem", "--trusted-ca-file=ca.pem"]);
+        }
+        command.current_dir(&self.folder).stdout(Stdio::null()).stderr(Stdio::null());
+        self.process = Some(Process::start(&mut command).unwrap());
+        // etcdctl waits for the server.
+        self.ctl("get ready");
+    }
+
+    #[track_caller]
+    fn ctl(&self, line: &str) -> Value {
+        self.ctl_with_input(line, "")
+    }
+
+    #[track_caller]
+    fn ctl_with_input(&self, line: &str, input: &str) -> Value {
+        let mut command = Command::new("etcdctl");
+        command.args(["--endpoints", &self.url(), "--dial-timeout=60s", "--command-timeout=60s", "--write-out=json"]);
+        if self.has_tls {
+            command.args(["--cacert=ca.pem", "--cert=root.pem", "--key=root-key.pem"]);
+        }
+        command.args(line.split(' ')).current_dir(&self.folder);
+        let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+        child.stdin.take().unwrap().write_all(input.as_bytes()).unwrap();
+        let output = child.wait_with_output().unwrap();
+        assert!(output.status.success(), "{line}: {output:?}");
+        serde_json::from_slice(&output.stdout).unwrap_or_default()
+    }
+
+    /// Writes so many keys in one revision.
+    fn fill(&self, prefix: &str, count: usize) {
+        let puts: String = (0..count).map(|number| format!("put {prefix}{number:04} {number}\n")).collect();
+        self.ctl_with_input("txn", &format!("\n{puts}\n\n"));
+    }
+
+    fn put_leased(&self, key: &str) {
+        let id = self.ctl("lease grant 3600")["ID"].as_i64().unwrap();
+        self.ctl(&format!("put {key} leased --lease={id:x}"));
+    }
+
+    fn revision(&self) -> Value {
+        self.ctl("get any")["header"]["revision"].clone()
+    }
+}
+
+/// An import that follows etcd.
+struct Following {
+    process: Process,
+    output: BufReader<ChildStdout>,
+}
+
+impl Following {
+    /// Returns after the copy.
+    fn start(cluster: &Cluster, etcd: &Etcd, flags: &[&str]) -> Self {
+        let mut command = Command::new(&programs().raftctl);
+        command.args(["--endpoints", &cluster.address(1), "--output=json", "--timeout=30s"]);
+        command.args(["import", "etcd", &etcd.url()]).args(flags).env_clear().stdout(Stdio::piped());
+        let mut process = Process::start(&mut command).unwrap();
+        let mut import = Self { output: BufReader::new(process.take_stdout().unwrap()), process };
+        let copied = import.answer();
+        assert_eq!(copied["following"], true, "{copied}");
+        import
+    }
+
+    fn answer(&mut self) -> Value {
+        let mut line = String::new();
+        self.output.read_line(&mut line).unwrap();
+        serde_json::from_str(&line).unwrap()
+    }
+
+    fn signal(&self, signal: Signal) {
+        self.process.signal(signal).unwrap();
+    }
+
+    fn interrupt(mut self) -> Value {
+        self.signal(Signal::INT);
+        self.signal(Signal::CONT);
+        let status = self.process.wait(PATIENCE).unwrap().expect("it catches up");
+        let answer = self.answer();
+        assert!(status.success(), "{answer}");
+        answer
+    }
+}
+
+#[test]
+fn an_import_copies_keys_without_a_lease_into_an_empty_prefix() {
+    let Some(etcd) = Etcd::start(false) else { return };
+    let cluster = Cluster::start(1);
+    let (ctl, import) = (cluster.ctl(), format!("import etcd {} --once", etcd.url()));
+    etcd.fill("app/", 3_000);
+    etcd.put_leased("app/lock");
+    etcd.ctl("put other 1");
+    for key in ["big/1", "big/2"] {
+        etcd.ctl_with_input(&format!("put {key}"), &"x".repeat(3 << 19));
+    }
+    done(&ctl, "set mine 1");
+
+    let copied = done(&ctl, &format!("{import} --prefix app/"));
+    assert_eq!([&copied["keys"], &copied["leased"]], [3_000, 1]);
+    assert_eq!(copied["etcd_revision"], etcd.revision());
+    assert_eq!(text(&ctl, "count\nget app/2999"), "3001\n2999\n");
+    let refused = ended(&ctl, &import, 6);
+    assert_eq!((&refused["error"], &refused["maybe_applied"]), (&json!("conflict"), &json!(false)));
+    done(&ctl, &format!("{import} --merge"));
+    assert_eq!(text(&ctl, "count\nget mine"), "3004\n1\n");
+    done(&ctl, &format!("{import} --replace"));
+    assert_eq!(text(&ctl, "count\ncount mine"), "3003\n0\n");
+
+    etcd.ctl_with_input("put big/3", &"x".repeat((3 << 19) + 1));
+    etcd.ctl(&format!("put long/{} 1", "k".repeat(4_096)));
+    for (prefix, key) in [("big/3", "key big/3: "), ("long/", "key long/kkk")] {
+        let failed = ended(&ctl, &format!("{import} --prefix {prefix}"), 2);
+        assert!(failed["message"].as_str().unwrap().contains(key), "{failed}");
+    }
+}
+
+#[test]
+fn an_import_follows_etcd_through_a_restart_and_catches_up_at_ctrl_c() {
+    let Some(mut etcd) = Etcd::start(false) else { return };
+    let cluster = Cluster::start(1);
+    let ctl = cluster.ctl();
+    etcd.ctl("put old 1");
+    let import = Following::start(&cluster, &etcd, &[]);
+    etcd.fill("pair/", 2);
+    let pair = text(&ctl, "watch --prefix pair/ --from 1 --count 2");
+    let revisions: Vec<_> = pair.lines().map(|event| event.split(' ').next()).collect();
+    assert_eq!(revisions[0], revisions[1], "one revision there is one here");
+
+    etcd.restart();
+    etcd.ctl("put after 1");
+    text(&ctl, "watch after --from 1 --count 1");
+    // These changes are still to be applied at Ctrl-C.
+    import.signal(Signal::STOP);
+    etcd.fill("many/", 2_000);
+    etcd.put_leased("old");
+    etcd.ctl("del pair/0000");
+    let last = import.interrupt();
+    assert_eq!(last["etcd_revision"], etcd.revision());
+    assert_eq!([&last["changes"], &last["leased"], &last["split_revisions"]], [2_004, 1, 1]);
+    assert_eq!(text(&ctl, "count many/\nscan --from n --keys"), "2000\npair/0001\n");
+}
+
+#[test]
+fn an_import_of_a_prefix_resumes_unless_etcd_has_compacted_its_changes() {
+    let Some(mut etcd) = Etcd::start(false) else { return };
+    let cluster = Cluster::start(1);
+    let (ctl, resume) = (cluster.ctl(), format!("import etcd {} --prefix p/ --once --from", etcd.url()));
+    etcd.fill("p/", 3);
+    let import = Following::start(&cluster, &etcd, &["--prefix", "p/"]);
+    // A compaction of changes to other keys is no loss.
+    import.signal(Signal::STOP);
+    for _ in 0..3 {
+        etcd.ctl("put other 1");
+    }
+    etcd.ctl(&format!("compact {}", etcd.revision()));
+    etcd.restart();
+    let stopped_at = import.interrupt()["etcd_revision"].clone();
+    assert_eq!(stopped_at, etcd.revision());
+
+    for line in ["put p/new 1", "del p/0001", "put other 2"] {
+        etcd.ctl(line);
+    }
+    let resume = format!("{resume} {}", stopped_at.as_u64().unwrap() + 1);
+    assert_eq!(done(&ctl, &resume)["etcd_revision"], etcd.revision());
+    assert_eq!(text(&ctl, "scan --keys"), "p/0000\np/0002\np/new\n");
+
+    etcd.ctl(&format!("compact {}", etcd.revision()));
+    let failed = ended(&ctl, &resume, 6);
+    assert!(failed["error"] == "compacted" && failed["message"].as_str().unwrap().contains("--replace"), "{failed}");
+    etcd.kill();
+    assert_eq!(ended(&ctl, &resume, 3)["error"], "unavailable");
+}
+
+#[test]
+fn an_import_reaches_etcd_with_tls_and_a_password() {
+    let Some(etcd) = Etcd::start(true) else { return };
+    let cluster = Cluster::start(1);
+    for line in [
+        "put p/1 1",
+        "user add root --no-password",
+        "user grant-role root root",
+        "user add app:secret",
+        "role add app",
+        "role grant-permission app readwrite p/ --prefix",
+        "user grant-role app app",
+        "auth enable",
+    ] {
+        etcd.ctl(line);
+    }
+    let file = |name: &str| etcd.folder.path().join(name).to_str().unwrap().to_owned();
+    let flags = format!(
+        "--etcd-cacert {} --etcd-cert {} --etcd-key {} --etcd-user app --etcd-password-file {}",
+        file("ca.pem"),
+        file("server.pem"),
+        file("server-key.pem"),
+        file("password")
+    );
+    let import = format!("import etcd {} {flags}", etcd.url());
+    std::fs::write(file("password"), "wrong\n").unwrap();
+    assert_eq!(ended(&cluster.ctl(), &format!("{import} --prefix p/"), 5)["error"], "denied");
+    std::fs::write(file("password"), "secret\n").unwrap();
+    assert_eq!(ended(&cluster.ctl(), &import, 5)["error"], "denied", "the user may read only the prefix");
+
+    let import = Following::start(&cluster, &etcd, &flags.split(' ').chain(["--prefix", "p/"]).collect::<Vec<_>>());
+    etcd.ctl("put p/2 2 --user=app:secret");
+    import.interrupt();
+    assert_eq!(text(&cluster.ctl(), "scan"), "p/1\t1\np/2\t2\n");
+}
