@@ -46,11 +46,11 @@ impl Shop {
         self.change(Change::GrantRole { user: "app".into(), role: role.into() })
     }
 
-    fn new_session(&self) -> SessionHeader {
+    pub(crate) fn new_session(&self) -> SessionHeader {
         header(100 + self.store.applied_index(), 1)
     }
 
-    fn change(&mut self, change: Change<PasswordHash>) -> Reply {
+    pub(crate) fn change(&mut self, change: Change<PasswordHash>) -> Reply {
         self.change_as(Identity::OWNER, change)
     }
 

@@ -250,8 +250,8 @@ fn replies() {
     golden.end();
     assert_variants::<Effect>(8);
     assert_variants::<OperationResult>(4);
-    // The last two are in `golden_auth`.
-    assert_variants::<Refusal>(15);
+    // The last eight are in `golden_auth` and `golden_ops`.
+    assert_variants::<Refusal>(21);
     assert_variants::<Limit>(3);
     assert_variants::<NotAnInteger>(2);
     assert_variants::<Part>(2);

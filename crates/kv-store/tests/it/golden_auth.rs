@@ -56,7 +56,8 @@ fn entries(golden: &mut Golden, sender: Identity) {
         assert_eq!(Attributed::decode(&fixture), Some(Ok(entry)));
     }
     golden.check("owner", &Identity::OWNER);
-    assert_variants::<Change>(11);
+    // The last one is in `golden_ops`.
+    assert_variants::<Change>(12);
     assert_variants::<Keys>(3);
     assert_variants::<Permission>(3);
 }

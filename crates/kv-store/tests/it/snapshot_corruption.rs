@@ -3,13 +3,15 @@
 use std::num::NonZeroU64;
 
 use bytes::BufMut;
+use kv_store::ops::{OPS_LEVEL, PutLease, Write};
 use kv_store::{
-    Command, Damage, KvStore, LeaseId, Limits, MAX_AHEAD_NS, Revision, SESSION_WINDOW_NS, SessionHeader, SnapshotCheck,
-    SnapshotError, SnapshotSummary, StateHash,
+    Command, Damage, KvStore, LeaseId, Limits, MAX_AHEAD_NS, Principal, Revision, SESSION_WINDOW_NS, SessionHeader,
+    SnapshotCheck, SnapshotError, SnapshotSummary, StateHash,
 };
 use xxhash_rust::xxh3::xxh3_128;
 
 use crate::exactly_once::LIMITS;
+use crate::ops::{lease, leased, put};
 use crate::support::{Shop, bytes, envelope, header, increment, restore, set, snapshot};
 
 /// A store with everything: sessions with replies and refusals, a deleted key, one that was created again, one with several
@@ -99,6 +101,44 @@ fn flipped_bits_with_a_correct_checksum_cause_an_error_or_an_equal_snapshot() {
     check_flipped_bits(&shop.store);
     shop.request(9, header(2, 10), set("new", "history")).unwrap();
     check_flipped_bits(&shop.store);
+}
+
+/// The same store after revisions 9 and 11 have revoked leases.
+fn shop_with_lease_ends() -> Shop {
+    let mut shop = shop();
+    shop.store.raise_feature_level(OPS_LEVEL);
+    let sealed = |sequence, write: Write| write.seal(&header(2, sequence), &Principal::nobody());
+    for (sequence, id) in [(10, lease(1)), (20, lease(2))] {
+        shop.entry(9, &sealed(sequence, Write::GrantLease { id: Some(id), ttl_ms: 9 })).unwrap();
+        shop.entry(9, &sealed(sequence + 1, Write::Op(leased("d", PutLease::Granted(id))))).unwrap();
+        shop.request(9, header(2, sequence + 2), Command::RevokeLease { id }).unwrap();
+    }
+    shop.entry(9, &sealed(30, Write::Op(put("d", "1")))).unwrap();
+    shop
+}
+
+#[test]
+fn corrupt_head_of_version_4_is_rejected() {
+    let store = shop_with_lease_ends().store;
+    let (body, end) = (body(&store), |revision: u64, cause: u8| [&revision.to_le_bytes()[..], &[cause]].concat());
+    let (head, rest) = body.split_at(23);
+    assert_eq!(head, [vec![4, 2, 0, 0, 0], end(9, 1), end(11, 1)].concat());
+    let damage = |one, other| {
+        let restored = restore(LIMITS, [&*sealed([&head[..5], one, other, rest].concat())]);
+        restored.err().map(|error| error.to_string())
+    };
+    let cases = [(0, 11, 1), (9, 9, 1), (11, 9, 1), (9, 13, 1), (9, 11, 2)];
+    let ends = cases.map(|(one, other, cause)| (end(one, 1), end(other, cause)));
+    for (one, other) in &ends {
+        assert!(damage(one, other).unwrap().contains(&Damage::LeaseEnds.to_string()), "{one:?} {other:?}");
+    }
+    assert!(restore(LIMITS, [&*sealed([head, &body].concat())]).is_err(), "the head twice");
+    assert!(restore(LIMITS, [&*sealed(rest.to_vec())]).is_err(), "results of an operation in version 1");
+    let stream = snapshot(&store);
+    for size in 0..30 {
+        assert_eq!(restore(LIMITS, [&stream[..size]]), Err(SnapshotError::Incomplete { size_bytes: size as u64 }));
+    }
+    check_flipped_bits(&store);
 }
 
 fn check_flipped_bits(store: &KvStore) {
@@ -301,8 +341,8 @@ fn check(expected: &Damage, change: impl FnOnce(&mut Parts)) {
 #[test]
 fn unknown_format_version_is_named_in_the_error() {
     let (_, mut parts) = parts();
-    parts.version = 4;
-    assert_eq!(restore(LIMITS, [&*parts.encode()]), Err(SnapshotError::UnknownVersion { found: 4 }));
+    parts.version = 5;
+    assert_eq!(restore(LIMITS, [&*parts.encode()]), Err(SnapshotError::UnknownVersion { found: 5 }));
 }
 
 #[test]
@@ -414,7 +454,7 @@ fn errors_say_what_to_do() {
     let text = |stream: &[u8]| restore(LIMITS, [stream]).unwrap_err().to_string();
     assert_eq!(
         text(&sealed(vec![9])),
-        "the snapshot has version 9, this server reads versions up to 3; upgrade this server, or take the snapshot from one of \
+        "the snapshot has version 9, this server reads versions up to 4; upgrade this server, or take the snapshot from one of \
          its own version"
     );
     assert_eq!(text(&[1]), "the snapshot ends after 1 bytes, before its checksum; push the rest, or fetch it again");

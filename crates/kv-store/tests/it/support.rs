@@ -85,8 +85,12 @@ impl Shop {
 
     /// Applies raw bytes as the next entry.
     pub(crate) fn entry(&mut self, stamp: u64, entry: &Bytes) -> Reply {
+        self.entry_with_results(stamp, entry).outcome
+    }
+
+    pub(crate) fn entry_with_results(&mut self, stamp: u64, entry: &Bytes) -> kv_store::Reply {
         self.index += 1;
-        self.store.apply(self.index, Stamp(stamp), entry)
+        self.store.apply_with_results(self.index, Stamp(stamp), entry)
     }
 
     /// Applies a command under a session header.

@@ -182,9 +182,9 @@ fn keys_touched_by_a_command_are_counted() {
     shop.set("large", &"v".repeat(MAX_ANSWER_BYTES - 5)).unwrap();
     let large = || Operation::Get { key: bytes("large") };
     transact(&mut shop, &[], vec![scan(100), large(), large()], vec![]).unwrap_err();
-    assert_eq!(shop.store.touched_keys(), 101);
+    assert_eq!(shop.store.touched_keys(), 103, "single keys count, too");
     transact(&mut shop, &[], vec![large(), scan(1_000)], vec![]).unwrap();
-    assert_eq!(shop.store.touched_keys(), 1, "there was no room for any");
+    assert_eq!(shop.store.touched_keys(), 2, "the list had no room for any");
     let remove = || Operation::DeletePrefix { prefix: bytes("k/") };
     transact(&mut shop, &[], vec![remove(), remove()], vec![]).unwrap();
     assert_eq!(shop.store.touched_keys(), 3_000, "listed, passed over, removed");
