@@ -11,6 +11,10 @@ pub const MAX_VALUE_BYTES: usize = 1024 * 1024;
 /// The largest value of an operation ([`crate::ops::Put`]): 1.5 MiB, as in etcd.
 pub const MAX_PUT_BYTES: usize = 1536 * 1024;
 
+/// The most bytes of all values that one operation writes. More are refused ([`crate::Refusal::TooLarge`]). The size of its
+/// entry does not limit them: a put that keeps a value names only the key, and the value is copied and hashed again.
+pub(crate) const MAX_WRITTEN_BYTES: usize = 16 << 20;
+
 /// The most operations and comparisons in one operation, nested ones included: eight lists of a transaction. More are refused
 /// ([`crate::Refusal::TooManyParts`]).
 pub const MAX_OP_PARTS: usize = 8 * MAX_TRANSACTION_OPERATIONS;

@@ -145,6 +145,11 @@ impl Writes {
         })
     }
 
+    /// The size of all written values.
+    pub(super) fn value_bytes(&self) -> usize {
+        self.keys.values().flatten().map(|written| written.value.len()).sum()
+    }
+
     /// Makes them the next revision, if there is room.
     pub(super) fn commit(self, store: &mut Store, now: Stamp) -> Result<(), Refusal> {
         let growth = |(key, written): (&Bytes, &Option<KeyValue>)| match written {

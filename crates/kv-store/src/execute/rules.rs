@@ -19,7 +19,7 @@ pub(super) fn check_quota(store: &Store, growth: i64) -> Result<(), Refusal> {
 }
 
 pub(super) fn check_value(value: &[u8]) -> Result<(), Refusal> {
-    check_size(Part::Value, value, MAX_VALUE_BYTES)
+    check_size(Part::Value, value.len(), MAX_VALUE_BYTES)
 }
 
 /// Whether there is room for one more lease.

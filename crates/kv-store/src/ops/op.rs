@@ -49,6 +49,7 @@ pub struct Put {
     /// The key.
     pub key: Bytes,
     /// Its new value, of at most [`MAX_PUT_BYTES`]. `None` keeps the value of the key, which must exist.
+    /// All values of one operation, kept ones included, may have 16 MiB.
     pub value: Option<Bytes>,
     /// Its new lease.
     pub lease: PutLease,
@@ -173,7 +174,7 @@ impl Op {
             Self::Get(Get { keys, .. }) | Self::Delete(keys) => check_keys(keys),
             Self::Put(Put { key, value, .. }) => {
                 check_key(key)?;
-                check_size(Part::Value, value.as_deref().unwrap_or_default(), MAX_PUT_BYTES)
+                check_size(Part::Value, value.as_ref().map_or(0, Bytes::len), MAX_PUT_BYTES)
             }
             Self::Increment { key, .. } => check_key(key),
             Self::Txn(Txn { compares, then, otherwise }) => {
@@ -194,12 +195,12 @@ pub(crate) fn check_key(key: &[u8]) -> Result<(), Refusal> {
     if key.is_empty() {
         return Err(Refusal::EmptyKey);
     }
-    check_size(Part::Key, key, MAX_KEY_BYTES)
+    check_size(Part::Key, key.len(), MAX_KEY_BYTES)
 }
 
-pub(crate) fn check_size(what: Part, bytes: &[u8], limit_bytes: usize) -> Result<(), Refusal> {
-    if bytes.len() > limit_bytes {
-        return Err(Refusal::TooLarge { what, size_bytes: bytes.len() as u64, limit_bytes: limit_bytes as u64 });
+pub(crate) fn check_size(what: Part, size_bytes: usize, limit_bytes: usize) -> Result<(), Refusal> {
+    if size_bytes > limit_bytes {
+        return Err(Refusal::TooLarge { what, size_bytes: size_bytes as u64, limit_bytes: limit_bytes as u64 });
     }
     Ok(())
 }

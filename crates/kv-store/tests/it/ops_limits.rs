@@ -59,6 +59,16 @@ fn the_largest_item_is_written_read_and_restored() {
 }
 
 #[test]
+fn a_small_entry_cannot_copy_any_number_of_kept_values() {
+    let mut shop = Shop::with_ops();
+    (0..17).for_each(|number| _ = shop.op(Op::Put(Put::new(name(number), vec![7; 1 << 20]))).unwrap());
+    let keep = |number| Op::Put(Put { key: name(number).into(), value: None, lease: PutLease::None });
+    let too_large = Refusal::TooLarge { what: Part::Value, size_bytes: 17 << 20, limit_bytes: 16 << 20 };
+    assert_eq!(shop.op(all_of((0..17).map(keep))), Err(too_large));
+    shop.op(all_of((0..16).map(keep))).unwrap();
+}
+
+#[test]
 fn invalid_keys_and_ttls_are_refused() {
     let mut shop = Shop::with_ops();
     for op in [put("", "1"), get(Keys::Key(Bytes::new())), only_if(Keys::Key(Bytes::new()), Test::Absent)] {
