@@ -11,7 +11,7 @@
 //! | `world/server`, `world/disk_work` | an iteration of a server, and the work of its disk |
 //! | `world/connections` | what lies between the servers |
 //! | `world/power`, `world/rot`, `world/twins`, `world/faults` | all that can go wrong |
-//! | `world/client`, `world/watcher`, `world/operator`, `workload` | programs that use the cluster |
+//! | `world/client`, `world/watcher`, `world/operator`, `workload`, `operations` | programs that use the cluster |
 //! | `world/recording` | a run for the live view |
 //! | `checkers/` | what must hold, one property per file |
 //! | `coverage` | what was exercised; without it a pass is UNKNOWN |
@@ -27,6 +27,7 @@ mod coverage;
 mod disk;
 mod network;
 mod node;
+mod operations;
 mod random;
 #[cfg(test)]
 mod recording_tests;

@@ -172,6 +172,7 @@ fn calm(seed: u64, fault: Option<FaultKind>) -> Scenario {
         joining_nodes: 0,
         twin: None,
         has_users: false,
+        ops_per_mille: 0,
         clients: 2,
         settings,
         faults: Vec::from_iter(faults),

@@ -20,6 +20,8 @@ pub(crate) struct Scenario {
     pub(crate) twin: Option<usize>,
     /// Whether users are enabled, as soon as the feature level allows it.
     pub(crate) has_users: bool,
+    /// How many requests are sent as operations, once the feature level allows it.
+    pub(crate) ops_per_mille: u64,
     pub(crate) clients: usize,
     /// Operations of all clients together.
     pub(crate) operations: u64,
@@ -231,6 +233,7 @@ impl Scenario {
             joining_nodes,
             twin,
             has_users,
+            ops_per_mille: Random::new(seed, 15).pick(&[0, 300, 700]),
             clients,
             operations,
             settings,

@@ -20,6 +20,8 @@ pub(crate) enum Request {
     LocalRead(Query),
     /// A write of more than one key, or of one that expires: the per-key model does not know these.
     Special(Command),
+    /// A write that no command can express. The per-key model does not know it either.
+    Op(kv_store::ops::Write),
     /// A read at a revision before the newest one that any client knew when it began.
     PastRead {
         /// What to read.

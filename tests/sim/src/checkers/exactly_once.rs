@@ -1,21 +1,21 @@
 //! Exactly once, by the responses that clients got: no acknowledged write is lost, none that was reported as not applied is
 //! applied, and a reply is that of the one time the write was applied.
 
-use kv_store::{Outcome, Refusal};
+use kv_store::Refusal;
 
 use super::Verdict;
-use super::ledger::{Ledger, WriteId};
+use super::ledger::{Applied, Ledger, WriteId};
 
 /// What clients know for certain.
 #[derive(Debug, Default)]
 pub(crate) struct ExactlyOnce {
-    acknowledged: Vec<(WriteId, Outcome)>,
+    acknowledged: Vec<(WriteId, Applied)>,
     certainly_not: Vec<WriteId>,
 }
 
 impl ExactlyOnce {
     /// A write was acknowledged.
-    pub(crate) fn acknowledged(&mut self, ledger: &Ledger, write: WriteId, outcome: &Outcome) -> Verdict {
+    pub(crate) fn acknowledged(&mut self, ledger: &Ledger, write: WriteId, outcome: &Applied) -> Verdict {
         self.acknowledged.push((write, outcome.clone()));
         check_applied(ledger, &write, outcome)
     }
@@ -46,7 +46,7 @@ impl ExactlyOnce {
     }
 }
 
-fn check_applied(ledger: &Ledger, write: &WriteId, outcome: &Outcome) -> Verdict {
+fn check_applied(ledger: &Ledger, write: &WriteId, outcome: &Applied) -> Verdict {
     match ledger.record(write).and_then(|record| record.applied.as_ref()) {
         Some(applied) if applied == outcome => Ok(()),
         Some(applied) => Err(format!("write {} was answered with {outcome:?}, and applied as {applied:?}", write.1)),

@@ -9,9 +9,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use kv_store::auth::{Action, Attributed};
+use kv_store::ops::{Op, Put, Write};
 use kv_store::{
-    ClientId, ClusterCommand, Command, Entry, Item, KvStore, Limits, Operation, Outcome, Refusal, Revision, Stamp,
-    StateHash,
+    ClientId, ClusterCommand, Command, Entry, Item, KvStore, Limits, Operation, Outcome, Refusal, Reply, Revision,
+    Stamp, StateHash,
 };
 use raft_core::{LogIndex, LogPosition, Payload, Term};
 
@@ -19,9 +20,13 @@ use super::leases::Leases;
 use super::rights::Rights;
 use super::{Step, Verdict};
 use crate::coverage::{Count, Coverage};
+use crate::operations::{self, Content};
 
 /// A write, named by its session and sequence.
 pub(crate) type WriteId = (ClientId, u64);
+
+/// The outcome of a write, with its results if it is an operation.
+pub(crate) type Applied = (Outcome, Bytes);
 
 /// The committed log of a run, and its effects.
 #[derive(Debug)]
@@ -39,7 +44,7 @@ pub(crate) struct Ledger {
     marks: Vec<Mark>,
     leases: Leases,
     pub(crate) rights: Rights,
-    /// Each write: its reply where it was applied, and how often it is in the log.
+    /// Each write: its reply where it was applied.
     writes: BTreeMap<WriteId, WriteRecord>,
     keys: BTreeSet<Bytes>,
 }
@@ -68,13 +73,12 @@ impl Mark {
 }
 
 /// What became of a write.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct WriteRecord {
     /// The outcome when it was applied; `None`: only refused so far.
-    pub(crate) applied: Option<Outcome>,
+    pub(crate) applied: Option<Applied>,
     /// A refusal of the command itself, which is a reply like any other.
     pub(crate) refused: Option<Refusal>,
-    times: u64,
 }
 
 impl Ledger {
@@ -220,64 +224,86 @@ impl Ledger {
     }
 
     fn apply(&mut self, entry: &raft_core::Entry, command: &Bytes, coverage: &mut Coverage) -> Verdict {
-        let before = self.reference.revision();
-        let (index, stamp) = (entry.position.index.0, Stamp(entry.stamp.0));
-        let as_server = self.replica.apply(index, stamp, command);
-        let decoded = match Attributed::decode(command).and_then(Result::ok).map(|entry| entry.action) {
-            Some(_) if as_server == Err(Refusal::Unreadable) => {
-                return Err(format!("entry {} is above the feature level", entry.position));
-            }
-            Some(Action::Write(envelope)) => Entry::Client(envelope),
+        let (before, position) = (self.reference.revision(), entry.position);
+        let (index, stamp) = (position.index.0, Stamp(entry.stamp.0));
+        let reply = self.replica.apply_with_results(index, stamp, command);
+        if reply.outcome == Err(Refusal::Unreadable) {
+            return Err(format!("entry {position} is no command, or above the feature level"));
+        }
+        let (session, content) = match Attributed::decode(command).and_then(Result::ok).map(|entry| entry.action) {
+            Some(Action::Write(envelope)) => (envelope.session, Content::Command(envelope.command)),
+            Some(Action::Op(envelope)) => (envelope.session, Content::Op(envelope.write)),
             Some(Action::Change(_, change)) => {
                 if self.reference.apply(index, stamp, command).is_ok() {
                     self.rights.changed(*change, before, coverage);
                 }
                 return Ok(());
             }
-            _ => Entry::decode(command).map_err(|error| format!("entry {} is no command: {error}", entry.position))?,
+            _ if let Ok(Entry::Cluster(upkeep)) = Entry::decode(command) => {
+                return self.apply_upkeep(index, stamp, &upkeep, coverage);
+            }
+            _ => operations::open(command).map_err(|error| format!("entry {position} is no command: {error}"))?,
         };
-        if matches!(decoded, Entry::Cluster(ClusterCommand::Compact { .. })) {
-            coverage.count(Count::Compacted);
-            // An unreadable entry changes no key, but sessions expire at it as on every server.
-            let _ = self.reference.apply(index, stamp, &Bytes::new());
-            return Ok(());
-        }
-        let reply = self.reference.apply(index, stamp, command);
-        if reply != as_server {
-            return Err(format!("entry {}: compaction has changed the reply to {as_server:?}", entry.position));
+        if let Content::Op(compaction @ Write::Compact(_)) = &content {
+            coverage.add(Count::CompactedByClient, reply.outcome.is_ok().into());
+            let _ = self.reference.apply(index, stamp, &without_effect(command, compaction));
+        } else if self.reference.apply_with_results(index, stamp, command) != reply {
+            return Err(format!("entry {position}: compaction has changed the reply to {reply:?}"));
         }
         let has_changed = self.reference.revision() != before;
-        self.leases.applied(&decoded, stamp, has_changed, &self.reference, coverage)?;
-        let Entry::Client(envelope) = decoded else { return Ok(()) };
-        self.note_keys(&envelope.command);
-        let id = (envelope.session.client, envelope.session.sequence);
-        let record = self.writes.entry(id).or_insert(WriteRecord { applied: None, refused: None, times: 0 });
-        record.times += 1;
-        let was_applied = record.applied.is_some() || record.refused.is_some();
-        if was_applied && self.reference.revision() != before {
-            return Err(format!("write {} of {:x} changed the store again at {}", id.1, id.0.0, entry.position));
+        if reply.outcome.is_ok() {
+            self.leases.written(&content, stamp, has_changed, coverage);
         }
-        self.rights.applied(id, &envelope.command, was_applied, &reply, coverage);
-        match reply {
-            Ok(outcome) => {
-                if was_applied {
-                    coverage.count(Count::DedupHit);
+        self.leases.check_none_early(stamp, &self.reference)?;
+        let id = (session.client, session.sequence);
+        if self.record_reply(id, &content, reply, coverage) && has_changed {
+            return Err(format!("write {} of {:x} changed the store again at {position}", id.1, id.0.0));
+        }
+        Ok(())
+    }
+
+    fn apply_upkeep(&mut self, index: u64, stamp: Stamp, upkeep: &ClusterCommand, coverage: &mut Coverage) -> Verdict {
+        let is_compaction = matches!(upkeep, ClusterCommand::Compact { .. });
+        coverage.add(Count::Compacted, is_compaction.into());
+        // An unreadable entry changes no key, but sessions expire at it as on every server.
+        let _ = self.reference.apply(index, stamp, &if is_compaction { Bytes::new() } else { upkeep.encode() });
+        if self.reference.revision() != self.replica.revision() {
+            return Err(format!("entry {index}: compaction has changed the effect of {upkeep:?}"));
+        }
+        if *upkeep == ClusterCommand::Expire {
+            self.leases.expired(stamp, &self.reference, coverage)?;
+        }
+        self.leases.check_none_early(stamp, &self.reference)
+    }
+
+    /// Returns whether an earlier copy of the write was executed.
+    fn record_reply(&mut self, id: WriteId, content: &Content, reply: Reply, coverage: &mut Coverage) -> bool {
+        match content {
+            Content::Command(command) => self.note_keys(command),
+            Content::Op(Write::Op(op)) => op.parts().for_each(|part| {
+                if let Op::Put(Put { key, .. }) | Op::Increment { key, .. } = part {
+                    self.note_key(key);
                 }
-                record.applied.get_or_insert(outcome);
+            }),
+            Content::Op(_) => {}
+        }
+        let record = self.writes.entry(id).or_default();
+        let was_applied = record.applied.is_some() || record.refused.is_some();
+        self.rights.applied(id, content, was_applied, &reply.outcome, coverage);
+        match reply.outcome {
+            Ok(outcome) => {
+                coverage.add(Count::DedupHit, was_applied.into());
+                if matches!(content, Content::Op(_)) {
+                    coverage.count(if was_applied { Count::OpDedupHit } else { Count::OpApplied });
+                }
+                record.applied.get_or_insert((outcome, reply.results));
             }
             Err(Refusal::AlreadyAnswered { .. }) => coverage.count(Count::AlreadyAnswered),
             Err(Refusal::DeadlinePassed) => coverage.count(Count::DeadlinePassed),
-            Err(
-                refusal @ (Refusal::WrongType(_)
-                | Refusal::TooLarge { .. }
-                | Refusal::EmptyKey
-                | Refusal::NoSpace { .. }),
-            ) => {
-                record.refused.get_or_insert(refusal);
-            }
+            Err(refusal) if is_about_the_command(&refusal) => _ = record.refused.get_or_insert(refusal),
             Err(_) => {}
         }
-        Ok(())
+        was_applied
     }
 
     fn note_keys(&mut self, command: &Command) {
@@ -306,4 +332,25 @@ impl Ledger {
             self.keys.insert(Bytes::copy_from_slice(key));
         }
     }
+}
+
+/// Whether the store refuses what the command asks for, and remembers that.
+pub(crate) const fn is_about_the_command(refusal: &Refusal) -> bool {
+    matches!(
+        refusal,
+        Refusal::WrongType(_)
+            | Refusal::TooLarge { .. }
+            | Refusal::EmptyKey
+            | Refusal::NoSpace { .. }
+            | Refusal::NoSuchLease { .. }
+            | Refusal::Compacted { .. }
+    )
+}
+
+/// The entry of a client's compaction, up to a revision that never exists: it has the same effect on sessions, and none on
+/// the history.
+fn without_effect(entry: &Bytes, compaction: &Write) -> Bytes {
+    let encode = |write| postcard::to_allocvec(write).expect("only memory is written to");
+    let header = entry.strip_suffix(encode(compaction).as_slice()).expect("an entry ends with its write");
+    [header, &encode(&Write::Compact(Revision(u64::MAX)))].concat().into()
 }

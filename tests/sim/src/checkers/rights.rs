@@ -7,11 +7,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kv_store::auth::{Change, Denial, Keys, PasswordHash, Permission, ROOT};
+use kv_store::ops::{Op, Write};
 use kv_store::{Command, Outcome, Query, Refusal, Revision};
 
 use super::Verdict;
-use super::ledger::WriteId;
+use super::ledger::{WriteId, is_about_the_command};
 use crate::coverage::{Count, Coverage};
+use crate::operations::Content;
 
 pub(crate) const PROPERTY: &str = "Nothing is done without the right to it";
 
@@ -72,6 +74,22 @@ impl Model {
         !self.is_enabled || user == ROOT || start.first().map_or(has(false) && has(true), |first| has(*first >= b'l'))
     }
 
+    fn allows_write(&self, user: &str, content: &Content) -> bool {
+        let allows_part = |op: &Op| match op {
+            Op::Get(get) => self.allows(user, Permission::Read, get.keys.start()),
+            Op::Put(put) => self.allows(user, Permission::Write, &put.key),
+            Op::Delete(keys) => self.allows(user, Permission::Write, keys.start()),
+            Op::Increment { key, .. } => self.allows(user, Permission::ReadWrite, key),
+            _ => op.compares().iter().all(|compare| self.allows(user, Permission::Read, compare.keys.start())),
+        };
+        match content {
+            Content::Command(command) => self.allows_command(user, command),
+            Content::Op(Write::Op(op)) => op.parts().all(allows_part),
+            Content::Op(Write::Compact(_)) => !self.is_enabled || user == ROOT,
+            Content::Op(_) => true,
+        }
+    }
+
     fn allows_command(&self, user: &str, command: &Command) -> bool {
         match command {
             Command::Set { key, .. }
@@ -116,37 +134,38 @@ impl Rights {
         self.now.change(change);
     }
 
-    pub(crate) fn sent(&mut self, write: WriteId, user: &'static str, command: &Command) {
-        self.senders.entry(write).or_insert((user, self.now.allows_command(user, command)));
+    pub(crate) fn sent(&mut self, write: WriteId, user: &'static str, content: &Content) {
+        self.senders.entry(write).or_insert((user, self.now.allows_write(user, content)));
     }
 
     /// A write is committed. `was_applied`: an earlier copy of it was executed.
     pub(crate) fn applied(
         &mut self,
         write: WriteId,
-        command: &Command,
+        content: &Content,
         was_applied: bool,
         reply: &Result<Outcome, Refusal>,
         coverage: &mut Coverage,
     ) {
         let Some(&(user, was_allowed)) = self.senders.get(&write) else { return };
-        let is_allowed = self.now.allows_command(user, command);
+        let is_allowed = self.now.allows_write(user, content);
         let is_right = match reply {
-            Ok(_) | Err(Refusal::WrongType(_) | Refusal::NoSpace { .. }) => {
+            Err(Refusal::Denied(Denial::Read | Denial::Write | Denial::Root)) => {
+                coverage.count(Count::WriteDenied);
+                coverage.add(Count::WriteRaced, was_allowed.into());
+                coverage.add(Count::OpDenied, matches!(content, Content::Op(_)).into());
+                !is_allowed && !was_applied
+            }
+            Err(refusal) if !is_about_the_command(refusal) => true,
+            Ok(_) | Err(_) => {
                 coverage.add(Count::RetryAfterRevocation, (was_applied && !is_allowed).into());
                 is_allowed || was_applied
             }
-            Err(Refusal::Denied(Denial::Read | Denial::Write)) => {
-                coverage.count(Count::WriteDenied);
-                coverage.add(Count::WriteRaced, was_allowed.into());
-                !is_allowed && !was_applied
-            }
-            Err(_) => true,
         };
         if !is_right {
             let now = &self.now;
             self.violation
-                .get_or_insert(format!("{command:?} of {user} gets {reply:?}; applied before: {was_applied}; {now:?}"));
+                .get_or_insert(format!("{content:?} of {user} gets {reply:?}; applied before: {was_applied}; {now:?}"));
         }
     }
 

@@ -154,7 +154,7 @@ impl World {
             of_users: Random::new(scenario.seed, 14),
             last_connection: 0,
             operator: Operator::default(),
-            watchers: watcher::watchers(scenario.seed),
+            watchers: watcher::watchers(&scenario),
             generations: vec![0; scenario.settings.keys],
             checkers: Checkers::new(count, scenario.twin),
             coverage: Coverage::default(),

@@ -1,12 +1,16 @@
-//! Simulated clients that watch a key or a prefix: they read slowly at times, and break off and resume at another server. The
+//! Simulated clients that watch a key, a prefix or a range: they read slowly at times, and break off and resume at another server. The
 //! cursor of `kv-client` says where. What it delivers is compared with the reference, event by event: ordered, each once, none
 //! missing, whole revisions, the values before and after.
 
 use bytes::Bytes;
 use kv_client::simulation::Cursor;
-use kv_store::api::{Push, PushBody, Request, RequestBody, RequestErrorKind, Response, WatchEvent, WatchTarget};
+use kv_store::api::{
+    Push, PushBody, Request, RequestBody, RequestError, RequestErrorKind, Response, ResponseBody, WatchEvent,
+    WatchTarget,
+};
 use kv_store::auth::ROOT;
-use kv_store::{Event as StoreEvent, KvStore, Query, Revision};
+use kv_store::ops::{KeyChange, OpRequest, WatchPush};
+use kv_store::{Event as StoreEvent, Keys, KvStore, Query, Revision};
 use raft_net::{Frame, FrameKind, Hello, PROTOCOL_VERSIONS, Role};
 use raft_node::{ConnectionId, Serves};
 
@@ -15,6 +19,7 @@ use crate::checkers::rights;
 use crate::coverage::Count;
 use crate::node::ProcessEvent;
 use crate::random::Random;
+use crate::scenario::Scenario;
 use crate::time::{MILLIS, SECONDS, Time};
 
 /// The watchers of a run.
@@ -26,7 +31,7 @@ const SLOW: Time = 3 * SECONDS;
 #[derive(Debug)]
 pub(crate) struct Watcher {
     random: Random,
-    target: WatchTarget,
+    target: Target,
     previous: bool,
     /// The library's position; `None` before the watch has begun.
     cursor: Option<Cursor>,
@@ -36,6 +41,17 @@ pub(crate) struct Watcher {
     last_request: u64,
     is_slow: bool,
 }
+
+/// What is watched, and by which request.
+#[derive(Debug)]
+enum Target {
+    Released(WatchTarget),
+    /// By [`OpRequest::Watch`]: from the first key up to the second one, exclusive.
+    Range(&'static str, Option<&'static str>),
+}
+
+/// Some end at a key that changes.
+const RANGES: [(&str, Option<&str>); 4] = [("", None), ("b1", Some("b3")), ("b2", Some("l")), ("e", Some("r02/0."))];
 
 /// The event of `revision` after the first `delivered` ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,18 +75,22 @@ struct Link {
 }
 
 /// The watchers of a run.
-pub(crate) fn watchers(seed: u64) -> Vec<Watcher> {
-    (0..COUNT).map(|watcher| Watcher::new(Random::new(seed, 200 + watcher as u64))).collect()
+pub(crate) fn watchers(scenario: &Scenario) -> Vec<Watcher> {
+    (0..COUNT)
+        .map(|watcher| Watcher::new(Random::new(scenario.seed, 200 + watcher as u64), scenario.ops_per_mille))
+        .collect()
 }
 
 impl Watcher {
-    fn new(mut random: Random) -> Self {
+    fn new(mut random: Random, ops_per_mille: u64) -> Self {
         let target = match random.below(4) {
             0 => WatchTarget::Prefix(Bytes::new()),
             1 => WatchTarget::Prefix(Bytes::from_static(b"b")),
             2 => WatchTarget::Prefix(Bytes::from_static(b"r0")),
             _ => WatchTarget::Key(Bytes::from_static(b"c01/0.")),
         };
+        let range = random.chance(ops_per_mille).then(|| random.pick(&RANGES));
+        let target = range.map_or(Target::Released(target), |(from, to)| Target::Range(from, to));
         let (previous, is_slow) = (random.chance(500), random.chance(200));
         Self { random, target, previous, cursor: None, next: None, link: None, last_request: 0, is_slow }
     }
@@ -107,10 +127,12 @@ impl Watcher {
     }
 }
 
-fn matches(target: &WatchTarget, key: &[u8]) -> bool {
+/// Does not use [`Keys::contains`], as the servers do.
+fn matches(target: &Target, key: &[u8]) -> bool {
     match target {
-        WatchTarget::Key(wanted) => *wanted == key,
-        WatchTarget::Prefix(prefix) => key.starts_with(prefix),
+        Target::Released(WatchTarget::Key(wanted)) => *wanted == key,
+        Target::Released(WatchTarget::Prefix(prefix)) => key.starts_with(prefix),
+        Target::Range(from, to) => key >= from.as_bytes() && to.is_none_or(|to| key < to.as_bytes()),
     }
 }
 
@@ -128,11 +150,29 @@ impl World {
             let is_there = self.node(link.node).process(link.process).is_some();
             let is_silent = !link.has_begun && self.now > link.last_at + SECONDS;
             if is_there && !is_silent && (is_healed || !self.watcher(watcher).random.chance(20)) {
-                return;
+                return self.request_progress(watcher, link);
             }
             self.break_off(watcher, link);
         }
         self.begin_watch(watcher);
+    }
+
+    /// Only while there are faults: at the end of a run no request may be pending.
+    fn request_progress(&mut self, watcher: usize, link: Link) {
+        let is_healed = self.is_healed;
+        let this = self.watcher(watcher);
+        if matches!(this.target, Target::Range(..)) && !is_healed && this.random.chance(300) {
+            this.last_request += 1;
+            self.send_of_watcher(watcher, link, RequestBody::Write, OpRequest::Progress.to_payload());
+        }
+    }
+
+    fn send_of_watcher(&mut self, watcher: usize, link: Link, body: RequestBody, payload: Bytes) {
+        let request = Request { id: self.watcher(watcher).last_request, timeout_ms: 1_000, body };
+        let frame = Frame::new(FrameKind::Request, &request, payload);
+        let what = Box::new(ProcessEvent::Request { connection: link.connection, frame });
+        let at = self.now + self.scenario.settings.latency;
+        self.schedule(at, Event::Arrive { node: link.node, process: link.process, what });
     }
 
     fn break_off(&mut self, watcher: usize, link: Link) {
@@ -145,7 +185,7 @@ impl World {
     fn begin_watch(&mut self, watcher: usize) {
         let nodes = self.nodes.len();
         let node = self.watcher(watcher).random.index(nodes);
-        let (now, latency, floor) = (self.now, self.scenario.settings.latency, self.checkers.real_time.floor());
+        let (now, floor) = (self.now, self.checkers.real_time.floor());
         let machine = self.node(node);
         let Some(process) = machine.process.as_ref().filter(|process| process.stopping.is_none()) else { return };
         if machine.paused_until > now {
@@ -165,14 +205,17 @@ impl World {
             cursor.resume();
             cursor.revision()
         });
-        this.link =
-            Some(Link { connection, user, node, process: number, request, floor, last_at: now, has_begun: false });
-        let body = RequestBody::Watch { target: this.target.clone(), from, previous: this.previous };
-        let header = postcard::to_allocvec(&Request { id: request, timeout_ms: 1_000, body });
-        let header = header.expect("only memory is written to").into();
-        let frame = Frame { kind: FrameKind::Request, group: 0, header, payload: Bytes::new() };
-        let what = Box::new(ProcessEvent::Request { connection, frame });
-        self.schedule(now + latency, Event::Arrive { node, process: number, what });
+        let link = Link { connection, user, node, process: number, request, floor, last_at: now, has_begun: false };
+        this.link = Some(link);
+        let previous = this.previous;
+        let (body, payload) = match &this.target {
+            Target::Released(target) => (RequestBody::Watch { target: target.clone(), from, previous }, Bytes::new()),
+            Target::Range(start, end) => {
+                let keys = Keys::Range { from: (*start).into(), to: end.map(Bytes::from) };
+                (RequestBody::Write, OpRequest::Watch { keys, from, previous }.to_payload())
+            }
+        };
+        self.send_of_watcher(watcher, link, body, payload);
     }
 
     /// A server sends a frame: it arrives in order, at once or slowly, and the server learns when.
@@ -201,28 +244,74 @@ impl World {
         let Some(link) = self.watcher(watcher).link.filter(|link| link.connection == connection) else { return };
         let next = self.watcher(watcher).next;
         self.trace.line(self.now, || format!("w{watcher} is told by n{}, being at {next:?}: {frame:?}", link.node + 1));
-        let not_understood = || Err("a watch is told what does not decode".to_owned());
-        if frame.kind == FrameKind::Response {
-            match Response::decode(&frame.header, &frame.payload) {
-                Ok(response) if response.id == link.request => self.watch_has_ended(watcher, link, &response),
-                _ => self.require_property("Clients and servers understand each other", not_understood()),
+        let understood = match frame.kind {
+            FrameKind::Response => self.watcher_receives_response(watcher, link, frame),
+            _ => self.watcher_receives_push(watcher, link, frame),
+        };
+        let verdict = understood.ok_or_else(|| "a watch is told what does not decode".to_owned());
+        self.require_property("Clients and servers understand each other", verdict);
+    }
+
+    /// `None` if the frame is not understood.
+    fn watcher_receives_response(&mut self, watcher: usize, link: Link, frame: &Frame) -> Option<()> {
+        let Response { id, body, .. } = Response::decode(&frame.header, &frame.payload).ok()?;
+        match (id == link.request, body) {
+            (true, Ok(ResponseBody::Written(Ok(outcome)))) => self.watch_has_begun(watcher, link, outcome.revision),
+            (true, body) => self.watch_has_ended(watcher, link, body.err()),
+            (false, Ok(ResponseBody::Written(Ok(outcome)))) if link.has_begun => {
+                self.progress_is_answered(watcher, outcome.revision);
             }
-            return;
+            // It says nothing about a watch that waits for the leader.
+            (false, Ok(ResponseBody::Written(Ok(_)))) => {}
+            (false, _) => return None,
         }
-        let events = || postcard::from_bytes::<Vec<WatchEvent>>(&frame.payload);
-        match postcard::from_bytes::<Push>(&frame.header) {
-            Ok(Push { id, body: PushBody::Watching { revision } }) if id == link.request => {
-                self.watch_has_begun(watcher, link, revision);
+        Some(())
+    }
+
+    /// `None` if the frame is not understood.
+    fn watcher_receives_push(&mut self, watcher: usize, link: Link, frame: &Frame) -> Option<()> {
+        let push = postcard::from_bytes::<Push>(&frame.header).ok().filter(|push| push.id == link.request)?;
+        match (push.body, &self.watcher(watcher).target) {
+            (PushBody::Progress { revision }, _) => self.watch_progresses(watcher, revision),
+            (PushBody::Watching { revision }, Target::Released(_)) => self.watch_has_begun(watcher, link, revision),
+            (PushBody::Events, Target::Released(_)) => {
+                let events: Vec<WatchEvent> = postcard::from_bytes(&frame.payload).ok()?;
+                events.iter().for_each(|event| self.watch_event(watcher, link, event));
             }
-            Ok(Push { id, body: PushBody::Progress { revision } }) if id == link.request => {
-                self.watch_progresses(watcher, revision);
-            }
-            Ok(Push { id, body: PushBody::Events }) if id == link.request => match events() {
-                Ok(events) => events.into_iter().for_each(|event| self.watch_event(watcher, link, &event)),
-                Err(_) => self.require_property("Clients and servers understand each other", not_understood()),
+            (PushBody::Events, Target::Range(..)) => match postcard::from_bytes(&frame.payload).ok()? {
+                WatchPush::Changes(changes) => {
+                    changes.into_iter().for_each(|change| self.watch_change(watcher, link, change))
+                }
+                WatchPush::Ended(error) => self.watch_has_ended(watcher, link, Some(error)),
+                _ => return None,
             },
-            _ => self.require_property("Clients and servers understand each other", not_understood()),
+            _ => return None,
         }
+        Some(())
+    }
+
+    /// Checks what a change has beyond an event: the metadata, and the end of a lease.
+    fn watch_change(&mut self, watcher: usize, link: Link, change: KeyChange) {
+        let previous = self.watcher(watcher).previous;
+        let event = self.checkers.ledger.reference().events(change.revision).find(|event| event.key() == change.key);
+        let expected = event.map(|event| KeyChange { last: change.last, ..event.to_change(previous) });
+        if expected.as_ref() != Some(&change) {
+            let what = format!("watcher {watcher} is told {change:?} instead of {expected:?}");
+            self.require_property("Watches are ordered and complete", Err(what));
+        }
+        self.coverage.count(Count::OpWatched);
+        self.coverage.add(Count::LeaseEndWatched, change.lease_end.is_some().into());
+        self.watch_event(watcher, link, &change.into());
+    }
+
+    /// The watcher has received everything up to `revision`, and nothing beyond it.
+    fn progress_is_answered(&mut self, watcher: usize, revision: Revision) {
+        self.coverage.count(Count::ProgressAnswered);
+        if let Some(next) = self.watcher(watcher).next.filter(|next| next.revision > revision.next()) {
+            let what = format!("watcher {watcher} is told that it has nothing beyond {revision}, and is at {next:?}");
+            self.require_property("Watches are ordered and complete", Err(what));
+        }
+        self.watch_progresses(watcher, revision);
     }
 
     fn watch_has_begun(&mut self, watcher: usize, link: Link, revision: Revision) {
@@ -278,12 +367,12 @@ impl World {
         }
     }
 
-    fn watch_has_ended(&mut self, watcher: usize, link: Link, response: &Response) {
+    fn watch_has_ended(&mut self, watcher: usize, link: Link, error: Option<RequestError>) {
         let forgotten = self.checkers.ledger.oldest();
         let this = self.watcher(watcher);
         this.link = None;
         self.connections.remove(&link.connection);
-        let Err(error) = &response.body else { return };
+        let Some(error) = error else { return };
         self.coverage.add(Count::ReadDenied, (error.kind == RequestErrorKind::Denied).into());
         let RequestErrorKind::Compacted { oldest } = error.kind else { return };
         let this = self.watcher(watcher);

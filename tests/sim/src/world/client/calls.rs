@@ -7,10 +7,12 @@ use bytes::Bytes;
 use kv_client::simulation::{Action, Call, ClientState, ConnectionError, Request as Wanted, When};
 use kv_store::ReadOptions;
 use kv_store::api::Consistency;
+use kv_store::ops::OPS_LEVEL;
 
 use super::network::Dialled;
 use super::{Client, Operation, Waits};
 use crate::coverage::Count;
+use crate::operations;
 use crate::time::{MILLIS, SECONDS, Time};
 use crate::workload::{self, Request};
 use crate::world::{Event, World};
@@ -90,10 +92,14 @@ impl World {
         let (impatient_per_mille, short_per_mille) = (settings.impatient_per_mille, settings.short_deadline_per_mille);
         let slot = self.client(client).random.index(keys);
         let key = self.current_key(slot);
+        let (ops_per_mille, floor) = (self.ops_per_mille(), self.checkers.real_time.floor());
         let this = self.client(client);
         let unique = this.unique();
         let seen = this.seen.get(&key).cloned();
         let request = match this.random.below(20) {
+            _ if this.random.chance(ops_per_mille / 5) => {
+                operations::draw(&mut this.random, unique, &mut this.lease, floor)
+            }
             0 | 1 => Request::Special(workload::draw_transfer(&mut this.random, &this.bank)),
             2 => Request::Special(workload::draw_fleeting(&mut this.random, unique)),
             _ => workload::draw(&mut this.random, slot, &key, seen.as_ref(), unique, read_per_mille),
@@ -102,6 +108,12 @@ impl World {
         let is_short = this.random.chance(short_per_mille);
         let timeout = if is_short { this.random.between(MILLIS, 200 * MILLIS) } else { this.program.timeout };
         self.begin(client, request, key, timeout, is_impatient, None);
+    }
+
+    /// A few operations come before their feature level: no server may propose those.
+    fn ops_per_mille(&self) -> u64 {
+        let is_reached = self.checkers.ledger.replica().feature_level() >= OPS_LEVEL;
+        self.scenario.ops_per_mille / if is_reached { 1 } else { 20 }
     }
 
     /// The key of a slot; another one once it has had its share.
@@ -138,15 +150,23 @@ impl World {
         let called = self.checkers.linearizable.called(&key);
         let (floor, changes) = (self.checkers.real_time.floor(), self.checkers.ledger.rights.changes());
         let deadline = self.client_clock(client) + Duration::from_nanos(timeout);
+        let ops_per_mille = if only.is_none() { self.ops_per_mille() } else { 0 };
         let this = self.client(client);
         this.last_was_done = false;
-        let read = |query: &kv_store::Query, when| Wanted::Read {
-            query: query.clone(),
-            when,
-            options: ReadOptions::default(),
+        let is_op = matches!(request, Request::Op(_)) || this.random.chance(ops_per_mille);
+        let read = |query: &kv_store::Query, when| match when {
+            When::Now(consistency) if is_op => Wanted::ReadOp(operations::read_of(query, None), consistency),
+            When::At(past) if is_op => {
+                Wanted::ReadOp(operations::read_of(query, Some(past)), Consistency::Linearizable)
+            }
+            _ => Wanted::Read { query: query.clone(), when, options: ReadOptions::default() },
         };
         let wanted = match &request {
+            Request::Write(command) | Request::Special(command) if is_op => {
+                Wanted::write_op(operations::write_of(command.clone()))
+            }
             Request::Write(command) | Request::Special(command) => Wanted::write(command.clone()),
+            Request::Op(write) => Wanted::write_op(write.clone()),
             Request::Read(query) if this.random.chance(500) => read(query, When::Now(Consistency::Lease)),
             Request::Read(query) => read(query, When::Now(Consistency::Linearizable)),
             Request::LocalRead(query) => read(query, When::Now(Consistency::Local)),
@@ -154,12 +174,14 @@ impl World {
         };
         this.operation = Some(Operation {
             request,
+            is_op,
             key,
             call: Call::new(wanted, deadline),
             waits_for: Waits::Pause,
             requests: 0,
             write: None,
             refusal: None,
+            is_too_early: false,
             called,
             floor,
             changes,

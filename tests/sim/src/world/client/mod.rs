@@ -15,7 +15,7 @@ use bytes::Bytes;
 use kv_client::ClientConfig;
 use kv_client::simulation::{Call, ClientState};
 use kv_store::auth::ROOT;
-use kv_store::{Item, Refusal, Revision};
+use kv_store::{Item, LeaseId, Refusal, Revision};
 use raft_node::ConnectionId;
 
 use crate::checkers::ledger::WriteId;
@@ -53,6 +53,8 @@ pub(crate) struct Client {
     seen: BTreeMap<Bytes, Bytes>,
     /// The accounts of the bank, as it last saw them.
     bank: Vec<Item>,
+    /// The lease that it has requested last.
+    lease: Option<LeaseId>,
     /// The server of the attempt in progress.
     server: usize,
     /// The server of the next attempt, whatever its address.
@@ -79,6 +81,8 @@ struct Program {
 #[derive(Debug)]
 struct Operation {
     request: Request,
+    /// Whether it is sent in the form of [`kv_store::ops`].
+    is_op: bool,
     key: Bytes,
     call: Call,
     waits_for: Waits,
@@ -87,6 +91,8 @@ struct Operation {
     write: Option<WriteId>,
     /// The store's refusal, if that was the last response.
     refusal: Option<Refusal>,
+    /// Whether the last response said that the feature level is too low.
+    is_too_early: bool,
     /// When it began, as the checkers count.
     called: u64,
     /// What all clients, and this program, knew when it began.
@@ -143,6 +149,7 @@ impl Client {
             index,
             seen: BTreeMap::new(),
             bank: Vec::new(),
+            lease: None,
             server: 0,
             next_server: None,
             last_was_done: false,

@@ -4,8 +4,9 @@ use std::rc::Rc;
 
 use bytes::Bytes;
 use kv_client::simulation::{ConnectionError, Greeting};
+use kv_store::Refusal;
 use kv_store::api::{self, RequestBody, RequestErrorKind, Response, ResponseBody};
-use kv_store::{Envelope, Refusal};
+use kv_store::ops::OpRequest;
 use raft_net::{Frame, FrameKind};
 use raft_node::{ConnectionId, Serves};
 
@@ -13,6 +14,7 @@ use super::{Operation, Waits};
 use crate::checkers::Violation;
 use crate::coverage::Count;
 use crate::node::{ProcessEvent, index_at};
+use crate::operations;
 use crate::time::{MILLIS, SECONDS};
 use crate::world::{Event, Owner, World};
 
@@ -75,7 +77,7 @@ impl World {
         let (late_per_mille, latency, jitter) = (settings.late_request_per_mille, settings.latency, settings.jitter);
         let loss_per_mille = settings.reply_loss_per_mille / 4;
         let is_healed = self.is_healed;
-        let is_write = matches!(body, RequestBody::Write);
+        let is_write = matches!(body, RequestBody::Write) && OpRequest::from_payload(&payload).is_none();
         if is_write {
             self.note_envelope(client, &payload);
         } else if self.client(client).operation.as_mut().is_some_and(Operation::is_retried) {
@@ -141,6 +143,7 @@ impl World {
             return;
         }
         operation.refusal = refusal_in(&response);
+        operation.is_too_early = response.body.as_ref().is_err_and(|error| error.kind == RequestErrorKind::NotReady);
         if let Err(error) = &response.body {
             if error.maybe_applied {
                 self.coverage.count(Count::LeaderChanged);
@@ -161,7 +164,7 @@ impl World {
 
     /// A write is sent. Another envelope than before says that the one before was not applied and never will be.
     fn note_envelope(&mut self, client: usize, payload: &Bytes) {
-        let Envelope { session, command, .. } = match Envelope::decode(payload) {
+        let (session, content) = match operations::open(payload) {
             Ok(envelope) => envelope,
             Err(error) => {
                 let what = format!("a client sends what is no envelope: {error}");
@@ -171,7 +174,7 @@ impl World {
         let write = (session.client, session.sequence);
         if self.scenario.has_users {
             let user = self.client(client).program.user;
-            self.checkers.ledger.rights.sent(write, user, &command);
+            self.checkers.ledger.rights.sent(write, user, &content);
         }
         let Some(operation) = &mut self.client(client).operation else { return };
         match operation.write.replace(write) {

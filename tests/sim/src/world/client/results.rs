@@ -3,17 +3,18 @@
 use bytes::Bytes;
 use kv_client::{Error, ErrorKind};
 use kv_store::api::ResponseBody;
-use kv_store::{Command, Found, Query, Refusal, Revision};
+use kv_store::{Answer, Command, Found, Query, Refusal, Revision};
 
 use super::{Client, Operation, PATIENT};
 use crate::checkers::Violation;
 use crate::checkers::exactly_once::ExactlyOnce;
 use crate::checkers::key_model::{Action, Outcome};
-use crate::checkers::ledger::WriteId;
+use crate::checkers::ledger::{Applied, WriteId, is_about_the_command};
 use crate::checkers::real_time::{self, RealTime};
 use crate::checkers::rights;
 use crate::coverage::Count;
 use crate::node::Ambush;
+use crate::operations;
 use crate::workload::{self, Request};
 use crate::world::{Owner, World};
 
@@ -22,11 +23,18 @@ impl World {
     pub(super) fn finish(&mut self, client: usize, result: Result<(ResponseBody, Bytes), Error>) {
         let Some(operation) = self.end(client) else { return };
         match result {
-            Ok((ResponseBody::Written(Ok(outcome)), _)) => self.written(client, &operation, &outcome),
-            Ok((ResponseBody::Answer(answer), _)) => {
-                self.check_right(client, &operation, answer.revision);
+            Ok((ResponseBody::Written(Ok(outcome)), results))
+                if let Some(effect) = operation.effect(&outcome, &results) =>
+            {
+                self.written(client, &operation, &(outcome, results), &effect);
+            }
+            Ok((ResponseBody::Written(Ok(outcome)), results))
+                if let Some(answer) = operation.answer(outcome.revision, &results) =>
+            {
+                self.coverage.count(Count::OpRead);
                 self.read(client, &operation, &answer);
             }
+            Ok((ResponseBody::Answer(answer), _)) => self.read(client, &operation, &answer),
             Ok((other, _)) => {
                 let what = format!("{:?} has the result {other:?}", operation.request);
                 self.require(Err(Violation::new("Clients and servers understand each other", what)));
@@ -45,30 +53,29 @@ impl World {
         Some(operation)
     }
 
-    fn written(&mut self, client: usize, operation: &Operation, outcome: &kv_store::Outcome) {
-        let (Request::Write(command) | Request::Special(command)) = &operation.request else { return };
-        let Some(write) = &operation.write else { return };
+    fn written(&mut self, client: usize, operation: &Operation, reply: &Applied, effect: &kv_store::Effect) {
+        let (Some(write), (outcome, _)) = (&operation.write, reply) else { return };
         self.coverage.count(Count::Done);
-        let action = workload::action_of(command);
+        let (command, action) = (operation.command(), operation.action());
         let checkers = &mut self.checkers;
-        let verdict = checkers.exactly_once.acknowledged(&checkers.ledger, *write, outcome);
+        let verdict = checkers.exactly_once.acknowledged(&checkers.ledger, *write, reply);
         let in_time = checkers.real_time.ended(operation.floor, outcome.revision, "a write");
-        match action.and_then(|action| Some((action, workload::outcome_of(&action, &outcome.effect)?))) {
+        match action.and_then(|action| Some((action, workload::outcome_of(&action, effect)?))) {
             Some((action, seen)) => {
                 checkers.linearizable.ended(&operation.key, client_number(client), operation.called, action, Some(seen))
             }
             None => checkers.linearizable.dropped(&operation.key),
         }
-        if matches!(command, Command::Transact(_)) {
-            self.transferred(client, &outcome.effect);
+        if matches!(command, Some(Command::Transact(_))) {
+            self.transferred(client, effect);
         }
         self.require_property("Exactly once, and no acknowledged write is lost", verdict);
         self.require_property("No operation sees less than was known before it", in_time);
         let this = self.client(client);
         this.last_was_done = true;
         this.learn(outcome.revision);
-        if action.is_some() {
-            this.note_seen(&operation.key, command, &outcome.effect);
+        if let Some(command) = command.filter(|_| action.is_some()) {
+            this.note_seen(&operation.key, command, effect);
         }
         self.note_acknowledged();
         self.wake_another(client);
@@ -94,6 +101,8 @@ impl World {
     fn failed(&mut self, client: usize, operation: &Operation, error: &Error) {
         if error.is_denied() && self.scenario.has_users && !self.is_healed {
             self.coverage.add(Count::ReadDenied, operation.write.is_none().into());
+        } else if operation.is_too_early && operation.is_op && !self.is_healed {
+            self.coverage.count(Count::OpTooEarly);
         } else if matches!(error.kind(), ErrorKind::Invalid | ErrorKind::Server) {
             let what = format!("{:?} fails: {error}", operation.request);
             return self.require(Err(Violation::new("Clients and servers understand each other", what)));
@@ -105,15 +114,11 @@ impl World {
             (Request::PastRead { .. }, ..) if let Some(oldest) = error.oldest() => {
                 self.past_is_compacted(operation, oldest);
             }
-            (Request::Write(_) | Request::Special(_), Some(_), _) if error.maybe_applied() => {
-                self.note_unknown(client, operation);
+            (_, Some(_), _) if error.maybe_applied() => self.note_unknown(client, operation),
+            (_, Some(write), Some(refusal)) if is_about_the_command(refusal) => {
+                self.refused(client, operation, write, refusal);
             }
-            (Request::Write(command) | Request::Special(command), Some(write), Some(refusal))
-                if is_about_the_command(refusal) =>
-            {
-                self.refused(client, operation, command, write, refusal);
-            }
-            (Request::Write(_) | Request::Special(_), Some(write), _) => {
+            (_, Some(write), _) => {
                 self.coverage.count(Count::CertainlyNot);
                 self.checkers.linearizable.dropped(&operation.key);
                 self.check_not_applied(write);
@@ -123,7 +128,7 @@ impl World {
     }
 
     /// The store refuses the command, the same on every server.
-    fn refused(&mut self, client: usize, operation: &Operation, command: &Command, write: WriteId, refusal: &Refusal) {
+    fn refused(&mut self, client: usize, operation: &Operation, write: WriteId, refusal: &Refusal) {
         if matches!(refusal, Refusal::NoSpace { .. }) {
             self.coverage.count(Count::OverQuota);
         }
@@ -132,7 +137,7 @@ impl World {
         self.require_property("Exactly once, and no acknowledged write is lost", verdict);
         // A refusal is a result, too.
         self.client(client).last_was_done = true;
-        match workload::action_of(command) {
+        match operation.action() {
             Some(action) => {
                 let (number, refused) = (client_number(client), Some(Outcome::Refused));
                 self.checkers.linearizable.ended(&operation.key, number, operation.called, action, refused);
@@ -148,18 +153,19 @@ impl World {
             Request::PastRead { .. } if self.checkers.ledger.rights.was_open(revision) => return,
             Request::Read(query) | Request::PastRead { query, .. } => (query, operation.changes),
             Request::LocalRead(query) => (query, 0),
-            Request::Write(_) | Request::Special(_) => return,
+            Request::Write(_) | Request::Special(_) | Request::Op(_) => return,
         };
         let user = self.client(client).program.user;
         self.require_property(rights::PROPERTY, self.checkers.ledger.rights.check_read(user, query, revision, changes));
     }
 
-    fn read(&mut self, client: usize, operation: &Operation, answer: &kv_store::Answer) {
+    fn read(&mut self, client: usize, operation: &Operation, answer: &Answer) {
+        self.check_right(client, operation, answer.revision);
         let (query, is_local) = match &operation.request {
             Request::Read(query) => (query, false),
             Request::LocalRead(query) => (query, true),
             Request::PastRead { query, .. } => return self.read_past(operation, query, answer),
-            Request::Write(_) | Request::Special(_) => return,
+            Request::Write(_) | Request::Special(_) | Request::Op(_) => return,
         };
         self.coverage.count(Count::Done);
         let verdict = RealTime::check_answer(&self.checkers.ledger, query, answer);
@@ -202,7 +208,7 @@ impl World {
         self.client(client).last_was_done = true;
     }
 
-    fn read_past(&mut self, operation: &Operation, query: &Query, answer: &kv_store::Answer) {
+    fn read_past(&mut self, operation: &Operation, query: &Query, answer: &Answer) {
         self.coverage.count(Count::Done);
         self.coverage.count(Count::PastRead);
         self.checkers.linearizable.dropped(&operation.key);
@@ -249,9 +255,8 @@ impl World {
 
     fn note_unknown(&mut self, client: usize, operation: &Operation) {
         self.coverage.count(Count::Unknown);
-        let Operation { request, key, called, .. } = operation;
-        let action = if let Request::Write(command) = request { workload::action_of(command) } else { None };
-        match action {
+        let Operation { key, called, .. } = operation;
+        match operation.action() {
             Some(action) => self.checkers.linearizable.ended(key, client_number(client), *called, action, None),
             None => self.checkers.linearizable.dropped(key),
         }
@@ -292,17 +297,39 @@ impl World {
     }
 }
 
-/// Whether the store refuses what the command asks for, and remembers that.
-const fn is_about_the_command(refusal: &Refusal) -> bool {
-    matches!(refusal, Refusal::WrongType(_) | Refusal::TooLarge { .. } | Refusal::EmptyKey | Refusal::NoSpace { .. })
-}
-
 impl Operation {
+    const fn command(&self) -> Option<&Command> {
+        if let Request::Write(command) | Request::Special(command) = &self.request { Some(command) } else { None }
+    }
+
+    /// What it does to its key, if the per-key model knows it.
+    fn action(&self) -> Option<Action> {
+        self.command().and_then(workload::action_of)
+    }
+
+    /// The effect of a write, in whichever form it was sent.
+    fn effect(&self, outcome: &kv_store::Outcome, results: &[u8]) -> Option<kv_store::Effect> {
+        match self.command() {
+            Some(command) if self.is_op => operations::effect_of(command, results),
+            _ => self.write.map(|_| outcome.effect.clone()),
+        }
+    }
+
+    /// The result of a read that was sent as an operation, when the store was at revision `current`.
+    fn answer(&self, current: Revision, results: &[u8]) -> Option<Answer> {
+        let (query, revision) = match &self.request {
+            Request::Read(query) | Request::LocalRead(query) => (query, current),
+            Request::PastRead { query, .. } => (query, self.past_revision()),
+            Request::Write(_) | Request::Special(_) | Request::Op(_) => return None,
+        };
+        Some(Answer { revision, found: operations::found_by(query, results)? })
+    }
+
     /// The revision of which the past is read.
     fn past_revision(&self) -> Revision {
         match &self.request {
             Request::PastRead { back, .. } => workload::revision_before(self.floor, *back),
-            Request::Write(_) | Request::Special(_) | Request::Read(_) | Request::LocalRead(_) => self.floor,
+            _ => self.floor,
         }
     }
 }
