@@ -377,3 +377,29 @@ fn an_import_reaches_etcd_with_tls_and_a_password() {
     import.interrupt();
     assert_eq!(text(&cluster.ctl(), "scan"), "p/1\t1\np/2\t2\n");
 }
+
+#[tokio::test]
+async fn a_watch_of_a_range_resumes_at_other_nodes_without_a_gap() {
+    use kv_client::{Client, ClientConfig, Keys, KeysNotice, KeysWatchRequest, Op, Put, Txn};
+
+    let mut cluster = Cluster::start(3);
+    let client = Client::connect(ClientConfig { timeout: PATIENCE, ..ClientConfig::new(cluster.endpoints()) }).unwrap();
+    let write = Op::Txn(Txn { then: ["a", "b", "c"].map(|key| Op::Put(Put::new(key, ""))).into(), ..Txn::default() });
+    let first = client.execute(write.clone()).await.unwrap().revision;
+    let request =
+        KeysWatchRequest { keys: Keys::range("a".into(), Some("c".into())), from: Some(first), previous: false };
+    let (mut watch, mut seen) = (client.watch_keys(request).await.unwrap(), Vec::new());
+    // Whichever node serves it is killed, and the watch is always in the middle of a revision then.
+    for (id, changes) in [(1, 1), (2, 3), (3, 5), (1, 8)] {
+        while seen.len() < changes {
+            if let KeysNotice::Change(change) = watch.next().await.unwrap() {
+                seen.push((change.key, change.current.unwrap().version));
+            }
+        }
+        cluster.node(id).kill();
+        client.execute(write.clone()).await.unwrap();
+        cluster.node(id).start();
+    }
+    let expected = (1..=4).flat_map(|version| [("a".into(), version), ("b".into(), version)]);
+    assert_eq!(seen, expected.collect::<Vec<_>>());
+}

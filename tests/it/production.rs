@@ -118,6 +118,9 @@ fn the_settings_of_the_example_and_of_the_manifest_are_valid() {
 #[test]
 fn shell_scripts_pass_shellcheck() {
     let scripts = [".ci/run", "tests/it/production.sh", "xtask/package/debian/postinst", "xtask/package/debian/prerm"];
-    let complaints = output_of(Command::new("shellcheck").current_dir(workspace_root()).args(scripts));
+    let of_etcd = std::fs::read_dir(workspace_root().join("tests/etcd")).unwrap().map(|entry| entry.unwrap().path());
+    let of_etcd = of_etcd.filter(|path| path.extension().is_some_and(|extension| extension == "sh"));
+    let complaints =
+        output_of(Command::new("shellcheck").current_dir(workspace_root()).args(scripts).args(of_etcd).arg("-x"));
     assert_eq!(complaints.unwrap_or_default(), "");
 }

@@ -357,3 +357,33 @@ fn pem_files_as_people_save_them_work_or_the_cause_is_named() {
         assert!(error.contains(&format!("saved.pem {cause}")), "{error}");
     }
 }
+
+#[tokio::test]
+async fn an_etcd_client_needs_a_certificate_and_acts_as_its_user() {
+    use etcd_api::{Client, Empty, MemberListResponse, Method, PutRequest, PutResponse};
+
+    let mut secured = Secured::new(1);
+    secured.ca.issue("app").unwrap();
+    secured.cluster.start_all();
+    let script = "auth enable --no-password\nuser add app --no-password\nrole add app\nrole grant app write a\nuser grant app app";
+    let answer = secured.ctl().run_with_input(&[], script.as_bytes());
+    assert_eq!(answer.code, 0, "{}", answer.text());
+    let address = secured.cluster.address(1);
+    let connect = async |name| {
+        let plain = Stream::tcp(tokio::net::TcpStream::connect(&address).await.unwrap()).unwrap();
+        let stream = secured.context(Purpose::Clients, "ca", name).unwrap().connect(plain, "127.0.0.1").await.unwrap();
+        Client::over(stream, &address, true).await.unwrap()
+    };
+    for (name, key, reason) in [
+        (Some("app"), "a", None),
+        (Some("app"), "b", Some("etcdserver: permission denied")),
+        (Some("root"), "b", None),
+        (None, "a", Some("a client certificate is required")),
+    ] {
+        let put = PutRequest { key: key.into(), ..PutRequest::default() };
+        let failure = connect(name).await.call::<PutResponse>(Method::Put, &put).await.err();
+        assert_eq!(failure.as_ref().map(|failure| &*failure.message), reason, "{name:?} writes {key}");
+    }
+    let list: MemberListResponse = connect(Some("app")).await.call(Method::MemberList, &Empty {}).await.unwrap();
+    assert_eq!(list.members[0].client_urls, [format!("https://{address}")]);
+}

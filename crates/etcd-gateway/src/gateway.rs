@@ -87,11 +87,15 @@ impl Gateway {
         if call.needs_leader && !call.view.has_leader {
             return Err(errors::NO_LEADER);
         }
-        match method {
-            Method::Range => exchange.unary(call, kv::range).await,
-            Method::Put => exchange.unary(call, kv::put).await,
-            // Boxed, so that the future of the most frequent calls stays small.
-            other => Box::pin(dispatch(other, call, exchange)).await,
+        // The futures of the other methods are boxed, so that those of the most frequent ones stay small.
+        if method == Method::Range {
+            exchange.unary(call, kv::range).await
+        } else if method == Method::Put {
+            exchange.unary(call, kv::put).await
+        } else if method == Method::Txn {
+            Box::pin(exchange.unary(call, kv::txn)).await
+        } else {
+            Box::pin(dispatch(method, call, exchange)).await
         }
     }
 }
@@ -102,14 +106,11 @@ async fn dispatch(method: Method, call: Call, exchange: Exchange<'_>) -> Result<
     };
     match method {
         Method::DeleteRange => exchange.unary(call, kv::delete_range).await,
-        Method::Txn => exchange.unary(call, kv::txn).await,
         Method::Compact => exchange.unary(call, kv::compact).await,
-        Method::Watch => exchange.stream(call, |call, requests, sink| Box::pin(watch::serve(call, requests, sink))),
+        Method::Watch => exchange.stream(call, watch::serve),
         Method::LeaseGrant => exchange.unary(call, lease::grant).await,
         Method::LeaseRevoke => exchange.unary(call, lease::revoke).await,
-        Method::LeaseKeepAlive => {
-            exchange.stream(call, |call, requests, sink| Box::pin(lease::keep_alive(call, requests, sink)))
-        }
+        Method::LeaseKeepAlive => exchange.stream(call, lease::keep_alive),
         Method::LeaseTimeToLive => exchange.unary(call, lease::time_to_live).await,
         Method::LeaseLeases => exchange.unary(call, lease::list).await,
         Method::Lock => exchange.unary(call, election::lock).await,
@@ -118,9 +119,7 @@ async fn dispatch(method: Method, call: Call, exchange: Exchange<'_>) -> Result<
         Method::Proclaim => exchange.unary(call, election::proclaim).await,
         Method::Leader => exchange.unary(call, election::leader).await,
         Method::Resign => exchange.unary(call, election::resign).await,
-        Method::Observe => {
-            exchange.stream(call, |call, requests, sink| Box::pin(election::observe(call, requests, sink)))
-        }
+        Method::Observe => exchange.stream(call, election::observe),
         Method::MemberList => exchange.unary(call, cluster::members).await,
         Method::Alarm => exchange.unary(call, cluster::alarm).await,
         Method::Status => exchange.unary(call, cluster::status).await,
@@ -149,7 +148,7 @@ async fn dispatch(method: Method, call: Call, exchange: Exchange<'_>) -> Result<
             Err(instead("member"))
         }
         Method::Snapshot => Err(instead("backup")),
-        Method::Range | Method::Put | _ => Err(instead("help")),
+        Method::Range | Method::Put | Method::Txn | _ => Err(instead("help")),
     }
 }
 
@@ -170,8 +169,6 @@ struct Exchange<'a> {
     connection: &'a Connection,
 }
 
-type Serving<'a> = std::pin::Pin<Box<dyn Future<Output = Result<(), Status>> + Send + 'a>>;
-
 impl Exchange<'_> {
     async fn unary<Q: Message, R: Message, F: Future<Output = Result<R, Status>>>(
         mut self,
@@ -182,20 +179,22 @@ impl Exchange<'_> {
         self.encoding.success(&response, &self.connection.account)
     }
 
-    fn stream(
+    fn stream<F: Future<Output = Result<(), Status>> + Send + 'static>(
         self,
         call: Call,
-        serve: for<'a> fn(Call, Requests, &'a Sink) -> Serving<'a>,
+        serve: impl FnOnce(Call, Requests, Sink) -> F,
     ) -> Result<Response<ResponseBody>, Status> {
-        let (sink, response) = self.encoding.stream(&self.connection.account)?;
-        let (requests, stopping) = (self.requests, self.connection.stopping.clone());
+        let (mut end, result) = tokio::sync::oneshot::channel();
+        let (sink, response) = self.encoding.stream(result, &self.connection.account)?;
+        let (serving, stopping) = (serve(call, self.requests, sink), self.connection.stopping.clone());
         tokio::spawn(async move {
             let result = tokio::select! {
-                result = serve(call, requests, &sink) => result,
+                result = serving => result,
                 () = stopping.cancelled() => Err(errors::STOPPED),
-                () = sink.closed() => return,
+                () = end.closed() => return,
             };
-            sink.end(result).await;
+            // The client may have left.
+            let _ = end.send(result);
         });
         Ok(response)
     }

@@ -1,8 +1,9 @@
 //! The node behind the gateway: its native clients, and its status for the header of each response.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::thread::ThreadId;
 use std::time::Duration;
 
 use etcd_api::{ResponseHeader, Status};
@@ -39,7 +40,7 @@ impl Caller {
 pub type Connect = Box<dyn Fn(&Caller, Option<Credentials>) -> Option<Client> + Send + Sync>;
 
 /// Whom a call acts as. Calls of the same identity share a client, and so a connection and a session.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Identity {
     Anonymous,
     Certificate(String),
@@ -58,8 +59,8 @@ pub(crate) struct View {
 
 pub(crate) struct Node {
     connect: Connect,
-    /// With the time of their last use.
-    shared: Mutex<BTreeMap<Identity, (Client, Instant)>>,
+    /// With the time of their last use. Each thread has its own, as a connection belongs to the runtime that opened it.
+    shared: Mutex<HashMap<(ThreadId, Identity), (Client, Instant)>>,
     view: Mutex<Option<(View, Instant)>>,
     /// Held while the node is asked, so that many calls share one request.
     asking: tokio::sync::Mutex<()>,
@@ -77,15 +78,15 @@ impl Node {
 
     /// The client that all calls of `identity` share.
     pub(crate) fn shared_client(&self, identity: &Identity) -> Result<Client, Status> {
-        let now = Instant::now();
-        if let Some((client, used)) = lock(&self.shared).get_mut(identity) {
+        let (now, key) = (Instant::now(), (std::thread::current().id(), identity.clone()));
+        if let Some((client, used)) = lock(&self.shared).get_mut(&key) {
             *used = now;
             return Ok(client.clone());
         }
         lock(&self.shared).retain(|_, (_, used)| now < *used + IDLE_LIMIT);
         let user = if let Identity::Certificate(user) = identity { Some(user.clone()) } else { None };
         let client = self.own_client(&Caller { address: None, is_encrypted: user.is_some(), user }, identity)?;
-        Ok(lock(&self.shared).entry(identity.clone()).or_insert((client, now)).0.clone())
+        Ok(lock(&self.shared).entry(key).or_insert((client, now)).0.clone())
     }
 
     /// A client for one call, which the node knows by its address.
@@ -108,7 +109,7 @@ impl Node {
 
     /// Closes the shared client of a token that is not valid.
     pub(crate) fn forget(&self, identity: &Identity) {
-        lock(&self.shared).remove(identity);
+        lock(&self.shared).retain(|(_, other), _| other != identity);
     }
 
     /// The node's status of a moment ago.

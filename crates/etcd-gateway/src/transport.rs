@@ -1,6 +1,7 @@
 //! Messages in gRPC and in JSON.
 
 use std::convert::Infallible;
+use std::mem::MaybeUninit;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
@@ -14,7 +15,8 @@ use hyper::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Response, Version};
 use serde::de::IgnoredAny;
-use tokio::sync::mpsc;
+use tokio::io::{AsyncRead, AsyncWriteExt, DuplexStream, ReadBuf};
+use tokio::sync::oneshot;
 
 use crate::memory::{Account, Charge};
 use crate::translate::errors;
@@ -27,7 +29,7 @@ const MAX_JSON_BYTES: usize = MAX_REQUEST_BYTES / 3 * 4;
 const MAX_STREAMED_JSON_BYTES: usize = 16 << 10;
 /// What a call costs beside its messages: its headers at their largest.
 const CALL_BYTES: usize = 16 << 10;
-/// How much a client may send ahead on one stream of HTTP/2. The server must set it.
+/// How much a client may send ahead on one stream of HTTP/2, and how much is buffered for it. The server must set both.
 pub const STREAM_WINDOW_BYTES: u32 = 65_535;
 /// The time for the request of a call that is no stream.
 const REQUEST_LIMIT: Duration = Duration::from_secs(30);
@@ -76,12 +78,19 @@ impl Encoding {
         response
     }
 
-    /// A response with many messages, and where they are sent.
-    pub(crate) fn stream(self, account: &Arc<Account>) -> Result<(Sink, Response<ResponseBody>), Status> {
-        let ((frames, receiver), mut window) = (mpsc::channel(16), account.charge());
-        window.add(STREAM_WINDOW_BYTES as usize)?;
-        let sink = Sink { encoding: self, frames, account: Arc::clone(account), _window: window };
-        Ok((sink, self.response(Content::Stream(receiver))))
+    /// A response with many messages and then `result`, and where the messages are sent.
+    pub(crate) fn stream(
+        self,
+        result: oneshot::Receiver<Result<(), Status>>,
+        account: &Arc<Account>,
+    ) -> Result<(Sink, Response<ResponseBody>), Status> {
+        let mut charge = account.charge();
+        // Requests that wait; responses in the pipe, and in the buffer of the stream.
+        charge.add(3 * STREAM_WINDOW_BYTES as usize)?;
+        let (writer, reader) = tokio::io::duplex(STREAM_WINDOW_BYTES as usize);
+        let body =
+            Content::Stream(Box::new(Streamed { encoding: self, reader, result: Some(result), _charge: charge }));
+        Ok((Sink { encoding: self, writer, account: Arc::clone(account) }, self.response(body)))
     }
 
     fn response(self, content: Content) -> Response<ResponseBody> {
@@ -172,38 +181,49 @@ fn take_json<M: Message>(buffer: &mut BytesMut) -> Result<Option<M>, Status> {
     M::from_json(&buffer.split_to(length)).map(Some)
 }
 
-/// Takes the responses of a stream, as fast as the client reads them.
+/// Takes the responses of a stream, as fast as the client reads them. Those that are ready together leave together.
 pub(crate) struct Sink {
     encoding: Encoding,
-    frames: mpsc::Sender<Frame<Bytes>>,
+    writer: DuplexStream,
     account: Arc<Account>,
-    /// For the requests that arrive while a response waits.
-    _window: Charge,
 }
 
 impl Sink {
-    pub(crate) async fn send(&self, message: &impl Message) -> Result<(), Status> {
+    pub(crate) async fn send(&mut self, message: &impl Message) -> Result<(), Status> {
         let data = match self.encoding {
             Encoding::Grpc => grpc::encode(message),
             Encoding::Json => format!("{{\"result\":{}}}\n", message.to_json()).into_bytes(),
         };
-        let sent = self.frames.send(Frame::data(self.account.hold(data)?)).await;
-        sent.map_err(|_| Status::new(Code::Unavailable, "the client has left"))
+        let mut charge = self.account.charge();
+        charge.add(data.len())?;
+        self.writer.write_all(&data).await.map_err(|_| Status::new(Code::Unavailable, "the client has left"))
     }
+}
 
-    /// Returns once the client has left.
-    pub(crate) async fn closed(&self) {
-        self.frames.closed().await;
-    }
+/// The other end of a [`Sink`].
+#[derive(Debug)]
+struct Streamed {
+    encoding: Encoding,
+    reader: DuplexStream,
+    /// `None` once it is sent.
+    result: Option<oneshot::Receiver<Result<(), Status>>>,
+    _charge: Charge,
+}
 
-    pub(crate) async fn end(self, result: Result<(), Status>) {
-        let last = match (self.encoding, result) {
-            (Encoding::Grpc, result) => Frame::trailers(Status::trailers(result.as_ref().copied())),
-            (Encoding::Json, Err(status)) => Frame::data(status.to_json_line().into()),
-            (Encoding::Json, Ok(())) => return,
-        };
-        // The client may have left.
-        let _ = self.frames.send(last).await;
+impl Streamed {
+    fn poll_frame(&mut self, context: &mut Context<'_>) -> Poll<Option<Frame<Bytes>>> {
+        let mut data = [MaybeUninit::uninit(); STREAM_WINDOW_BYTES as usize];
+        let mut data = ReadBuf::uninit(&mut data);
+        if ready!(Pin::new(&mut self.reader).poll_read(context, &mut data)).is_ok() && !data.filled().is_empty() {
+            return Poll::Ready(Some(Frame::data(Bytes::copy_from_slice(data.filled()))));
+        }
+        let Some(result) = &mut self.result else { return Poll::Ready(None) };
+        let result = ready!(Pin::new(result).poll(context)).unwrap_or(Err(errors::STOPPED));
+        self.result = None;
+        Poll::Ready(match self.encoding {
+            Encoding::Grpc => Some(Frame::trailers(Status::trailers(result.as_ref().copied()))),
+            Encoding::Json => result.err().map(|status| Frame::data(status.to_json_line().into())),
+        })
     }
 }
 
@@ -214,7 +234,7 @@ pub struct ResponseBody(Content);
 #[derive(Debug)]
 enum Content {
     Whole { data: Option<Bytes>, trailers: Option<HeaderMap> },
-    Stream(mpsc::Receiver<Frame<Bytes>>),
+    Stream(Box<Streamed>),
 }
 
 impl Body for ResponseBody {
@@ -229,7 +249,7 @@ impl Body for ResponseBody {
             Content::Whole { data, trailers } => {
                 data.take().map(Frame::data).or_else(|| trailers.take().map(Frame::trailers))
             }
-            Content::Stream(frames) => ready!(frames.poll_recv(context)),
+            Content::Stream(streamed) => ready!(streamed.poll_frame(context)),
         };
         Poll::Ready(frame.map(Ok))
     }

@@ -94,7 +94,9 @@ impl Pool {
             }
             Ok(PooledConnection { connection, greeting })
         };
-        timeout_at(until, opening).await.unwrap_or_else(|_| Err(format!("{address} did not respond within {limit:?}")))
+        // Boxed, so that the future of every request stays small.
+        let opened = Box::pin(timeout_at(until, opening)).await;
+        opened.unwrap_or_else(|_| Err(format!("{address} did not respond within {limit:?}")))
     }
 
     /// Adds a watch to a connection to `address`, opened within `limit` if the others are full.

@@ -21,7 +21,7 @@ use crate::error::{Error, ErrorKind};
 use crate::watch::refused;
 
 /// How many frames wait for the reader. One has some 64 KiB, or one large change.
-const MAX_FRAMES: usize = 4;
+const MAX_FRAMES: usize = 16;
 
 /// What a watch of a key, a prefix or a range follows.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -12,8 +12,10 @@ impl fmt::Display for WriteText<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.0 {
             Write::Op(op) => write!(f, "op=").and_then(|()| write_op(f, op)),
-            Write::GrantLease { id: None, ttl_ms } => write!(f, "op=lease_grant ttl_ms={ttl_ms}"),
-            Write::GrantLease { id: Some(id), ttl_ms } => write!(f, "op=lease_grant ttl_ms={ttl_ms} lease={id}"),
+            Write::GrantLease { id, ttl_ms } => {
+                write!(f, "op=lease_grant ttl_ms={ttl_ms}")?;
+                id.map_or(Ok(()), |id| write!(f, " lease={id}"))
+            }
             Write::Compact(revision) => write!(f, "op=compact revision={revision}"),
             _ => f.write_str("op=unknown"),
         }

@@ -107,7 +107,7 @@ pub(crate) fn run_reloading(config: &Config, tls: Tls, reload: impl Fn()) -> Res
     let (threads, gateways) =
         Gateways::start().map_err(|error| RunError::failed_at("cannot start the threads for HTTP", error))?;
     let ended = runtime.block_on(serve(config, tls, &gateways, reload));
-    threads.shutdown_background();
+    drop(threads);
     ended
 }
 

@@ -50,7 +50,10 @@ async fn every_method_has_a_response() {
     let cluster = Cluster::start(1);
     let client = connect(&cluster.address(1)).await;
     let mut unserved = Vec::new();
-    for method in Method::ALL.iter().filter(|method| ![Method::Watch, Method::Observe].contains(method)) {
+    // These wait: for events, or for the lock that `Lock` takes.
+    for method in
+        Method::ALL.iter().filter(|method| ![Method::Watch, Method::Observe, Method::Campaign].contains(method))
+    {
         let failure = client.call::<Empty>(*method, &Empty {}).await.err();
         unserved.extend(failure.filter(|failure| failure.code == Code::Unimplemented).map(|_| format!("{method:?}")));
     }

@@ -25,6 +25,7 @@
 mod checkers;
 mod coverage;
 mod disk;
+mod envelope;
 mod network;
 mod node;
 mod operations;

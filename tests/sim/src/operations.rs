@@ -4,29 +4,13 @@
 use std::num::NonZeroU64;
 
 use bytes::Bytes;
-use kv_store::ops::{Compare, Condition, Get, Op, OpEnvelope, OpResult, Put, PutLease, Read, Txn, Write};
+use kv_store::ops::{Compare, Condition, Get, Op, OpResult, Put, PutLease, Read, Txn, Write};
 use kv_store::{
-    Command, Effect, Envelope, EnvelopeError, Found, Item, Keys, LeaseChoice, LeaseId, OperationResult, Query,
-    Relation, Revision, SessionHeader, Test,
+    Command, Effect, Found, Item, Keys, LeaseChoice, LeaseId, OperationResult, Query, Relation, Revision, Test,
 };
 
 use crate::random::Random;
 use crate::workload::{self, ACCOUNTS, Request};
-
-/// What an envelope requests.
-#[derive(Debug)]
-pub(crate) enum Content {
-    Command(Command),
-    Op(Write),
-}
-
-/// Reads a client's envelope of either version.
-pub(crate) fn open(envelope: &Bytes) -> Result<(SessionHeader, Content), EnvelopeError> {
-    match OpEnvelope::decode(envelope) {
-        Some(decoded) => decoded.map(|envelope| (envelope.session, Content::Op(envelope.write))),
-        None => Envelope::decode(envelope).map(|envelope| (envelope.session, Content::Command(envelope.command))),
-    }
-}
 
 /// Draws a request that only operations need. `lease` is the one that the client has requested last.
 pub(crate) fn draw(random: &mut Random, unique: u64, lease: &mut Option<LeaseId>, newest: Revision) -> Request {

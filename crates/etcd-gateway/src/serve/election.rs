@@ -104,7 +104,7 @@ pub(crate) async fn leader(call: Call, request: ElectionName) -> Result<LeaderRe
 }
 
 /// Sends the leader, and then each new one and each value that one proclaims.
-pub(crate) async fn observe(call: Call, mut requests: Requests, sink: &Sink) -> Result<(), Status> {
+pub(crate) async fn observe(call: Call, mut requests: Requests, mut sink: Sink) -> Result<(), Status> {
     let (ElectionName { name }, client) = (requests.only().await?, call.client().await?);
     let (mut found, mut at) = contenders(&call, &client, &name, None).await?;
     let (mut watch, mut sent) = (watch(&call, prefix(&name), at).await?, None);

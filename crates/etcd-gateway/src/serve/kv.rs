@@ -4,7 +4,8 @@ use etcd_api::{
     Code, CompactionRequest, DeleteRangeRequest, DeleteRangeResponse, HeaderResponse, PutRequest, PutResponse,
     RangeRequest, RangeResponse, RequestOp, ResponseOp, Status, TxnRequest, TxnResponse,
 };
-use kv_client::{Client, Consistency, Op, OpResponse, OpResult, Range, Revision};
+use kv_client::{Client, Consistency, Op, OpResponse, OpResult, Put, PutLease, Range, Revision};
+use kv_store::MAX_VALUE_BYTES;
 
 use super::Call;
 use crate::memory::Charge;
@@ -23,9 +24,15 @@ pub(crate) async fn put(call: Call, request: PutRequest) -> Result<PutResponse, 
         let (header, response) = Box::pin(alone(call, op)).await?;
         return Ok(PutResponse { header, ..*response.response_put.unwrap_or_default() });
     }
-    let put = Op::Put(txn::put(&request)?);
-    let written = call.client().await?.execute(put).await.map_err(|error| call.failure(error))?;
-    Ok(PutResponse { header: call.header(written.revision), prev_kv: None })
+    let (put, client) = (txn::put(&request)?, call.client().await?);
+    let revision = match put {
+        // Most puts are plain ones, for which the command of the first release takes each replica half the time.
+        Put { key, value: Some(value), lease: PutLease::None } if value.len() <= MAX_VALUE_BYTES => {
+            client.set(key, value).await.map(|written| written.revision)
+        }
+        put => Box::pin(client.execute(Op::Put(put))).await.map(|written| written.revision),
+    };
+    Ok(PutResponse { header: call.header(revision.map_err(|error| call.failure(error))?), prev_kv: None })
 }
 
 pub(crate) async fn delete_range(call: Call, request: DeleteRangeRequest) -> Result<DeleteRangeResponse, Status> {

@@ -32,7 +32,7 @@ pub(crate) async fn revoke(call: Call, request: LeaseId) -> Result<HeaderRespons
 }
 
 /// Responds to each request, in order.
-pub(crate) async fn keep_alive(call: Call, mut requests: Requests, sink: &Sink) -> Result<(), Status> {
+pub(crate) async fn keep_alive(call: Call, mut requests: Requests, mut sink: Sink) -> Result<(), Status> {
     let (call, mut renewals, mut has_more) = (Arc::new(call), VecDeque::new(), true);
     while has_more || !renewals.is_empty() {
         let has_room = has_more && renewals.len() < MAX_RENEWALS;

@@ -20,14 +20,16 @@ const NO_WATCH: i64 = -1;
 /// Clients open a new stream at once when one has failed.
 const FAILURE_PAUSE: Duration = Duration::from_millis(250);
 
-struct Stream<'a> {
+struct Stream {
     call: Call,
-    sink: &'a Sink,
+    sink: Sink,
     native: WatchStream,
     watches: BTreeMap<WatchId, Entry>,
     /// By the IDs that the client knows.
     ids: BTreeMap<i64, WatchId>,
     next_id: i64,
+    /// That of the last events.
+    revision: Revision,
     /// The watch whose client waits for `created`. No further request is read meanwhile: responses keep their order.
     starting: Option<WatchId>,
     /// How many requests for progress wait, the first at the node.
@@ -41,23 +43,33 @@ struct Entry {
     charge: Charge,
 }
 
-pub(crate) async fn serve(call: Call, requests: Requests, sink: &Sink) -> Result<(), Status> {
+pub(crate) async fn serve(call: Call, requests: Requests, sink: Sink) -> Result<(), Status> {
     let served = async {
         call.client().await?;
         // It has a slot among the gateway's clients for as long as it lives.
         let client = call.own_client()?;
         let native = client.watch_stream().await.map_err(|error| call.failure(error))?;
         let (watches, ids) = Default::default();
-        Stream { call, sink, native, watches, ids, next_id: 0, starting: None, progress_requests: 0 }
-            .run(requests)
-            .await
+        Stream {
+            call,
+            sink,
+            native,
+            watches,
+            ids,
+            next_id: 0,
+            revision: Revision(0),
+            starting: None,
+            progress_requests: 0,
+        }
+        .run(requests)
+        .await
     };
     let result = served.await;
     tokio::time::sleep(FAILURE_PAUSE).await;
     result
 }
 
-impl Stream<'_> {
+impl Stream {
     async fn run(&mut self, mut requests: Requests) -> Result<(), Status> {
         // The watches outlive the last request: in JSON that is mostly the first.
         let mut has_more = true;
@@ -182,7 +194,9 @@ impl Stream<'_> {
         }
         let Some((responses, revision)) = complete else { return Ok(()) };
         // A stream may outlive many terms.
-        self.call.view = self.call.node.view().await?;
+        if revision > std::mem::replace(&mut self.revision, revision) {
+            self.call.view = self.call.node.view().await?;
+        }
         for response in responses {
             self.sink.send(&WatchResponse { header: self.call.header(revision), watch_id: *id, ..response }).await?;
         }
@@ -225,7 +239,7 @@ impl Stream<'_> {
         self.sink.send(&WatchResponse { canceled: true, compact_revision: number(oldest.0), ..response }).await
     }
 
-    async fn refuse(&self, cancel_reason: String) -> Result<(), Status> {
+    async fn refuse(&mut self, cancel_reason: String) -> Result<(), Status> {
         let response = WatchResponse { created: true, canceled: true, cancel_reason, ..WatchResponse::default() };
         self.sink
             .send(&WatchResponse { header: self.call.present_header().await?, watch_id: NO_WATCH, ..response })

@@ -16,7 +16,7 @@ pub(super) fn holds(compares: &[Compare], store: &Store, budget: &mut Budget) ->
             return Ok(false);
         }
         for (_, present) in existing {
-            if !budget.visit(1) {
+            if !budget.visit(condition.cost()) {
                 return Err(Refusal::TooManyKeys);
             }
             if !condition.holds(Some(present)) {
@@ -28,6 +28,11 @@ pub(super) fn holds(compares: &[Compare], store: &Store, budget: &mut Budget) ->
 }
 
 impl Condition {
+    /// As how many keys it counts for each: to compare a large value takes longer.
+    const fn cost(&self) -> usize {
+        if let Self::Test(Test::Value(_, expected)) = self { 1 + expected.len() / 4_096 } else { 1 }
+    }
+
     fn holds(&self, present: Option<Present<'_>>) -> bool {
         let (version, created, modified, lease) = present.map_or((0, Revision(0), Revision(0), None), |present| {
             (present.value.version, present.value.create_revision, present.mod_revision, present.value.lease)

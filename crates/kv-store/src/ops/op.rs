@@ -88,7 +88,7 @@ pub struct Txn {
 /// A condition on each existing one of some keys. If none exists, it is that on an absent key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Compare {
-    /// The keys; at most [`crate::MAX_KEYS_LOOKED_AT`] of them may exist.
+    /// The keys; at most [`crate::MAX_KEYS_LOOKED_AT`] of them may exist, fewer if a value over 4 KiB is compared.
     pub keys: Keys,
     /// The condition.
     pub condition: Condition,

@@ -82,6 +82,7 @@ pub(crate) async fn serve(routes: Arc<Routes>, connection: HttpConnection) {
             .max_pending_accept_reset_streams(MAX_CANCELLED_STREAMS)
             .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
             .initial_stream_window_size(STREAM_WINDOW_BYTES)
+            .max_send_buf_size(STREAM_WINDOW_BYTES as usize)
             .auto_date_header(false)
             .serve_connection(stream, service);
         run_until(end, connection, http2::Connection::graceful_shutdown).await

@@ -1,15 +1,21 @@
 //! The threads that serve protocols other than the native one. They take only the time that the node leaves.
+//!
+//! Each has a runtime of its own, and connections are dealt out in turn. Such a runtime runs tasks in the order in which they
+//! woke, so requests that arrive together reach the node together. One that steals work runs the task that woke last, and
+//! would wake the node for each request.
 
 use std::io;
 use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use raft_net::Stream;
 use raft_node::Caller;
 use rustix::process::{getpriority_process, setpriority_process};
-use tokio::runtime::{self, Runtime};
+use tokio::runtime::{self, Handle};
 use tokio::task::JoinHandle;
-use tokio_util::sync::CancellationToken;
+use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::TaskTracker;
 
 use super::policy::Restriction;
@@ -38,28 +44,36 @@ pub(crate) type ServeHttp = Box<dyn Fn(HttpConnection) -> Pin<Box<dyn Future<Out
 /// A handle to the threads.
 #[derive(Clone)]
 pub(crate) struct Gateways {
-    runtime: runtime::Handle,
+    runtimes: Arc<[Handle]>,
+    /// How many connections were dealt out.
+    dealt: Arc<AtomicUsize>,
     connections: TaskTracker,
     pub(crate) stopping: CancellationToken,
 }
 
 impl Gateways {
-    /// Starts one thread less than the process may keep busy, at least one. They end with the returned runtime.
-    pub(crate) fn start() -> io::Result<(Runtime, Self)> {
+    /// Starts one thread less than the process may keep busy, at least one. They end when the returned guard is dropped.
+    pub(crate) fn start() -> io::Result<(DropGuard, Self)> {
         let threads = std::thread::available_parallelism().map_or(1, |cores| (cores.get() - 1).max(1));
-        let mut builder = runtime::Builder::new_multi_thread();
-        builder.worker_threads(threads).thread_name("raftd-gateway").on_thread_start(lower_priority);
-        let runtime = builder.enable_all().build()?;
-        let gateways = Self {
-            runtime: runtime.handle().clone(),
-            connections: TaskTracker::new(),
-            stopping: CancellationToken::new(),
+        let ending = CancellationToken::new();
+        let guard = ending.clone().drop_guard();
+        let start = |_| {
+            let (runtime, ending) = (runtime::Builder::new_current_thread().enable_all().build()?, ending.clone());
+            let handle = runtime.handle().clone();
+            let run = move || {
+                lower_priority();
+                runtime.block_on(ending.cancelled());
+            };
+            std::thread::Builder::new().name("raftd-gateway".to_owned()).spawn(run).map(|_| handle)
         };
-        Ok((runtime, gateways))
+        let runtimes = (0..threads).map(start).collect::<io::Result<_>>()?;
+        let (connections, stopping) = (TaskTracker::new(), CancellationToken::new());
+        Ok((guard, Self { runtimes, dealt: Arc::default(), connections, stopping }))
     }
 
     pub(super) fn spawn(&self, connection: impl Future<Output = ()> + Send + 'static) -> JoinHandle<()> {
-        self.connections.spawn_on(connection, &self.runtime)
+        let turn = self.dealt.fetch_add(1, Ordering::Relaxed) % self.runtimes.len();
+        self.connections.spawn_on(connection, self.runtimes.get(turn).expect("there is one at least"))
     }
 
     /// Waits until the connections have sent their last responses.
@@ -81,16 +95,17 @@ mod tests {
 
     #[test]
     fn one_core_is_left_to_the_node_if_there_are_several() {
-        let (threads, _) = Gateways::start().unwrap();
+        let (_threads, gateways) = Gateways::start().unwrap();
         let cores = std::thread::available_parallelism().unwrap().get();
-        assert_eq!(threads.metrics().num_workers() + 1, cores.max(2));
+        assert_eq!(gateways.runtimes.len() + 1, cores.max(2));
     }
 
     #[test]
     fn the_threads_have_a_lower_priority_than_the_rest_of_the_process() {
         let before = getpriority_process(None).unwrap();
-        let (threads, _) = Gateways::start().unwrap();
-        let theirs = threads.block_on(threads.spawn(async { getpriority_process(None).unwrap() })).unwrap();
+        let ((_threads, gateways), (sender, theirs)) = (Gateways::start().unwrap(), std::sync::mpsc::sync_channel(1));
+        gateways.spawn(async move { sender.send(getpriority_process(None).unwrap()).unwrap() });
+        let theirs = theirs.recv().unwrap();
         assert_eq!((theirs, getpriority_process(None).unwrap()), ((before + NICER_BY).min(19), before));
     }
 }

@@ -11,7 +11,7 @@ use kv_store::{Command, KvStore, LeaseChoice, LeaseId, Stamp};
 
 use super::Verdict;
 use crate::coverage::{Count, Coverage};
-use crate::operations::Content;
+use crate::envelope::Content;
 
 /// The keys with a TTL, and when they expire.
 #[derive(Debug, Default)]

@@ -20,7 +20,7 @@ use super::leases::Leases;
 use super::rights::Rights;
 use super::{Step, Verdict};
 use crate::coverage::{Count, Coverage};
-use crate::operations::{self, Content};
+use crate::envelope::{self, Content};
 
 /// A write, named by its session and sequence.
 pub(crate) type WriteId = (ClientId, u64);
@@ -242,7 +242,7 @@ impl Ledger {
             _ if let Ok(Entry::Cluster(upkeep)) = Entry::decode(command) => {
                 return self.apply_upkeep(index, stamp, &upkeep, coverage);
             }
-            _ => operations::open(command).map_err(|error| format!("entry {position} is no command: {error}"))?,
+            _ => envelope::open(command).map_err(|error| format!("entry {position} is no command: {error}"))?,
         };
         if let Content::Op(compaction @ Write::Compact(_)) = &content {
             coverage.add(Count::CompactedByClient, reply.outcome.is_ok().into());

@@ -13,7 +13,7 @@ use kv_store::{Command, Outcome, Query, Refusal, Revision};
 use super::Verdict;
 use super::ledger::{WriteId, is_about_the_command};
 use crate::coverage::{Count, Coverage};
-use crate::operations::Content;
+use crate::envelope::Content;
 
 pub(crate) const PROPERTY: &str = "Nothing is done without the right to it";
 

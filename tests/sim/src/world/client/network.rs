@@ -13,8 +13,8 @@ use raft_node::{ConnectionId, Serves};
 use super::{Operation, Waits};
 use crate::checkers::Violation;
 use crate::coverage::Count;
+use crate::envelope;
 use crate::node::{ProcessEvent, index_at};
-use crate::operations;
 use crate::time::{MILLIS, SECONDS};
 use crate::world::{Event, Owner, World};
 
@@ -164,7 +164,7 @@ impl World {
 
     /// A write is sent. Another envelope than before says that the one before was not applied and never will be.
     fn note_envelope(&mut self, client: usize, payload: &Bytes) {
-        let (session, content) = match operations::open(payload) {
+        let (session, content) = match envelope::open(payload) {
             Ok(envelope) => envelope,
             Err(error) => {
                 let what = format!("a client sends what is no envelope: {error}");

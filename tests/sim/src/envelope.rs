@@ -1,0 +1,20 @@
+//! The envelopes of clients, of either version.
+
+use bytes::Bytes;
+use kv_store::ops::{OpEnvelope, Write};
+use kv_store::{Command, Envelope, EnvelopeError, SessionHeader};
+
+/// What an envelope requests.
+#[derive(Debug)]
+pub(crate) enum Content {
+    Command(Command),
+    Op(Write),
+}
+
+/// Reads a client's envelope of either version.
+pub(crate) fn open(envelope: &Bytes) -> Result<(SessionHeader, Content), EnvelopeError> {
+    match OpEnvelope::decode(envelope) {
+        Some(decoded) => decoded.map(|envelope| (envelope.session, Content::Op(envelope.write))),
+        None => Envelope::decode(envelope).map(|envelope| (envelope.session, Content::Command(envelope.command))),
+    }
+}
