@@ -35,6 +35,10 @@ pub(super) struct Levels {
     announced: BTreeMap<(NodeId, DiskId), (Incarnation, Announcement)>,
     /// The disks of the latest configuration.
     members: BTreeSet<(NodeId, DiskId)>,
+    /// The members that are dialled although they were below the level, until they announce themselves again.
+    doubted: BTreeSet<NodeId>,
+    /// The level for which that was decided.
+    doubted_at: u32,
 }
 
 /// A member that keeps the cluster from a higher feature level.
@@ -133,6 +137,9 @@ impl Membership {
             let Some(configuration) = shared.configuration() else { return };
             self.levels.announced.retain(|(id, disk), _| configuration.has(*id, *disk));
         }
+        if self.levels.doubted.remove(&id) {
+            self.note_change();
+        }
         let known = self.levels.announced.get(&(id, disk));
         if known.is_some_and(|(latest, known)| *latest > incarnation || (*latest == incarnation && *known == announced))
         {
@@ -168,13 +175,27 @@ impl Membership {
         *members = latest;
     }
 
+    /// Dials the members again that were below a level which is now in the log, after their links were closed. The leader
+    /// that raised it knew better: they were upgraded while this server had no contact, and they may not know this server.
+    pub(super) fn doubt_announcements(&mut self, shared: &Shared) {
+        let level = shared.feature_level();
+        if std::mem::replace(&mut self.levels.doubted_at, level) < level {
+            let members = self.levels.members.iter().map(|(id, _)| *id);
+            self.levels.doubted = members.filter(|id| self.is_all_below_level(shared, *id)).collect();
+            self.note_change();
+        }
+    }
+
     /// Whether all known processes with node ID `id` are unable to read this server's log.
     pub(super) fn is_all_below_level(&self, shared: &Shared, id: NodeId) -> bool {
         let level = shared.feature_level();
         let disks = (id, DiskId(0))..=(id, DiskId(u128::MAX));
         let mut known =
             self.levels.announced.range(disks).map(|(_, (_, announced))| announced.feature_level).peekable();
-        level > 0 && known.peek().is_some() && known.all(|supported| supported < level)
+        level > 0
+            && !self.levels.doubted.contains(&id)
+            && known.peek().is_some()
+            && known.all(|supported| supported < level)
     }
 
     /// Whether these entries raise the level beyond what this server supports. Its leader does not know that yet and is

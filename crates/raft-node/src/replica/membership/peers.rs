@@ -135,6 +135,9 @@ impl Membership {
     /// Introduces this server on all its links, once a second.
     pub(in crate::replica) fn tick(&mut self, shared: &mut Shared) {
         if shared.now >= self.peers.introduce_at {
+            if !self.peers.has_changed {
+                self.doubt_announcements(shared);
+            }
             self.introduce(shared);
         }
     }
