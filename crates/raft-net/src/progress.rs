@@ -62,6 +62,16 @@ pub fn acknowledged_bytes(stream: &TcpStream) -> Option<u64> {
     None
 }
 
+/// Returns whether the other side has closed its half or is gone, if the system reports it.
+pub(crate) fn has_peer_closed(stream: &TcpStream) -> bool {
+    /// `TCP_ESTABLISHED`
+    const ESTABLISHED: u8 = 1;
+    #[cfg(target_os = "linux")]
+    return tcp_info(stream).is_some_and(|info| info.tcpi_state != ESTABLISHED);
+    #[cfg(not(target_os = "linux"))]
+    false
+}
+
 /// Returns for how long the other side's host has acknowledged nothing, if there is unacknowledged data.
 #[must_use]
 pub fn unacknowledged_for(stream: &TcpStream) -> Option<Duration> {

@@ -173,6 +173,12 @@ impl Socket {
         progress::unacknowledged_for(&*self.tcp()?)
     }
 
+    /// Returns whether the other side has closed its half of the connection or is gone, without reading from it.
+    #[must_use]
+    pub fn has_peer_closed(&self) -> bool {
+        self.tcp().is_some_and(|tcp| progress::has_peer_closed(&tcp))
+    }
+
     /// See [`allow_slow_reader`](crate::allow_slow_reader).
     ///
     /// # Errors

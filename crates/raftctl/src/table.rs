@@ -303,7 +303,7 @@ pub const COMMANDS: &[CommandSpec] = &[
         summary: "discard the history before a revision",
         words: (1, 1),
         notes: "Afterwards reads and watches of earlier revisions fail with `compacted`. The cluster\n\
-                also compacts by itself, after 5 minutes. With users it needs the role root.",
+                also compacts automatically, after 5 minutes. With users it needs the role root.",
         examples: &["compact 1200"],
         writes: true,
         build: build::no_command,

@@ -72,12 +72,15 @@ impl Gateway {
     /// The gateway of etcd's clients.
     pub(crate) fn etcd(&self) -> etcd_gateway::Gateway {
         let this = self.clone();
+        // Streams of watches have a client each. They must leave room for those that all other calls share.
+        let own_slots = Arc::new(Semaphore::new(self.max_clients * 3 / 4));
         etcd_gateway::Gateway::new(Box::new(move |theirs, credentials| {
             let (mut caller, mut options) = (Caller::default(), Options::default());
             (caller.address, caller.is_encrypted, caller.user) =
                 (theirs.address, theirs.is_encrypted, theirs.user.clone());
             (options.credentials, options.is_one_shot) = (credentials, caller.address.is_some());
-            this.connect(caller, options, ETCD_TIMEOUT, None).ok()
+            let slot = caller.address.map(|_| Arc::clone(&own_slots).try_acquire_owned()).transpose().ok()?;
+            this.connect(caller, options, ETCD_TIMEOUT, slot).ok()
         }))
     }
 
@@ -86,12 +89,12 @@ impl Gateway {
         caller: Caller,
         mut options: Options,
         timeout: Duration,
-        viewer_slot: Option<OwnedSemaphorePermit>,
+        slot_of_its_kind: Option<OwnedSemaphorePermit>,
     ) -> Result<Client, GatewayError> {
         let slot = Arc::clone(&self.slots).try_acquire_owned().map_err(|_| GatewayError::Full(self.max_viewers()))?;
         let node = self.node.clone();
         options.in_process = Some(InProcess::new(move |stream| {
-            let _held_by_the_client = (&slot, &viewer_slot);
+            let _held_by_the_client = (&slot, &slot_of_its_kind);
             // The queue is full only while the node recovers or stops.
             let _ = node.try_send((stream, caller.clone()));
         }));

@@ -114,3 +114,27 @@ async fn a_node_without_a_leader_ends_its_streams() {
     let health: HealthCheckResponse = patient.call(Method::HealthCheck, &Empty {}).await.unwrap();
     assert_eq!(health.status, serving_status::NOT_SERVING);
 }
+
+/// The node has room for three streams.
+#[tokio::test]
+async fn streams_leave_room_for_other_calls_and_end_with_their_clients() {
+    use std::io::{BufRead, BufReader, Read, Write};
+
+    let cluster = Cluster::start_with(1, &["--max-connections", "32"]);
+    let (address, create) = (cluster.address(1), r#"{"create_request":{"key":"aw=="}}"#);
+    let watch = || {
+        let mut stream = BufReader::new(std::net::TcpStream::connect(&address).unwrap());
+        let head = format!("POST /v3/watch HTTP/1.1\r\nHost: {address}\r\nContent-Length: {}", create.len());
+        stream.get_mut().write_all(format!("{head}\r\n\r\n{create}").as_bytes()).unwrap();
+        let first = stream.by_ref().lines().map(Result::unwrap).find(|line| line.starts_with('{')).unwrap();
+        // With the rest of its chunk: to close a connection with unread bytes would reset it.
+        stream.read_line(&mut String::new()).unwrap();
+        (first, stream)
+    };
+    let streams = [watch(), watch(), watch()];
+    assert!(streams.iter().all(|(first, _)| first.contains(r#""created":true"#)), "{streams:?}");
+    assert!(watch().0.contains("etcdserver: too many requests"));
+    put(&connect(&address).await, "other", "").await;
+    drop(streams);
+    crate::http::until(|| watch().0, |first| first.contains(r#""created":true"#));
+}

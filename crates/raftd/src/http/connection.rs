@@ -11,6 +11,7 @@ use hyper::body::Incoming;
 use hyper::server::conn::{http1, http2};
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioExecutor, TokioIo};
+use raft_net::Socket;
 use raft_node::metrics::Limit;
 use tokio::sync::{Notify, Semaphore};
 use tokio::time::{sleep, timeout};
@@ -39,6 +40,8 @@ pub(super) const FIRST_REQUEST_LIMIT: Duration = Duration::from_secs(10);
 pub(super) const IDLE_LIMIT: Duration = Duration::from_secs(120);
 /// The lifetime of a connection. Without it an HTTP/2 client could hold unread responses while it sends new requests.
 pub(super) const AGE_LIMIT: Duration = Duration::from_secs(300);
+/// How often an HTTP/1 connection is checked for whether its client has left.
+const CLOSE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// The time for pending requests once a connection is shut down.
 pub(super) const DRAIN_LIMIT: Duration = Duration::from_secs(3);
 
@@ -74,7 +77,8 @@ pub(crate) async fn serve(routes: Arc<Routes>, connection: HttpConnection) {
         let (routes, client, (request, body)) = (Arc::clone(&routes), Arc::clone(&client), request.into_parts());
         async move { Ok::<_, Infallible>(routes.respond(&request, body, &client).await) }
     });
-    let (stream, end) = (TokioIo::new(stream), wait_for_end(&requested, &client));
+    let half_closable = (!is_http2).then(|| stream.socket().clone());
+    let (stream, end) = (TokioIo::new(stream), wait_for_end(&requested, &client, half_closable));
     let served = if is_http2 {
         let connection = http2::Builder::new(TokioExecutor::new())
             .max_header_list_size(MAX_HEADER_BYTES)
@@ -119,7 +123,7 @@ async fn run_until<C: Future<Output = hyper::Result<()>>>(
 }
 
 /// Returns when the connection has to be shut down.
-async fn wait_for_end(requested: &Notify, client: &Client) {
+async fn wait_for_end(requested: &Notify, client: &Client, half_closable: Option<Socket>) {
     // Also a stopping server responds to the first request, so that a probe learns the reason.
     if timeout(FIRST_REQUEST_LIMIT, requested.notified()).await.is_err() || client.probes_only.is_some() {
         return;
@@ -135,5 +139,16 @@ async fn wait_for_end(requested: &Notify, client: &Client) {
             std::future::pending::<()>().await;
         }
     };
-    client.stopping.run_until_cancelled(limited).await;
+    // HTTP/1 reads nothing while it responds, so a silent watch would outlive its client.
+    let abandoned = async {
+        let Some(socket) = half_closable else { return std::future::pending().await };
+        while client.etcd.get().is_none() || !socket.has_peer_closed() {
+            sleep(CLOSE_CHECK_INTERVAL).await;
+        }
+    };
+    tokio::select! {
+        () = limited => {}
+        () = abandoned => {}
+        () = client.stopping.cancelled() => {}
+    }
 }

@@ -220,7 +220,7 @@ impl Watches {
         }
     }
 
-    /// Ends a watch, pending or not: at its client's request, or for a reason that its client is told.
+    /// Ends a watch, pending or not: at its client's request, or for a reason that is sent to it.
     pub(super) fn end(&mut self, id: RequestId, reason: Option<RequestError>, replies: &mut Replies) {
         self.cancel_pending(id);
         let Some(watch) = self.watches.remove(&id) else { return };

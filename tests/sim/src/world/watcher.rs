@@ -248,7 +248,7 @@ impl World {
             FrameKind::Response => self.watcher_receives_response(watcher, link, frame),
             _ => self.watcher_receives_push(watcher, link, frame),
         };
-        let verdict = understood.ok_or_else(|| "a watch is told what does not decode".to_owned());
+        let verdict = understood.ok_or_else(|| "a watch receives what does not decode".to_owned());
         self.require_property("Clients and servers understand each other", verdict);
     }
 

@@ -96,7 +96,7 @@ impl Users {
         let needs = match wanted {
             OpRequest::Read(read, consistency) => (Right::for_read(read), Route::of_read(*consistency)),
             OpRequest::Watch { keys, .. } => (Right::ReadKeys(keys), Route::History),
-            // Like the status, it tells only the revision.
+            // Like the status, it reveals only the revision.
             OpRequest::Progress | _ => return Ok(Rights::Current),
         };
         self.admit_by(request, needs, context)
