@@ -1,11 +1,13 @@
 //! The CI gate (`.ci/run`): runs its steps until one fails, and exits with the status of that one.
 
 use std::io::ErrorKind;
-use std::process::{Command, ExitCode};
+use std::process::{Command, ExitCode, Stdio};
 use std::time::Instant;
 
 use anyhow::{Context, Result};
 use raftd_local::cargo::{cargo, target_directory, workspace_root};
+use raftd_local::process::Process;
+use rustix::process::setpriority_process;
 
 use crate::program::exit_code;
 
@@ -20,6 +22,8 @@ struct Step {
 /// The program of a step, with its arguments.
 enum Runs {
     Cargo(&'static [&'static str]),
+    /// The same at the lowest priority, beside the next steps: it takes the time in which tests wait for their servers.
+    Background(&'static [&'static str]),
     /// A program that an earlier step has built in the profile `sim`.
     Simulation(&'static str, &'static [&'static str]),
     /// In the folder of the live view's tests. Skipped without npm, which nothing else needs.
@@ -41,7 +45,7 @@ impl Step {
 
     fn command(&self) -> Result<Command> {
         let mut command = match self.runs {
-            Runs::Cargo(arguments) => {
+            Runs::Cargo(arguments) | Runs::Background(arguments) => {
                 let mut command = cargo();
                 command.args(arguments);
                 command
@@ -62,6 +66,9 @@ impl Step {
     }
 }
 
+/// In one build, so that common dependencies are compiled once.
+const BUILD_SIMULATIONS: &[&str] = &["build", "--profile", "sim", "-p", "raftd-sim", "-p", "raftd-model", "--bins"];
+
 /// Cheap steps come first.
 const STEPS: &[Step] = &[
     Step::cargo("format", &["fmt", "--all", "--check"]),
@@ -79,11 +86,12 @@ const STEPS: &[Step] = &[
         runs: Runs::Cargo(&["doc", "--workspace", "--no-deps"]),
         environment: &[("RUSTDOCFLAGS", "-D warnings")],
     },
+    Step { name: "simulations, begun", runs: Runs::Background(BUILD_SIMULATIONS), environment: &[] },
     Step::cargo("tests", &["test", "--workspace"]),
     // With the programs that the tests have built.
     Step::npm("tests of the page", &["test"]),
-    // In one build, so that common dependencies are compiled once.
-    Step::cargo("simulations", &["build", "--profile", "sim", "-p", "raftd-sim", "-p", "raftd-model", "--bins"]),
+    // Waits for the build that was begun, and reports its errors.
+    Step::cargo("simulations", BUILD_SIMULATIONS),
     // A share of `cargo xtask sim`.
     Step::simulation("sim", &["--seeds", "1500", "--twice", "50", "--quiet"]),
     // A share of `cargo xtask model`.
@@ -95,11 +103,19 @@ const STEPS: &[Step] = &[
 /// # Errors
 /// If a program cannot be started.
 pub(crate) fn run() -> Result<ExitCode> {
-    let mut times = Vec::new();
+    let (mut times, mut background) = (Vec::new(), Vec::new());
     for step in STEPS {
         let mut command = step.command()?;
         let words: Vec<_> = command.get_args().map(|word| word.to_string_lossy()).collect();
         eprintln!("\n==> {}: {} {}", step.name, command.get_program().display(), words.join(" "));
+        if matches!(step.runs, Runs::Background(_)) {
+            let process = Process::start(command.stderr(Stdio::null()))
+                .with_context(|| format!("cannot start step {}", step.name))?;
+            // Where that is not allowed, it only slows the tests.
+            let _ = setpriority_process(Some(process.pid()), 19);
+            background.push(process);
+            continue;
+        }
         let begin = Instant::now();
         let status = match command.status() {
             Err(error) if error.kind() == ErrorKind::NotFound && matches!(step.runs, Runs::Npm(_)) => {

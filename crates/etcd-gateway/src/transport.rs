@@ -1,7 +1,6 @@
 //! Messages in gRPC and in JSON.
 
 use std::convert::Infallible;
-use std::mem::MaybeUninit;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
@@ -15,7 +14,7 @@ use hyper::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Response, Version};
 use serde::de::IgnoredAny;
-use tokio::io::{AsyncRead, AsyncWriteExt, DuplexStream, ReadBuf};
+use tokio::io::{AsyncBufRead, AsyncWriteExt, BufReader, DuplexStream};
 use tokio::sync::oneshot;
 
 use crate::memory::{Account, Charge};
@@ -88,8 +87,13 @@ impl Encoding {
         // Requests that wait; responses in the pipe, and in the buffer of the stream.
         charge.add(3 * STREAM_WINDOW_BYTES as usize)?;
         let (writer, reader) = tokio::io::duplex(STREAM_WINDOW_BYTES as usize);
-        let body =
-            Content::Stream(Box::new(Streamed { encoding: self, reader, result: Some(result), _charge: charge }));
+        let body = Content::Stream(Box::new(Streamed {
+            encoding: self,
+            reader: BufReader::new(reader),
+            chunk: Vec::new(),
+            result: Some(result),
+            _charge: charge,
+        }));
         Ok((Sink { encoding: self, writer, account: Arc::clone(account) }, self.response(body)))
     }
 
@@ -204,18 +208,39 @@ impl Sink {
 #[derive(Debug)]
 struct Streamed {
     encoding: Encoding,
-    reader: DuplexStream,
+    reader: BufReader<DuplexStream>,
+    /// The beginning of a line.
+    chunk: Vec<u8>,
     /// `None` once it is sent.
     result: Option<oneshot::Receiver<Result<(), Status>>>,
     _charge: Charge,
 }
 
 impl Streamed {
+    /// All that is ready; in JSON one whole line, since clients parse each chunk of HTTP as one message.
+    fn poll_data(&mut self, context: &mut Context<'_>) -> Poll<Option<Bytes>> {
+        loop {
+            let ready = ready!(Pin::new(&mut self.reader).poll_fill_buf(context)).unwrap_or_default();
+            if ready.is_empty() {
+                return Poll::Ready(None);
+            }
+            let end = match self.encoding {
+                Encoding::Grpc => Some(ready.len()),
+                Encoding::Json => ready.iter().position(|byte| *byte == b'\n').map(|last| last + 1),
+            };
+            let (taken, _) = ready.split_at(end.unwrap_or(ready.len()));
+            let length = taken.len();
+            self.chunk.extend_from_slice(taken);
+            Pin::new(&mut self.reader).consume(length);
+            if end.is_some() {
+                return Poll::Ready(Some(std::mem::take(&mut self.chunk).into()));
+            }
+        }
+    }
+
     fn poll_frame(&mut self, context: &mut Context<'_>) -> Poll<Option<Frame<Bytes>>> {
-        let mut data = [MaybeUninit::uninit(); STREAM_WINDOW_BYTES as usize];
-        let mut data = ReadBuf::uninit(&mut data);
-        if ready!(Pin::new(&mut self.reader).poll_read(context, &mut data)).is_ok() && !data.filled().is_empty() {
-            return Poll::Ready(Some(Frame::data(Bytes::copy_from_slice(data.filled()))));
+        if let Some(data) = ready!(self.poll_data(context)) {
+            return Poll::Ready(Some(Frame::data(data)));
         }
         let Some(result) = &mut self.result else { return Poll::Ready(None) };
         let result = ready!(Pin::new(result).poll(context)).unwrap_or(Err(errors::STOPPED));
@@ -271,6 +296,23 @@ mod tests {
     use etcd_api::LeaseId;
 
     use super::*;
+
+    #[tokio::test]
+    async fn each_response_of_a_stream_in_json_is_one_chunk() {
+        let (_, result) = oneshot::channel();
+        let (mut sink, response) = Encoding::Json.stream(result, &Account::new(&Arc::default())).unwrap();
+        let names = [1, 2, 3 * STREAM_WINDOW_BYTES as usize, 3].map(|length| "n".repeat(length));
+        let lines = names.clone().map(|name| format!("{{\"result\":{{\"name\":\"{name}\"}}}}\n"));
+        tokio::spawn(async move {
+            for name in names {
+                sink.send(&etcd_api::Name { name }).await.unwrap();
+            }
+        });
+        let mut body = response.into_body();
+        for line in lines {
+            assert_eq!(body.frame().await.unwrap().unwrap().into_data().unwrap(), line);
+        }
+    }
 
     #[test]
     fn a_stream_in_json_is_read_however_it_is_split() {

@@ -184,8 +184,15 @@ impl Pair {
     }
 
     fn range(&mut self) -> RangeRequest {
-        let (key, range_end) = if self.chance(3) { (ALL, ALL) } else { self.keys(true) };
         let sort_order = self.below(3) as i32;
+        // Without an order, etcd sorts only the first keys.
+        let sort_target = if sort_order == sort_order::NONE { sort_target::KEY } else { self.below(5) as i32 };
+        let (key, range_end) = match sort_target {
+            // It keeps equal ones in key order only if there are at most six.
+            sort_target::VERSION.. => ("a".into(), "c".into()),
+            _ if self.chance(3) => (ALL, ALL),
+            _ => self.keys(true),
+        };
         let mut filter = || if self.chance(8) { self.recent() } else { 0 };
         let (min_mod_revision, max_mod_revision, min_create_revision, max_create_revision) =
             (filter(), filter(), filter(), filter());
@@ -195,8 +202,7 @@ impl Pair {
             limit: self.below(5) - 1,
             revision: 0,
             sort_order,
-            // Without an order, etcd sorts only the first keys.
-            sort_target: if sort_order == sort_order::NONE { sort_target::KEY } else { self.below(5) as i32 },
+            sort_target,
             serializable: self.chance(3),
             keys_only: self.chance(4),
             count_only: self.chance(8),
