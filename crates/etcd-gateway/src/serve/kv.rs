@@ -26,7 +26,7 @@ pub(crate) async fn put(call: Call, request: PutRequest) -> Result<PutResponse, 
     }
     let (put, client) = (txn::put(&request)?, call.client().await?);
     let revision = match put {
-        // Most puts are plain ones, for which the command of the first release takes each replica half the time.
+        // Most puts are plain ones, and the command of the first release needs no draft and no results.
         Put { key, value: Some(value), lease: PutLease::None } if value.len() <= MAX_VALUE_BYTES => {
             client.set(key, value).await.map(|written| written.revision)
         }

@@ -1,5 +1,5 @@
 //! Random operations among commands of the first release, against the naive twin. A second store is restored from
-//! snapshots on the way, and must stay equal.
+//! snapshots at random points, and must stay equal.
 
 use bytes::Bytes;
 use kv_store::ops::{Compare, Condition, Get, Op, OpResult, Put, PutLease, Read, Txn, Write};
