@@ -11,6 +11,8 @@ use kv_store::{ClientId, Command, Envelope, KvStore, Limits, Policy, Principal, 
 const KEYS: u64 = 100_000;
 const WRITES: u64 = 500_000;
 const ROUNDS: usize = 5;
+/// As in a server.
+const PREFETCHED: usize = 32;
 /// The budget of a piece.
 const BUDGET_BYTES: usize = 64 * 1024;
 
@@ -35,7 +37,10 @@ fn writes(from: u64) -> Vec<Bytes> {
 fn apply(store: &mut KvStore, writes: &[Bytes]) -> Duration {
     let policy = Policy { quota_bytes: None, ..Policy::default() };
     let begin = now();
-    for write in writes {
+    for (place, write) in writes.iter().enumerate() {
+        if place.is_multiple_of(PREFETCHED) {
+            store.prefetch(writes[place..].iter().take(PREFETCHED));
+        }
         let index = store.applied_index() + 1;
         store.apply(index, Stamp(index), write).unwrap();
         if index.is_multiple_of(256) {

@@ -7,6 +7,7 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
+use crate::envelope::encoded;
 use crate::key::Key;
 use crate::limits::MAX_ANSWER_BYTES;
 use crate::machine::KvStore;
@@ -166,10 +167,6 @@ impl Details {
         let statistics = postcard::from_bytes(later).unwrap_or_default();
         Some(Self { expiries, lease_keys, members, feature_level, statistics })
     }
-}
-
-fn encoded(fields: &impl Serialize) -> Bytes {
-    postcard::to_allocvec(fields).expect("only memory is written to").into()
 }
 
 impl KvStore {

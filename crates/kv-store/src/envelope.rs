@@ -242,6 +242,12 @@ impl ClusterCommand {
     }
 }
 
+/// `fields` in postcard, allocated once.
+pub(crate) fn encoded(fields: &(impl Serialize + ?Sized)) -> Bytes {
+    let size_bytes = postcard::serialize_with_flavor(fields, Size::default()).expect("counting cannot fail");
+    postcard::to_extend(fields, Vec::with_capacity(size_bytes)).expect("only memory is written to").into()
+}
+
 /// Reads session and principal from `part`, which is the end of `bytes` after the version. Returns them and the rest.
 #[inline]
 pub(crate) fn decode_header<'a>(
@@ -257,6 +263,14 @@ pub(crate) fn decode_header<'a>(
     }
     let principal = Principal(bytes.slice_ref(reader.take(principal_bytes).ok_or_else(truncated)?));
     Ok((session, principal, reader.rest))
+}
+
+/// The bytes of the command in an [`Envelope`]; `None` if it is none.
+pub(crate) fn command_of(envelope: &[u8]) -> Option<&[u8]> {
+    let mut reader = Reader { rest: envelope.strip_prefix(&[ENVELOPE_VERSION])? };
+    session(&mut reader)?;
+    let principal_bytes = usize::try_from(reader.varint()?).ok()?;
+    reader.rest.get(principal_bytes..)
 }
 
 fn session(reader: &mut Reader<'_>) -> Option<SessionHeader> {

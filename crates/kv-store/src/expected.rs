@@ -10,6 +10,7 @@ use crate::command::Command;
 use crate::envelope::Envelope;
 use crate::keys::Keys;
 use crate::limits::{COMPACTED_KEYS_PER_COMMAND, MAX_KEYS_LOOKED_AT, MAX_KEYS_PER_COMMAND};
+use crate::only_key::only_key;
 use crate::ops::{Get, Op, OpEnvelope, Txn, Write};
 use crate::store::Store;
 
@@ -28,6 +29,9 @@ struct Counter<'a> {
 
 /// About how many keys the command in `entry` will visit; 1 for what is no command of a client.
 pub(crate) fn expected_keys(store: &Store, entry: &Bytes) -> usize {
+    if only_key(entry).is_some() {
+        return 1;
+    }
     let mut counter = Counter { store, left: COUNTED_KEYS };
     let envelope = match Attributed::decode(entry) {
         None => match OpEnvelope::decode(entry) {

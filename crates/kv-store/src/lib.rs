@@ -81,6 +81,7 @@ mod keys;
 mod lease;
 mod limits;
 mod machine;
+mod only_key;
 pub mod ops;
 mod past;
 mod query;

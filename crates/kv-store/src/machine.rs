@@ -15,6 +15,7 @@ use crate::lease::Lease;
 use crate::limits::{
     Limits, MAX_KEYS_LOOKED_AT, MAX_KEYS_PER_COMMAND, NEW_HISTORY_DISTANCE, Policy, SWEPT_KEYS_PER_COMMAND,
 };
+use crate::only_key::only_key;
 use crate::ops::{OPS_LEVEL, OpEnvelope, Read, Write};
 use crate::query::{Answer, Found, Item, LeaseInfo, Query, RevisionError};
 use crate::session::{Admission, Reply, Sender, Sessions};
@@ -131,6 +132,12 @@ impl KvStore {
         }
         self.store.sweep(SWEPT_KEYS_PER_COMMAND);
         reply
+    }
+
+    /// Loads what some dozen next entries will change into the processor's caches, all at once. [`Self::apply`] would wait for
+    /// the memory of one after the other. Changes nothing.
+    pub fn prefetch<'a>(&self, entries: impl Iterator<Item = &'a Bytes>) {
+        self.store.prefetch_keys(entries.filter_map(|entry| only_key(entry)));
     }
 
     /// `Err` is a refusal of this attempt, which is not kept.

@@ -10,6 +10,7 @@
 //! most; and a write visits earlier versions, which are not in the cache, only once in sixteen.
 
 use std::collections::VecDeque;
+use std::hint::black_box;
 use std::num::NonZeroU64;
 use std::sync::Arc;
 
@@ -146,11 +147,18 @@ impl SupersededVersions {
             visited += places.len();
             places.retain_mut(|place| {
                 let Some(replaced) = self.get(*place) else { return false };
-                let value = replaced.version.became.as_ref();
-                std::hint::black_box(value.and_then(|value| value.bytes.first()).copied());
+                replaced.version.became.iter().for_each(|value| touch(&value.bytes));
                 *place = replaced.previous;
                 true
             });
+        }
+    }
+
+    /// Likewise reads the memory that the next `count` values will take over.
+    pub(crate) fn prefetch_spare(&self, count: usize) {
+        for spare in self.spare.iter().rev().take(count) {
+            black_box(Arc::strong_count(spare));
+            touch(spare);
         }
     }
 
@@ -193,6 +201,11 @@ impl SupersededVersions {
     pub(crate) fn value_bytes(&self) -> usize {
         self.versions.iter().map(SupersededVersion::value_bytes).sum()
     }
+}
+
+/// Reads the first, middle and last byte: each cache line of a small value.
+fn touch(bytes: &[u8]) {
+    black_box([bytes.first(), bytes.get(bytes.len() / 2), bytes.last()].map(Option::<&u8>::copied));
 }
 
 /// The capacity that is never given back.

@@ -31,7 +31,7 @@
 //! never will be. `Overloaded` says only that *this* copy was not: another one may find room later.
 //! Neither is kept: there may be no room for it, and as stamps never decrease, the first one stays true.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::num::NonZeroU64;
 
 use bytes::Bytes;
@@ -61,6 +61,12 @@ impl From<Result<Outcome, Refusal>> for Reply {
 }
 
 impl Reply {
+    /// Its encoded size, which is the same on every replica, unlike its size in memory.
+    pub fn size_bytes(&self) -> usize {
+        let outcome = postcard::serialize_with_flavor(&self.outcome, postcard::ser_flavors::Size::default());
+        outcome.expect("counting cannot fail") + self.results.len()
+    }
+
     /// Adds its bytes: the outcome in postcard, then the results.
     pub fn encode(&self, out: &mut Vec<u8>) {
         *out = postcard::to_extend(&self.outcome, std::mem::take(out)).expect("only memory is written to");
@@ -120,8 +126,8 @@ pub(crate) struct Session {
     lowest_unanswered: u64,
     /// Never decreases. The last stamp at which another request may need the session.
     needed_until: Stamp,
-    /// By sequence; none below `lowest_unanswered`.
-    replies: BTreeMap<u64, CachedReply>,
+    /// In the order of their sequences; none below `lowest_unanswered`.
+    replies: VecDeque<(u64, CachedReply)>,
     /// Their total size.
     kept_bytes: usize,
 }
@@ -243,9 +249,11 @@ impl Sessions {
     /// Keeps the reply to a request that was admitted as [`Admission::Fresh`] and applied.
     pub(crate) fn keep(&mut self, header: &SessionHeader, reply: &Reply) {
         let session = self.by_client.get_mut(&header.client).expect("admitting a request makes its session");
-        let size_bytes = encoded_bytes(reply);
-        let before = session.replies.insert(header.sequence, CachedReply { reply: reply.clone(), size_bytes });
-        assert!(before.is_none(), "request {} of client {:?} was applied twice", header.sequence, header.client);
+        let size_bytes = reply.size_bytes();
+        let Err(place) = session.find(header.sequence) else {
+            panic!("request {} of client {:?} was applied twice", header.sequence, header.client);
+        };
+        session.replies.insert(place, (header.sequence, CachedReply { reply: reply.clone(), size_bytes }));
         session.kept_bytes += size_bytes;
         self.kept_bytes += size_bytes;
     }
@@ -264,7 +272,7 @@ impl Session {
             user: None,
             lowest_unanswered: 0,
             needed_until: Stamp(0),
-            replies: BTreeMap::new(),
+            replies: VecDeque::new(),
             kept_bytes: 0,
         };
         session.extend(header, now);
@@ -304,7 +312,7 @@ impl Session {
             user: None,
             lowest_unanswered,
             needed_until,
-            replies: BTreeMap::new(),
+            replies: VecDeque::new(),
             kept_bytes: 0,
         })
     }
@@ -312,11 +320,11 @@ impl Session {
     /// Adds the next reply of a snapshot, `size_bytes` long there. `false` if it is not above the ones before it and
     /// unanswered, or not encoded in the shortest form.
     pub(crate) fn restore_reply(&mut self, sequence: u64, reply: Reply, size_bytes: usize) -> bool {
-        let follows = self.replies.last_key_value().is_none_or(|(last, _)| *last < sequence);
-        if !follows || sequence < self.lowest_unanswered || size_bytes != encoded_bytes(&reply) {
+        let follows = self.replies.back().is_none_or(|(last, _)| *last < sequence);
+        if !follows || sequence < self.lowest_unanswered || size_bytes != reply.size_bytes() {
             return false;
         }
-        self.replies.insert(sequence, CachedReply { reply, size_bytes });
+        self.replies.push_back((sequence, CachedReply { reply, size_bytes }));
         self.kept_bytes += size_bytes;
         true
     }
@@ -334,8 +342,16 @@ impl Session {
     }
 
     /// The kept replies, by sequence.
-    pub(crate) fn replies(&self) -> &BTreeMap<u64, CachedReply> {
+    pub(crate) fn replies(&self) -> &VecDeque<(u64, CachedReply)> {
         &self.replies
+    }
+
+    /// The place of a kept reply, or where it belongs: mostly at the end.
+    fn find(&self, sequence: u64) -> Result<usize, usize> {
+        if self.replies.back().is_none_or(|(last, _)| *last < sequence) {
+            return Err(self.replies.len());
+        }
+        self.replies.binary_search_by_key(&sequence, |(kept, _)| *kept)
     }
 
     /// Updates the session from a request's header, whatever becomes of the request itself.
@@ -346,8 +362,12 @@ impl Session {
 
         if header.lowest_unanswered > self.lowest_unanswered {
             self.lowest_unanswered = header.lowest_unanswered;
-            while let Some(answered) = self.replies.first_entry().filter(|kept| *kept.key() < self.lowest_unanswered) {
-                self.kept_bytes -= answered.remove().size_bytes;
+            // Gives back the room of a burst, but not that which the last requests have needed.
+            if self.replies.capacity() > 8 * (self.replies.len() + 1) {
+                self.replies.shrink_to(4 * (self.replies.len() + 1));
+            }
+            while let Some((_, answered)) = self.replies.pop_front_if(|(kept, _)| *kept < self.lowest_unanswered) {
+                self.kept_bytes -= answered.size_bytes;
             }
         }
     }
@@ -363,7 +383,7 @@ impl Session {
         if header.sequence < self.lowest_unanswered {
             return Err(Refusal::AlreadyAnswered { sequence: header.sequence });
         }
-        if let Some(kept) = self.replies.get(&header.sequence) {
+        if let Some((_, kept)) = self.find(header.sequence).ok().and_then(|place| self.replies.get(place)) {
             return Ok(Admission::Repeated(kept.reply.clone()));
         }
         if header.deadline < now {
@@ -378,8 +398,28 @@ impl Session {
     }
 }
 
-/// The encoded size of a reply, which is the same on every replica, unlike its size in memory.
-fn encoded_bytes(reply: &Reply) -> usize {
-    let outcome = postcard::serialize_with_flavor(&reply.outcome, postcard::ser_flavors::Size::default());
-    outcome.expect("counting cannot fail") + reply.results.len()
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn replies_are_kept_in_order_and_the_room_of_a_burst_is_given_back() {
+        let (mut sessions, client) = (Sessions::new(Limits::default()), ClientId(1));
+        let mut apply = |sequence, lowest_unanswered| {
+            let header = SessionHeader { client, birth: Stamp(0), sequence, lowest_unanswered, deadline: Stamp(9) };
+            let reply = Reply::from(Err(Refusal::AlreadyAnswered { sequence }));
+            match sessions.admit(&header, Sender::Anybody, Stamp(1), false).unwrap() {
+                Admission::Fresh => sessions.keep(&header, &reply),
+                Admission::Repeated(kept) => assert_eq!(kept, reply),
+            }
+            let replies = sessions.by_client[&client].replies();
+            assert!(replies.iter().is_sorted_by(|(one, _), (other, _)| one < other));
+            (replies.len(), replies.capacity())
+        };
+        // Each of 500 sequences twice, in no order.
+        (0..1_000).for_each(|step| _ = apply(1 + step * 7 % 500, 1));
+        assert_eq!(apply(1, 1).0, 500);
+        assert_eq!(apply(501, 501).0, 1);
+        assert!(apply(502, 502).1 <= 8);
+    }
 }

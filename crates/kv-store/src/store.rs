@@ -289,9 +289,15 @@ impl Store {
 
     /// Loads the histories of the next `keys` from `key` on into the processor's caches, or the last `versions` of them: to load them
     /// together takes a quarter of the time.
-    pub(crate) fn prefetch(&self, key: &Key, keys: usize, versions: usize) {
+    pub(crate) fn prefetch_histories(&self, key: &Key, keys: usize, versions: usize) {
         let histories = self.histories(Bound::Included(key.bytes())).take(keys);
         self.past.prefetch(histories.map(|(_, history)| history.chain()), versions);
+    }
+
+    /// Likewise loads what a write of each of these keys touches.
+    pub(crate) fn prefetch_keys<'a>(&self, keys: impl Iterator<Item = &'a [u8]>) {
+        let count = self.present.prefetch(keys);
+        self.past.prefetch_spare(count);
     }
 
     /// All versions that can be read.

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use super::change::Change;
 use super::password::PasswordHash;
-use crate::envelope::{Envelope, EnvelopeError, SessionHeader};
+use crate::envelope::{Envelope, EnvelopeError, SessionHeader, encoded};
 use crate::ops::OpEnvelope;
 
 const VERSION: u8 = 3;
@@ -109,14 +109,15 @@ impl Attributed {
         Some(action.map(|action| Self { identity, action }))
     }
 
+    /// The bytes after the sender; `None` if the entry has another version.
+    pub(crate) fn action_of(entry: &[u8]) -> Option<&[u8]> {
+        Some(postcard::take_from_bytes::<Identity>(entry.strip_prefix(&[VERSION])?).ok()?.1)
+    }
+
     /// Whether an entry may change users or roles. Reads only its first bytes.
     pub fn may_change_auth(entry: &[u8]) -> bool {
         matches!(postcard::from_bytes::<(u8, Identity, u8)>(entry), Ok((VERSION, _, CHANGE | INITIALIZE)))
     }
-}
-
-pub(super) fn encoded(fields: &impl Serialize) -> Bytes {
-    postcard::to_allocvec(fields).expect("only memory is written to").into()
 }
 
 /// Trailing bytes are an error.

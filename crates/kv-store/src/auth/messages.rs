@@ -11,8 +11,9 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::change::{Change, Permission};
-use super::entry::{decoded, encoded};
+use super::entry::decoded;
 use super::password::Password;
+use crate::envelope::encoded;
 use crate::envelope::{EnvelopeError, SessionHeader};
 use crate::keys::Keys;
 use crate::types::Stamp;

@@ -11,7 +11,7 @@ use super::decode::Decoder;
 use super::op::{Get, Op};
 use super::result::KeyChange;
 use crate::api::{Consistency, RequestError};
-use crate::envelope::{EnvelopeError, Principal, SessionHeader, decode_header};
+use crate::envelope::{EnvelopeError, Principal, SessionHeader, decode_header, encoded};
 use crate::keys::Keys;
 use crate::types::{LeaseId, Revision};
 
@@ -117,7 +117,7 @@ pub enum OpRequest {
 impl OpRequest {
     /// The payload of the request.
     pub fn to_payload(&self) -> Bytes {
-        postcard::to_allocvec(&(MARK, self)).expect("only memory is written to").into()
+        encoded(&(MARK, self))
     }
 
     /// Reads the payload of a write; `None` if it is not marked as such a request.

@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
+use crate::envelope::encoded;
 use crate::query::LeaseInfo;
 use crate::types::{LeaseId, Revision};
 
@@ -101,7 +102,7 @@ pub enum LeaseEnd {
 impl OpResult {
     /// The payload of a response with these results.
     pub fn to_payload(results: &[Self]) -> Bytes {
-        postcard::to_allocvec(results).expect("only memory is written to").into()
+        encoded(results)
     }
 
     /// Reads the payload of a response; `None` if it has no results of this version.

@@ -18,6 +18,9 @@ use crate::types::{Revision, Stamp};
 /// How many keys are loaded ahead, and for how many bytes of a piece one of their versions is.
 const KEYS_AHEAD: usize = 16;
 const BYTES_A_VERSION_AHEAD: usize = 64;
+/// A piece is allocated at once: for its budget up to this size, and for a small version beyond it.
+const MAX_RESERVED_BYTES: usize = 1 << 20;
+const OVERSHOOT_BYTES: usize = 1 << 10;
 
 /// The progress of a snapshot. Belongs to the store that began it, which removes none of its versions as long as the
 /// cursor exists: drop one that is not needed any more.
@@ -177,7 +180,8 @@ impl SnapshotCursor {
                 Some(piece)
             }
             Stage::Keys { place, left } => {
-                let mut piece = Piece { bytes: Vec::new(), passed_bytes: 0, budget_bytes };
+                let bytes = Vec::with_capacity(budget_bytes.min(MAX_RESERVED_BYTES) + OVERSHOOT_BYTES);
+                let mut piece = Piece { bytes, passed_bytes: 0, budget_bytes };
                 place.walk(store, (self.base, self.revision), left, &mut piece);
                 self.checksum.update(&piece.bytes);
                 if *left == 0 {
@@ -209,7 +213,7 @@ impl Position {
         while *left > 0 && !piece.is_full() {
             let (walked, (key, history)) = histories.next().expect("no key leaves while a snapshot is in progress");
             if walked % KEYS_AHEAD == 0 {
-                store.prefetch(key, KEYS_AHEAD, piece.budget_bytes / BYTES_A_VERSION_AHEAD);
+                store.prefetch_histories(key, KEYS_AHEAD, piece.budget_bytes / BYTES_A_VERSION_AHEAD);
             }
             let versions = history.versions(base, revision);
             let given = match begun.take() {

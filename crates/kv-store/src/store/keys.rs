@@ -2,11 +2,12 @@
 //!
 //! Owns: the position of each. Does not own: deleted keys (`store`), versions (`history`).
 //!
-//! To find a key in a tree takes a dozen cache misses, one after the other. A hint takes two: it names the row in which a key with this
-//! hash was last. The row has its key, and if that is another one, the tree decides. So hash values, and keys that a client chooses to
+//! To find a key in a tree takes a dozen cache misses, one after the other. A hint takes two: it names the rows of the last two keys with
+//! this hash. A row has its key, and if both are other ones, the tree decides. So hash values, and keys that a client chooses to
 //! collide, affect only the time, and never the longest one.
 
 use std::collections::BTreeMap;
+use std::hint::black_box;
 use std::ops::Bound;
 
 use xxhash_rust::xxh3::xxh3_64;
@@ -14,10 +15,10 @@ use xxhash_rust::xxh3::xxh3_64;
 use crate::history::Record;
 use crate::key::Key;
 
-/// Enough for most keys to have their own.
-const HINTS_PER_ROW: usize = 4;
+/// Enough for all but a few keys to be named by their hint.
+const HINTS_PER_ROW: usize = 2;
 /// With more than four million keys some share a hint: the store stops while the table grows, 21 ms for the last time.
-const MAX_HINTS: usize = 1 << 24;
+const MAX_HINTS: usize = 1 << 23;
 
 /// The capacity that is never given back.
 const LEAST_ROOM: usize = 4_096;
@@ -29,8 +30,8 @@ pub(crate) struct Keys {
     rows: Vec<(Key, Record)>,
     /// The row of each key.
     tree: BTreeMap<Key, u32>,
-    /// The likely row of a key, by the last bits of its hash. As many as [`hints_for`] returns, or more.
-    hints: Vec<u32>,
+    /// The likely rows of a key, by the last bits of its hash. As many as [`hints_for`] returns, or more.
+    hints: Vec<[u32; 2]>,
 }
 
 impl Default for Keys {
@@ -44,7 +45,7 @@ impl Keys {
     pub(crate) fn from_sorted(rows: Vec<(Key, Record)>) -> Self {
         let tree = rows.iter().map(|(key, _)| key.clone()).zip(0..).collect();
         let mut keys = Self { rows, tree, hints: Vec::new() };
-        keys.hints = vec![0; hints_for(keys.rows.len())];
+        keys.hints = vec![[0; 2]; hints_for(keys.rows.len())];
         for row in 0..keys.next_row() {
             keys.leave_hint(row);
         }
@@ -106,16 +107,32 @@ impl Keys {
         self.tree.range::<[u8], _>((start, Bound::Unbounded)).map(|(key, row)| (key, &self.row(*row).1))
     }
 
+    /// Reads the hints of all keys, then their rows: within each step no address depends on a cache miss, so the processor
+    /// waits for them together. Returns how many keys there were.
+    pub(crate) fn prefetch<'a>(&self, keys: impl Iterator<Item = &'a [u8]>) -> usize {
+        let places: Vec<usize> = keys.map(|key| self.hint_index(key)).collect();
+        let hints: Vec<[u32; 2]> = places.iter().filter_map(|place| self.hints.get(*place).copied()).collect();
+        for (key, record) in hints.as_flattened().iter().filter_map(|row| self.rows.get(*row as usize)) {
+            black_box((
+                matches!(key, Key::Long(_)),
+                record.current.hash,
+                record.current.value.version,
+                record.previous,
+            ));
+        }
+        places.len()
+    }
+
     /// The row of a key, if its hint is right.
     fn hinted(&self, key: &[u8]) -> Option<u32> {
-        let row = *self.hints.get(self.hint_index(key))?;
-        self.rows.get(row as usize).filter(|(found, _)| found.bytes() == key).map(|_| row)
+        let has_key = |row: &u32| self.rows.get(*row as usize).is_some_and(|(found, _)| found.bytes() == key);
+        self.hints.get(self.hint_index(key))?.iter().copied().find(has_key)
     }
 
     fn leave_hint(&mut self, row: u32) {
         let place = self.hint_index(self.row(row).0.bytes());
-        if let Some(hint) = self.hints.get_mut(place) {
-            *hint = row;
+        if let Some([last, before]) = self.hints.get_mut(place) {
+            *before = std::mem::replace(last, row);
         }
     }
 
@@ -190,6 +207,17 @@ mod tests {
         }
         let rows = keys.range(Bound::Unbounded).map(|(key, record)| (key.clone(), record.clone())).collect();
         check(&Keys::from_sorted(rows), &expected);
+    }
+
+    /// A write of any other key searches the tree.
+    #[test]
+    fn nearly_all_keys_are_found_by_their_hints() {
+        let names: Vec<Vec<u8>> = (0..1 << 15).map(|number: u32| format!("{number:016}").into_bytes()).collect();
+        let mut keys = Keys::from_sorted(names.iter().map(|name| (Key::from(&**name), record(1))).collect());
+        assert_eq!(keys.hints.len(), HINTS_PER_ROW * names.len(), "the table is as full as it gets");
+        assert!(names.iter().rev().all(|name| keys.get_mut(name).is_some()));
+        let missed = names.iter().filter(|name| keys.hinted(name).is_none()).count();
+        assert!(missed < names.len() / 25, "{missed} of {}", names.len());
     }
 
     #[test]
