@@ -164,7 +164,7 @@ impl Backup {
             return Err(outside(&self.address));
         }
         let response =
-            self.client.send(&opened.connection, RequestBody::Backup { part }, Bytes::new(), until, until).await;
+            self.client.send(&opened.connection, &RequestBody::Backup { part }, &Bytes::new(), until, until).await;
         response.map(|(response, _)| response).map_err(|why| format!("{}: {why}", self.address))
     }
 }

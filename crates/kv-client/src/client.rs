@@ -1,5 +1,6 @@
 //! The client, and the loop that drives its calls over sockets.
 
+use std::pin::Pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -89,54 +90,67 @@ impl Client {
     }
 
     /// Carries out an operation. Returns the response with its payload.
-    pub(crate) async fn call(&self, request: Request, deadline: Instant) -> Result<(ResponseBody, Bytes), Error> {
+    ///
+    /// Boxed, since each `async fn` on the way to the application would copy the whole future.
+    pub(crate) fn call(
+        &self,
+        request: Request,
+        deadline: Instant,
+    ) -> Pin<Box<impl Future<Output = Result<(ResponseBody, Bytes), Error>>>> {
         let Shared { state, pool, .. } = &*self.shared;
-        let has_password = request.has_password();
-        let mut call = Call::new(request, deadline);
-        let mut connection: Option<Arc<Connection>> = None;
-        let mut action = call.attempt(state, now());
-        loop {
-            action = match action {
-                Action::Connect { address, until } => {
-                    // One that the pool does not keep would occupy a slot of the server, perhaps its last.
-                    connection = None;
-                    match pool.connection(&address, until.saturating_duration_since(now())).await {
-                        Ok(pooled) if has_password && !pooled.connection.is_confidential => {
-                            call.fail(Error::denied(NOT_CONFIDENTIAL))
+        let (has_password, mut call) = (request.has_password(), Call::new(request, deadline));
+        Box::pin(async move {
+            let mut connection: Option<Arc<Connection>> = None;
+            let mut at = now();
+            let mut action = call.attempt(state, at);
+            loop {
+                action = match action {
+                    Action::Connect { ref address, until } => {
+                        // One that the pool does not keep would occupy a slot of the server, perhaps its last.
+                        connection = None;
+                        let pooled = pool.connection(address, until.saturating_duration_since(at)).await;
+                        at = now();
+                        match pooled {
+                            Ok(pooled) if has_password && !pooled.connection.is_confidential => {
+                                call.fail(Error::denied(NOT_CONFIDENTIAL))
+                            }
+                            Ok(pooled) => {
+                                connection = Some(pooled.connection);
+                                call.handle_connected(state, &pooled.greeting, at)
+                            }
+                            Err(reason) => call.handle_unreachable(state, reason, at),
                         }
-                        Ok(pooled) => {
-                            connection = Some(pooled.connection);
-                            call.handle_connected(state, &pooled.greeting, now())
+                    }
+                    Action::Send { ref body, ref payload, until, deadline } => {
+                        let connection = connection.as_ref().expect("a call connects before it sends");
+                        let sent = self.send(connection, body, payload, until.into(), deadline.into()).await;
+                        at = now();
+                        match sent {
+                            Ok((response, payload)) => call.handle_response(state, response, payload, at),
+                            Err(why) => call.handle_no_response(state, &why, at),
                         }
-                        Err(reason) => call.handle_unreachable(state, reason, now()),
                     }
-                }
-                Action::Send { body, payload, until, deadline } => {
-                    let connection = connection.as_ref().expect("a call connects before it sends");
-                    match self.send(connection, body, payload, until.into(), deadline.into()).await {
-                        Ok((response, payload)) => call.handle_response(state, response, payload, now()),
-                        Err(why) => call.handle_no_response(state, &why, now()),
+                    Action::Wait { until } => {
+                        sleep_until(until.into()).await;
+                        at = now();
+                        call.attempt(state, at)
                     }
+                    Action::Reconnect => {
+                        pool.renew();
+                        call.attempt(state, at)
+                    }
+                    Action::Finish(result) => return result,
                 }
-                Action::Wait { until } => {
-                    sleep_until(until.into()).await;
-                    call.attempt(state, now())
-                }
-                Action::Reconnect => {
-                    pool.renew();
-                    call.attempt(state, now())
-                }
-                Action::Finish(result) => return result,
             }
-        }
+        })
     }
 
     /// Sends one request as this client's user.
     pub(crate) async fn send(
         &self,
         connection: &Connection,
-        body: RequestBody,
-        payload: Bytes,
+        body: &RequestBody,
+        payload: &Bytes,
         until: tokio::time::Instant,
         deadline: tokio::time::Instant,
     ) -> Result<(Response, Bytes), ConnectionError> {

@@ -97,14 +97,14 @@ impl Connection {
     /// the three waits takes any time, and needs a timer.
     pub(crate) async fn request_with_payload(
         &self,
-        body: RequestBody,
-        payload: Bytes,
+        body: &RequestBody,
+        payload: &Bytes,
         until: Instant,
         deadline: Instant,
     ) -> Result<(Response, Bytes), ConnectionError> {
         let _slot = match self.slots.try_acquire() {
             Ok(slot) => slot,
-            Err(_) => match timeout_at(until, self.slots.acquire()).await {
+            Err(_) => match Box::pin(timeout_at(until, self.slots.acquire())).await {
                 Ok(Ok(slot)) => slot,
                 Ok(Err(_)) | Err(_) => return Err(ConnectionError::NotSent),
             },
@@ -112,19 +112,20 @@ impl Connection {
         let (sender, mut receiver) = oneshot::channel();
         let request = self.in_flight.enter_request(sender)?;
         let patience = until.saturating_duration_since(Instant::now());
-        let frame = request_frame(request.id, body, payload, patience);
-        let sent = self.in_flight.send(&frame, until).await?;
-        let is_large = frame.size_bytes() > LARGE_BYTES;
-        let mut wait = Wait { patience, deadline, moved_at: Instant::now(), progress: self.progress(sent, is_large) };
+        let (sent, is_large) = {
+            let frame = request_frame(request.id, body.clone(), payload.clone(), patience);
+            (self.in_flight.send(&frame, until).await?, frame.size_bytes() > LARGE_BYTES)
+        };
+        let mut now = Instant::now();
+        let mut wait = Wait { patience, deadline, moved_at: now, progress: self.progress(sent, is_large) };
         loop {
-            match timeout_at(wait.next_check(Instant::now()), &mut receiver).await {
-                Ok(Ok(response)) => return Ok(response),
-                Ok(Err(_)) => return Err(ConnectionError::Lost(self.close_reason())),
-                Err(_) if wait.is_over(Instant::now(), self.progress(sent, is_large)) => {
-                    self.close_if_cut(patience);
-                    return Err(ConnectionError::Silent);
-                }
-                Err(_) => {}
+            if let Ok(response) = timeout_at(wait.next_check(now), &mut receiver).await {
+                return response.map_err(|_| ConnectionError::Lost(self.close_reason()));
+            }
+            now = Instant::now();
+            if wait.is_over(now, self.progress(sent, is_large)) {
+                self.close_if_cut(patience);
+                return Err(ConnectionError::Silent);
             }
         }
     }

@@ -58,15 +58,14 @@ impl Credentials {
     pub(crate) async fn request(
         &self,
         connection: &Connection,
-        body: RequestBody,
-        payload: Bytes,
+        body: &RequestBody,
+        payload: &Bytes,
         until: Instant,
         deadline: Instant,
     ) -> Result<(Response, Bytes), ConnectionError> {
         let logins = connection.logins.load(Ordering::Acquire);
         if logins > 0 {
-            let (response, details) =
-                connection.request_with_payload(body.clone(), payload.clone(), until, deadline).await?;
+            let (response, details) = connection.request_with_payload(body, payload, until, deadline).await?;
             if !response.body.as_ref().is_err_and(|error| error.kind == RequestErrorKind::Unauthenticated) {
                 return Ok((response, details));
             }
@@ -125,7 +124,7 @@ impl Credentials {
     }
 
     async fn send(&self, connection: &Connection, request: AuthRequest, until: Instant) -> Result<(), RequestError> {
-        let sent = connection.request_with_payload(RequestBody::Write, request.to_payload(), until, until).await;
+        let sent = connection.request_with_payload(&RequestBody::Write, &request.to_payload(), until, until).await;
         let (response, payload) = sent.map_err(not_in_time)?;
         match response.body {
             Ok(_) => {

@@ -19,7 +19,7 @@ impl Client {
         let until = Instant::from_std(self.deadline());
         let opened = self.shared.pool.connection(address, until - Instant::now()).await.map_err(unavailable)?;
         let sent =
-            self.send(&opened.connection, RequestBody::NodeStatus, request.to_payload().into(), until, until).await;
+            self.send(&opened.connection, &RequestBody::NodeStatus, &request.to_payload().into(), until, until).await;
         let (response, lines) = sent.map_err(|why| unavailable(format!("{address}: {why}")))?;
         match response.body {
             Ok(_) if lines.is_empty() => {

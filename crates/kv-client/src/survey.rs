@@ -203,7 +203,7 @@ impl Client {
     async fn request_hash(&self, address: &str, revision: Revision, limit: Duration) -> Option<Response> {
         let (body, until) = (RequestBody::StateHash { revision: Some(revision) }, Instant::now() + limit);
         let opened = self.shared.pool.connection(address, limit).await.ok()?;
-        Some(self.send(&opened.connection, body, bytes::Bytes::new(), until, until).await.ok()?.0)
+        Some(self.send(&opened.connection, &body, &bytes::Bytes::new(), until, until).await.ok()?.0)
     }
 
     /// Whether a node is beyond `revision`.
@@ -278,7 +278,7 @@ impl Client {
         let left = until.saturating_duration_since(Instant::now());
         let opened = self.shared.pool.connection(address, left).await?;
         let options = ReadOptions::with_details().to_payload();
-        let response = opened.connection.request_with_payload(body, options, until, until).await;
+        let response = opened.connection.request_with_payload(&body, &options, until, until).await;
         let (Response { body, .. }, payload) = response.map_err(|why| format!("{address}: {why}"))?;
         Ok((body.map_err(|error| format!("{address}: {error}"))?, Details::from_payload(&payload)))
     }

@@ -30,7 +30,7 @@ pub(crate) async fn put(call: Call, request: PutRequest) -> Result<PutResponse, 
         Put { key, value: Some(value), lease: PutLease::None } if value.len() <= MAX_VALUE_BYTES => {
             client.set(key, value).await.map(|written| written.revision)
         }
-        put => Box::pin(client.execute(Op::Put(put))).await.map(|written| written.revision),
+        put => client.execute(Op::Put(put)).await.map(|written| written.revision),
     };
     Ok(PutResponse { header: call.header(revision.map_err(|error| call.failure(error))?), prev_kv: None })
 }
@@ -95,7 +95,7 @@ async fn complete(
                 Done::Got(collect(call, client.resume_range(get.clone(), page, seen), charge).await?)
             }
             (Op::Delete(keys), OpResult::Deleted { keys: first, more: true }) => {
-                let rest = Box::pin(client.delete_keys(keys.clone())).await.map_err(|error| call.failure(error))?;
+                let rest = client.delete_keys(keys.clone()).await.map_err(|error| call.failure(error))?;
                 after = rest.revision;
                 Done::Deleted(first + rest.result)
             }

@@ -32,7 +32,7 @@ impl Call {
     async fn client(&self) -> Result<Client, Status> {
         let client = self.node.shared_client(&self.identity)?;
         if self.view.revision == Revision(0) {
-            Box::pin(client.execute(Op::Txn(Txn::default()))).await.map_err(|error| self.failure(error))?;
+            client.execute(Op::Txn(Txn::default())).await.map_err(|error| self.failure(error))?;
         }
         Ok(client)
     }
