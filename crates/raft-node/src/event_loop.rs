@@ -148,13 +148,13 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
     /// Runs until the node is stopped or its disk fails.
     pub(crate) async fn run(mut self, mut inbox: Inbox<M, S>) -> Result<(), NodeError> {
         let mut timer = WakeupTimer::new();
-        self.flush();
+        self.flush().await;
         loop {
             self.wait_for_event(&mut inbox, &mut timer).await?;
             self.take_pending(&mut inbox)?;
             let now = self.now();
             self.server.tick(now, &mut draw);
-            self.flush();
+            self.flush().await;
             self.meter.note_state(now, self.server.replica());
             self.logger.log_due(now);
             if self.is_drained() {
@@ -180,9 +180,10 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
                 self.handle_snapshot_report(report)?;
             }
             request.into_iter().for_each(|request| self.handle_own_request(request));
-            event.into_iter().for_each(|event| self.handle_client_event(event));
+            event.into_iter().for_each(|event| self.handle_client_event(self.now(), event));
         }
-        for _ in 0..MAX_EVENTS_PER_ITERATION {
+        let mut left = MAX_EVENTS_PER_ITERATION;
+        while left > 0 {
             if let Ok(report) = inbox.disk.try_recv() {
                 self.handle_disk_report(Some(report))?;
             } else if let Ok(event) = inbox.peers.try_recv() {
@@ -193,11 +194,15 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
                 self.handle_link_event(event);
             } else if let Ok(request) = inbox.own.try_recv() {
                 self.handle_own_request(request);
-            } else if let Ok(event) = inbox.clients.try_recv() {
-                self.handle_client_event(event);
             } else {
                 break;
             }
+            left -= 1;
+        }
+        // One reading of the clock serves all: no connection runs meanwhile, so all have arrived before it.
+        let now = self.now();
+        for event in std::iter::from_fn(|| inbox.clients.try_recv().ok()).take(left) {
+            self.handle_client_event(now, event);
         }
         Ok(())
     }
@@ -216,7 +221,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             report = inbox.snapshots.recv() => self.handle_snapshot_report(report)?,
             Some(event) = inbox.links.recv() => self.handle_link_event(event),
             Some(request) = inbox.own.recv() => self.handle_own_request(request),
-            Some(event) = inbox.clients.recv() => self.handle_client_event(event),
+            Some(event) = inbox.clients.recv() => self.handle_client_event(self.now(), event),
             () = self.dropped.cancelled(), if self.stopping.is_none() => self.begin_stop(),
             () = timer.sleep.as_mut() => {}
         }
@@ -230,7 +235,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             self.handle_own_request(request);
         }
         self.server.abandon_requests();
-        self.flush();
+        self.flush().await;
         // Once its handle is dropped, each connection writes its queued frames and ends. Events that still arrive are
         // dropped.
         drop((std::mem::take(&mut self.clients), std::mem::take(&mut self.links), inbox));
@@ -369,7 +374,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
         metrics
     }
 
-    fn handle_client_event(&mut self, event: ClientEvent) {
+    fn handle_client_event(&mut self, now: Instant, event: ClientEvent) {
         match event {
             ClientEvent::Connected { connection, handle, caller } => {
                 self.server.handle_connected(connection, caller);
@@ -379,7 +384,6 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
                 // A connection that was closed here may have sent more before it noticed.
                 let Some(client) = self.clients.get_mut(&connection) else { return };
                 client.unanswered += 1;
-                let now = self.now();
                 self.server.handle_frame(now, connection, frame);
             }
             ClientEvent::Pushed { connection, frames, size_bytes } => {
@@ -406,7 +410,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
 
     /// Executes the server's actions until there are none left. Messages go first, to travel while the disk works
     /// (§10.2.1).
-    fn flush(&mut self) {
+    async fn flush(&mut self) {
         loop {
             let (now, applied) = (self.now(), self.server.replica().applied_index());
             let actions = self.server.flush(now);
@@ -420,6 +424,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             if let Some(peers) = peers {
                 self.update_links(peers);
             }
+            let has_sent = !messages.is_empty();
             for (to, message) in messages {
                 self.send(now, to, &message);
             }
@@ -432,6 +437,10 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             self.send_replies(replies);
             for event in events {
                 self.publish(event);
+            }
+            if has_sent && self.server.next_wakeup() == IMMEDIATELY {
+                // The links are tasks of this thread: they write now, and not after the entries are applied.
+                tokio::task::yield_now().await;
             }
         }
         self.renew_view();

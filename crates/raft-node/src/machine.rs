@@ -50,6 +50,12 @@ pub trait StateMachine: Send + Sized + 'static {
     /// all replicas, one after the other.
     fn apply(&mut self, index: LogIndex, stamp: ClusterTime, command: &Bytes) -> Self::Reply;
 
+    /// Announces some dozen commands that are applied next. A machine that is larger than the processor's caches can load
+    /// what they need all at once.
+    ///
+    /// Default: does nothing.
+    fn prefetch<'a>(&self, _commands: impl Iterator<Item = &'a Bytes>) {}
+
     /// The cost of the command that was applied last, in units of a small write. After about 1,000 units the node looks
     /// for new events, so that long commands do not delay heartbeats.
     ///

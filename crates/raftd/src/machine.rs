@@ -76,7 +76,7 @@ pub struct Reply(kv_store::Reply);
 /// The leader sends it in this form to the node that forwarded the command.
 impl From<Reply> for Bytes {
     fn from(Reply(reply): Reply) -> Self {
-        let mut bytes = Vec::new();
+        let mut bytes = Vec::with_capacity(reply.size_bytes());
         reply.encode(&mut bytes);
         bytes.into()
     }
@@ -88,6 +88,10 @@ impl StateMachine for KvMachine {
 
     fn apply(&mut self, index: LogIndex, stamp: ClusterTime, command: &Bytes) -> Reply {
         Reply(self.store.apply_with_results(index.0, Stamp(stamp.0), command))
+    }
+
+    fn prefetch<'a>(&self, commands: impl Iterator<Item = &'a Bytes>) {
+        self.store.prefetch(commands);
     }
 
     // A transaction or a deletion may change thousands of keys.

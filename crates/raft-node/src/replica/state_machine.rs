@@ -1,7 +1,7 @@
 //! The state machine: applies committed commands (§3.5), serves lease reads (§6.4.1), and is quarantined or replaced by
 //! a leader's snapshot (§5) when its state is wrong.
 
-use raft_core::{Entry, Input, Instant, LogPosition, Payload, Raft, Snapshot, Term};
+use raft_core::{Entry, Input, Instant, LogIndex, LogPosition, Payload, Raft, Snapshot, Term};
 
 use super::shared::Formed;
 use super::state_check::Finding;
@@ -13,16 +13,34 @@ use crate::machine::StateMachine;
 use crate::peer_message::PeerMessage;
 use crate::recorder::Observation;
 
+/// More than the cache misses that a processor waits for at once; few enough for their memory to stay in its nearest cache.
+const PREFETCHED_ENTRIES: u64 = 32;
+
 impl<M: StateMachine, W> Replica<M, W> {
     /// Applies committed entries within the budget of this iteration. A restarted server has its whole log to apply,
     /// and must receive and send heartbeats meanwhile.
     pub(super) fn apply_committed(&mut self) {
+        let mut prefetched = self.shared.applied;
         while self.apply_budget > 0 && self.shared.has_more_to_apply() {
+            if self.shared.applied == prefetched {
+                prefetched = self.prefetch();
+            }
             self.apply_next();
             self.send_state_hash();
         }
         self.shared.record(Observation::Applied);
         self.requests.reads.answer_ready(&mut self.shared, self.machine.revision());
+    }
+
+    /// Announces the next committed commands to the machine. Returns the last index.
+    fn prefetch(&self) -> LogIndex {
+        let (Some(raft), applied) = (self.shared.raft(), self.shared.applied) else { return self.shared.applied };
+        let last = raft.commit_index().min(LogIndex(applied.0 + PREFETCHED_ENTRIES));
+        self.machine.prefetch(raft.log().range(applied.next(), last).filter_map(|entry| match &entry.payload {
+            Payload::Command(command) => Some(command),
+            Payload::Noop | Payload::Configuration(_) => None,
+        }));
+        last
     }
 
     fn apply_next(&mut self) {

@@ -1,5 +1,7 @@
 //! A state machine for tests: a list of numbers, one per command.
 
+use std::cell::RefCell;
+
 use bytes::Bytes;
 use raft_core::{ClusterTime, LogIndex};
 use raft_node::{RestoreError, StateMachine};
@@ -18,6 +20,10 @@ pub(crate) struct List {
     pub(crate) effort: usize,
     /// The feature level of the next command.
     pub(crate) level: u32,
+    /// The commands that were announced last.
+    pub(crate) announced: RefCell<Vec<Bytes>>,
+    /// How many commands were applied without that.
+    pub(crate) unannounced: usize,
     last_effort: usize,
     last: (LogIndex, ClusterTime),
 }
@@ -52,10 +58,15 @@ impl StateMachine for List {
             "{index} after {last_index}, {stamp:?} after {last_stamp:?}"
         );
         self.last = (index, stamp);
+        self.unannounced += usize::from(!self.announced.borrow().contains(command));
         self.last_effort = effort_in(command).max(self.effort);
         let number = u64::from_le_bytes(command[..8].try_into().unwrap());
         self.numbers.push(if self.level > 0 { number | OF_LEVEL_1 } else { number });
         Bytes::copy_from_slice(&(self.numbers.len() as u64).to_le_bytes())
+    }
+
+    fn prefetch<'a>(&self, commands: impl Iterator<Item = &'a Bytes>) {
+        self.announced.replace(commands.cloned().collect());
     }
 
     fn last_effort(&self) -> usize {

@@ -10,7 +10,7 @@
 //! - `lost_entries`, `snapshot_ahead`: corrupt logs and snapshots are repaired.
 //! - `state_check`: a server whose state diverges is quarantined and restored (rule 10).
 //! - `disk_full`, `disk_stalls`: disks without space (F8), and disks that do not respond (F9, H2).
-//! - `long_commands`, `replay`, `idle_snapshots`: long work delays neither heartbeats nor clients.
+//! - `long_commands`, `replay`, `snapshot_times`: long work delays neither heartbeats nor clients.
 //! - `recording`: what viewers get, and what they cost.
 //! - `messages`: the encoding of messages between nodes (rule 11), and the rejection of invalid ones.
 //! - `node`, `connections`, `embedding`: `Node` with threads, sockets and files.
@@ -27,7 +27,6 @@ mod disk_stalls;
 mod embedding;
 mod feature_level;
 mod formation;
-mod idle_snapshots;
 mod leader_changes;
 mod long_commands;
 mod lost_entries;
@@ -42,6 +41,7 @@ mod recording;
 mod replay;
 mod router;
 mod snapshot_ahead;
+mod snapshot_times;
 mod state_check;
 mod transfers;
 

@@ -77,6 +77,7 @@ fn apply_restored(effort: usize) -> u64 {
         replica.flush(now);
         most_at_once = most_at_once.max(replica.machine().revision() - before);
         if replica.machine().revision() == ENTRIES {
+            assert_eq!(replica.machine().unannounced, 0, "each command is announced for prefetching");
             return most_at_once;
         }
     }

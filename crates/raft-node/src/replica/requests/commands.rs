@@ -3,10 +3,10 @@
 //!
 //! Batches form from what is waiting, never by a timer.
 
-use std::collections::BTreeMap;
+use std::collections::VecDeque;
 
-use bytes::Bytes;
-use raft_core::{Instant, LogIndex, LogPosition, NodeId, ProposalRefusal, Term};
+use bytes::{Bytes, BytesMut};
+use raft_core::{Instant, LogIndex, LogPosition, NodeId, ProposalRefusal};
 
 use super::forwards::{Forwards, milliseconds};
 use super::load::Load;
@@ -47,15 +47,15 @@ pub(super) struct Command {
 #[derive(Debug)]
 struct InLog {
     request: RequestId,
-    /// The term of its entry.
-    term: Term,
+    position: LogPosition,
     load: Load,
 }
 
 #[derive(Debug, Default)]
 pub(in crate::replica) struct Commands {
     waiting: Vec<Command>,
-    in_log: BTreeMap<LogIndex, InLog>,
+    /// In the order of the log: a server fails them all when it becomes leader.
+    in_log: VecDeque<InLog>,
     /// The load of all commands in progress, including forwarded ones.
     load: Load,
     effort_in_log: usize,
@@ -141,17 +141,15 @@ impl Commands {
         }
     }
 
-    fn append(&mut self, shared: &mut Shared, mut batch: Vec<Command>) {
+    fn append(&mut self, shared: &mut Shared, batch: Vec<Command>) {
         shared.counters.commands_proposed += batch.len() as u64;
         shared.counters.batches_proposed += 1;
-        let commands = batch.iter_mut().map(|command| std::mem::take(&mut command.command)).collect();
-        match shared.propose(commands) {
-            Ok(first) => {
-                let mut index = first.index;
+        match shared.propose(packed(&batch)) {
+            Ok(mut position) => {
                 for Command { request, load, .. } in batch {
                     self.effort_in_log += load.effort;
-                    self.in_log.insert(index, InLog { request, term: first.term, load });
-                    index = index.next();
+                    self.in_log.push_back(InLog { request, position, load });
+                    position.index = position.index.next();
                 }
             }
             Err(refusal) => {
@@ -185,9 +183,9 @@ impl Commands {
         position: LogPosition,
         reply: Option<impl Into<Bytes>>,
     ) -> usize {
-        let Some(InLog { request, term, load }) = self.in_log.remove(&position.index) else { return 0 };
+        let Some(InLog { request, position: proposed, load }) = self.take_through(position.index) else { return 0 };
         self.leave_log(load);
-        if term == position.term {
+        if proposed == position {
             let reply = reply.map(Into::into).unwrap_or_default();
             let size_bytes = reply.len();
             shared.answer(request, Answer::Applied(reply));
@@ -201,9 +199,7 @@ impl Commands {
 
     /// Fails the commands up to `index`, which a snapshot covers: their replies are unknown here.
     pub(in crate::replica) fn fail_through(&mut self, shared: &mut Shared, index: LogIndex) {
-        let later = self.in_log.split_off(&index.next());
-        let covered = std::mem::replace(&mut self.in_log, later);
-        for InLog { request, load, .. } in covered.into_values() {
+        while let Some(InLog { request, load, .. }) = self.take_through(index) {
             self.leave_log(load);
             shared.fail(request, Failure::LeaderChanged);
         }
@@ -229,10 +225,26 @@ impl Commands {
         }
     }
 
+    /// Takes the first command in the log, unless it is after `index`.
+    fn take_through(&mut self, index: LogIndex) -> Option<InLog> {
+        self.in_log.pop_front_if(|first| first.position.index <= index)
+    }
+
     fn leave_log(&mut self, load: Load) {
         self.load -= load;
         self.effort_in_log -= load.effort;
     }
+}
+
+/// Copies of the commands in one allocation. The log keeps them for long: apart, they would take half as much memory again,
+/// and compaction would free them one by one.
+fn packed(batch: &[Command]) -> Vec<Bytes> {
+    let mut room = BytesMut::with_capacity(batch.iter().map(|command| command.command.len()).sum());
+    let copy = |command: &Command| {
+        room.extend_from_slice(&command.command);
+        room.split().freeze()
+    };
+    batch.iter().map(copy).collect()
 }
 
 /// Whether the log has capacity for another command. It takes any command if it has no unapplied work.

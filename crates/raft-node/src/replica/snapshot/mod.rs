@@ -21,6 +21,9 @@ const MAX_WAITING_CHUNKS: usize = 4;
 /// What a batch adds to the log's growth besides its entries. Each takes at least 4 KiB on disk, so the file of the log
 /// is at most eight times as large as the growth that triggers a snapshot.
 const BATCH_BYTES: usize = 512;
+/// The log grows to so many times the last snapshot before the next one (§5.1.2). The dissertation suggests 4, for a log
+/// that costs only disk space. Here it is in memory too.
+const EXPANSION_FACTOR: u64 = 2;
 /// The usual write rate of a snapshot, low enough to hardly affect the writes of clients.
 const BYTES_PER_SECOND: u64 = 32 << 20;
 /// The longest time to write a snapshot. A larger state is written faster.
@@ -123,21 +126,20 @@ impl<M: StateMachine> Snapshots<M> {
         self.note_applied(BATCH_BYTES);
     }
 
-    /// The growth of the log that triggers a snapshot (§5.1): the threshold, or the size of the last snapshot if that
-    /// is larger, so that snapshots cause no more writes than the log. But it stays low enough to keep the log in
-    /// memory below its limit.
-    fn growth(&self, shared: &Shared) -> u64 {
+    /// The growth of the log that triggers a snapshot (§5.1): the threshold, or `factor` times the size of the last
+    /// snapshot if that is larger. But it stays low enough to keep the log in memory below its limit.
+    fn growth(&self, shared: &Shared, factor: u64) -> u64 {
         let limit = shared.config.protocol.max_log_bytes as u64 / 8 * 3;
-        shared.config.snapshot_threshold_bytes.max(self.last_size_bytes.min(limit))
+        shared.config.snapshot_threshold_bytes.max(self.last_size_bytes.saturating_mul(factor).min(limit))
     }
 
-    /// Whether a snapshot is due. While writes pause, a quarter of the growth suffices: the snapshot disturbs no client
-    /// then, and the next start is faster and needs less memory.
+    /// Whether a snapshot is due. While writes pause, much less growth suffices: the snapshot disturbs no client then, and
+    /// the next start is faster and needs less memory.
     fn is_due(&self, shared: &Shared) -> bool {
-        let growth = self.growth(shared);
+        let growth = self.growth(shared, EXPANSION_FACTOR);
         let has_grown =
             self.applied_bytes >= growth && self.applied_bytes >= growth.saturating_add(stagger_bytes(shared));
-        let is_quiet = self.applied_bytes >= growth / 4
+        let is_quiet = self.applied_bytes >= self.growth(shared, 1) / 4
             && self.applied_bytes > 0
             && shared.now >= self.quiet_since.0.after(QUIET_AFTER);
         let is_required = self.required.is_some_and(|index| index <= shared.applied);
@@ -150,7 +152,7 @@ impl<M: StateMachine> Snapshots<M> {
 
     /// Begins a snapshot if one is due, and writes the next chunk of one that is being taken.
     pub(super) fn advance(&mut self, shared: &mut Shared, machine: &mut M) {
-        let negligible_bytes = self.growth(shared) / 256;
+        let negligible_bytes = self.growth(shared, 1) / 256;
         if self.applied_bytes > self.quiet_since.1.saturating_add(negligible_bytes) {
             self.quiet_since = (shared.now, self.applied_bytes);
         }

@@ -1,8 +1,9 @@
-//! A server takes a snapshot early when writes pause (§5.1).
+//! When a server takes a snapshot: rarely under load, and early when writes pause (§5.1).
 
 use std::time::Duration;
 
 use raft_core::NodeId;
+use raft_node::NodeEvent;
 
 use crate::cluster::{Cluster, n};
 
@@ -16,6 +17,26 @@ fn write(cluster: &mut Cluster, count: usize) {
 fn snapshots_taken(cluster: &Cluster) -> Vec<u64> {
     let taken = |id: NodeId| cluster.replica(id).status().counters.snapshots_taken;
     cluster.ids().into_iter().map(taken).collect()
+}
+
+#[test]
+fn under_load_the_log_grows_to_twice_the_last_snapshot() {
+    let mut cluster = Cluster::new(1, 1);
+    cluster.snapshot_threshold_bytes = 1;
+    cluster.start_all();
+    cluster.settle();
+    for _ in 0..1_000 {
+        write(&mut cluster, 1);
+        // Time for the chunks of a snapshot.
+        cluster.run_for(Duration::from_millis(10));
+    }
+    let taken = cluster.servers[&n(1)].events.iter().rev().filter_map(|event| {
+        let NodeEvent::SnapshotTaken { last, size_bytes } = event else { return None };
+        Some((last.index.0, *size_bytes))
+    });
+    let [(last, _), (before, size_bytes), ..] = taken.collect::<Vec<_>>()[..] else { panic!("too few snapshots") };
+    // An entry with its batch counts as 552 bytes.
+    assert_eq!(last - before, (2 * size_bytes).div_ceil(552));
 }
 
 #[test]
