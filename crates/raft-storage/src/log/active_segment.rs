@@ -23,6 +23,8 @@ pub(crate) struct ActiveSegment<F> {
     pub(super) end: u64,
     /// Where the durable filler after `end` ends.
     filled_to: u64,
+    /// For a step of filler. Writes wait for that step, and would wait as long again for new memory.
+    buffer: Vec<u8>,
 }
 
 impl<F: DiskFile> ActiveSegment<F> {
@@ -36,7 +38,7 @@ impl<F: DiskFile> ActiveSegment<F> {
         let mut file = file.ok_or_else(|| corrupt(path.clone(), 0, "the segment is missing"))?;
         file.bypass_cache();
         let filled_to = last.header.unit.up(last.file_bytes);
-        let mut segment = Self { file, path, header: last.header, end: last.end, filled_to };
+        let mut segment = Self { file, path, header: last.header, end: last.end, filled_to, buffer: Vec::new() };
         let batch_at = last.end - last.last_batch.len() as u64;
         segment.file.write_at(batch_at, &last.last_batch).map_err(cannot_write("write", segment.path.clone()))?;
         segment.write_filler(last.end, filled_to)?;
@@ -87,13 +89,12 @@ impl<F: DiskFile> ActiveSegment<F> {
 
     /// Writes filler and syncs it.
     fn write_filler(&mut self, from: u64, to: u64) -> Result<(), WriteError> {
-        let mut buffer = Vec::new();
         let mut at = from;
         while at < to {
             let step_end = to.min(at + FILL_STEP_BYTES);
-            buffer.clear();
-            self.header.filler().append_to(&mut buffer, at, step_end);
-            self.file.write_at(at, &buffer).map_err(cannot_make_room("write", self.path.clone()))?;
+            self.buffer.clear();
+            self.header.filler().append_to(&mut self.buffer, at, step_end);
+            self.file.write_at(at, &self.buffer).map_err(cannot_make_room("write", self.path.clone()))?;
             at = step_end;
         }
         // A lack of space may show only now. Nothing depends on the filler yet.
@@ -131,7 +132,8 @@ fn write_segment<D: Disk>(
     let mut file = disk.create(temporary).map_err(cannot_make_room("create", path.clone()))?;
     file.write_at(0, &header.encode()).map_err(cannot_make_room("write", path.clone()))?;
     file.bypass_cache();
-    let mut segment = ActiveSegment { file, path, header, end: header.unit.first_batch_at(), filled_to: SECTOR };
+    let end = header.unit.first_batch_at();
+    let mut segment = ActiveSegment { file, path, header, end, filled_to: SECTOR, buffer: Vec::new() };
     segment.fill_to(FILL_STEP_BYTES.min(segment_bytes))?;
     let mut end = LogEnd { chain: header.first_chain(), ..header.start };
     let mut batch = BatchBuilder::default();
