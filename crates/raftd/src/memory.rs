@@ -1,6 +1,6 @@
 //! Returns unused memory to the system.
 //!
-//! Log compaction frees memory in small pieces, which the system's allocator keeps for later use. That is right under
+//! Log compaction frees memory in small pieces, which the allocators keep for later use. That is right under
 //! load. When writes pause, the memory is returned: with a million keys, a fifth of the process.
 
 use std::time::Duration;
@@ -40,16 +40,13 @@ pub(crate) async fn trim_when_idle(handle: Handle<KvMachine, ClientService>) {
 }
 
 /// Takes some ten milliseconds for half a gigabyte. Other threads that allocate may have to wait.
-#[cfg(target_env = "gnu")]
-#[expect(
-    unsafe_code,
-    reason = "a call of the C library without a safe wrapper; it takes no pointer and moves nothing in use"
-)]
+#[expect(unsafe_code, reason = "calls of C without a safe wrapper; they take no pointer and move nothing in use")]
 fn trim() {
-    // SAFETY: it may be called at any time, from any thread.
-    unsafe { libc::malloc_trim(0) };
+    // SAFETY: both may be called at any time, from any thread.
+    unsafe {
+        libmimalloc_sys::mi_collect(true);
+        // It has the large blocks, and all those of a program that embeds the server.
+        #[cfg(target_env = "gnu")]
+        libc::malloc_trim(0);
+    }
 }
-
-/// Other allocators return memory by themselves.
-#[cfg(not(target_env = "gnu"))]
-const fn trim() {}
