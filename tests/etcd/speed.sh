@@ -12,9 +12,15 @@ build() {
     cat > "$INSTALLED/src/speed/main.go" << 'GO'
 package main
 
-import ("context"; "fmt"; "os"; "strings"; "sync/atomic"; "time"; "go.etcd.io/etcd/clientv3")
+import ("context"; "fmt"; "os"; "strings"; "sync/atomic"; "syscall"; "time"; "go.etcd.io/etcd/clientv3")
 
 func check(err error) { if err != nil { panic(err) } }
+
+func cpu() int64 {
+	var usage syscall.Rusage
+	check(syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
+	return usage.Utime.Nano() + usage.Stime.Nano()
+}
 
 func main() {
 	load, ctx, value := os.Args[2], context.Background(), strings.Repeat("v", 128)
@@ -39,9 +45,10 @@ func main() {
 		}
 	}
 	time.Sleep(time.Second)
-	before := done.Load()
+	before, spent := done.Load(), cpu()
 	time.Sleep(3 * time.Second)
-	fmt.Println((done.Load() - before) / 3)
+	count := done.Load() - before
+	fmt.Println(count/3, (cpu()-spent)/count/1000)
 }
 GO
     GO111MODULE=off GOPATH=$INSTALLED:$SOURCES GOCACHE=$PROGRAMS/go-cache go build -o "$INSTALLED/bin/speed" speed
@@ -62,6 +69,8 @@ median() { sort -n "$1" | sed -n 2p; }
 
 for load in put range txn; do
     for server in etcd raftd etcd raftd etcd raftd; do SERVER=$server "$SELF" "$load" >> "$load.$server"; done
-    awk -v load="$load" -v etcd="$(median "$load.etcd")" -v raftd="$(median "$load.raftd")" \
-        'BEGIN { printf "%s\tetcd %d/s\traftd %d/s\tratio %.1f\n", load, etcd, raftd, raftd / etcd }'
+    # The ceiling is the ratio of a server that takes no time, and leaves all cores to the client.
+    echo "$load $(median "$load.etcd") $(median "$load.raftd") $(nproc)" | awk '{
+        printf "%s\tetcd %d/s\traftd %d/s\tratio %.1f\tclient %d µs, ceiling %.1f\n", $1, $2, $4, $4 / $2, $5, $6 * 1e6 / $5 / $2
+    }'
 done

@@ -37,6 +37,8 @@ impl FromStr for Server {
 #[derive(Debug, Default)]
 pub(crate) struct Usage {
     cpu_us: u64,
+    /// Of that, each server's event loop.
+    loops_us: Vec<u64>,
     disk_bytes: u64,
     snapshot_bytes: u64,
     /// The sizes of the log files.
@@ -49,6 +51,8 @@ pub(crate) struct Usage {
 #[derive(Debug, Serialize)]
 pub(crate) struct Spent {
     cpu_us_per_op: f64,
+    /// Of that, the busiest event loop: the leader's.
+    loop_us_per_op: f64,
     /// Everything written to the block device with the first server's data.
     disk_bytes_per_op: f64,
     /// Of that, everything but the next two.
@@ -67,7 +71,11 @@ impl Usage {
         for server in servers {
             let process = PathBuf::from(format!("/proc/{}", server.pid));
             usage.cpu_us += cpu(&process)?;
-            usage.snapshot_bytes += snapshots(&process)?;
+            usage
+                .loops_us
+                .push(of_threads(&process, "raft-node", |thread| number_after(&thread.join("schedstat"), ""))? / 1_000);
+            usage.snapshot_bytes +=
+                of_threads(&process, "snapshot", |thread| number_after(&thread.join("io"), "write_bytes:"))?;
             let resident = number_after(&process.join("status"), "VmRSS:")? * 1_024;
             usage.resident_bytes = usage.resident_bytes.max(resident);
             usage.log_files.extend(log_files(&server.folder)?);
@@ -85,8 +93,10 @@ impl Usage {
         // The count of a thread is lost when it ends.
         let snapshot_bytes = self.snapshot_bytes.saturating_sub(before.snapshot_bytes);
         let filled_bytes: u64 = self.log_files.iter().map(grown).sum();
+        let loops_us = self.loops_us.iter().zip(&before.loops_us).map(|(after, before)| after.saturating_sub(*before));
         Spent {
             cpu_us_per_op: per(self.cpu_us - before.cpu_us, operations),
+            loop_us_per_op: per(loops_us.max().unwrap_or(0), operations),
             disk_bytes_per_op: per(disk_bytes, operations),
             log_bytes_per_op: per(disk_bytes.saturating_sub(snapshot_bytes + filled_bytes), operations),
             snapshot_bytes_per_op: per(snapshot_bytes, operations),
@@ -121,17 +131,13 @@ fn cpu_in(stat: &str) -> Option<u64> {
     Some((times.next()?.ok()? + times.next()?.ok()?) * TICK_US)
 }
 
-/// The bytes written by the threads for snapshots.
-fn snapshots(process: &Path) -> Result<u64> {
-    let mut bytes = 0;
-    for thread in fs::read_dir(process.join("task")).context("a server has ended")?.flatten() {
-        // The thread may have ended.
-        let name = fs::read_to_string(thread.path().join("comm")).unwrap_or_default();
-        if name.contains("snapshot") {
-            bytes += number_after(&thread.path().join("io"), "write_bytes:")?;
-        }
-    }
-    Ok(bytes)
+/// The sum of a count over the threads whose name contains `name`.
+fn of_threads(process: &Path, name: &str, count: fn(&Path) -> Result<u64>) -> Result<u64> {
+    let threads =
+        fs::read_dir(process.join("task")).context("a server has ended")?.flatten().map(|thread| thread.path());
+    // The thread may have ended.
+    let is_named = |thread: &PathBuf| fs::read_to_string(thread.join("comm")).is_ok_and(|found| found.contains(name));
+    threads.filter(is_named).map(|thread| count(&thread)).sum()
 }
 
 /// The bytes written to the block device of `folder`; 0 if it has no counter.
@@ -187,5 +193,7 @@ mod tests {
         let spent = after.since(&before, 10);
         assert_eq!((spent.cpu_us_per_op, spent.disk_bytes_per_op), (30.0, 200.0));
         assert_eq!((spent.filled_ahead_bytes_per_op, spent.resident_bytes), (2.0, 9));
+        let loops = |loops_us: [u64; 2]| Usage { loops_us: loops_us.into(), ..Usage::default() };
+        assert_eq!(loops([900, 70]).since(&loops([890, 20]), 10).loop_us_per_op, 5.0);
     }
 }

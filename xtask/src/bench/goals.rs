@@ -18,6 +18,8 @@ pub(crate) struct Goal {
 enum Limit {
     /// The median is at least so many times etcd's best round.
     TimesBest(f64),
+    /// The median is at least so many times etcd's median.
+    TimesMedian(f64),
     /// The median is at most this share of etcd's best round.
     ShareOfBest(f64),
     /// The median is at most this share of etcd's median.
@@ -49,13 +51,15 @@ const MILLION: u64 = 1_000_000;
 
 /// All goals.
 pub(crate) const GOALS: &[Goal] = &[
-    goal("writes a second, 1 in flight", Part::Put, 1, "ops_per_s", Limit::TimesBest(2.0)),
-    goal("p50 of a write, 1 in flight", Part::Put, 1, "p50_us", Limit::TimesFloor(1.5)),
-    goal("writes a second, 64 in flight", Part::Put, 64, "ops_per_s", Limit::TimesBest(8.0)),
-    goal("writes a second, 256 in flight", Part::Put, 256, "ops_per_s", Limit::TimesBest(10.0)),
-    goal("writes a second, 1,024 in flight", Part::Put, 1_024, "ops_per_s", Limit::TimesBest(12.0)),
-    goal("p99 of a write, 256 in flight", Part::Put, 256, "p99_us", Limit::ShareOfBest(1.0 / 8.0)),
-    goal("server CPU a write, 1,024 in flight", Part::Put, 1_024, "servers.cpu_us_per_op", Limit::ShareOfBest(0.1)),
+    goal("writes a second, 1 in flight", Part::Put, 1, "ops_per_s", Limit::TimesMedian(2.5)),
+    goal("p50 of a write, 1 in flight", Part::Put, 1, "p50_us", Limit::TimesFloor(1.3)),
+    goal("writes a second, 64 in flight", Part::Put, 64, "ops_per_s", Limit::TimesMedian(9.0)),
+    goal("writes a second, 256 in flight", Part::Put, 256, "ops_per_s", Limit::TimesMedian(12.0)),
+    goal("writes a second, 1,024 in flight", Part::Put, 1_024, "ops_per_s", Limit::TimesMedian(12.0)),
+    goal("p99 of a write, 256 in flight", Part::Put, 256, "p99_us", Limit::ShareOfMedian(0.1)),
+    goal("server CPU a write, 1,024 in flight", Part::Put, 1_024, "servers.cpu_us_per_op", Limit::ShareOfMedian(0.075)),
+    goal("memory of a node, 1,024 in flight", Part::Put, 1_024, "servers.resident_bytes", Limit::ShareOfMedian(1.2)),
+    goal("bytes to disk a write, 1,024 in flight", Part::Put, 1_024, "servers.disk_bytes_per_op", Limit::AtMost(900.0)),
     goal(
         "bytes to the logs a write, 1,024 in flight",
         Part::Put,
@@ -98,16 +102,15 @@ impl Goal {
             of_medians: median(etcd).map(|theirs| ours / theirs),
             is_reached: found <= share,
         };
+        let at_least = |times: f64, of: &str, found: f64| Outcome {
+            wanted: format!("at least {times} × {of}"),
+            found: format!("{found:.1} ×"),
+            of_medians: median(etcd).map(|theirs| ours / theirs),
+            is_reached: found >= times,
+        };
         Some(match self.limit {
-            Limit::TimesBest(times) => {
-                let found = ours / best_if_high?;
-                Outcome {
-                    wanted: format!("at least {times} × etcd's best"),
-                    found: format!("{found:.1} ×"),
-                    of_medians: median(etcd).map(|theirs| ours / theirs),
-                    is_reached: found >= times,
-                }
-            }
+            Limit::TimesBest(times) => at_least(times, "etcd's best", ours / best_if_high?),
+            Limit::TimesMedian(times) => at_least(times, "etcd's median", ours / median(etcd)?),
             Limit::ShareOfBest(share) => at_most(share, "etcd's best", ours / best_if_low?),
             Limit::ShareOfMedian(share) => at_most(share, "etcd's median", ours / median(etcd)?),
             Limit::ShareOfWorst(share) => {
@@ -144,6 +147,8 @@ mod tests {
         let points = [("raftd", 1, 18.0), ("raftd", 1, 20.0), ("raftd", 1, 90.0), ("etcd", 1, 4.0), ("etcd", 1, 10.0)];
         assert_eq!(judged(Limit::TimesBest(2.0), &points), Some(true));
         assert_eq!(judged(Limit::TimesBest(2.1), &points), Some(false));
+        assert_eq!(judged(Limit::TimesMedian(2.0), &points), Some(true));
+        assert_eq!(judged(Limit::TimesMedian(5.1), &points), Some(false));
         assert_eq!(judged(Limit::ShareOfBest(5.0), &points), Some(true));
         assert_eq!(judged(Limit::ShareOfBest(4.9), &points), Some(false));
         assert_eq!(judged(Limit::ShareOfWorst(8.9), &points), Some(false));

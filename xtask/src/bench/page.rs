@@ -95,7 +95,7 @@ fn goals(results: &Results) -> String {
         return String::new();
     }
     let head = format!(
-        "\n## Goals\n\n{reached} of {} are reached. Most compare raftd's median with the best of etcd's rounds; the column `medians` compares both medians.\n\n\
+        "\n## Goals\n\n{reached} of {} are reached; [performance.md](performance.md) names what limits the others. The column `medians` compares raftd's median with etcd's.\n\n\
          | | wanted | found | medians | |\n|---|---|---|---|---|\n",
         outcomes.len()
     );
@@ -178,6 +178,12 @@ fn notes(part: Part, section: &Section) -> String {
         median("servers.filled_ahead_bytes_per_op"),
         median("servers.snapshot_bytes_per_op"),
     );
+    if let Some(loop_us) = section.median(System::Raftd.name(), 1_024, "servers.loop_us_per_op") {
+        let thousands = 1_000.0 / loop_us;
+        text += &format!(
+            "The leader's event loop takes {loop_us:.1} µs a write, which allows {thousands:.0},000 a second.\n"
+        );
+    }
     text
 }
 
