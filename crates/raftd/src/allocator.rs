@@ -1,8 +1,4 @@
-//! The program's allocator: mimalloc, and the system's for large blocks.
-//!
-//! Compaction frees much memory at once. The C library then visits each free block at some later allocation, a cache miss each: a
-//! tenth of all time under load. mimalloc does not. But it copies a block to grow it, and to copy
-//! the rows of millions of keys takes longer than an election timeout. The C library remaps the pages.
+//! The program's allocator: mimalloc, and the system's for large blocks (ADR 0036).
 #![expect(unsafe_code, reason = "the trait is unsafe; each call is passed on")]
 
 use std::alloc::{GlobalAlloc, Layout, System};
