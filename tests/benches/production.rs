@@ -37,7 +37,7 @@ struct Plan {
     /// The parts to run
     #[arg(default_values = ["control", "tls", "scrapes", "users", "viewer", "flood"])]
     parts: Vec<Part>,
-    /// How often both clusters are started anew
+    /// How often both clusters are replaced by new ones
     #[arg(long, default_value_t = 4, value_parser = clap::value_parser!(u32).range(1..))]
     pairs: u32,
     /// Rounds of each cluster

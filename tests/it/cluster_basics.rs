@@ -259,7 +259,7 @@ fn status_shows_why_the_leader_changed() {
     let rejected = cluster.ctl_of(left).with("--timeout", "3s").run(&["get", "k"]);
     assert_eq!(rejected.code, 4, "{rejected:?}");
     assert_eq!(last_change(&ctl), (term, reason, changed));
-    assert!(cluster.node(left).log_text().contains("no contact with a majority for "));
+    cluster.node(left).wait_for_log("no contact with a majority for ");
 }
 
 /// Starts or restarts a node with additional flags.
@@ -300,7 +300,6 @@ fn one_member_can_hold_the_feature_level() {
 
     // Levels never fall.
     restart_with(&mut cluster, 2, &held);
-    let log = cluster.node(2).log_text();
-    assert!(log.contains("cannot hold the cluster at feature level 0: it is at 3"), "{log}");
+    cluster.node(2).wait_for_log("cannot hold the cluster at feature level 0: it is at 3");
     cluster.common_hash();
 }

@@ -94,6 +94,7 @@ fn a_single_server_with_missing_entries_stays_recovering() {
     cluster.node(1).start();
     let status = cluster.ctl().run(&["status"]).done();
     assert_eq!((&status["leader"], &status["nodes"][0]["role"]), (&json!(null), &json!("recovering")));
+    cluster.node(1).wait_for_log("may be missing");
     let log = cluster.node(1).log_text();
     let name = file.file_name().unwrap().to_string_lossy().into_owned();
     assert!(log.contains(&name) && log.contains("is corrupt at offset") && log.contains("may be missing"), "{log}");

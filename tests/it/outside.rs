@@ -148,7 +148,7 @@ fn writes_resume_when_the_log_can_open_files_again() {
     assert_eq!(script.ask("get color")["ok"], true);
     cluster.node(1).limit_open_files(before);
     assert!((0..TRIES).any(|_| cluster.ctl().run(&["set", "color", "red"]).code == 0));
-    assert!(cluster.node(1).log_text().contains("Too many open files"));
+    cluster.node(1).wait_for_log("Too many open files");
     script.finish();
 }
 

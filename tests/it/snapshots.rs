@@ -59,8 +59,7 @@ fn log_compaction_loses_nothing() {
     write(&cluster, 700);
     cluster.node(absent).start();
     let hash = cluster.common_hash();
-    let log = cluster.node(absent).log_text();
-    assert!(log.contains("installs snapshot"), "node {absent} was sent a snapshot:\n{log}");
+    cluster.node(absent).wait_for_log("installs snapshot");
 
     // All nodes crash at once, and restore their state from snapshot and log.
     cluster.kill_all();
