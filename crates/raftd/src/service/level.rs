@@ -15,7 +15,9 @@ pub(super) fn check_level(level: u32, features: &str, node: &mut Node<'_>) -> Re
     let names: Vec<_> = blocked.iter().map(|one| format!("node {} ({})", one.by.as_u64(), one.reason.name())).collect();
     let names = if names.is_empty() { "the next comparison of states".to_owned() } else { names.join(", ") };
     let message = format!("{features} need feature level {level}, which waits for {names}; see `raftctl status`");
-    if blocked.iter().any(|one| matches!(one.reason, LevelBlockedReason::Unsupported | LevelBlockedReason::Held)) {
+    let is_lasting = |reason| matches!(reason, LevelBlockedReason::Unsupported | LevelBlockedReason::Held);
+    // A node without a leader may be cut off or removed, and the others at the level by now: its client tries them.
+    if node.replica.leader().is_some() && blocked.iter().any(|one| is_lasting(one.reason)) {
         return Err(rejection(RequestErrorKind::NotReady, message));
     }
     // A new cluster need not wait for its first regular comparison. Clients retry after this kind.
