@@ -91,7 +91,7 @@ impl Client {
 
     /// Carries out an operation. Returns the response with its payload.
     ///
-    /// Boxed, since each `async fn` on the way to the application would copy the whole future.
+    /// Boxed, since each `async fn` that awaits it would copy the whole future.
     pub(crate) fn call(
         &self,
         request: Request,
