@@ -2,6 +2,8 @@
 //!
 //! Bytes are base64. Numbers of 64 bits are written as strings and enums as names; both are also read from numbers.
 //! Defaults are omitted. Fields are read in snake case and camel case, and unknown ones are ignored.
+//!
+//! The versions of etcd use two libraries for this. What only one of them reads is mostly read here too.
 
 use std::fmt::Write;
 
@@ -11,26 +13,30 @@ use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use bytes::Bytes;
 use serde_json::Value;
 
+use crate::number;
 use crate::status::{Code, Status};
 
 const BASE64: GeneralPurpose = GeneralPurpose::new(
     &STANDARD,
-    GeneralPurposeConfig::new().with_decode_padding_mode(DecodePaddingMode::Indifferent),
+    GeneralPurposeConfig::new()
+        .with_decode_padding_mode(DecodePaddingMode::Indifferent)
+        .with_decode_allow_trailing_bits(true),
 );
 
 /// A message, in protobuf and in JSON.
 pub trait Message: prost::Message + Default + Field + 'static {
-    /// Reads its JSON form. No text at all is the empty message.
+    /// Reads its JSON form. No text at all, or `null`, is the empty message. What follows the first value is ignored.
     ///
     /// # Errors
     /// [`Code::InvalidArgument`] with the reason.
     fn from_json(text: &[u8]) -> Result<Self, Status> {
-        let text = text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text);
-        if text.trim_ascii().is_empty() {
-            return Ok(Self::default());
-        }
-        let value = serde_json::from_slice(text).map_err(|error| format!("expected a JSON object in UTF-8: {error}"));
-        value.and_then(|value| Self::read(&value, &[])).map_err(|reason| Status::new(Code::InvalidArgument, reason))
+        let text = number::with_plain_integers(text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text));
+        let message = match serde_json::Deserializer::from_slice(&text).into_iter().next() {
+            None | Some(Ok(Value::Null)) => Ok(Self::default()),
+            Some(Ok(value)) => Self::read(&value, &[]),
+            Some(Err(error)) => Err(format!("expected a JSON object in UTF-8: {error}")),
+        };
+        message.map_err(|reason| Status::new(Code::InvalidArgument, reason))
     }
 
     /// Its JSON form, on one line.
@@ -62,9 +68,10 @@ pub(crate) fn write_field<T: Field + Default + PartialEq>(name: &str, value: &T,
     }
 }
 
-fn integer<T: std::str::FromStr>(value: &Value) -> Result<T, String> {
-    let parsed = value.as_str().map_or_else(|| value.as_number()?.to_string().parse().ok(), |text| text.parse().ok());
-    parsed.ok_or_else(|| format!("expected an integer of type {}", std::any::type_name::<T>()))
+fn integer<T: TryFrom<i128>>(value: &Value) -> Result<T, String> {
+    let whole = value.as_str().map_or_else(|| value.as_number()?.as_i128(), |text| number::whole(text.trim_ascii()));
+    let fitting = whole.and_then(|whole| whole.try_into().ok());
+    fitting.ok_or_else(|| format!("expected an integer of type {}", std::any::type_name::<T>()))
 }
 
 macro_rules! integers {
@@ -120,6 +127,10 @@ impl Field for String {
 
 impl Field for Bytes {
     fn read(value: &Value, _: &[&str]) -> Result<Self, String> {
+        // Up to 3.5, etcd also reads a list of numbers.
+        if let Some(numbers) = value.as_array() {
+            return numbers.iter().map(integer::<u8>).collect();
+        }
         let text = value.as_str().ok_or("expected a string in base64")?;
         // The alphabet for URLs is allowed, too. The program `base64` breaks its lines.
         let standard = |byte| match byte {
@@ -213,3 +224,57 @@ macro_rules! messages {
 }
 
 pub(crate) use messages;
+
+#[cfg(test)]
+mod tests {
+    use crate::{Message, RangeRequest};
+
+    fn read(fields: &str) -> Result<String, String> {
+        let request = RangeRequest::from_json(format!("{{{fields}}}").as_bytes());
+        request.map(|request| request.to_json()).map_err(|status| status.message.into_owned())
+    }
+
+    #[test]
+    fn an_integer_is_read_exactly_in_every_notation() {
+        for (numbers, value) in [
+            (&["12", "12.0", "1.2e1", "1.20E+1", "1200e-2", "0.012e3"][..], r#""limit":"12""#),
+            (
+                &["7587899829026235681", "7587899829026235681.0", "7.587899829026235681e18"],
+                r#""limit":"7587899829026235681""#,
+            ),
+            (&["-9223372036854775808", "-9.223372036854775808e18"], r#""limit":"-9223372036854775808""#),
+            (&["0", "-0", "0.0", "0e9"], ""),
+        ] {
+            for number in numbers.iter().flat_map(|number| [(*number).to_owned(), format!("\"{number}\"")]) {
+                assert_eq!(read(&format!(r#""limit":{number}"#)), Ok(format!("{{{value}}}")), "{number}");
+            }
+        }
+        for number in ["1.5", "1e-1", "1.0000000000000000001", "9223372036854775808", "1e19", "true", "[1]"] {
+            assert_eq!(read(&format!(r#""limit":{number}"#)), Err("limit: expected an integer of type i64".into()));
+        }
+        for number in ["", "1.", ".1", "1e", "0x1", "1e2147483647", "0.1e-2147483648", "1.-0", "NaN"] {
+            assert!(read(&format!(r#""limit":"{number}""#)).is_err(), "{number}");
+        }
+    }
+
+    #[test]
+    fn each_other_clause_of_the_mapping_is_read() {
+        for (fields, expected) in [
+            (r#""rangeEnd":"YQ==","keys_only":true"#, r#""range_end":"YQ==","keys_only":true"#),
+            (r#""key":null,"limit":null,"sort_order":null,"count_only":null"#, ""),
+            (r#""unknown":{"a":[1.5,"\"",true]},"limit":1e0"#, r#""limit":"1""#),
+            (r#""unknown":"\\","key":"1e10""#, r#""key":"1e10""#),
+            (r#""sort_order":"DESCEND","sort_target":2.0"#, r#""sort_order":"DESCEND","sort_target":"CREATE""#),
+            (r#""sort_order":7"#, r#""sort_order":7"#),
+            (r#""key":"YQ","range_end":"YR==""#, r#""key":"YQ==","range_end":"YQ==""#),
+            (r#""key":"-_8=","range_end":"Y\r\nQ==\n""#, r#""key":"+/8=","range_end":"YQ==""#),
+            (r#""key":[97,255],"limit":" 1""#, r#""key":"Yf8=","limit":"1""#),
+        ] {
+            assert_eq!(read(fields), Ok(format!("{{{expected}}}")), "{fields}");
+        }
+        assert!(read(r#""key":[256]"#).is_err());
+        for text in ["", " \n", "null", "{}'", r#"{}{"limit":1}"#] {
+            assert_eq!(RangeRequest::from_json(text.as_bytes()), Ok(RangeRequest::default()), "{text}");
+        }
+    }
+}

@@ -11,7 +11,7 @@
 //! | module | content |
 //! |---|---|
 //! | `messages`, `method` | the messages, and the methods that take them |
-//! | `json` | protobuf's JSON mapping |
+//! | `json`, `number` | protobuf's JSON mapping |
 //! | `grpc`, `status` | gRPC's frames and errors |
 //! | `client` | a client of one server |
 
@@ -20,6 +20,7 @@ pub mod grpc;
 mod json;
 mod messages;
 mod method;
+mod number;
 mod status;
 
 pub use client::{Client, Responses};
