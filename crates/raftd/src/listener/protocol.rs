@@ -7,8 +7,8 @@ use proxy_header::{ParseConfig, ProxyHeader};
 use raft_net::Stream;
 use tokio::io::AsyncReadExt;
 
-/// More than any load balancer sends.
-const MAX_PROXY_HEADER_BYTES: usize = 4 << 10;
+/// The start of a PROXY header of version 2 with the command `LOCAL`: the proxy's own connection, such as a health check.
+const PROXY_LOCAL: &[u8] = b"\r\n\r\n\0\r\nQUIT\n\x20";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Protocol {
@@ -58,21 +58,25 @@ impl Protocol {
 }
 
 /// Reads a PROXY header of version 1 or 2. Returns the client's address; `None` for the proxy's own connections.
+///
+/// The protocol bounds a header: 107 bytes in version 1, and 64 KiB in version 2.
 pub(crate) async fn read_proxy_header(stream: &mut Stream) -> io::Result<Option<SocketAddr>> {
     let mut wanted = 1;
-    while wanted <= MAX_PROXY_HEADER_BYTES {
+    let (client, length) = loop {
         let first = stream.peek(wanted).await?;
-        match ProxyHeader::parse(first, ParseConfig::default()) {
-            Ok((header, length)) => {
-                let client = header.proxied_address().map(|proxied| proxied.source);
-                stream.read_exact(&mut vec![0; length]).await?;
-                return Ok(client);
-            }
-            Err(proxy_header::Error::BufferTooShort) => wanted = first.len() + 1,
-            Err(_) => break,
+        // The family and the addresses of such a header must be ignored, and the library would check them.
+        if let Some(&[_family, high, low, ..]) = first.strip_prefix(PROXY_LOCAL) {
+            break (None, PROXY_LOCAL.len() + 3 + usize::from(u16::from_be_bytes([high, low])));
         }
-    }
-    Err(io::Error::new(io::ErrorKind::InvalidData, "its PROXY header is invalid"))
+        match ProxyHeader::parse(first, ParseConfig::default()) {
+            Ok((header, length)) => break (header.proxied_address().map(|proxied| proxied.source), length),
+            Err(proxy_header::Error::BufferTooShort) => wanted = first.len() + 1,
+            Err(_) => return Err(io::Error::new(io::ErrorKind::InvalidData, "its PROXY header is invalid")),
+        }
+    };
+    stream.peek(length).await?;
+    stream.read_exact(&mut vec![0; length]).await?;
+    Ok(client)
 }
 
 #[cfg(test)]
@@ -110,15 +114,53 @@ mod tests {
         }
     }
 
+    /// A header of version 2, and what follows it.
+    fn version_2(command: u8, family: u8, content: &[u8]) -> Vec<u8> {
+        let length = u16::try_from(content.len()).unwrap().to_be_bytes();
+        [&VERSION_2[..12], &[command, family], &length, content, b"rest"].concat()
+    }
+
     #[tokio::test]
-    async fn a_proxy_header_names_the_client() {
-        for header in [VERSION_1, VERSION_2] {
-            let mut stream = trickle(header);
-            assert_eq!(read_proxy_header(&mut stream).await.unwrap(), "192.0.2.1:1234".parse().ok());
+    async fn each_form_of_a_proxy_header_names_the_client_or_nobody() {
+        let (ipv4, ipv6) = (&VERSION_2[16..28], [&[0; 15][..], &[1], &[0; 16], &[0, 9, 0, 7]].concat());
+        let with_field = |length: u16| [ipv4, &[0x04], &length.to_be_bytes(), &vec![0; length.into()]].concat();
+        let longest = format!("PROXY UNKNOWN {0} {0} 65535 65535\r\nrest", ["ffff"; 8].join(":"));
+        for (header, client) in [
+            (VERSION_1.into(), "192.0.2.1:1234"),
+            (b"PROXY TCP6 2001:DB8::1 ::1 0 65535\r\nrest".into(), "[2001:db8::1]:0"),
+            (b"PROXY UNKNOWN\r\nrest".into(), ""),
+            (longest.into_bytes(), ""),
+            (VERSION_2.into(), "192.0.2.1:1234"),
+            (version_2(0x21, 0x21, &ipv6), "[::1]:9"),
+            (version_2(0x21, 0x11, &with_field(3)), "192.0.2.1:1234"),
+            (version_2(0x21, 0x11, &with_field(u16::MAX - 15)), "192.0.2.1:1234"),
+            (version_2(0x21, 0x00, b"unspecified"), ""),
+            (version_2(0x21, 0x31, &[0; 216]), ""),
+            (version_2(0x20, 0x00, b""), ""),
+            (version_2(0x20, 0x11, b""), ""),
+            (version_2(0x20, 0x11, ipv4), ""),
+        ] {
+            let mut stream = trickle(&header);
+            assert_eq!(read_proxy_header(&mut stream).await.unwrap(), client.parse().ok(), "{}", header.escape_ascii());
             assert_eq!(rest(stream).await, b"rest");
         }
-        let endless = [&VERSION_2[..14], &[0xFF; 5_000]].concat();
-        assert_eq!(read_proxy_header(&mut trickle(&endless)).await.unwrap_err().kind(), io::ErrorKind::InvalidData);
+    }
+
+    #[tokio::test]
+    async fn what_the_proxy_protocol_forbids_is_rejected() {
+        for header in [
+            b"PROXY TCP4 ::1 ::1 1 2\r\n".into(),
+            b"PROXY TCP4 192.0.2.1 192.0.2.2 65536 2\r\n".into(),
+            b"PROXY TCP4 192.0.2.1 192.0.2.2 1 2\rrest".into(),
+            format!("PROXY UNKNOWN{}", " ".repeat(100)).into_bytes(),
+            version_2(0x11, 0x00, b""),
+            version_2(0x22, 0x00, b""),
+            version_2(0x21, 0x41, &[0; 12]),
+            [version_2(0x21, 0x21, &[0; 12]), vec![0; 20]].concat(),
+        ] {
+            let error = read_proxy_header(&mut trickle(&header)).await.unwrap_err();
+            assert_eq!(error.kind(), io::ErrorKind::InvalidData, "{}", header.escape_ascii());
+        }
     }
 
     proptest! {
