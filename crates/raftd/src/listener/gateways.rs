@@ -1,4 +1,4 @@
-//! The threads that serve protocols other than the native one. They take only the time that the node leaves.
+//! The threads that serve protocols other than the native one. They leave a core to the node, and never preempt it.
 //!
 //! Each has a runtime of its own, and connections are dealt out in turn. Such a runtime runs tasks in the order in which they
 //! woke, so requests that arrive together reach the node together. One that steals work runs the task that woke last, and
@@ -12,7 +12,6 @@ use std::time::Duration;
 
 use raft_net::Stream;
 use raft_node::Caller;
-use rustix::process::{getpriority_process, setpriority_process};
 use tokio::runtime::{self, Handle};
 use tokio::task::JoinHandle;
 use tokio_util::sync::{CancellationToken, DropGuard};
@@ -20,8 +19,6 @@ use tokio_util::task::TaskTracker;
 
 use super::policy::Restriction;
 
-/// On a core that both want, such a thread gets a tenth of the time of the event loop.
-const NICER_BY: i32 = 10;
 /// How long connections may take to end after the node has stopped, which takes two seconds at most.
 const DRAIN_LIMIT: Duration = Duration::from_secs(2);
 
@@ -61,7 +58,7 @@ impl Gateways {
             let (runtime, ending) = (runtime::Builder::new_current_thread().enable_all().build()?, ending.clone());
             let handle = runtime.handle().clone();
             let run = move || {
-                lower_priority();
+                give_up_preemption();
                 runtime.block_on(ending.cancelled());
             };
             std::thread::Builder::new().name("raftd-gateway".to_owned()).spawn(run).map(|_| handle)
@@ -84,9 +81,14 @@ impl Gateways {
     }
 }
 
-/// On Linux the priority is that of the calling thread. A sandbox may forbid the call; the threads work without it.
-fn lower_priority() {
-    let _ = getpriority_process(None).and_then(|nice| setpriority_process(None, nice + NICER_BY));
+/// Under `SCHED_BATCH` a thread that wakes does not preempt the running one, so the event loop finishes its iteration
+/// first. The thread keeps its fair share of the CPU. A higher nice value would cede that to every other program on the
+/// host, and starve probes on a busy one.
+#[expect(unsafe_code, reason = "calls of the C library without a safe wrapper")]
+fn give_up_preemption() {
+    // SAFETY: `sched_param` has only integers, and zero is the one priority of this policy. The thread is the caller.
+    // A sandbox may forbid the call; the threads work without it.
+    unsafe { libc::pthread_setschedparam(libc::pthread_self(), libc::SCHED_BATCH, &std::mem::zeroed()) };
 }
 
 #[cfg(test)]
@@ -100,12 +102,18 @@ mod tests {
         assert_eq!(gateways.runtimes.len() + 1, cores.max(2));
     }
 
+    /// The nice value and the scheduling policy of this thread: fields 19 and 41 in proc_pid_stat(5).
+    fn scheduling() -> [i32; 2] {
+        let stat = std::fs::read_to_string("/proc/thread-self/stat").unwrap();
+        let after_name: Vec<&str> = stat.rsplit_once(") ").unwrap().1.split(' ').collect();
+        [19, 41].map(|field| after_name[field - 3].parse().unwrap())
+    }
+
     #[test]
-    fn the_threads_have_a_lower_priority_than_the_rest_of_the_process() {
-        let before = getpriority_process(None).unwrap();
+    fn the_threads_preempt_no_other_and_keep_their_share_of_the_cpu() {
+        let [nice, policy] = scheduling();
         let ((_threads, gateways), (sender, theirs)) = (Gateways::start().unwrap(), std::sync::mpsc::sync_channel(1));
-        gateways.spawn(async move { sender.send(getpriority_process(None).unwrap()).unwrap() });
-        let theirs = theirs.recv().unwrap();
-        assert_eq!((theirs, getpriority_process(None).unwrap()), ((before + NICER_BY).min(19), before));
+        gateways.spawn(async move { sender.send(scheduling()).unwrap() });
+        assert_eq!((theirs.recv().unwrap(), scheduling()), ([nice, libc::SCHED_BATCH], [nice, policy]));
     }
 }
