@@ -30,6 +30,7 @@ mod repl;
 mod shown_sessions;
 mod snapshots;
 mod stalled_disk;
+mod systemd;
 mod tls;
 mod top;
 mod users;

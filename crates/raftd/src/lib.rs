@@ -110,9 +110,9 @@ fn serve(inputs: Inputs) -> Result<(), RunError> {
     }
     let no_thread = |error| RunError::failed_at("cannot start the thread that reloads the configuration", error);
     let reload = reload::start(inputs, loaded, tls.clone()).map_err(no_thread)?;
-    server::run_reloading(&config, tls, || {
+    server::run_reloading(&config, tls, |reloading| {
         // If a request is waiting already, it will read the latest file.
-        let _ = reload.try_send(());
+        let _ = reload.try_send(reloading);
     })
 }
 

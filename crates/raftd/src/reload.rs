@@ -9,6 +9,7 @@ use tracing::{info, warn};
 use crate::config::{Inputs, Loaded};
 use crate::exit::error_line;
 use crate::logging;
+use crate::systemd::Reloading;
 use crate::tls::Tls;
 
 /// How often the certificates are read. Kubernetes replaces them without a signal.
@@ -18,18 +19,20 @@ const CERTIFICATE_INTERVAL: Duration = Duration::from_secs(10);
 ///
 /// # Errors
 /// If the thread cannot be created.
-pub(crate) fn start(inputs: Inputs, current: Loaded, tls: Tls) -> io::Result<SyncSender<()>> {
+pub(crate) fn start(inputs: Inputs, current: Loaded, tls: Tls) -> io::Result<SyncSender<Option<Reloading>>> {
     // One more request can wait while the file is read, which may have changed again.
     let (ask, asked) = sync_channel(1);
     std::thread::Builder::new().name("raftd-reload".to_owned()).spawn(move || run(&asked, &inputs, &current, &tls))?;
     Ok(ask)
 }
 
-fn run(asked: &Receiver<()>, inputs: &Inputs, current: &Loaded, tls: &Tls) {
+fn run(asked: &Receiver<Option<Reloading>>, inputs: &Inputs, current: &Loaded, tls: &Tls) {
     let (mut network, mut logged) = (current.config.network().clone(), None);
     loop {
-        match asked.recv_timeout(CERTIFICATE_INTERVAL) {
-            Ok(()) => {
+        // The service manager learns that the reload is done when the request is dropped.
+        let request = asked.recv_timeout(CERTIFICATE_INTERVAL);
+        match request {
+            Ok(_) => {
                 // Other files need a restart, and so do the names that go with them.
                 if let Some(loaded) = reload(inputs, current)
                     && loaded.config.network().peer_files == network.peer_files

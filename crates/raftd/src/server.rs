@@ -24,7 +24,7 @@ use crate::passwords::{self, PasswordJob};
 use crate::root_socket::RootSocket;
 use crate::service::{ClientService, ServiceLimits};
 use crate::signals::{Asked, Signals};
-use crate::systemd::ServiceManager;
+use crate::systemd::{Reloading, ServiceManager};
 use crate::tls::Tls;
 
 /// More than any header of a request.
@@ -95,11 +95,11 @@ fn with_room_for_requests(mut config: NodeConfig) -> NodeConfig {
 /// # Errors
 /// If the server cannot start, or fails.
 pub fn run(config: &Config) -> Result<(), RunError> {
-    run_reloading(config, Tls::load(config.network())?, || {})
+    run_reloading(config, Tls::load(config.network())?, drop)
 }
 
-/// As [`run`]; SIGHUP calls `reload`, which must not block.
-pub(crate) fn run_reloading(config: &Config, tls: Tls, reload: impl Fn()) -> Result<(), RunError> {
+/// As [`run`]; SIGHUP calls `reload`, which must not block, and which drops its argument when it is done.
+pub(crate) fn run_reloading(config: &Config, tls: Tls, reload: impl Fn(Option<Reloading>)) -> Result<(), RunError> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
@@ -111,7 +111,12 @@ pub(crate) fn run_reloading(config: &Config, tls: Tls, reload: impl Fn()) -> Res
     ended
 }
 
-async fn serve(config: &Config, tls: Tls, gateways: &Gateways, reload: impl Fn()) -> Result<(), RunError> {
+async fn serve(
+    config: &Config,
+    tls: Tls,
+    gateways: &Gateways,
+    reload: impl Fn(Option<Reloading>),
+) -> Result<(), RunError> {
     // Before anything is opened, so that no signal meets the default handler.
     let mut signals = Signals::install()?;
     allow_open_files();
@@ -134,7 +139,7 @@ async fn serve(config: &Config, tls: Tls, gateways: &Gateways, reload: impl Fn()
                     info!("{name} during startup: stopping at once");
                     return Ok(());
                 }
-                Asked::Reload => reload(),
+                Asked::Reload => reload(None),
             }
         }
     };
@@ -153,7 +158,7 @@ async fn serve(config: &Config, tls: Tls, gateways: &Gateways, reload: impl Fn()
             (stream, root) = root_socket.accept(&handle) => node.serve_client(stream, root),
             asked = signals.next() => match asked {
                 Asked::Stop(name) => break info!("{name}: stopping"),
-                Asked::Reload => reload(),
+                Asked::Reload => reload(Some(manager.report_reloading())),
             }
         }
     }
