@@ -140,6 +140,20 @@ fn a_node_without_a_majority_is_live_but_not_ready() {
     let metrics = until(|| scrape(&address), |metrics| peer(metrics) == Some(0.0));
     assert_eq!((metrics["raftd_server_has_leader"], metrics["raftd_server_is_ready"]), (0.0, 0.0));
     assert!(is_live(&address));
+    for (probe, status, part) in [
+        ("/health", 503, r#"{"health":"false","reason":"RAFT NO LEADER"}"#),
+        ("/health?exclude=NOSPACE&serializable=true", 200, r#"{"health":"true","reason":""}"#),
+        ("/livez/serializable_read", 200, "ok"),
+        ("/readyz/serializable_read?verbose", 200, "[+]serializable_read ok"),
+        ("/readyz/linearizable_read", 503, "[-]linearizable_read failed: no leader is known"),
+        ("/readyz/data_corruption", 200, "ok"),
+        ("/readyz/non_learner", 200, "ok"),
+        ("/readyz?exclude=linearizable_read", 200, "ok"),
+        ("/readyz/unknown", 404, "/readyz?verbose lists"),
+    ] {
+        let response = get(&address, probe).unwrap();
+        assert!(response.0 == status && response.1.contains(part), "{probe}: {response:?}");
+    }
 }
 
 #[test]

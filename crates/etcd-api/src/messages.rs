@@ -27,7 +27,7 @@ enums! {
     watch_filter { NOPUT = 0, NODELETE = 1 }
     alarm_action { GET = 0, ACTIVATE = 1, DEACTIVATE = 2 }
     permission_type { READ = 0, WRITE = 1, READWRITE = 2 }
-    serving_status { UNKNOWN = 0, SERVING = 1, NOT_SERVING = 2 }
+    serving_status { UNKNOWN = 0, SERVING = 1, NOT_SERVING = 2, SERVICE_UNKNOWN = 3 }
 }
 
 // --- keys ------------------------------------------------------------------------------------------------------------
@@ -265,7 +265,9 @@ messages! {
         hash: u32 [uint32, tag = 2],
         compact_revision: i64 [int64, tag = 3],
     }
-    /// That of `grpc.health.v1`.
+    /// Asks whether a service is serving; without a name, whether the server is.
+    HealthCheckRequest { service: String [string, tag = 1] }
+    /// The response of `grpc.health.v1`.
     HealthCheckResponse { status: i32 [int32, tag = 1] in serving_status::NAMES }
 }
 

@@ -75,6 +75,7 @@ methods! {
     Observe "/v3electionpb.Election/Observe" "election/observe",
     Resign "/v3electionpb.Election/Resign" "election/resign",
     HealthCheck "/grpc.health.v1.Health/Check" "health",
+    HealthWatch "/grpc.health.v1.Health/Watch" "health/watch",
 }
 
 impl Method {

@@ -1,10 +1,13 @@
 //! From an HTTP request to the handler of its method.
 
+use std::error::Error;
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 
+use bytes::Bytes;
 use etcd_api::{Code, Message, Method, Status};
-use hyper::body::Incoming;
+use http_body_util::BodyExt;
+use hyper::body::Body;
 use hyper::header::{ALLOW, AUTHORIZATION, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Response, StatusCode};
@@ -12,9 +15,9 @@ use tokio_util::sync::CancellationToken;
 
 use crate::memory::Account;
 use crate::node::{Caller, Connect, Identity, Node};
-use crate::serve::{Call, auth, cluster, election, kv, lease, watch};
+use crate::serve::{Call, auth, cluster, election, health, kv, lease, watch};
 use crate::translate::errors;
-use crate::transport::{Encoding, Requests, ResponseBody, Sink, is_grpc};
+use crate::transport::{Encoding, RequestBody, Requests, ResponseBody, Sink, is_grpc};
 
 /// Serves the etcd API of one node.
 pub struct Gateway {
@@ -26,7 +29,7 @@ pub struct Gateway {
 #[derive(Debug)]
 pub struct Connection {
     caller: Arc<Caller>,
-    account: Arc<Account>,
+    pub(crate) account: Arc<Account>,
     stopping: CancellationToken,
 }
 
@@ -47,7 +50,12 @@ impl Gateway {
     }
 
     /// Responds to a request for which [`is_call`] holds. A stream continues in a task of its own.
-    pub async fn respond(&self, request: &Parts, body: Incoming, connection: &Connection) -> Response<ResponseBody> {
+    pub async fn respond(
+        &self,
+        request: &Parts,
+        body: impl Body<Data = Bytes, Error: Into<Box<dyn Error + Send + Sync>>> + Send + Sync + 'static,
+        connection: &Connection,
+    ) -> Response<ResponseBody> {
         let encoding = Encoding::of(request);
         if request.method != hyper::Method::POST {
             let mut response =
@@ -56,13 +64,14 @@ impl Gateway {
             response.headers_mut().insert(ALLOW, HeaderValue::from_static("POST"));
             return response;
         }
+        let body = body.map_err(|error| error.into()).boxed();
         self.try_respond(request, body, connection).await.unwrap_or_else(|status| encoding.failure(&status))
     }
 
     async fn try_respond(
         &self,
         request: &Parts,
-        body: Incoming,
+        body: RequestBody,
         connection: &Connection,
     ) -> Result<Response<ResponseBody>, Status> {
         let encoding = Encoding::of(request);
@@ -126,7 +135,8 @@ async fn dispatch(method: Method, call: Call, exchange: Exchange<'_>) -> Result<
         Method::Defragment => exchange.unary(call, cluster::defragment).await,
         Method::Hash | Method::HashKv => exchange.unary(call, cluster::hash).await,
         Method::MoveLeader => exchange.unary(call, cluster::move_leader).await,
-        Method::HealthCheck => exchange.unary(call, cluster::health).await,
+        Method::HealthCheck => exchange.unary(call, health::check).await,
+        Method::HealthWatch => exchange.stream(call, health::watch),
         Method::AuthEnable => exchange.unary(call, auth::enable).await,
         Method::AuthDisable => exchange.unary(call, auth::disable).await,
         Method::AuthStatus => exchange.unary(call, auth::status).await,

@@ -18,6 +18,7 @@
 //! | `serve` | which native requests a method makes |
 //! | `gateway` | which handler gets a call, and as which user |
 //! | `transport` | how messages travel in gRPC and in JSON |
+//! | `websocket` | how a call in JSON travels over a WebSocket |
 //! | `node` | which native client a call uses; what is known of the node |
 //! | `memory` | how much requests and unread responses may hold |
 
@@ -27,6 +28,8 @@ mod node;
 mod serve;
 pub mod translate;
 mod transport;
+#[doc(hidden)]
+pub mod websocket;
 
 pub use gateway::{Connection, Gateway, is_call};
 pub use memory::{MAX_CONNECTION_BYTES, MAX_NODE_BYTES};

@@ -1,6 +1,9 @@
 //! Messages in gRPC and in JSON.
 
+mod gzip;
+
 use std::convert::Infallible;
+use std::error::Error;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
@@ -9,7 +12,8 @@ use std::time::Duration;
 use bytes::{Buf, Bytes, BytesMut};
 use etcd_api::{Code, Message, Status, grpc};
 use http_body_util::BodyExt;
-use hyper::body::{Body, Frame, Incoming, SizeHint};
+use http_body_util::combinators::BoxBody;
+use hyper::body::{Body, Frame, SizeHint};
 use hyper::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Response, Version};
@@ -23,9 +27,9 @@ use crate::translate::errors;
 /// The largest request in protobuf, as in etcd: 1.5 MiB and room for the rest.
 pub const MAX_REQUEST_BYTES: usize = 2 << 20;
 /// The same in base64.
-const MAX_JSON_BYTES: usize = MAX_REQUEST_BYTES / 3 * 4;
+pub(crate) const MAX_JSON_BYTES: usize = MAX_REQUEST_BYTES / 3 * 4;
 /// The largest request of a stream in JSON. It is parsed again with each piece that arrives.
-const MAX_STREAMED_JSON_BYTES: usize = 16 << 10;
+pub(crate) const MAX_STREAMED_JSON_BYTES: usize = 16 << 10;
 /// What a call costs beside its messages: its headers at their largest.
 const CALL_BYTES: usize = 16 << 10;
 /// How much a client may send ahead on one stream of HTTP/2, and how much is buffered for it. The server must set both.
@@ -105,16 +109,18 @@ impl Encoding {
     }
 }
 
+pub(crate) type RequestBody = BoxBody<Bytes, Box<dyn Error + Send + Sync>>;
+
 /// The requests of a call.
 pub(crate) struct Requests {
     encoding: Encoding,
-    body: Incoming,
+    body: RequestBody,
     buffer: BytesMut,
     charge: Charge,
 }
 
 impl Requests {
-    pub(crate) fn new(encoding: Encoding, body: Incoming, account: &Arc<Account>) -> Result<Self, Status> {
+    pub(crate) fn new(encoding: Encoding, body: RequestBody, account: &Arc<Account>) -> Result<Self, Status> {
         let mut charge = account.charge();
         charge.add(CALL_BYTES)?;
         Ok(Self { encoding, body, buffer: BytesMut::new(), charge })
@@ -129,7 +135,7 @@ impl Requests {
                 match self.encoding {
                     Encoding::Grpc if !has_more || self.buffer.len() > MAX_REQUEST_BYTES + 5 => {
                         let missing = || Status::new(Code::Internal, "grpc: the request has no whole message");
-                        return grpc::decode(&mut self.buffer, MAX_REQUEST_BYTES)?.ok_or_else(missing);
+                        return self.take_grpc()?.ok_or_else(missing);
                     }
                     Encoding::Json if self.buffer.len() > MAX_JSON_BYTES => return Err(errors::REQUEST_TOO_LARGE),
                     Encoding::Json if !has_more => return M::from_json(&self.buffer),
@@ -144,7 +150,7 @@ impl Requests {
     pub(crate) async fn next<M: Message>(&mut self) -> Result<Option<M>, Status> {
         loop {
             let message = match self.encoding {
-                Encoding::Grpc => grpc::decode(&mut self.buffer, MAX_REQUEST_BYTES)?,
+                Encoding::Grpc => self.take_grpc()?,
                 Encoding::Json => take_json(&mut self.buffer)?,
             };
             self.charge.shrink_to(CALL_BYTES + self.buffer.len());
@@ -156,6 +162,16 @@ impl Requests {
                 return if self.buffer.trim_ascii().is_empty() { Ok(None) } else { Err(truncated) };
             }
         }
+    }
+
+    /// Takes the first message of gRPC from the buffer; `None` if it is incomplete.
+    fn take_grpc<M: Message>(&mut self) -> Result<Option<M>, Status> {
+        if !gzip::is_compressed(&self.buffer) {
+            return grpc::decode(&mut self.buffer, MAX_REQUEST_BYTES);
+        }
+        let Some(mut frame) = gzip::take_frame(&mut self.buffer, MAX_REQUEST_BYTES)? else { return Ok(None) };
+        self.charge.add(frame.len())?;
+        grpc::decode(&mut frame, MAX_REQUEST_BYTES)
     }
 
     /// Adds the next piece to the buffer. `false` at the end.
@@ -260,6 +276,10 @@ pub struct ResponseBody(Content);
 enum Content {
     Whole { data: Option<Bytes>, trailers: Option<HeaderMap> },
     Stream(Box<Streamed>),
+}
+
+impl ResponseBody {
+    pub(crate) const EMPTY: Self = Self(Content::Whole { data: None, trailers: None });
 }
 
 impl Body for ResponseBody {

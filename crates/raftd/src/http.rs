@@ -6,11 +6,16 @@
 //! |---|---|
 //! | `connection` | the limits of a connection, and when it ends |
 //! | `guards` | which requests a foreign web page may have caused |
+//! | `http2` | how requests and responses travel in HTTP/2 |
+//! | `probes` | the verdicts of `/livez`, `/readyz` and `/health` |
 //! | `routes` | the response to each request |
 //! | `view` | the requests of the live view |
 
 mod connection;
 mod guards;
+mod http2;
+mod probes;
+mod request;
 mod response;
 mod routes;
 #[cfg(test)]

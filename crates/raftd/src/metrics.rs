@@ -28,7 +28,7 @@ use raft_node::metrics::Limit;
 
 pub(crate) use self::families::Format;
 use self::node::{NodeHandle, NodeSample};
-pub(crate) use self::readiness::Check;
+pub(crate) use self::readiness::{Check, Effect, Failure};
 use self::sampler::{Missing, Sampler};
 use self::system::System;
 use crate::listener::Statistics;
@@ -122,6 +122,11 @@ impl Monitor {
     /// Whether users were enabled at the latest sample.
     pub(crate) fn has_users(&self) -> bool {
         self.sampler.latest().node.as_ref().is_ok_and(|node| node.has_users)
+    }
+
+    /// Whether the node was a learner at the latest sample.
+    pub(crate) fn is_learner(&self) -> bool {
+        self.sampler.latest().node.as_ref().is_ok_and(NodeSample::is_learner)
     }
 
     /// The members' addresses for clients at the latest sample.

@@ -4,6 +4,8 @@ mod differential;
 mod keys;
 mod requests;
 mod watches;
+mod websocket;
+mod wire;
 
 use bytes::Bytes;
 use etcd_api::{

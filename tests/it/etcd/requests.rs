@@ -51,8 +51,9 @@ async fn every_method_has_a_response() {
     let client = connect(&cluster.address(1)).await;
     let mut unserved = Vec::new();
     // These wait: for events, or for the lock that `Lock` takes.
-    for method in
-        Method::ALL.iter().filter(|method| ![Method::Watch, Method::Observe, Method::Campaign].contains(method))
+    for method in Method::ALL
+        .iter()
+        .filter(|method| ![Method::Watch, Method::HealthWatch, Method::Observe, Method::Campaign].contains(method))
     {
         let failure = client.call::<Empty>(*method, &Empty {}).await.err();
         unserved.extend(failure.filter(|failure| failure.code == Code::Unimplemented).map(|_| format!("{method:?}")));

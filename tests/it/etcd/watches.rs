@@ -112,7 +112,7 @@ async fn a_node_without_a_leader_ends_its_streams() {
     );
     assert_eq!(range(&patient, local).await.header.unwrap().revision, revision);
     let health: HealthCheckResponse = patient.call(Method::HealthCheck, &Empty {}).await.unwrap();
-    assert_eq!(health.status, serving_status::NOT_SERVING);
+    assert_eq!(health.status, serving_status::SERVING, "as in etcd, it is a liveness probe");
 }
 
 /// The node has room for three streams.

@@ -1,10 +1,10 @@
-//! The services `Cluster`, `Maintenance` and `grpc.health.v1`.
+//! The services `Cluster` and `Maintenance`.
 
 use std::time::Duration;
 
 use etcd_api::{
-    AlarmRequest, Code, Empty, HashRequest, HashResponse, HeaderResponse, HealthCheckResponse, Member,
-    MemberListResponse, MoveLeaderRequest, Status, StatusResponse, alarm_action, serving_status,
+    AlarmRequest, Code, Empty, HashRequest, HashResponse, HeaderResponse, Member, MemberListResponse,
+    MoveLeaderRequest, Status, StatusResponse, alarm_action,
 };
 use kv_client::{Detailed, Details, ErrorKind, MemberAddresses, NodeStatus};
 
@@ -91,10 +91,4 @@ pub(crate) async fn move_leader(call: Call, request: MoveLeaderRequest) -> Resul
         Err(error) if error.kind() == ErrorKind::Invalid && !error.is_denied() => Err(errors::BAD_TRANSFEREE),
         Err(error) => Err(call.failure(error)),
     }
-}
-
-pub(crate) async fn health(call: Call, _: Empty) -> Result<HealthCheckResponse, Status> {
-    Ok(HealthCheckResponse {
-        status: if call.view.has_leader { serving_status::SERVING } else { serving_status::NOT_SERVING },
-    })
 }

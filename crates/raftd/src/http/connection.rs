@@ -1,23 +1,29 @@
 //! Serves one connection, within limits.
 
 use std::convert::Infallible;
-use std::pin::{Pin, pin};
+use std::error::Error;
+use std::pin::pin;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use etcd_gateway::STREAM_WINDOW_BYTES;
-use hyper::Request;
+use futures_util::FutureExt;
+use http_body_util::Either;
 use hyper::body::Incoming;
-use hyper::server::conn::{http1, http2};
+use hyper::http::request::Parts;
+use hyper::server::conn::http1;
 use hyper::service::service_fn;
-use hyper_util::rt::{TokioExecutor, TokioIo};
-use raft_net::Socket;
+use hyper::{Request, Response};
+use hyper_util::rt::TokioIo;
+use raft_net::{Socket, Stream};
 use raft_node::metrics::Limit;
 use tokio::sync::{Notify, Semaphore};
 use tokio::time::{sleep, timeout};
 use tracing::debug;
 
-use super::routes::{Client, Routes};
+use super::http2;
+use super::request::RequestBody;
+use super::routes::{Body, Client, Routes};
 use super::view::{MAX_BODY_BYTES, Viewer};
 use crate::listener::HttpConnection;
 
@@ -30,8 +36,8 @@ const MAX_STREAMS: u32 = 10_000;
 const MAX_RESPONSES: usize = 64;
 /// How many requests a client may have cancelled before the server has seen them. Beyond it the connection is closed.
 const MAX_CANCELLED_STREAMS: usize = 1_024;
-/// How much of request bodies an HTTP/2 client may send ahead on all streams. The library allows half as much for the
-/// overhead of small frames, 256 bytes each, and closes the connection beyond that: so it is many windows of a stream.
+/// How much of request bodies an HTTP/2 client may send ahead on all streams. It is many windows of a stream,
+/// so that streams whose readers wait do not hold up the others.
 const CONNECTION_WINDOW_BYTES: u32 = 128 * STREAM_WINDOW_BYTES;
 /// The time for the headers of the first request.
 pub(super) const FIRST_REQUEST_LIMIT: Duration = Duration::from_secs(10);
@@ -70,56 +76,84 @@ pub(crate) async fn serve(routes: Arc<Routes>, connection: HttpConnection) {
         stopping,
         responses: Arc::new(Semaphore::new(MAX_RESPONSES)),
         etcd: OnceLock::new(),
+        websocket: OnceLock::new(),
     });
     let requested = Notify::new();
-    let service = service_fn(|request: Request<Incoming>| {
+    let respond = |request: Parts, body: RequestBody| {
         requested.notify_one();
-        let (routes, client, (request, body)) = (Arc::clone(&routes), Arc::clone(&client), request.into_parts());
-        async move { Ok::<_, Infallible>(routes.respond(&request, body, &client).await) }
-    });
-    let half_closable = (!is_http2).then(|| stream.socket().clone());
-    let (stream, end) = (TokioIo::new(stream), wait_for_end(&requested, &client, half_closable));
-    let served = if is_http2 {
-        let connection = http2::Builder::new(TokioExecutor::new())
-            .max_header_list_size(MAX_HEADER_BYTES)
-            .max_concurrent_streams(MAX_STREAMS)
-            .max_pending_accept_reset_streams(MAX_CANCELLED_STREAMS)
-            .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
-            .initial_stream_window_size(STREAM_WINDOW_BYTES)
-            .max_send_buf_size(STREAM_WINDOW_BYTES as usize)
-            .auto_date_header(false)
-            .serve_connection(stream, service);
-        run_until(end, connection, http2::Connection::graceful_shutdown).await
-    } else {
-        let connection = http1::Builder::new()
-            .max_header_size(MAX_HEADER_BYTES as usize)
-            .max_buf_size(MAX_HEADER_BYTES as usize)
-            .keep_alive(probes_only.is_none())
-            .header_read_timeout(None)
-            // `printf 'GET ..' | nc` closes its half before the response.
-            .half_close(true)
-            // Else a body is copied into the buffer.
-            .writev(true)
-            .serve_connection(stream, service);
-        run_until(end, connection, http1::Connection::graceful_shutdown).await
+        let (routes, client) = (Arc::clone(&routes), Arc::clone(&client));
+        async move { routes.respond(&request, body, &client).await }
     };
-    if let Err(error) = served {
-        debug!(from = ?caller.address, "an HTTP connection failed: {error}");
+    let end = wait_for_end(&requested, &client, (!is_http2).then(|| stream.socket().clone()));
+    let served: Result<(), Box<dyn Error + Send + Sync>> = if is_http2 {
+        serve_http2(stream, respond, end).await.map_err(Box::from)
+    } else {
+        serve_http1(stream, probes_only.is_none(), respond, end).await.map_err(Box::from)
+    };
+    match served {
+        // Here, and not in a task of its own, so that it keeps the connection's slot and a shutdown waits for it.
+        Ok(()) => routes.serve_websocket(&client).await,
+        Err(error) => debug!(from = ?caller.address, "an HTTP connection failed: {error}"),
     }
 }
 
-/// Runs `connection`, and shuts it down gracefully at `end`.
-async fn run_until<C: Future<Output = hyper::Result<()>>>(
+/// Serves requests, and shuts the connection down gracefully at `end`.
+async fn serve_http1<F: Future<Output = Response<Body>>>(
+    stream: Stream,
+    keeps_alive: bool,
+    respond: impl Fn(Parts, RequestBody) -> F,
     end: impl Future<Output = ()>,
-    connection: C,
-    shut_down: fn(Pin<&mut C>),
 ) -> hyper::Result<()> {
-    let mut connection = pin!(connection);
+    let service = service_fn(|request: Request<Incoming>| {
+        let (request, body) = request.into_parts();
+        respond(request, Either::Left(body)).map(Ok::<_, Infallible>)
+    });
+    let connection = http1::Builder::new()
+        .max_header_size(MAX_HEADER_BYTES as usize)
+        .max_buf_size(MAX_HEADER_BYTES as usize)
+        .keep_alive(keeps_alive)
+        .header_read_timeout(None)
+        // `printf 'GET ..' | nc` closes its half before the response.
+        .half_close(true)
+        // Else a body is copied into the buffer.
+        .writev(true)
+        .serve_connection(TokioIo::new(stream), service);
+    let mut connection = pin!(connection.with_upgrades());
     tokio::select! {
         served = &mut connection => return served,
-        () = end => shut_down(connection.as_mut()),
+        () = end => connection.as_mut().graceful_shutdown(),
     }
     timeout(DRAIN_LIMIT, connection).await.unwrap_or(Ok(()))
+}
+
+/// As [`serve_http1`].
+async fn serve_http2<F: Future<Output = Response<Body>> + Send + 'static>(
+    stream: Stream,
+    respond: impl Fn(Parts, RequestBody) -> F,
+    end: impl Future<Output = ()>,
+) -> Result<(), h2::Error> {
+    let (mut end, respond) = (pin!(end), |request, body| respond(request, Either::Right(body)));
+    let mut server = tokio::select! {
+        server = http2::Server::handshake(http2_settings(), stream) => server?,
+        () = &mut end => return Ok(()),
+    };
+    tokio::select! {
+        served = server.serve(&respond) => return served,
+        () = end => server.shut_down(),
+    }
+    timeout(DRAIN_LIMIT, server.serve(&respond)).await.unwrap_or(Ok(()))
+}
+
+pub(super) fn http2_settings() -> h2::server::Builder {
+    let mut settings = h2::server::Builder::new();
+    settings
+        .max_header_list_size(MAX_HEADER_BYTES)
+        .max_concurrent_streams(MAX_STREAMS)
+        .max_pending_accept_reset_streams(MAX_CANCELLED_STREAMS)
+        .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
+        .initial_window_size(STREAM_WINDOW_BYTES)
+        .max_send_buffer_size(STREAM_WINDOW_BYTES as usize);
+    settings
 }
 
 /// Returns when the connection has to be shut down.

@@ -63,9 +63,9 @@ pub(super) fn validate<'r>(
     if request.method.is_safe() || is_json { Ok(Some(origin)) } else { Err(Rejection::NotJson) }
 }
 
-/// The host and port that the client has asked for. HTTP/1.0 may name none; browsers always do.
+/// The host and port that the client has asked for. A proxy or HTTP/1.0 may name none; browsers always do.
 fn target(request: &Parts) -> Result<Option<Authority>, Rejection> {
-    let mut hosts = request.headers.get_all(HOST).iter();
+    let mut hosts = request.headers.get_all(HOST).iter().filter(|host| !host.is_empty());
     match (request.uri.authority(), hosts.next(), hosts.next()) {
         (_, _, Some(_)) => Err(Rejection::InvalidHost),
         (None, Some(host), None) => Authority::try_from(host.as_bytes()).map(Some).map_err(|_| Rejection::InvalidHost),

@@ -4,9 +4,8 @@ use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use etcd_api::{Code, Status};
-use etcd_gateway::{ETCD_CLUSTER_VERSION, ETCD_VERSION};
+use etcd_gateway::{ETCD_CLUSTER_VERSION, ETCD_VERSION, websocket};
 use http_body_util::{Either, Full};
-use hyper::body::Incoming;
 use hyper::header::{self, HeaderName, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Method, Response, StatusCode};
@@ -14,12 +13,14 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio_util::sync::CancellationToken;
 
 use super::guards::{self, Known};
+use super::probes::{self, Query};
+use super::request::RequestBody;
 use super::response::{json, response, text};
 use super::view::{self, Call, Viewer};
 use crate::config::{Config, Protocols};
 use crate::gateway::Gateway;
 use crate::listener::Restriction;
-use crate::metrics::{Check, Format, Monitor, VERSION};
+use crate::metrics::{Check, Effect, Format, Monitor, VERSION};
 
 const INDEX: &str = "\
 raftd, a replicated key-value database. Read and write it with raftctl.
@@ -60,6 +61,8 @@ pub(super) struct Client {
     pub(super) responses: Arc<Semaphore>,
     /// From its first call of the etcd API on.
     pub(super) etcd: OnceLock<etcd_gateway::Connection>,
+    /// The request that has turned the connection into a WebSocket.
+    pub(super) websocket: OnceLock<Box<Parts>>,
 }
 
 pub(super) type Body = Either<Full<Bytes>, etcd_gateway::ResponseBody>;
@@ -77,29 +80,34 @@ impl AsRef<[u8]> for Counted {
 }
 
 #[derive(Clone, Copy)]
-enum Route {
+enum Route<'a> {
     Index,
     Metrics,
-    Livez,
-    Readyz,
+    /// With the name of a single check, if the path has one.
+    Livez(Option<&'a str>),
+    Readyz(Option<&'a str>),
     Version,
     Health,
     View(Call),
 }
 
-impl Route {
-    fn of(path: &str) -> Option<Self> {
+impl<'a> Route<'a> {
+    fn of(path: &'a str) -> Option<Self> {
         match path {
             "/" => Some(Self::Index),
             "/metrics" => Some(Self::Metrics),
-            "/livez" => Some(Self::Livez),
-            "/readyz" => Some(Self::Readyz),
+            "/livez" => Some(Self::Livez(None)),
+            "/readyz" => Some(Self::Readyz(None)),
             "/version" => Some(Self::Version),
             "/health" => Some(Self::Health),
             "/view/events" => Some(Self::View(Call::Events)),
             "/view/write" => Some(Self::View(Call::Write)),
             "/view/read" => Some(Self::View(Call::Read)),
-            _ => None,
+            _ => match path.rsplit_once('/')? {
+                ("/livez", check) => Some(Self::Livez(Some(check))),
+                ("/readyz", check) => Some(Self::Readyz(Some(check))),
+                _ => None,
+            },
         }
     }
 }
@@ -122,9 +130,16 @@ impl Routes {
         Self { monitor, hosts: Vec::new(), etcd: gateway.etcd(), gateway, protocols: Some(Protocols::ALL) }
     }
 
-    pub(super) async fn respond(&self, request: &Parts, body: Incoming, client: &Client) -> Response<Body> {
-        let mut response = if etcd_gateway::is_call(request) {
+    pub(super) async fn respond(&self, request: &Parts, body: RequestBody, client: &Client) -> Response<Body> {
+        let mut response = if etcd_gateway::is_call(request) && request.method != Method::OPTIONS {
             match self.admit_etcd(request, client) {
+                Ok(_) if websocket::is_requested(request) => {
+                    let response = websocket::accept(request);
+                    if response.status() == StatusCode::SWITCHING_PROTOCOLS {
+                        client.websocket.get_or_init(|| Box::new(request.clone()));
+                    }
+                    response
+                }
                 Ok(connection) => self.etcd.respond(request, body, connection).await,
                 Err(status) => etcd_gateway::reject(request, &status),
             }
@@ -139,6 +154,14 @@ impl Routes {
             }
         }
         response
+    }
+
+    /// Serves the WebSocket that a connection has become, if any.
+    pub(super) async fn serve_websocket(&self, client: &Client) {
+        if let Some((request, connection)) = client.websocket.get().zip(client.etcd.get()) {
+            // Boxed, so that the future of every connection stays small.
+            Box::pin(websocket::serve(&self.etcd, request, connection)).await;
+        }
     }
 
     fn admit_etcd<'c>(&self, request: &Parts, client: &'c Client) -> Result<&'c etcd_gateway::Connection, Status> {
@@ -162,7 +185,7 @@ impl Routes {
         Ok(client.etcd.get_or_init(|| self.etcd.connection(caller(), client.stopping.clone())))
     }
 
-    async fn respond_whole(&self, request: &Parts, body: Incoming, client: &Client) -> Response<Full<Bytes>> {
+    async fn respond_whole(&self, request: &Parts, body: RequestBody, client: &Client) -> Response<Full<Bytes>> {
         let permit = Arc::clone(&client.responses).try_acquire_owned().ok();
         let response = match permit {
             Some(_) => self.guard(request, body, client).await,
@@ -176,10 +199,14 @@ impl Routes {
         Response::from_parts(head, Full::new(Bytes::from_owner(Counted { body, _permit: permit })))
     }
 
-    async fn guard(&self, request: &Parts, body: Incoming, client: &Client) -> Response<Bytes> {
+    async fn guard(&self, request: &Parts, body: RequestBody, client: &Client) -> Response<Bytes> {
         let route = Route::of(request.uri.path());
         // An orchestrator has no certificate, and may send any `Host`.
-        if let Some(Route::Livez | Route::Readyz | Route::Health) = route {
+        if request.method == Method::OPTIONS && !matches!(route, Some(Route::View(_))) {
+            // HAProxy probes with `OPTIONS /`, and etcd answers on any path. No header allows a page anything.
+            return text(StatusCode::OK, "ok");
+        }
+        if let Some(Route::Livez(_) | Route::Readyz(_) | Route::Health) = route {
             return self.route(route, request, body, client).await;
         }
         if let Some(restriction) = client.probes_only {
@@ -207,7 +234,13 @@ impl Routes {
         }
     }
 
-    async fn route(&self, route: Option<Route>, request: &Parts, body: Incoming, client: &Client) -> Response<Bytes> {
+    async fn route(
+        &self,
+        route: Option<Route<'_>>,
+        request: &Parts,
+        body: RequestBody,
+        client: &Client,
+    ) -> Response<Bytes> {
         let Some(route) = route else {
             return text(StatusCode::NOT_FOUND, "not found; this server has /metrics, /livez, /readyz and /version");
         };
@@ -219,6 +252,7 @@ impl Routes {
             response.headers_mut().extend(format!("{usual}, {other}").parse().map(|allowed| (header::ALLOW, allowed)));
             return response;
         }
+        let query = Query(request.uri.query().unwrap_or_default());
         match route {
             Route::Index => match self.check_view(client) {
                 Ok(()) => view::page(),
@@ -233,24 +267,18 @@ impl Routes {
                 let format = accepted_format(request);
                 response(StatusCode::OK, format.content_type(), self.monitor.scrape(format).await)
             }
-            Route::Livez => {
-                let failure = (!self.monitor.is_live()).then(|| "the event loop does not respond".to_owned());
-                probe("livez", &[Check { name: "event_loop", failure }], request)
+            Route::Livez(single) => probes::livez(self.monitor.is_live(), single, &query),
+            Route::Readyz(single) => {
+                probes::readyz(self.readiness(client).await, self.monitor.is_learner(), single, &query)
             }
-            Route::Readyz => probe("readyz", &self.readiness(client).await, request),
-            Route::Health => {
-                let reason = self.readiness(client).await.into_iter().find_map(|check| check.failure);
-                let status = if reason.is_none() { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
-                let health = reason.is_none().to_string();
-                json(status, serde_json::json!({ "health": health, "reason": reason.unwrap_or_default() }))
-            }
+            Route::Health => probes::health(self.readiness(client).await, &query),
             Route::Version => self.version(client),
         }
     }
 
     async fn readiness(&self, client: &Client) -> Vec<Check> {
         let mut checks = client.stopping.run_until_cancelled(self.monitor.readiness()).await.unwrap_or_default();
-        let failure = client.stopping.is_cancelled().then(|| "the server is shutting down".to_owned());
+        let failure = client.stopping.is_cancelled().then(|| Effect::Down.because("the server is shutting down"));
         checks.push(Check { name: "shutdown", failure });
         checks
     }
@@ -296,20 +324,4 @@ fn accepted_format(request: &Parts) -> Format {
     } else {
         Format::Prometheus
     }
-}
-
-/// The result of a probe, in the format of Kubernetes and etcd. A failure always lists the checks.
-fn probe(name: &str, checks: &[Check], request: &Parts) -> Response<Bytes> {
-    let is_verbose =
-        request.uri.query().unwrap_or_default().split('&').any(|pair| pair.split('=').next() == Some("verbose"));
-    let (status, verdict) = match checks.iter().all(|check| check.failure.is_none()) {
-        true if !is_verbose => return text(StatusCode::OK, "ok"),
-        true => (StatusCode::OK, "passed"),
-        false => (StatusCode::SERVICE_UNAVAILABLE, "failed"),
-    };
-    let line = |Check { name, failure }: &Check| match failure {
-        None => format!("[+]{name} ok\n"),
-        Some(reason) => format!("[-]{name} failed: {reason}\n"),
-    };
-    text(status, &format!("{}{name} check {verdict}", checks.iter().map(line).collect::<String>()))
 }

@@ -63,6 +63,10 @@ fn check(response: &str, status: u16, part: &str) {
 async fn a_recovering_server_is_live_but_not_ready() {
     check(&response("GET /livez", "").await, 200, "\r\n\r\nok\n");
     check(&response("GET /readyz", "").await, 503, "[-]recovered failed: the node is recovering");
+    check(&response("GET /livez/serializable_read", "").await, 200, "\r\n\r\nok\n");
+    for probe in ["/health?serializable=true", "/readyz/serializable_read", "/readyz/leader"] {
+        check(&response(&format!("GET {probe}"), "").await, 503, "the node is recovering");
+    }
     check(&response("GET /metrics", "").await, 200, "\nraftd_server_is_ready 0\n");
     check(&response("GET /version", "").await, 200, r#""feature_level":null"#);
 }
@@ -85,6 +89,24 @@ async fn guards_apply_to_all_but_probes_and_no_response_may_be_framed() {
         check(&response, status, "frame-ancestors 'none'");
         assert!(!response.contains("cookie") && !response.contains("credentials"), "{response}");
         assert_eq!(response.contains("allow-origin"), request == "GET /", "{response}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_replaced_authority_is_no_known_host() {
+    let settings = &HTTP2_REQUEST[..HTTP2_REQUEST.len() - 12];
+    let request = [settings, b"\0\0\x12\x01\x05\0\0\0\x01\x82\x86\x84\x01\x0dlocalhost:1:2"].concat();
+    let frames = send(&request, None).await.read_all().await;
+    assert!(frames.contains("unknown host name localhost~1~2"), "{frames:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn options_is_a_probe_on_any_path_and_allows_a_page_nothing() {
+    for path in ["/", "*", "/health", "/v3/kv/put", "/unknown"] {
+        let request = format!("OPTIONS {path} HTTP/1.1\r\nhost: other.example\r\norigin: http://other.example\r\n\r\n");
+        let response = send(request.as_bytes(), Some(Restriction::Plaintext)).await.read_all().await;
+        check(&response, 200, "\r\n\r\nok\n");
+        assert!(!response.contains("access-control"), "{response}");
     }
 }
 

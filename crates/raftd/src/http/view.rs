@@ -6,7 +6,6 @@ use std::time::Duration;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use bytes::Bytes;
 use http_body_util::{BodyExt, Limited};
-use hyper::body::Incoming;
 use hyper::header::{self, HeaderMap, HeaderValue};
 use hyper::{Response, StatusCode};
 use kv_client::{Client, Consistency, Credentials, ErrorKind, Password};
@@ -15,6 +14,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::json;
 
+use super::request::RequestBody;
 use super::response::{json, response, text};
 use crate::gateway::{Gateway, GatewayError};
 
@@ -72,7 +72,7 @@ impl Viewer {
         gateway: &Gateway,
         call: Call,
         headers: &HeaderMap,
-        body: Incoming,
+        body: RequestBody,
     ) -> Response<Bytes> {
         self.call(gateway, call, headers, body).await.unwrap_or_else(|Failure { status, message, maybe_applied }| {
             json(status, json!({ "error": message, "maybe_applied": maybe_applied }))
@@ -84,7 +84,7 @@ impl Viewer {
         gateway: &Gateway,
         call: Call,
         headers: &HeaderMap,
-        body: Incoming,
+        body: RequestBody,
     ) -> Result<Response<Bytes>, Failure> {
         let body = receive(body).await?;
         let login = self.login(gateway, headers.get(header::AUTHORIZATION))?;
@@ -168,7 +168,7 @@ fn basic_credentials(header: &HeaderValue) -> Option<Credentials> {
     Some(Credentials::new(user, Password::new(password).ok()?))
 }
 
-async fn receive(body: Incoming) -> Result<Bytes, Failure> {
+async fn receive(body: RequestBody) -> Result<Bytes, Failure> {
     match tokio::time::timeout(TIMEOUT, Limited::new(body, MAX_BODY_BYTES).collect()).await {
         Ok(Ok(body)) => Ok(body.to_bytes()),
         Ok(Err(error)) => Err(Failure::new(

@@ -4,7 +4,6 @@
 
 use std::sync::atomic::Ordering;
 
-use raft_node::MemberRole;
 use raft_node::metrics::Limit;
 
 use super::families::Families;
@@ -52,13 +51,11 @@ pub(super) fn all(
     all
 }
 
-fn leadership(all: &mut Families, NodeSample { status, metrics, feature_level, .. }: &NodeSample) {
-    let role = status.members.iter().find(|member| member.id == status.id).and_then(|own| own.standing.as_ref());
+fn leadership(all: &mut Families, node @ NodeSample { status, metrics, feature_level, .. }: &NodeSample) {
     all.gauge("raftd_server_id", "The node ID.").by("server_id", [(status.id.as_u64(), true)]);
     all.gauge("raftd_server_has_leader", "Whether the node knows a leader.").set(status.leader.is_some());
     all.gauge("raftd_server_is_leader", "Whether the node is the leader.").set(status.leader == Some(status.id));
-    all.gauge("raftd_server_is_learner", "Whether the node is a learner.")
-        .set(matches!(role, Some(MemberRole::Learner { .. })));
+    all.gauge("raftd_server_is_learner", "Whether the node is a learner.").set(node.is_learner());
     all.gauge("raftd_server_term", "The current term.").set(status.term.0);
     all.gauge("raftd_server_feature_level", "The feature level of the cluster.").set(u64::from(*feature_level));
     all.counter("raftd_server_leader_changes_seen_total", "Terms in which the node has known a leader.")

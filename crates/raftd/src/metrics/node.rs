@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use raft_node::metrics::{Limit, Metrics};
-use raft_node::{Handle, Status};
+use raft_node::{Handle, MemberRole, Status};
 
 use crate::machine::KvMachine;
 use crate::service::ClientService;
@@ -52,6 +52,11 @@ impl NodeSample {
             }
         })
         .await
+    }
+
+    pub(super) fn is_learner(&self) -> bool {
+        let own = self.status.members.iter().find(|member| member.id == self.status.id);
+        matches!(own.and_then(|own| own.standing.as_ref()), Some(MemberRole::Learner { .. }))
     }
 
     /// The current use of the limit `name`.

@@ -1,5 +1,6 @@
 //! Whether clients should use this node.
 
+use std::fmt::Display;
 use std::time::Duration;
 
 use super::node::NodeSample;
@@ -14,40 +15,70 @@ const MAX_DISK_WAIT: Duration = Duration::from_secs(2);
 #[derive(Debug)]
 pub(crate) struct Check {
     pub(crate) name: &'static str,
-    /// Why it failed; `None` if it passed. Probes are unauthenticated, so this names no address and no data.
-    pub(crate) failure: Option<String>,
+    /// `None` if it passed.
+    pub(crate) failure: Option<Failure>,
+}
+
+/// Why a check failed.
+#[derive(Clone, Debug)]
+pub(crate) struct Failure {
+    pub(crate) effect: Effect,
+    /// Probes are unauthenticated, so this names no address and no data.
+    pub(crate) reason: String,
+}
+
+/// What a failure means for clients. It decides which of etcd's probes fail.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Effect {
+    /// The node answers no request.
+    Down,
+    /// It has no state to read from, until another node or its disk delivers.
+    NoState,
+    /// Its state may be stale, or writes may not commit.
+    NoConsensus,
+    /// Its state is wrong.
+    Corrupt,
+    /// It cannot write.
+    NoSpace,
+}
+
+impl Effect {
+    pub(crate) fn because(self, reason: impl Display) -> Failure {
+        Failure { effect: self, reason: reason.to_string() }
+    }
 }
 
 pub(super) fn checks(node: Result<&NodeSample, &Missing>) -> Vec<Check> {
     let check = |name, failure| Check { name, failure };
     match node {
         Ok(node) => vec![
-            check("recovered", recovered(node).map(str::to_owned)),
-            check("member", member(node).map(str::to_owned)),
-            check("leader", node.status.leader.is_none().then(|| "no leader is known".to_owned())),
-            check("caught_up", caught_up(node)),
+            check("recovered", recovered(node)),
+            check("member", member(node).map(|reason| Effect::NoState.because(reason))),
+            check("leader", node.status.leader.is_none().then(|| Effect::NoConsensus.because("no leader is known"))),
+            check("caught_up", caught_up(node).map(|reason| Effect::NoConsensus.because(reason))),
             check("disk", disk(node)),
         ],
-        Err(missing @ Missing::Recovering) => vec![check("recovered", Some(missing.to_string()))],
-        Err(missing @ Missing::WaitingForDisk) => vec![check("disk", Some(missing.to_string()))],
+        Err(missing @ Missing::Recovering) => vec![check("recovered", Some(Effect::Down.because(missing)))],
+        // Not `Down`: a liveness probe would restart the node, which does not help a disk.
+        Err(missing @ Missing::WaitingForDisk) => vec![check("disk", Some(Effect::NoState.because(missing)))],
         Err(missing @ (Missing::Unresponsive | Missing::Stopped)) => {
-            vec![check("event_loop", Some(missing.to_string()))]
+            vec![check("event_loop", Some(Effect::Down.because(missing)))]
         }
     }
 }
 
 /// Why the node is not ready, by the first check that fails.
 pub(super) fn first_failure(node: Result<&NodeSample, &Missing>) -> Option<String> {
-    checks(node).into_iter().find_map(|check| check.failure)
+    checks(node).into_iter().find_map(|check| check.failure).map(|failure| failure.reason)
 }
 
-fn recovered(NodeSample { status, .. }: &NodeSample) -> Option<&'static str> {
+fn recovered(NodeSample { status, .. }: &NodeSample) -> Option<Failure> {
     if status.is_quarantined {
-        Some("the state diverged from the majority and is quarantined")
+        Some(Effect::Corrupt.because("the state diverged from the majority and is quarantined"))
     } else if status.is_restoring {
-        Some("the state is being restored from the leader's snapshot")
+        Some(Effect::NoState.because("the state is being restored from the leader's snapshot"))
     } else {
-        status.floor.map(|_| "entries that the disk lost are not repaired yet")
+        status.floor.map(|_| Effect::NoConsensus.because("entries that the disk lost are not repaired yet"))
     }
 }
 
@@ -69,12 +100,13 @@ fn caught_up(NodeSample { metrics, .. }: &NodeSample) -> Option<String> {
     }
 }
 
-fn disk(node: &NodeSample) -> Option<String> {
+fn disk(node: &NodeSample) -> Option<Failure> {
     let wait = node.metrics.disk_wait;
     if node.is_disk_full {
-        Some("the disk is full".to_owned())
+        Some(Effect::NoSpace.because("the disk is full"))
     } else {
-        (wait >= MAX_DISK_WAIT).then(|| format!("the disk is stalled for {} s", wait.as_secs()))
+        let stalled = || Effect::NoConsensus.because(format_args!("the disk is stalled for {} s", wait.as_secs()));
+        (wait >= MAX_DISK_WAIT).then(stalled)
     }
 }
 
@@ -97,19 +129,19 @@ mod tests {
         let failed = |fault: fn(&mut NodeSample)| {
             let mut sample = healthy.clone();
             fault(&mut sample);
-            let failed = checks(Ok(&sample)).into_iter().filter(|check| check.failure.is_some());
-            failed.map(|check| check.name).collect::<String>()
+            let failed = |Check { name, failure }| Some(format!("{name}: {:?}", failure?.effect));
+            checks(Ok(&sample)).into_iter().filter_map(failed).collect::<String>()
         };
         assert_eq!(failed(|node| node.metrics.lag_entries = MAX_LAG_ENTRIES), "");
-        assert_eq!(failed(|node| node.metrics.lag_entries = MAX_LAG_ENTRIES + 1), "caught_up");
-        assert_eq!(failed(|node| node.metrics.has_applied_current_term = false), "caught_up");
-        assert_eq!(failed(|node| node.status.is_quarantined = true), "recovered");
-        assert_eq!(failed(|node| node.status.is_restoring = true), "recovered");
-        assert_eq!(failed(|node| node.status.floor = Some(Default::default())), "recovered");
-        assert_eq!(failed(|node| node.status.is_removed = true), "member");
-        assert_eq!(failed(|node| node.status.is_newcomer = true), "member");
-        assert_eq!(failed(|node| node.status.leader = None), "leader");
-        assert_eq!(failed(|node| node.is_disk_full = true), "disk");
-        assert_eq!(failed(|node| node.metrics.disk_wait = MAX_DISK_WAIT), "disk");
+        assert_eq!(failed(|node| node.metrics.lag_entries = MAX_LAG_ENTRIES + 1), "caught_up: NoConsensus");
+        assert_eq!(failed(|node| node.metrics.has_applied_current_term = false), "caught_up: NoConsensus");
+        assert_eq!(failed(|node| node.status.is_quarantined = true), "recovered: Corrupt");
+        assert_eq!(failed(|node| node.status.is_restoring = true), "recovered: NoState");
+        assert_eq!(failed(|node| node.status.floor = Some(Default::default())), "recovered: NoConsensus");
+        assert_eq!(failed(|node| node.status.is_removed = true), "member: NoState");
+        assert_eq!(failed(|node| node.status.is_newcomer = true), "member: NoState");
+        assert_eq!(failed(|node| node.status.leader = None), "leader: NoConsensus");
+        assert_eq!(failed(|node| node.is_disk_full = true), "disk: NoSpace");
+        assert_eq!(failed(|node| node.metrics.disk_wait = MAX_DISK_WAIT), "disk: NoConsensus");
     }
 }

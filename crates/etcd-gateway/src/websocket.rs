@@ -1,0 +1,159 @@
+//! Calls in JSON over a WebSocket (RFC 6455), as etcd serves them. Public for `raftd` alone, without any promise.
+//!
+//! A socket carries one call. The client's messages are the body of its request, and each line of the response is a text
+//! message. A browser cannot set headers, so a token may come as the subprotocols `Bearer, TOKEN`.
+
+use std::convert::Infallible;
+use std::time::Duration;
+
+use base64::prelude::{BASE64_STANDARD, Engine};
+use bytes::Bytes;
+use etcd_api::{Code, Method, Status};
+use futures_util::{SinkExt, StreamExt};
+use http_body_util::{BodyExt, StreamBody};
+use hyper::body::Frame;
+use hyper::header::{self, HeaderName, HeaderValue};
+use hyper::http::request::Parts;
+use hyper::upgrade::{OnUpgrade, Upgraded};
+use hyper::{Response, StatusCode, Version};
+use hyper_util::rt::TokioIo;
+use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
+use tokio::sync::mpsc;
+use tokio_websockets::{Config, Limits, Message, ServerBuilder, WebSocketStream};
+
+use crate::gateway::{Connection, Gateway};
+use crate::transport::{Encoding, MAX_JSON_BYTES, MAX_STREAMED_JSON_BYTES, ResponseBody};
+
+/// What the RFC appends to the client's key.
+const KEY_SUFFIX: &[u8] = b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
+const VERSION: &str = "13";
+const BEARER: &str = "Bearer";
+/// How long the client has to confirm the end.
+const CLOSE_LIMIT: Duration = Duration::from_secs(1);
+
+/// Whether a request asks for a WebSocket.
+pub fn is_requested(request: &Parts) -> bool {
+    let has = |name, wanted: &str| list(request, name).any(|item| item.eq_ignore_ascii_case(wanted));
+    request.version == Version::HTTP_11
+        && request.method == hyper::Method::GET
+        && has(header::UPGRADE, "websocket")
+        && has(header::CONNECTION, "upgrade")
+}
+
+/// The response to such a request. If it is 101, [`serve`] must follow.
+pub fn accept(request: &Parts) -> Response<ResponseBody> {
+    let key = request.headers.get(header::SEC_WEBSOCKET_KEY).filter(|key| !key.is_empty());
+    let Some(key) = key.filter(|_| list(request, header::SEC_WEBSOCKET_VERSION).any(|version| version == VERSION))
+    else {
+        let reason = "a WebSocket needs the headers Sec-WebSocket-Key and Sec-WebSocket-Version: 13";
+        let mut response = Encoding::Json.failure(&Status::new(Code::InvalidArgument, reason));
+        response.headers_mut().insert(header::SEC_WEBSOCKET_VERSION, HeaderValue::from_static(VERSION));
+        return response;
+    };
+    let proof = BASE64_STANDARD.encode(digest(&SHA1_FOR_LEGACY_USE_ONLY, &[key.as_bytes(), KEY_SUFFIX].concat()));
+    let mut response = Response::builder()
+        .status(StatusCode::SWITCHING_PROTOCOLS)
+        .header(header::CONNECTION, "Upgrade")
+        .header(header::UPGRADE, "websocket")
+        .header(header::SEC_WEBSOCKET_ACCEPT, proof);
+    if list(request, header::SEC_WEBSOCKET_PROTOCOL).next() == Some(BEARER) {
+        response = response.header(header::SEC_WEBSOCKET_PROTOCOL, BEARER);
+    }
+    response.body(ResponseBody::EMPTY).expect("the headers are ASCII")
+}
+
+/// Serves the call of an accepted `request`, until it ends or the client leaves.
+pub async fn serve(gateway: &Gateway, request: &Parts, connection: &Connection) {
+    let Some(upgrade) = request.extensions.get::<OnUpgrade>() else { return };
+    let Ok(upgraded) = upgrade.clone().await else { return };
+    let method = Method::of_json(request.uri.path());
+    let has_values = matches!(method, Some(Method::Put | Method::Txn | Method::Campaign | Method::Proclaim));
+    let limit_bytes = if has_values { MAX_JSON_BYTES } else { MAX_STREAMED_JSON_BYTES };
+    let messages = ServerBuilder::new()
+        .limits(Limits::default().max_payload_len(Some(limit_bytes)))
+        // Not every client joins the fragments of a message, and etcd sends none.
+        .config(Config::default().frame_size(usize::MAX))
+        .serve(TokioIo::new(upgraded));
+    let (requests, mut received) = mpsc::channel(1);
+    let is_stream = matches!(method, Some(Method::Watch | Method::LeaseKeepAlive));
+    let mut socket = Socket { messages, requests: Some(requests), is_stream };
+
+    // The library collects each message before it can be counted, so the largest one counts from the start.
+    let mut charge = connection.account.charge();
+    let admitted = charge.add(limit_bytes);
+    let response = async {
+        let next = move |context: &mut std::task::Context<'_>| received.poll_recv(context);
+        let body = futures_util::stream::poll_fn(next).map(|piece| Ok::<_, Infallible>(Frame::data(piece)));
+        match admitted {
+            Ok(()) => gateway.respond(&as_post(request), StreamBody::new(body), connection).await,
+            Err(status) => Encoding::Json.failure(&status),
+        }
+    };
+    socket.exchange(response).await;
+    // The client may be gone.
+    let _ = tokio::time::timeout(CLOSE_LIMIT, socket.messages.close()).await;
+}
+
+/// The items of a header that is a list.
+fn list(request: &Parts, name: HeaderName) -> impl Iterator<Item = &str> {
+    let lines = request.headers.get_all(name).into_iter().filter_map(|line| line.to_str().ok());
+    lines.flat_map(|line| line.split(',')).map(str::trim)
+}
+
+/// The request that the call would be without a WebSocket.
+fn as_post(request: &Parts) -> Parts {
+    let mut post = request.clone();
+    post.method = hyper::Method::POST;
+    let mut protocols = list(request, header::SEC_WEBSOCKET_PROTOCOL);
+    if protocols.next() == Some(BEARER) {
+        post.headers.extend(protocols.next().and_then(|token| Some((header::AUTHORIZATION, token.parse().ok()?))));
+    }
+    post
+}
+
+struct Socket {
+    messages: WebSocketStream<TokioIo<Upgraded>>,
+    /// `None` once the call reads no more.
+    requests: Option<mpsc::Sender<Bytes>>,
+    /// Whether the call has more than one request.
+    is_stream: bool,
+}
+
+impl Socket {
+    /// Sends the lines of the response. Returns `None` if the client leaves before the last.
+    async fn exchange(&mut self, response: impl Future<Output = Response<ResponseBody>>) -> Option<()> {
+        let mut body = self.receive_during(response).await?.into_body();
+        while let Some(Ok(frame)) = self.receive_during(body.frame()).await? {
+            let mut line = frame.into_data().ok()?;
+            line.truncate(line.trim_ascii_end().len());
+            self.messages.send(Message::text(line)).await.ok()?;
+        }
+        Some(())
+    }
+
+    /// Passes on the client's messages until `work` is done. Returns `None` if the client leaves first.
+    async fn receive_during<T>(&mut self, work: impl Future<Output = T>) -> Option<T> {
+        let receive = async { while self.receive().await.is_some() {} };
+        tokio::select! {
+            output = work => Some(output),
+            () = receive => None,
+        }
+    }
+
+    /// Handles one message, once the call has room for it. Loses nothing when it is dropped.
+    async fn receive(&mut self) -> Option<()> {
+        let permit = match self.requests.clone() {
+            Some(requests) => requests.reserve_owned().await.ok(),
+            None => None,
+        };
+        let message = self.messages.next().await?.ok()?;
+        if message.is_ping() {
+            // The library queues a pong for each ping, also for a client that reads none.
+            self.messages.flush().await.ok()?;
+        } else if let Some(permit) = permit.filter(|_| message.is_text() || message.is_binary()) {
+            permit.send(message.into_payload().into());
+            self.requests.take_if(|_| !self.is_stream);
+        }
+        Some(())
+    }
+}

@@ -1,0 +1,113 @@
+//! HTTP/2, directly on the library `h2`, so that it takes what gRPC's clients send (ADR 0038).
+//!
+//! | file | decides |
+//! |---|---|
+//! | `frames` | which frames reach the library unchanged, and how many at a time |
+//! | `authority` | what replaces an `:authority` that the library would reject |
+//! | `body` | how the small frames of a request wait for their reader |
+
+mod authority;
+mod body;
+mod frames;
+#[cfg(test)]
+mod tests;
+
+use std::convert::Infallible;
+use std::future::poll_fn;
+
+use bytes::Bytes;
+use h2::SendStream;
+use h2::server::{Builder, Connection, SendResponse};
+use http_body_util::BodyExt;
+use hyper::Response;
+use hyper::body::Body;
+use hyper::header::CONTENT_LENGTH;
+use hyper::http::request::Parts;
+use raft_net::Stream;
+
+pub(super) use self::body::Gathered;
+use self::frames::Frames;
+
+/// A connection after its handshake.
+pub(super) struct Server(Connection<Frames<Stream>, Bytes>);
+
+impl Server {
+    pub(super) async fn handshake(settings: Builder, stream: Stream) -> Result<Self, h2::Error> {
+        settings.handshake(Frames::new(stream)).await.map(Self)
+    }
+
+    /// Serves each request in a task of its own, until the connection ends. May be dropped and called again.
+    pub(super) async fn serve<F, B>(&mut self, respond: impl Fn(Parts, Gathered) -> F) -> Result<(), h2::Error>
+    where
+        F: Future<Output = Response<B>> + Send + 'static,
+        B: Body<Data = Bytes> + Send + Unpin + 'static,
+    {
+        while let Some((request, responder)) = self.0.accept().await.transpose()? {
+            let (head, frames) = request.into_parts();
+            let (body, gathering) = body::gather(frames);
+            let response = respond(head, body);
+            tokio::spawn(async move {
+                let gather_forever = async {
+                    gathering.await;
+                    std::future::pending::<Infallible>().await
+                };
+                tokio::select! {
+                    biased;
+                    // Without a result, the client has reset the stream or has left: there is nobody to tell.
+                    _ = exchange(response, responder) => {}
+                    never = gather_forever => match never {},
+                }
+            });
+        }
+        Ok(())
+    }
+
+    /// Sends GOAWAY. The connection ends after its pending requests.
+    pub(super) fn shut_down(&mut self) {
+        self.0.graceful_shutdown();
+    }
+}
+
+/// Sends the response. A reset of the stream drops it, which cancels the request.
+async fn exchange<B: Body<Data = Bytes> + Unpin>(
+    response: impl Future<Output = Response<B>>,
+    mut responder: SendResponse<Bytes>,
+) -> Option<()> {
+    let (mut head, mut body) = unless(poll_fn(|context| responder.poll_reset(context)), response).await?.into_parts();
+    if let Some(length) = body.size_hint().exact() {
+        head.headers.entry(CONTENT_LENGTH).or_insert(length.into());
+    }
+    let mut stream = responder.send_response(Response::from_parts(head, ()), body.is_end_stream()).ok()?;
+    while !body.is_end_stream() {
+        let next = async { body.frame().await.map(Result::ok) };
+        let Some(frame) = unless(poll_fn(|context| stream.poll_reset(context)), next).await? else {
+            return stream.send_data(Bytes::new(), true).ok();
+        };
+        match frame?.into_data() {
+            Ok(data) => {
+                wait_for_room(&mut stream).await?;
+                stream.send_data(data, body.is_end_stream()).ok()?;
+            }
+            Err(trailers) => return stream.send_trailers(trailers.into_trailers().ok()?).ok(),
+        }
+    }
+    Some(())
+}
+
+/// The library buffers whatever it is given, so a client that does not read must hold up the sender here.
+async fn wait_for_room(stream: &mut SendStream<Bytes>) -> Option<()> {
+    stream.reserve_capacity(1);
+    while stream.capacity() == 0 {
+        poll_fn(|context| stream.poll_capacity(context)).await?.ok()?;
+    }
+    Some(())
+}
+
+/// The output of `work`; `None` if `reset` comes first.
+async fn unless<T>(reset: impl Future, work: impl Future<Output = T>) -> Option<T> {
+    tokio::select! {
+        biased;
+        output = work => Some(output),
+        _ = reset => None,
+    }
+}

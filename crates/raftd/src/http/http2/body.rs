@@ -1,0 +1,74 @@
+//! The body of a request, whose frames are joined while they wait.
+//!
+//! The library keeps each DATA frame as some 256 bytes until it is read, and closes a connection on which too many wait.
+//! A client may send a whole window of keep-alives ahead, 15 bytes each, on every stream. So frames are taken from the
+//! library as they arrive, and the client may send more only once the reader has taken their bytes.
+
+use std::pin::Pin;
+use std::task::{Context, Poll, ready};
+
+use bytes::Bytes;
+use futures_util::FutureExt;
+use h2::{FlowControl, RecvStream};
+use hyper::body::{Body, Frame};
+use tokio::sync::mpsc;
+
+type Piece = Result<Bytes, h2::Error>;
+
+/// The reader's end. What waits for it counts toward the windows of the stream and of the connection.
+pub(in crate::http) struct Gathered {
+    first: Option<Piece>,
+    /// `None` if the first frame was the last, as in most calls.
+    rest: Option<mpsc::Receiver<Piece>>,
+    window: FlowControl,
+}
+
+/// Returns the body, and a future that must run for it to proceed.
+pub(super) fn gather(mut frames: RecvStream) -> (Gathered, impl Future<Output = ()>) {
+    let (first, window) = (frames.data().now_or_never().flatten(), frames.flow_control().clone());
+    let (pieces, rest) = (!frames.is_end_stream()).then(|| mpsc::channel(1)).unzip();
+    let gathering = async move {
+        if let Some(pieces) = pieces {
+            forward(frames, &pieces).await;
+        }
+    };
+    (Gathered { first, rest, window }, gathering)
+}
+
+async fn forward(mut frames: RecvStream, pieces: &mpsc::Sender<Piece>) {
+    let mut waiting = Vec::new();
+    let last = loop {
+        tokio::select! {
+            biased;
+            frame = frames.data() => match frame {
+                Some(Ok(data)) => waiting.extend_from_slice(&data),
+                Some(Err(error)) => break Err(error),
+                None => break Ok(waiting.into()),
+            },
+            permit = pieces.reserve(), if !waiting.is_empty() => match permit {
+                Ok(permit) => permit.send(Ok(std::mem::take(&mut waiting).into())),
+                Err(_) => return,
+            },
+        }
+    };
+    // The reader may have left.
+    let _ = pieces.send(last).await;
+}
+
+impl Body for Gathered {
+    type Data = Bytes;
+    type Error = h2::Error;
+
+    fn poll_frame(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, h2::Error>>> {
+        let Self { first, rest, window } = self.get_mut();
+        let piece = match (first.take(), rest) {
+            (None, Some(rest)) => ready!(rest.poll_recv(context)),
+            (first, _) => first,
+        };
+        if let Some(Ok(data)) = &piece {
+            // This fails only if the stream is gone, and its window with it.
+            let _ = window.release_capacity(data.len());
+        }
+        Poll::Ready(piece.map(|piece| piece.map(Frame::data)))
+    }
+}

@@ -1,0 +1,8 @@
+//! The body of a request, in either version of HTTP.
+
+use http_body_util::Either;
+use hyper::body::Incoming;
+
+use super::http2::Gathered;
+
+pub(super) type RequestBody = Either<Incoming, Gathered>;
