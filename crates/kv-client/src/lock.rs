@@ -2,7 +2,8 @@
 //!
 //! Each client that wants a lock sets a key under the lock's name, attached to its own lease. The oldest key holds the lock
 //! (the lowest `create_revision`). Every other client waits until the key before its own is deleted, so that a release wakes one
-//! waiter and not all. If the holder dies, its lease expires, and its key with it.
+//! waiter and not all. If the holder dies, its lease expires, and its key with it. The locks and elections of etcd's clients
+//! have the same keys, so both kinds of clients exclude each other.
 //!
 //! # What it guarantees
 //! **A lock alone does not keep two clients from acting at the same time.** A paused holder (a long pause, a suspended machine,
@@ -19,12 +20,12 @@ use kv_store::api::{Consistency, WatchTarget};
 use kv_store::{Comparison, Item, LeaseChoice, LeaseId, Relation, Revision, Test};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
-use tokio::time::{Instant, sleep_until};
+use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::client::Client;
 use crate::error::{Error, ErrorKind};
 use crate::operations::{ScanRequest, SetOptions};
-use crate::watch::{Notice, WatchRequest};
+use crate::watch::{Notice, PAUSES, WatchRequest};
 
 /// A lock that is held until it is released or lost. Dropped without [`Lock::release`], it is free once its lease expires.
 #[derive(Debug)]
@@ -93,12 +94,26 @@ impl Client {
         let mut claims = Vec::new();
         loop {
             let page = self.scan(request.clone()).await?;
-            claims.extend(page.items.into_iter().filter(|item| is_claim(&prefix, &item.key)));
+            for item in page.items {
+                if is_claim(&prefix, &item.key) || self.is_claim_of_etcd(&prefix, &item.key).await? {
+                    claims.push(item);
+                }
+            }
             match page.next {
                 Some(next) => (request.from, request.revision) = (Some(next), Some(page.revision)),
                 None => return Ok((claims, page.revision)),
             }
         }
+    }
+
+    /// etcd's clients write the ID with a sign and without leading zeros. A key such as `jobs/1` may be a program's own, so it
+    /// counts only with the lease that it names.
+    async fn is_claim_of_etcd(&self, prefix: &[u8], key: &Bytes) -> Result<bool, Error> {
+        let named = key.strip_prefix(prefix).and_then(|id| i64::from_str_radix(str::from_utf8(id).ok()?, 16).ok());
+        let Some(named) = named else { return Ok(false) };
+        let details = self.get_with_expiry(key.clone(), Consistency::Linearizable).await?.details.unwrap_or_default();
+        let lease = details.expiries.first().copied().flatten().and_then(|expiry| expiry.lease);
+        Ok(lease.is_some_and(|lease| lease.0.get() == named.cast_unsigned()))
     }
 }
 
@@ -151,7 +166,10 @@ impl Lock {
         let (claims, revision) = match self.client.claims(name).await {
             Ok(claims) => claims,
             // While the lease lives, so does its key.
-            Err(error) if is_temporary(&error) && !self.is_lost() => return Ok(false),
+            Err(error) if is_temporary(&error) && !self.is_lost() => {
+                sleep(PAUSES.0).await;
+                return Ok(false);
+            }
             Err(error) => return Err(error),
         };
         if self.is_lost() || !claims.iter().any(|claim| claim.key == self.key) {
