@@ -156,6 +156,21 @@ fn events_and_leader_changes_appear_above_the_line() {
 }
 
 #[test]
+fn a_watch_that_ends_says_so_and_where_to_resume() {
+    let mut cluster = Cluster::start(1);
+    let mut terminal = repl_with(&cluster, "--timeout 2s");
+    for watch in ["watch a --count 1", "watch b"] {
+        enter(&mut terminal, watch);
+        sees(&mut terminal, "watching, current revision 0");
+    }
+    cluster.ctl().run(&["set", "a", "1"]).done();
+    sees(&mut terminal, "ended: watch a --count 1");
+    cluster.kill_all();
+    sees(&mut terminal, "ended: watch b");
+    sees(&mut terminal, "resume the watch with --from ");
+}
+
+#[test]
 fn answers_can_be_redirected_to_a_file() {
     let cluster = Cluster::start(1);
     let mut terminal = repl_with(&cluster, "> answers");

@@ -93,6 +93,13 @@ impl<Out: Write, Notes: Write> Output<Out, Notes> {
         let doubt = if failure.maybe_applied == Some(true) { " (may have been applied)" } else { "" };
         let message = text::harmless(&failure.message);
         writeln!(self.notes, "{red}{}:{plain} {message}{doubt}", failed.name())?;
+        match (failure.resume, failure.oldest) {
+            (Some(resume), None) => writeln!(self.notes, "resume the watch with --from {resume}")?,
+            (Some(_), Some(oldest)) => {
+                writeln!(self.notes, "the watch can only resume after a gap, with --from {oldest}")?;
+            }
+            (None, _) => {}
+        }
         self.notes.flush()
     }
 }
@@ -128,6 +135,17 @@ mod tests {
         assert_eq!(exit, Exit(4));
         let (_, notes, _) = written(Form::Text, Terminal { out: true, colour: true }, &failure());
         assert!(notes.starts_with("\u{1b}[31mtimeout:\u{1b}[0m "));
+    }
+
+    #[test]
+    fn a_watch_that_has_ended_says_where_it_can_resume() {
+        let ended = Failure { resume: Some(14), ..Failure::unsent("watch", false, FailureKind::NoLeader, "why") };
+        let notes = |failure| written(Form::Text, Terminal::default(), &Err(failure)).1;
+        assert_eq!(notes(ended.clone()), "no_leader: why\nresume the watch with --from 14\n");
+        assert_eq!(
+            notes(Failure { kind: FailureKind::Compacted, oldest: Some(20), ..ended }),
+            "compacted: why\nthe watch can only resume after a gap, with --from 20\n"
+        );
     }
 
     #[test]

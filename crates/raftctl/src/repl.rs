@@ -185,7 +185,7 @@ impl<'a> Shell<'a> {
             Ok(Some(Request::Command(Command::Shell(ShellCommand::Exit)))) => return Ok(ControlFlow::Break(())),
             Ok(Some(request)) => {
                 let (begun, is_timed) = (Instant::now(), !matches!(request, Request::Command(Command::Shell(_))));
-                let result = self.execute(request, output)?;
+                let result = self.execute(request, command, output)?;
                 if let Ok(Reply::Answer(Answer::Leader { leader, term }, _)) = result {
                     self.observer.note_leader(leader, term);
                 }
@@ -217,6 +217,7 @@ impl<'a> Shell<'a> {
     fn execute<Out: Write + Send, Notes: Write + Send>(
         &mut self,
         request: Request,
+        typed: &[u8],
         output: &mut Output<Out, Notes>,
     ) -> io::Result<Result<Reply, Failed>> {
         match (request, &self.above) {
@@ -230,7 +231,7 @@ impl<'a> Shell<'a> {
             }
             (request, Some(above)) if request.is_watch() => {
                 let above = above.clone();
-                Ok(self.start_watch(request, above).map(Reply::from).map_err(Failed::from))
+                Ok(self.start_watch(request, typed, above).map(Reply::from).map_err(Failed::from))
             }
             (request, _) => self.run_until_interrupted(request, output),
         }
@@ -264,18 +265,22 @@ impl<'a> Shell<'a> {
     }
 
     /// Starts a watch in the background.
-    fn start_watch(&mut self, request: Request, above: Above) -> Result<Answer, Failure> {
+    fn start_watch(&mut self, request: Request, typed: &[u8], above: Above) -> Result<Answer, Failure> {
         self.remove_finished_watches();
         if self.watches.len() >= MAX_WATCHES {
             let message = format!("{MAX_WATCHES} watches are already running; `unwatch` ends them");
             return Err(Failure::unsent(request.op(), false, FailureKind::Overloaded, message));
         }
         let terminal = Terminal { out: io::stdout().is_terminal(), colour: output::wants_colour() };
+        // By the time it ends, other commands and watches have written to the terminal.
+        let (notes, name) = (above.clone(), crate::text::harmless(String::from_utf8_lossy(typed).trim()).to_string());
+        let announce_end = move || notes.print_line(&format!("ended: {name}"));
         // Events go to standard output; on a terminal they appear above the line.
         if terminal.out {
-            self.follow(request, Output::new(self.form, terminal, above.clone(), above));
+            self.follow(request, Output::new(self.form, terminal, above.clone(), above), announce_end);
         } else {
-            self.follow(request, Output::new(self.form, terminal, io::BufWriter::new(io::stdout()), above));
+            let out = io::BufWriter::new(io::stdout());
+            self.follow(request, Output::new(self.form, terminal, out, above), announce_end);
         }
         Ok(Answer::Told)
     }
@@ -284,11 +289,14 @@ impl<'a> Shell<'a> {
         &mut self,
         request: Request,
         mut output: Output<impl Write + Send + 'static, impl Write + Send + 'static>,
+        announce_end: impl FnOnce() + Send + 'static,
     ) {
         let session = Arc::clone(&self.session);
         let watch = async move {
             // An event that cannot be printed ends the watch.
-            if let Ok(end) = execute::reply_to_output(&session, request, &mut output).await {
+            let end = execute::reply_to_output(&session, request, &mut output).await;
+            announce_end();
+            if let Ok(end) = end {
                 let _ = output.write_reply(&end);
             }
         };
