@@ -25,6 +25,8 @@ pub struct Call {
     deadline: Instant,
     /// The server of the attempt in progress.
     address: Arc<str>,
+    /// How many endpoints have declined a local read.
+    skipped: usize,
     attempts: Attempts,
     backoff: raft_net::Backoff,
 }
@@ -66,7 +68,7 @@ impl Call {
     /// An operation that ends at `deadline` at the latest. Begins with [`Self::attempt`].
     pub fn new(request: Request, deadline: Instant) -> Self {
         let (attempts, backoff) = (Attempts::default(), BACKOFF);
-        Self { request, deadline, address: Arc::default(), attempts, backoff }
+        Self { request, deadline, address: Arc::default(), skipped: 0, attempts, backoff }
     }
 
     /// Begins an attempt, if there is time for one.
@@ -75,7 +77,9 @@ impl Call {
             return Action::Finish(Err(self.attempts.timed_out()));
         }
         // A local read is about one node; everything else may go to any.
-        self.address = if self.request.is_local() { client.routing().first() } else { client.routing().choose() };
+        let routing = client.routing();
+        self.address = if self.request.is_local() { routing.local(self.skipped) } else { routing.choose() };
+        drop(routing);
         let until = self.until(client.config.connect_limit(self.attempts.ended), now);
         Action::Connect { address: Arc::clone(&self.address), until }
     }
@@ -156,7 +160,10 @@ impl Call {
     fn retry(&mut self, client: &ClientState, target: RetryTarget, now: Instant) -> Action {
         match target {
             RetryTarget::Elsewhere => client.routing().failed(&self.address, now),
-            RetryTarget::Later => client.routing().move_on(&self.address),
+            RetryTarget::Later => {
+                client.routing().move_on(&self.address);
+                self.skipped += usize::from(!matches!(self.request, Request::StateHash { .. }));
+            }
         }
         // The next endpoint need not wait for a dead one; but a whole round of dead ones is a reason to pause.
         let is_round_over = self.attempts.ended.is_multiple_of(client.config.endpoint_count());

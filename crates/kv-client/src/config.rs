@@ -17,7 +17,7 @@ const MAX_ENDPOINTS: usize = 64;
 #[derive(Clone, Debug)]
 pub struct ClientConfig {
     /// `HOST:PORT` of any nodes of one cluster. The client learns the leader from their responses. Reads with
-    /// `Consistency::Local` go to the first one only. A client of `unix:PATH` stays with that node.
+    /// `Consistency::Local` go to the first one, unless it has no state to read. A client of `unix:PATH` stays with that node.
     pub endpoints: Vec<String>,
     /// The longest time for an operation with all its retries.
     pub timeout: Duration,

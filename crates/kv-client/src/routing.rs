@@ -38,9 +38,13 @@ impl Routing {
         self.leader.clone().unwrap_or_else(|| self.endpoint(self.next))
     }
 
-    /// The first endpoint, which alone answers local reads.
     pub(crate) fn first(&self) -> Arc<str> {
         self.endpoint(0)
+    }
+
+    /// The endpoint for a request about one node: the first, after `skipped` that have no state to read.
+    pub(crate) fn local(&self, skipped: usize) -> Arc<str> {
+        self.endpoint(if self.is_pinned { 0 } else { skipped % self.endpoints.len().max(1) })
     }
 
     /// A server named the leader's address.
