@@ -16,6 +16,7 @@ mod import_direction;
 mod leader_transfer;
 mod local_cluster;
 mod local_controls;
+mod local_reads;
 mod locks;
 mod main_job;
 mod membership;

@@ -12,13 +12,18 @@ pub struct Caller {
     pub is_encrypted: bool,
     /// The user that the transport vouches for, such as the common name of a verified certificate.
     pub user: Option<String>,
+    /// Whether this process has opened the connection for a client of another protocol. It takes none of the
+    /// [`ClientSlots`](crate::ClientSlots), as that client has one. For `raftd`, and not covered by the promise of
+    /// compatibility.
+    #[doc(hidden)]
+    pub is_relayed: bool,
 }
 
 impl Caller {
     /// An anonymous caller on a plaintext connection.
     #[must_use]
     pub const fn at(address: SocketAddr) -> Self {
-        Self { address: Some(address), is_encrypted: false, user: None }
+        Self { address: Some(address), is_encrypted: false, user: None, is_relayed: false }
     }
 
     /// Whether the connection is encrypted or stays on this machine, so that it may carry a password.

@@ -15,7 +15,7 @@ use kv_store::Stamp;
 use kv_store::auth::{Password, PasswordHash, Token};
 
 /// The lifetime of a token in cluster time: an hour.
-const TOKEN_LIFETIME_NS: u64 = 3_600_000_000_000;
+pub(crate) const TOKEN_LIFETIME_NS: u64 = 3_600_000_000_000;
 
 const STORED_KEY_LABEL: &[u8] = b"raftd stored key";
 
@@ -71,9 +71,16 @@ impl fmt::Debug for DerivedKey {
     }
 }
 
-/// Whether a token was issued for the `stored` password, and has not expired.
-pub(crate) fn is_valid(token: &Token, stored: &PasswordHash, now: Stamp) -> bool {
-    now < token.expires && is_key_of(&masked(token.proof, token.expires, stored), stored)
+/// Whether a token was issued for the `stored` password, with this expiry.
+pub(crate) fn is_genuine(token: &Token, stored: &PasswordHash) -> bool {
+    is_key_of(&masked(token.proof, token.expires, stored), stored)
+}
+
+/// Recognizes an attempt to log in when it is repeated against the same `stored` password. It is quick to compute, so it is
+/// kept only of wrong passwords.
+pub(crate) fn fingerprint(user: &str, given: &Password, stored: Option<&PasswordHash>) -> [u8; 32] {
+    let of_user = mac(&stored.map_or([0; 32], |stored| stored.stored_key), user.as_bytes()).finalize().into_bytes();
+    mac(&of_user.into(), given.expose()).finalize().into_bytes().into()
 }
 
 /// Compares in constant time.
@@ -128,14 +135,13 @@ mod tests {
     }
 
     #[test]
-    fn a_token_expires_and_ends_with_its_password() {
+    fn a_token_is_bound_to_its_expiry_and_its_password() {
         let key = derived("secret", 1, None);
         let token = key.token(&key.hash, Stamp(5)).unwrap();
-        assert!(is_valid(&token, &key.hash, Stamp(4 + TOKEN_LIFETIME_NS)));
-        assert!(!is_valid(&token, &key.hash, Stamp(5 + TOKEN_LIFETIME_NS)));
-        assert!(!is_valid(&token, &derived("secret", 2, None).hash, Stamp(5)), "the password was set again");
-        assert!(!is_valid(&Token::new(token.expires.plus_ns(1), token.proof), &key.hash, Stamp(5)), "another expiry");
+        assert!(is_genuine(&token, &key.hash) && token.expires == Stamp(5 + TOKEN_LIFETIME_NS));
+        assert!(!is_genuine(&token, &derived("secret", 2, None).hash), "the password was set again");
+        assert!(!is_genuine(&Token::new(token.expires.plus_ns(1), token.proof), &key.hash), "another expiry");
         let from_backup = masked(key.hash.stored_key, token.expires, &key.hash);
-        assert!(!is_valid(&Token::new(token.expires, from_backup), &key.hash, Stamp(5)));
+        assert!(!is_genuine(&Token::new(token.expires, from_backup), &key.hash));
     }
 }

@@ -37,7 +37,9 @@ use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
 use bytes::Bytes;
-use kv_store::api::{Consistency, Leadership, Request, RequestBody, RequestError, RequestErrorKind, ResponseBody};
+use kv_store::api::{
+    BackupPart, Consistency, Leadership, Request, RequestBody, RequestError, RequestErrorKind, ResponseBody,
+};
 use kv_store::auth::{AuthRequest, PasswordHash, Right};
 use kv_store::ops::{self, Get, OPS_LEVEL, Op, OpRequest};
 use kv_store::{Keys, NodeStatistics, Query, ReadOptions, Refusal, Reply, RevisionError};
@@ -51,7 +53,7 @@ use self::latencies::{Latencies, Operation, Receipt};
 use self::lease_reads::LeaseReads;
 pub use self::limits::ServiceLimits;
 use self::maintenance::Maintenance;
-use self::reads::{ReadResult, behind, request_read};
+use self::reads::{OwnState, ReadResult, behind, request_read};
 pub use self::request::{ClientRequest, Waiting};
 use self::request::{Read, RequestId};
 use self::response::{rejection, request_error};
@@ -73,6 +75,7 @@ pub struct ClientService {
     is_audited: bool,
     watches: WatchRequests,
     lease_reads: LeaseReads,
+    own_state: OwnState,
     maintenance: Maintenance,
     latencies: Latencies,
     /// What is sent with the status; `None` in a node that is not monitored.
@@ -91,6 +94,7 @@ impl ClientService {
             is_audited: false,
             watches: WatchRequests::new(limits.unwritten_bytes),
             lease_reads: LeaseReads::default(),
+            own_state: OwnState::default(),
             maintenance: Maintenance::default(),
             latencies: Latencies::default(),
             statistics: None,
@@ -154,26 +158,31 @@ impl ClientService {
         match wanted {
             OpRequest::Read(read, consistency) => {
                 request.read = Some(Read::Op(Box::new(read)));
-                self.read(
-                    request,
-                    if rights == Rights::Current { consistency } else { Consistency::Linearizable },
-                    context,
-                );
+                let consistency = if rights == Rights::Current { consistency } else { Consistency::Linearizable };
+                self.read(request, consistency, context)?;
             }
             OpRequest::Watch { keys, from, previous } => {
-                self.watches.start(request, Filter { keys, previous, form: Form::Op }, from, rights, context)?;
+                let filter = Filter { keys, previous, form: Form::Op };
+                self.watches.start(request, filter, from, rights, &self.users.callers, context)?;
             }
             OpRequest::Progress | _ => self.watches.request_progress(request.id),
         }
         Ok(())
     }
 
-    fn read(&mut self, request: ClientRequest, consistency: Consistency, context: &mut Context<'_, '_>) {
+    fn read(
+        &mut self,
+        request: ClientRequest,
+        consistency: Consistency,
+        context: &mut Context<'_, '_>,
+    ) -> Result<(), RequestError> {
+        self.own_state.check(consistency, context.node)?;
         if consistency == Consistency::Lease {
             self.lease_reads.read(request, context);
         } else {
             request_read(request, consistency, context.node);
         }
+        Ok(())
     }
 
     /// Answers a request at once, or passes it to the node.
@@ -199,7 +208,7 @@ impl ClientService {
             }
             RequestBody::Read { query, consistency } => {
                 request.read = Some(Read::Query(query));
-                self.read(request, consistency, context);
+                self.read(request, consistency, context)?;
             }
             RequestBody::ReadAt { query, revision } => {
                 request.read = Some(Read::QueryAt(query, revision));
@@ -227,10 +236,15 @@ impl ClientService {
             }
             RequestBody::Watch { target, from, previous } => {
                 let filter = Filter { keys: target.into(), previous, form: Form::Released };
-                self.watches.start(request, filter, from, rights, context)?;
+                self.watches.start(request, filter, from, rights, &self.users.callers, context)?;
             }
             RequestBody::Unwatch { id } => self.watches.end(&request, id, context),
-            RequestBody::Backup { part } => backup::request_part(request, part, context),
+            RequestBody::Backup { part } => {
+                if let BackupPart::Begin { consistency } = part {
+                    self.own_state.check(consistency, context.node)?;
+                }
+                backup::request_part(request, part, context);
+            }
             RequestBody::ChangeMembers { change } => {
                 let change = members::change(change)?;
                 context.node.change_membership(now, Waiting::Client(request), change, early_deadline);
@@ -382,7 +396,7 @@ impl Service<KvMachine> for ClientService {
         let mut request = ClientRequest::new(receipt, id, timeout, options);
         let mut context = Context::new(now, node, replies);
         let callers = &mut self.users.callers;
-        request.identity = callers.identity(connection, context.store().auth()).unwrap_or_default();
+        request.identity = callers.sender(connection, context.store().auth(), context.cluster_time());
         if self.is_audited {
             request.audit = Audit::of(callers.name(connection), callers.address(connection), &body, &frame.payload);
         }
@@ -450,7 +464,8 @@ impl Service<KvMachine> for ClientService {
     fn turn(&mut self, now: Instant, node: &mut Node<'_>, replies: &mut Replies) -> bool {
         let mut context = Context::new(now, node, replies);
         self.watches.recheck(&mut self.users.callers, &mut context);
-        self.watches.advance(&mut context);
+        self.watches.advance(&self.users.callers, &mut context);
+        self.own_state.observe(context.node);
         let mut has_requested = self.lease_reads.confirm(&mut self.latencies, &mut context);
         // A new context, which has no outcome of a watch.
         let mut context = Context::new(now, node, replies);

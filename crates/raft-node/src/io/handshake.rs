@@ -108,7 +108,7 @@ async fn serve(arrival: Arrival, context: AcceptContext) {
         }
         let announcement = view.announcement();
         drop(view);
-        if hello.role == Role::Client {
+        if hello.role == Role::Client && !caller.is_relayed {
             let limit = context.slots.limit() as u64;
             slot = Some(context.slots.take().ok_or(HandshakeRefusal::TooManyConnections { limit })?);
         }

@@ -3,10 +3,47 @@
 use bytes::Bytes;
 use kv_store::api::{Consistency, RequestError, RequestErrorKind, ResponseBody};
 use kv_store::{KvStore, Query, ReadOptions, Revision, ops};
+use raft_core::LogIndex;
 
 use super::context::{Context, Node};
 use super::request::{ClientRequest, RequestId, Waiting};
-use super::response::unchanged;
+use super::response::{rejection, unchanged};
+
+/// Whether this node has a state that local reads may see. A stale one will do, but not an empty store that only waits for
+/// its log: that would call every key absent.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum OwnState {
+    #[default]
+    Unknown,
+    /// The node has started without a snapshot. It has a state once it applies entries as a member: a joining node first
+    /// replays the time before it was one.
+    Missing,
+    Present,
+}
+
+impl OwnState {
+    pub(super) fn observe(&mut self, node: &Node<'_>) {
+        let has_applied = || node.replica.applied_index() > LogIndex(0);
+        let is_member = || !node.is_removed() && !node.replica.is_displaced();
+        *self = match self {
+            Self::Present => return,
+            Self::Unknown if has_applied() => Self::Present,
+            Self::Missing if has_applied() && is_member() => Self::Present,
+            Self::Unknown | Self::Missing => Self::Missing,
+        };
+    }
+
+    /// Checks that this node can serve a read. Clients of every version retry after the error.
+    pub(super) fn check(&mut self, consistency: Consistency, node: &Node<'_>) -> Result<(), RequestError> {
+        self.observe(node);
+        if *self == Self::Present || matches!(consistency, Consistency::Linearizable | Consistency::Lease) {
+            return Ok(());
+        }
+        let message =
+            "this node has no state yet: it is joining, or waits for a leader to replay its log; use another node";
+        Err(rejection(RequestErrorKind::NoLeader, message.to_owned()))
+    }
+}
 
 /// Asks the node to confirm that its state is recent enough for a read.
 pub(super) fn request_read(mut request: ClientRequest, consistency: Consistency, node: &mut Node<'_>) {

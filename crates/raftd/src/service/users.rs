@@ -8,6 +8,7 @@
 //! | `callers` | who is on a connection |
 //! | `admission` | which right a request needs, and whether this node's users are recent enough to say |
 //! | `login`, `queue` | how passwords and tokens are verified, and in which order |
+//! | `tokens` | how long a token in use stays valid |
 //! | `changes` | when users and roles may be changed; the initial password of root |
 
 mod admission;
@@ -15,8 +16,10 @@ mod callers;
 mod changes;
 mod login;
 mod queue;
+mod recent;
 #[cfg(test)]
 mod tests;
+mod tokens;
 
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 
@@ -35,7 +38,7 @@ use super::context::Context;
 use super::latencies::Latencies;
 use super::request::{ClientRequest, Read, Waiting};
 use super::response::{rejection, unchanged};
-use crate::passwords::{DerivedKey, PasswordJob};
+use crate::passwords::{self, DerivedKey, PasswordJob};
 
 /// The largest request about users: a permission with two keys, and room to spare.
 const MAX_REQUEST_BYTES: usize = 16 << 10;
@@ -117,7 +120,7 @@ impl Users {
             (AuthRequest::Password { user, password }, _) => {
                 return self.log_in(request, user, password, rights, context);
             }
-            (AuthRequest::Token { user, token }, _) => self.verify_token(&request, user, token, context)?,
+            (AuthRequest::Token { user, token }, _) => self.verify_token(&request, user, token, rights, context)?,
             (_, Err(error)) => return Err(error),
             (AuthRequest::Change { session, change }, Ok(())) => return self.change(request, session, change, context),
             (AuthRequest::List, Ok(())) => {
@@ -183,11 +186,16 @@ impl Users {
             fail(&request, rejection(RequestErrorKind::Timeout, message.to_owned()), context);
             context.record_response(request.receipt, latencies);
         }
-        let Some((claim, work)) = self.queue.take_next(context.now, self.running.is_none()) else { return };
-        let stored = match &work.purpose {
-            Purpose::Login { user, .. } => context.store().auth().password(user).map(|(_, hash)| hash.clone()),
-            Purpose::Change(..) => None,
-        };
+        let Some((mut claim, work)) = self.queue.take_next(context.now, self.running.is_none()) else { return };
+        let mut stored = None;
+        if let Purpose::Login { user, rights } = &work.purpose {
+            stored = context.store().auth().password(user).map(|(_, hash)| hash.clone());
+            let guess = passwords::fingerprint(user, &work.password, stored.as_ref());
+            if self.queue.is_known_wrong(&mut claim, guess, context.now) {
+                fail(&work.request, login::wrong_password(*rights), context);
+                return context.record_response(work.request.receipt, latencies);
+            }
+        }
         let job = PasswordJob { password: work.password.clone(), stored };
         if self.jobs.as_ref().is_some_and(|jobs| jobs.try_send(job).is_ok()) {
             self.running = Some((claim, work));

@@ -247,9 +247,14 @@ impl Watches {
         self.backlogs.remove(connection);
     }
 
-    /// Ends all watches that have started.
-    pub(super) fn end_all(&mut self, reason: &RequestError, replies: &mut Replies) {
-        let ids: Vec<RequestId> = self.watches.keys().copied().collect();
+    /// Ends the watches that have started, on the connections that `is_ended` selects.
+    pub(super) fn end_all(
+        &mut self,
+        is_ended: impl Fn(ConnectionId) -> bool,
+        reason: &RequestError,
+        replies: &mut Replies,
+    ) {
+        let ids: Vec<RequestId> = self.watches.keys().copied().filter(|id| is_ended(id.connection)).collect();
         ids.into_iter().for_each(|id| self.end(id, Some(reason.clone()), replies));
     }
 

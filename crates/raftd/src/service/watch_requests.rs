@@ -16,21 +16,29 @@ use super::users::{Callers, Rights};
 use super::watch::{Filter, Watches, check_retained};
 
 /// A node without a leader for this long may be cut off, so its watches are cancelled and their clients use another
-/// node.
+/// node. Relayed watches wait instead: not all clients of etcd resume a watch, and those that want a leader say so.
 const LEADERLESS_LIMIT: Duration = Duration::from_secs(3);
 
 /// The watches of one node, and whether it can serve any.
 #[derive(Debug)]
 pub(super) struct WatchRequests {
     watches: Watches,
-    leaderless_since: Option<Instant>,
+    leader: Leader,
     /// The version of the users and roles that all watches were checked against.
     checked_version: u64,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Leader {
+    Known,
+    MissingSince(Instant),
+    /// For longer than [`LEADERLESS_LIMIT`].
+    Lost,
+}
+
 impl WatchRequests {
     pub(super) fn new(max_unwritten_bytes: usize) -> Self {
-        Self { watches: Watches::new(max_unwritten_bytes), leaderless_since: None, checked_version: 0 }
+        Self { watches: Watches::new(max_unwritten_bytes), leader: Leader::Known, checked_version: 0 }
     }
 
     pub(super) fn start(
@@ -39,11 +47,12 @@ impl WatchRequests {
         filter: Filter,
         from: Option<Revision>,
         rights: Rights,
+        callers: &Callers,
         context: &mut Context<'_, '_>,
     ) -> Result<(), RequestError> {
         let ClientRequest { id, deadline, .. } = request;
         self.watches.check_room(&filter)?;
-        if self.is_leaderless(context.now) || is_outside(context) {
+        if (self.leader == Leader::Lost && !callers.is_relayed(id.connection)) || is_outside(context) {
             return Err(no_leader());
         }
         if self.watches.contains(id) {
@@ -116,7 +125,7 @@ impl WatchRequests {
             return;
         }
         let denial = |(id, filter): (RequestId, &Filter)| {
-            let identity = callers.identity(id.connection, auth).unwrap_or_default();
+            let identity = callers.watcher(id.connection, auth);
             Some((id, auth.check(identity, Right::ReadKeys(&filter.keys)).err()?))
         };
         for (id, denial) in self.watches.started().filter_map(denial).collect::<Vec<_>>() {
@@ -125,18 +134,21 @@ impl WatchRequests {
     }
 
     /// Sends new events, and cancels the watches that cannot continue.
-    pub(super) fn advance(&mut self, context: &mut Context<'_, '_>) {
+    pub(super) fn advance(&mut self, callers: &Callers, context: &mut Context<'_, '_>) {
         let Context { now, node, replies, .. } = context;
         self.watches.advance(*now, node.machine().store(), replies);
-        let is_outside = is_outside(context);
-        if context.node.has_leader() && !is_outside {
-            self.leaderless_since = None;
-            return;
+        if is_outside(context) {
+            self.watches.end_all(|_| true, &no_leader(), context.replies);
         }
-        self.leaderless_since.get_or_insert(context.now);
-        if is_outside || self.is_leaderless(context.now) {
-            self.watches.end_all(&no_leader(), context.replies);
-        }
+        self.leader = match self.leader {
+            _ if context.node.has_leader() => Leader::Known,
+            Leader::Known => Leader::MissingSince(context.now),
+            Leader::MissingSince(since) if context.now >= since.after(LEADERLESS_LIMIT) => {
+                self.watches.end_all(|connection| !callers.is_relayed(connection), &no_leader(), context.replies);
+                Leader::Lost
+            }
+            unchanged @ (Leader::MissingSince(_) | Leader::Lost) => unchanged,
+        };
     }
 
     pub(super) fn limits(&self) -> impl Iterator<Item = Limit> {
@@ -144,13 +156,11 @@ impl WatchRequests {
     }
 
     pub(super) fn next_wakeup(&self) -> Option<Instant> {
-        let is_watched = self.watches.len() > 0;
-        let cancelled = self.leaderless_since.filter(|_| is_watched).map(|since| since.after(LEADERLESS_LIMIT));
+        let cancelled = match self.leader {
+            Leader::MissingSince(since) if self.watches.len() > 0 => Some(since.after(LEADERLESS_LIMIT)),
+            Leader::Known | Leader::MissingSince(_) | Leader::Lost => None,
+        };
         self.watches.next_wakeup().into_iter().chain(cancelled).min()
-    }
-
-    fn is_leaderless(&self, now: Instant) -> bool {
-        self.leaderless_since.is_some_and(|since| now >= since.after(LEADERLESS_LIMIT))
     }
 }
 

@@ -3,16 +3,21 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
+use kv_store::Stamp;
 use kv_store::api::{RequestError, RequestErrorKind};
 use kv_store::auth::{Auth, Denial, Identity, ROOT, Right};
 use raft_node::{Caller, ConnectionId};
 
+use super::tokens::{TokenInUse, Tokens};
 use crate::service::request::ClientRequest;
 use crate::service::response::{denied, rejection};
 
 /// The open connections.
 #[derive(Debug, Default)]
-pub(in crate::service) struct Callers(BTreeMap<ConnectionId, Connection>);
+pub(in crate::service) struct Callers {
+    connections: BTreeMap<ConnectionId, Connection>,
+    pub(super) tokens: Tokens,
+}
 
 #[derive(Debug)]
 struct Connection {
@@ -20,6 +25,19 @@ struct Connection {
     caller: Caller,
     proof: Proof,
     identity: Identity,
+    /// The token that it has logged in with.
+    token: Option<TokenInUse>,
+}
+
+impl Connection {
+    fn identity(&mut self, auth: &Auth) -> Identity {
+        if let Proof::Transport { looked_up } = &mut self.proof
+            && std::mem::replace(looked_up, auth.version()) != auth.version()
+        {
+            self.identity = self.caller.user.as_ref().and_then(|name| auth.identity(name)).unwrap_or_default();
+        }
+        self.identity
+    }
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -41,11 +59,11 @@ impl Callers {
         } else {
             (Proof::Transport { looked_up: 0 }, Identity::ANONYMOUS)
         };
-        self.0.insert(connection, Connection { caller, proof, identity });
+        self.connections.insert(connection, Connection { caller, proof, identity, token: None });
     }
 
     pub(in crate::service) fn remove(&mut self, connection: ConnectionId) {
-        self.0.remove(&connection);
+        self.connections.remove(&connection);
     }
 
     /// Who is on a connection; `None` if it is closed, or the store has never had users.
@@ -53,38 +71,62 @@ impl Callers {
         if auth.version() == 0 {
             return None;
         }
-        let Connection { caller, proof, identity } = self.0.get_mut(&connection)?;
-        if let Proof::Transport { looked_up } = proof
-            && std::mem::replace(looked_up, auth.version()) != auth.version()
-        {
-            *identity = caller.user.as_ref().and_then(|name| auth.identity(name)).unwrap_or_default();
+        Some(self.connections.get_mut(&connection)?.identity(auth))
+    }
+
+    /// Who sends a request on a connection. That is a use of its token.
+    pub(in crate::service) fn sender(&mut self, connection: ConnectionId, auth: &Auth, now: Stamp) -> Identity {
+        if auth.version() == 0 {
+            return Identity::ANONYMOUS;
         }
-        Some(*identity)
+        let Some(known) = self.connections.get_mut(&connection) else { return Identity::ANONYMOUS };
+        if let Some(token) = &mut known.token {
+            self.tokens.note_use(token, now);
+        }
+        known.identity(auth)
+    }
+
+    /// Whose rights the open watches of a connection have. As in etcd, relayed ones outlast the password, though not the user.
+    pub(in crate::service) fn watcher(&mut self, connection: ConnectionId, auth: &Auth) -> Identity {
+        let identity = self.identity(connection, auth).unwrap_or_default();
+        let user = self.name(connection).filter(|_| self.is_relayed(connection)).and_then(|name| auth.identity(name));
+        user.filter(|user| user.user_id() == identity.user_id()).unwrap_or(identity)
+    }
+
+    /// Whether a connection is the gateway's, for a client of another protocol.
+    pub(in crate::service) fn is_relayed(&self, connection: ConnectionId) -> bool {
+        self.connections.get(&connection).is_some_and(|known| known.caller.is_relayed)
     }
 
     pub(in crate::service) fn name(&self, connection: ConnectionId) -> Option<&str> {
-        self.0.get(&connection)?.caller.user.as_deref()
+        self.connections.get(&connection)?.caller.user.as_deref()
     }
 
     pub(in crate::service) fn address(&self, connection: ConnectionId) -> Option<SocketAddr> {
-        self.0.get(&connection)?.caller.address
+        self.connections.get(&connection)?.caller.address
     }
 
     /// A client that names a user does not act as that of its certificate, even if the login fails.
     pub(super) fn begin_login(&mut self, connection: ConnectionId) {
-        if let Some(known) = self.0.get_mut(&connection).filter(|known| known.proof != Proof::Login) {
+        if let Some(known) = self.connections.get_mut(&connection).filter(|known| known.proof != Proof::Login) {
             (known.caller.user, known.proof, known.identity) = (None, Proof::Login, Identity::ANONYMOUS);
         }
     }
 
-    pub(super) fn finish_login(&mut self, connection: ConnectionId, user: String, identity: Identity) {
-        if let Some(known) = self.0.get_mut(&connection) {
-            (known.caller.user, known.identity) = (Some(user), identity);
+    pub(super) fn finish_login(
+        &mut self,
+        connection: ConnectionId,
+        user: String,
+        identity: Identity,
+        token: Option<TokenInUse>,
+    ) {
+        if let Some(known) = self.connections.get_mut(&connection) {
+            (known.caller.user, known.identity, known.token) = (Some(user), identity, token);
         }
     }
 
     pub(super) fn check_confidential(&self, connection: ConnectionId) -> Result<(), RequestError> {
-        if self.0.get(&connection).is_some_and(|known| known.caller.is_confidential()) {
+        if self.connections.get(&connection).is_some_and(|known| known.caller.is_confidential()) {
             return Ok(());
         }
         let message = "passwords are rejected on a connection that is neither encrypted nor local; connect with TLS";
@@ -110,7 +152,8 @@ impl Callers {
     /// Whether the sender of a request is a user. A client with credentials is asked for them instead of hearing no.
     pub(super) fn is_user(&self, request: &ClientRequest, auth: &Auth) -> Result<bool, RequestError> {
         let is_user = auth.check(request.identity, Right::User).is_ok();
-        let has_credentials = self.0.get(&request.id.connection).is_some_and(|known| known.proof == Proof::Login);
+        let has_credentials =
+            self.connections.get(&request.id.connection).is_some_and(|known| known.proof == Proof::Login);
         if has_credentials && !is_user { Err(denied(Denial::Unauthenticated)) } else { Ok(is_user) }
     }
 }

@@ -34,11 +34,13 @@ impl Users {
             return self
                 .enqueue(Some(user.clone()), Work { request, password, purpose: Purpose::Login { user, rights } });
         }
-        if self.unapplied.exist(context.node) {
-            return Err(behind());
-        }
-        respond(&request, &AuthResponse::NotEnabled, context);
+        respond(&request, &self.not_enabled(context)?, context);
         Ok(())
+    }
+
+    /// Credentials are not verified while users are not enabled.
+    fn not_enabled(&mut self, context: &Context<'_, '_>) -> Result<AuthResponse, RequestError> {
+        if self.unapplied.exist(context.node) { Err(behind()) } else { Ok(AuthResponse::NotEnabled) }
     }
 
     /// Completes a login by password. The stored one may have changed while the key was derived.
@@ -52,14 +54,8 @@ impl Users {
     ) -> Result<(), RequestError> {
         let stored = context.store().auth().password(&user);
         let issued = stored.and_then(|(identity, hash)| Some((identity, key.token(hash, context.cluster_time())?)));
-        let (identity, token) = issued.ok_or_else(|| match rights {
-            Rights::Current => rejection(RequestErrorKind::Denied, "wrong user name or password".to_owned()),
-            Rights::Unconfirmed => RequestError {
-                message: "wrong user name or password, or this node is behind: it cannot reach a leader".to_owned(),
-                ..behind()
-            },
-        })?;
-        self.callers.finish_login(request.id.connection, user, identity);
+        let (identity, token) = issued.ok_or_else(|| wrong_password(rights))?;
+        self.callers.finish_login(request.id.connection, user, identity, None);
         respond(request, &AuthResponse::Authenticated(token), context);
         Ok(())
     }
@@ -69,16 +65,36 @@ impl Users {
         request: &ClientRequest,
         user: String,
         token: Token,
+        rights: Rights,
         context: &Context<'_, '_>,
     ) -> Result<AuthResponse, RequestError> {
         self.callers.begin_login(request.id.connection);
-        let stored = context.store().auth().password(&user);
-        let Some((identity, _)) = stored.filter(|(_, hash)| passwords::is_valid(&token, hash, context.cluster_time()))
-        else {
-            let message = "the token is invalid or has expired; authenticate with the password";
-            return Err(rejection(RequestErrorKind::Unauthenticated, message.to_owned()));
-        };
-        self.callers.finish_login(request.id.connection, user, identity);
-        Ok(AuthResponse::Authenticated(token))
+        let stored = context.store().auth().password(&user).filter(|(_, hash)| passwords::is_genuine(&token, hash));
+        let used = stored.and_then(|(identity, _)| {
+            Some((identity, self.callers.tokens.begin_use(identity, &token, context.cluster_time())?))
+        });
+        match used {
+            Some((identity, used)) => {
+                self.callers.finish_login(request.id.connection, user, identity, Some(used));
+                Ok(AuthResponse::Authenticated(token))
+            }
+            None if !context.store().is_auth_enabled() => self.not_enabled(context),
+            // The token may be newer than this node's users, and some clients give up for good once it is called invalid.
+            None if rights == Rights::Unconfirmed && stored.is_none() => Err(behind()),
+            None => {
+                let message = "the token is invalid or has expired; authenticate with the password";
+                Err(rejection(RequestErrorKind::Unauthenticated, message.to_owned()))
+            }
+        }
+    }
+}
+
+pub(super) fn wrong_password(rights: Rights) -> RequestError {
+    match rights {
+        Rights::Current => rejection(RequestErrorKind::Denied, "wrong user name or password".to_owned()),
+        Rights::Unconfirmed => RequestError {
+            message: "wrong user name or password, or this node is behind: it cannot reach a leader".to_owned(),
+            ..behind()
+        },
     }
 }

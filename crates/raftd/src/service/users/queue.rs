@@ -2,6 +2,10 @@
 //!
 //! A wrong password delays the next attempt for its user, and the next from its address. No account is locked: attempts
 //! with fewer failures go first, so guesses from elsewhere cost the real user one delay at most.
+//!
+//! The same wrong password again is no new guess, but a client that has missed a change of the password. It is rejected
+//! without a hash, and delays nobody further. It does wait for its turn, or the delays could be bypassed by asking which
+//! passwords others have mistyped.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -11,6 +15,7 @@ use kv_store::MAX_PRINCIPAL_BYTES;
 use raft_core::Instant;
 use raft_node::IMMEDIATELY;
 
+use super::recent::Recent;
 use crate::sender_network::network_of;
 
 /// The most passwords that wait: the work of about five seconds. Half of them may come from one address.
@@ -21,7 +26,7 @@ const FIRST_DELAY: Duration = Duration::from_millis(25);
 const MAX_DELAY: Duration = Duration::from_secs(1);
 /// Failures are forgotten after this time without another one.
 const REMEMBERED_FOR: Duration = Duration::from_secs(60);
-/// The most users and addresses with failures. Beyond it the one whose last failure is the oldest is forgotten.
+/// The most users and addresses with failures, and the most wrong passwords. Beyond it the one whose last failure is the oldest is forgotten.
 const MAX_REMEMBERED: usize = 4_096;
 
 /// What failures are counted for.
@@ -36,13 +41,15 @@ enum Source {
 pub(super) struct Claim {
     user: Option<Source>,
     network: Option<Source>,
+    /// The fingerprint of its password, once it is being hashed.
+    guess: Option<[u8; 32]>,
 }
 
 impl Claim {
     pub(super) fn new(user: Option<String>, address: Option<SocketAddr>) -> Self {
         let network = address.map(|address| network_of(address.ip()));
         let user = user.filter(|user| user.len() <= MAX_PRINCIPAL_BYTES);
-        Self { user: user.map(Source::User), network: network.map(Source::Network) }
+        Self { user: user.map(Source::User), network: network.map(Source::Network), guess: None }
     }
 }
 
@@ -58,13 +65,14 @@ pub(super) struct Queue<T> {
     /// With their deadlines, in the order of arrival.
     waiting: Vec<(Claim, Instant, T)>,
     failures: BTreeMap<Source, Failures>,
+    wrong_guesses: Recent<[u8; 32], Instant, MAX_REMEMBERED>,
     /// When an attempt may begin or is overdue.
     wakeup: Option<Instant>,
 }
 
 impl<T> Default for Queue<T> {
     fn default() -> Self {
-        Self { waiting: Vec::new(), failures: BTreeMap::new(), wakeup: None }
+        Self { waiting: Vec::new(), failures: BTreeMap::new(), wrong_guesses: Recent::default(), wakeup: None }
     }
 }
 
@@ -110,7 +118,18 @@ impl<T> Queue<T> {
         None
     }
 
+    /// Whether the attempt that was just taken repeats one that has failed. If not, its `guess` is kept in case it fails.
+    pub(super) fn is_known_wrong(&mut self, claim: &mut Claim, guess: [u8; 32], now: Instant) -> bool {
+        let is_known = self.wrong_guesses.get(&guess).is_some_and(|last| now < last.after(REMEMBERED_FOR));
+        if is_known {
+            self.wrong_guesses.insert(guess, now);
+        }
+        claim.guess = Some(guess);
+        is_known
+    }
+
     pub(super) fn note_failure(&mut self, claim: Claim, now: Instant) {
+        claim.guess.into_iter().for_each(|guess| self.wrong_guesses.insert(guess, now));
         for source in claim.user.into_iter().chain(claim.network) {
             let count = self.recent(Some(&source), now).count;
             let until = now.after((FIRST_DELAY * (1 << count.min(16))).min(MAX_DELAY));

@@ -156,6 +156,13 @@ impl Lone {
         self.write(connection, AuthRequest::Password { user: user.into(), password: password(given) }.to_payload())
     }
 
+    /// A login by a new token of `app`.
+    fn token_login(&mut self) -> Bytes {
+        let connection = self.connect(Caller::default());
+        let Ok(Some(AuthResponse::Authenticated(token))) = self.log_in(connection, "app", "pw") else { panic!("none") };
+        AuthRequest::Token { user: "app".into(), token }.to_payload()
+    }
+
     fn session(&self) -> SessionHeader {
         SessionHeader::only(ClientId(self.last_id), Stamp(0), Stamp(u64::MAX))
     }
@@ -269,10 +276,81 @@ fn wrong_passwords_and_unknown_users_cost_a_hash_and_a_delay() {
     let connection = lone.connect(Caller::default());
     for user in ["app", "nobody"] {
         let (hashes, begun) = (lone.hashes, lone.now);
-        (0..7).for_each(|_| assert_eq!(lone.log_in(connection, user, "wrong"), Err(Denied)));
+        (0..7).for_each(|guess| assert_eq!(lone.log_in(connection, user, &guess.to_string()), Err(Denied)));
         assert_eq!((lone.hashes - hashes, lone.now.since(begun).as_secs()), (7, 1));
     }
     assert_eq!(lone.ask(connection, get(Consistency::Local)), Err(Unauthenticated));
+}
+
+#[test]
+fn clients_that_repeat_an_old_password_delay_nobody() {
+    let mut lone = Lone::secured();
+    let neighbour = lone.connect(Caller::at(([127, 0, 0, 1], 1).into()));
+    for user in ["app", "nobody"] {
+        let (hashes, begun) = (lone.hashes, lone.now);
+        (0..100).for_each(|_| assert_eq!(lone.log_in(neighbour, user, "old"), Err(Denied)));
+        assert!(lone.log_in(neighbour, "app", "pw").is_ok());
+        assert_eq!((lone.hashes - hashes, lone.now.since(begun).as_secs()), (2, 0));
+    }
+    lone.change(ADMIN, Change::SetPassword { user: "app".into(), password: Some(password("old")) }).unwrap();
+    assert!(lone.log_in(neighbour, "app", "old").is_ok(), "it is not wrong any more");
+}
+
+/// Else a guesser could ask at full speed which passwords others have mistyped.
+#[test]
+fn a_repeated_wrong_password_waits_for_the_delay_like_a_new_one() {
+    let mut lone = Lone::secured();
+    let connection = lone.connect(Caller::default());
+    (0..8).for_each(|guess| assert_eq!(lone.log_in(connection, "app", &guess.to_string()), Err(Denied)));
+    let begun = lone.now;
+    assert_eq!(lone.log_in(connection, "app", "0"), Err(Denied));
+    assert!(lone.now.since(begun) > Duration::from_millis(900));
+}
+
+#[test]
+fn a_token_lives_for_an_hour_after_its_last_use() {
+    let mut lone = Lone::secured();
+    let ([busy, later], login) = ([(); 2].map(|()| lone.connect(Caller::default())), lone.token_login());
+    lone.write(busy, login.clone()).unwrap();
+    for _ in 0..5 {
+        lone.step(Duration::from_secs(3_000));
+        lone.ask(busy, get(Consistency::Local)).unwrap();
+    }
+    assert!(lone.write(later, login.clone()).is_ok());
+    lone.step(Duration::from_secs(3_600));
+    lone.ask(busy, get(Consistency::Local)).unwrap();
+    assert_eq!(lone.write(later, login), Err(Unauthenticated), "an open connection does not revive it");
+}
+
+#[test]
+fn a_token_ends_with_its_password_and_is_ignored_without_users() {
+    let mut lone = Lone::secured();
+    let (connection, login) = (lone.connect(Caller::default()), lone.token_login());
+    lone.change(ADMIN, Change::SetPassword { user: "app".into(), password: Some(password("new")) }).unwrap();
+    assert_eq!(lone.write(connection, login.clone()), Err(Unauthenticated));
+    lone.change(ADMIN, Change::Disable).unwrap();
+    assert_eq!(lone.write(connection, login), Ok(Some(AuthResponse::NotEnabled)));
+}
+
+#[test]
+fn a_relayed_watch_outlasts_the_password_and_a_native_one_does_not() {
+    for is_relayed in [false, true] {
+        let (mut lone, mut caller) = (Lone::secured(), Caller::default());
+        caller.is_relayed = is_relayed;
+        let (app, watch) = (
+            lone.connect(caller),
+            RequestBody::Watch { target: WatchTarget::Key("k".into()), from: None, previous: false },
+        );
+        lone.log_in(app, "app", "pw").unwrap();
+        lone.ask(app, watch.clone()).unwrap();
+        lone.change(ADMIN, Change::SetPassword { user: "app".into(), password: Some(password("new")) }).unwrap();
+        lone.wait(1);
+        assert_eq!(lone.frames.drain(..).count(), usize::from(!is_relayed));
+        assert_eq!(lone.ask(app, watch), Err(Unauthenticated), "a new watch needs the new password");
+        lone.change(ADMIN, Change::DeleteUser { user: "app".into() }).unwrap();
+        lone.wait(1);
+        assert_eq!(lone.frames.len(), usize::from(is_relayed));
+    }
 }
 
 #[test]
