@@ -3,6 +3,7 @@
 use std::error::Error;
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
+use std::time::Duration;
 
 use bytes::Bytes;
 use etcd_api::{Code, Message, Method, Status};
@@ -11,6 +12,7 @@ use hyper::body::Body;
 use hyper::header::{ALLOW, AUTHORIZATION, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Response, StatusCode};
+use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
 use crate::memory::Account;
@@ -18,6 +20,9 @@ use crate::node::{Caller, Connect, Identity, Node};
 use crate::serve::{Call, auth, cluster, election, health, kv, lease, watch};
 use crate::translate::errors;
 use crate::transport::{Encoding, RequestBody, Requests, ResponseBody, Sink, is_grpc};
+
+/// Clients open a new stream at once when one has failed.
+const FAILURE_PAUSE: Duration = Duration::from_millis(250);
 
 /// Serves the etcd API of one node.
 pub struct Gateway {
@@ -41,7 +46,14 @@ pub fn is_call(request: &Parts) -> bool {
 impl Gateway {
     /// A gateway to the node that `connect` leads to.
     pub fn new(connect: Connect) -> Self {
-        Self { node: Node::new(connect), held_bytes: Arc::default() }
+        Self::with_stream_slots(connect, Arc::new(Semaphore::new(Semaphore::MAX_PERMITS)))
+    }
+
+    /// The same, where each call that waits for events takes one of `slots`. For `raftd`, and not covered by the promise of
+    /// compatibility.
+    #[doc(hidden)]
+    pub fn with_stream_slots(connect: Connect, slots: Arc<Semaphore>) -> Self {
+        Self { node: Node::new(connect, slots), held_bytes: Arc::default() }
     }
 
     /// The state of a new connection. Its streams end once `stopping` is cancelled.
@@ -65,7 +77,13 @@ impl Gateway {
             return response;
         }
         let body = body.map_err(|error| error.into()).boxed();
-        self.try_respond(request, body, connection).await.unwrap_or_else(|status| encoding.failure(&status))
+        let failure = match self.try_respond(request, body, connection).await {
+            Ok(response) => return response,
+            Err(failure) => failure,
+        };
+        // Go's client logs in before each stream, and takes a failure of that for one of the stream.
+        let opens_watches = matches!(method_of(request), Ok(Method::Watch | Method::Authenticate));
+        encoding.failure(&if opens_watches { errors::resumable(failure, needs_leader(request)) } else { failure })
     }
 
     async fn try_respond(
@@ -74,26 +92,19 @@ impl Gateway {
         body: RequestBody,
         connection: &Connection,
     ) -> Result<Response<ResponseBody>, Status> {
-        let encoding = Encoding::of(request);
-        let exchange = Exchange { encoding, requests: Requests::new(encoding, body, &connection.account)?, connection };
-        let (path, Connection { caller, account, .. }) = (request.uri.path(), exchange.connection);
-        let unknown = |code| Status::new(code, format!("unknown method {path}; docs/etcd.md lists what raftd serves"));
-        let method = match exchange.encoding {
-            Encoding::Grpc => Method::of_grpc(path).ok_or_else(|| unknown(Code::Unimplemented))?,
-            Encoding::Json => Method::of_json(path).ok_or_else(|| unknown(Code::NotFound))?,
-        };
+        let (Connection { caller, account, .. }, encoding) = (connection, Encoding::of(request));
+        let (method, needs_leader) = (method_of(request)?, needs_leader(request));
+        let exchange =
+            Exchange { encoding, requests: Requests::new(encoding, body, account)?, connection, needs_leader };
         let call = Call {
             // A client that authenticates again still sends its old token.
             identity: if method == Method::Authenticate { Identity::Anonymous } else { identity(request, caller)? },
-            needs_leader: ["hasleader", "grpc-metadata-hasleader"]
-                .iter()
-                .any(|name| request.headers.get(*name).is_some_and(|value| value == "true")),
             view: self.node.view().await?,
             node: Arc::clone(&self.node),
             caller: Arc::clone(caller),
             account: Arc::clone(account),
         };
-        if call.needs_leader && !call.view.has_leader {
+        if needs_leader && !call.view.has_leader {
             return Err(errors::NO_LEADER);
         }
         // The futures of the other methods are boxed, so that those of the most frequent ones stay small.
@@ -116,10 +127,10 @@ async fn dispatch(method: Method, call: Call, exchange: Exchange<'_>) -> Result<
     match method {
         Method::DeleteRange => exchange.unary(call, kv::delete_range).await,
         Method::Compact => exchange.unary(call, kv::compact).await,
-        Method::Watch => exchange.stream(call, watch::serve),
+        Method::Watch => Ok(exchange.stream(call, watch::serve)),
         Method::LeaseGrant => exchange.unary(call, lease::grant).await,
         Method::LeaseRevoke => exchange.unary(call, lease::revoke).await,
-        Method::LeaseKeepAlive => exchange.stream(call, lease::keep_alive),
+        Method::LeaseKeepAlive => Ok(exchange.stream(call, lease::keep_alive)),
         Method::LeaseTimeToLive => exchange.unary(call, lease::time_to_live).await,
         Method::LeaseLeases => exchange.unary(call, lease::list).await,
         Method::Lock => exchange.unary(call, election::lock).await,
@@ -128,7 +139,7 @@ async fn dispatch(method: Method, call: Call, exchange: Exchange<'_>) -> Result<
         Method::Proclaim => exchange.unary(call, election::proclaim).await,
         Method::Leader => exchange.unary(call, election::leader).await,
         Method::Resign => exchange.unary(call, election::resign).await,
-        Method::Observe => exchange.stream(call, election::observe),
+        Method::Observe => Ok(exchange.stream(call, election::observe)),
         Method::MemberList => exchange.unary(call, cluster::members).await,
         Method::Alarm => exchange.unary(call, cluster::alarm).await,
         Method::Status => exchange.unary(call, cluster::status).await,
@@ -136,7 +147,7 @@ async fn dispatch(method: Method, call: Call, exchange: Exchange<'_>) -> Result<
         Method::Hash | Method::HashKv => exchange.unary(call, cluster::hash).await,
         Method::MoveLeader => exchange.unary(call, cluster::move_leader).await,
         Method::HealthCheck => exchange.unary(call, health::check).await,
-        Method::HealthWatch => exchange.stream(call, health::watch),
+        Method::HealthWatch => Ok(exchange.stream(call, health::watch)),
         Method::AuthEnable => exchange.unary(call, auth::enable).await,
         Method::AuthDisable => exchange.unary(call, auth::disable).await,
         Method::AuthStatus => exchange.unary(call, auth::status).await,
@@ -162,13 +173,28 @@ async fn dispatch(method: Method, call: Call, exchange: Exchange<'_>) -> Result<
     }
 }
 
+fn method_of(request: &Parts) -> Result<Method, Status> {
+    let path = request.uri.path();
+    let unknown = |code| Status::new(code, format!("unknown method {path}; docs/etcd.md lists what raftd serves"));
+    match Encoding::of(request) {
+        Encoding::Grpc => Method::of_grpc(path).ok_or_else(|| unknown(Code::Unimplemented)),
+        Encoding::Json => Method::of_json(path).ok_or_else(|| unknown(Code::NotFound)),
+    }
+}
+
+/// Whether the client would rather fail than wait for a leader.
+fn needs_leader(request: &Parts) -> bool {
+    let is_set = |name| request.headers.get(name).is_some_and(|value| value == "true");
+    is_set("hasleader") || is_set("grpc-metadata-hasleader")
+}
+
 /// A token goes before a certificate.
 fn identity(request: &Parts, caller: &Caller) -> Result<Identity, Status> {
     let token = request.headers.get("token").or_else(|| request.headers.get(AUTHORIZATION));
     match token.filter(|token| !token.is_empty()) {
         Some(_) if !caller.is_confidential() => Err(errors::NOT_CONFIDENTIAL),
-        Some(token) => Ok(Identity::Token(token.to_str().map_err(|_| errors::INVALID_TOKEN)?.to_owned())),
-        None => Ok(caller.user.clone().map_or(Identity::Anonymous, Identity::Certificate)),
+        Some(token) => Ok(Identity::Token(token.to_str().unwrap_or_default().to_owned())),
+        None => Ok(caller.user.clone().map_or(Identity::Anonymous, Identity::User)),
     }
 }
 
@@ -177,6 +203,7 @@ struct Exchange<'a> {
     encoding: Encoding,
     requests: Requests,
     connection: &'a Connection,
+    needs_leader: bool,
 }
 
 impl Exchange<'_> {
@@ -193,19 +220,26 @@ impl Exchange<'_> {
         self,
         call: Call,
         serve: impl FnOnce(Call, Requests, Sink) -> F,
-    ) -> Result<Response<ResponseBody>, Status> {
+    ) -> Response<ResponseBody> {
         let (mut end, result) = tokio::sync::oneshot::channel();
-        let (sink, response) = self.encoding.stream(result, &self.connection.account)?;
+        let (sink, response) = self.encoding.stream(result, &self.connection.account);
+        let (node, needs_leader) = (Arc::clone(&call.node), self.needs_leader);
         let (serving, stopping) = (serve(call, self.requests, sink), self.connection.stopping.clone());
+        let serving = async move {
+            let Err(failure) = serving.await else { return Ok(()) };
+            tokio::time::sleep(FAILURE_PAUSE).await;
+            Err(errors::resumable(failure, needs_leader))
+        };
         tokio::spawn(async move {
             let result = tokio::select! {
                 result = serving => result,
+                () = node.leader_lost(), if needs_leader => Err(errors::NO_LEADER),
                 () = stopping.cancelled() => Err(errors::STOPPED),
                 () = end.closed() => return,
             };
             // The client may have left.
             let _ = end.send(result);
         });
-        Ok(response)
+        response
     }
 }

@@ -39,7 +39,7 @@ impl Account {
     pub(crate) fn hold(self: &Arc<Self>, bytes: Vec<u8>) -> Result<Bytes, Status> {
         let mut charge = self.charge();
         charge.add(bytes.capacity())?;
-        Ok(Bytes::from_owner(Held { bytes, _charge: charge }))
+        Ok(charge.hold(bytes))
     }
 }
 
@@ -55,6 +55,16 @@ impl Charge {
             return Err(Status::new(Code::ResourceExhausted, message));
         }
         if of_node > MAX_NODE_BYTES { Err(crate::translate::errors::TOO_MANY_REQUESTS) } else { Ok(()) }
+    }
+
+    /// Takes over another charge of the same account.
+    pub(crate) fn absorb(&mut self, mut other: Self) {
+        self.size_bytes += std::mem::take(&mut other.size_bytes);
+    }
+
+    /// Keeps the charge until `bytes` are written.
+    pub(crate) fn hold(self, bytes: Vec<u8>) -> Bytes {
+        Bytes::from_owner(Held { bytes, _charge: self })
     }
 
     /// Releases all but `size_bytes`.

@@ -8,6 +8,8 @@ use std::time::Duration;
 
 use etcd_api::{ResponseHeader, Status};
 use kv_client::{Client, Credentials, NodeStatus, Revision};
+use kv_store::auth::ROOT;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 use tokio::time::Instant;
 
 use crate::translate::{auth, errors, number};
@@ -16,6 +18,12 @@ use crate::translate::{auth, errors, number};
 const STATUS_AGE: Duration = Duration::from_millis(200);
 /// A shared client without a call for this long is closed.
 const IDLE_LIMIT: Duration = Duration::from_secs(60);
+
+/// How many streams connect to the node at a time. After a failover thousands arrive at once, and their handshakes would
+/// time out behind each other.
+const MAX_OPENING: usize = 64;
+/// How often a stream that needs a leader checks that there is one, and how many checks in a row may find none.
+const LEADER_CHECKS: (Duration, u32) = (Duration::from_secs(1), 3);
 
 /// The other side of a connection.
 #[derive(Clone, Debug, Default)]
@@ -43,8 +51,11 @@ pub type Connect = Box<dyn Fn(&Caller, Option<Credentials>) -> Option<Client> + 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Identity {
     Anonymous,
-    Certificate(String),
+    /// A user whose certificate, or token, was verified before.
+    User(String),
     Token(String),
+    /// The node itself, which has all rights. No request has this identity.
+    Owner,
 }
 
 /// What each response says of the node.
@@ -55,10 +66,14 @@ pub(crate) struct View {
     term: u64,
     pub(crate) revision: Revision,
     pub(crate) has_leader: bool,
+    /// Whether it was removed or quarantined, so that its clients must use another node.
+    pub(crate) is_outside: bool,
 }
 
 pub(crate) struct Node {
     connect: Connect,
+    stream_slots: Arc<Semaphore>,
+    opening: Semaphore,
     /// With the time of their last use. Each thread has its own, as a connection belongs to the runtime that opened it.
     shared: Mutex<HashMap<(ThreadId, Identity), (Client, Instant)>>,
     view: Mutex<Option<(View, Instant)>>,
@@ -67,9 +82,11 @@ pub(crate) struct Node {
 }
 
 impl Node {
-    pub(crate) fn new(connect: Connect) -> Arc<Self> {
+    pub(crate) fn new(connect: Connect, stream_slots: Arc<Semaphore>) -> Arc<Self> {
         Arc::new(Self {
             connect,
+            stream_slots,
+            opening: Semaphore::new(MAX_OPENING),
             shared: Mutex::default(),
             view: Mutex::default(),
             asking: tokio::sync::Mutex::default(),
@@ -79,19 +96,23 @@ impl Node {
     /// The client that all calls of `identity` share.
     pub(crate) fn shared_client(&self, identity: &Identity) -> Result<Client, Status> {
         let (now, key) = (Instant::now(), (std::thread::current().id(), identity.clone()));
-        if let Some((client, used)) = lock(&self.shared).get_mut(&key) {
+        if let Some((client, used)) = lock(&self.shared).get_mut(&key).filter(|(_, used)| now < *used + IDLE_LIMIT) {
             *used = now;
             return Ok(client.clone());
         }
         lock(&self.shared).retain(|_, (_, used)| now < *used + IDLE_LIMIT);
-        let user = if let Identity::Certificate(user) = identity { Some(user.clone()) } else { None };
-        let client = self.own_client(&Caller { address: None, is_encrypted: user.is_some(), user }, identity)?;
+        let caller = match identity {
+            Identity::Anonymous | Identity::Token(_) => Caller::default(),
+            Identity::User(user) => Caller { address: None, is_encrypted: true, user: Some(user.clone()) },
+            Identity::Owner => Caller { address: None, is_encrypted: false, user: Some(ROOT.to_owned()) },
+        };
+        let client = self.own_client(&caller, identity)?;
         Ok(lock(&self.shared).entry(key).or_insert((client, now)).0.clone())
     }
 
     /// A client for one call, which the node knows by its address.
     pub(crate) fn own_client(&self, caller: &Caller, identity: &Identity) -> Result<Client, Status> {
-        let credentials = if let Identity::Token(token) = identity { Some(auth::credentials(token)?) } else { None };
+        let credentials = if let Identity::Token(token) = identity { Some(auth::credentials(token)) } else { None };
         self.client_with(caller, credentials)
     }
 
@@ -104,17 +125,37 @@ impl Node {
             shared.remove(&idlest);
             (self.connect)(caller, credentials.clone())
         };
-        (self.connect)(caller, credentials.clone()).or_else(evict_and_connect).ok_or(errors::TOO_MANY_REQUESTS)
+        (self.connect)(caller, credentials.clone()).or_else(evict_and_connect).ok_or(errors::TOO_MANY_CLIENTS)
+    }
+
+    /// Room for one more call that waits for events. Each has a connection to the node.
+    pub(crate) fn stream_slot(&self) -> Result<OwnedSemaphorePermit, Status> {
+        Arc::clone(&self.stream_slots).try_acquire_owned().map_err(|_| errors::TOO_MANY_STREAMS)
+    }
+
+    /// Waits until one more stream may connect to the node.
+    pub(crate) async fn turn_to_open(&self) -> SemaphorePermit<'_> {
+        self.opening.acquire().await.expect("it is never closed")
     }
 
     /// Closes the shared client of a token that is not valid.
     pub(crate) fn forget(&self, identity: &Identity) {
-        lock(&self.shared).retain(|(_, other), _| other != identity);
+        lock(&self.shared).remove(&(std::thread::current().id(), identity.clone()));
     }
 
     /// The node's status of a moment ago.
     pub(crate) async fn view(&self) -> Result<View, Status> {
-        let recent = || lock(&self.view).filter(|(_, at)| at.elapsed() < STATUS_AGE).map(|(view, _)| view);
+        // Both end in a moment, and calls must learn that at once.
+        self.view_if(|view, age| age < STATUS_AGE && view.has_leader && view.revision > Revision(0)).await
+    }
+
+    /// The node's status, at most `max_age` old. Thousands of waiting calls share one request.
+    pub(crate) async fn view_within(&self, max_age: Duration) -> Result<View, Status> {
+        self.view_if(|_, age| age < max_age).await
+    }
+
+    async fn view_if(&self, is_recent: impl Fn(&View, Duration) -> bool) -> Result<View, Status> {
+        let recent = || lock(&self.view).filter(|(view, at)| is_recent(view, at.elapsed())).map(|(view, _)| view);
         if let Some(view) = recent() {
             return Ok(view);
         }
@@ -125,14 +166,21 @@ impl Node {
             }
             let status = self.shared_client(&Identity::Anonymous)?.node_status().await;
             let view = View::of(&status.map_err(errors::of)?.found);
-            // Both end in a moment, and calls must learn that at once.
-            if view.has_leader && view.revision > Revision(0) {
-                *lock(&self.view) = Some((view, Instant::now()));
-            }
+            *lock(&self.view) = Some((view, Instant::now()));
             Ok(view)
         };
         // Boxed, so that the future of every call stays small.
         Box::pin(ask).await
+    }
+
+    /// Returns once the node has had no leader for longer than an election takes.
+    pub(crate) async fn leader_lost(&self) {
+        let ((pause, limit), mut misses) = (LEADER_CHECKS, 0);
+        while misses < limit {
+            tokio::time::sleep(pause).await;
+            let has_leader = self.view_within(STATUS_AGE).await.is_ok_and(|view| view.has_leader);
+            misses = if has_leader { 0 } else { misses + 1 };
+        }
     }
 }
 
@@ -146,6 +194,7 @@ impl View {
             term: status.term,
             revision: status.revision,
             has_leader: status.leader.is_some(),
+            is_outside: matches!(&*status.role, "removed" | "displaced" | "quarantined"),
         }
     }
 

@@ -18,8 +18,7 @@ use hyper::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Response, Version};
 use serde::de::IgnoredAny;
-use tokio::io::{AsyncBufRead, AsyncWriteExt, BufReader, DuplexStream};
-use tokio::sync::oneshot;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 
 use crate::memory::{Account, Charge};
 use crate::translate::errors;
@@ -34,6 +33,8 @@ pub(crate) const MAX_STREAMED_JSON_BYTES: usize = 16 << 10;
 const CALL_BYTES: usize = 16 << 10;
 /// How much a client may send ahead on one stream of HTTP/2, and how much is buffered for it. The server must set both.
 pub const STREAM_WINDOW_BYTES: u32 = 65_535;
+/// How many responses of a stream may wait for the connection, if they are small.
+const MAX_UNSENT_RESPONSES: usize = 1_024;
 /// The time for the request of a call that is no stream.
 const REQUEST_LIMIT: Duration = Duration::from_secs(30);
 
@@ -86,19 +87,11 @@ impl Encoding {
         self,
         result: oneshot::Receiver<Result<(), Status>>,
         account: &Arc<Account>,
-    ) -> Result<(Sink, Response<ResponseBody>), Status> {
-        let mut charge = account.charge();
-        // Requests that wait; responses in the pipe, and in the buffer of the stream.
-        charge.add(3 * STREAM_WINDOW_BYTES as usize)?;
-        let (writer, reader) = tokio::io::duplex(STREAM_WINDOW_BYTES as usize);
-        let body = Content::Stream(Box::new(Streamed {
-            encoding: self,
-            reader: BufReader::new(reader),
-            chunk: Vec::new(),
-            result: Some(result),
-            _charge: charge,
-        }));
-        Ok((Sink { encoding: self, writer, account: Arc::clone(account) }, self.response(body)))
+    ) -> (Sink, Response<ResponseBody>) {
+        let (sender, unsent) = mpsc::channel(MAX_UNSENT_RESPONSES);
+        let body = Content::Stream(Box::new(Streamed { encoding: self, unsent, result: Some(result) }));
+        let room = Arc::new(Semaphore::new(STREAM_WINDOW_BYTES as usize));
+        (Sink { encoding: self, sender, room, account: Arc::clone(account) }, self.response(body))
     }
 
     fn response(self, content: Content) -> Response<ResponseBody> {
@@ -201,11 +194,22 @@ fn take_json<M: Message>(buffer: &mut BytesMut) -> Result<Option<M>, Status> {
     M::from_json(&buffer.split_to(length)).map(Some)
 }
 
-/// Takes the responses of a stream, as fast as the client reads them. Those that are ready together leave together.
+/// Takes the responses of a stream, as fast as the client reads them. Those that are ready together leave together. An idle
+/// stream, one of thousands, holds no buffer.
 pub(crate) struct Sink {
     encoding: Encoding,
-    writer: DuplexStream,
+    sender: mpsc::Sender<Unsent>,
+    /// One permit for each byte that may wait. A larger response takes them all.
+    room: Arc<Semaphore>,
     account: Arc<Account>,
+}
+
+/// A response that waits for the connection.
+#[derive(Debug)]
+struct Unsent {
+    data: Vec<u8>,
+    charge: Charge,
+    _room: OwnedSemaphorePermit,
 }
 
 impl Sink {
@@ -215,8 +219,11 @@ impl Sink {
             Encoding::Json => format!("{{\"result\":{}}}\n", message.to_json()).into_bytes(),
         };
         let mut charge = self.account.charge();
-        charge.add(data.len())?;
-        self.writer.write_all(&data).await.map_err(|_| Status::new(Code::Unavailable, "the client has left"))
+        charge.add(data.capacity())?;
+        let wanted = u32::try_from(data.len()).unwrap_or(u32::MAX).min(STREAM_WINDOW_BYTES);
+        let room = Arc::clone(&self.room).acquire_many_owned(wanted).await.expect("it is never closed");
+        let sent = self.sender.send(Unsent { data, charge, _room: room }).await;
+        sent.map_err(|_| Status::new(Code::Unavailable, "the client has left"))
     }
 }
 
@@ -224,34 +231,21 @@ impl Sink {
 #[derive(Debug)]
 struct Streamed {
     encoding: Encoding,
-    reader: BufReader<DuplexStream>,
-    /// The beginning of a line.
-    chunk: Vec<u8>,
+    unsent: mpsc::Receiver<Unsent>,
     /// `None` once it is sent.
     result: Option<oneshot::Receiver<Result<(), Status>>>,
-    _charge: Charge,
 }
 
 impl Streamed {
     /// All that is ready; in JSON one whole line, since clients parse each chunk of HTTP as one message.
     fn poll_data(&mut self, context: &mut Context<'_>) -> Poll<Option<Bytes>> {
-        loop {
-            let ready = ready!(Pin::new(&mut self.reader).poll_fill_buf(context)).unwrap_or_default();
-            if ready.is_empty() {
-                return Poll::Ready(None);
-            }
-            let end = match self.encoding {
-                Encoding::Grpc => Some(ready.len()),
-                Encoding::Json => ready.iter().position(|byte| *byte == b'\n').map(|last| last + 1),
-            };
-            let (taken, _) = ready.split_at(end.unwrap_or(ready.len()));
-            let length = taken.len();
-            self.chunk.extend_from_slice(taken);
-            Pin::new(&mut self.reader).consume(length);
-            if end.is_some() {
-                return Poll::Ready(Some(std::mem::take(&mut self.chunk).into()));
-            }
+        let Some(mut first) = ready!(self.unsent.poll_recv(context)) else { return Poll::Ready(None) };
+        let further = if self.encoding == Encoding::Grpc { self.unsent.len() } else { 0 };
+        for next in std::iter::from_fn(|| self.unsent.try_recv().ok()).take(further) {
+            first.data.extend(next.data);
+            first.charge.absorb(next.charge);
         }
+        Poll::Ready(Some(first.charge.hold(first.data)))
     }
 
     fn poll_frame(&mut self, context: &mut Context<'_>) -> Poll<Option<Frame<Bytes>>> {
@@ -320,7 +314,7 @@ mod tests {
     #[tokio::test]
     async fn each_response_of_a_stream_in_json_is_one_chunk() {
         let (_, result) = oneshot::channel();
-        let (mut sink, response) = Encoding::Json.stream(result, &Account::new(&Arc::default())).unwrap();
+        let (mut sink, response) = Encoding::Json.stream(result, &Account::new(&Arc::default()));
         let names = [1, 2, 3 * STREAM_WINDOW_BYTES as usize, 3].map(|length| "n".repeat(length));
         let lines = names.clone().map(|name| format!("{{\"result\":{{\"name\":\"{name}\"}}}}\n"));
         tokio::spawn(async move {
@@ -332,6 +326,24 @@ mod tests {
         for line in lines {
             assert_eq!(body.frame().await.unwrap().unwrap().into_data().unwrap(), line);
         }
+    }
+
+    #[tokio::test]
+    async fn responses_count_until_they_are_written_and_an_idle_stream_does_not() {
+        let (node, (_, result)) = (Arc::default(), oneshot::channel());
+        let (mut sink, response) = Encoding::Grpc.stream(result, &Account::new(&node));
+        let held = || node.load(std::sync::atomic::Ordering::Relaxed);
+        assert_eq!(held(), 0);
+        let half = etcd_api::Name { name: "n".repeat(STREAM_WINDOW_BYTES as usize / 2 - 20) };
+        for _ in 0..2 {
+            sink.send(&half).await.unwrap();
+        }
+        let is_waiting = tokio::select! { biased; _ = sink.send(&half) => false, () = async {} => true };
+        assert!(is_waiting, "the window is full");
+        let both = response.into_body().frame().await.unwrap().unwrap().into_data().unwrap();
+        assert!(both.len() == 2 * grpc::encode(&half).len() && held() >= both.len());
+        drop(both);
+        assert_eq!(held(), 0);
     }
 
     #[test]

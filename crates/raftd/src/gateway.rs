@@ -10,6 +10,8 @@ use raft_node::Caller;
 use raft_node::metrics::Limit;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
+use crate::listener::max_foreign_connections;
+
 /// The most clients of viewers at a time. Further requests are rejected.
 const MAX_VIEWERS: usize = 64;
 /// The time for a request of an etcd client, as in etcd.
@@ -23,8 +25,9 @@ pub(crate) type Arrivals = mpsc::Receiver<(Stream, Caller)>;
 pub(crate) struct Gateway {
     address: String,
     node: mpsc::Sender<(Stream, Caller)>,
-    max_clients: usize,
+    max_connections: usize,
     slots: Arc<Semaphore>,
+    stream_slots: Arc<Semaphore>,
     viewer_slots: Arc<Semaphore>,
 }
 
@@ -38,21 +41,25 @@ pub(crate) enum GatewayError {
 }
 
 impl Gateway {
-    /// `address` names the node in errors. Each client is one more of its connections, so they get half of what other
-    /// protocols leave to native clients, at most.
+    /// `address` names the node in errors. There may be as many clients as connections, and a stream for each connection
+    /// that other protocols may have.
     pub(crate) fn new(address: String, max_connections: usize) -> (Self, Arrivals) {
-        let max_clients = (max_connections / 8).min(Semaphore::MAX_PERMITS);
-        let (node, arrivals) = mpsc::channel(max_clients.max(1));
-        let [slots, viewer_slots] = [max_clients, MAX_VIEWERS].map(|slots| Arc::new(Semaphore::new(slots)));
-        (Self { address, node, max_clients, slots, viewer_slots }, arrivals)
+        let max_connections = max_connections.min(Semaphore::MAX_PERMITS / 3);
+        let (node, arrivals) = mpsc::channel(max_connections);
+        let [slots, stream_slots, viewer_slots] =
+            [max_connections, max_foreign_connections(max_connections), max_viewers(max_connections)]
+                .map(|slots| Arc::new(Semaphore::new(slots)));
+        (Self { address, node, max_connections, slots, stream_slots, viewer_slots }, arrivals)
     }
 
-    pub(crate) fn limits(&self) -> [Limit; 2] {
-        [Limit::new("viewer_connections", self.max_viewers()), Limit::new("gateway_clients", self.max_clients)]
-    }
-
-    fn max_viewers(&self) -> usize {
-        self.max_clients.min(MAX_VIEWERS)
+    pub(crate) fn limits(&self) -> [Limit; 3] {
+        let max_streams = max_foreign_connections(self.max_connections);
+        [
+            Limit::new("viewer_connections", max_viewers(self.max_connections)),
+            // Idle clients stay until their room is needed, so their number says nothing.
+            Limit::new("gateway_clients", self.max_connections),
+            Limit::new("etcd_streams", max_streams).with_use(max_streams - self.stream_slots.available_permits()),
+        ]
     }
 
     /// A client for the live view.
@@ -62,8 +69,7 @@ impl Gateway {
         credentials: Option<Credentials>,
         timeout: Duration,
     ) -> Result<Client, GatewayError> {
-        let slot =
-            Arc::clone(&self.viewer_slots).try_acquire_owned().map_err(|_| GatewayError::Full(self.max_viewers()))?;
+        let slot = Arc::clone(&self.viewer_slots).try_acquire_owned().map_err(|_| self.full())?;
         let mut options = Options::default();
         (options.credentials, options.is_one_shot) = (credentials, true);
         self.connect(caller.clone(), options, timeout, Some(slot))
@@ -72,27 +78,30 @@ impl Gateway {
     /// The gateway of etcd's clients.
     pub(crate) fn etcd(&self) -> etcd_gateway::Gateway {
         let this = self.clone();
-        // Streams of watches have a client each. They must leave room for those that all other calls share.
-        let own_slots = Arc::new(Semaphore::new(self.max_clients * 3 / 4));
-        etcd_gateway::Gateway::new(Box::new(move |theirs, credentials| {
+        let connect = move |theirs: &etcd_gateway::Caller, credentials| {
             let (mut caller, mut options) = (Caller::default(), Options::default());
             (caller.address, caller.is_encrypted, caller.user) =
                 (theirs.address, theirs.is_encrypted, theirs.user.clone());
             (options.credentials, options.is_one_shot) = (credentials, caller.address.is_some());
-            let slot = caller.address.map(|_| Arc::clone(&own_slots).try_acquire_owned()).transpose().ok()?;
-            this.connect(caller, options, ETCD_TIMEOUT, slot).ok()
-        }))
+            this.connect(caller, options, ETCD_TIMEOUT, None).ok()
+        };
+        etcd_gateway::Gateway::with_stream_slots(Box::new(connect), Arc::clone(&self.stream_slots))
+    }
+
+    fn full(&self) -> GatewayError {
+        GatewayError::Full(max_viewers(self.max_connections))
     }
 
     fn connect(
         &self,
-        caller: Caller,
+        mut caller: Caller,
         mut options: Options,
         timeout: Duration,
         slot_of_its_kind: Option<OwnedSemaphorePermit>,
     ) -> Result<Client, GatewayError> {
-        let slot = Arc::clone(&self.slots).try_acquire_owned().map_err(|_| GatewayError::Full(self.max_viewers()))?;
+        let slot = Arc::clone(&self.slots).try_acquire_owned().map_err(|_| self.full())?;
         let node = self.node.clone();
+        caller.is_relayed = true;
         options.in_process = Some(InProcess::new(move |stream| {
             let _held_by_the_client = (&slot, &slot_of_its_kind);
             // The queue is full only while the node recovers or stops.
@@ -100,4 +109,8 @@ impl Gateway {
         }));
         Ok(Client::with_options(ClientConfig { timeout, ..ClientConfig::new([&self.address]) }, options)?)
     }
+}
+
+fn max_viewers(max_connections: usize) -> usize {
+    (max_connections / 8).min(MAX_VIEWERS)
 }

@@ -45,7 +45,7 @@ pub(crate) struct Monitor {
     listener: Arc<Statistics>,
     tls: Tls,
     /// The limits that neither the node nor the listener knows.
-    limits: Vec<Limit>,
+    limits: Box<dyn Fn() -> Vec<Limit> + Send + Sync>,
 }
 
 /// The node at one moment, and the texts that the first scrape makes of it.
@@ -67,7 +67,7 @@ impl Monitor {
         data_dir: &Path,
         listener: Arc<Statistics>,
         tls: Tls,
-        limits: Vec<Limit>,
+        limits: impl Fn() -> Vec<Limit> + Send + Sync + 'static,
     ) -> io::Result<Arc<Self>> {
         let monitor = Arc::new(Self {
             sampler: Sampler::new(Sample::from(Err(Missing::Recovering))),
@@ -75,7 +75,7 @@ impl Monitor {
             system: System::start(data_dir)?,
             listener,
             tls,
-            limits,
+            limits: Box::new(limits),
         });
         let this = Arc::clone(&monitor);
         tokio::spawn(async move {
@@ -109,7 +109,14 @@ impl Monitor {
             Format::Prometheus => &sample.prometheus,
         };
         let families = || {
-            catalog::all(sample.node.as_ref(), self.is_live(), &self.system, &self.listener, &self.tls, &self.limits)
+            catalog::all(
+                sample.node.as_ref(),
+                self.is_live(),
+                &self.system,
+                &self.listener,
+                &self.tls,
+                &(self.limits)(),
+            )
         };
         text.get_or_init(|| families().encode(format).into()).clone()
     }

@@ -196,7 +196,8 @@ fn listener_with_http(
     let statistics = Arc::new(Statistics::default());
     let max_connections = usize::try_from(config.limits().connections).unwrap_or(usize::MAX);
     let (gateway, arrivals) = Gateway::new(config.client_address(1).to_string(), max_connections);
-    let limits = http::limits().into_iter().chain(gateway.limits()).collect();
+    let limited = gateway.clone();
+    let limits = move || http::limits().into_iter().chain(limited.limits()).collect();
     let monitor = Monitor::start(config.data_dir(), Arc::clone(&statistics), tls.clone(), limits)
         .map_err(|error| RunError::failed_at("cannot start the thread that measures disk space", error))?;
     let routes = Arc::new(Routes::new(config, Arc::clone(&monitor), gateway));

@@ -2,6 +2,8 @@
 
 mod differential;
 mod keys;
+mod locks;
+mod logins;
 mod requests;
 mod watches;
 mod websocket;
@@ -9,8 +11,8 @@ mod wire;
 
 use bytes::Bytes;
 use etcd_api::{
-    Client, Event, Method, PutRequest, PutResponse, RangeRequest, RangeResponse, RequestOp, Responses, TxnRequest,
-    TxnResponse, WatchCreateRequest, WatchRequest, WatchResponse,
+    Client, Event, LeaseGrantRequest, LeaseResponse, Method, PutRequest, PutResponse, RangeRequest, RangeResponse,
+    RequestOp, Responses, TxnRequest, TxnResponse, WatchCreateRequest, WatchRequest, WatchResponse,
 };
 use tokio::sync::mpsc;
 
@@ -34,6 +36,15 @@ async fn fill(client: &Client, keys: usize) {
         let txn = TxnRequest { success: (first..keys.min(first + 100)).map(op).collect(), ..TxnRequest::default() };
         client.call::<TxnResponse>(Method::Txn, &txn).await.unwrap();
     }
+}
+
+fn of_key(key: impl Into<Bytes>) -> WatchCreateRequest {
+    WatchCreateRequest { key: key.into(), ..WatchCreateRequest::default() }
+}
+
+/// Grants a lease that outlasts the test.
+async fn grant(client: &Client, id: i64) {
+    client.call::<LeaseResponse>(Method::LeaseGrant, &LeaseGrantRequest { ttl: 3_600, id }).await.unwrap();
 }
 
 fn all_keys() -> RangeRequest {

@@ -6,10 +6,6 @@ use raftd_tests::etcd::connect;
 
 use super::*;
 
-fn of_key(key: impl Into<Bytes>) -> WatchCreateRequest {
-    WatchCreateRequest { key: key.into(), ..WatchCreateRequest::default() }
-}
-
 #[tokio::test]
 async fn one_stream_has_ten_thousand_watches() {
     let cluster = Cluster::start(1);
@@ -89,9 +85,9 @@ async fn watches_are_created_and_cancelled_as_in_etcd() {
     assert!(watcher.events_until(revision).await.iter().map(revision_of).eq([revision]));
 }
 
-/// After "no leader" a client gives up its watches; after any other reason it resumes.
+/// After "no leader" clients give up their watches, and those of Python after any error.
 #[tokio::test]
-async fn a_node_without_a_leader_ends_its_streams() {
+async fn a_node_without_a_leader_ends_only_the_streams_that_need_one() {
     let mut cluster = Cluster::start(3);
     let patient = connect(&cluster.address(1)).await;
     let impatient = patient.clone().with_metadata("hasleader", "true").unwrap();
@@ -100,11 +96,16 @@ async fn a_node_without_a_leader_ends_its_streams() {
     for watcher in &mut watchers {
         assert!(watcher.next().await.created);
     }
+    let mut native = cluster.ctl_of(1).with("--timeout", "2s").script();
+    native.ask("watch k");
     [2, 3].into_iter().for_each(|id| cluster.node(id).kill());
-    for (watcher, is_impatient) in watchers.iter_mut().zip([false, true]) {
-        let end = watcher.responses.next().await.unwrap_err();
-        assert_eq!((end.code, end.message == "etcdserver: no leader"), (Code::Unavailable, is_impatient), "{end}");
-    }
+    let [mut waiting, mut ending] = watchers;
+    let end = ending.responses.next().await.unwrap_err();
+    assert_eq!((end.code, &*end.message), (Code::Unavailable, "etcdserver: no leader"));
+    assert_eq!(native.next()["error"], "no_leader", "a native watch tries other nodes");
+    let mut from_past = Watcher::open(&patient, [WatchCreateRequest { start_revision: 1, ..of_key("k") }]).await;
+    assert_eq!(from_past.events_until(revision).await.len(), 1, "the history needs no leader");
+    let mut from_now = Watcher::open(&patient, [of_key("k")]).await;
     let local = RangeRequest { serializable: true, ..all_keys() };
     assert_eq!(
         impatient.call::<RangeResponse>(Method::Range, &local).await.unwrap_err().message,
@@ -113,9 +114,49 @@ async fn a_node_without_a_leader_ends_its_streams() {
     assert_eq!(range(&patient, local).await.header.unwrap().revision, revision);
     let health: HealthCheckResponse = patient.call(Method::HealthCheck, &Empty {}).await.unwrap();
     assert_eq!(health.status, serving_status::SERVING, "as in etcd, it is a liveness probe");
+
+    cluster.start_all();
+    assert!(from_now.next().await.created);
+    let revision = put(&patient, "k", "again").await;
+    for watcher in [&mut waiting, &mut from_past, &mut from_now] {
+        assert_eq!(watcher.events_until(revision).await.len(), 1);
+    }
 }
 
-/// The node has room for three streams.
+#[tokio::test]
+async fn a_removed_node_sends_its_watchers_elsewhere() {
+    let cluster = Cluster::start(3);
+    let client = connect(&cluster.address(3)).await;
+    let mut watcher = Watcher::open(&client, [of_key("k")]).await;
+    assert!(watcher.next().await.created);
+    cluster.ctl().run(&["member", "remove", "3"]).done();
+    let end = watcher.responses.next().await.unwrap_err();
+    let refusal = Watcher::open(&client, [of_key("k")]).await.responses.next().await.unwrap_err();
+    for status in [end, refusal] {
+        assert!(status.code == Code::Unavailable && !status.message.starts_with("etcdserver"), "{status:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_node_with_default_settings_serves_five_thousand_streams() {
+    let cluster = Cluster::start(1);
+    let (client, mut watchers) = (connect(&cluster.address(1)).await, Vec::new());
+    for _ in 0..5_000 {
+        watchers.push(Watcher::open(&client, [of_key("k")]).await);
+    }
+    for watcher in &mut watchers {
+        assert!(watcher.next().await.created);
+    }
+    let revision = put(&client, "k", "v").await;
+    for watcher in &mut watchers {
+        assert_eq!(watcher.events_until(revision).await.len(), 1);
+    }
+    let metrics = raftd_tests::http::scrape(&cluster.address(1));
+    let used = |limit| metrics[&format!("raftd_limit_used{{limit=\"{limit}\"}}")];
+    assert!(used("etcd_streams") == 5_000.0 && used("clients") < 10.0, "they leave native clients their room");
+}
+
+/// The node has room for 24 streams.
 #[tokio::test]
 async fn streams_leave_room_for_other_calls_and_end_with_their_clients() {
     use std::io::{BufRead, BufReader, Read, Write};
@@ -131,10 +172,16 @@ async fn streams_leave_room_for_other_calls_and_end_with_their_clients() {
         stream.read_line(&mut String::new()).unwrap();
         (first, stream)
     };
+    let (client, mut others) = (connect(&address).await, Vec::new());
+    for _ in 0..21 {
+        others.push(Watcher::open(&client, [of_key("k")]).await);
+        assert!(others.last_mut().unwrap().next().await.created);
+    }
     let streams = [watch(), watch(), watch()];
     assert!(streams.iter().all(|(first, _)| first.contains(r#""created":true"#)), "{streams:?}");
-    assert!(watch().0.contains("etcdserver: too many requests"));
-    put(&connect(&address).await, "other", "").await;
+    let refusal = watch().0;
+    assert!([r#""grpc_code":14"#, "etcd_streams", "--max-connections"].iter().all(|part| refusal.contains(part)));
+    put(&client, "other", "").await;
     drop(streams);
     crate::http::until(|| watch().0, |first| first.contains(r#""created":true"#));
 }

@@ -1,7 +1,5 @@
 //! The services `Lock` and `Election`, for clients that do not build them from transactions themselves.
-//!
-//! The keys are those of etcd's recipe, so both kinds of clients exclude each other: a contender writes `NAME/LEASE`, and the
-//! one whose key was created first holds the lock, or leads.
+//! [`queue`] has the keys and their rules.
 
 use std::time::Duration;
 
@@ -11,12 +9,14 @@ use etcd_api::{
     ProclaimRequest, Status, UnlockRequest,
 };
 use kv_client::{
-    Client, Compare, Consistency, Get, KeyValue, Keys, KeysNotice, KeysWatch, KeysWatchRequest, Op, OpResult, Put,
-    PutLease, Relation, Revision, Test, Txn,
+    Client, Compare, Consistency, Get, KeyValue, Keys, KeysNotice, KeysWatch, KeysWatchRequest, LeaseId, Op, OpResult,
+    Put, PutLease, Relation, Revision, Test, Txn,
 };
+use tokio::sync::oneshot;
 
 use super::{Call, kv};
-use crate::translate::{key_value, lease_id, lease_number, number, revision};
+use crate::translate::queue::{self, Place};
+use crate::translate::{errors, key_value, lease_id, lease_number, number, revision};
 use crate::transport::{Requests, Sink};
 
 /// The TTL of the lease of a contender that names none, as in etcd.
@@ -39,33 +39,52 @@ pub(crate) async fn campaign(call: Call, request: CampaignRequest) -> Result<Cam
         Some(lease) => lease,
         None => client.grant_lease_with_id(None, DEFAULT_TTL).await.map_err(|error| call.failure(error))?.result.id,
     };
-    let key = Bytes::from([&name, format!("/{:x}", lease_number(lease)).as_bytes()].concat());
-    let mut waiting = Waiting(Some((client.clone(), key.clone())));
-    let put = Op::Put(Put { lease: PutLease::Granted(lease), ..Put::new(key.clone(), value) });
-    client.execute(put).await.map_err(|error| call.failure(error))?;
+    let mut contender = Contender::join(&call, client, &name, lease, value).await?;
+    let mut slot = None;
     loop {
-        let (contenders, at) = contenders(&call, &client, &name, None).await?;
-        let place = contenders.iter().position(|contender| contender.key == key);
-        let place = place.ok_or_else(|| Status::new(Code::Unknown, "mutex: session is expired"))?;
-        let Some(ahead) = place.checked_sub(1).and_then(|ahead| contenders.get(ahead)) else {
-            waiting.0 = None;
-            let rev = contenders.first().map_or(0, |own| number(own.create_revision.0));
-            return Ok(CampaignResponse {
-                header: call.header(at),
-                leader: Some(LeaderKey { name, key, rev, lease: lease_number(lease) }),
-            });
+        let (contenders, at) = call.patiently(|| contenders(&call, &name, None)).await?;
+        let Some(ahead) = contender.place.predecessor(&contenders)? else {
+            contender.withdrawal = None;
+            let (key, rev) = (contender.place.key.clone(), number(contender.place.created.0));
+            let leader = Some(LeaderKey { name, key, rev, lease: lease_number(lease) });
+            return Ok(CampaignResponse { header: call.header(at), leader });
         };
-        next_change(&call, &mut watch(&call, Keys::Key(ahead.key.clone()), at).await?).await?;
+        slot = Some(slot.map_or_else(|| call.node.stream_slot(), Ok)?);
+        let wait = || async { next_change(&call, &mut watch(&call, Keys::Key(ahead.key.clone()), at).await?).await };
+        // Without the history it reads the queue again, as after a change.
+        match call.patiently(wait).await {
+            Err(status) if status != errors::COMPACTED => return Err(status),
+            Ok(_) | Err(_) => {}
+        }
     }
 }
 
-/// Deletes the key of a contender that has stopped waiting. If that fails, the key ends with its lease.
-struct Waiting(Option<(Client, Bytes)>);
+/// A call that has written its key. Dropping it leaves the queue, unless the withdrawal was taken away.
+struct Contender {
+    place: Place,
+    withdrawal: Option<(Client, Op)>,
+}
 
-impl Drop for Waiting {
+impl Contender {
+    /// After a failure nothing is known, and so nothing is undone: the key, if there is one, ends with its lease.
+    async fn join(call: &Call, client: Client, name: &Bytes, lease: LeaseId, value: Bytes) -> Result<Self, Status> {
+        let (name, (report, joined)) = (name.clone(), oneshot::channel());
+        // In a task of its own, so that a call that is cancelled meanwhile still learns its place, and leaves it.
+        tokio::spawn(async move {
+            let written = client.execute(queue::entry(&name, lease, value)).await;
+            let contender = |place: Place| Self { withdrawal: Some((client, place.withdrawal(&name))), place };
+            drop(report.send(written.map(|written| Place::of(&written.results).map(contender))));
+        });
+        let joined = joined.await.map_err(|_| errors::STOPPED)?.map_err(|error| call.failure(error))?;
+        joined.ok_or(errors::FOREIGN_RESULTS)
+    }
+}
+
+impl Drop for Contender {
     fn drop(&mut self) {
-        if let (Some((client, key)), Ok(runtime)) = (self.0.take(), tokio::runtime::Handle::try_current()) {
-            runtime.spawn(async move { client.delete(key).await });
+        if let (Some((client, op)), Ok(runtime)) = (self.withdrawal.take(), tokio::runtime::Handle::try_current()) {
+            // If that fails, the key ends with its lease.
+            runtime.spawn(async move { client.execute(op).await });
         }
     }
 }
@@ -98,43 +117,36 @@ async fn as_contender(
 }
 
 pub(crate) async fn leader(call: Call, request: ElectionName) -> Result<LeaderResponse, Status> {
-    let (contenders, at) = contenders(&call, &call.client().await?, &request.name, None).await?;
-    let leader = contenders.into_iter().next().ok_or_else(|| Status::new(Code::Unknown, "election: no leader"))?;
+    let (contenders, at) = contenders(&call, &request.name, None).await?;
+    let leader = first(contenders).ok_or_else(|| Status::new(Code::Unknown, "election: no leader"))?;
     Ok(LeaderResponse { header: call.header(at), kv: Some(key_value(leader)) })
 }
 
 /// Sends the leader, and then each new one and each value that one proclaims.
 pub(crate) async fn observe(call: Call, mut requests: Requests, mut sink: Sink) -> Result<(), Status> {
-    let (ElectionName { name }, client) = (requests.only().await?, call.client().await?);
-    let (mut found, mut at) = contenders(&call, &client, &name, None).await?;
-    let (mut watch, mut sent) = (watch(&call, prefix(&name), at).await?, None);
+    let (ElectionName { name }, _slot) = (requests.only().await?, call.node.stream_slot()?);
+    let (mut found, mut at) = call.patiently(|| contenders(&call, &name, None)).await?;
+    let (mut watch, mut sent) = (call.patiently(|| watch(&call, queue::keys(&name), at)).await?, None);
     loop {
-        if let Some(leader) = found.into_iter().next().filter(|leader| sent != Some(leader.mod_revision)) {
+        if let Some(leader) = first(found).filter(|leader| sent != Some(leader.mod_revision)) {
             sent = Some(leader.mod_revision);
             sink.send(&LeaderResponse { header: call.header(at), kv: Some(key_value(leader)) }).await?;
         }
         at = next_change(&call, &mut watch).await?;
-        found = contenders(&call, &client, &name, Some(at)).await?.0;
+        found = call.patiently(|| contenders(&call, &name, Some(at))).await?.0;
     }
 }
 
-fn prefix(name: &[u8]) -> Keys {
-    Keys::Prefix([name, b"/"].concat().into())
+fn first(contenders: Vec<KeyValue>) -> Option<KeyValue> {
+    contenders.into_iter().min_by_key(|contender| contender.create_revision)
 }
 
-/// The contenders in the order of their arrival, and the store's revision.
-async fn contenders(
-    call: &Call,
-    client: &Client,
-    name: &[u8],
-    at: Option<Revision>,
-) -> Result<(Vec<KeyValue>, Revision), Status> {
-    let range =
-        client.range(Get::all(prefix(name)), at, Consistency::Lease).await.map_err(|error| call.failure(error))?;
+/// The contenders, and the store's revision.
+async fn contenders(call: &Call, name: &[u8], at: Option<Revision>) -> Result<(Vec<KeyValue>, Revision), Status> {
+    let range = call.client().await?.range(Get::all(queue::keys(name)), at, Consistency::Lease).await;
+    let range = range.map_err(|error| call.failure(error))?;
     let revision = range.revision();
-    let mut contenders = kv::collect(call, range, &mut call.account.charge()).await?.items;
-    contenders.sort_by_key(|contender| contender.create_revision);
-    Ok((contenders, revision))
+    Ok((kv::collect(call, range, &mut call.account.charge()).await?.items, revision))
 }
 
 async fn watch(call: &Call, keys: Keys, after: Revision) -> Result<KeysWatch, Status> {

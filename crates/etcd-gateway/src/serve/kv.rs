@@ -67,7 +67,7 @@ pub(crate) async fn txn(call: Call, request: TxnRequest) -> Result<TxnResponse, 
     let (done, after) = completed.map_err(|status| if has_changed { applied(&status) } else { status })?;
     let before = if has_changed { revision.previous() } else { revision };
     let response = Responder { done: done.into_iter(), past, revisions: (before, after) }.txn(&request);
-    let response = response.ok_or_else(|| Status::new(Code::Internal, "the results are not those of the request"))?;
+    let response = response.ok_or(errors::FOREIGN_RESULTS)?;
     Ok(TxnResponse { header: call.header(after), ..response })
 }
 

@@ -1,18 +1,20 @@
 //! The service `Lease`.
 
 use std::collections::VecDeque;
-use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use etcd_api::{
     Empty, HeaderResponse, LeaseGrantRequest, LeaseId, LeaseLeasesResponse, LeaseResponse, LeaseTimeToLiveRequest,
     LeaseTimeToLiveResponse, Status,
 };
-use kv_client::{ErrorKind, Lease, WriteResponse};
+use kv_client::{Error, ErrorKind, Lease, WriteResponse};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::Call;
-use crate::translate::{errors, lease_id, lease_number, number};
+use crate::node::Identity;
+use crate::translate::{auth, errors, lease_id, lease_number, number};
 use crate::transport::{Requests, Sink};
 
 /// The shortest TTL, as in etcd with its default election timeout.
@@ -33,12 +35,13 @@ pub(crate) async fn revoke(call: Call, request: LeaseId) -> Result<HeaderRespons
 
 /// Responds to each request, in order.
 pub(crate) async fn keep_alive(call: Call, mut requests: Requests, mut sink: Sink) -> Result<(), Status> {
-    let (call, mut renewals, mut has_more) = (Arc::new(call), VecDeque::new(), true);
+    let renewer = Arc::new(Renewer { call, was_accepted: AtomicBool::new(false), lasting: OnceLock::new() });
+    let (mut renewals, mut has_more) = (VecDeque::new(), true);
     while has_more || !renewals.is_empty() {
         let has_room = has_more && renewals.len() < MAX_RENEWALS;
         tokio::select! {
             request = requests.next::<LeaseId>(), if has_room => match request? {
-                Some(request) => renewals.push_back(AbortOnDropHandle::new(tokio::spawn(renew(Arc::clone(&call), request.id)))),
+                Some(request) => renewals.push_back(AbortOnDropHandle::new(tokio::spawn(Arc::clone(&renewer).renew(request.id)))),
                 None => has_more = false,
             },
             Some(renewed) = async { Some(renewals.front_mut()?.await) } => {
@@ -50,16 +53,47 @@ pub(crate) async fn keep_alive(call: Call, mut requests: Requests, mut sink: Sin
     Ok(())
 }
 
-/// A lease that has ended is no error, but has a TTL of 0.
-async fn renew(call: Arc<Call>, id: i64) -> Result<LeaseResponse, Status> {
-    if let Some(id) = lease_id(id) {
-        match call.node.shared_client(&call.identity)?.keep_alive(id).await {
-            Ok(renewed) => return Ok(response(&call, renewed)),
-            Err(error) if error.kind() == ErrorKind::NoSuchLease => {}
-            Err(error) => return Err(call.failure(error)),
+/// Renews the leases of one stream. Some clients never log in again for a stream, so an open one outlasts its token, and the
+/// enabling of users. It ends with its user, or the user's rights.
+struct Renewer {
+    call: Call,
+    /// Whether the call's own identity has renewed a lease.
+    was_accepted: AtomicBool,
+    /// The identity after that one has ended.
+    lasting: OnceLock<Identity>,
+}
+
+impl Renewer {
+    /// A lease that has ended is no error, but has a TTL of 0.
+    async fn renew(self: Arc<Self>, number: i64) -> Result<LeaseResponse, Status> {
+        let call = &self.call;
+        if let Some(id) = lease_id(number) {
+            let identity = self.lasting.get().unwrap_or(&call.identity);
+            let mut renewed = call.node.shared_client(identity)?.keep_alive(id).await;
+            if renewed.as_ref().is_err_and(Error::is_unauthenticated) && self.was_accepted.load(Ordering::Relaxed) {
+                let lasting = self.lasting.get_or_init(|| lasting_identity(&call.identity));
+                renewed = call.node.shared_client(lasting)?.keep_alive(id).await;
+            }
+            match renewed {
+                Ok(renewed) => {
+                    self.was_accepted.store(true, Ordering::Relaxed);
+                    return Ok(response(call, renewed));
+                }
+                Err(error) if error.kind() == ErrorKind::NoSuchLease => {}
+                Err(error) => return Err(call.failure(error)),
+            }
         }
+        Ok(LeaseResponse { header: call.present_header().await?, id: number, ttl: 0 })
     }
-    Ok(LeaseResponse { header: call.present_header().await?, id, ttl: 0 })
+}
+
+/// The identity that has the rights which `accepted` had. Before users were enabled, everybody could renew every lease.
+fn lasting_identity(accepted: &Identity) -> Identity {
+    match accepted {
+        Identity::Token(token) => Identity::User(auth::parts(token).0),
+        Identity::Anonymous => Identity::Owner,
+        Identity::User(_) | Identity::Owner => accepted.clone(),
+    }
 }
 
 /// An unknown lease is no error, but has a TTL of -1.

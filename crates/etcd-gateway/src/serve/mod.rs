@@ -9,13 +9,17 @@ pub(crate) mod lease;
 pub(crate) mod watch;
 
 use std::sync::Arc;
+use std::time::Duration;
 
-use etcd_api::{HeaderResponse, ResponseHeader, Status};
+use etcd_api::{Code, HeaderResponse, ResponseHeader, Status};
 use kv_client::{Client, Op, Revision, Txn};
 
 use crate::memory::Account;
 use crate::node::{Caller, Identity, Node, View};
 use crate::translate::errors;
+
+/// The pause before a request is repeated that has found no leader.
+const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
 /// What a handler works with.
 pub(crate) struct Call {
@@ -24,15 +28,13 @@ pub(crate) struct Call {
     pub(crate) caller: Arc<Caller>,
     pub(crate) identity: Identity,
     pub(crate) account: Arc<Account>,
-    /// Whether the client would rather fail than wait for a leader.
-    pub(crate) needs_leader: bool,
 }
 
 impl Call {
     /// The client for keys and leases. An empty store first moves to revision 1, since etcd's clients take 0 for none.
     async fn client(&self) -> Result<Client, Status> {
         let client = self.node.shared_client(&self.identity)?;
-        if self.view.revision == Revision(0) {
+        if self.view.revision == Revision(0) && self.node.view().await?.revision == Revision(0) {
             client.execute(Op::Txn(Txn::default())).await.map_err(|error| self.failure(error))?;
         }
         Ok(client)
@@ -41,6 +43,22 @@ impl Call {
     /// A client for this call alone, which the audit log knows by its address.
     fn own_client(&self) -> Result<Client, Status> {
         self.node.own_client(&self.caller, &self.identity)
+    }
+
+    /// Repeats a read until the cluster responds: watches and waiting locks outlast an outage, as in etcd.
+    async fn patiently<T, F: Future<Output = Result<T, Status>>>(&self, attempt: impl Fn() -> F) -> Result<T, Status> {
+        loop {
+            match attempt().await {
+                Err(status) if status.code == Code::Unavailable => self.pause_after(status).await?,
+                result => return result,
+            }
+        }
+    }
+
+    /// Waits before the next attempt. Returns the failure of the last one if this node will not recover from it.
+    async fn pause_after(&self, failure: Status) -> Result<(), Status> {
+        tokio::time::sleep(RETRY_PAUSE).await;
+        if self.node.view_within(RETRY_PAUSE).await.is_ok_and(|view| view.is_outside) { Err(failure) } else { Ok(()) }
     }
 
     fn failure(&self, error: kv_client::Error) -> Status {

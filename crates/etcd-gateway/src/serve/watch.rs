@@ -1,24 +1,26 @@
 //! The service `Watch`: each stream is one native stream of watches.
 //!
 //! Nothing is queued here. While the client does not read, neither does this task, and the node continues from its history
-//! later. When the node cannot serve the watches, the stream ends, and the client resumes at any member.
+//! later.
+//!
+//! Clients never resume a watch that was cancelled, and those of Python no stream that has failed. So a stream waits for as
+//! long as the cluster has no leader, and its watches outlast their token. It ends when the node cannot serve it any more, or
+//! when its client must log in.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use etcd_api::{Code, Status, WatchCreateRequest, WatchRequest, WatchResponse};
 use kv_client::{Error, ErrorKind, KeyChange, KeysWatchRequest, Revision, StreamMessage, WatchId, WatchStream};
 
 use super::Call;
 use crate::memory::Charge;
+use crate::node::Caller;
 use crate::translate::watch::{Watch, change_bytes};
 use crate::translate::{errors, number};
 use crate::transport::{Requests, Sink};
 
 /// The ID of a response that is about no watch, or about all.
 const NO_WATCH: i64 = -1;
-/// Clients open a new stream at once when one has failed.
-const FAILURE_PAUSE: Duration = Duration::from_millis(250);
 
 struct Stream {
     call: Call,
@@ -44,29 +46,28 @@ struct Entry {
 }
 
 pub(crate) async fn serve(call: Call, requests: Requests, sink: Sink) -> Result<(), Status> {
-    let served = async {
-        call.client().await?;
-        // It has a slot among the gateway's clients for as long as it lives.
-        let client = call.own_client()?;
-        let native = client.watch_stream().await.map_err(|error| call.failure(error))?;
-        let (watches, ids) = Default::default();
-        Stream {
-            call,
-            sink,
-            native,
-            watches,
-            ids,
-            next_id: 0,
-            revision: Revision(0),
-            starting: None,
-            progress_requests: 0,
-        }
+    let _slot = call.node.stream_slot()?;
+    let native = call.patiently(|| open(&call)).await?;
+    let (watches, ids) = Default::default();
+    Stream { call, sink, native, watches, ids, next_id: 0, revision: Revision(0), starting: None, progress_requests: 0 }
         .run(requests)
         .await
+}
+
+/// As in etcd, a stream opens without a valid token, and each of its watches is refused: only then does jetcd log in again.
+async fn open(call: &Call) -> Result<WatchStream, Status> {
+    let _turn = call.node.turn_to_open().await;
+    match call.client().await {
+        Err(status) if status != errors::INVALID_TOKEN && status != errors::USER_EMPTY => return Err(status),
+        Ok(_) | Err(_) => {}
+    }
+    let opened = match call.own_client()?.watch_stream().await {
+        Err(error) if error.is_unauthenticated() => {
+            call.node.client_with(&Caller { user: None, ..Caller::clone(&call.caller) }, None)?.watch_stream().await
+        }
+        opened => opened,
     };
-    let result = served.await;
-    tokio::time::sleep(FAILURE_PAUSE).await;
-    result
+    opened.map_err(|error| call.failure(error))
 }
 
 impl Stream {
@@ -80,7 +81,7 @@ impl Stream {
                     None => has_more = false,
                 },
                 message = self.native.next() => {
-                    let message = message.map_err(|error| self.interruption(&error))?;
+                    let message = message.map_err(|error| interruption(&error))?;
                     self.handle_message(message).await?;
                 }
             }
@@ -195,7 +196,7 @@ impl Stream {
         let Some((responses, revision)) = complete else { return Ok(()) };
         // A stream may outlive many terms.
         if revision > std::mem::replace(&mut self.revision, revision) {
-            self.call.view = self.call.node.view().await?;
+            self.call.view = self.call.node.view().await.unwrap_or(self.call.view);
         }
         for response in responses {
             self.sink.send(&WatchResponse { header: self.call.header(revision), watch_id: *id, ..response }).await?;
@@ -205,10 +206,17 @@ impl Stream {
 
     async fn handle_end(&mut self, native: WatchId, error: Error) -> Result<(), Status> {
         let was_starting = self.starting.take_if(|starting| *starting == native).is_some();
-        let is_from_past = self.watches.get(&native).is_some_and(|entry| entry.watch.request.from.is_some());
+        let from = self.watches.get(&native).and_then(|entry| entry.watch.request.from);
         match error.kind() {
+            ErrorKind::Timeout | ErrorKind::NoLeader if was_starting => {
+                self.call.pause_after(interruption(&error)).await?;
+                self.restart(native, from);
+                return Ok(());
+            }
+            // Users were enabled, or this one was deleted. A client with a password logs in, and resumes.
+            ErrorKind::Invalid if error.is_unauthenticated() && !was_starting => return Err(interruption(&error)),
             // The node does not wait for a future revision. So the watch begins now, and drops what comes before that.
-            ErrorKind::Invalid if was_starting && is_from_past && !error.is_denied() => {
+            ErrorKind::Invalid if was_starting && from.is_some() && !error.is_denied() => {
                 self.restart(native, None);
                 return Ok(());
             }
@@ -221,7 +229,7 @@ impl Stream {
             | ErrorKind::WrongType
             | ErrorKind::Conflict
             | ErrorKind::NoSuchLease
-            | ErrorKind::Server => return Err(self.interruption(&error)),
+            | ErrorKind::Server => return Err(interruption(&error)),
         }
         let (watch_id, header) = (self.remove(native), self.call.present_header().await?);
         let response = WatchResponse { header, watch_id, ..WatchResponse::default() };
@@ -245,12 +253,9 @@ impl Stream {
             .send(&WatchResponse { header: self.call.present_header().await?, watch_id: NO_WATCH, ..response })
             .await
     }
+}
 
-    /// The error that makes a client resume. After "no leader" it would give up, so only one that asked for that gets it.
-    fn interruption(&self, error: &Error) -> Status {
-        if self.call.needs_leader && error.kind() == ErrorKind::NoLeader {
-            return errors::NO_LEADER;
-        }
-        Status::new(Code::Unavailable, error.to_string())
-    }
+/// The error that makes a client resume.
+fn interruption(error: &Error) -> Status {
+    Status::new(Code::Unavailable, error.to_string())
 }

@@ -4,19 +4,23 @@ use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use bytes::Bytes;
 use etcd_api::{Code, Status, permission_type};
 use kv_client::{Credentials, Keys, Permission, Token};
-
-use super::errors;
+use kv_store::Stamp;
 
 /// The token of etcd's clients: the native one with its user. Every node of the cluster accepts it.
 pub(crate) fn token(user: &str, token: &Token) -> String {
     BASE64_URL_SAFE_NO_PAD.encode(postcard::to_allocvec(&(user, token)).expect("only memory is written to"))
 }
 
-pub(crate) fn credentials(token: &str) -> Result<Credentials, Status> {
-    let token = token.strip_prefix("Bearer ").unwrap_or(token);
-    let bytes = BASE64_URL_SAFE_NO_PAD.decode(token).map_err(|_| errors::INVALID_TOKEN)?;
-    let (user, token): (String, Token) = postcard::from_bytes(&bytes).map_err(|_| errors::INVALID_TOKEN)?;
-    Ok(Credentials::from_token(user, token))
+/// The user that a token names, and its proof. A malformed token becomes one that is never valid, so the node decides about
+/// both: it ignores them while users are not enabled.
+pub(crate) fn parts(token: &str) -> (String, Token) {
+    let bytes = BASE64_URL_SAFE_NO_PAD.decode(token.strip_prefix("Bearer ").unwrap_or(token)).unwrap_or_default();
+    postcard::from_bytes(&bytes).unwrap_or_else(|_| (String::new(), Token::new(Stamp(0), [0; 32])))
+}
+
+pub(crate) fn credentials(token: &str) -> Credentials {
+    let (user, token) = parts(token);
+    Credentials::from_token(user, token)
 }
 
 pub(crate) fn permission(perm_type: i32) -> Result<Permission, Status> {

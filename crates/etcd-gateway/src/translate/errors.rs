@@ -57,6 +57,37 @@ pub(crate) const NOT_CONFIDENTIAL: Status = Status {
     ),
 };
 
+pub(crate) const FOREIGN_RESULTS: Status =
+    Status { code: Code::Internal, message: Cow::Borrowed("the results are not those of the request") };
+
+/// Clients retry a login after this code, and give up their watches after any other.
+pub(crate) const TOO_MANY_CLIENTS: Status = Status {
+    code: Code::Unavailable,
+    message: Cow::Borrowed(
+        "this node is at its limit gateway_clients of logins and tokens in use; retry, or raise --max-connections",
+    ),
+};
+
+pub(crate) const TOO_MANY_STREAMS: Status = Status {
+    code: Code::Unavailable,
+    message: Cow::Borrowed(
+        "this node is at its limit etcd_streams of watch streams and waiting locks; use another node, or raise \
+         --max-connections",
+    ),
+};
+
+/// The same reason in a form after which clients resume their watches. Go's client and jetcd give them up for good after any
+/// code but `Unavailable`, and after "no leader", which they expect only if they have asked for a leader.
+pub(crate) fn resumable(status: Status, needs_leader: bool) -> Status {
+    if status == NO_LEADER && !needs_leader {
+        Status::new(Code::Unavailable, "this node cannot reach its cluster; use another node")
+    } else if status == TOO_MANY_REQUESTS {
+        Status { code: Code::Unavailable, ..status }
+    } else {
+        status
+    }
+}
+
 /// The error of etcd for a native one. One that etcd does not have keeps its text.
 pub(crate) fn of(error: Error) -> Status {
     let own = |code| Status::new(code, error.to_string());

@@ -2,6 +2,7 @@
 
 pub(crate) mod auth;
 pub(crate) mod errors;
+pub(crate) mod queue;
 pub mod range;
 pub mod txn;
 pub mod watch;
