@@ -39,6 +39,9 @@ const MAX_CANCELLED_STREAMS: usize = 1_024;
 /// How much of request bodies an HTTP/2 client may send ahead on all streams. It is many windows of a stream,
 /// so that streams whose readers wait do not hold up the others.
 const CONNECTION_WINDOW_BYTES: u32 = 128 * STREAM_WINDOW_BYTES;
+/// How long frames are ignored for a stream that the server has ended. Later ones are errors, and too many errors close
+/// the connection.
+const LATE_FRAMES_LIMIT: Duration = Duration::from_secs(30);
 /// The time for the headers of the first request.
 pub(super) const FIRST_REQUEST_LIMIT: Duration = Duration::from_secs(10);
 /// The time from one request to the next: longer than the interval of a scraper. It also ends clients that send or read
@@ -152,7 +155,12 @@ pub(super) fn http2_settings() -> h2::server::Builder {
         .max_pending_accept_reset_streams(MAX_CANCELLED_STREAMS)
         .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
         .initial_window_size(STREAM_WINDOW_BYTES)
-        .max_send_buffer_size(STREAM_WINDOW_BYTES as usize);
+        .max_send_buffer_size(STREAM_WINDOW_BYTES as usize)
+        .max_concurrent_reset_streams(MAX_STREAMS as usize)
+        .reset_stream_duration(LATE_FRAMES_LIMIT)
+        // The library would also count the frames that it ignores after a stream has ended, for as long as the connection
+        // lasts. The module `http2` bounds those that wait.
+        .data_frame_budget(usize::MAX);
     settings
 }
 

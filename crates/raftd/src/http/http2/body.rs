@@ -1,6 +1,6 @@
 //! The body of a request, whose frames are joined while they wait.
 //!
-//! The library keeps each DATA frame as some 256 bytes until it is read, and closes a connection on which too many wait.
+//! The library keeps each DATA frame as some 256 bytes until it is read, which flow control does not count.
 //! A client may send a whole window of keep-alives ahead, 15 bytes each, on every stream. So frames are taken from the
 //! library as they arrive, and the client may send more only once the reader has taken their bytes.
 

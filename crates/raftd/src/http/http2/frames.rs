@@ -16,7 +16,7 @@ use super::authority::{self, HEADER_BYTES, MAX_FRAME_BYTES};
 const PREFACE_BYTES: usize = 24;
 const HEADERS: u8 = 0x1;
 /// This many frames count as one operation toward the 128 after which tokio lets other tasks run. The library reads while
-/// there is input, so the streams would get no turn to take their frames before too many wait.
+/// there is input, so the streams would get no turn to take their frames while they pile up.
 const FRAMES_PER_OPERATION: usize = 32;
 
 pub(super) struct Frames<S> {

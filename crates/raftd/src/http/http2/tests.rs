@@ -19,18 +19,19 @@ const END_STREAM: u8 = 1;
 const END_HEADERS: u8 = 4;
 /// `POST /` with the scheme `http`.
 const POST: &[u8] = b"\x83\x86\x84";
+const KEEP_ALIVE: [u8; 15] = [7; 15];
 
 struct Client(DuplexStream);
 
 impl Client {
-    async fn of<F, B>(respond: impl Fn(Parts, Gathered) -> F + Send + 'static) -> Self
+    async fn of<F, B>(settings: Builder, respond: impl Fn(Parts, Gathered) -> F + Send + 'static) -> Self
     where
         F: Future<Output = Response<B>> + Send + 'static,
         B: Body<Data = Bytes> + Send + Unpin + 'static,
     {
         let (mut near, far) = tokio::io::duplex(4 << 20);
         let far = Stream::new(far, Socket::default());
-        tokio::spawn(async move { Server::handshake(http2_settings(), far).await?.serve(respond).await });
+        tokio::spawn(async move { Server::handshake(settings, far).await?.serve(respond).await });
         near.write_all(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n").await.unwrap();
         let mut client = Self(near);
         client.send(SETTINGS, 0, 0, b"").await;
@@ -52,7 +53,7 @@ impl Client {
             let [high, middle, low, kind, _, stream @ ..] = header;
             let mut payload = vec![0; u32::from_be_bytes([0, high, middle, low]) as usize];
             self.0.read_exact(&mut payload).await.unwrap();
-            assert!(kind != GOAWAY && kind != RST_STREAM, "{}", payload.escape_ascii());
+            assert!(kind == wanted || (kind != GOAWAY && kind != RST_STREAM), "{}", payload.escape_ascii());
             assert!(kind != WINDOW_UPDATE || stream == [0; 4] || is_reading);
             if kind == wanted {
                 return String::from_utf8_lossy(&payload).into_owned();
@@ -67,11 +68,13 @@ fn whole(text: String) -> Response<Full<Bytes>> {
 
 #[tokio::test]
 async fn small_frames_wait_for_their_readers_and_hold_up_only_their_senders() {
-    const KEEP_ALIVE: [u8; 15] = [7; 15];
     for (streams, frames) in [(5, 65_535 / KEEP_ALIVE.len()), (500, 80)] {
         let reading = CancellationToken::new();
         let allowed = reading.clone();
-        let mut client = Client::of(move |_, body| {
+        // The library now closes the connection if frames take more memory than this while they wait.
+        let mut settings = http2_settings();
+        settings.data_frame_budget(4 << 20);
+        let mut client = Client::of(settings, move |_, body| {
             let allowed = allowed.clone();
             async move {
                 allowed.cancelled().await;
@@ -98,8 +101,23 @@ async fn small_frames_wait_for_their_readers_and_hold_up_only_their_senders() {
 }
 
 #[tokio::test]
+async fn frames_in_flight_to_streams_that_have_ended_do_not_end_the_connection() {
+    let (mut client, ids) =
+        (Client::of(http2_settings(), async |_, _| whole(String::new())).await, (1..1_000).step_by(2));
+    for id in ids.clone() {
+        client.send(HEADERS, END_HEADERS, id, POST).await;
+        assert_eq!(client.next(RST_STREAM, false).await, "\0\0\0\0", "NO_ERROR");
+    }
+    for id in std::iter::repeat_n(ids, 80).flatten() {
+        client.send(DATA, 0, id, &KEEP_ALIVE).await;
+    }
+    client.send(PING, 0, 0, b"all read").await;
+    assert_eq!(client.next(PING, false).await, "all read");
+}
+
+#[tokio::test]
 async fn later_requests_refer_to_a_replaced_authority() {
-    let mut client = Client::of(async |request: Parts, _| whole(request.uri.to_string())).await;
+    let mut client = Client::of(http2_settings(), async |request: Parts, _| whole(request.uri.to_string())).await;
     // A table of 102 bytes has room for exactly two of these entries, of 32 + 10 + 9 bytes each.
     let cases: [(&[u8], &[u8], &str); 6] = [
         (b"\x3f\x47", b"\x41\x09a:10,b:20", "a~10~b~20"),
@@ -119,7 +137,7 @@ async fn later_requests_refer_to_a_replaced_authority() {
 async fn a_reset_cancels_its_request() {
     let (started, cancelled) = (CancellationToken::new(), CancellationToken::new());
     let tokens = (started.clone(), cancelled.clone());
-    let mut client = Client::of(move |_, _| {
+    let mut client = Client::of(http2_settings(), move |_, _| {
         tokens.0.cancel();
         let guard = tokens.1.clone().drop_guard();
         async move {
