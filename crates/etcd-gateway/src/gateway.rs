@@ -9,7 +9,7 @@ use bytes::Bytes;
 use etcd_api::{Code, Message, Method, Status};
 use http_body_util::BodyExt;
 use hyper::body::Body;
-use hyper::header::{ALLOW, AUTHORIZATION, HeaderValue};
+use hyper::header::{ALLOW, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Response, StatusCode};
 use tokio::sync::Semaphore;
@@ -18,6 +18,7 @@ use tokio_util::sync::CancellationToken;
 use crate::memory::Account;
 use crate::node::{Caller, Connect, Identity, Node};
 use crate::serve::{Call, auth, cluster, election, health, kv, lease, watch};
+use crate::translate::auth::names_a_user;
 use crate::translate::errors;
 use crate::transport::{Encoding, RequestBody, Requests, ResponseBody, Sink, is_grpc};
 
@@ -190,11 +191,12 @@ fn needs_leader(request: &Parts) -> bool {
 
 /// A token goes before a certificate.
 fn identity(request: &Parts, caller: &Caller) -> Result<Identity, Status> {
-    let token = request.headers.get("token").or_else(|| request.headers.get(AUTHORIZATION));
-    match token.filter(|token| !token.is_empty()) {
-        Some(_) if !caller.is_confidential() => Err(errors::NOT_CONFIDENTIAL),
-        Some(token) => Ok(Identity::Token(token.to_str().unwrap_or_default().to_owned())),
-        None => Ok(caller.user.clone().map_or(Identity::Anonymous, Identity::User)),
+    let token = ["token", "grpc-metadata-token", "authorization"].iter().find_map(|name| request.headers.get(*name));
+    match token.filter(|token| !token.is_empty()).map(|token| token.to_str().unwrap_or_default()) {
+        Some(token) if caller.is_confidential() => Ok(Identity::Token(token.to_owned())),
+        Some(token) if names_a_user(token) => Err(errors::NOT_CONFIDENTIAL),
+        // A proxy may pass on the credentials that were meant for itself.
+        Some(_) | None => Ok(caller.user.clone().map_or(Identity::Anonymous, Identity::User)),
     }
 }
 

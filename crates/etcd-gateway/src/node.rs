@@ -24,6 +24,8 @@ const IDLE_LIMIT: Duration = Duration::from_secs(60);
 const MAX_OPENING: usize = 64;
 /// How often a stream that needs a leader checks that there is one, and how many checks in a row may find none.
 const LEADER_CHECKS: (Duration, u32) = (Duration::from_secs(1), 3);
+/// How many leases all streams together renew at a time. It leaves most of a shared client's writes to other calls.
+const MAX_RENEWING: usize = 1_024;
 
 /// The other side of a connection.
 #[derive(Clone, Debug, Default)]
@@ -74,6 +76,7 @@ pub(crate) struct Node {
     connect: Connect,
     stream_slots: Arc<Semaphore>,
     opening: Semaphore,
+    renewal_slots: Arc<Semaphore>,
     /// With the time of their last use. Each thread has its own, as a connection belongs to the runtime that opened it.
     shared: Mutex<HashMap<(ThreadId, Identity), (Client, Instant)>>,
     view: Mutex<Option<(View, Instant)>>,
@@ -87,6 +90,7 @@ impl Node {
             connect,
             stream_slots,
             opening: Semaphore::new(MAX_OPENING),
+            renewal_slots: Arc::new(Semaphore::new(MAX_RENEWING)),
             shared: Mutex::default(),
             view: Mutex::default(),
             asking: tokio::sync::Mutex::default(),
@@ -136,6 +140,11 @@ impl Node {
     /// Waits until one more stream may connect to the node.
     pub(crate) async fn turn_to_open(&self) -> SemaphorePermit<'_> {
         self.opening.acquire().await.expect("it is never closed")
+    }
+
+    /// Waits for room to renew a lease. Streams take turns, so busy ones are slowed down and starve no other.
+    pub(crate) async fn renewal_slot(&self) -> OwnedSemaphorePermit {
+        Arc::clone(&self.renewal_slots).acquire_owned().await.expect("the semaphore is never closed")
     }
 
     /// Closes the shared client of a token that is not valid.

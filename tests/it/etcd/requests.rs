@@ -15,7 +15,7 @@ fn invalid_requests_and_foreign_pages_are_rejected_with_a_reason() {
     let (address, put) = (cluster.address(1), r#"{"key":"YQ=="}"#);
     let deep = r#"{"success":[{"request_txn":"#.repeat(20) + "{}" + &"}]}".repeat(20);
     let (too_deep, own) = ("[".repeat(100_000), format!("Origin: http://{address}"));
-    let cases: [(&str, &[&str], &str, u16, &str); 15] = [
+    let cases: [(&str, &[&str], &str, u16, &str); 14] = [
         ("/v3/kv/put", &[], "", 400, "etcdserver: key is not provided"),
         ("/v3/kv/put", &[], "key=a", 400, "expected a JSON object"),
         ("/v3/kv/put", &[], r#"{"key":"a b!"}"#, 400, "key: expected base64"),
@@ -27,7 +27,6 @@ fn invalid_requests_and_foreign_pages_are_rejected_with_a_reason() {
         ("/v3/maintenance/snapshot", &[], "{}", 501, "raftctl backup"),
         ("/v3/kv/put", &["Origin: http://other.example", "Content-Type: application/json"], put, 403, "foreign Origin"),
         ("/v3/kv/put", &[&own, "Content-Type: text/plain"], put, 403, "application/json"),
-        ("/v3/kv/put", &["Authorization: ?"], put, 401, "etcdserver: invalid auth token"),
         ("/v3/watch", &[], "{]", 200, r#"{"error":{"#),
         ("/v3/lease/keepalive", &[], r#"{"ID":7}"#, 200, "\"ID\":\"7\"}}\n"),
         ("/v3beta/kv/range", &[], "\u{feff}{\"key\":\"YQ==\",\"new\":[1]}\r\n", 200, r#""revision":"1""#),

@@ -11,6 +11,7 @@ use raftd_tests::http::post;
 
 use super::*;
 use crate::http::PATIENCE;
+use crate::users::{SECRET, secured};
 
 /// Makes one call with these headers beside the usual ones, and returns its response.
 fn call<M: Message>(address: &str, authority: &str, method: Method, more: &[(&str, &str)], request: &[u8]) -> M {
@@ -73,24 +74,25 @@ async fn a_request_may_be_compressed_with_gzip() {
 
 #[tokio::test]
 async fn busy_keep_alive_streams_share_a_connection() {
-    /// More than fit into the window of a stream.
-    const REQUESTS: usize = 4_500;
     let cluster = Cluster::start(1);
     let client = connect(&cluster.address(1)).await;
     let grant = LeaseGrantRequest { ttl: 600, id: i64::MAX };
     client.call::<LeaseResponse>(Method::LeaseGrant, &grant).await.unwrap();
-    let mut streams = tokio::task::JoinSet::new();
-    for client in std::iter::repeat_n(client, 5) {
-        streams.spawn(async move {
-            let (requests, receiver) = mpsc::channel(REQUESTS);
-            (0..REQUESTS).for_each(|_| requests.try_send(LeaseId { id: grant.id }).unwrap());
-            let mut responses = client.stream::<LeaseResponse>(Method::LeaseKeepAlive, receiver).await.unwrap();
-            for _ in 0..REQUESTS {
-                assert_eq!(responses.next().await.unwrap().unwrap().ttl, 600);
-            }
-        });
+    // More requests than fit into the window of a stream; then more than one native client can have in flight.
+    for (stream_count, request_count) in [(5, 4_500), (500, 40)] {
+        let mut streams = tokio::task::JoinSet::new();
+        for client in std::iter::repeat_n(client.clone(), stream_count) {
+            streams.spawn(async move {
+                let (requests, receiver) = mpsc::channel(request_count);
+                (0..request_count).for_each(|_| requests.try_send(LeaseId { id: grant.id }).unwrap());
+                let mut responses = client.stream::<LeaseResponse>(Method::LeaseKeepAlive, receiver).await.unwrap();
+                for _ in 0..request_count {
+                    assert_eq!(responses.next().await.unwrap().unwrap().ttl, 600);
+                }
+            });
+        }
+        streams.join_all().await;
     }
-    streams.join_all().await;
 }
 
 #[tokio::test]
@@ -119,9 +121,35 @@ fn the_headers_of_proxies_change_nothing() {
         &["Forwarded: for=\"[2001:db8::1]\";host=other.example", "X-Real-IP: 192.0.2.1", "Via: 1.1 proxy"],
         &["Connection: Upgrade, HTTP2-Settings", "Upgrade: h2c", "HTTP2-Settings: AAMAAABk"],
         &["Accept-Encoding: gzip", "TE: trailers, deflate", "Cookie: session=1", "Proxy-Authorization: Basic YTpi"],
+        &["Authorization: Basic YTpi"],
+        &["Authorization: Bearer e30.e30.c2lnbmF0dXJl"],
     ];
     for headers in headers {
         let response = post(&cluster.address(1), "/v3/kv/put?from=proxy", headers, r#"{"key":"YQ=="}"#).unwrap();
         assert_eq!(response.0, 200, "{headers:?}: {response:?}");
+    }
+}
+
+#[test]
+fn foreign_credentials_are_ignored_without_users_and_only_a_token_needs_tls() {
+    let cluster = Cluster::start_with(1, &["--trusted-proxies", "127.0.0.1", "--protocols", "etcd"]);
+    let with_users = secured(1);
+    let login = Login { name: "alice".into(), password: format!("{SECRET}-alice") }.to_json();
+    let login = post(&with_users.address(1), "/v3/auth/authenticate", &[], &login).unwrap().1;
+    let token = AuthenticateResponse::from_json(login.as_bytes()).unwrap().token;
+    let foreign = post(&with_users.address(1), "/v3/kv/put", &["Authorization: ?"], r#"{"key":"YQ"}"#).unwrap();
+    assert!(foreign.0 == 401 && foreign.1.contains("etcdserver: invalid auth token"), "{foreign:?}");
+    for (header, part) in [
+        ("Authorization: Basic YTpi".to_owned(), "200 OK"),
+        ("Host:".to_owned(), "200 OK"),
+        (format!("Authorization: Bearer {token}"), "use TLS"),
+        (format!("Grpc-Metadata-Token: {token}"), "use TLS"),
+    ] {
+        let (mut stream, mut response) = (TcpStream::connect(cluster.address(1)).unwrap(), String::new());
+        stream.set_read_timeout(Some(PATIENCE)).unwrap();
+        let head = "PROXY TCP4 192.0.2.1 192.0.2.2 1234 7001\r\nPOST /v3/kv/put HTTP/1.0\r\nContent-Length: 12";
+        write!(stream, "{head}\r\n{header}\r\n\r\n{{\"key\":\"YQ\"}}").unwrap();
+        stream.read_to_string(&mut response).unwrap();
+        assert!(response.contains(part), "{header}: {response}");
     }
 }

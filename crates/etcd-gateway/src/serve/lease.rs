@@ -10,6 +10,7 @@ use etcd_api::{
     LeaseTimeToLiveResponse, Status,
 };
 use kv_client::{Error, ErrorKind, Lease, WriteResponse};
+use tokio::sync::OwnedSemaphorePermit;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::Call;
@@ -41,7 +42,11 @@ pub(crate) async fn keep_alive(call: Call, mut requests: Requests, mut sink: Sin
         let has_room = has_more && renewals.len() < MAX_RENEWALS;
         tokio::select! {
             request = requests.next::<LeaseId>(), if has_room => match request? {
-                Some(request) => renewals.push_back(AbortOnDropHandle::new(tokio::spawn(Arc::clone(&renewer).renew(request.id)))),
+                Some(request) => {
+                    let slot = renewer.call.node.renewal_slot().await;
+                    let renewal = Arc::clone(&renewer).renew(request.id, slot);
+                    renewals.push_back(AbortOnDropHandle::new(tokio::spawn(renewal)));
+                }
                 None => has_more = false,
             },
             Some(renewed) = async { Some(renewals.front_mut()?.await) } => {
@@ -65,7 +70,7 @@ struct Renewer {
 
 impl Renewer {
     /// A lease that has ended is no error, but has a TTL of 0.
-    async fn renew(self: Arc<Self>, number: i64) -> Result<LeaseResponse, Status> {
+    async fn renew(self: Arc<Self>, number: i64, _slot: OwnedSemaphorePermit) -> Result<LeaseResponse, Status> {
         let call = &self.call;
         if let Some(id) = lease_id(number) {
             let identity = self.lasting.get().unwrap_or(&call.identity);

@@ -18,6 +18,11 @@ pub(crate) fn parts(token: &str) -> (String, Token) {
     postcard::from_bytes(&bytes).unwrap_or_else(|_| (String::new(), Token::new(Stamp(0), [0; 32])))
 }
 
+/// Whether a token has the form of those that raftd issues.
+pub(crate) fn names_a_user(token: &str) -> bool {
+    !parts(token).0.is_empty()
+}
+
 pub(crate) fn credentials(token: &str) -> Credentials {
     let (user, token) = parts(token);
     Credentials::from_token(user, token)
