@@ -106,8 +106,13 @@ async fn a_token_has_the_rights_of_its_user_on_every_node_until_the_password_cha
     assert!(!watcher.next().await.canceled);
     let file = crate::users::password_file(&cluster, "other");
     assert_eq!(user(&cluster, "root").run(&["user", "passwd", "alice", "--new-password-file", &file]).code, 0);
-    assert!(watcher.next().await.cancel_reason.ends_with("etcdserver: invalid auth token"));
     assert_eq!(failure(&alice, put_of("app/1", "")).await.unwrap(), "etcdserver: invalid auth token");
+    // The open watch outlasts the password, as in etcd, and ends with the right.
+    user(&cluster, "root").run(&["set", "app/1", "seen"]).done();
+    assert_eq!(watcher.next().await.events.len(), 1);
+    user(&cluster, "root").run(&["user", "revoke", "alice", "app"]).done();
+    user(&cluster, "root").run(&["set", "app/1", "not seen"]).done();
+    assert!(watcher.next().await.cancel_reason.ends_with("etcdserver: permission denied"));
     cluster.node(2).wait_for_log(r#"audit: op=set key="app/1""#);
     let log = cluster.node(2).log_text();
     assert!(log.lines().any(|line| line.contains(r#"audit: op=set key="app/1""#) && line.contains("alice")), "{log}");
