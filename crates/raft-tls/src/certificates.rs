@@ -3,19 +3,18 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use rustls::client::{Resumption, WebPkiServerVerifier};
-use rustls::crypto::CryptoProvider;
-use rustls::pki_types::{CertificateDer, UnixTime};
-use rustls::server::{NoServerSessionStorage, WebPkiClientVerifier};
+use rustls::client::Resumption;
+use rustls::server::NoServerSessionStorage;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
-use rustls::{CertificateError, ClientConfig, Error, RootCertStore, ServerConfig};
-use x509_cert::der::Decode;
-use x509_cert::time::Time;
-use x509_cert::{Certificate, TbsCertificate};
+use rustls::{ClientConfig, ServerConfig};
 
-use crate::files::{Files, LoadError, read_certificates, read_key};
-use crate::reason;
+use crate::algorithms::provider;
+use crate::files::{Files, LoadError};
+use crate::pem::PemFile;
+use crate::problem::Problem;
+use crate::trust::Trust;
 use crate::verifier::Verifier;
+use crate::x509::Certificate;
 
 /// The ALPN name with which a server dials its peers.
 pub(crate) const PEER_PROTOCOL: &[u8] = b"raftd-peer";
@@ -32,10 +31,12 @@ pub enum Purpose {
 /// The contents of [`Files`]. Two sets are equal if they present and trust the same.
 #[derive(Debug)]
 pub struct Certificates {
-    files: Files,
-    purpose: Purpose,
-    chain: Vec<CertificateDer<'static>>,
-    trusted: Vec<CertificateDer<'static>>,
+    pub(crate) files: Files,
+    pub(crate) purpose: Purpose,
+    /// This side's certificate, followed by the others in its file. Empty without an identity.
+    pub(crate) chain: Vec<Certificate>,
+    /// The parts of the files that are not used.
+    pub(crate) unused: Vec<LoadError>,
     /// `None` without a trusted CA.
     pub(crate) verifier: Option<Arc<Verifier>>,
     /// `None` without a trusted CA.
@@ -46,8 +47,8 @@ pub struct Certificates {
 
 impl PartialEq for Certificates {
     fn eq(&self, other: &Self) -> bool {
-        (&self.files, self.purpose, &self.chain, &self.trusted)
-            == (&other.files, other.purpose, &other.chain, &other.trusted)
+        (&self.files, self.purpose, &self.chain, self.trusted(), &self.unused)
+            == (&other.files, other.purpose, &other.chain, other.trusted(), &other.unused)
     }
 }
 
@@ -57,20 +58,32 @@ impl Certificates {
     /// # Errors
     /// If one is unreadable or invalid, or the key is not that of the certificate.
     pub fn load(files: &Files, purpose: Purpose) -> Result<Self, LoadError> {
-        let identity = files.identity.as_ref().map(|(certificate, key)| load_identity(certificate, key)).transpose()?;
-        let (trusted, verifier) =
-            files.trusted_ca.as_ref().map(|path| load_trust(path, &files.allowed_names, purpose)).transpose()?.unzip();
-        let chain = identity.as_ref().map(|identity| identity.cert.clone()).unwrap_or_default();
-        let identity = identity.map(|identity| Arc::new(SingleCertAndKey::from(identity)));
+        let mut unused = Vec::new();
+        let identity = files.identity.as_ref().map(|(certificate, key)| load_identity(certificate, key, &mut unused));
+        let (chain, identity) = identity.transpose()?.unzip();
+        let trust = files.trusted_ca.as_ref().map(|path| load_trust(path, &mut unused)).transpose()?;
+        let verifier =
+            trust.map(|trust| Arc::new(Verifier::new(trust, files.allowed_names.clone(), purpose == Purpose::Peers)));
+        // One file may have been given for several settings.
+        unused.dedup();
         Ok(Self {
             files: files.clone(),
             purpose,
-            chain,
-            trusted: trusted.unwrap_or_default(),
-            dialing: verifier.as_ref().map(|verifier| dialing(purpose, verifier, identity.clone())),
+            chain: chain.unwrap_or_default(),
+            unused,
+            dialing: verifier.clone().map(|verifier| dialing(purpose, verifier, identity.clone())),
             accepting: identity.and_then(|identity| accepting(purpose, verifier.clone(), identity)),
             verifier,
         })
+    }
+
+    /// Reads `files` with the same purpose, and for the same protocol.
+    pub(crate) fn load_like(&self, files: &Files) -> Result<Self, LoadError> {
+        let mut loaded = Self::load(files, self.purpose)?;
+        if let (Some(new), Some(old)) = (&mut loaded.dialing, &self.dialing) {
+            Arc::make_mut(new).alpn_protocols.clone_from(&old.alpn_protocols);
+        }
+        Ok(loaded)
     }
 
     /// The same certificates, which ask servers for HTTP/2 (ALPN), as gRPC requires.
@@ -82,83 +95,67 @@ impl Certificates {
         self
     }
 
-    /// Returns when the first of this side's certificates expires, in seconds since 1970.
+    /// Whether this side's certificate is valid for `host`. Not covered by the promise of compatibility.
+    #[doc(hidden)]
     #[must_use]
-    pub fn expires_at(&self) -> Option<u64> {
-        parsed(&self.chain).map(|certificate| unix_time(certificate.validity.not_after).as_secs()).min()
-    }
-
-    /// Checks that others can accept this side's certificate: it is valid now, and peers with the same files trust it.
-    ///
-    /// # Errors
-    /// Why they will reject it.
-    pub fn check_own(&self) -> Result<(), LoadError> {
-        let Some((path, _)) = &self.files.identity else { return Ok(()) };
-        let checked = match (&self.verifier, self.purpose) {
-            (Some(verifier), Purpose::Peers) => verifier.verify(&self.chain, None),
-            (None, _) | (_, Purpose::Clients) => parsed(&self.chain).take(1).try_for_each(|own| check_dates(&own)),
-        };
-        checked.map_err(|error| unusable(path, &error))
+    pub fn is_for_host(&self, host: &str) -> bool {
+        self.chain.first().is_some_and(|leaf| leaf.check_host(host).is_ok())
     }
 
     /// Whether every certificate from one of the CAs that `other` trusts may be trusted here too: that CA is trusted
     /// here or issued by one that is, and any name is allowed.
     #[must_use]
     pub fn admits_all_from_a_ca_of(&self, other: &Self) -> bool {
-        let ours: Vec<TbsCertificate> = parsed(&self.trusted).collect();
-        let covers = |theirs: &TbsCertificate, ours: &TbsCertificate| {
-            theirs.subject_public_key_info == ours.subject_public_key_info
-                || (theirs.issuer != theirs.subject && theirs.issuer == ours.subject)
+        let covers = |theirs: &Certificate, ours: &Certificate| {
+            theirs.has_key_of(ours) || (!theirs.names_as_issuer(theirs) && theirs.names_as_issuer(ours))
         };
         self.files.allowed_names.is_empty()
-            && parsed(&other.trusted).any(|theirs| ours.iter().any(|ours| covers(&theirs, ours)))
+            && other.trusted().iter().any(|theirs| self.trusted().iter().any(|ours| covers(theirs, ours)))
+    }
+
+    pub(crate) fn trusted(&self) -> &[Certificate] {
+        self.verifier.as_ref().map_or(&[], |verifier| verifier.trust.certificates())
     }
 }
 
-#[allow(deprecated, reason = "ring has no post-quantum key exchange, and builds in seconds with any C compiler")]
-fn provider() -> Arc<CryptoProvider> {
-    Arc::new(rustls::crypto::ring::default_provider())
-}
-
-fn load_identity(certificate: &Path, key: &Path) -> Result<CertifiedKey, LoadError> {
-    let chain = read_certificates(certificate)?;
-    let signer = provider().key_provider.load_private_key(read_key(key)?);
-    let unsupported = "has an unsupported key; use ECDSA (P-256, P-384), Ed25519, or RSA with 2048 to 4096 bits";
-    let identity = CertifiedKey::new(chain, signer.map_err(|_| LoadError::new(key, unsupported))?);
-    match identity.keys_match() {
-        Ok(()) => Ok(identity),
-        Err(Error::InconsistentKeys(_)) => {
-            Err(LoadError::new(key, format!("is not the key of the first certificate in {}", certificate.display())))
-        }
-        Err(error) => Err(unusable(certificate, &error)),
-    }
-}
-
-fn load_trust(
-    path: &Path,
-    allowed_names: &[String],
-    purpose: Purpose,
-) -> Result<(Vec<CertificateDer<'static>>, Arc<Verifier>), LoadError> {
-    let trusted = read_certificates(path)?;
-    let mut roots = RootCertStore::empty();
-    for certificate in &trusted {
-        roots.add(certificate.clone()).map_err(|error| unusable(path, &error))?;
-    }
-    let roots = Arc::new(roots);
-    let of_dialers = WebPkiClientVerifier::builder_with_provider(Arc::clone(&roots), provider()).build();
-    let of_acceptors = WebPkiServerVerifier::builder_with_provider(roots, provider()).build();
-    let verifier = Verifier {
-        of_dialers: of_dialers.expect("there is at least one CA"),
-        of_acceptors: of_acceptors.expect("there is at least one CA"),
-        allowed_names: allowed_names.to_vec(),
-        is_mandatory: purpose == Purpose::Peers,
+fn load_identity(
+    certificate: &Path,
+    key: &Path,
+    unused: &mut Vec<LoadError>,
+) -> Result<(Vec<Certificate>, Arc<SingleCertAndKey>), LoadError> {
+    let file = PemFile::read(certificate)?;
+    let (mut chain, signer) = (file.certificates()?, PemFile::read(key)?.key()?);
+    unused.extend(file.unused());
+    // The key shows which certificate is this side's, in whatever order the files were joined.
+    let own = signer.public_key().and_then(|key| chain.iter().position(|candidate| *candidate.public_key() == *key));
+    let Some(own) = own else {
+        let problem = format!("is not the key of the first certificate in {}, nor of another", certificate.display());
+        return Err(LoadError::new(key, problem));
     };
-    Ok((trusted, Arc::new(verifier)))
+    let leaf = chain.remove(own);
+    chain.insert(0, leaf);
+    let identity = CertifiedKey::new(chain.iter().map(|certificate| certificate.der.clone()).collect(), signer);
+    Ok((chain, Arc::new(identity.into())))
 }
 
-fn dialing(purpose: Purpose, verifier: &Verifier, identity: Option<Arc<SingleCertAndKey>>) -> Arc<ClientConfig> {
+fn load_trust(path: &Path, unused: &mut Vec<LoadError>) -> Result<Trust, LoadError> {
+    let (file, mut trust) = (PemFile::read(path)?, Trust::default());
+    for certificate in file.certificates()? {
+        let title = certificate.title();
+        trust.add(certificate).map_err(|problem| of_trusted(path, &title, &problem))?;
+    }
+    unused.extend(file.unused());
+    Ok(trust)
+}
+
+/// Blames one of the certificates in a CA file.
+pub(crate) fn of_trusted(path: &Path, title: &str, problem: &Problem) -> LoadError {
+    LoadError::new(path, format!("contains the certificate of {title:?}, which {problem}"))
+}
+
+fn dialing(purpose: Purpose, verifier: Arc<Verifier>, identity: Option<Arc<SingleCertAndKey>>) -> Arc<ClientConfig> {
     let builder = ClientConfig::builder_with_provider(provider()).with_safe_default_protocol_versions();
-    let builder = builder.expect("ring supports them").with_webpki_verifier(Arc::clone(&verifier.of_acceptors));
+    let builder = builder.expect("ring supports them").dangerous().with_custom_certificate_verifier(verifier);
     let mut config = match identity {
         Some(identity) => builder.with_client_cert_resolver(identity),
         None => builder.with_no_client_auth(),
@@ -191,29 +188,4 @@ fn accepting(
         Purpose::Peers => vec![PEER_PROTOCOL.to_vec()],
     };
     Some(Arc::new(config))
-}
-
-fn parsed(certificates: &[CertificateDer<'_>]) -> impl Iterator<Item = TbsCertificate> {
-    certificates.iter().filter_map(|der| Some(Certificate::from_der(der).ok()?.tbs_certificate))
-}
-
-fn unix_time(time: Time) -> UnixTime {
-    UnixTime::since_unix_epoch(time.to_unix_duration())
-}
-
-fn check_dates(TbsCertificate { validity, .. }: &TbsCertificate) -> Result<(), Error> {
-    let (time, not_before, not_after) =
-        (UnixTime::now(), unix_time(validity.not_before), unix_time(validity.not_after));
-    if time < not_before {
-        Err(CertificateError::NotValidYetContext { time, not_before }.into())
-    } else if time > not_after {
-        Err(CertificateError::ExpiredContext { time, not_after }.into())
-    } else {
-        Ok(())
-    }
-}
-
-fn unusable(path: &Path, error: &Error) -> LoadError {
-    let Error::InvalidCertificate(error) = error else { return LoadError::new(path, format!("is invalid: {error}")) };
-    LoadError::new(path, reason::certificate_problem(error))
 }

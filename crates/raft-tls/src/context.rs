@@ -11,9 +11,11 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio_rustls::{LazyConfigAcceptor, StartHandshake, TlsConnector, TlsStream};
 
 use crate::certificates::{Certificates, PEER_PROTOCOL, Purpose};
+use crate::files::{Files, LoadError};
 use crate::reason;
+use crate::review::Side;
 use crate::session::{Distrusted, Sessions};
-use crate::verifier::common_name;
+use crate::x509::Certificate;
 
 /// The record of the fatal alert `no_application_protocol` (RFC 7301).
 const NO_APPLICATION_PROTOCOL: [u8; 7] = [0x15, 3, 3, 0, 2, 2, 120];
@@ -25,6 +27,8 @@ const REJECTION_LIMITS: (Duration, u64) = (Duration::from_secs(1), 64 << 10);
 pub struct Context {
     current: Arc<RwLock<Arc<Certificates>>>,
     sessions: Arc<Sessions>,
+    /// The files that a client reads again before each connection.
+    renewable: Option<Arc<Files>>,
 }
 
 /// A connection after its TLS handshake.
@@ -43,7 +47,15 @@ impl Context {
     /// Creates a context without connections.
     #[must_use]
     pub fn new(certificates: Certificates) -> Self {
-        Self { current: Arc::new(RwLock::new(Arc::new(certificates))), sessions: Arc::default() }
+        Self { current: Arc::new(RwLock::new(Arc::new(certificates))), sessions: Arc::default(), renewable: None }
+    }
+
+    /// Creates the context of a client, which reads the files again before it opens a connection. It keeps the current
+    /// certificates while the files do not match or are worse. Not covered by the promise of compatibility.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn renewing(certificates: Certificates) -> Self {
+        Self { renewable: certificates.files.rereadable().map(Arc::new), ..Self::new(certificates) }
     }
 
     /// Returns the current certificates.
@@ -55,7 +67,7 @@ impl Context {
     /// Uses `certificates` from now on. Verifies each open connection again, and returns those that fail.
     #[must_use = "the connections are still open"]
     pub fn replace(&self, certificates: Certificates) -> Vec<Distrusted> {
-        *self.current.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(certificates);
+        self.set(certificates);
         self.sessions.distrusted_by(&self.certificates())
     }
 
@@ -68,7 +80,7 @@ impl Context {
         let config =
             config.ok_or_else(|| io::Error::other("this side has no certificate to accept connections with"))?;
         match hello.0.into_stream(config).into_fallible().await {
-            Ok(tls) => self.admit(tls.into(), None),
+            Ok(tls) => self.admit(tls.into(), None, None),
             Err((error, stream)) => {
                 linger(stream).await;
                 Err(reason::explained(error))
@@ -77,11 +89,35 @@ impl Context {
     }
 
     /// Lists a connection and then verifies it, so that it escapes no replacement of the certificates.
-    fn admit(&self, tls: TlsStream<Stream>, host: Option<ServerName<'static>>) -> io::Result<Accepted> {
-        let (stream, remote) = self.sessions.add(tls, host);
-        remote.verify(&self.certificates()).map_err(|error| reason::invalid(&error))?;
-        let certificate = remote.chain.first();
-        Ok(Accepted { stream, has_certificate: certificate.is_some(), common_name: certificate.and_then(common_name) })
+    fn admit(
+        &self,
+        tls: TlsStream<Stream>,
+        host: Option<ServerName<'static>>,
+        unused_renewal: Option<LoadError>,
+    ) -> io::Result<Accepted> {
+        let (stream, remote) = self.sessions.add(tls, host, unused_renewal);
+        remote.verify(&self.certificates()).map_err(|problem| reason::invalid(&problem.into()))?;
+        let common_name = remote.chain.first().and_then(|leaf| Certificate::parse(leaf).ok()?.common_name());
+        Ok(Accepted { stream, has_certificate: !remote.chain.is_empty(), common_name })
+    }
+
+    fn set(&self, certificates: Certificates) {
+        *self.current.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(certificates);
+    }
+
+    /// Takes the files of a client if they have changed. Returns why they are not used.
+    async fn renew(&self) -> Option<LoadError> {
+        let (context, files) = (self.clone(), self.renewable.clone()?);
+        let renew = move || {
+            let current = context.certificates();
+            let loaded = current.load_like(&files)?;
+            if loaded != *current {
+                loaded.check_renewal(&current, Side::Client)?;
+                context.set(loaded);
+            }
+            Ok(())
+        };
+        tokio::task::spawn_blocking(renew).await.ok()?.err()
     }
 }
 
@@ -90,9 +126,12 @@ impl Encryption for Context {
         let (context, host) = (self.clone(), ServerName::try_from(host.to_owned()));
         Box::pin(async move {
             let host = host.map_err(|_| io::Error::other("no certificate can have this host name"))?;
+            let unused_renewal = context.renew().await;
             let config = context.certificates().dialing.clone().ok_or_else(|| io::Error::other("no CA is trusted"))?;
-            let tls = TlsConnector::from(config).connect(host.clone(), stream).await.map_err(reason::explained)?;
-            Ok(context.admit(tls.into(), Some(host))?.stream)
+            let tls = TlsConnector::from(config).connect(host.clone(), stream).await;
+            let tls =
+                tls.map_err(|error| reason::with_unused_renewal(reason::explained(error), unused_renewal.as_ref()))?;
+            Ok(context.admit(tls.into(), Some(host), unused_renewal)?.stream)
         })
     }
 }

@@ -1,14 +1,6 @@
-//! PEM files, and what can be wrong with them.
+//! The names of the files of one side, and the error that blames one of them.
 
-use std::fs::File;
-use std::io::Read;
-use std::path::{Path, PathBuf};
-
-use rustls::pki_types::pem::{self, PemObject};
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
-
-/// A system's bundle of all public CAs has a quarter of this.
-const MAX_FILE_BYTES: u64 = 1 << 20;
+use std::path::{self, Path, PathBuf};
 
 /// Where the certificates of one side are, and whom it trusts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -32,9 +24,21 @@ impl Files {
     }
 
     /// Trusts only certificates with one of these names, as common name or alternative name. None allows any.
+    /// `*.db.example` stands for itself and for each alternative name that it covers.
     #[must_use]
     pub fn with_allowed_names(self, allowed_names: Vec<String>) -> Self {
         Self { allowed_names, ..self }
+    }
+
+    /// Returns the same files by paths that survive a change of directory, or `None` if one of them cannot be read
+    /// twice, such as a pipe.
+    pub(crate) fn rereadable(&self) -> Option<Self> {
+        let mut files = self.clone();
+        let identity = files.identity.iter_mut().flat_map(|(certificate, key)| [certificate, key]);
+        for file in identity.chain(&mut files.trusted_ca) {
+            *file = path::absolute(&*file).ok().filter(|file| file.is_file())?;
+        }
+        Some(files)
     }
 }
 
@@ -50,44 +54,4 @@ impl LoadError {
     pub(crate) fn new(path: &Path, problem: impl Into<String>) -> Self {
         Self { path: path.to_owned(), problem: problem.into() }
     }
-}
-
-const MALFORMED: &str = "is not valid PEM; check that it was copied whole";
-
-/// Returns at least one certificate.
-pub(crate) fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, LoadError> {
-    let certificates: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(read_text(path)?.as_bytes()).collect();
-    match certificates {
-        Ok(none) if none.is_empty() => Err(LoadError::new(path, "contains no certificate (BEGIN CERTIFICATE)")),
-        Ok(certificates) => Ok(certificates),
-        Err(_) => Err(LoadError::new(path, MALFORMED)),
-    }
-}
-
-pub(crate) fn read_key(path: &Path) -> Result<PrivateKeyDer<'static>, LoadError> {
-    let text = read_text(path)?;
-    let problem = match PrivateKeyDer::from_pem_slice(text.as_bytes()) {
-        Ok(key) => return Ok(key),
-        Err(_) if text.contains("ENCRYPTED") => "is encrypted; remove its passphrase with `openssl pkey`",
-        Err(pem::Error::NoItemsFound) => "contains no private key (BEGIN PRIVATE KEY)",
-        Err(_) => MALFORMED,
-    };
-    Err(LoadError::new(path, problem))
-}
-
-/// Returns the lines without what editors add: byte-order marks, carriage returns, indentation.
-fn read_text(path: &Path) -> Result<String, LoadError> {
-    let mut bytes = Vec::new();
-    let read = File::open(path).and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes));
-    read.map_err(|error| LoadError::new(path, format!("cannot be read: {error}")))?;
-    let problem = match bytes[..] {
-        _ if bytes.len() as u64 > MAX_FILE_BYTES => "is larger than 1 MiB; expected a PEM file",
-        [0xFF, 0xFE, ..] | [0xFE, 0xFF, ..] | [1..=0xFF, 0, ..] | [0, 1..=0xFF, ..] => "is in UTF-16; save it as UTF-8",
-        [0x30, 0x81..=0x83, ..] => "is binary (DER or PKCS #12); convert it to PEM with openssl",
-        _ => {
-            let text = String::from_utf8_lossy(&bytes).replace('\u{feff}', "");
-            return Ok(text.split(['\r', '\n']).flat_map(|line| [line.trim(), "\n"]).collect());
-        }
-    };
-    Err(LoadError::new(path, problem))
 }

@@ -10,17 +10,37 @@
 //!
 //! [`Certificates`] are a matching set of [`Files`]. A [`Context`] opens and accepts connections with the current set, and
 //! finds those that a new set does not trust. Sessions are never resumed, so each connection is verified in full.
+//!
+//! | module | decides |
+//! |---|---|
+//! | `files`, `pem`, `key` | what is read from the files |
+//! | `x509`, `names`, `algorithms` | what one certificate says, and which signatures can be verified |
+//! | `lineage`, `trust`, `verifier` | whether the other side is trusted |
+//! | `certificates`, `review` | this side's set; whether others will accept it, and whether a renewal is taken |
+//! | `context`, `session` | handshakes and open connections |
+//! | `problem`, `reason` | the words for a rejection |
 
+mod algorithms;
 mod certificates;
 mod context;
 mod files;
+mod key;
+mod lineage;
+mod names;
+mod pem;
+mod problem;
 mod reason;
+mod review;
 mod session;
+mod trust;
 mod verifier;
+mod x509;
 
 pub use certificates::{Certificates, Purpose};
 pub use context::{Accepted, ClientHello, Context};
 pub use files::{Files, LoadError};
+#[doc(hidden)]
+pub use review::Side;
 pub use session::Distrusted;
 
 /// Compiles the README's examples as tests.

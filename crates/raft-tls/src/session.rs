@@ -8,12 +8,13 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, ready};
 
 use raft_net::{Socket, Stream};
-use rustls::pki_types::{CertificateDer, ServerName};
-use rustls::{CertificateError, Error};
+use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio_rustls::TlsStream;
 
 use crate::certificates::Certificates;
+use crate::files::LoadError;
+use crate::problem::Problem;
 use crate::reason;
 
 /// A connection whose certificate is not trusted any more.
@@ -36,12 +37,11 @@ pub(crate) struct Remote {
 }
 
 impl Remote {
-    pub(crate) fn verify(&self, certificates: &Certificates) -> Result<(), Error> {
-        if self.chain.is_empty() {
-            // An anonymous client has no trust to lose.
-            return Ok(());
-        }
-        certificates.verifier.as_ref().ok_or(CertificateError::UnknownIssuer)?.verify(&self.chain, self.host.as_ref())
+    pub(crate) fn verify(&self, certificates: &Certificates) -> Result<(), Problem> {
+        // An anonymous client has no trust to lose.
+        let Some((leaf, presented)) = self.chain.split_first() else { return Ok(()) };
+        let verifier = certificates.verifier.as_ref().ok_or(Problem::UnknownIssuer)?;
+        verifier.verify(leaf, presented, self.host.as_ref(), UnixTime::now())
     }
 }
 
@@ -58,13 +58,14 @@ impl Sessions {
         self: &Arc<Self>,
         tls: TlsStream<Stream>,
         host: Option<ServerName<'static>>,
+        unused_renewal: Option<LoadError>,
     ) -> (Stream, Arc<Remote>) {
         let (below, state) = tls.get_ref();
         let chain = state.peer_certificates().unwrap_or_default().to_vec();
         let remote = Arc::new(Remote { socket: below.socket().clone(), chain, host });
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
         self.open().insert(id, Arc::clone(&remote));
-        (Stream::new(Session { tls, id, sessions: Arc::clone(self) }, remote.socket.clone()), remote)
+        (Stream::new(Session { tls, id, sessions: Arc::clone(self), unused_renewal }, remote.socket.clone()), remote)
     }
 
     pub(crate) fn distrusted_by(&self, certificates: &Certificates) -> Vec<Distrusted> {
@@ -72,7 +73,7 @@ impl Sessions {
         let remotes: Vec<Arc<Remote>> = self.open().values().cloned().collect();
         let distrusted = |remote: Arc<Remote>| {
             let error = remote.verify(certificates).err()?;
-            Some(Distrusted { socket: remote.socket.clone(), reason: reason::explain(&error) })
+            Some(Distrusted { socket: remote.socket.clone(), reason: reason::explain(&error.into()) })
         };
         remotes.into_iter().filter_map(distrusted).collect()
     }
@@ -86,6 +87,8 @@ struct Session {
     tls: TlsStream<Stream>,
     id: u64,
     sessions: Arc<Sessions>,
+    /// In TLS 1.3 a dialer learns only at its first read that its certificate was rejected.
+    unused_renewal: Option<LoadError>,
 }
 
 impl Drop for Session {
@@ -99,7 +102,8 @@ impl AsyncRead for Session {
         Poll::Ready(match ready!(Pin::new(&mut self.tls).poll_read(cx, buffer)) {
             // Frames and HTTP requests state their lengths, so truncation shows without `close_notify`.
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(()),
-            read => read.map_err(reason::explained),
+            read => read
+                .map_err(|error| reason::with_unused_renewal(reason::explained(error), self.unused_renewal.as_ref())),
         })
     }
 }

@@ -1,57 +1,69 @@
-//! Decides whether a certificate is trusted: by its CA, and by its name.
+//! Decides in a handshake whether the other side is trusted: by its CA, by its name, and by its signature.
 
-use std::sync::Arc;
-
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerifier};
-use rustls::client::{WebPkiServerVerifier, verify_server_name};
+use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::crypto::{verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
-use rustls::server::ParsedCertificate;
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
-use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName, Error, OtherError, SignatureScheme};
-use x509_cert::Certificate;
-use x509_cert::der::oid::ObjectIdentifier;
-use x509_cert::der::{Decode, Tag, Tagged};
+use rustls::{DigitallySignedStruct, DistinguishedName, Error, SignatureScheme};
 
-const COMMON_NAME: ObjectIdentifier = ObjectIdentifier::new_unwrap("2.5.4.3");
+use crate::algorithms;
+use crate::problem::{Problem, Usage};
+use crate::trust::Trust;
+use crate::x509::Certificate;
 
 #[derive(Debug)]
 pub(crate) struct Verifier {
-    pub(crate) of_dialers: Arc<dyn ClientCertVerifier>,
-    pub(crate) of_acceptors: Arc<WebPkiServerVerifier>,
-    pub(crate) allowed_names: Vec<String>,
+    pub(crate) trust: Trust,
+    /// Dialers choose their certificate by these.
+    subjects: Vec<DistinguishedName>,
+    allowed_names: Vec<String>,
     /// Whether a dialer needs a certificate.
-    pub(crate) is_mandatory: bool,
+    is_mandatory: bool,
 }
 
-#[derive(Debug, thiserror::Error)]
-#[error("neither its common name {0:?} nor an alternative name is among the allowed names")]
-struct NameNotAllowed(String);
-
 impl Verifier {
-    /// Verifies the certificates of a dialer, or of the server that was dialled as `host`.
-    pub(crate) fn verify(&self, chain: &[CertificateDer<'_>], host: Option<&ServerName<'_>>) -> Result<(), Error> {
-        let (certificate, intermediates) = chain.split_first().ok_or(Error::NoCertificatesPresented)?;
-        let Some(host) = host else {
-            return self.verify_client_cert(certificate, intermediates, UnixTime::now()).map(drop);
-        };
-        self.of_acceptors.verify_server_cert(certificate, intermediates, host, &[], UnixTime::now())?;
-        self.verify_name(certificate)
+    pub(crate) fn new(trust: Trust, allowed_names: Vec<String>, is_mandatory: bool) -> Self {
+        Self { subjects: trust.subjects(), trust, allowed_names, is_mandatory }
     }
 
-    fn verify_name(&self, certificate: &CertificateDer<'_>) -> Result<(), Error> {
+    /// Verifies the certificates of a dialer, or of the server that was dialled as `host`.
+    pub(crate) fn verify(
+        &self,
+        leaf: &CertificateDer<'_>,
+        presented: &[CertificateDer<'_>],
+        host: Option<&ServerName<'_>>,
+        now: UnixTime,
+    ) -> Result<(), Problem> {
+        let leaf = Certificate::parse(leaf)?;
+        // A malformed certificate matters only if the path needs it.
+        let presented: Vec<Certificate> = presented.iter().filter_map(|der| Certificate::parse(der).ok()).collect();
+        self.trust.verify(&leaf, &presented, if host.is_some() { Usage::Server } else { Usage::Client }, now)?;
+        if let Some(host) = host {
+            leaf.check_host(&host.to_str())?;
+        }
+        self.check_allowed(&leaf)
+    }
+
+    pub(crate) fn check_allowed(&self, leaf: &Certificate) -> Result<(), Problem> {
         if self.allowed_names.is_empty() {
             return Ok(());
         }
-        let (common_name, parsed) = (common_name(certificate), ParsedCertificate::try_from(certificate)?);
-        let has_name = |name: &String| {
-            common_name.as_ref() == Some(name)
-                || ServerName::try_from(name.as_str()).is_ok_and(|name| verify_server_name(&parsed, &name).is_ok())
+        let (common_name, hosts) = (leaf.common_name(), leaf.hosts());
+        // A common name is a user's name, which name constraints do not cover, so no wildcard matches it.
+        let has_name = |allowed: &String| {
+            common_name.as_ref() == Some(allowed) || hosts.iter().any(|host| host.is_allowed_by(allowed))
         };
         if self.allowed_names.iter().any(has_name) {
             return Ok(());
         }
-        Err(CertificateError::Other(OtherError(Arc::new(NameNotAllowed(common_name.unwrap_or_default())))).into())
+        let names = hosts.iter().map(ToString::to_string).collect();
+        Err(Problem::NameNotAllowed { common_name: common_name.unwrap_or_default(), names })
     }
+}
+
+/// rustls takes the key for the signature of a handshake from a certificate that webpki can read.
+fn readable(leaf: &CertificateDer<'_>) -> Result<CertificateDer<'static>, Problem> {
+    Ok(Certificate::parse(leaf)?.normalized(true)?.der)
 }
 
 impl ClientCertVerifier for Verifier {
@@ -59,48 +71,75 @@ impl ClientCertVerifier for Verifier {
         self.is_mandatory
     }
 
-    fn verify_client_cert(
-        &self,
-        certificate: &CertificateDer<'_>,
-        intermediates: &[CertificateDer<'_>],
-        now: UnixTime,
-    ) -> Result<ClientCertVerified, Error> {
-        let verified = self.of_dialers.verify_client_cert(certificate, intermediates, now)?;
-        self.verify_name(certificate).map(|()| verified)
+    fn root_hint_subjects(&self) -> &[DistinguishedName] {
+        &self.subjects
     }
 
-    fn root_hint_subjects(&self) -> &[DistinguishedName] {
-        self.of_dialers.root_hint_subjects()
+    fn verify_client_cert(
+        &self,
+        leaf: &CertificateDer<'_>,
+        presented: &[CertificateDer<'_>],
+        now: UnixTime,
+    ) -> Result<ClientCertVerified, Error> {
+        self.verify(leaf, presented, None, now)?;
+        Ok(ClientCertVerified::assertion())
     }
 
     fn verify_tls12_signature(
         &self,
         message: &[u8],
-        certificate: &CertificateDer<'_>,
+        leaf: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        self.of_dialers.verify_tls12_signature(message, certificate, signed)
+        verify_tls12_signature(message, &readable(leaf)?, signed, algorithms::supported())
     }
 
     fn verify_tls13_signature(
         &self,
         message: &[u8],
-        certificate: &CertificateDer<'_>,
+        leaf: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        self.of_dialers.verify_tls13_signature(message, certificate, signed)
+        verify_tls13_signature(message, &readable(leaf)?, signed, algorithms::supported())
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.of_dialers.supported_verify_schemes()
+        algorithms::supported().supported_schemes()
     }
 }
 
-/// Returns the subject's common name, if it has exactly one: programs disagree on which of several counts.
-pub(crate) fn common_name(certificate: &CertificateDer<'_>) -> Option<String> {
-    let subject = Certificate::from_der(certificate).ok()?.tbs_certificate.subject;
-    let mut names = subject.0.iter().flat_map(|part| part.0.iter()).filter(|attribute| attribute.oid == COMMON_NAME);
-    let name = &names.next()?.value;
-    let is_text = matches!(name.tag(), Tag::Utf8String | Tag::PrintableString | Tag::Ia5String | Tag::TeletexString);
-    str::from_utf8(name.value()).ok().filter(|_| is_text && names.next().is_none()).map(str::to_owned)
+impl ServerCertVerifier for Verifier {
+    fn verify_server_cert(
+        &self,
+        leaf: &CertificateDer<'_>,
+        presented: &[CertificateDer<'_>],
+        host: &ServerName<'_>,
+        _ocsp_response: &[u8],
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, Error> {
+        self.verify(leaf, presented, Some(host), now)?;
+        Ok(ServerCertVerified::assertion())
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        leaf: &CertificateDer<'_>,
+        signed: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        ClientCertVerifier::verify_tls12_signature(self, message, leaf, signed)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        leaf: &CertificateDer<'_>,
+        signed: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        ClientCertVerifier::verify_tls13_signature(self, message, leaf, signed)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        ClientCertVerifier::supported_verify_schemes(self)
+    }
 }

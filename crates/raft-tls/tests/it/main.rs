@@ -1,0 +1,7 @@
+//! Handshakes in memory, with certificates from the tools of operators (`fixtures/create.sh`).
+#![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test fails by panicking")]
+
+mod files;
+mod renewal;
+mod support;
+mod trust;
