@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use raft_tls::{Certificates, Context, Files, Purpose};
+use raft_tls::{Certificates, Context, Files, Purpose, Side};
 
 use crate::credentials::Credentials;
 use crate::error::{Error, ErrorKind};
@@ -28,6 +28,9 @@ pub struct Tls(pub(crate) Context);
 impl Tls {
     /// Reads PEM files: the certificate of the servers' CA, and the client's own certificate and key if it has them.
     ///
+    /// The files are read again before each new connection, so a long-running program picks up renewed ones. It keeps
+    /// the current certificates while the new files do not match, or would be rejected.
+    ///
     /// # Errors
     /// [`ErrorKind::Invalid`] if a file is unreadable or invalid, or the key is not that of the certificate.
     pub fn from_files(ca: &Path, identity: Option<(&Path, &Path)>) -> Result<Self, Error> {
@@ -37,7 +40,14 @@ impl Tls {
         }
         let loaded = Certificates::load(&files, Purpose::Clients);
         loaded
-            .map(|loaded| Self(Context::new(loaded)))
+            .map(|loaded| Self(Context::renewing(loaded)))
             .map_err(|error| Error::new(ErrorKind::Invalid, error.to_string()))
+    }
+
+    /// Returns what is wrong with the files. Not covered by the promise of compatibility.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn warnings(&self) -> Vec<String> {
+        self.0.certificates().warnings(Side::Client).iter().map(ToString::to_string).collect()
     }
 }

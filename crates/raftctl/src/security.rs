@@ -1,5 +1,7 @@
 //! The global flags that secure connections. Programs construct [`Flags`](crate::flags::Flags), so these are apart.
 
+use std::fmt::Display;
+use std::io::{self, Write};
 use std::path::PathBuf;
 
 use kv_client::{Credentials, Options, Tls};
@@ -30,6 +32,7 @@ impl Security {
     pub(crate) fn options(&self) -> Result<Options, String> {
         let mut options = Options::default();
         options.tls = self.tls()?;
+        warn(options.tls.iter().flat_map(Tls::warnings));
         options.credentials = self.credentials()?;
         Ok(options)
     }
@@ -56,5 +59,13 @@ impl Security {
             (None, Some(_)) => Err("--cert needs --cacert, the CA certificate that verifies the servers".to_owned()),
             (None, None) => Ok(None),
         }
+    }
+}
+
+/// Prints what is wrong with certificates. A server that rejects one tells the client very little.
+pub(crate) fn warn(warnings: impl IntoIterator<Item = impl Display>) {
+    for warning in warnings {
+        // The command does not depend on its warning.
+        let _ = writeln!(io::stderr(), "warning: {warning}");
     }
 }

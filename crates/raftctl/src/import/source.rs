@@ -11,7 +11,7 @@ use etcd_api::{
 use kv_client::Keys;
 use kv_store::ops::MAX_OP_PARTS;
 use raft_net::{Encryption, Stream};
-use raft_tls::{Certificates, Context, Files, Purpose};
+use raft_tls::{Certificates, Context, Files, Purpose, Side};
 use tokio::net::TcpStream;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
@@ -19,7 +19,7 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 use super::error::ImportError;
 use super::plan::Plan;
 use super::tally::SharedTally;
-use crate::password;
+use crate::{password, security};
 
 /// The pause before another attempt.
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
@@ -298,7 +298,8 @@ fn tls(plan: &Plan) -> Result<Option<Context>, String> {
         files = files.with_identity(certificate, key);
     }
     let certificates = Certificates::load(&files, Purpose::Clients).map_err(|error| error.to_string())?;
-    Ok(Some(Context::new(certificates.asking_for_http2())))
+    security::warn(certificates.warnings(Side::Client));
+    Ok(Some(Context::renewing(certificates.asking_for_http2())))
 }
 
 fn login(plan: &Plan) -> Result<Option<Login>, String> {
