@@ -108,7 +108,9 @@ groups:
           summary: "{{ $labels.instance }} uses more than 80 % of its limit {{ $labels.limit }}. Reduce the load, or raise the limit."
 
       - alert: RaftdCertificateExpiring
-        expr: raftd_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        expr: >-
+          raftd_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+          or raftd_tls_ca_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}
         annotations:
           summary: "A certificate of {{ $labels.instance }} expires within 14 days. Replace it, and send SIGHUP."

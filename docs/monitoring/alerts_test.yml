@@ -192,9 +192,13 @@ tests:
     input_series:
       - {series: 'raftd_tls_certificate_expiry_timestamp_seconds{job="raftd",instance="a"}', values: '1200000x30'}
       - {series: 'raftd_tls_certificate_expiry_timestamp_seconds{job="raftd",instance="b"}', values: '1300000x30'}
+      - {series: 'raftd_tls_ca_expiry_timestamp_seconds{job="raftd",instance="b"}', values: '1300000x30'}
+      - {series: 'raftd_tls_ca_expiry_timestamp_seconds{job="raftd",instance="c"}', values: '1200000x30'}
     alert_rule_test:
       - alertname: RaftdCertificateExpiring
         eval_time: 20m
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: a}
             exp_annotations: {summary: "A certificate of a expires within 14 days. Replace it, and send SIGHUP."}
+          - exp_labels: {severity: warning, job: raftd, instance: c}
+            exp_annotations: {summary: "A certificate of c expires within 14 days. Replace it, and send SIGHUP."}

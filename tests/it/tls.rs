@@ -25,14 +25,14 @@ use crate::http::until;
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A cluster that requires certificates. Its nodes are not running yet.
-struct Secured {
-    cluster: Cluster,
-    ca: Authority,
-    peer_ca: Authority,
+pub(crate) struct Secured {
+    pub(crate) cluster: Cluster,
+    pub(crate) ca: Authority,
+    pub(crate) peer_ca: Authority,
 }
 
 impl Secured {
-    fn new(size: u64) -> Self {
+    pub(crate) fn new(size: u64) -> Self {
         let cluster = Cluster::new(size, &[]);
         let (ca, peer_ca) = certificates::create(cluster.folder()).unwrap();
         let mut secured = Self { cluster, ca, peer_ca };
@@ -40,23 +40,23 @@ impl Secured {
         secured
     }
 
-    fn set_flags(&mut self, more: &[&str]) {
+    pub(crate) fn set_flags(&mut self, more: &[&str]) {
         let mut flags = certificates::server_flags(self.cluster.folder());
         flags.extend(more.iter().map(|flag| (*flag).to_owned()));
         self.cluster.set_flags(&flags);
     }
 
-    fn file(&self, name: &str) -> PathBuf {
+    pub(crate) fn file(&self, name: &str) -> PathBuf {
         self.cluster.folder().join(format!("{name}.pem"))
     }
 
-    fn ctl(&self) -> Ctl {
+    pub(crate) fn ctl(&self) -> Ctl {
         let flags = certificates::client_flags(self.cluster.folder(), "root");
         flags.chunks(2).fold(self.cluster.ctl(), |ctl, flag| ctl.with(&flag[0], &flag[1]))
     }
 
     /// Trusts the CA `ca`, and presents the certificate `name`.
-    fn context(&self, purpose: Purpose, ca: &str, name: Option<&str>) -> Option<Context> {
+    pub(crate) fn context(&self, purpose: Purpose, ca: &str, name: Option<&str>) -> Option<Context> {
         let mut files = Files::default().with_trusted_ca(self.file(ca));
         if let Some(name) = name {
             files = files.with_identity(self.file(name), self.file(&format!("{name}-key")));
@@ -81,7 +81,7 @@ impl Secured {
         self.dial(self.context(Purpose::Peers, "peer-ca", Some(name)), peer()).await
     }
 
-    fn reload(&mut self, logged: &str) {
+    pub(crate) fn reload(&mut self, logged: &str) {
         self.cluster.node(1).signal(Signal::HUP);
         self.cluster.node(1).wait_for_log(logged);
     }
@@ -98,7 +98,7 @@ fn peer() -> Role {
     })
 }
 
-fn expired(certificate: &mut CertificateParams) {
+pub(crate) fn expired(certificate: &mut CertificateParams) {
     certificate.not_after = date_time_ymd(2001, 2, 3);
 }
 

@@ -8,6 +8,7 @@
 //! | `guards` | which requests a foreign web page may have caused |
 //! | `http2` | how requests and responses travel in HTTP/2 |
 //! | `probes` | the verdicts of `/livez`, `/readyz` and `/health` |
+//! | `rejection_log` | which of their rejections are logged |
 //! | `routes` | the response to each request |
 //! | `view` | the requests of the live view |
 
@@ -15,6 +16,7 @@ mod connection;
 mod guards;
 mod http2;
 mod probes;
+mod rejection_log;
 mod request;
 mod response;
 mod routes;

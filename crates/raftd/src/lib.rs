@@ -94,14 +94,14 @@ fn check(inputs: &Inputs) -> Result<(), RunError> {
     let loaded = inputs.load()?;
     server::initial_root(&loaded.config)?;
     let mut text = loaded.to_toml();
-    text.extend(Tls::load(loaded.config.network())?.warnings().map(|warning| format!("# warning: {warning}\n")));
+    text.extend(Tls::load(&loaded.config)?.warnings().iter().map(|warning| format!("# warning: {warning}\n")));
     print(&text)
 }
 
 fn serve(inputs: Inputs) -> Result<(), RunError> {
     signals::ignore_meaningless();
     let loaded = inputs.load()?;
-    let tls = Tls::load(loaded.config.network())?;
+    let tls = Tls::load(&loaded.config)?;
     logging::start_with(loaded.config.log_format(), loaded.config.log_filter());
     logging::report_panics();
     let config = loaded.config.clone();

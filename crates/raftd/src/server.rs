@@ -95,7 +95,7 @@ fn with_room_for_requests(mut config: NodeConfig) -> NodeConfig {
 /// # Errors
 /// If the server cannot start, or fails.
 pub fn run(config: &Config) -> Result<(), RunError> {
-    run_reloading(config, Tls::load(config.network())?, drop)
+    run_reloading(config, Tls::load(config)?, drop)
 }
 
 /// As [`run`]; SIGHUP calls `reload`, which must not block, and which drops its argument when it is done.
@@ -123,7 +123,7 @@ async fn serve(
     let node_config = node_config(config);
     let service = ClientService::new(service_limits(config)).with_users(initial_root(config)?, config.has_audit_log);
     let machine = KvMachine::new().held_at(config.max_feature_level());
-    tls.warnings().for_each(|warning| warn!("{warning}"));
+    tls.warnings().iter().for_each(|warning| warn!("{warning}"));
     let (listener, monitor, mut arrivals) = listener_with_http(config, tls, gateways)?;
     let watched = Arc::clone(&monitor);
     let manager = ServiceManager::connect(move || watched.is_live())
@@ -200,7 +200,7 @@ fn listener_with_http(
     let limits = move || http::limits().into_iter().chain(limited.limits()).collect();
     let monitor = Monitor::start(config.data_dir(), Arc::clone(&statistics), tls.clone(), limits)
         .map_err(|error| RunError::failed_at("cannot start the thread that measures disk space", error))?;
-    let routes = Arc::new(Routes::new(config, Arc::clone(&monitor), gateway));
+    let routes = Arc::new(Routes::new(config, Arc::clone(&monitor), gateway, tls.clients.clone()));
     let serve: ServeHttp = Box::new(move |connection| Box::pin(http::serve(Arc::clone(&routes), connection)));
     Ok((Listener::new(config.network().clone(), tls, statistics, gateways.clone(), serve), monitor, arrivals))
 }

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use raft_tls::{Certificates, Context, Distrusted, LoadError, Purpose};
+use raft_tls::{Certificates, Context, Distrusted, LoadError, Purpose, Side};
 use tracing::{info, warn};
 
-use crate::config::NetworkConfig;
+use crate::config::{Config, HostPort, NetworkConfig};
 use crate::exit::RunError;
 
 /// The pause between closing two connections, so that their clients do not all return at once.
@@ -34,40 +34,49 @@ impl From<TlsError> for RunError {
 pub(crate) struct Tls {
     pub(crate) clients: Option<Context>,
     pub(crate) peers: Option<Context>,
+    /// The hosts at which clients and peers are told to dial this server, if the configuration names them.
+    hosts: [Option<String>; 2],
 }
 
 impl Tls {
-    pub(crate) fn load(config: &NetworkConfig) -> Result<Self, TlsError> {
-        let [clients, peers] = load(config)?.map(|certificates| certificates.map(Context::new));
-        Ok(Self { clients, peers })
+    pub(crate) fn load(config: &Config) -> Result<Self, TlsError> {
+        let [clients, peers] = load(config.network())?.map(|certificates| certificates.map(Context::new));
+        let listed = config.cluster().and_then(|members| members.get(&config.id()));
+        let for_peers = config.advertise_peer().or(listed).or(config.peer_listen()).unwrap_or(config.listen());
+        let host = |address: &HostPort| (!address.is_wildcard()).then(|| address.host());
+        Ok(Self { clients, peers, hosts: [&config.client_address(0), for_peers].map(host) })
     }
 
-    /// Returns why others will reject this server's certificates. It starts all the same: its clock may not be set yet.
-    pub(crate) fn warnings(&self) -> impl Iterator<Item = LoadError> {
-        [&self.clients, &self.peers]
-            .into_iter()
-            .flatten()
-            .filter_map(|context| context.certificates().check_own().err())
+    /// Returns what is wrong with this server's certificates. It starts all the same: its clock may not be set yet.
+    pub(crate) fn warnings(&self) -> Vec<LoadError> {
+        let of = |(_, context, side): (_, Option<&Context>, _)| Some(context?.certificates().warnings(side));
+        self.sides().into_iter().filter_map(of).flatten().collect()
     }
 
     /// Reads the files again, and takes all that have changed or none. Blocks until the connections that they do not
     /// trust are closed.
     pub(crate) fn reload(&self, config: &NetworkConfig) -> Result<(), TlsError> {
         let mut changed = Vec::new();
-        let [clients, peers] = load(config)?;
-        for (whom, context, loaded) in [("peers", &self.peers, peers), ("clients", &self.clients, clients)] {
+        for ((whom, context, side), loaded) in self.sides().into_iter().zip(load(config)?) {
             if let (Some(context), Some(loaded)) = (context, loaded)
                 && *context.certificates() != loaded
             {
-                loaded.check_own()?;
-                changed.push((whom, context, loaded));
+                loaded.check_renewal(&context.certificates(), side)?;
+                changed.push((whom, context, side, loaded));
             }
         }
-        for (whom, context, loaded) in changed {
+        // Peers come first, since closing the connections of clients can take seconds.
+        for (whom, context, side, loaded) in changed.into_iter().rev() {
+            loaded.warnings(side).iter().for_each(|warning| warn!("{warning}"));
             close(whom, &context.replace(loaded));
             info!("reloaded the certificates for {whom}");
         }
         Ok(())
+    }
+
+    fn sides(&self) -> [(&'static str, Option<&Context>, Side<'_>); 2] {
+        let [for_clients, for_peers] = self.hosts.each_ref().map(|host| Side::Server(host.as_deref()));
+        [("clients", self.clients.as_ref(), for_clients), ("peers", self.peers.as_ref(), for_peers)]
     }
 }
 

@@ -21,10 +21,19 @@ impl Authority {
     /// # Errors
     /// If the file cannot be written.
     pub fn new(folder: &Path, name: &str) -> Result<Self> {
+        Self::new_changed(folder, name, |_| {})
+    }
+
+    /// As [`Authority::new`], with a change to the certificate.
+    ///
+    /// # Errors
+    /// As [`Authority::new`].
+    pub fn new_changed(folder: &Path, name: &str, change: impl FnOnce(&mut CertificateParams)) -> Result<Self> {
         let mut parameters = CertificateParams::default();
         parameters.distinguished_name.push(DnType::CommonName, name);
         parameters.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         parameters.key_usages = vec![KeyUsagePurpose::KeyCertSign];
+        change(&mut parameters);
         let issuer = CertifiedIssuer::self_signed(parameters, KeyPair::generate()?)?;
         fs::create_dir_all(folder).with_context(|| format!("cannot create {}", folder.display()))?;
         write(&folder.join(format!("{name}.pem")), &issuer.pem())?;

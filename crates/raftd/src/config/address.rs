@@ -107,6 +107,15 @@ impl HostPort {
             || self.ip().is_some_and(|ip| ip.to_canonical().is_loopback())
     }
 
+    /// Returns the host as a certificate names it: without brackets and zone.
+    pub(crate) fn host(&self) -> String {
+        match &self.host {
+            Host::Name(name) => name.clone(),
+            Host::V4(address) => address.to_string(),
+            Host::V6(address, _) => address.to_string(),
+        }
+    }
+
     fn ip(&self) -> Option<IpAddr> {
         match &self.host {
             Host::Name(_) => None,

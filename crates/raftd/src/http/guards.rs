@@ -2,7 +2,7 @@
 //!
 //! | a page can | guard |
 //! |---|---|
-//! | point its own name at this server (DNS rebinding) | `Host` must be an address or a known name |
+//! | point its own name at this server (DNS rebinding) | `Host` must be an address, a known name, or one that TLS has proven |
 //! | send a request to another origin | `Origin` must be this server or another member |
 //! | submit a form without asking the server first | with an `Origin`, a change of state must be JSON |
 
@@ -12,6 +12,7 @@ use hyper::StatusCode;
 use hyper::header::{CONTENT_TYPE, HOST, HeaderValue, ORIGIN};
 use hyper::http::request::Parts;
 use hyper::http::uri::Authority;
+use raft_tls::Certificates;
 
 /// Why a request is rejected.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
@@ -42,6 +43,8 @@ pub(super) struct Known<'a> {
     pub(super) hosts: &'a [String],
     /// The members' addresses for clients.
     pub(super) members: &'a [String],
+    /// This server's certificates, if the connection uses TLS.
+    pub(super) certificates: Option<&'a Certificates>,
 }
 
 /// Checks a request. Returns its origin, which may read the response.
@@ -83,6 +86,7 @@ impl Known<'_> {
             || is_host("localhost")
             || self.hosts.iter().any(|name| name == "*")
             || self.hosts.iter().chain(self.members).filter_map(|name| name.split(':').next()).any(is_host)
+            || self.certificates.is_some_and(|certificates| certificates.is_for_host(host))
     }
 
     fn has_origin(&self, origin: &HeaderValue, target: Option<&Authority>, is_encrypted: bool) -> bool {
@@ -110,7 +114,7 @@ mod tests {
         let request = hyper::Request::builder().method(method);
         let request = headers.iter().fold(request, |request, (name, value)| request.header(*name, *value));
         let members = ["n2.example:7001".to_owned(), "n3.example:443".to_owned()];
-        let known = Known { hosts: &[host.to_owned()], members: &members };
+        let known = Known { hosts: &[host.to_owned()], members: &members, certificates: None };
         validate(&request.body(()).unwrap().into_parts().0, is_encrypted, &known).map(drop)
     }
 

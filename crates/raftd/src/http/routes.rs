@@ -9,11 +9,13 @@ use http_body_util::{Either, Full};
 use hyper::header::{self, HeaderName, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Method, Response, StatusCode};
+use raft_tls::Context;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio_util::sync::CancellationToken;
 
-use super::guards::{self, Known};
+use super::guards::{self, Known, Rejection};
 use super::probes::{self, Query};
+use super::rejection_log::RejectionLog;
 use super::request::RequestBody;
 use super::response::{json, response, text};
 use super::view::{self, Call, Viewer};
@@ -45,6 +47,9 @@ pub(crate) struct Routes {
     monitor: Arc<Monitor>,
     /// The names of this server, with or without a port.
     hosts: Vec<String>,
+    /// The certificates for clients.
+    tls: Option<Context>,
+    rejections: RejectionLog,
     gateway: Gateway,
     etcd: etcd_gateway::Gateway,
     /// `None`: all of them while users are enabled.
@@ -113,7 +118,7 @@ impl<'a> Route<'a> {
 }
 
 impl Routes {
-    pub(crate) fn new(config: &Config, monitor: Arc<Monitor>, gateway: Gateway) -> Self {
+    pub(crate) fn new(config: &Config, monitor: Arc<Monitor>, gateway: Gateway, tls: Option<Context>) -> Self {
         let (advertised, network) = (config.client_address(0), config.network());
         let listed = config.cluster().and_then(|members| members.get(&config.id()));
         let own =
@@ -121,13 +126,14 @@ impl Routes {
         let hosts = own.into_iter().flatten().map(ToString::to_string).chain(network.allowed_hosts.clone()).collect();
         let is_local = config.listen().is_loopback() && network.trusted_proxies.is_empty();
         let protocols = network.protocols.or(is_local.then_some(Protocols::ALL));
-        Self { monitor, hosts, etcd: gateway.etcd(), gateway, protocols }
+        Self { monitor, hosts, tls, rejections: RejectionLog::default(), etcd: gateway.etcd(), gateway, protocols }
     }
 
     /// The routes of a server whose node never starts, for tests.
     pub(crate) fn without_node(monitor: Arc<Monitor>) -> Self {
         let (gateway, _) = Gateway::new("localhost:1".to_owned(), usize::MAX);
-        Self { monitor, hosts: Vec::new(), etcd: gateway.etcd(), gateway, protocols: Some(Protocols::ALL) }
+        let (rejections, protocols) = (RejectionLog::default(), Some(Protocols::ALL));
+        Self { monitor, hosts: Vec::new(), tls: None, rejections, etcd: gateway.etcd(), gateway, protocols }
     }
 
     pub(super) async fn respond(&self, request: &Parts, body: RequestBody, client: &Client) -> Response<Body> {
@@ -175,9 +181,7 @@ impl Routes {
         }
         // A page cannot reach this server in HTTP/2 by a name of its own, which needs a certificate; and it sends an origin.
         if !etcd_gateway::is_grpc(request) || request.headers.contains_key(header::ORIGIN) {
-            let known = Known { hosts: &self.hosts, members: &self.monitor.member_addresses() };
-            guards::validate(request, client.viewer.caller.is_encrypted, &known)
-                .map_err(|why| denied(why.to_string()))?;
+            self.validate(request, client).map_err(|why| denied(why.to_string()))?;
         }
         self.check_etcd(client).map_err(denied)?;
         let raft_node::Caller { address, is_encrypted, user, .. } = &client.viewer.caller;
@@ -216,8 +220,7 @@ impl Routes {
             };
             return text(status, &restriction.to_string());
         }
-        let known = Known { hosts: &self.hosts, members: &self.monitor.member_addresses() };
-        match guards::validate(request, client.viewer.caller.is_encrypted, &known) {
+        match self.validate(request, client) {
             Ok(origin) => {
                 let mut response = self.route(route, request, body, client).await;
                 if let Some(origin) = origin {
@@ -232,6 +235,14 @@ impl Routes {
             }
             Err(rejection) => text(rejection.status(), &rejection.to_string()),
         }
+    }
+
+    fn validate<'r>(&self, request: &'r Parts, client: &Client) -> Result<Option<&'r HeaderValue>, Rejection> {
+        let (caller, members) = (&client.viewer.caller, self.monitor.member_addresses());
+        let certificates = self.tls.as_ref().filter(|_| caller.is_encrypted).map(Context::certificates);
+        let known = Known { hosts: &self.hosts, members: &members, certificates: certificates.as_deref() };
+        guards::validate(request, caller.is_encrypted, &known)
+            .inspect_err(|why| self.rejections.log(caller.address, why))
     }
 
     async fn route(

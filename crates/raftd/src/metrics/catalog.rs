@@ -148,10 +148,14 @@ fn connections(all: &mut Families, listener: &Statistics, tls: &Tls) {
     all.counter("raftd_tls_handshake_failures_total", "Incoming TLS handshakes that failed.")
         .set(listener.failed_tls_handshakes.load(Ordering::Relaxed));
     let contexts = [("client", &tls.clients), ("peer", &tls.peers)].into_iter();
-    all.gauge("raftd_tls_certificate_expiry_timestamp_seconds", "When a certificate expires, as a Unix time.").by(
-        "protocol",
-        contexts.filter_map(|(name, context)| Some((name, context.as_ref()?.certificates().expires_at()?))),
-    );
+    let sets: Vec<_> = contexts.filter_map(|(name, context)| Some((name, context.as_ref()?.certificates()))).collect();
+    all.gauge(
+        "raftd_tls_certificate_expiry_timestamp_seconds",
+        "When this node's certificate or a CA above it expires, as a Unix time.",
+    )
+    .by("protocol", sets.iter().filter_map(|(name, set)| Some((*name, set.expires_at()?))));
+    all.gauge("raftd_tls_ca_expiry_timestamp_seconds", "When the first trusted CA expires, as a Unix time.")
+        .by("protocol", sets.iter().filter_map(|(name, set)| Some((*name, set.ca_expires_at()?))));
 }
 
 fn process(all: &mut Families, limits: &mut Vec<Limit>, system: &System) {
