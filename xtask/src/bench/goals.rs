@@ -7,7 +7,7 @@ use super::system::System;
 /// One goal.
 pub(crate) struct Goal {
     pub(crate) says: &'static str,
-    part: Part,
+    pub(crate) part: Part,
     at: u64,
     figure: &'static str,
     limit: Limit,

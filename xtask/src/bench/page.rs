@@ -26,6 +26,22 @@ figures are medians of the rounds. Keys have 16 bytes, values 128; there are 100
 Compare only figures of one section. `--only PART` repeats a part, and `--render` writes the page from the kept results.
 ";
 
+/// Shown while reads are compared with etcd 3.4. The figures of 3.6 are from a separate run, which the kept results do not include.
+const ABOUT_OLD_READS: &str = "
+**Linearizable reads are about 15 times as fast as those of etcd 3.6.** The read ratios on this page are higher because their baseline is etcd 3.4,
+which reads slowly after it was filled by transactions. A separate run of the same generator had these rates with 256 in flight (two rounds, raftd 0.1.1,
+2 cores of AMD EPYC):
+
+| | linearizable reads per second |
+|---|---|
+| raftd | 166,000 and 204,000 |
+| etcd 3.6.4 | 11,600 and 12,000 |
+| etcd 3.4.23, filled by single puts | 7,000 |
+| etcd 3.4.23, filled by transactions as on this page | 4,400 and 5,000 |
+
+Local reads, mixed load and the latency of one read were not measured against 3.6. Its writes are no faster than those of 3.4.
+";
+
 /// A column of a table: its name, the figure, the divisor for its unit, and the number of decimals.
 type Column = (&'static str, &'static str, f64, usize);
 
@@ -58,10 +74,16 @@ back when it has the last write from before its end, a cluster when it acknowled
 /// Writes the page and the charts into `folder`.
 pub(crate) fn write(results: &Results, folder: &Path) -> Result<()> {
     let mut page = HEAD.to_owned();
+    if Part::ALL.into_iter().any(|part| has_slow_baseline(results, part)) {
+        page += ABOUT_OLD_READS;
+    }
     page += &goals(results);
     for part in Part::ALL {
         let Some(section) = results.0.get(&part) else { continue };
         write!(page, "\n## {}\n\n{}\n", part.title(), setting(section))?;
+        if has_slow_baseline(results, part) {
+            page += "These ratios overstate raftd's lead over a current etcd: [see above](#benchmarks).\n\n";
+        }
         page += &match part {
             Part::Failover | Part::FailoverEqual => gaps(section),
             Part::Million => table(part, section, MILLION) + ABOUT_MILLION,
@@ -88,9 +110,17 @@ fn write_file(path: &Path, text: &str) -> Result<()> {
     std::fs::write(path, text).with_context(|| format!("cannot write {}", path.display()))
 }
 
+/// Whether a part compares reads with etcd 3.4, which is far slower at them than later versions.
+fn has_slow_baseline(results: &Results, part: Part) -> bool {
+    let is_old =
+        |section: &Section| section.setting.versions.values().any(|version| version.contains("etcd Version: 3.4."));
+    matches!(part, Part::Get | Part::Local | Part::Mix) && results.0.get(&part).is_some_and(is_old)
+}
+
 fn goals(results: &Results) -> String {
     let outcomes: Vec<_> = GOALS.iter().filter_map(|goal| Some((goal, goal.outcome(results)?))).collect();
-    let reached = outcomes.iter().filter(|(_, outcome)| outcome.is_reached).count();
+    let reached =
+        outcomes.iter().filter(|(goal, outcome)| outcome.is_reached && !has_slow_baseline(results, goal.part)).count();
     if outcomes.is_empty() {
         return String::new();
     }
@@ -100,7 +130,11 @@ fn goals(results: &Results) -> String {
         outcomes.len()
     );
     outcomes.iter().fold(head, |page, (goal, outcome)| {
-        let word = if outcome.is_reached { "reached" } else { "**not reached**" };
+        let word = match (outcome.is_reached, has_slow_baseline(results, goal.part)) {
+            (true, false) => "reached",
+            (true, true) => "**only against etcd 3.4**",
+            (false, _) => "**not reached**",
+        };
         let medians = outcome.of_medians.map_or_else(|| "–".to_owned(), ratio);
         page + &format!("| {} | {} | {} | {medians} | {word} |\n", goal.says, outcome.wanted, outcome.found)
     })
@@ -247,6 +281,18 @@ mod tests {
             "| requests in flight | | a second |\n|---|---|---|\n\
              | 1,024 | raftd | 90,000 |\n| 1,024 | etcd | 9,000 |\n| 1,024 | ratio | 10.0 × |\n"
         );
+    }
+
+    #[test]
+    fn a_read_goal_does_not_count_against_etcd_3_4() {
+        let goals_against = |version: &str| {
+            let mut section = section("ops_per_s", &[("raftd", 256, 170_000.0), ("etcd", 256, 5_000.0)]);
+            section.setting.versions.insert("etcd".to_owned(), format!("etcd Version: {version}"));
+            goals(&Results([(Part::Get, section)].into()))
+        };
+        let (old, new) = (goals_against("3.4.23"), goals_against("3.6.4"));
+        assert!(old.contains("0 of 1 are reached") && old.contains("only against etcd 3.4"), "{old}");
+        assert!(new.contains("1 of 1 are reached") && !new.contains("only against"), "{new}");
     }
 
     #[test]
