@@ -5,3 +5,7 @@ mod breaks;
 #[rustfmt::skip]
 #[path = "../releases/6d72e9b/api.rs"]
 mod release_6d72e9b;
+
+#[rustfmt::skip]
+#[path = "../releases/ed48b78/api.rs"]
+mod release_ed48b78;

@@ -1,5 +1,5 @@
-//! `cargo xtask upgrade`: builds an earlier release from git's history and runs the upgrade test with its programs. With `--record` it
-//! adds the release to `tests/releases`.
+//! `cargo xtask upgrade`: builds each earlier release from git's history and runs the upgrade test with its programs. With `--record` it
+//! adds a release to `tests/releases`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -10,8 +10,10 @@ use raftd_local::cargo::{build, cargo, target_directory, workspace_root};
 
 use crate::program::run_program;
 
-/// The first release, with which all later ones are compatible.
-const FIRST_RELEASE: &str = "6d72e9b";
+/// The folder of the recorded releases. Each has a folder in it that is named after its commit.
+const RELEASES: &str = "tests/releases";
+/// The number of a commit's digits in that name.
+const NAME_DIGITS: usize = 7;
 
 /// The programs of a release.
 const PROGRAMS: [&str; 2] = ["raftd", "raftctl"];
@@ -21,40 +23,66 @@ const FORMATS: [&str; 2] = ["crates/*/tests/it/golden/*", "tests/fuzz/corpus/*/s
 
 #[derive(clap::Args)]
 pub(crate) struct Arguments {
-    /// The earlier release: a commit, which is built once, or a folder with its raftd and raftctl
-    #[arg(long, value_name = "COMMIT|DIR", default_value = FIRST_RELEASE)]
-    from: String,
+    /// The earlier release: a commit, which is built once, or a folder with its raftd and raftctl [default: each in tests/releases]
+    #[arg(long, value_name = "COMMIT|DIR")]
+    from: Option<String>,
     /// Instead of upgrading, add the release to tests/releases, for the tests of all later ones
-    #[arg(long)]
+    #[arg(long, requires = "from")]
     record: bool,
 }
 
-/// Upgrades a cluster from that release to this tree, under load. Returns the exit status of the test.
+/// Upgrades a cluster from each release to this tree, under load. Returns the exit status of the first test that fails.
 ///
 /// # Errors
-/// If the release cannot be built, or cargo cannot be run.
-pub(crate) fn run(Arguments { from, record }: &Arguments) -> Result<ExitCode> {
-    let folder = Path::new(from);
-    let programs = if PROGRAMS.iter().all(|program| folder.join(program).is_file()) {
-        ensure!(!record, "--record needs a commit, which names the folder of the release");
-        std::path::absolute(folder)?
-    } else {
-        build_release(&resolve(from)?)?
+/// If a release cannot be built, or cargo cannot be run.
+pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
+    let releases = match &arguments.from {
+        Some(from) if arguments.record => return record(from),
+        Some(from) => vec![from.clone()],
+        None => recorded_releases()?,
     };
-    let programs = programs.to_str().context("the path of the release's programs is not UTF-8")?.to_owned();
-    if !record {
-        return run_program("dev", "raftd-tests", "upgrade", &["run".to_owned(), programs]);
+    for from in releases {
+        eprintln!("==> upgrade from {from}");
+        let programs = if has_programs(&from) { std::path::absolute(from)? } else { build_release(&resolve(&from)?)? };
+        let code = run_program("dev", "raftd-tests", "upgrade", &["run".to_owned(), argument(&programs)?])?;
+        if code != ExitCode::SUCCESS {
+            return Ok(code);
+        }
     }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Adds a release to [`RELEASES`].
+fn record(from: &str) -> Result<ExitCode> {
+    ensure!(!has_programs(from), "--record needs a commit, which names the folder of the release");
     let commit = resolve(from)?;
-    let name: String = commit.chars().take(FIRST_RELEASE.len()).collect();
-    let documented = document(&commit)?;
-    let json = documented.join("build/doc").to_str().context("the path of the build is not UTF-8")?.to_owned();
-    let code = run_program("dev", "raftd-tests", "upgrade", &["record".to_owned(), programs, name.clone(), json])?;
+    let name: String = commit.chars().take(NAME_DIGITS).collect();
+    let (programs, documented) = (build_release(&commit)?, document(&commit)?);
+    let arguments = ["record".to_owned(), argument(&programs)?, name.clone(), argument(&documented.join("build/doc"))?];
+    let code = run_program("dev", "raftd-tests", "upgrade", &arguments)?;
     if code == ExitCode::SUCCESS {
         fs::remove_dir_all(&documented).with_context(|| format!("cannot remove {}", documented.display()))?;
-        extract(&commit, &FORMATS, &workspace_root().join("tests/releases").join(name).join("formats"))?;
+        extract(&commit, &FORMATS, &workspace_root().join(RELEASES).join(name).join("formats"))?;
     }
     Ok(code)
+}
+
+/// The commits of the recorded releases.
+fn recorded_releases() -> Result<Vec<String>> {
+    let folder = workspace_root().join(RELEASES);
+    let entries = folder.read_dir().with_context(|| format!("cannot list {}", folder.display()))?;
+    let names = entries.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned()));
+    let mut names = names.collect::<Result<Vec<_>>>()?;
+    names.sort();
+    Ok(names)
+}
+
+fn has_programs(folder: &str) -> bool {
+    PROGRAMS.iter().all(|program| Path::new(folder).join(program).is_file())
+}
+
+fn argument(path: &Path) -> Result<String> {
+    path.to_str().map(str::to_owned).with_context(|| format!("the path {} is not UTF-8", path.display()))
 }
 
 /// The full hash of a commit.
@@ -144,4 +172,17 @@ fn git(arguments: &[&str]) -> Result<Output> {
 
 fn text(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).trim().to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn upgrades_start_from_every_release() {
+        let releases = recorded_releases().unwrap();
+        for commit in ["6d72e9b", "ed48b78"] {
+            assert!(releases.iter().any(|name| name == commit), "{commit} is not among {releases:?}");
+        }
+    }
 }

@@ -29,7 +29,7 @@ const COMMANDS: &str = r#"
     raftd --config secured.toml --check-config | settings
     raftctl --cacert ca.pem --cert root.pem --key root-key.pem --endpoints $NOBODY --timeout 1s get a
     start 1 2 3 --cluster 1=127.0.0.1:7001,2=127.0.0.1:7002,3=127.0.0.1:7003 --segment-size 64KiB --history-bytes 4KiB
-    until raftctl status | grep -Eq '"level":([0-9]+),"supported":\1,'; do raftctl --timeout 1s hash --rev 99999 > /dev/null; done
+    until raftctl status | grep -Eq '"level":([0-9]+),"supported":\1,'; do raftctl --timeout 1s hash --rev 99999 > /dev/null; done; true
     raftctl set a 1
     raftctl put a 2
     raftctl set a 3 --if-absent

@@ -1,7 +1,7 @@
 //! The situations whose data is kept of each release: how its programs create them, and the commands whose output is recorded.
 
 use std::fs::{create_dir_all, read, remove_dir_all, remove_file, rename, write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
@@ -21,7 +21,7 @@ const TRIES: u32 = 2_000;
 /// Creates a situation in an empty folder, and returns the commands to record, one a line.
 type Scenario = fn(&mut Session) -> String;
 
-const SCENARIOS: [(&str, Scenario); 8] = [
+const SCENARIOS: [(&str, Scenario); 11] = [
     ("log", log),
     ("snapshot", snapshot),
     ("backup", backup),
@@ -29,6 +29,9 @@ const SCENARIOS: [(&str, Scenario); 8] = [
     ("torn", torn),
     ("recovering", recovering),
     ("forming", forming),
+    ("users", users),
+    ("users-snapshot", users_in_a_snapshot),
+    ("http", http),
     ("commands", commands),
 ];
 
@@ -64,14 +67,14 @@ pub fn record(programs: &Programs, release: &str) {
     }
 }
 
-/// Removes the fields that differ from run to run: remaining lifetimes, listen addresses, texts for people, and after a restore the
+/// Removes the fields that differ from run to run: remaining lifetimes, listen addresses, terms, texts for people, and after a restore the
 /// revision, since a new cluster may continue at any later one.
 fn without_varying(output: Output, is_new_cluster: bool) -> Output {
     let varies = |name: &str, value: &Value| match name {
         // `shape` has set it to 0.
         "left_ms" | "expires_in_ms" => *value != 0,
         "revision" => is_new_cluster,
-        _ => ["addr", "message"].contains(&name),
+        _ => ["addr", "message", "raft_term"].contains(&name),
     };
     let lasting = |line: String| {
         let Ok(answer) = serde_json::from_str::<Value>(&line) else { return line };
@@ -205,13 +208,20 @@ fn begin_snapshot(session: &mut Session) -> String {
     write_one_of_each(session);
     let again = session.increment_by_hand(7, 1, "by-hand");
     session.run(&format!("send {again}"));
-    let first_segment = session.folder().join("n1/log-00000000000000000001");
-    let mut tries = 0..TRIES;
-    while first_segment.exists() {
-        tries.next().expect("the log is compacted");
-        session.run("raftctl set filler $(printf '%0300d' 0)");
-    }
+    fill_until_compacted(session, "raftctl");
     again
+}
+
+/// Writes with the command `ctl` until no entry that node 1 has now is left in its log.
+fn fill_until_compacted(session: &mut Session, ctl: &str) {
+    let is_segment = |path: &PathBuf| path.file_name().is_some_and(|name| name.to_string_lossy().starts_with("log-"));
+    let last_segment = entries(&session.folder().join("n1")).into_iter().rfind(is_segment);
+    let last_segment = last_segment.expect("the log has a segment");
+    let mut tries = 0..TRIES;
+    while last_segment.exists() {
+        tries.next().expect("the log is compacted");
+        session.run(&format!("{ctl} set filler $(printf '%0300d' 0)"));
+    }
 }
 
 /// A backup alone.
@@ -355,4 +365,111 @@ fn forming(session: &mut Session) -> String {
     format!(
         "raftd verify --data-dir n1\nstart 1 2 3 --cluster {list}\nraftctl set color green\nsettle\nraftctl member list\nstop\nraftd verify --data-dir n3 | grep -o 'cluster=[0-9a-f]*'\n"
     )
+}
+
+// --- the situations since 0.1.1, which has users, operations and HTTP ------------------------------------------------
+
+/// Waits until the cluster has the highest feature level of its release.
+const AWAIT_LEVEL: &str = r#"until raftctl status | grep -Eq '"level":([0-9]+),"supported":\1,'; do raftctl --timeout 1s hash --rev 99999; done; true"#;
+
+/// Each change of users and roles, and each operation, by users with different rights.
+const WRITE_AS_USERS: &str = r#"
+    printf 'role add app\nrole grant app readwrite --prefix app/\nrole grant app read shared\nrole grant app write --from c --to d\n' | raftctl
+    printf 'role add former\nrole grant former read a\nrole grant app read b\nrole revoke app b\n' | raftctl
+    export RAFTCTL_NEW_PASSWORD=old; raftctl user add alice
+    printf 'user add gone --no-password\nuser delete gone\nuser add bob --no-password\n' | raftctl
+    printf 'user grant alice app\nuser grant alice former\nuser grant bob app\nuser revoke bob app\nrole delete former\n' | raftctl
+    export RAFTCTL_NEW_PASSWORD=of-root; raftctl auth enable
+    export RAFTCTL_NEW_PASSWORD=of-alice; as root user passwd alice
+    printf 'set shared 1\nset secret 2\nset x/1 a\nset x/2 b\ndel --from x/ --to x0\ncompact 3\n' | as root
+    printf 'lease grant 240h --id 7f\nset app/leased 1 --lease 7f\nset app/leased 2 --keep-lease\nset app/own 1 --ttl 240h\n' | as alice
+    printf 'lease grant 240h --id 80\nset app/revoked 1 --lease 80\nlease revoke 80\n' | as alice
+    printf 'set app/freed 1 --lease 7f\ntouch app/freed --no-lease\nset c1 blind\n' | as alice
+    as alice txn 'if exists(app/leased) then incr app/visits; (if absent(--prefix app/none) then set app/nested 1 else del app/own); count app/'
+"#;
+
+/// Reads all of that, tries the rights, and writes again.
+const READ_AS_USERS: &str = r"
+    raftctl get shared
+    as bob get shared
+    export RAFTCTL_USER=alice RAFTCTL_PASSWORD=old; raftctl get shared
+    as alice auth status
+    as root user list
+    as root role list
+    as alice get shared
+    as alice get secret
+    as alice get c1
+    as alice set shared 2
+    as alice scan app/
+    as root scan --from c --to d
+    as root count x/
+    as root get shared --rev 1
+    as root lease show 7f --keys
+    as alice lease keep-alive 80
+    as root lease grant 1h --id 7f
+    as alice incr app/visits
+    as alice lease revoke 7f
+    as alice scan app/ --keys
+    as root user add carol --no-password
+    as root user list
+    stop
+";
+
+fn begin_with_users(session: &mut Session, flags: &str) {
+    let member = session.cluster().member(1);
+    session.run(&format!("start 1 --cluster {member} {flags}"));
+    session.run(AWAIT_LEVEL);
+    run_all(session, WRITE_AS_USERS);
+}
+
+/// The log of a single node with users, leases and operations.
+fn users(session: &mut Session) -> String {
+    begin_with_users(session, SMALL);
+    format!("{}start 1\nas root watch --prefix '' --from 3 --count 14 --full\n{READ_AS_USERS}", files("n1"))
+}
+
+/// The same in a snapshot, and in a backup.
+fn users_in_a_snapshot(session: &mut Session) -> String {
+    begin_with_users(session, SNAPSHOTS);
+    fill_until_compacted(session, "as root");
+    session.run("as root backup monday.raftd");
+    let restore = "raftd restore --from monday.raftd --data-dir n7 --id 7 --cluster 7=127.0.0.1:7007 > /dev/null";
+    let restored =
+        "as root user list\nas root role list\nas alice scan app/\nas alice get secret\nas root lease show 7f --keys";
+    format!("{}start 1 {SNAPSHOTS}\n{READ_AS_USERS}\n{restore}\nstart 7\n{restored}\nstop", files("n1"))
+}
+
+/// What a node serves over HTTP: the etcd API on data that was written through it, probes and metrics.
+fn http(session: &mut Session) -> String {
+    let member = session.cluster().member(1);
+    session.run(&format!("start 1 --cluster {member} {SMALL}"));
+    session.run(AWAIT_LEVEL);
+    let writes = r#"
+        http /v3/lease/grant {"ID":"7","TTL":"864000"}
+        http /v3/kv/put {"key":"YQ==","value":"MQ=="}
+        http /v3/kv/put {"key":"Yg==","value":"Mg==","lease":"7"}
+        http /v3/kv/txn {"compare":[{"key":"YQ==","target":"VERSION","version":"1"}],"success":[{"request_put":{"key":"YQ==","value":"Mw=="}}]}
+        "#;
+    for write in lines(writes) {
+        assert_eq!(session.run(write).first().map(String::as_str), Some("status=200"), "{write}");
+    }
+    r#"
+        start 1
+        raftctl scan --keys
+        http /v3/kv/range {"key":"AA==","range_end":"AA=="}
+        http /v3/kv/range {"key":"YQ==","revision":"2"}
+        http /v3/kv/put {"key":"YQ==","value":"NA==","prev_kv":true}
+        http /v3/kv/txn {"compare":[{"key":"Yg==","target":"LEASE","lease":"7"}],"success":[{"request_range":{"key":"Yg=="}}]}
+        http /v3/lease/leases {}
+        http /v3/lease/keepalive {"ID":"7"}
+        http /v3/lease/revoke {"ID":"7"}
+        http /v3/kv/deleterange {"key":"AA==","range_end":"AA==","prev_kv":true}
+        http /v3/kv/compaction {"revision":"4"}
+        http /v3/kv/range {"key":"YQ==","revision":"2"}
+        http /livez
+        http /
+        metrics
+        stop
+        "#
+    .to_owned()
 }

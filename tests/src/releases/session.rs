@@ -1,10 +1,11 @@
 //! A folder of data directories, and the programs of one release that work on it.
 
+use std::collections::BTreeSet;
 use std::io::{BufReader, Read as _, Write as _};
 use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Command, Stdio};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use bytes::{BufMut as _, BytesMut};
 use kv_store::api::{Request, RequestBody, Response};
@@ -14,7 +15,7 @@ use rustix::process::Signal;
 
 use super::transcript::Output;
 use crate::programs::{Programs, xtask};
-use crate::{Cluster, Started};
+use crate::{Cluster, Started, http};
 
 /// The nodes that a session can have. Their addresses differ from session to session, so they get each other's by `--dial`.
 const NODES: std::ops::RangeInclusive<u64> = 1..=4;
@@ -29,6 +30,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 const DEFINITIONS: &str = r#"
 raftd() { "$SERVER" "$@"; }
 raftctl() { "$CLIENT" "$@"; }
+as() { NAME=$1; shift; RAFTCTL_USER=$NAME RAFTCTL_PASSWORD=of-$NAME "$CLIENT" "$@"; }
 xtask() { "$XTASK" "$@"; }
 shape() { sed -E 's/:-?[0-9][0-9.]*/:0/g; s/:"[0-9a-f.:]*"/:""/g; s/"(reason|role)":"[^"]*"/"\1":""/g; s/=[^ ]+/=x/g'; }
 shaped() { ANSWER=$("$@"); STATUS=$?; printf '%s\n' "$ANSWER" | shape; return $STATUS; }
@@ -43,10 +45,13 @@ settings() { sed -n 's/ = /=/; s/  #.*//p'; }
 /// |---|---|
 /// | `.. \| shape`, `shaped ..` | keeps the names and types of the fields in an answer, and removes the values, which differ from run to run |
 /// | `.. \| settings` | prints the settings in the output of `raftd --check-config` as `name=value` |
+/// | `as USER ..` | runs `raftctl` as a user whose password is `of-USER` |
 /// | `start ID .. [FLAG ..]` | starts nodes on the directories `nID`, with `--dial` for their present addresses unless it is given; `@ID` is the address of a node |
 /// | `stop [ID ..]` | stops these nodes, or all, with SIGTERM; the exit status is the highest of theirs |
 /// | `certificates` | writes the files of [`raftd_local::certificates::create`] |
 /// | `settle` | waits until all nodes have the same state |
+/// | `http PATH [BODY]` | prints the status and the JSON of node 1's response to a GET, or with a body to a POST |
+/// | `metrics` | prints each metric of node 1 with its type |
 /// | `send HEX` | sends these bytes as a client, from the first one of its connection, and prints the body of the response |
 #[derive(Debug)]
 pub struct Session {
@@ -107,6 +112,8 @@ impl Session {
                 self.cluster.common_hash();
                 Output::default()
             }
+            "http" => Output { status: 0, lines: http_response(&self.cluster.address(1), rest) },
+            "metrics" => Output { status: 0, lines: metric_types(&self.cluster.address(1)) },
             "send" => {
                 let response = response_to(&self.cluster.address(1), &from_hex(rest));
                 let body = postcard::to_allocvec(&response.body).expect("memory can be written");
@@ -223,6 +230,30 @@ pub(super) fn copy(from: &Path, to: &Path) {
         } else {
             std::fs::copy(&path, &copied).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
         }
+    }
+}
+
+fn http_response(address: &str, request: &str) -> Vec<String> {
+    let response = match request.split_once(' ') {
+        Some((path, body)) => http::post(address, path, &[], body),
+        None => http::get(address, request),
+    };
+    let (status, body) = response.unwrap_or_else(|error| panic!("{request}: {error}"));
+    let json = body.lines().filter(|line| line.starts_with('{')).map(str::to_owned);
+    [format!("status={status}")].into_iter().chain(json).collect()
+}
+
+/// Lines `metric=NAME type=TYPE`, sorted. It waits for the size of the disk, which is measured in the background.
+fn metric_types(address: &str) -> Vec<String> {
+    let began = Instant::now();
+    loop {
+        let (_, text) = http::get(address, "/metrics").unwrap_or_else(|error| panic!("{address}: {error}"));
+        if text.contains("raftd_disk_size_bytes") {
+            let types = text.lines().filter_map(|line| line.strip_prefix("# TYPE ")?.split_once(' '));
+            let lines: BTreeSet<String> = types.map(|(name, kind)| format!("metric={name} type={kind}")).collect();
+            return lines.into_iter().collect();
+        }
+        assert!(began.elapsed() < PATIENCE, "the size of the disk is missing:\n{text}");
     }
 }
 

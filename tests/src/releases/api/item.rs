@@ -86,7 +86,8 @@ fn traits(krate: &Crate, names: &Names) -> Vec<String> {
                     }
                     _ => None,
                 });
-            let trait_ = types.path(trait_, &associated.collect::<Vec<_>>())?;
+            // A bound cannot elide a lifetime, as `impl From<&T>` does.
+            let trait_ = Types { elided: Some("'static"), ..types }.path(trait_, &associated.collect::<Vec<_>>())?;
             let mut scope = Scope::of(&one.generics, types)?;
             if one.is_synthetic {
                 // The compiler derives auto traits with the bounds in the type's definition.
@@ -254,7 +255,9 @@ impl<'a> Keep<'a> {
             StructKind::Plain { fields, has_stripped_fields } => (fields.clone(), !has_stripped_fields),
         };
         if are_all_public && !is_non_exhaustive {
-            return vec![self.construct(&one.generics, self.path, &fields)];
+            let has_empty_braces = fields.is_empty() && matches!(one.kind, StructKind::Plain { .. });
+            let constructor = format!("{}{}", self.path, if has_empty_braces { " {}" } else { "" });
+            return vec![self.construct(&one.generics, &constructor, &fields)];
         }
         let types = self.types("Self");
         let read = self.get(&fields).map(|field| {
@@ -314,6 +317,10 @@ impl<'a> Keep<'a> {
         let types = self.types("Self");
         let (mut parameters, mut associated, mut items) =
             (types.parameters(&one.generics.params)?, Vec::new(), String::new());
+        // The supertraits are assumed, which Rust allows only for a generic type. A private one seals the trait.
+        let supertraits = types.bounds(&one.bounds)?;
+        parameters.push("Base: 'static".to_owned());
+        associated.push("Base");
         for item in self.get(&one.items) {
             let name = item.name.as_deref()?;
             match &item.inner {
@@ -332,7 +339,8 @@ impl<'a> Keep<'a> {
                     let inputs = inputs.collect::<Option<Vec<_>>>()?.join(", ");
                     let output =
                         function.sig.output.as_ref().map_or(Some("()".to_owned()), |output| types.write(output))?;
-                    items += &format!("fn {name}({inputs}) -> {output} {{ panic!() }} ");
+                    let generics = types.parameters(&function.generics.params)?.join(", ");
+                    items += &format!("fn {name}<{generics}>({inputs}) -> {output} {{ panic!() }} ");
                 }
                 ItemEnum::Function(_) => {}
                 other => panic!("{}::{name}: nothing is known about keeping a {:?}", self.path, other.item_kind()),
@@ -342,7 +350,7 @@ impl<'a> Keep<'a> {
         let name = named(self.path, &one.generics);
         Some(format!(
             "const _: () = {{ struct Mine<{associated}>(std::marker::PhantomData<fn() -> ({associated})>); \
-             impl<{declared}> {name} for Mine<{associated}> {{ {items}}} }};"
+             impl<{declared}> {name} for Mine<{associated}> where Self: {supertraits} {{ {items}}} }};"
         ))
     }
 }

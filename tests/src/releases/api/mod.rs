@@ -45,8 +45,10 @@ const TEST: &str = "tests/released_api/main.rs";
 /// # Panics
 /// If a file cannot be read or written.
 pub fn record(release: &str, json: &Path) {
-    let path = folder().join(release).join("api.rs");
-    std::fs::write(&path, program(json)).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    let folder = folder().join(release);
+    let path = folder.join("api.rs");
+    let written = std::fs::create_dir_all(&folder).and_then(|()| std::fs::write(&path, program(json)));
+    written.unwrap_or_else(|error| panic!("{}: {error}", path.display()));
 
     let test = workspace_root().join(TEST);
     let mut modules = std::fs::read_to_string(&test).expect("the test exists");

@@ -9,23 +9,38 @@ const ELSEWHERE: &[(&str, &str)] = &[
     ("bytes::bytes::Bytes", "bytes::Bytes"),
     ("bytes::bytes_mut::BytesMut", "bytes::BytesMut"),
     ("clap_builder::Error", "clap::Error"),
+    ("clap_builder::builder::command::Command", "clap::Command"),
     ("clap_builder::derive::Args", "clap::Args"),
     ("clap_builder::derive::CommandFactory", "clap::CommandFactory"),
     ("clap_builder::derive::FromArgMatches", "clap::FromArgMatches"),
     ("clap_builder::derive::Parser", "clap::Parser"),
     ("clap_builder::derive::Subcommand", "clap::Subcommand"),
     ("clap_builder::derive::ValueEnum", "clap::ValueEnum"),
+    ("http::header::map::HeaderMap", "hyper::HeaderMap"),
+    ("http::request::Parts", "hyper::http::request::Parts"),
+    ("http::response::Response", "hyper::Response"),
+    ("http::status::StatusCode", "hyper::StatusCode"),
+    ("http_body::Body", "hyper::body::Body"),
+    ("hyper::body::incoming::Incoming", "hyper::body::Incoming"),
     ("postcard::error::Error", "postcard::Error"),
+    ("prost::message::Message", "prost::Message"),
     ("serde_core::de::Deserialize", "serde::Deserialize"),
     ("serde_core::ser::Serialize", "serde::Serialize"),
+    ("std::os::unix::net::listener::UnixListener", "std::os::unix::net::UnixListener"),
+    ("tokio::io::async_read::AsyncRead", "tokio::io::AsyncRead"),
+    ("tokio::io::async_write::AsyncWrite", "tokio::io::AsyncWrite"),
+    ("tokio::io::split::ReadHalf", "tokio::io::ReadHalf"),
+    ("tokio::net::tcp::split_owned::OwnedWriteHalf", "tokio::net::tcp::OwnedWriteHalf"),
     ("tokio::net::tcp::stream::TcpStream", "tokio::net::TcpStream"),
     ("tokio::runtime::runtime::Runtime", "tokio::runtime::Runtime"),
     ("tokio::sync::broadcast::Receiver", "tokio::sync::broadcast::Receiver"),
+    ("tokio::sync::mpsc::bounded::Receiver", "tokio::sync::mpsc::Receiver"),
     ("tokio::sync::mpsc::bounded::Sender", "tokio::sync::mpsc::Sender"),
     ("tokio::sync::oneshot::Sender", "tokio::sync::oneshot::Sender"),
     ("tokio_util::codec::decoder::Decoder", "tokio_util::codec::Decoder"),
     ("tokio_util::codec::encoder::Encoder", "tokio_util::codec::Encoder"),
     ("tokio_util::codec::framed::Framed", "tokio_util::codec::Framed"),
+    ("tokio_util::sync::cancellation_token::CancellationToken", "tokio_util::sync::CancellationToken"),
     ("tracing_subscriber::filter::directive::ParseError", "tracing_subscriber::filter::ParseError"),
 ];
 
@@ -95,13 +110,15 @@ impl Names {
         if self.crates.contains(first) {
             return self.paths.get(&path).cloned();
         }
+        if let Some((_, public)) = ELSEWHERE.iter().find(|(defined, _)| *defined == path) {
+            return Some((*public).to_owned());
+        }
         // The standard library defines `Vec` in `alloc::vec`, and `Iterator` in `core::iter::traits::iterator`.
         if let ("core" | "alloc" | "std", [_, module, .., last]) = (first.as_str(), &**defined) {
             let path = format!("std::{module}::{last}");
             return Some(if PRELUDE.contains(&&*path) { last.clone() } else { path });
         }
-        let known = ELSEWHERE.iter().find(|(defined, _)| *defined == path);
-        Some(known.unwrap_or_else(|| panic!("add the public path of {path} to ELSEWHERE")).1.to_owned())
+        panic!("add the public path of {path} to ELSEWHERE")
     }
 }
 
