@@ -213,7 +213,10 @@ mod tests {
         let (mut changes, now) = (Changes::default(), Instant::now());
         changes.add(4, "a:4");
         changes.remove(4, now);
-        assert_eq!(fail(&mut changes, "usage", "unknown member n4; add it first", now), Outcome::Removed { id: 4 });
+        assert_eq!(
+            fail(&mut changes, "usage", "unknown member n4; check the ID in the list of members", now),
+            Outcome::Removed { id: 4 }
+        );
         assert_eq!(changes.due(now), None);
     }
 }

@@ -147,7 +147,7 @@ impl fmt::Display for ChangeRefusal {
             Self::UnderWay { index } => {
                 write!(f, "the membership change at {index} is in progress; retry when it is done")
             }
-            Self::UnknownMember { id } => write!(f, "unknown member {id}; add it first"),
+            Self::UnknownMember { id } => write!(f, "unknown member {id}; check the ID in the list of members"),
             Self::IdInUse { id, disk } => write!(f, "{id} is a member with disk {disk}; remove it first"),
             Self::StillAlive { id } => write!(f, "{id} is still running with its old disk; stop it first"),
             Self::NotYetALearner { id } => write!(f, "{id} must be a learner first; promote it once it has caught up"),
