@@ -12,13 +12,15 @@ use std::io::{self, IsTerminal, Write};
 use std::sync::OnceLock;
 
 use raft_core::NodeId;
+use raft_node::metrics::Limit;
 use rustix::event::{PollFd, PollFlags, poll};
 use rustix::io::Errno;
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
 use tracing_subscriber::{EnvFilter, Registry, reload};
 
-use self::queue::LogQueue;
+pub(crate) use self::queue::as_audit;
+use self::queue::{LogQueue, MAX_AUDIT_BYTES};
 use crate::config::ConfigError;
 use crate::log_options::LogFilter;
 pub use crate::log_options::{LogFormat, UnknownLogFormat};
@@ -77,9 +79,9 @@ pub(crate) fn set_filter(filter: &LogFilter) {
     }
 }
 
-/// Whatever the filter, dropped lines and changes of the filter are logged.
+/// Whatever the filter, dropped lines, changes of the filter and the lines of `--audit-log` are logged.
 fn with_own_lines(filter: EnvFilter) -> EnvFilter {
-    let own = ["raftd::logging::queue=warn", "raftd::reload=info"];
+    let own = ["raftd::logging::queue=warn", "raftd::reload=info", "raftd::audit=info"];
     let parse = |directive: &str| directive.parse().expect("a constant directive");
     own.into_iter().fold(filter, |filter, directive| filter.add_directive(parse(directive)))
 }
@@ -91,6 +93,16 @@ pub(crate) fn write_lines(lines: &str) {
         // Nothing can be done about a closed standard error.
         None => _ = io::stderr().lock().write_all(lines.as_bytes()),
     }
+}
+
+/// Whether so many audit lines of writes wait for a reader that further writes must wait too.
+pub(crate) fn is_audit_behind() -> bool {
+    LOG.get().is_some_and(|log| log.queue.is_audit_behind())
+}
+
+/// The limit of the audit lines that wait for the reader.
+pub(crate) fn audit_limit() -> Limit {
+    Limit::new("audit_log_bytes", MAX_AUDIT_BYTES).with_use(LOG.get().map_or(0, |log| log.queue.audit_bytes()))
 }
 
 /// Waits until the log is written, but not for a stalled reader. For the end of the process.

@@ -73,11 +73,9 @@ pub(crate) struct Quoted<'a>(pub(crate) &'a [u8]);
 impl fmt::Display for Quoted<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("\"")?;
-        for byte in self.0 {
-            match byte {
-                b'\'' => f.write_str("'")?,
-                _ => write!(f, "{}", byte.escape_ascii())?,
-            }
+        // `escape_ascii` would escape single quotes too.
+        for (number, piece) in self.0.split(|byte| *byte == b'\'').enumerate() {
+            write!(f, "{}{}", if number > 0 { "'" } else { "" }, piece.escape_ascii())?;
         }
         f.write_str("\"")
     }

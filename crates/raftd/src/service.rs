@@ -204,6 +204,7 @@ impl ClientService {
                 }
                 let entry = self.users.attribute(&request, &principal, payload, context)?;
                 self.limits.check_entry(&entry)?;
+                request.audit.check_room()?;
                 context.node.propose(Waiting::Client(request), entry, deadline);
             }
             RequestBody::Read { query, consistency } => {

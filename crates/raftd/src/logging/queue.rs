@@ -2,27 +2,49 @@
 //!
 //! The reader of the log may stall: a terminal after Ctrl-S, a log collector behind a full pipe, a full disk. Then only
 //! this thread waits. Lines that do not fit into the queue meanwhile are dropped, and a later line reports how many.
+//!
+//! The audit lines of writes have room of their own, and are dropped only if the reader is stalled. While it is merely slow,
+//! they are bounded by backpressure: the service accepts no writes while [`LogQueue::is_audit_behind`].
 
 use std::cell::Cell;
 use std::io::{self, Write};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use tracing::warn;
 use tracing_subscriber::fmt::MakeWriter;
 
 /// The size of the queue: some thousand lines. The thread may hold as many again.
 const MAX_WAITING_BYTES: usize = 1 << 20;
+/// The size of the waiting audit lines at which writes are rejected. Those of pending writes are added to it.
+pub(super) const MAX_AUDIT_BYTES: usize = 16 << 20;
 /// Writes up to this size are atomic on a pipe (`PIPE_BUF`), so that the lines of servers that share one are not mixed.
 const MAX_WRITE_BYTES: usize = 4_096;
-/// At the end of the process, a reader counts as stalled after this time without progress.
+/// A reader counts as stalled after this time without progress.
 const STALL_LIMIT: Duration = Duration::from_secs(1);
-/// A slow reader gets this many of them.
+/// At the end of the process, a slow reader gets this many of them.
 const MAX_STALL_LIMITS: u32 = 10;
 
+/// What decides whether a line is dropped.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Kind {
+    Ordinary,
+    /// The audit line of a write that may have been applied.
+    Audit,
+    /// The writing thread's report of dropped lines, which the queue always accepts.
+    Report,
+}
+
 thread_local! {
-    /// Whether this is the writing thread. It only logs that lines were dropped, and the queue always accepts that.
-    static IS_WRITER: Cell<bool> = const { Cell::new(false) };
+    /// The kind of the lines that this thread logs. `tracing` has no way to pass it along with an event.
+    static KIND: Cell<Kind> = const { Cell::new(Kind::Ordinary) };
+}
+
+/// Treats the lines that `log` logs as audit lines of writes.
+pub(crate) fn as_audit(log: impl FnOnce()) {
+    let before = KIND.replace(Kind::Audit);
+    log();
+    KIND.set(before);
 }
 
 /// The sending end of the queue. Clones share it. The thread lives as long as the process.
@@ -40,12 +62,44 @@ struct Shared {
 struct State {
     /// Whole lines, not taken by the thread yet.
     waiting: Vec<u8>,
+    /// How much of `waiting` is audit lines.
+    audit_bytes: usize,
     /// The number of later lines that found no room.
     dropped: usize,
-    /// Whether the thread holds unwritten lines.
-    is_writing: bool,
-    /// The number of successful writes.
-    writes: u64,
+    /// While the thread holds unwritten lines: when it took them, or last wrote some.
+    progress_at: Option<Instant>,
+}
+
+impl State {
+    fn push(&mut self, lines: &[u8], kind: Kind, now: Instant) {
+        let has_room = match kind {
+            // After one dropped line all are dropped until the thread takes the queue, so that the gap is in one place.
+            Kind::Ordinary => {
+                self.dropped == 0 && self.waiting.len() - self.audit_bytes + lines.len() <= MAX_WAITING_BYTES
+            }
+            Kind::Audit => self.audit_bytes <= MAX_AUDIT_BYTES || !self.is_stalled(now),
+            Kind::Report => true,
+        };
+        if has_room {
+            self.waiting.extend_from_slice(lines);
+            self.audit_bytes += if kind == Kind::Audit { lines.len() } else { 0 };
+        } else {
+            self.dropped += count_lines(lines);
+        }
+    }
+
+    fn is_stalled(&self, now: Instant) -> bool {
+        self.progress_at.is_some_and(|at| now.duration_since(at) >= STALL_LIMIT)
+    }
+
+    fn is_audit_behind(&self, now: Instant) -> bool {
+        self.audit_bytes > MAX_AUDIT_BYTES && !self.is_stalled(now)
+    }
+
+    /// Whether the thread has something to take.
+    const fn has_news(&self) -> bool {
+        !self.waiting.is_empty() || self.dropped > 0
+    }
 }
 
 impl LogQueue {
@@ -62,26 +116,28 @@ impl LogQueue {
 
     /// Queues one or more whole lines; never waits for the reader.
     pub(crate) fn push(&self, lines: &[u8]) {
-        let mut state = self.lock();
-        // After one dropped line all are dropped until the thread takes the queue, so that the gap is in one place.
-        let is_full = state.dropped > 0 || state.waiting.len() + lines.len() > MAX_WAITING_BYTES;
-        if is_full && !IS_WRITER.get() {
-            state.dropped += count_lines(lines);
-        } else {
-            state.waiting.extend_from_slice(lines);
-            self.0.changed.notify_all();
-        }
+        self.lock().push(lines, KIND.get(), Instant::now());
+        self.0.changed.notify_all();
+    }
+
+    /// Whether the audit lines exceed their room, and the reader is taking them. A stalled reader must not block writes.
+    pub(super) fn is_audit_behind(&self) -> bool {
+        self.lock().is_audit_behind(Instant::now())
+    }
+
+    pub(super) fn audit_bytes(&self) -> usize {
+        self.lock().audit_bytes
     }
 
     /// Waits until everything is written, as long as the reader takes something.
     pub(crate) fn flush(&self) {
         let mut state = self.lock();
         for _ in 0..MAX_STALL_LIMITS {
-            let writes = state.writes;
-            let is_busy = |state: &mut State| state.is_writing || !state.waiting.is_empty();
+            let progress_at = state.progress_at;
+            let is_busy = |state: &mut State| state.progress_at.is_some() || state.has_news();
             let waited = self.0.changed.wait_timeout_while(state, STALL_LIMIT, is_busy);
             let (now, timeout) = waited.unwrap_or_else(PoisonError::into_inner);
-            if !timeout.timed_out() || now.writes == writes {
+            if !timeout.timed_out() || now.progress_at == progress_at {
                 return;
             }
             state = now;
@@ -94,7 +150,7 @@ impl LogQueue {
 
     /// The body of the thread.
     fn work(&self, mut output: impl Write) {
-        IS_WRITER.set(true);
+        KIND.set(Kind::Report);
         let mut lost = 0;
         loop {
             let (taken, dropped) = self.take();
@@ -106,7 +162,7 @@ impl LogQueue {
                 rest = later;
                 is_written = output.write_all(lines).is_ok();
                 if is_written {
-                    self.lock().writes += 1;
+                    self.lock().progress_at = Some(Instant::now());
                 } else {
                     lost += count_lines(lines);
                 }
@@ -122,11 +178,11 @@ impl LogQueue {
     /// Waits for lines and takes all of them. Also returns how many were dropped after them.
     fn take(&self) -> (Vec<u8>, usize) {
         let mut state = self.lock();
-        state.is_writing = false;
+        state.progress_at = None;
         self.0.changed.notify_all();
-        let waited = self.0.changed.wait_while(state, |state| state.waiting.is_empty());
+        let waited = self.0.changed.wait_while(state, |state| !state.has_news());
         let mut state = waited.unwrap_or_else(PoisonError::into_inner);
-        state.is_writing = true;
+        (state.progress_at, state.audit_bytes) = (Some(Instant::now()), 0);
         (std::mem::take(&mut state.waiting), std::mem::take(&mut state.dropped))
     }
 }
@@ -217,6 +273,34 @@ mod tests {
     }
 
     #[test]
+    fn audit_lines_hold_up_writes_for_a_slow_reader_and_are_dropped_only_for_a_stalled_one() {
+        let (began, line) = (Instant::now(), [vec![b'x'; MAX_WAITING_BYTES - 1], vec![b'\n']].concat());
+        let mut state = State { progress_at: Some(began), ..State::default() };
+        for _ in 0..MAX_AUDIT_BYTES / line.len() {
+            state.push(&line, Kind::Audit, began);
+        }
+        assert!(!state.is_audit_behind(began));
+        state.push(&line, Kind::Ordinary, began);
+        assert_eq!(state.dropped, 0, "audit lines leave the room of the others alone");
+        state.push(&line, Kind::Ordinary, began);
+        (0..2).for_each(|_| state.push(&line, Kind::Audit, began));
+        assert_eq!(state.dropped, 1, "a flood of other lines displaces no audit line");
+        assert!(state.is_audit_behind(began));
+
+        let stalled = began + STALL_LIMIT;
+        state.push(&line, Kind::Audit, stalled);
+        assert!(state.dropped == 2 && !state.is_audit_behind(stalled));
+    }
+
+    /// Otherwise the thread would never wake up, and all later lines would be dropped too.
+    #[test]
+    fn a_line_that_is_larger_than_the_queue_wakes_the_thread() {
+        let queue = LogQueue::default();
+        queue.push(&[vec![b'x'; MAX_WAITING_BYTES], vec![b'\n']].concat());
+        assert_eq!(queue.take(), (Vec::new(), 1));
+    }
+
+    #[test]
     fn each_write_has_whole_lines() {
         assert_eq!(writable_bytes(b"one\ntwo\n"), 8);
         let long = [vec![b'x'; MAX_WRITE_BYTES], b"\nnext\n".to_vec()].concat();
@@ -234,7 +318,7 @@ mod tests {
         let reader = std::thread::spawn(move || read_to(&pieces, "the very last\n"));
         queue.push(b"the very last\n");
         queue.flush();
-        assert!(!queue.lock().is_writing);
+        assert_eq!(queue.lock().progress_at, None);
         assert_eq!(reader.join().unwrap(), "last words\nthe very last\n");
     }
 }

@@ -1,21 +1,23 @@
 //! The audit log: who requested which change, and with what result. The node that received a request logs it with its
 //! response. Values, passwords and tokens are never logged.
+//!
+//! **Invariant:** a client cannot keep a key that it may have written out of the log. A long description continues in
+//! further lines, a request that gets no response is logged all the same, and writes wait for a reader that is behind.
 
-use std::fmt::{self, Write};
+mod description;
+mod parts;
+
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
-use kv_store::api::{Backup, BackupPart, MemberChange, RequestBody, RequestError, ResponseBody};
-use kv_store::auth::AuthRequest;
-use kv_store::ops::OpEnvelope;
-use kv_store::{Command, Effect, Envelope, Operation, Outcome};
+use kv_store::api::{Backup, RequestBody, RequestError, RequestErrorKind, ResponseBody};
+use kv_store::{Effect, LeaseId, Outcome};
 
-use crate::op_text::WriteText;
-use crate::output::Quoted;
-
-/// The longest description of a request. A longer one ends in `..`.
-const MAX_TEXT_BYTES: usize = 16 << 10;
+use self::description::Description;
+use super::response::rejection;
+use crate::logging;
 
 /// What is logged about a request; by default nothing.
 #[derive(Clone, Debug, Default)]
@@ -25,103 +27,102 @@ pub(super) struct Audit(Option<Arc<Record>>);
 struct Record {
     user: Option<String>,
     address: Option<SocketAddr>,
-    request: String,
+    request: Description,
+    is_logged: AtomicBool,
 }
+
+/// How a request ended.
+#[derive(Default)]
+struct Verdict {
+    result: &'static str,
+    revision: Option<u64>,
+    /// The lease that was granted. Its revocation names only this, and not the keys that it deletes.
+    granted: Option<LeaseId>,
+    error: Option<String>,
+}
+
+/// The result of a request that certainly changed nothing.
+const REJECTED: &str = "rejected";
+/// The result of a request that may have been applied.
+const UNKNOWN: &str = "unknown";
 
 impl Audit {
     pub(super) fn of(user: Option<&str>, address: Option<SocketAddr>, body: &RequestBody, payload: &Bytes) -> Self {
-        let mut text = Bounded(String::new());
-        if describe(&mut text, body, payload).is_err() {
-            text.0.push_str("..");
+        let record = |request| Record { user: user.map(str::to_owned), address, request, is_logged: false.into() };
+        Self(Description::of(body, payload).map(record).map(Arc::new))
+    }
+
+    /// Rejects a write to the store while the reader of the log is far behind.
+    pub(super) fn check_room(&self) -> Result<(), RequestError> {
+        if self.0.as_ref().is_some_and(|record| record.request.writes_store()) && logging::is_audit_behind() {
+            let message = "the reader of this node's audit log is behind; retry, or give the log a faster reader";
+            return Err(rejection(RequestErrorKind::Overloaded, message.to_owned()));
         }
-        Self((!text.0.is_empty()).then(|| Arc::new(Record { user: user.map(str::to_owned), address, request: text.0 })))
+        Ok(())
     }
 
     pub(super) fn log(&self, response: Result<&ResponseBody, &RequestError>) {
-        let Some(Record { user, address, request }) = self.0.as_deref() else { return };
-        let (result, revision, error) = match response {
+        let Some(record) = &self.0 else { return };
+        let failed = |result, error: String| Verdict { result, error: Some(error), ..Verdict::default() };
+        record.log(&match response {
+            // The client asks again, and that request is logged.
             Ok(ResponseBody::Backup(Backup::Pending { .. })) => return,
-            Ok(ResponseBody::Written(Ok(Outcome { revision, effect }))) => {
-                let is_unmet = matches!(
-                    effect,
-                    Effect::Set { set: false }
-                        | Effect::Swapped { swapped: false }
-                        | Effect::Transacted { succeeded: false, .. }
-                );
-                (if is_unmet { "condition_not_met" } else { "ok" }, Some(revision.0), None)
-            }
-            Ok(ResponseBody::Written(Err(refusal))) => ("rejected", None, Some(refusal.to_string())),
-            Ok(_) => ("ok", None, None),
-            Err(error) => (if error.maybe_applied { "unknown" } else { "rejected" }, None, Some(error.to_string())),
-        };
-        let address = address.map(tracing::field::display);
-        tracing::info!(target: "raftd::audit", user, address, result, revision, error, "audit: {request}");
+            Ok(ResponseBody::Written(Ok(outcome))) => Verdict::of_applied(outcome),
+            Ok(ResponseBody::Written(Err(refusal))) => failed(REJECTED, refusal.to_string()),
+            Ok(_) => Verdict { result: "ok", ..Verdict::default() },
+            Err(error) => failed(if error.maybe_applied { UNKNOWN } else { REJECTED }, error.to_string()),
+        });
     }
 }
 
-/// Writes nothing for a request that is not audited.
-fn describe(text: &mut Bounded, body: &RequestBody, payload: &Bytes) -> fmt::Result {
-    match body {
-        RequestBody::Write => match AuthRequest::from_payload(payload) {
-            Some(Ok(AuthRequest::Password { user, .. })) => write!(text, "op=login name={user:?} by=password"),
-            Some(Ok(AuthRequest::Token { user, .. })) => write!(text, "op=login name={user:?} by=token"),
-            Some(Ok(AuthRequest::Change { change, .. })) => write!(text, "{change}"),
-            Some(_) => Ok(()),
-            None => match OpEnvelope::decode(payload) {
-                Some(envelope) => envelope.map_or(Ok(()), |envelope| write!(text, "{}", WriteText(&envelope.write))),
-                None => Envelope::decode(payload).map_or(Ok(()), |envelope| describe_command(text, &envelope.command)),
-            },
-        },
-        RequestBody::TransferLeadership { to: None } => write!(text, "op=leader_transfer"),
-        RequestBody::TransferLeadership { to: Some(id) } => write!(text, "op=leader_transfer id={id}"),
-        RequestBody::ChangeMembers { change } => match change {
-            MemberChange::Add { id, address, .. } => write!(text, "op=member_add id={id} peer_address={address:?}"),
-            MemberChange::Promote { id } => write!(text, "op=member_promote id={id}"),
-            MemberChange::Remove { id } => write!(text, "op=member_remove id={id}"),
-        },
-        RequestBody::Backup { part: BackupPart::Begin { .. } | BackupPart::First { .. } } => write!(text, "op=backup"),
-        RequestBody::Backup { part: BackupPart::Next(_) }
-        | RequestBody::Read { .. }
-        | RequestBody::ReadAt { .. }
-        | RequestBody::NodeStatus
-        | RequestBody::StateHash { .. }
-        | RequestBody::Members
-        | RequestBody::Watch { .. }
-        | RequestBody::Unwatch { .. } => Ok(()),
-    }
-}
-
-fn describe_command(text: &mut Bounded, command: &Command) -> fmt::Result {
-    match command {
-        Command::Set { key, .. } | Command::SetLeased { key, .. } => write!(text, "op=set key={}", Quoted(key)),
-        Command::Delete { key } => write!(text, "op=del key={}", Quoted(key)),
-        Command::DeletePrefix { prefix } => write!(text, "op=del prefix={}", Quoted(prefix)),
-        Command::CompareAndSwap { key, .. } => write!(text, "op=cas key={}", Quoted(key)),
-        Command::Increment { key, .. } => write!(text, "op=incr key={}", Quoted(key)),
-        Command::GrantLease { ttl_ms } => write!(text, "op=lease_grant ttl_ms={ttl_ms}"),
-        Command::RevokeLease { id } => write!(text, "op=lease_revoke lease={id}"),
-        // It changes no key, and would drown the rest.
-        Command::KeepAlive { .. } => Ok(()),
-        Command::Transact(transaction) => {
-            write!(text, "op=txn")?;
-            for (branch, operations) in [("then", &transaction.then), ("else", &transaction.otherwise)] {
-                operations.iter().try_for_each(|operation| match operation {
-                    Operation::Set { key, .. } => write!(text, " {branch}_set={}", Quoted(key)),
-                    Operation::Delete { key } => write!(text, " {branch}_del={}", Quoted(key)),
-                    Operation::DeletePrefix { prefix } => write!(text, " {branch}_del_prefix={}", Quoted(prefix)),
-                    Operation::Get { .. } | Operation::Scan { .. } => Ok(()),
-                })?;
-            }
-            Ok(())
+impl Verdict {
+    fn of_applied(Outcome { revision, effect }: &Outcome) -> Self {
+        let is_unmet = matches!(
+            effect,
+            Effect::Set { set: false }
+                | Effect::Swapped { swapped: false }
+                | Effect::Transacted { succeeded: false, .. }
+        );
+        let granted = if let Effect::Leased { id, .. } = effect { Some(*id) } else { None };
+        Self {
+            result: if is_unmet { "condition_not_met" } else { "ok" },
+            revision: Some(revision.0),
+            granted,
+            error: None,
         }
     }
 }
 
-/// A text that fails to grow beyond [`MAX_TEXT_BYTES`].
-struct Bounded(String);
+impl Record {
+    fn log(&self, verdict: &Verdict) {
+        self.is_logged.store(true, Ordering::Relaxed);
+        if self.request.writes_store() && verdict.result != REJECTED {
+            let text = self.request.to_string();
+            let parts = parts::split(&text);
+            logging::as_audit(|| {
+                for (number, words) in (1..).zip(&parts) {
+                    self.log_line(words, (parts.len() > 1).then(|| format!("{number}/{}", parts.len())), verdict);
+                }
+            });
+        } else {
+            // Anybody can send a request that is rejected, so it must cost little.
+            self.log_line(&parts::beginning(&self.request), None, verdict);
+        }
+    }
 
-impl Write for Bounded {
-    fn write_str(&mut self, more: &str) -> fmt::Result {
-        if self.0.len() + more.len() > MAX_TEXT_BYTES { Err(fmt::Error) } else { self.0.write_str(more) }
+    fn log_line(&self, words: &str, part: Option<String>, Verdict { result, revision, granted, error }: &Verdict) {
+        let (user, address) = (&self.user, self.address.map(tracing::field::display));
+        let granted = granted.map(tracing::field::display);
+        tracing::info!(target: "raftd::audit", user, address, result, revision, granted, error, part, "audit: {words}");
+    }
+}
+
+/// A write can be committed although its request is dropped without a response.
+impl Drop for Record {
+    fn drop(&mut self) {
+        if self.request.writes_store() && !*self.is_logged.get_mut() {
+            let error = Some("the request ended without a response".to_owned());
+            self.log(&Verdict { result: UNKNOWN, error, ..Verdict::default() });
+        }
     }
 }

@@ -46,6 +46,7 @@ impl ClientService {
             Limit::new("user_roles", auth::MAX_ROLES_PER_USER),
             Limit::new("auth_bytes", auth::MAX_AUTH_BYTES).with_use(store.auth().size_bytes()),
             self.users.limit(),
+            crate::logging::audit_limit(),
             Limit::new("state_hashes", kv_store::KEPT_HASHES),
         ];
         limits.extend(self.watches.limits());
