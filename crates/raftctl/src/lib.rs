@@ -20,6 +20,7 @@ mod build;
 mod caution;
 pub mod command;
 pub mod completions;
+mod escape;
 pub mod execute;
 pub mod failure;
 mod feed;

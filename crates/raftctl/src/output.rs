@@ -3,6 +3,7 @@
 use std::io::{self, Write};
 
 use crate::answer::Answer;
+use crate::escape::{harmless, harmless_json};
 use crate::failure::{Exit, Failed, Failure};
 use crate::json;
 use crate::reply::Reply;
@@ -66,7 +67,10 @@ impl<Out: Write, Notes: Write> Output<Out, Notes> {
             // All its answers are written already.
             (Form::Json, Ok(Reply::Answer(Answer::Told, _))) => {}
             (Form::Text, Err(failure)) => self.write_failure(failure)?,
-            (Form::Json, Ok(_) | Err(_)) => writeln!(self.out, "{}", json::object_of(result))?,
+            (Form::Json, Ok(_) | Err(_)) => {
+                let line = json::object_of(result).to_string();
+                writeln!(self.out, "{}", if self.terminal.out { harmless_json(&line) } else { line })?;
+            }
         }
         self.out.flush()?;
         Ok(match result {
@@ -91,7 +95,7 @@ impl<Out: Write, Notes: Write> Output<Out, Notes> {
         self.out.flush()?;
         let (red, plain) = if self.terminal.colour { ("\u{1b}[31m", "\u{1b}[0m") } else { ("", "") };
         let doubt = if failure.maybe_applied == Some(true) { " (may have been applied)" } else { "" };
-        let message = text::harmless(&failure.message);
+        let message = harmless(&failure.message);
         writeln!(self.notes, "{red}{}:{plain} {message}{doubt}", failed.name())?;
         match (failure.resume, failure.oldest) {
             (Some(resume), None) => writeln!(self.notes, "resume the watch with --from {resume}")?,

@@ -7,6 +7,8 @@ use std::path::Path;
 
 use kv_client::{Password, PasswordError};
 
+use crate::escape::harmless;
+
 /// Returns the password of `user`, to authenticate with.
 pub(crate) fn current(user: &str, file: Option<&Path>) -> Result<Password, String> {
     let source = Source { flag: "--password-file", variable: "RAFTCTL_PASSWORD" };
@@ -47,7 +49,7 @@ impl Source {
 
     fn prompt(&self, question: &str) -> Result<Password, String> {
         let Self { flag, variable } = self;
-        let typed = rpassword::prompt_password(question);
+        let typed = rpassword::prompt_password(harmless(question));
         let typed =
             typed.map_err(|_| format!("no password was typed on a terminal; pass {flag}, or set {variable}"))?;
         Password::new(typed).map_err(|error| error.to_string())

@@ -273,7 +273,7 @@ impl<'a> Shell<'a> {
         }
         let terminal = Terminal { out: io::stdout().is_terminal(), colour: output::wants_colour() };
         // By the time it ends, other commands and watches have written to the terminal.
-        let (notes, name) = (above.clone(), crate::text::harmless(String::from_utf8_lossy(typed).trim()).to_string());
+        let (notes, name) = (above.clone(), crate::escape::harmless(String::from_utf8_lossy(typed).trim()).to_string());
         let announce_end = move || notes.print_line(&format!("ended: {name}"));
         // Events go to standard output; on a terminal they appear above the line.
         if terminal.out {

@@ -11,6 +11,8 @@ use bytes::Bytes;
 use kv_client::{Details, Expiry, LeaseInfo, LevelBlocker, LevelStatus, MemberAddresses, Members};
 
 use crate::answer::{Answer, DURABILITY, Entry, Event, Hashes, Measured, Node, Page, Status, Step};
+pub use crate::escape::escape;
+use crate::escape::harmless;
 use crate::import::Imported;
 use crate::record::Recorded;
 use crate::reply::Reply;
@@ -198,7 +200,7 @@ fn render_members(members: &Members, addresses: &[MemberAddresses]) -> Text {
     if !addresses.is_empty() {
         let mut rows = vec![["node", "peer address", "client address"].map(str::to_owned)];
         rows.extend(addresses.iter().map(|MemberAddresses { id, peers, clients, .. }| {
-            [id.to_string(), peers.clone(), clients.clone().unwrap_or_else(|| "unknown".to_owned())]
+            [id.to_string(), harmless(peers), harmless(clients.as_deref().unwrap_or("unknown"))]
         }));
         text.out.extend(table(&rows).into_bytes());
     }
@@ -207,46 +209,6 @@ fn render_members(members: &Members, addresses: &[MemberAddresses]) -> Text {
 
 fn shown(bytes: &[u8], is_terminal: bool) -> Vec<u8> {
     if is_terminal { escape(bytes).into_bytes() } else { bytes.to_vec() }
-}
-
-/// Escapes `bytes` for a terminal: control characters, direction marks, invalid UTF-8 and the backslash.
-#[must_use]
-pub fn escape(bytes: &[u8]) -> String {
-    let mut escaped = String::with_capacity(bytes.len());
-    for chunk in bytes.utf8_chunks() {
-        for character in chunk.valid().chars() {
-            match character {
-                '\\' | '\n' | '\t' | '\r' => escaped.extend(character.escape_default()),
-                other => push_harmless(&mut escaped, other),
-            }
-        }
-        for byte in chunk.invalid() {
-            // Writing to a string cannot fail.
-            let _ = write!(escaped, "\\x{byte:02x}");
-        }
-    }
-    escaped
-}
-
-/// Escapes only what a terminal would interpret in a message.
-pub(crate) fn harmless(message: &str) -> String {
-    let mut harmless = String::with_capacity(message.len());
-    for character in message.chars() {
-        push_harmless(&mut harmless, character);
-    }
-    harmless
-}
-
-fn push_harmless(text: &mut String, character: char) {
-    if character.is_control() || is_direction_mark(character) {
-        text.extend(character.escape_unicode());
-    } else {
-        text.push(character);
-    }
-}
-
-const fn is_direction_mark(character: char) -> bool {
-    matches!(character, '\u{061C}' | '\u{200E}' | '\u{200F}' | '\u{2028}'..='\u{202E}' | '\u{2066}'..='\u{2069}')
 }
 
 fn push_entry(out: &mut Vec<u8>, item: &Entry, expires: Option<&Expiry>, is_terminal: bool) {
@@ -413,6 +375,14 @@ mod tests {
         let items = vec![Entry { key: b"a".into(), value: Some(b"1".into()), mod_revision: 1 }];
         let text = render(&Answer::Scanned(Page { items, next: Some(b"b c".into()), revision: 1 }), false);
         assert_eq!((text.out.as_slice(), text.note.as_str()), (&b"a\t1\n"[..], "more keys: repeat with --from 'b c'"));
+    }
+
+    #[test]
+    fn addresses_of_members_are_escaped() {
+        let members = Members { voters: vec![1], learners: Vec::new(), revision: kv_store::Revision(1) };
+        let addresses = [MemberAddresses::new(1, "a\u{1b}:1".to_owned(), Some("b\u{202e}:1".to_owned()))];
+        let out = String::from_utf8(render_members(&members, &addresses).out).unwrap();
+        assert!(out.ends_with("1     a\\u{1b}:1     b\\u{202e}:1\n"), "{out}");
     }
 
     #[test]

@@ -30,6 +30,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Interval, MissedTickBehavior};
 
 use self::figures::Figures;
+use crate::escape::harmless_json;
 use crate::failure::Failure;
 use crate::feed::Feed;
 use crate::output::{Form, wants_colour};
@@ -69,7 +70,7 @@ pub(crate) async fn run(
         }
         match form {
             Form::Text => writeln!(io::stdout(), "{}{}", if number > 0 { "\n" } else { "" }, report::text(&figures))?,
-            Form::Json => writeln!(io::stdout(), "{}", report::json(&figures))?,
+            Form::Json => writeln!(io::stdout(), "{}", harmless_json(&report::json(&figures).to_string()))?,
         }
     }
     Ok(Ok(()))

@@ -12,6 +12,8 @@
 //! There are no variables, no globs, no `;`, `|` or `>`, and no comments in the middle of a line. Words are bytes, so keys and
 //! values need not be UTF-8.
 
+use crate::escape::controls_terminal;
+
 /// Why a line cannot be split. Columns count bytes from 1.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SplitError {
@@ -224,7 +226,7 @@ pub fn quote(word: &[u8]) -> String {
     let is_plain = |byte: &u8| byte.is_ascii_alphanumeric() || b"_-./:=,@%+".contains(byte);
     match std::str::from_utf8(word) {
         Ok(text) if !text.is_empty() && word.iter().all(is_plain) => text.to_owned(),
-        Ok(text) if !text.chars().any(char::is_control) => format!("'{}'", text.replace('\'', r"'\''")),
+        Ok(text) if !text.contains(controls_terminal) => format!("'{}'", text.replace('\'', r"'\''")),
         Ok(_) | Err(_) => {
             let escaped = word.iter().map(|byte| match byte {
                 b'\'' | b'\\' => format!("\\{}", char::from(*byte)),

@@ -7,6 +7,7 @@ use std::time::Duration;
 use kv_client::{Client, ClientConfig, ClusterStatus, NodeReport, Options};
 
 use super::above::Above;
+use crate::escape::harmless;
 
 /// The interval between status requests.
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -40,7 +41,7 @@ impl View {
     /// Returns the prompt. `endpoint` is shown if the address of the leader is unknown.
     fn prompt(&self, endpoint: &str) -> String {
         let Self { is_reachable, leader, address, term, .. } = self;
-        let address = address.as_deref().unwrap_or(endpoint);
+        let address = harmless(address.as_deref().unwrap_or(endpoint));
         match (is_reachable, leader) {
             (false, _) => format!("(no node reachable) {PROMPT_END}"),
             (true, None) => format!("{address} (no leader, term {term}) {PROMPT_END}"),
@@ -109,7 +110,7 @@ impl Observer {
         loop {
             tokio::time::sleep(INTERVAL).await;
             if let (Some(news), Some(above)) = (self.update(&client).await, &above) {
-                above.print_line(&crate::text::harmless(&news));
+                above.print_line(&harmless(&news));
             }
         }
     }

@@ -3,7 +3,7 @@
 use kv_client::NodeStatistics;
 
 use super::figures::{Figures, Node};
-use crate::text::harmless;
+use crate::escape::harmless;
 use crate::units::{count, latency, size, uptime};
 
 /// The space between two columns.

@@ -5,8 +5,8 @@ use std::time::{Duration, Instant};
 
 use raft_view::{Event, Kind, State};
 
+use crate::escape::harmless;
 use crate::feed::Polled;
-use crate::text::harmless;
 use crate::units::uptime;
 
 /// How many role changes are kept: about one election.

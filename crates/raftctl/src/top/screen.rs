@@ -12,7 +12,7 @@ use ratatui::widgets::{Block, BorderType, LineGauge, RenderDirection, Sparkline,
 use super::columns;
 use super::figures::{Activity, Figures, Node};
 use super::protocol::Piece;
-use crate::text::harmless;
+use crate::escape::harmless;
 use crate::units;
 
 /// The least size of a chart, with its border.
