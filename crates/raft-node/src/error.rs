@@ -23,7 +23,9 @@ pub enum StartError {
     )]
     NoCluster,
     /// The list of members does not include this node.
-    #[error("node {id} is not in the list of members to form a cluster; add it, or change its ID")]
+    #[error(
+        "node {id} is not in the list of members to form a cluster; add it or change its ID, or let it join a cluster that exists"
+    )]
     NotInCluster {
         /// The node.
         id: u64,

@@ -167,7 +167,7 @@ impl std::fmt::Display for NodeEvent {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::WaitsForMembers { missing } => {
-                write!(f, "waiting for {missing:?} to form the cluster; start them or check --cluster")
+                write!(f, "waiting for {missing:?} to form the cluster; start them or check --cluster, or use --join if the cluster exists already")
             }
             Self::ListIgnored { listed, configured } => write_ignored_list(f, listed, configured),
             Self::Formed { cluster } => write!(f, "formed cluster {cluster}"),

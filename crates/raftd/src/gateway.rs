@@ -1,7 +1,7 @@
 //! Native clients on behalf of other protocols' connections. They reach this node through memory, as the caller of that
 //! connection, so that users, limits, the audit log and exactly-once retries work as for any client.
 
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
 use kv_client::{Client, ClientConfig, Credentials, Options};
@@ -23,7 +23,7 @@ pub(crate) type Arrivals = mpsc::Receiver<(Stream, Caller)>;
 /// Creates the clients.
 #[derive(Clone)]
 pub(crate) struct Gateway {
-    address: String,
+    address: Arc<RwLock<String>>,
     node: mpsc::Sender<(Stream, Caller)>,
     max_connections: usize,
     slots: Arc<Semaphore>,
@@ -49,7 +49,13 @@ impl Gateway {
         let [slots, stream_slots, viewer_slots] =
             [max_connections, max_foreign_connections(max_connections), max_viewers(max_connections)]
                 .map(|slots| Arc::new(Semaphore::new(slots)));
+        let address = Arc::new(RwLock::new(address));
         (Self { address, node, max_connections, slots, stream_slots, viewer_slots }, arrivals)
+    }
+
+    /// Changes how later clients name the node.
+    pub(crate) fn set_address(&self, address: String) {
+        *self.address.write().unwrap_or_else(PoisonError::into_inner) = address;
     }
 
     pub(crate) fn limits(&self) -> [Limit; 3] {
@@ -107,7 +113,8 @@ impl Gateway {
             // The queue is full only while the node recovers or stops.
             let _ = node.try_send((stream, caller.clone()));
         }));
-        Ok(Client::with_options(ClientConfig { timeout, ..ClientConfig::new([&self.address]) }, options)?)
+        let address = self.address.read().unwrap_or_else(PoisonError::into_inner).clone();
+        Ok(Client::with_options(ClientConfig { timeout, ..ClientConfig::new([address]) }, options)?)
     }
 }
 

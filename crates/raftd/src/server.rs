@@ -11,7 +11,7 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::sync::oneshot;
 use tracing::{info, warn};
 
-use crate::config::{Config, HostPort};
+use crate::config::{Config, HostPort, Problem};
 use crate::exit::RunError;
 use crate::gateway::{Arrivals, Gateway};
 use crate::http::{self, Routes};
@@ -124,7 +124,8 @@ async fn serve(
     let service = ClientService::new(service_limits(config)).with_users(initial_root(config)?, config.has_audit_log);
     let machine = KvMachine::new().held_at(config.max_feature_level());
     tls.warnings().iter().for_each(|warning| warn!("{warning}"));
-    let (listener, monitor, mut arrivals) = listener_with_http(config, tls, gateways)?;
+    let (gateway, mut arrivals) = gateway(config);
+    let (listener, monitor) = listener_with_http(config, tls, gateways, gateway.clone())?;
     let watched = Arc::clone(&monitor);
     let manager = ServiceManager::connect(move || watched.is_live())
         .map_err(|error| RunError::failed_at("cannot start the thread for systemd", error))?;
@@ -143,6 +144,7 @@ async fn serve(
             }
         }
     };
+    gateway.set_address(config.client_address(node.address().port()).to_string());
     monitor.attach(node.handle()).await;
     let address = config.listen().with_port(node.address().port());
     info!(node = config.id().as_u64(), listen = %address, data_dir = %config.data_dir().display(), "ready");
@@ -187,22 +189,27 @@ async fn serve(
     }
 }
 
+fn gateway(config: &Config) -> (Gateway, Arrivals) {
+    // Port 0 is no address for a client. Its stand-in lasts until the node has started and announces the real one.
+    let address = config.client_address(config.listen().port().max(1));
+    Gateway::new(address.to_string(), usize::try_from(config.limits().connections).unwrap_or(usize::MAX))
+}
+
 /// Creates the listener, and the monitor behind its HTTP routes.
 fn listener_with_http(
     config: &Config,
     tls: Tls,
     gateways: &Gateways,
-) -> Result<(Listener, Arc<Monitor>, Arrivals), RunError> {
+    gateway: Gateway,
+) -> Result<(Listener, Arc<Monitor>), RunError> {
     let statistics = Arc::new(Statistics::default());
-    let max_connections = usize::try_from(config.limits().connections).unwrap_or(usize::MAX);
-    let (gateway, arrivals) = Gateway::new(config.client_address(1).to_string(), max_connections);
     let limited = gateway.clone();
     let limits = move || http::limits().into_iter().chain(limited.limits()).collect();
     let monitor = Monitor::start(config.data_dir(), Arc::clone(&statistics), tls.clone(), limits)
         .map_err(|error| RunError::failed_at("cannot start the thread that measures disk space", error))?;
     let routes = Arc::new(Routes::new(config, Arc::clone(&monitor), gateway, tls.clients.clone()));
     let serve: ServeHttp = Box::new(move |connection| Box::pin(http::serve(Arc::clone(&routes), connection)));
-    Ok((Listener::new(config.network().clone(), tls, statistics, gateways.clone(), serve), monitor, arrivals))
+    Ok((Listener::new(config.network().clone(), tls, statistics, gateways.clone(), serve), monitor))
 }
 
 /// Prints the `ready` line. A stalled reader or a full disk does not keep the server from serving.
@@ -296,7 +303,11 @@ fn start_error(error: StartError) -> RunError {
              --join HOST:PORT to join one"
                 .to_owned(),
         ),
-        StartError::NotInCluster { .. } | StartError::PortUnknown { .. } => RunError::Usage(error.to_string()),
+        StartError::NotInCluster { id } => {
+            let id = NodeId::new(id).expect("it is the ID of this node");
+            RunError::Usage(format!("--cluster: {}", Problem::SelfNotInCluster { id }))
+        }
+        StartError::PortUnknown { .. } => RunError::Usage(error.to_string()),
         StartError::Protocol(_) | StartError::Listen { .. } | StartError::System { .. } => RunError::failed(error),
         StartError::FeatureLevel { .. } => RunError::directory_refused(error),
         StartError::FormationLost | StartError::Restore(_) => RunError::damaged(error),

@@ -146,7 +146,11 @@ pub enum Problem {
         most: usize,
     },
     /// The cluster does not contain this node.
-    #[error("node {} is missing; add {}=HOST:PORT or correct --id", .id.as_u64(), .id.as_u64())]
+    #[error(
+        "node {} is not listed; to add it to a running cluster, replace --cluster with --join HOST:PORT of a member; to form \
+         a new cluster, list it on every node or correct --id",
+        .id.as_u64()
+    )]
     SelfNotInCluster {
         /// This node.
         id: NodeId,

@@ -167,6 +167,9 @@ mod tests {
             warnings(&format!("{FOR_CLIENTS} {FOR_PEERS} --client-tls accept"))[..],
             [Warning::OpenWire { .. }]
         ));
+        let with_users = |flags: &str| warnings(&format!("--initial-root-password-file p {flags}"));
+        assert!(matches!(with_users(FOR_PEERS)[..], [Warning::Unencrypted { .. }]));
+        assert!(matches!(with_users("")[..], [Warning::Unencrypted { .. }, Warning::OpenToPeers { .. }]));
     }
 
     #[test]

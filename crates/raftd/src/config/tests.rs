@@ -126,7 +126,7 @@ const REFUSED: &str = r#"
 --handshake-timeout 2h => unknown unit "h"; use ms or s
 --cluster 1=a:1,2=a:1 => a:1 is listed for nodes 1 and 2; each member needs its own address
 --cluster 1=DB:1,2=db:1 => db:1 is listed for nodes 1 and 2; each member needs its own address
---cluster 2=a:1,3=a:2 => node 1 is missing; add 1=HOST:PORT or correct --id
+--cluster 2=a:1,3=a:2 => node 1 is not listed; to add it to a running cluster, replace --cluster with --join HOST:PORT of a member; to form a new cluster, list it on every node or correct --id
 --cluster 1=a:1,1=a:2 => node 1 is listed twice
 --cluster 1=a:1,0=a:2 => "0=a:2": node IDs start at 1
 --cluster 1=a:1, => an item of the list is empty

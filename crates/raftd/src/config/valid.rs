@@ -345,12 +345,7 @@ fn parse_filter(text: &str) -> Result<LogFilter, Problem> {
 }
 
 fn warnings(config: &Config) -> Vec<Warning> {
-    let mut warnings = Vec::new();
-    if config.network.client_tls < TlsMode::Require {
-        warnings.push(Warning::OpenWire { listen: config.listen.clone() });
-    } else if config.network.peer_tls < TlsMode::Require {
-        warnings.push(Warning::OpenToPeers { listen: config.peer_listen.as_ref().unwrap_or(&config.listen).clone() });
-    }
+    let mut warnings = exposure(config);
     if let Some(cluster) = &config.cluster {
         if cluster.len().is_multiple_of(2) {
             warnings.push(Warning::EvenCluster { members: cluster.len() });
@@ -366,6 +361,21 @@ fn warnings(config: &Config) -> Vec<Warning> {
     let long = config.read_lease.filter(|lease| *lease > harmless);
     warnings.extend(long.map(|lease| Warning::LongReadLease { lease, harmless }));
     warnings
+}
+
+/// Who can reach the data without a certificate.
+fn exposure(config: &Config) -> Vec<Warning> {
+    let (listen, for_peers) = (config.listen.clone(), config.peer_listen.as_ref().unwrap_or(&config.listen));
+    let peers =
+        (config.network.peer_tls < TlsMode::Require).then(|| Warning::OpenToPeers { listen: for_peers.clone() });
+    if config.network.client_tls >= TlsMode::Require {
+        peers.into_iter().collect()
+    } else if config.initial_root_password_file.is_some() {
+        // Users trust the peers on a loopback address, as they trust passwords there.
+        [Warning::Unencrypted { listen }].into_iter().chain(peers.filter(|_| !for_peers.is_loopback())).collect()
+    } else {
+        vec![Warning::OpenWire { listen }]
+    }
 }
 
 /// Nobody dials a sole member, and `--advertise-peer` shows that the difference is intended.

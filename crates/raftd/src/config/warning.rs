@@ -12,7 +12,7 @@ use crate::units::Period;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Warning {
-    /// Clients can connect without TLS.
+    /// Clients can connect without TLS, and the configuration does not enable users.
     OpenWire {
         /// The address that clients can connect to.
         listen: HostPort,
@@ -41,9 +41,14 @@ pub enum Warning {
         /// The longest duration that never delays a write.
         harmless: Duration,
     },
-    /// Clients need TLS, and peers do not.
+    /// Clients need TLS or a user, and peers need neither.
     OpenToPeers {
         /// The address that peers can connect to.
+        listen: HostPort,
+    },
+    /// Clients can connect without TLS to a node that starts with users.
+    Unencrypted {
+        /// The address that clients can connect to.
         listen: HostPort,
     },
 }
@@ -53,7 +58,13 @@ impl fmt::Display for Warning {
         match self {
             Self::OpenWire { listen } => write!(
                 f,
-                "traffic is unencrypted and unauthenticated: anyone who can reach {listen} can read and write everything"
+                "traffic is unencrypted and unauthenticated: unless users are enabled, anyone who can reach {listen} can read and \
+                 write everything"
+            ),
+            Self::Unencrypted { listen } => write!(
+                f,
+                "traffic is unencrypted unless clients of {listen} use TLS, which those on other hosts need to log in; set \
+                 --cert-file and --client-tls require"
             ),
             Self::OpenToPeers { listen } => write!(
                 f,
