@@ -99,9 +99,9 @@ groups:
         annotations:
           summary: "The state of {{ $labels.instance }} diverged from the majority. Test its memory."
 
-      # The excluded limits are reached in normal operation.
+      # The excluded limits are reached in normal operation: their oldest contents make room, or their users wait.
       - alert: RaftdLimitAlmostReached
-        expr: raftd_limit_used{limit!~"history_bytes|voters|learners|backups|unapplied_keys|requests_in_flight|unsent_event_.*"} / raftd_limit > 0.8
+        expr: raftd_limit_used{limit!~"history_bytes|recorded_events|voters|learners|backups|unapplied_keys|requests_in_flight|unsent_event_.*"} / raftd_limit > 0.8
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -179,6 +179,8 @@ tests:
       - {series: 'raftd_limit_used{job="raftd",instance="b",limit="quota_bytes"}', values: '79x30'}
       - {series: 'raftd_limit{job="raftd",instance="a",limit="quota_bytes"}', values: '100x30'}
       - {series: 'raftd_limit{job="raftd",instance="b",limit="quota_bytes"}', values: '100x30'}
+      - {series: 'raftd_limit{job="raftd",instance="b",limit="recorded_events"}', values: '100x30'}
+      - {series: 'raftd_limit_used{job="raftd",instance="b",limit="recorded_events"}', values: '100x30'}
       - {series: 'raftd_limit{job="raftd",instance="b",limit="history_bytes"}', values: '100x30'}
       - {series: 'raftd_limit_used{job="raftd",instance="b",limit="history_bytes"}', values: '100x30'}
     alert_rule_test:
