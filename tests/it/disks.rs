@@ -1,11 +1,12 @@
 //! Failing disks: a small share of `cargo xtask disks`.
 
+use raftd_local::skips::skip;
 use raftd_tests::disks::{Report, Skipped, flips, fsync_errors, power_cuts, with_own_mounts};
 
 fn show(outcome: Result<Report, Skipped>) {
     match outcome {
         Ok(report) => eprint!("{report}"),
-        Err(skipped) => eprintln!("{skipped}"),
+        Err(skipped) => skip(skipped.need, &skipped),
     }
 }
 

@@ -10,6 +10,7 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use raftd_local::Ports;
+use raftd_local::skips::{USER_MOUNTS, skip};
 use raftd_tests::{Ctl, Node};
 use serde_json::json;
 
@@ -33,8 +34,7 @@ fn a_server_on_a_full_disk_serves_reads_and_resumes_writes_once_there_is_space()
     };
     let can_mount = namespace("sh").args(["-c", MOUNT_AND_RUN]).arg(folder.path()).arg("true").output();
     if !can_mount.is_ok_and(|output| output.status.success()) {
-        eprintln!("SKIPPED: this system does not allow mounts in a namespace (`unshare --map-root-user --mount`)");
-        return;
+        return skip(USER_MOUNTS, "cannot mount under `unshare --map-root-user --mount`");
     }
     let mut again = namespace("sh");
     again.args(["-c", MOUNT_AND_RUN]).arg(folder.path()).arg(std::env::current_exe().unwrap());

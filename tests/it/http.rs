@@ -5,19 +5,12 @@ use std::fmt::Debug;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
+use raftd_local::skips::has_or_skips;
 use raftd_tests::Cluster;
 use raftd_tests::http::{get, scrape};
 
 /// Only to fail instead of hanging.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
-
-pub(crate) fn is_installed(program: &str) -> bool {
-    let is_installed = Command::new(program).arg("--version").output().is_ok();
-    if !is_installed {
-        eprintln!("SKIPPED: {program} is not installed");
-    }
-    is_installed
-}
 
 /// Repeats a request until it has the wanted result. A server answers ten scrapes or probes of readiness a second.
 #[track_caller]
@@ -43,7 +36,7 @@ fn is_live(address: &str) -> bool {
 
 #[test]
 fn curl_is_served_over_http_1_and_2() {
-    if !is_installed("curl") {
+    if !has_or_skips("curl") {
         return;
     }
     let cluster = Cluster::start_with(1, &["--allowed-hosts", "db.example"]);
@@ -160,9 +153,7 @@ fn a_node_without_a_majority_is_live_but_not_ready() {
 fn a_stalled_disk_fails_readiness_and_a_stalled_event_loop_liveness() {
     let mut cluster = Cluster::start(1);
     let address = cluster.address(1);
-    let Some(disk) = cluster.node(1).stall_disk() else {
-        return eprintln!("SKIPPED: this system does not allow stopping a thread of a child process (ptrace)");
-    };
+    let Some(disk) = cluster.node(1).stall_disk() else { return };
     let write = || cluster.ctl().with("--timeout", "500ms").run(&["set", "a", "1"]).json();
     until(write, |answer| answer["maybe_applied"] == true);
     wait_for_readyz(&address, 503, "[-]disk failed: the disk is stalled");

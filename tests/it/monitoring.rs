@@ -2,16 +2,18 @@
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
-use std::process::Command;
+use std::process::{Command, Stdio};
 
 use raftd_local::cargo::workspace_root;
+use raftd_local::skips::has_or_skips;
 use raftd_local::{Process, certificates};
-use raftd_tests::Cluster;
 use raftd_tests::http::{get, scrape};
-use raftd_tests::programs::folder;
+use raftd_tests::programs::{folder, programs};
+use raftd_tests::{Cluster, Ctl};
 use serde_json::Value;
+use tempfile::TempDir;
 
-use crate::http::{is_installed, until};
+use crate::http::until;
 
 fn document(name: &str) -> String {
     fs::read_to_string(workspace_root().join("docs").join(name)).unwrap()
@@ -91,7 +93,7 @@ fn every_limit_of_the_manual_is_a_metric_with_the_same_bound() {
 
 #[test]
 fn promtool_accepts_the_metrics_and_the_alerts_pass_their_tests() {
-    if !is_installed("promtool") {
+    if !has_or_skips("promtool") {
         return;
     }
     let cluster = Cluster::start(1);
@@ -131,35 +133,60 @@ fn query(prometheus: &str, expression: &str) -> Result<Vec<f64>, String> {
     Ok(series.iter().map(|series| series["value"][1].as_str().unwrap().parse().unwrap()).collect())
 }
 
-#[test]
-fn prometheus_scrapes_three_nodes_over_tls_and_fills_the_dashboard() {
-    if !is_installed("prometheus") {
-        return;
+/// Three nodes with TLS, and a Prometheus that scrapes them.
+struct Monitored {
+    _prometheus: Process,
+    /// The address of Prometheus.
+    address: String,
+    /// The flags with which `raftctl` is trusted.
+    client_flags: Vec<String>,
+    ctl: Ctl,
+    cluster: Cluster,
+    _certificates: TempDir,
+}
+
+impl Monitored {
+    /// Returns `None` if Prometheus is not installed.
+    fn start(more_flags: &[&str]) -> Option<Self> {
+        has_or_skips("prometheus").then_some(())?;
+        let files = folder();
+        certificates::create(files.path()).unwrap();
+        let flags = certificates::server_flags(files.path());
+        let flags: Vec<&str> = flags.iter().map(String::as_str).chain(more_flags.iter().copied()).collect();
+        let mut cluster = Cluster::new(3, &flags);
+        cluster.start_all();
+        let client_flags = certificates::client_flags(files.path(), "root");
+        let ctl = client_flags.chunks(2).fold(cluster.ctl(), |ctl, flag| ctl.with(&flag[0], &flag[1]));
+        // Requests that fail during the first election come before the first scrape.
+        ctl.clone().with("--timeout", "60s").run(&["set", "a", "1"]).done();
+        let address = cluster.address(4);
+        let prometheus = start_prometheus(&cluster, files.path().to_str().unwrap(), &address);
+        Some(Self { _prometheus: prometheus, address, client_flags, ctl, cluster, _certificates: files })
     }
-    let files = folder();
-    certificates::create(files.path()).unwrap();
-    let flags = certificates::server_flags(files.path());
-    // Without a quota, one bound is infinite.
-    let flags: Vec<&str> = flags.iter().map(String::as_str).chain(["--quota-bytes", "0"]).collect();
-    let mut cluster = Cluster::new(3, &flags);
-    cluster.start_all();
-    let address = cluster.address(4);
-    let _prometheus = start_prometheus(&cluster, files.path().to_str().unwrap(), &address);
-    let flags = certificates::client_flags(files.path(), "root");
-    let ctl = flags.chunks(2).fold(cluster.ctl(), |ctl, flag| ctl.with(&flag[0], &flag[1]));
-    let wait_for = |expression: &str| {
+
+    /// Runs the script `meanwhile` until the query has a finite value.
+    #[track_caller]
+    fn wait_for(&self, expression: &str, meanwhile: &str) {
         let has_number = |values: &Vec<f64>| values.iter().any(|value| value.is_finite());
         let request = || {
-            let values = query(&address, expression);
+            let values = query(&self.address, expression);
             if !values.as_ref().is_ok_and(has_number) {
-                // Percentiles need requests between two scrapes. `top` takes its interval.
-                ctl.run_with_input(&[], b"set a 1\nget a\n");
-                ctl.run(&["top", "--interval", "500ms"]);
+                self.ctl.run_with_input(&[], meanwhile.as_bytes());
+                // `top` takes its interval, which gives Prometheus time to scrape.
+                self.ctl.run(&["top", "--interval", "500ms"]);
             }
             (expression, values)
         };
         until(request, |(_, values)| values.as_ref().is_ok_and(has_number)).1.unwrap();
-    };
+    }
+}
+
+#[test]
+fn prometheus_scrapes_three_nodes_over_tls_and_fills_the_dashboard() {
+    // Without a quota, one bound is infinite.
+    let Some(monitored) = Monitored::start(&["--quota-bytes", "0"]) else { return };
+    // Percentiles need requests between two scrapes.
+    let wait_for = |expression: &str| monitored.wait_for(expression, "set a 1\nget a\n");
     wait_for("sum(up) == 3 and sum(raftd_server_is_leader) == 1");
     wait_for("count(raftd_tls_certificate_expiry_timestamp_seconds > time()) == 6");
     wait_for(r#"sum(raftd_network_connections{protocol="peer",transport="tls"}) == 12"#);
@@ -170,5 +197,37 @@ fn prometheus_scrapes_three_nodes_over_tls_and_fills_the_dashboard() {
             wait_for(&target["expr"].as_str().unwrap().replace("$job", "raftd").replace("$__rate_interval", "1m"));
         }
     }
-    until(|| ctl.run(&["top", "--interval", "500ms"]).json(), |report| report["nodes"][2]["keys"] == 1);
+    until(|| monitored.ctl.run(&["top", "--interval", "500ms"]).json(), |report| report["nodes"][2]["keys"] == 1);
+}
+
+#[test]
+fn no_alert_fires_on_a_healthy_busy_cluster_with_a_viewer() {
+    /// Their thresholds judge the machine, which may well be slow or full. They must measure something.
+    const OF_THE_MACHINE: [&str; 4] = ["RaftdSlowRequests", "RaftdSlowDisk", "RaftdSlowPeer", "RaftdDiskAlmostFull"];
+    const LOAD: &str = "bench --clients 16 --connections 2 --ops 1000 --mix set=50,get=50\n";
+    /// Holds once the viewer has filled every node's recorder, and the history is being compacted.
+    const IS_BUSY: &str = r#"(count(raftd_limit_used{limit="recorded_events"} == raftd_limit) == 3
+        and on() min(raftd_mvcc_compact_revision) > 1 and on() sum(rate(raftd_server_requests_total[5m])) > 0)"#;
+
+    // A busy machine must not cause elections.
+    let Some(monitored) = Monitored::start(&["--election-timeout", "2s..4s", "--history-bytes", "64KiB"]) else {
+        return;
+    };
+    let mut viewer = Command::new(&programs().raftctl);
+    viewer.args(&monitored.client_flags).args(["--endpoints", &monitored.cluster.endpoints().join(",")]);
+    viewer.args(["record", "recording.html", "--seconds", "300"]).current_dir(monitored.cluster.folder());
+    let _viewer = Process::start(viewer.stdin(Stdio::null()).stderr(Stdio::null())).unwrap();
+    monitored.wait_for(IS_BUSY, LOAD);
+
+    let rules: Value = serde_json::from_str(&get(&monitored.address, "/api/v1/rules").unwrap().1).unwrap();
+    let rules = rules["data"]["groups"][0]["rules"].as_array().unwrap();
+    assert_eq!(rules.len(), document("monitoring/alerts.yml").matches("- alert: ").count());
+    for rule in rules {
+        let condition = rule["query"].as_str().unwrap();
+        if OF_THE_MACHINE.contains(&rule["name"].as_str().unwrap()) {
+            monitored.wait_for(condition.rsplit_once(['<', '>']).unwrap().0, LOAD);
+        } else {
+            monitored.wait_for(&format!("{IS_BUSY} unless on() ({condition})"), LOAD);
+        }
+    }
 }

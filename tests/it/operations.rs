@@ -7,6 +7,7 @@ use std::time::Duration;
 use raftd_local::certificates;
 use raftd_local::ports::Ports;
 use raftd_local::process::Process;
+use raftd_local::skips::has_or_skips;
 use raftd_tests::programs::{folder, programs};
 use raftd_tests::{Cluster, Ctl};
 use rustix::process::Signal;
@@ -142,8 +143,7 @@ struct Etcd {
 impl Etcd {
     /// `None` if etcd is not installed.
     fn start(has_tls: bool) -> Option<Self> {
-        if ["etcd", "etcdctl"].iter().any(|program| Command::new(program).arg("--help").output().is_err()) {
-            eprintln!("skipped: etcd and etcdctl are not on the PATH");
+        if !(has_or_skips("etcd") && has_or_skips("etcdctl")) {
             return None;
         }
         let mut etcd = Self { process: None, folder: folder(), ports: Ports::reserve().unwrap(), has_tls };

@@ -10,6 +10,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use raftd_local::Ports;
+use raftd_local::skips::{PTRACE, skip};
 use raftd_tests::node::raftd;
 use raftd_tests::programs::{folder, programs};
 use raftd_tests::{Cluster, Ctl, Started};
@@ -230,7 +231,7 @@ fn read_only_tools_need_no_write_permission() {
 fn harmless_errors_of_system_calls_do_not_stop_a_server() {
     let can_inject = Command::new("strace").args(["-D", "-f", "-o", "/dev/null", "true"]).output();
     if !can_inject.is_ok_and(|output| output.status.success()) {
-        return eprintln!("SKIPPED: strace is not installed, or not allowed to trace");
+        return skip(PTRACE, "strace is not installed, or not allowed to trace");
     }
     for (call, error) in [("fallocate", "EINTR:when=1"), ("accept4", "EPERM:when=1"), ("fsync", "EINVAL")] {
         let mut cluster = Cluster::new(1, &[]);

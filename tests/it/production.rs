@@ -8,26 +8,26 @@ use std::time::Duration;
 
 use raftd_local::Ports;
 use raftd_local::cargo::workspace_root;
+use raftd_local::skips::{has_or_skips, skip};
 use raftd_tests::programs::{folder, xtask};
 use raftd_tests::{Cluster, raftd};
 
-/// Returns the output of a tool that must succeed; `None` if it is not installed.
+/// Returns the output of a program that must succeed.
 #[track_caller]
-fn output_of(command: &mut Command) -> Option<String> {
-    let Ok(output) = command.stdin(Stdio::null()).output() else {
-        eprintln!("SKIPPED: {} is not installed", command.get_program().display());
-        return None;
-    };
+fn output_of(command: &mut Command) -> String {
+    let output = command.stdin(Stdio::null()).output().unwrap();
     let text = String::from_utf8_lossy(&[output.stderr, output.stdout].concat()).into_owned();
     assert!(output.status.success(), "{text}");
-    Some(text)
+    text
 }
 
 #[test]
 fn the_manual_leads_to_a_secured_cluster_with_backups_and_metrics() {
-    let openssl = output_of(Command::new("openssl").arg("version")).filter(|version| !version.starts_with("OpenSSL 1"));
-    if openssl.and(output_of(Command::new("curl").arg("--version"))).is_none() {
-        return eprintln!("SKIPPED: the manual needs OpenSSL 3 and curl");
+    if !(has_or_skips("openssl") && has_or_skips("curl")) {
+        return;
+    }
+    if output_of(Command::new("openssl").arg("version")).starts_with("OpenSSL 1") {
+        return skip("openssl", "the manual needs OpenSSL 3");
     }
     let (home, ports) = (folder(), Ports::reserve().unwrap());
     let page = fs::read_to_string(workspace_root().join("docs/production.md")).unwrap();
@@ -36,7 +36,7 @@ fn the_manual_leads_to_a_secured_cluster_with_backups_and_metrics() {
     let mut shell = Command::new("bash");
     shell.arg("-c").arg([include_str!("production.sh"), &commands].concat()).current_dir(&home);
     shell.env("REAL_HOME", std::env::home_dir().unwrap()).env("HOME", home.path()).env("HOSTS", home.path());
-    let Some(output) = output_of(shell.env("XTASK", xtask()).env("no_proxy", "*")) else { return };
+    let output = output_of(shell.env("XTASK", xtask()).env("no_proxy", "*"));
     for shown in ["denied, with exit status 5", "key=\"app/color\" value=\"green\"", "\nraftd_server_has_leader "] {
         assert!(output.contains(shown), "{shown:?} is not in:\n{output}");
     }
@@ -53,7 +53,8 @@ fn check_package(deb: &Path, installed: &Path) {
             );
         }
     }
-    if let Some(fields) = output_of(Command::new("dpkg-deb").arg("--field").arg(deb)) {
+    if has_or_skips("dpkg-deb") {
+        let fields = output_of(Command::new("dpkg-deb").arg("--field").arg(deb));
         assert!(fields.contains("Depends: libc6 (>= 2.") && !fields.contains("2.0)"), "{fields}");
     }
     for unit in fs::read_dir(installed.join("lib/systemd/system")).unwrap().map(|entry| entry.unwrap().path()) {
@@ -62,7 +63,8 @@ fn check_package(deb: &Path, installed: &Path) {
     }
     let mut verify = Command::new("systemd-analyze");
     verify.args(["verify", "--man=no", "./raftd.service", "./raftd-backup.service", "./raftd-backup.timer"]);
-    if let Some(complaints) = output_of(verify.current_dir(installed.join("lib/systemd/system"))) {
+    if has_or_skips("systemd-analyze") {
+        let complaints = output_of(verify.current_dir(installed.join("lib/systemd/system")));
         assert!(!complaints.contains("raftd"), "{complaints}");
     }
 }
@@ -97,7 +99,7 @@ fn the_settings_of_the_example_and_of_the_manifest_are_valid() {
     let example = read("xtask/package/raftd.toml");
     let settings = example.lines().filter(|line| !line.starts_with("# ")).map(|line| line.trim_start_matches('#'));
     fs::write(folder.path().join("raftd.toml"), settings.collect::<Vec<_>>().join("\n")).unwrap();
-    let checked = output_of(raftd().current_dir(here).args(["--check-config", "--config", "raftd.toml"])).unwrap();
+    let checked = output_of(raftd().current_dir(here).args(["--check-config", "--config", "raftd.toml"]));
     assert!(!checked.contains("warning"), "{checked}");
 
     let names = [
@@ -111,16 +113,19 @@ fn the_settings_of_the_example_and_of_the_manifest_are_valid() {
     let manifest = names.iter().fold(read("docs/deploy/kubernetes.yaml"), |text, (from, to)| text.replace(from, to));
     let flags =
         manifest.lines().filter_map(|line| line.trim().strip_prefix("- ")).filter(|item| item.starts_with("--"));
-    let checked = output_of(raftd().arg("--check-config").args(flags)).unwrap();
+    let checked = output_of(raftd().arg("--check-config").args(flags));
     assert!(!checked.contains("warning"), "{checked}");
 }
 
 #[test]
 fn shell_scripts_pass_shellcheck() {
+    if !has_or_skips("shellcheck") {
+        return;
+    }
     let scripts = [".ci/run", "tests/it/production.sh", "xtask/package/debian/postinst", "xtask/package/debian/prerm"];
     let of_etcd = std::fs::read_dir(workspace_root().join("tests/etcd")).unwrap().map(|entry| entry.unwrap().path());
     let of_etcd = of_etcd.filter(|path| path.extension().is_some_and(|extension| extension == "sh"));
     let complaints =
         output_of(Command::new("shellcheck").current_dir(workspace_root()).args(scripts).args(of_etcd).arg("-x"));
-    assert_eq!(complaints.unwrap_or_default(), "");
+    assert_eq!(complaints, "");
 }

@@ -3,20 +3,11 @@
 
 use std::time::{Duration, Instant};
 
-use raftd_tests::{Cluster, Counter, Ctl, Stalled};
+use raftd_tests::{Cluster, Counter, Ctl};
 use serde_json::{Value, json};
 
 /// Only to fail instead of hanging.
 const PATIENCE: Duration = Duration::from_secs(60);
-
-/// Stalls the disk of a server.
-fn stall(cluster: &mut Cluster, id: u64) -> Option<Stalled> {
-    let stalled = cluster.node(id).stall_disk();
-    if stalled.is_none() {
-        eprintln!("SKIPPED: this system does not allow stopping a thread of a child process (ptrace)");
-    }
-    stalled
-}
 
 /// The value of the counter.
 fn counted(ctl: &Ctl) -> u64 {
@@ -43,7 +34,7 @@ fn stalled_leader_is_replaced_without_losing_writes() {
     let leader = cluster.leader();
     let counter = Counter::start(&ctl.clone().with("--timeout", "30s"), "count");
     let begun = Instant::now();
-    let Some(stalled) = stall(&mut cluster, leader) else {
+    let Some(stalled) = cluster.node(leader).stall_disk() else {
         counter.stop();
         return;
     };
@@ -73,7 +64,7 @@ fn a_follower_with_a_stalled_disk_affects_no_other_node() {
     let leader = cluster.leader();
     let follower = cluster.ids().into_iter().find(|id| *id != leader).unwrap();
     let term = ctl.run(&["status"]).json()["term"].clone();
-    let Some(stalled) = stall(&mut cluster, follower) else { return };
+    let Some(stalled) = cluster.node(follower).stall_disk() else { return };
     let counter = Counter::start(&ctl.clone().with("--timeout", "30s"), "count");
     let begun = Instant::now();
     while counted(&ctl) < 500 {
@@ -91,7 +82,7 @@ fn a_follower_with_a_stalled_disk_affects_no_other_node() {
 fn a_stalled_disk_does_not_prevent_a_shutdown() {
     let mut cluster = Cluster::start(1);
     cluster.ctl().run(&["set", "count", "1"]).done();
-    let Some(stalled) = stall(&mut cluster, 1) else { return };
+    let Some(stalled) = cluster.node(1).stall_disk() else { return };
     cluster.node(1).signal(rustix::process::Signal::TERM);
     cluster.node(1).wait_for_log("perhaps because the disk is stalled: stopping at once");
     stalled.wait_for_exit();

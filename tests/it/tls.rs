@@ -300,8 +300,8 @@ fn a_running_cluster_migrates_to_tls_under_load() {
 
 #[test]
 fn openssl_gets_tls_1_2_or_1_3_with_a_modern_cipher_and_nothing_else() {
-    if Command::new("openssl").arg("version").output().is_err() {
-        return eprintln!("SKIPPED: openssl is not installed");
+    if !raftd_local::skips::has_or_skips("openssl") {
+        return;
     }
     let mut secured = Secured::new(1);
     secured.cluster.start_all();

@@ -145,6 +145,17 @@ fn no_unsafe_code_no_ignored_tests_no_sleeping_tests() {
     }
 }
 
+/// The gate knows only of the skips that `raftd_local::skips` records.
+#[test]
+fn no_test_is_skipped_by_a_mere_message() {
+    let root = workspace_root();
+    for source in ["crates", "tests", "xtask"].into_iter().flat_map(|folder| sources(&root.join(folder))) {
+        let text = std::fs::read_to_string(&source).unwrap().to_lowercase();
+        let prints_a_skip = text.contains(concat!("println!(\"", "skip")) && !source.ends_with("local/src/skips.rs");
+        assert!(!prints_a_skip, "{}: use raftd_local::skips", source.display());
+    }
+}
+
 /// The crate itself compiles them, or `tests` if they need a crate that it may not depend on.
 #[test]
 fn the_examples_in_every_readme_are_compiled() {

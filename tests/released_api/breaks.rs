@@ -4,6 +4,7 @@
 use std::path::Path;
 use std::process::Command;
 
+use raftd_local::skips::skip;
 use raftd_tests::releases::api::{format_version, program};
 use rustdoc_types::FORMAT_VERSION;
 
@@ -21,6 +22,9 @@ pub enum Role { Leader, Follower { term: u64 } }
 #[non_exhaustive]
 pub enum Problem { Full(String) }
 pub trait Disk { type File; fn open(&self, name: &str) -> Option<&Self::File>; fn describe(&self) -> String { String::new() } }
+pub trait Codec: std::fmt::Debug { fn hint<'a>(&self, _names: impl Iterator<Item = &'a str>) {} }
+pub struct Empty {}
+impl From<&Entry> for Empty { fn from(_: &Entry) -> Self { Self {} } }
 pub fn open(path: &str) -> Option<Log<u8>> { let _ = path; None }
 pub mod limits { pub const MOST: u64 = 7; }
 pub use limits::MOST;
@@ -41,6 +45,7 @@ const BREAKS: &[(&str, &str)] = &[
     ("derive(Clone, Debug)", "derive(Debug)"),
     ("Full(String)", "Full(String), Shared(std::rc::Rc<()>)"),
     ("pub use limits::MOST;", ""),
+    ("Codec: std::fmt::Debug", "Codec: std::fmt::Debug + Clone"),
 ];
 
 /// Changes that break nobody, all at once.
@@ -71,9 +76,11 @@ fn program_for_released(folder: &Path) -> Option<String> {
     let mut rustdoc = Command::new("rustdoc");
     rustdoc.args(["--edition", "2024", "-Z", "unstable-options", "--output-format", "json", "-o", ".", "released.rs"]);
     let output = rustdoc.env("RUSTC_BOOTSTRAP", "1").current_dir(folder).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
     let version = std::fs::read(folder.join("released.json")).ok().and_then(|json| format_version(&json));
     if version != Some(FORMAT_VERSION) {
-        println!("SKIPPED: rustdoc writes format {version:?}, not {FORMAT_VERSION}: {output:?}");
+        let reason = format!("rustdoc writes format {version:?}, not {FORMAT_VERSION}; update the crate rustdoc-types");
+        skip("rustdoc-json", reason);
         return None;
     }
     Some(program(folder) + "extern crate released;")

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use etcd_api::{Client, Empty, Method, StatusResponse};
 use raftd_local::ports::Ports;
 use raftd_local::process::Process;
+use raftd_local::skips::has_or_skips;
 use tempfile::TempDir;
 use tokio::net::TcpStream;
 
@@ -14,7 +15,7 @@ use crate::http::post;
 /// Only to fail instead of hanging.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// A cluster of the `etcd` on the path. Dropping it ends it.
+/// A cluster of etcd. Dropping it ends it.
 pub struct Etcd {
     /// The process of each member.
     pub members: Vec<Process>,
@@ -23,17 +24,23 @@ pub struct Etcd {
 }
 
 impl Etcd {
-    /// Starts `size` members, and waits until they serve; `None` if etcd is not installed.
+    /// Starts `size` members of the `etcd` on the path, like [`Etcd::start_program`].
+    pub fn start(size: u64) -> Option<Self> {
+        Self::start_program("etcd", size)
+    }
+
+    /// Starts `size` members, and waits until they serve. Returns `None`, and reports the test as skipped, if `program` is not
+    /// installed.
     ///
     /// # Panics
     /// If it does not start.
-    pub fn start(size: u64) -> Option<Self> {
-        Command::new("etcd").arg("--version").output().ok()?;
+    pub fn start_program(program: &str, size: u64) -> Option<Self> {
+        has_or_skips(program).then_some(())?;
         let (ports, folder) = (Ports::reserve().expect("there are free ports"), crate::programs::folder());
         let url = |number| format!("http://{}", ports.address(number));
         let cluster: Vec<_> = (1..=size).map(|id| format!("n{id}={}", url(size + id))).collect();
         let start = |id| {
-            let (client, peer, mut command) = (url(id), url(size + id), Command::new("etcd"));
+            let (client, peer, mut command) = (url(id), url(size + id), Command::new(program));
             command.args(["--name", &format!("n{id}"), "--initial-cluster", &cluster.join(",")]);
             command.args(["--listen-client-urls", &client, "--advertise-client-urls", &client]);
             command.args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer]);

@@ -217,7 +217,8 @@ impl Node {
         before.expect("a process may limit its children").current
     }
 
-    /// Stalls the server's disk: stops the only thread that writes to it. `None` if this system does not allow that.
+    /// Stalls the server's disk: stops the only thread that writes to it. `None`, and a skipped test, if the
+    /// system does not allow that.
     ///
     /// # Panics
     /// If it is not running, or has no such thread.

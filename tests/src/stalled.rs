@@ -6,18 +6,23 @@ use nix::errno::Errno;
 use nix::sys::ptrace;
 use nix::sys::wait::{WaitPidFlag, WaitStatus, waitpid};
 use nix::unistd::Pid;
+use raftd_local::skips::{PTRACE, skip};
 
 /// A stopped thread. Dropping this resumes it, and must happen on the thread that stopped it.
 #[derive(Debug)]
 pub struct Stalled(Pid);
 
 impl Stalled {
-    /// Stops the thread `name` of a process, possibly within a system call. `None` if the system does not allow it.
+    /// Stops the thread `name` of a process, possibly within a system call. If the system does not allow it, the
+    /// test is reported as skipped and this returns `None`.
     pub(crate) fn stop(process: rustix::process::Pid, name: &str) -> Option<Self> {
         let thread = find_thread(process, name);
         match ptrace::seize(thread, ptrace::Options::empty()) {
             Ok(()) => {}
-            Err(Errno::EPERM | Errno::ENOSYS | Errno::EACCES) => return None,
+            Err(error @ (Errno::EPERM | Errno::ENOSYS | Errno::EACCES)) => {
+                skip(PTRACE, format_args!("cannot stop a thread of a child process: {error}"));
+                return None;
+            }
             Err(error) => panic!("cannot trace thread {name} of {process}: {error}"),
         }
         let stalled = Self(thread);

@@ -1,15 +1,28 @@
-//! The CI gate (`.ci/run`): runs its steps until one fails, and exits with the status of that one.
+//! The CI gate (`.ci/run`): runs its steps until one fails, and exits with the status of that one. Its last lines list the
+//! tests that were skipped.
 
-use std::io::ErrorKind;
-use std::process::{Command, ExitCode, Stdio};
-use std::time::Instant;
+mod skipped;
+
+use std::fs;
+use std::path::Path;
+use std::process::{Command, ExitCode, ExitStatus, Stdio};
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use raftd_local::cargo::{cargo, target_directory, workspace_root};
 use raftd_local::process::Process;
+use raftd_local::skips::{self, Skip};
 use rustix::process::setpriority_process;
 
+use self::skipped::Skipped;
 use crate::program::exit_code;
+
+#[derive(clap::Args)]
+pub(crate) struct Arguments {
+    /// Allow tests to be skipped for lack of NEED, such as chromium or ptrace; any other skip fails the gate
+    #[arg(long, value_name = "NEED")]
+    unavailable: Vec<String>,
+}
 
 /// One step of the gate.
 struct Step {
@@ -98,46 +111,64 @@ const STEPS: &[Step] = &[
     Step::simulation("model", &["--states", "400000"]),
 ];
 
-/// Runs the steps. Returns the exit status of the first that fails.
+/// Runs the steps. Returns the exit status of the first that fails, or a failure if a test was skipped without an excuse.
 ///
 /// # Errors
 /// If a program cannot be started.
-pub(crate) fn run() -> Result<ExitCode> {
-    let (mut times, mut background) = (Vec::new(), Vec::new());
-    for step in STEPS {
-        let mut command = step.command()?;
-        let words: Vec<_> = command.get_args().map(|word| word.to_string_lossy()).collect();
-        eprintln!("\n==> {}: {} {}", step.name, command.get_program().display(), words.join(" "));
-        if matches!(step.runs, Runs::Background(_)) {
-            let process = Process::start(command.stderr(Stdio::null()))
-                .with_context(|| format!("cannot start step {}", step.name))?;
-            // Where that is not allowed, it only slows the tests.
-            let _ = setpriority_process(Some(process.pid()), 19);
-            background.push(process);
-            continue;
-        }
-        let begin = Instant::now();
-        let status = match command.status() {
-            Err(error) if error.kind() == ErrorKind::NotFound && matches!(step.runs, Runs::Npm(_)) => {
-                eprintln!("SKIPPED: npm is not installed");
-                continue;
-            }
-            status => status.with_context(|| format!("cannot start step {}", step.name))?,
-        };
-        times.push((step.name, begin.elapsed()));
-        if !status.success() {
-            eprintln!("\nFAILED at {}: {status}", step.name);
-            print_times(&times);
-            return Ok(exit_code(status));
-        }
-    }
-    eprintln!("\nall steps passed");
-    print_times(&times);
-    Ok(ExitCode::SUCCESS)
-}
-
-fn print_times(times: &[(&str, std::time::Duration)]) {
+pub(crate) fn run(Arguments { unavailable }: &Arguments) -> Result<ExitCode> {
+    let folder = target_directory()?;
+    let record = folder.join("skipped-tests");
+    let emptied = fs::create_dir_all(&folder).and_then(|()| fs::write(&record, ""));
+    emptied.with_context(|| format!("cannot write {}", record.display()))?;
+    let mut times = Vec::new();
+    let failure = run_steps(&record, &mut times)?;
+    eprintln!();
     for (name, time) in times {
         eprintln!("{:>8.1} s  {name}", time.as_secs_f64());
     }
+    match failure {
+        Some((name, status)) => eprintln!("\nFAILED at {name}: {status}"),
+        None => eprintln!("\nall steps passed"),
+    }
+    let skips = Skip::read_all(&record).with_context(|| format!("cannot read {}", record.display()))?;
+    let skipped = Skipped::classify(skips, unavailable);
+    eprint!("{skipped}");
+    Ok(match failure {
+        Some((_, status)) => exit_code(status),
+        None if skipped.are_excused() => ExitCode::SUCCESS,
+        None => ExitCode::FAILURE,
+    })
+}
+
+/// Runs the steps until one fails, and returns its name and status. Skipped tests are appended to the file `record`.
+fn run_steps(record: &Path, times: &mut Vec<(&str, Duration)>) -> Result<Option<(&'static str, ExitStatus)>> {
+    let mut background = Vec::new();
+    for step in STEPS {
+        let mut command = step.command()?;
+        command.env(skips::RECORD, record);
+        let words: Vec<_> = command.get_args().map(|word| word.to_string_lossy()).collect();
+        eprintln!("\n==> {}: {} {}", step.name, command.get_program().display(), words.join(" "));
+        let cannot_start = || format!("cannot start step {}", step.name);
+        match step.runs {
+            Runs::Background(_) => {
+                let process = Process::start(command.stderr(Stdio::null())).with_context(cannot_start)?;
+                // Where that is not allowed, it only slows the tests.
+                let _ = setpriority_process(Some(process.pid()), 19);
+                background.push(process);
+            }
+            Runs::Npm(_) if !skips::is_installed("npm") => {
+                let skip = Skip { need: "npm".into(), test: step.name.into(), reason: skips::NOT_INSTALLED.into() };
+                skip.append_to(record).with_context(|| format!("cannot write {}", record.display()))?;
+            }
+            Runs::Cargo(_) | Runs::Simulation(..) | Runs::Npm(_) => {
+                let begin = Instant::now();
+                let status = command.status().with_context(cannot_start)?;
+                times.push((step.name, begin.elapsed()));
+                if !status.success() {
+                    return Ok(Some((step.name, status)));
+                }
+            }
+        }
+    }
+    Ok(None)
 }

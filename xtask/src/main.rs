@@ -33,7 +33,7 @@ enum Task {
     /// Start and control a cluster of real servers on this machine [default subcommand: up]
     Cluster(cluster::Arguments),
     /// Run the gate: formatting, lints, documentation, tests, simulations
-    Ci,
+    Ci(ci::Arguments),
     /// Simulate whole clusters under faults; `--mutants` checks that it finds known bugs
     Sim(sim::Arguments),
     /// Check every order of events in three servers, within bounds
@@ -42,7 +42,7 @@ enum Task {
     Differential(sim::Forwarded),
     /// Test real servers on failing disks: power failures, flipped bits, fdatasync errors
     Disks(sim::Forwarded),
-    /// Upgrade a cluster of an earlier release node by node, under load
+    /// Upgrade a cluster of each earlier release node by node, under load
     Upgrade(upgrade::Arguments),
     /// Fuzz everything that reads untrusted bytes; needs nightly and cargo-fuzz
     Fuzz(fuzz::Arguments),
@@ -61,7 +61,7 @@ enum Task {
 fn main() -> ExitCode {
     let outcome = match Arguments::parse().task {
         Task::Cluster(arguments) => cluster::run(&arguments),
-        Task::Ci => ci::run(),
+        Task::Ci(arguments) => ci::run(&arguments),
         Task::Sim(arguments) => sim::run(&arguments),
         Task::Model(arguments) => sim::run_model(&arguments),
         Task::Differential(arguments) => sim::run_differential(&arguments),

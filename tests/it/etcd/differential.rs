@@ -1,6 +1,8 @@
 //! The same random requests to raftd and to a real etcd, in gRPC and in JSON. Responses and errors must be equal in every
 //! field, revisions included, except the IDs of cluster and member, the term, and the time that a lease has left.
 //!
+//! Where the versions of etcd differ, raftd follows 3.5. [`Version::reconcile`] has those differences.
+//!
 //! `ETCD_ROUNDS=1000 cargo test --workspace --test it differential` is the long run. The requests avoid what
 //! `docs/etcd.md` lists as different.
 
@@ -17,31 +19,78 @@ use super::*;
 const REQUESTS_PER_ROUND: usize = 100;
 const KEYS: [&[u8]; 9] = [b"\0", b"a", b"a\0", b"a/1", b"a/2", b"a0", b"b", b"c\xff", b"\xff"];
 
+/// The status of a response as HTTP has it (0 for an error of gRPC), and its comparable fields.
+type Response = (u16, Value);
+
+/// A version of etcd.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Version {
+    V3_4,
+    V3_5,
+}
+
+impl Version {
+    /// The name under which `.ci/run` provides it.
+    const fn program(self) -> &'static str {
+        match self {
+            Self::V3_4 => "etcd-3.4",
+            Self::V3_5 => "etcd-3.5",
+        }
+    }
+
+    /// Converts a response of this version into that of etcd 3.5 as its authors release it.
+    fn reconcile(self, (status, body): &mut Response) {
+        match self {
+            // Its JSON gateway maps `FailedPrecondition` to another status.
+            Self::V3_4 if *status == 412 => *status = 400,
+            // Debian builds it with a later JSON gateway, which no longer repeats the message as `error`.
+            Self::V3_5 if *status >= 400 && body.get("error").is_none() => body["error"] = body["message"].clone(),
+            Self::V3_4 | Self::V3_5 => {}
+        }
+    }
+}
+
 /// Both servers, etcd first.
 struct Pair {
+    version: Version,
     servers: [(String, Client); 2],
     random: Pcg64,
     revision: i64,
     /// How many requests have succeeded, and how many have failed.
     outcomes: [u64; 2],
+    /// The requests of this round whose responses differ. One round shows several kinds at once.
+    differences: Vec<String>,
 }
 
 #[tokio::test]
-async fn random_requests_get_the_responses_of_etcd() {
-    let Some(etcd) = Etcd::start(1) else { return eprintln!("SKIPPED: etcd is not installed") };
+async fn random_requests_get_the_responses_of_etcd_3_4() {
+    compare_with(Version::V3_4).await;
+}
+
+#[tokio::test]
+async fn random_requests_get_the_responses_of_etcd_3_5() {
+    compare_with(Version::V3_5).await;
+}
+
+async fn compare_with(version: Version) {
+    let Some(etcd) = Etcd::start_program(version.program(), 1) else { return };
     let cluster = Cluster::start(1);
     let server = async |address: String| (address.clone(), connect(&address).await);
     let servers = [server(etcd.endpoints().remove(0)).await, server(cluster.address(1)).await];
-    let mut pair = Pair { servers, random: Pcg64::new(27, 0), revision: 1, outcomes: [0; 2] };
+    let mut pair =
+        Pair { version, differences: Vec::new(), servers, random: Pcg64::new(27, 0), revision: 1, outcomes: [0; 2] };
     pair.both::<RangeResponse>(Method::Range, all_keys()).await;
     for _ in 0..std::env::var("ETCD_ROUNDS").map_or(10, |rounds| rounds.parse().unwrap()) {
         let first = pair.revision + 1;
         for _ in 0..REQUESTS_PER_ROUND {
             pair.request().await;
         }
+        // The watches would wait forever for a revision that only etcd has.
+        pair.assert_no_difference();
         pair.compare_watches(first).await;
         let revision = pair.revision + 2 - pair.below(40);
         pair.both::<HeaderResponse>(Method::Compact, CompactionRequest { revision, physical: true }).await;
+        pair.assert_no_difference();
     }
     let [succeeded, failed] = pair.outcomes;
     eprintln!("{succeeded} equal responses, {failed} equal errors, {} revisions", pair.revision);
@@ -72,6 +121,10 @@ fn comparable(mut value: Value) -> Value {
 }
 
 impl Pair {
+    fn assert_no_difference(&self) {
+        assert!(self.differences.is_empty(), "{}", self.differences.join("\n\n"));
+    }
+
     async fn both<R: Message>(&mut self, method: Method, request: impl Message) {
         let is_json = self.chance(3);
         let mut responses = Vec::new();
@@ -84,11 +137,13 @@ impl Pair {
                     .await
                     .map_or_else(|error| (0, error.to_json()), |ok| (200, ok.to_json()))
             };
-            // etcd 3.4 maps one code to another status than later versions do.
-            responses
-                .push((if status == 412 { 400 } else { status }, comparable(serde_json::from_str(&text).unwrap())));
+            responses.push((status, comparable(serde_json::from_str(&text).unwrap())));
         }
-        assert_eq!(responses[0], responses[1], "etcd and raftd, to {method:?} {}", request.to_json());
+        self.version.reconcile(&mut responses[0]);
+        if responses[0] != responses[1] {
+            let [etcd, raftd] = [0, 1].map(|side| format!("{} {}", responses[side].0, responses[side].1));
+            self.differences.push(format!("{method:?} {}\netcd:  {etcd}\nraftd: {raftd}", request.to_json()));
+        }
         let revision = responses[0].1["header"]["revision"].as_str();
         self.revision = revision.map_or(self.revision, |revision| revision.parse().unwrap());
         self.outcomes[usize::from(responses[0].0 != 200)] += 1;

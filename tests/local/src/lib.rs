@@ -7,6 +7,7 @@
 //! | [`log`] | reads the end of a log |
 //! | [`ports`] | reserves ports that no other cluster takes |
 //! | [`process`] | starts a process, waits for its `ready` line, signals it, and kills it when dropped |
+//! | [`skips`] | records the tests that this machine cannot run |
 //! | [`wait`] | waits for file descriptors, with a timeout |
 //!
 //! The programs are run, never linked, so that `cargo xtask` compiles quickly.
@@ -16,6 +17,7 @@ pub mod certificates;
 pub mod log;
 pub mod ports;
 pub mod process;
+pub mod skips;
 pub mod wait;
 
 pub use ports::Ports;

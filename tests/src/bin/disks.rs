@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
+use raftd_local::skips::skip;
 use raftd_tests::disks::{self, Report, Skipped};
 
 /// The exit status if this system does not support the test.
@@ -48,7 +49,7 @@ fn main() -> ExitCode {
     match run(&Arguments::parse()) {
         Ok(code) => code,
         Err(skipped) => {
-            eprintln!("{skipped}");
+            skip(skipped.need, &skipped);
             ExitCode::from(SKIPPED)
         }
     }

@@ -4,6 +4,8 @@ use std::ffi::OsStr;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
+use raftd_local::skips::LOOP_MOUNTS;
+
 use super::{Skipped, tool};
 
 /// Large enough for every node. The file is sparse.
@@ -30,9 +32,9 @@ impl FileSystem {
     pub(super) fn create(at: &Path) -> Result<Self, Skipped> {
         let image = at.with_extension("ext4");
         let made = File::create(&image).and_then(|file| file.set_len(SIZE_BYTES));
-        made.and_then(|()| std::fs::create_dir(at)).map_err(|error| Skipped(format!("{}: {error}", at.display())))?;
+        made.and_then(|()| std::fs::create_dir(at)).unwrap_or_else(|error| panic!("{}: {error}", at.display()));
         let created = Self { image, at: at.to_path_buf() };
-        tool("mkfs.ext4", [OsStr::new("-q"), created.image.as_os_str()])?;
+        tool(LOOP_MOUNTS, "mkfs.ext4", [OsStr::new("-q"), created.image.as_os_str()])?;
         created.mount()?;
         cut_power([&created])?;
         created.unmount()?;
@@ -42,17 +44,17 @@ impl FileSystem {
 
     /// Mounts it, which replays its journal.
     pub(super) fn mount(&self) -> Result<(), Skipped> {
-        tool("mount", [OsStr::new("-o"), OsStr::new("loop"), self.image.as_os_str(), self.at.as_os_str()])
+        tool(LOOP_MOUNTS, "mount", [OsStr::new("-o"), OsStr::new("loop"), self.image.as_os_str(), self.at.as_os_str()])
     }
 
     /// Unmounts it. No process may have a file open on it.
     pub(super) fn unmount(&self) -> Result<(), Skipped> {
-        tool("umount", [&self.at])
+        tool(LOOP_MOUNTS, "umount", [&self.at])
     }
 }
 
 /// Simulates a power failure of all these disks: what was not synced is lost.
 pub(super) fn cut_power<'a>(victims: impl IntoIterator<Item = &'a FileSystem>) -> Result<(), Skipped> {
     let folders = victims.into_iter().map(|victim| victim.at.as_os_str());
-    tool("perl", [OsStr::new("-e"), OsStr::new(SHUT_DOWN)].into_iter().chain(folders))
+    tool(LOOP_MOUNTS, "perl", [OsStr::new("-e"), OsStr::new(SHUT_DOWN)].into_iter().chain(folders))
 }

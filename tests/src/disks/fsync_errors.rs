@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use raftd_local::skips::PTRACE;
+
 use super::trial::Trial;
 use super::{Report, Skipped, tool};
 use crate::Started;
@@ -21,7 +23,7 @@ const WRITES_WITHOUT: u64 = 100;
 /// # Panics
 /// If a server continues after it, does not report it or retries; or if an acknowledged write is lost.
 pub fn fsync_errors(errors: u64, seed: u64) -> Result<Report, Skipped> {
-    tool("strace", ["-D", "-f", "-o", "/dev/null", "-e", "inject=fdatasync:error=EIO:when=1", "true"])?;
+    tool(PTRACE, "strace", ["-D", "-f", "-o", "/dev/null", "-e", "inject=fdatasync:error=EIO:when=1", "true"])?;
     let mut trial = Trial::start(Trial::cluster(), seed);
     for _ in 0..errors {
         let (victim, when) = (trial.any_node(), FIRST + trial.below(SPREAD));

@@ -21,6 +21,8 @@ use std::ffi::OsStr;
 use std::fmt;
 use std::process::{Command, ExitStatus};
 
+use raftd_local::skips::LOOP_MOUNTS;
+
 pub use flips::flips;
 pub use fsync_errors::fsync_errors;
 pub use power_cuts::power_cuts;
@@ -30,8 +32,12 @@ const INSIDE: &str = "RAFTD_TESTS_OWN_MOUNTS";
 
 /// Why this system cannot run the test: what is missing, and what to do.
 #[derive(Debug, thiserror::Error)]
-#[error("SKIPPED: {0}")]
-pub struct Skipped(String);
+#[error("{reason}")]
+pub struct Skipped {
+    /// What is missing, as [`raftd_local::skips`] names it.
+    pub need: &'static str,
+    reason: String,
+}
 
 /// The counts of a run, one a line.
 #[derive(Debug)]
@@ -47,23 +53,31 @@ impl fmt::Display for Report {
 ///
 /// # Errors
 /// If the system does not allow it.
+///
+/// # Panics
+/// If this program cannot be started again.
 pub fn with_own_mounts(arguments: &[String]) -> Result<Option<ExitStatus>, Skipped> {
     if std::env::var_os(INSIDE).is_some() {
         return Ok(None);
     }
-    tool("unshare", ["--mount", "true"])?;
-    let program = std::env::current_exe().map_err(|error| Skipped(format!("cannot find this program: {error}")))?;
+    tool(LOOP_MOUNTS, "unshare", ["--mount", "true"])?;
+    let program = std::env::current_exe().expect("this program exists");
     let status = Command::new("unshare").arg("--mount").arg(program).args(arguments).env(INSIDE, "1").status();
-    status.map(Some).map_err(|error| Skipped(format!("cannot run unshare: {error}")))
+    Ok(Some(status.expect("unshare has run just now")))
 }
 
-/// Runs a program of the system.
-fn tool<A: AsRef<OsStr>>(program: &str, arguments: impl IntoIterator<Item = A>) -> Result<(), Skipped> {
+/// Runs a program of the system, which fails if the system does not provide `need`.
+fn tool<A: AsRef<OsStr>>(
+    need: &'static str,
+    program: &'static str,
+    arguments: impl IntoIterator<Item = A>,
+) -> Result<(), Skipped> {
     let output = Command::new(program).args(arguments).output();
-    let output = output.map_err(|error| Skipped(format!("cannot run {program} ({error}); install it")))?;
+    let output = output
+        .map_err(|error| Skipped { need: program, reason: format!("cannot run {program} ({error}); install it") })?;
     if output.status.success() {
         return Ok(());
     }
     let error = String::from_utf8_lossy(&output.stderr).trim().to_owned();
-    Err(Skipped(format!("{program} failed ({error}); it may need root")))
+    Err(Skipped { need, reason: format!("{program} failed ({error}); it may need root") })
 }

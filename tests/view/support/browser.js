@@ -1,7 +1,7 @@
 // Chromium, and a reader who uses the page in it. Nothing here sleeps: every step waits for a condition.
 
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { appendFileSync, existsSync } from 'node:fs';
 import path from 'node:path';
 import { chromium } from 'playwright-core';
 
@@ -9,7 +9,12 @@ const onPath = (process.env.PATH ?? '').split(path.delimiter).map((directory) =>
 const executablePath = process.env.CHROMIUM ?? onPath.find(existsSync);
 
 /** The options of a suite that needs the browser. */
-export const NEEDS_BROWSER = { skip: !executablePath && 'SKIPPED: no chromium on PATH, and CHROMIUM is not set' };
+export const NEEDS_BROWSER = { skip: !executablePath && 'chromium is not on the path, and CHROMIUM is not set' };
+
+// The gate reads this file, whose format is that of tests/local/src/skips.rs.
+if (NEEDS_BROWSER.skip && process.env.SKIPPED_TESTS) {
+  appendFileSync(process.env.SKIPPED_TESTS, `chromium\tthe page in a browser\t${NEEDS_BROWSER.skip}\n`);
+}
 
 /** Reached only if something is broken. */
 const PATIENCE_MS = 120_000;
