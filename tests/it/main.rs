@@ -1,6 +1,7 @@
 //! Tests across crates, in one binary: the rules of the workspace, and scenarios with real processes.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test fails by panicking")]
 
+mod audit;
 mod bad_input;
 mod certificates;
 mod cluster_basics;
@@ -35,6 +36,7 @@ mod stalled_disk;
 mod systemd;
 mod tls;
 mod top;
+mod true_messages;
 mod users;
 mod view;
 mod watches;
