@@ -166,7 +166,7 @@ impl<'a> Trial<'a> {
             let next = self.nodes_of(release).next().expect("both releases run");
             // A node that has just started may have to catch up.
             self.cluster.common_hash();
-            self.ctl(release).run(&["leader", "transfer", &next.to_string()]).done();
+            self.ctl(release).transfer_leadership(Some(next));
             self.check(&format!("{when}, and {release} has the leader"));
         }
     }
