@@ -159,8 +159,8 @@ async fn http_over_tls_may_use_any_name_in_the_certificate_and_another_name_is_l
 
 #[test]
 fn an_import_trusts_the_certificate_that_etcd_has_made_for_itself() {
-    if Command::new("etcd").arg("--version").output().is_err() {
-        return eprintln!("SKIPPED: etcd is not installed");
+    if !raftd_local::skips::has_or_skips("etcd") {
+        return;
     }
     let (cluster, ports) = (Cluster::start(1), Ports::reserve().unwrap());
     let (url, peer) = (format!("https://{}", ports.address(1)), format!("http://{}", ports.address(2)));
