@@ -15,8 +15,9 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
-use rustix::io::Errno;
-use rustix::thread::{CpuSet, sched_getaffinity, sched_setaffinity};
+use nix::errno::Errno;
+use nix::sched::{CpuSet, sched_getaffinity, sched_setaffinity};
+use nix::unistd::Pid;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime::{Builder, Runtime};
@@ -90,21 +91,23 @@ pub fn median(mut samples: Vec<Duration>) -> Duration {
     samples.get(samples.len() / 2).copied().unwrap_or_default()
 }
 
+const THIS_THREAD: Pid = Pid::from_raw(0);
+
 /// Runs `measure` pinned to one core, and restores the affinity afterwards.
 fn pinned<T>(core: usize, measure: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
-    let before = sched_getaffinity(None)?;
+    let before = sched_getaffinity(THIS_THREAD)?;
     pin(core)?;
     let measured = measure();
-    sched_setaffinity(None, &before)?;
+    sched_setaffinity(THIS_THREAD, &before)?;
     measured
 }
 
 /// Pins this thread to a core, if the machine has it.
 fn pin(core: usize) -> io::Result<()> {
     let mut cores = CpuSet::new();
-    cores.set(core);
-    match sched_setaffinity(None, &cores) {
-        Err(Errno::INVAL) => Ok(()),
+    cores.set(core)?;
+    match sched_setaffinity(THIS_THREAD, &cores) {
+        Err(Errno::EINVAL) => Ok(()),
         other => Ok(other?),
     }
 }
