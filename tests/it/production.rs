@@ -10,6 +10,7 @@ use raftd_local::Ports;
 use raftd_local::cargo::workspace_root;
 use raftd_local::skips::{has_or_skips, skip};
 use raftd_tests::programs::{folder, xtask};
+use raftd_tests::workspace::files_ending_in;
 use raftd_tests::{Cluster, raftd};
 
 /// Returns the output of a program that must succeed.
@@ -122,10 +123,10 @@ fn shell_scripts_pass_shellcheck() {
     if !has_or_skips("shellcheck") {
         return;
     }
-    let scripts = [".ci/run", "tests/it/production.sh", "xtask/package/debian/postinst", "xtask/package/debian/prerm"];
-    let of_etcd = std::fs::read_dir(workspace_root().join("tests/etcd")).unwrap().map(|entry| entry.unwrap().path());
-    let of_etcd = of_etcd.filter(|path| path.extension().is_some_and(|extension| extension == "sh"));
+    let named = [".ci/run", "xtask/package/debian/postinst", "xtask/package/debian/prerm"];
+    let found =
+        ["crates", "docs", "tests", "xtask"].map(|folder| files_ending_in(&workspace_root().join(folder), "sh"));
     let complaints =
-        output_of(Command::new("shellcheck").current_dir(workspace_root()).args(scripts).args(of_etcd).arg("-x"));
+        output_of(Command::new("shellcheck").current_dir(workspace_root()).args(named).args(found.concat()).arg("-x"));
     assert_eq!(complaints, "");
 }

@@ -70,14 +70,22 @@ pub fn built_with(package: &str, features: &str) -> Vec<(String, Vec<String>)> {
 /// # Panics
 /// If the folder cannot be read.
 pub fn sources(folder: &Path) -> Vec<PathBuf> {
+    files_ending_in(folder, "rs")
+}
+
+/// The project's files below `folder` with this extension, sorted.
+///
+/// # Panics
+/// If the folder cannot be read.
+pub fn files_ending_in(folder: &Path, wanted: &str) -> Vec<PathBuf> {
     let mut found = Vec::new();
     let mut folders = vec![folder.to_path_buf()];
     while let Some(folder) = folders.pop() {
         let entries = std::fs::read_dir(&folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
         for path in entries.map_while(Result::ok).map(|entry| entry.path()) {
-            if path.is_dir() {
+            if path.is_dir() && !path.ends_with("node_modules") {
                 folders.push(path);
-            } else if path.extension().is_some_and(|extension| extension == "rs") {
+            } else if path.extension().is_some_and(|extension| extension == wanted) {
                 found.push(path);
             }
         }
