@@ -200,6 +200,11 @@ fn local_reads_of_a_session_are_monotonic() {
     let follower = cluster.ids().into_iter().find(|id| *id != leader).unwrap();
     let session = cluster.ctl_of(follower).with("--read", "local").with_switch("--keep-going").with("--timeout", "3s");
     let mut script = session.script();
+    // A backup makes the follower take a snapshot, so it has a state after its restart.
+    assert_eq!(script.ask("set k 0")["ok"], json!(true));
+    assert_eq!(script.ask("get k")["value"], json!("0"));
+    let backup = cluster.folder().join("backup");
+    cluster.ctl_of(follower).with("--read", "local").run(&["backup", backup.to_str().unwrap()]).done();
     for value in 1..=20 {
         assert_eq!(script.ask(&format!("set k {value}"))["ok"], json!(true));
         assert_eq!(script.ask("get k")["value"], json!(value.to_string()), "read-your-writes");
@@ -212,9 +217,9 @@ fn local_reads_of_a_session_are_monotonic() {
     let behind = script.ask("get k");
     assert_eq!((&behind["ok"], &behind["error"]), (&json!(false), &json!("timeout")), "{behind}");
     let message = behind["message"].as_str().unwrap();
-    assert!(message.contains("revision 0") && message.contains("has already seen revision 20"), "{message}");
+    assert!(message.contains("at revision 1,") && message.contains("has already seen revision 21"), "{message}");
     let other = cluster.ctl_of(follower).with("--read", "local").run(&["get", "k"]);
-    assert_eq!(other.code, 1, "another session may read the older state: {other:?}");
+    assert_eq!(other.json()["value"], json!("0"), "another session may read the older state");
     cluster.node(leader).start();
     cluster.leader();
     assert_eq!(script.ask("get k")["value"], json!("20"));

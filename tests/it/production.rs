@@ -12,6 +12,7 @@ use raftd_local::skips::{has_or_skips, skip};
 use raftd_tests::programs::{folder, xtask};
 use raftd_tests::workspace::files_ending_in;
 use raftd_tests::{Cluster, raftd};
+use rcgen::SanType;
 
 /// Returns the output of a program that must succeed.
 #[track_caller]
@@ -94,7 +95,12 @@ fn systemd_learns_that_a_node_without_a_leader_is_ready_and_alive() {
 fn the_settings_of_the_example_and_of_the_manifest_are_valid() {
     let folder = folder();
     let here = folder.path().to_str().unwrap();
-    raftd_local::certificates::create(folder.path()).unwrap();
+    let (of_clients, of_peers) = raftd_local::certificates::create(folder.path()).unwrap();
+    for (authority, name) in [(of_clients, "server"), (of_peers, "peer")] {
+        let of_example = SanType::IpAddress([10, 0, 0, 1].into());
+        let of_manifest = SanType::DnsName("*.raftd.db.svc".try_into().unwrap());
+        authority.issue_changed(name, |issued| issued.subject_alt_names = vec![of_example, of_manifest]).unwrap();
+    }
     let read = |file: &str| fs::read_to_string(workspace_root().join(file)).unwrap().replace("/etc/raftd", here);
 
     let example = read("xtask/package/raftd.toml");
