@@ -38,7 +38,7 @@ fn all_metrics(address: &str) -> String {
 fn the_manual_lists_every_metric_and_no_file_names_another() {
     let text = all_metrics(&Cluster::start(1).address(1));
     let exported = metrics_in(&text);
-    assert_eq!(metrics_in(&document("monitoring.md")), exported);
+    assert_eq!(metrics_in(&document("operate/monitoring.md")), exported);
     for file in ["monitoring/alerts.yml", "monitoring/dashboard.json"] {
         let text = document(file);
         let named = metrics_in(&text);
@@ -72,7 +72,7 @@ fn every_limit_of_the_manual_is_a_metric_with_the_same_bound() {
     // The leader proposes its quota.
     let metrics =
         until(|| scrape(&cluster.address(1)), |metrics| metrics["raftd_server_quota_backend_bytes"].is_finite());
-    let manual = document("operations.md");
+    let manual = document("operate/operations.md");
     let of_servers = manual.split_once("\n## Limits\n").unwrap().1.split_once("**A client**").unwrap().0;
     let mut documented = BTreeSet::new();
     for row in of_servers.lines().filter(|line| line.starts_with("| ") && !line.starts_with("| what ")) {

@@ -32,7 +32,7 @@ fn the_manual_leads_to_a_secured_cluster_with_backups_and_metrics() {
         return skip("openssl", "the manual needs OpenSSL 3");
     }
     let (home, ports) = (folder(), Ports::reserve().unwrap());
-    let page = fs::read_to_string(workspace_root().join("docs/production.md")).unwrap();
+    let page = fs::read_to_string(workspace_root().join("docs/operate/deploy.md")).unwrap();
     let commands: String = page.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();
     let commands = commands.replace("10.0.0.", "127.0.0.").replace(":7001", &ports.address(1).replace("127.0.0.1", ""));
     let mut shell = Command::new("bash");

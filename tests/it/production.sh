@@ -1,4 +1,4 @@
-# Lets the commands of docs/production.md run on one machine, without root: each server is a folder in $HOSTS, and these
+# Lets the commands of docs/operate/deploy.md run on one machine, without root: each server is a folder in $HOSTS, and these
 # functions stand in for the tools that would leave it.
 # Each ssh has a ROOT of its own, scp expands remote patterns, and units name the files that are read:
 # shellcheck shell=bash disable=SC2030,SC2031,SC2206,SC1090

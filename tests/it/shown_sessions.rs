@@ -29,7 +29,8 @@ fn pages() -> Vec<PathBuf> {
     let root = workspace_root();
     let mut pages = vec![root.join("README.md")];
     let files = |folder: &str| std::fs::read_dir(root.join(folder)).unwrap().map(|entry| entry.unwrap().path());
-    pages.extend(files("docs").filter(|path| path.extension().is_some_and(|extension| extension == "md")));
+    let manual = ["docs/guide", "docs/operate", "docs/internals"].into_iter().flat_map(files);
+    pages.extend(manual.filter(|path| path.extension().is_some_and(|extension| extension == "md")));
     pages.extend(files("crates").map(|folder| folder.join("README.md")));
     pages
 }
@@ -96,7 +97,7 @@ fn example_sessions_show_the_real_output() {
             played.push(page.strip_prefix(workspace_root()).unwrap().to_owned());
         }
     }
-    for page in ["README.md", "docs/operations.md", "crates/raftctl/README.md"] {
+    for page in ["README.md", "docs/operate/operations.md", "crates/raftctl/README.md"] {
         assert!(played.iter().any(|played| played == Path::new(page)), "{page} shows no session");
     }
 }

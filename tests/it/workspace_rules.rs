@@ -1,4 +1,4 @@
-//! The rules of the workspace (docs/ARCHITECTURE.md): allowed dependencies, and banned constructs.
+//! The rules of the workspace (docs/internals/architecture.md): allowed dependencies, and banned constructs.
 
 use std::collections::BTreeMap;
 use std::process::Command;
@@ -174,7 +174,7 @@ fn the_examples_in_every_readme_are_compiled() {
 fn no_link_in_the_documentation_is_broken() {
     let root = workspace_root();
     let mut pages = vec![root.join("README.md"), root.join("CHANGELOG.md")];
-    for folder in ["docs", "docs/adr"] {
+    for folder in ["docs/guide", "docs/operate", "docs/internals", "docs/internals/adr"] {
         let entries = std::fs::read_dir(root.join(folder)).unwrap().map(|entry| entry.unwrap().path());
         pages.extend(entries.filter(|path| path.extension().is_some_and(|extension| extension == "md")));
     }

@@ -31,7 +31,7 @@ struct Catalogue {
 #[serde(deny_unknown_fields)]
 struct Mutant {
     name: String,
-    /// Its description in `docs/rules.md`: `B1` or `rule 5`.
+    /// Its description in `docs/internals/rules.md`: `B1` or `rule 5`.
     fault: String,
     /// From the root of the workspace.
     file: PathBuf,
@@ -330,9 +330,9 @@ mod tests {
 
     #[test]
     fn the_documentation_lists_every_mutant() {
-        let page = fs::read_to_string(workspace_root().join("docs/testing.md")).unwrap();
+        let page = fs::read_to_string(workspace_root().join("docs/internals/testing.md")).unwrap();
         for Mutant { name, .. } in read_catalogue().unwrap() {
-            assert!(page.contains(&format!("`{name}`")), "docs/testing.md does not list {name}");
+            assert!(page.contains(&format!("`{name}`")), "docs/internals/testing.md does not list {name}");
         }
     }
 }

@@ -18,7 +18,7 @@
 //!
 //! | question | where |
 //! |---|---|
-//! | what is on the wire, byte by byte? | `docs/formats-wire.md`; fixtures in `tests/it/golden` |
+//! | what is on the wire, byte by byte? | `docs/internals/formats-wire.md`; fixtures in `tests/it/golden` |
 //! | which bytes are rejected, and with which error? | [`FrameError`], [`HandshakeError`], `peer::DecodeError` |
 //! | who may connect? | decided by the closure given to [`accept`], and by the check of a link |
 //! | how is a name with slow name servers or unreachable addresses dialled? | [`Dialer`] |

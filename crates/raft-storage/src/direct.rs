@@ -2,7 +2,7 @@
 //!
 //! The cache only costs a log, which is written once and read when a server starts. Each byte is copied into it, each
 //! `fdatasync` scans its pages, and since it writes whole pages, the last one of a batch is written again with the next
-//! (`docs/performance.md`).
+//! (`docs/internals/performance.md`).
 
 use std::fs::{File, OpenOptions};
 use std::io;

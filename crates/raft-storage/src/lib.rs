@@ -1,4 +1,4 @@
-//! The Raft log and hard state on disk (§3.8, §11.7.3; rules 1, 2, 4 and 5 of `docs/rules.md`).
+//! The Raft log and hard state on disk (§3.8, §11.7.3; rules 1, 2, 4 and 5 of `docs/internals/rules.md`).
 //!
 //! ```
 //! use raft_core::NodeId;
@@ -44,7 +44,7 @@
 //! | `inspect` | what tools read of a stopped node |
 //! | `storage` | [`Storage`] opens a directory and writes to it |
 //!
-//! `docs/formats-storage.md` describes the formats byte by byte.
+//! `docs/internals/formats-storage.md` describes the formats byte by byte.
 //!
 //! # What it deliberately does not do
 //! - It never retries: after a failed write or sync the on-disk state is unknown (F1), so every later call fails and

@@ -1,4 +1,4 @@
-//! What happens on a server. `docs/formats-recording.md` describes each field.
+//! What happens on a server. `docs/internals/formats-recording.md` describes each field.
 #![expect(missing_docs, reason = "the fields are described once, with the format")]
 
 use std::collections::BTreeMap;

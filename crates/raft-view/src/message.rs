@@ -1,4 +1,4 @@
-//! Messages between servers, without their data. `docs/formats-recording.md` describes each field.
+//! Messages between servers, without their data. `docs/internals/formats-recording.md` describes each field.
 #![expect(missing_docs, reason = "the fields are described once, with the format")]
 
 use serde::{Deserialize, Serialize};

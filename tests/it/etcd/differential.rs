@@ -4,7 +4,7 @@
 //! Where the versions of etcd differ, raftd follows 3.5. [`Version::reconcile`] has those differences.
 //!
 //! `ETCD_ROUNDS=1000 cargo test --workspace --test it differential` is the long run. The requests avoid what
-//! `docs/etcd.md` lists as different.
+//! `docs/guide/etcd.md` lists as different.
 
 use etcd_api::*;
 use raftd_tests::Cluster;

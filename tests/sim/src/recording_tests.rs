@@ -198,7 +198,7 @@ fn record(example: &Example) -> Option<Vec<Event>> {
 /// The files are self-contained, so they stay valid when page or protocol change. `UPDATE_GOLDENFILES=1` renews them.
 #[test]
 fn each_recording_of_the_documentation_can_be_made_and_is_linked() {
-    let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs");
+    let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/internals");
     let protocol = std::fs::read_to_string(docs.join("protocol.md")).unwrap();
     for example in &EXAMPLES {
         let mut events = record(example).unwrap_or_else(|| panic!("no seed shows {}", example.name));

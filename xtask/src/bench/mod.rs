@@ -9,7 +9,7 @@
 //! | `curves` | measures raftd alone while one quantity grows |
 //! | `results`, `setting` | the stored results, with machine and versions |
 //! | `goals` | the goals, as ratios |
-//! | `page`, `plot`, `why` | `docs/benchmarks.md`, its charts and its explanations |
+//! | `page`, `plot`, `why` | `docs/operate/benchmarks.md`, its charts and its explanations |
 //!
 //! The load comes from the load generators in `tests/load`, which are separate programs: no client is linked here.
 
@@ -66,7 +66,7 @@ pub(crate) struct Arguments {
 /// If a system does not build, start or respond.
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let folder = target_directory()?.join("bench");
-    let pages = if arguments.quick { folder.clone() } else { workspace_root().join("docs") };
+    let pages = if arguments.quick { folder.clone() } else { workspace_root().join("docs/operate") };
     let kept = pages.join(page::FOLDER);
     std::fs::create_dir_all(&kept).with_context(|| format!("cannot create {}", kept.display()))?;
     let file = kept.join("results.json");

@@ -1,4 +1,4 @@
-//! Writes `docs/benchmarks.md` from the results.
+//! Writes `docs/operate/benchmarks.md` from the results.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -125,7 +125,7 @@ fn goals(results: &Results) -> String {
         return String::new();
     }
     let head = format!(
-        "\n## Goals\n\n{reached} of {} are reached; [performance.md](performance.md) names what limits the others. The column `medians` compares raftd's median with etcd's.\n\n\
+        "\n## Goals\n\n{reached} of {} are reached; [performance.md](../internals/performance.md) names what limits the others. The column `medians` compares raftd's median with etcd's.\n\n\
          | | wanted | found | medians | |\n|---|---|---|---|---|\n",
         outcomes.len()
     );

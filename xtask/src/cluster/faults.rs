@@ -1,4 +1,4 @@
-//! The latest faults, as `fault` events of the recording format (`docs/formats-recording.md`).
+//! The latest faults, as `fault` events of the recording format (`docs/internals/formats-recording.md`).
 
 use std::collections::VecDeque;
 use std::time::{Duration, Instant, SystemTime};

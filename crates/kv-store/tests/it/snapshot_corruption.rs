@@ -193,7 +193,7 @@ fn keys_with_another_state_hash_are_rejected() {
 /// Sequences and encoded replies.
 type Replies = Vec<(u64, Vec<u8>)>;
 
-/// The parts of a small snapshot, built by hand after `docs/formats-kv.md`.
+/// The parts of a small snapshot, built by hand after `docs/internals/formats-kv.md`.
 #[derive(Clone)]
 struct Parts {
     version: u8,

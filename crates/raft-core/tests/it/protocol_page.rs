@@ -1,5 +1,5 @@
-//! `docs/protocol.md` and `docs/conformance.md` name only scripts and tests that exist, and the election in the former
-//! is the recorded one. `docs/operations.md` explains every reason for a change of leader.
+//! `docs/internals/protocol.md` and `docs/internals/conformance.md` name only scripts and tests that exist, and the election in the former
+//! is the recorded one. `docs/operate/operations.md` explains every reason for a change of leader.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -23,7 +23,7 @@ fn page(name: &str) -> String {
 
 #[test]
 fn every_named_script_exists() {
-    for name in ["protocol.md", "conformance.md"] {
+    for name in ["internals/protocol.md", "internals/conformance.md"] {
         let page = page(name);
         let named: BTreeSet<&str> = page
             .split('`')
@@ -38,7 +38,7 @@ fn every_named_script_exists() {
 
 #[test]
 fn every_named_test_exists() {
-    let page = page("conformance.md");
+    let page = page("internals/conformance.md");
     let named: BTreeSet<(&str, &str)> = page.split('`').filter_map(|word| word.split_once("::")).collect();
     assert!(named.len() > 5, "{named:?}");
     for (file, test) in named {
@@ -55,7 +55,7 @@ fn is_folder(name: &str) -> bool {
 fn shown_election_is_the_recorded_one() {
     let script = std::fs::read_to_string(scripts_folder().join("paper/election_in_one_round.script")).unwrap();
     let mut recorded = script.lines();
-    let page = page("protocol.md");
+    let page = page("internals/protocol.md");
     let traces = page.split("```\n").skip(1).step_by(2);
     let mut lines = 0;
     for line in traces.flat_map(str::lines) {
@@ -68,7 +68,7 @@ fn shown_election_is_the_recorded_one() {
 /// "Why the leader changed" explains each reason in the words of the log, with `N` for numbers.
 #[test]
 fn the_manual_explains_every_reason() {
-    let manual = page("operations.md");
+    let manual = page("operate/operations.md");
     let (silence, waited) = (Duration::from_secs(1), Duration::from_secs(1));
     for reason in [
         Reason::NoLeader { silence },

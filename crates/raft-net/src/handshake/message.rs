@@ -1,4 +1,4 @@
-//! The messages of the handshake. `docs/formats-wire.md` describes their format, and fixtures test it (rule 11).
+//! The messages of the handshake. `docs/internals/formats-wire.md` describes their format, and fixtures test it (rule 11).
 //!
 //! New fields and variants are only ever appended, and unknown trailing bytes are ignored. So an older version can
 //! always read which protocol versions a newer one supports, and reject it by name.

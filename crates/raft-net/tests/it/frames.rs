@@ -29,7 +29,7 @@ fn naive_crc(bytes: &[u8]) -> u32 {
 /// Kind, group, header, payload.
 type Fields = (u8, u32, Vec<u8>, Vec<u8>);
 
-/// Decodes by the table in `docs/formats-wire.md`. Returns all complete frames, and whether the rest is invalid.
+/// Decodes by the table in `docs/internals/formats-wire.md`. Returns all complete frames, and whether the rest is invalid.
 fn twin(bytes: &[u8]) -> (Vec<Fields>, bool) {
     let number = |at: usize| u32::from_le_bytes(bytes[at..at + 4].try_into().unwrap());
     let mut frames = Vec::new();

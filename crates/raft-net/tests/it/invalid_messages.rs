@@ -30,7 +30,7 @@ fn append(term: u64, prev: LogPosition, entries: &[(u64, u64)]) -> Message {
     message(term, Body::AppendEntries { prev, entries, commit: LogIndex(0) })
 }
 
-/// A frame with this header, in the encoding of `docs/formats-wire.md`.
+/// A frame with this header, in the encoding of `docs/internals/formats-wire.md`.
 fn raw(header: &[u8], payload: &'static [u8]) -> Frame {
     Frame {
         kind: FrameKind::Raft,

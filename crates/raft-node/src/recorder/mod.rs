@@ -1,4 +1,4 @@
-//! Records what a server does, while somebody watches (`docs/formats-recording.md`).
+//! Records what a server does, while somebody watches (`docs/internals/formats-recording.md`).
 //!
 //! Viewers poll with a cursor. The recorder keeps nothing for any of them, so it never waits for one, and it stops when
 //! none has polled for a while. It only reads the replica: recording changes no decision.

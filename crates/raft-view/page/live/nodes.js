@@ -1,4 +1,4 @@
-// Requests to the servers (`docs/formats-recording.md`). User and password stay in this object, and nowhere else.
+// Requests to the servers (`docs/internals/formats-recording.md`). User and password stay in this object, and nowhere else.
 
 import { fromLines } from '#model/format';
 

@@ -1,4 +1,4 @@
-// The recording format (`docs/formats-recording.md`). All times are in microseconds.
+// The recording format (`docs/internals/formats-recording.md`). All times are in microseconds.
 
 /** @typedef {{index: number, term: number}} Position */
 /** @typedef {{operation: string, key?: string, value?: string}} Command */

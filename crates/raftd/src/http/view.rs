@@ -1,4 +1,4 @@
-//! The live view: its page, and the requests of that page (`docs/formats-recording.md`).
+//! The live view: its page, and the requests of that page (`docs/internals/formats-recording.md`).
 
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Every metric, with its name and meaning. `docs/monitoring.md` lists the same ones.
+//! Every metric, with its name and meaning. `docs/operate/monitoring.md` lists the same ones.
 //!
 //! Where etcd has the same metric, its name and labels are used, with `raftd_` for `etcd_` and `etcd_debugging_`.
 

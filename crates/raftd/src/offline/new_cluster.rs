@@ -2,7 +2,7 @@
 //!
 //! The state becomes the cluster's first snapshot. Cluster ID and disk ID are new, so nodes of the old cluster are
 //! rejected in the handshake, and votes given there do not count here. Forming a cluster needs all members at once, and
-//! only one has the state, so the others are added later (docs/adr/0003).
+//! only one has the state, so the others are added later (docs/internals/adr/0003).
 //!
 //! Clients of the old cluster may have seen changes after this state. So revisions and lease IDs continue far beyond
 //! any that they can know ([`KvStore::begin_new_history`]). That needs a feature level above 0: the cluster starts at

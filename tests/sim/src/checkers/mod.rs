@@ -39,7 +39,7 @@ use crate::node::KvServer;
 /// A violated property.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Violation {
-    /// Its name, as in the table of `docs/testing.md`.
+    /// Its name, as in the table of `docs/internals/testing.md`.
     pub(crate) property: &'static str,
     /// The evidence.
     pub(crate) what: String,
