@@ -10,7 +10,7 @@ use raftd_local::cargo::workspace_root;
 use raftd_tests::programs::{folder, programs};
 
 /// The pages with such blocks.
-const PAGES: &[&str] = &["tests/command_line/raftctl.md", "tests/command_line/raftd.md", "docs/operate/operations.md"];
+const PAGES: &[&str] = &["tests/command_line/raftctl.md", "tests/command_line/raftd.md", "docs/operate/settings.md"];
 
 /// Runs a command in a shell. Returns what a terminal shows.
 fn run(command: &str) -> String {

@@ -97,7 +97,7 @@ fn example_sessions_show_the_real_output() {
             played.push(page.strip_prefix(workspace_root()).unwrap().to_owned());
         }
     }
-    for page in ["README.md", "docs/operate/operations.md", "crates/raftctl/README.md"] {
+    for page in ["README.md", "docs/operate/backups.md", "crates/raftctl/README.md"] {
         assert!(played.iter().any(|played| played == Path::new(page)), "{page} shows no session");
     }
 }

@@ -1,5 +1,5 @@
 //! `docs/internals/protocol.md` and `docs/internals/conformance.md` name only scripts and tests that exist, and the election in the former
-//! is the recorded one. `docs/operate/operations.md` explains every reason for a change of leader.
+//! is the recorded one. `docs/operate/troubleshooting.md` explains every reason for a change of leader.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -68,7 +68,7 @@ fn shown_election_is_the_recorded_one() {
 /// "Why the leader changed" explains each reason in the words of the log, with `N` for numbers.
 #[test]
 fn the_manual_explains_every_reason() {
-    let manual = page("operate/operations.md");
+    let manual = page("operate/troubleshooting.md");
     let (silence, waited) = (Duration::from_secs(1), Duration::from_secs(1));
     for reason in [
         Reason::NoLeader { silence },
@@ -88,6 +88,6 @@ fn the_manual_explains_every_reason() {
         let words: Vec<&str> =
             text.split(' ').map(|word| if word.parse::<u64>().is_ok() { "N" } else { word }).collect();
         let text = words.join(" ");
-        assert!(manual.contains(&format!("`{text}`")), "operations.md does not explain `{text}`");
+        assert!(manual.contains(&format!("`{text}`")), "troubleshooting.md does not explain `{text}`");
     }
 }

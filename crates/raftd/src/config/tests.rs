@@ -521,7 +521,7 @@ fn every_setting_is_a_flag_whose_help_states_the_default() {
 
 #[test]
 fn the_operators_table_has_every_setting_with_its_default() {
-    let manual = include_str!("../../../../docs/operate/operations.md");
+    let manual = include_str!("../../../../docs/operate/settings.md");
     for Definition { name, default, .. } in Key::all().map(Key::definition) {
         let start = match default {
             Some(default) => format!("| `{name}` | `{default}` |"),
