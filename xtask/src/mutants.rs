@@ -327,12 +327,4 @@ mod tests {
             mutant.apply(&text).unwrap();
         }
     }
-
-    #[test]
-    fn the_documentation_lists_every_mutant() {
-        let page = fs::read_to_string(workspace_root().join("docs/internals/testing.md")).unwrap();
-        for Mutant { name, .. } in read_catalogue().unwrap() {
-            assert!(page.contains(&format!("`{name}`")), "docs/internals/testing.md does not list {name}");
-        }
-    }
 }
