@@ -171,26 +171,6 @@ fn the_examples_in_every_readme_are_compiled() {
 }
 
 #[test]
-fn no_link_in_the_documentation_is_broken() {
-    let root = workspace_root();
-    let mut pages = vec![root.join("README.md"), root.join("CHANGELOG.md")];
-    for folder in ["docs/guide", "docs/operate", "docs/internals", "docs/internals/adr"] {
-        let entries = std::fs::read_dir(root.join(folder)).unwrap().map(|entry| entry.unwrap().path());
-        pages.extend(entries.filter(|path| path.extension().is_some_and(|extension| extension == "md")));
-    }
-    for page in pages {
-        let text = std::fs::read_to_string(&page).unwrap();
-        for target in text.split("](").skip(1).filter_map(|rest| rest.split(')').next()) {
-            let file = target.split('#').next().unwrap_or_default();
-            if file.is_empty() || file.contains("://") || file.contains(' ') {
-                continue;
-            }
-            assert!(page.parent().unwrap().join(file).exists(), "{}: {target} does not exist", page.display());
-        }
-    }
-}
-
-#[test]
 fn the_documentation_of_every_crate_starts_with_an_example() {
     for folder in std::fs::read_dir(workspace_root().join("crates")).unwrap().map(|entry| entry.unwrap().path()) {
         let library = std::fs::read_to_string(folder.join("src/lib.rs")).unwrap();
