@@ -3,10 +3,17 @@
 //! A session is a block marked `shellsession`. Lines after `raftctl> ` are commands of `raftctl`, those after `$ ` of a shell that knows the
 //! programs and the cluster. `raftd` reads the data directory of a stopped node, so node 1 is stopped before it. Blocks marked `console`
 //! need no server; `command_line` runs those.
+//!
+//! Each session starts on a new cluster, except in the tutorial, whose sessions continue one another. As in the REPL, a `watch` without
+//! `--count` runs in the background until `unwatch`; a page shows its events after the output of the command that caused them.
 
+use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, Stdio};
+use std::sync::mpsc::{Receiver, sync_channel};
+use std::time::Duration;
 
+use raftd_local::Process;
 use raftd_local::cargo::workspace_root;
 use raftd_tests::Cluster;
 use raftd_tests::programs::programs;
@@ -14,8 +21,17 @@ use raftd_tests::programs::programs;
 /// Words `name=value` whose values differ from run to run.
 const VARYING: &[&str] = &["client", "cluster", "hash", "stamp"];
 
-/// The command that starts the README's cluster; `local_cluster` compares its output.
-const START: &str = "cargo xtask cluster";
+/// The command that starts and breaks a local cluster. Its output is not compared here; `local_cluster` compares that of a start.
+const LOCAL_CLUSTER: &str = "cargo xtask cluster";
+
+/// The page whose sessions share one cluster.
+const TUTORIAL: &str = "docs/guide/tutorial.md";
+
+/// The REPL's response to `unwatch`, which is not a command outside the REPL.
+const UNWATCHED: &str = "1 watch ended";
+
+/// How long a watch may take to print a line. It only makes the test fail instead of hang.
+const PATIENCE: Duration = Duration::from_secs(120);
 
 /// A command for a shell, and the output that the page shows.
 #[derive(Debug)]
@@ -43,7 +59,7 @@ fn sessions(page: &Path) -> Vec<Vec<Step>> {
     let shown = text.lines().filter(|line| line.starts_with("raftctl> ") || line.starts_with("$ raftctl ")).count();
     let played = sessions.iter().flatten().filter(|step| step.command.starts_with("raftctl ")).count();
     assert_eq!(shown, played, "{}: a session is in a block that is not marked `shellsession`", page.display());
-    sessions
+    if page.ends_with(TUTORIAL) { vec![sessions.into_iter().flatten().collect()] } else { sessions }
 }
 
 fn steps(session: &str) -> Vec<Step> {
@@ -58,21 +74,116 @@ fn steps(session: &str) -> Vec<Step> {
     steps
 }
 
-/// Runs a command in a shell. Returns its output as a terminal shows it.
-fn run(command: &str, cluster: &Cluster) -> Vec<String> {
+/// A shell that runs `command`, with its errors on standard output.
+fn shell(command: &str, cluster: &Cluster) -> Command {
     let programs = programs().raftd.parent().expect("a program lies in a folder");
     let endpoints = cluster.endpoints();
     let mut shell = Command::new("sh");
     shell.args(["-c", &format!("exec 2>&1; {command}")]).current_dir(cluster.folder());
     shell.env("PATH", format!("{}:/usr/bin:/bin", programs.display())).env("RAFTCTL_ENDPOINTS", endpoints.join(","));
-    let output = shell.output().unwrap().stdout;
+    shell
+}
+
+/// Runs a command in a shell. Returns its output as a terminal shows it.
+fn run(command: &str, cluster: &Cluster) -> Vec<String> {
+    let output = shell(command, cluster).output().unwrap().stdout;
     String::from_utf8(output).unwrap().lines().map(str::to_owned).collect()
+}
+
+/// A watch in the background.
+struct Watch {
+    process: Process,
+    lines: Receiver<String>,
+}
+
+impl Watch {
+    fn start(command: &str, cluster: &Cluster) -> Self {
+        let mut process = Process::start(shell(&format!("exec {command}"), cluster).stdout(Stdio::piped())).unwrap();
+        let output = BufReader::new(process.take_stdout().unwrap());
+        let (sender, lines) = sync_channel(0);
+        std::thread::spawn(move || output.lines().map_while(Result::ok).try_for_each(|line| sender.send(line)));
+        Self { process, lines }
+    }
+
+    /// Waits for its next lines. Returns fewer than `count` if they do not come.
+    fn next_lines(&self, count: usize) -> Vec<String> {
+        (0..count).map_while(|_| self.lines.recv_timeout(PATIENCE).ok()).collect()
+    }
+
+    /// Ends the watch. Returns the lines that were not read yet.
+    fn end(mut self) -> Vec<String> {
+        self.process.kill().unwrap();
+        self.lines.iter().collect()
+    }
+}
+
+/// The cluster of a session, and its watch.
+struct Stage {
+    watch: Option<Watch>,
+    cluster: Cluster,
+}
+
+impl Stage {
+    fn new(session: &[Step]) -> Self {
+        let reads_a_stopped_node = session.iter().any(|step| step.command.starts_with("raftd "));
+        let mut cluster = Cluster::start(if reads_a_stopped_node { 1 } else { 3 });
+        let data = cluster.folder().join("data");
+        std::os::unix::fs::symlink(cluster.node(1).data(), data).unwrap();
+        Self { watch: None, cluster }
+    }
+
+    /// Waits until the cluster accepts every kind of write, as it does by the time a reader has typed a command.
+    fn wait_for_feature_level(&mut self) {
+        for id in self.cluster.ids() {
+            self.cluster.node(id).wait_for_log("feature level 3");
+        }
+    }
+
+    /// Carries out a command of `cargo xtask cluster` on this cluster. `local_cluster` tests the commands themselves.
+    fn control(&mut self, words: &str) {
+        match words.split_whitespace().collect::<Vec<_>>().as_slice() {
+            [] => {}
+            ["kill", "leader"] => {
+                let leader = self.cluster.leader();
+                self.cluster.node(leader).kill();
+            }
+            // The page names the node that was the leader when it was written.
+            ["restart", _] => {
+                self.cluster.start_all();
+                self.cluster.common_hash();
+            }
+            _ => panic!("a session cannot play `{LOCAL_CLUSTER}{words}`"),
+        }
+    }
+
+    /// Runs a step. Returns its output, followed by as many lines of the watch as the page shows beyond that.
+    fn play(&mut self, Step { command, shown }: &Step) -> Vec<String> {
+        if command.starts_with("raftd ") && self.cluster.node(1).is_running() {
+            self.cluster.node(1).terminate();
+        }
+        let mut output = if command == "raftctl unwatch" {
+            let unread = self.watch.take().expect("a watch is running").end();
+            [unread, vec![UNWATCHED.to_owned()]].concat()
+        } else if command.starts_with("raftctl watch ") && !command.contains(" --count ") {
+            assert!(self.watch.is_none(), "{command}: another watch is running");
+            self.watch = Some(Watch::start(command, &self.cluster));
+            Vec::new()
+        } else {
+            run(command, &self.cluster)
+        };
+        if let Some(watch) = &self.watch {
+            output.extend(watch.next_lines(shown.len().saturating_sub(output.len())));
+        }
+        output
+    }
 }
 
 /// The line without varying values.
 fn without_varying(line: &str) -> String {
+    let is_state_hash = |word: &str| word.len() == 32 && word.bytes().all(|byte| byte.is_ascii_hexdigit());
     let lasting = |word: &str| match word.split_once('=') {
         Some((name, _)) if VARYING.contains(&name) => format!("{name}=.."),
+        None if line.starts_with("node ") && is_state_hash(word) => "..".to_owned(),
         Some(_) | None => word.to_owned(),
     };
     line.split(' ').map(lasting).collect::<Vec<_>>().join(" ")
@@ -80,24 +191,29 @@ fn without_varying(line: &str) -> String {
 
 #[test]
 fn example_sessions_show_the_real_output() {
+    let compared = |lines: &[String]| lines.iter().map(|line| without_varying(line)).collect::<Vec<_>>();
     let mut played = Vec::new();
     for page in pages() {
         for session in sessions(&page) {
-            let reads_a_stopped_node = session.iter().any(|step| step.command.starts_with("raftd "));
-            let mut cluster = Cluster::start(if reads_a_stopped_node { 1 } else { 3 });
-            let data = cluster.folder().join("data");
-            std::os::unix::fs::symlink(cluster.node(1).data(), data).unwrap();
-            for Step { command, shown } in session.iter().filter(|step| step.command != START) {
-                if command.starts_with("raftd ") && cluster.node(1).is_running() {
-                    cluster.node(1).terminate();
-                }
-                let compared = |lines: &[String]| lines.iter().map(|line| without_varying(line)).collect::<Vec<_>>();
-                assert_eq!(compared(&run(command, &cluster)), compared(shown), "{}: {command}", page.display());
+            let mut stage = Stage::new(&session);
+            if page.ends_with(TUTORIAL) {
+                stage.wait_for_feature_level();
             }
+            for step in &session {
+                if let Some(words) = step.command.strip_prefix(LOCAL_CLUSTER) {
+                    stage.control(words);
+                } else {
+                    let output = stage.play(step);
+                    assert_eq!(compared(&output), compared(&step.shown), "{}: {}", page.display(), step.command);
+                }
+            }
+            let unshown = stage.watch.take().map(Watch::end).unwrap_or_default();
+            assert!(unshown.is_empty(), "{}: the watch also printed {unshown:?}", page.display());
             played.push(page.strip_prefix(workspace_root()).unwrap().to_owned());
         }
     }
-    for page in ["README.md", "docs/operate/backups.md", "crates/raftctl/README.md"] {
+    let operators = ["docs/operate/storage.md", "docs/operate/backups.md"];
+    for page in ["README.md", TUTORIAL, "docs/guide/keys.md", "crates/raftctl/README.md"].into_iter().chain(operators) {
         assert!(played.iter().any(|played| played == Path::new(page)), "{page} shows no session");
     }
 }
