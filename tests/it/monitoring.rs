@@ -73,7 +73,7 @@ fn every_limit_of_the_manual_is_a_metric_with_the_same_bound() {
     let metrics =
         until(|| scrape(&cluster.address(1)), |metrics| metrics["raftd_server_quota_backend_bytes"].is_finite());
     let manual = document("operate/limits.md");
-    let of_servers = manual.split_once("**A client**").unwrap().0;
+    let of_servers = manual.split_once("\n## In the client\n").unwrap().0;
     let mut documented = BTreeSet::new();
     for row in of_servers.lines().filter(|line| line.starts_with("| ") && !line.starts_with("| what ")) {
         let [_, _, limit, _, labels, _] = row.split('|').collect::<Vec<_>>()[..] else { panic!("no label: {row}") };
