@@ -1,4 +1,5 @@
 # Alert rules for Prometheus. The latency thresholds suit the default election-timeout.
+# Each alert is explained in docs/operate/troubleshooting.md#an-alert-fires.
 groups:
   - name: raftd
     rules:
