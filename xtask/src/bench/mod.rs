@@ -8,13 +8,11 @@
 //! | `measure` | measures both systems |
 //! | `curves` | measures raftd alone while one quantity grows |
 //! | `results`, `setting` | the stored results, with machine and versions |
-//! | `goals` | the goals, as ratios |
 //! | `page`, `plot`, `why` | `docs/operate/benchmarks.md`, its charts and its explanations |
 //!
 //! The load comes from the load generators in `tests/load`, which are separate programs: no client is linked here.
 
 mod curves;
-mod goals;
 mod measure;
 mod nodes;
 mod page;

@@ -6,7 +6,6 @@ use std::path::Path;
 use anyhow::{Context, Result};
 
 use super::curves::followers_name;
-use super::goals::GOALS;
 use super::part::Part;
 use super::plot::{Line, draw};
 use super::results::{Results, Section};
@@ -19,18 +18,22 @@ pub(crate) const FOLDER: &str = "benchmarks";
 
 const HEAD: &str = "# Benchmarks
 
-raftd and etcd side by side, measured and written by `cargo xtask bench --against etcd`: three nodes on one machine, the same load from the same
-generator (`tests/load`), each system through its own client library. Both acknowledge a write after `fdatasync` on a majority. The systems take turns;
-figures are medians of the rounds. Keys have 16 bytes, values 128; there are 100,000 keys, and all requests go to the leader over 16 connections.
+This page compares raftd with etcd. `cargo xtask bench --against etcd` takes the measurements and writes the page; `--only PART` repeats one part, and
+`--render` rewrites the page from the stored results. [Performance](../internals/performance.md) explains what limits these figures.
 
-Compare only figures of one section. `--only PART` repeats a part, and `--render` writes the page from the kept results.
+Each system runs as three nodes on one machine and acknowledges a write after `fdatasync` on a majority. One load generator (`tests/load`) drives both,
+each through its own client library. The systems take turns, and the figures are the medians of several rounds. Unless a section says otherwise, the store
+holds 100,000 keys of 16 bytes with values of 128 bytes, and all requests go to the leader over 16 connections.
+
+In the tables, CPU time and bytes to disk are per operation, and cover all servers together. Memory is the resident size of the largest server. A ratio is
+raftd's figure divided by etcd's. The sections were measured on different machines, so compare figures only within a section.
 ";
 
 /// Shown while reads are compared with etcd 3.4. The figures of 3.6 are from a separate run, which the kept results do not include.
 const ABOUT_OLD_READS: &str = "
 **Linearizable reads are about 15 times as fast as those of etcd 3.6.** The read ratios on this page are higher because their baseline is etcd 3.4,
-which reads slowly after it was filled by transactions. A separate run of the same generator had these rates with 256 in flight (two rounds, raftd 0.1.1,
-2 cores of AMD EPYC):
+which reads slowly after it has been filled by transactions. A separate run of the same generator measured these rates with 256 requests in flight
+(two rounds, raftd 0.1.1, 2 cores of AMD EPYC):
 
 | | linearizable reads per second |
 |---|---|
@@ -39,14 +42,14 @@ which reads slowly after it was filled by transactions. A separate run of the sa
 | etcd 3.4.23, filled by single puts | 7,000 |
 | etcd 3.4.23, filled by transactions as on this page | 4,400 and 5,000 |
 
-Local reads, mixed load and the latency of one read were not measured against 3.6. Its writes are no faster than those of 3.4.
+Local reads, the mixed load and the latency of a single read were not measured against etcd 3.6. Its writes are no faster than those of 3.4.
 ";
 
 /// A column of a table: its name, the figure, the divisor for its unit, and the number of decimals.
 type Column = (&'static str, &'static str, f64, usize);
 
 const LOAD: &[Column] = &[
-    ("a second", "ops_per_s", 1.0, 0),
+    ("per second", "ops_per_s", 1.0, 0),
     ("p50 ms", "p50_us", 1_000.0, 2),
     ("p99 ms", "p99_us", 1_000.0, 2),
     ("p99.9 ms", "p999_us", 1_000.0, 2),
@@ -57,18 +60,33 @@ const LOAD: &[Column] = &[
 ];
 
 const MILLION: &[Column] = &[
-    ("filled in s", "fill_ms", 1_000.0, 1),
-    ("memory of a node MiB", "read.servers.resident_bytes", 1_048_576.0, 0),
-    ("a follower restarts in s", "follower_ms", 1_000.0, 2),
-    ("all restart in s", "cluster_ms", 1_000.0, 2),
-    ("a backup takes s", "backup.took_ms", 1_000.0, 2),
-    ("and server CPU s", "backup.servers.cpu_us_per_op", 1e6, 2),
-    ("its MiB", "backup.bytes", 1_048_576.0, 0),
+    ("fill s", "fill_ms", 1_000.0, 1),
+    ("memory MiB", "read.servers.resident_bytes", 1_048_576.0, 0),
+    ("follower restart s", "follower_ms", 1_000.0, 2),
+    ("cluster restart s", "cluster_ms", 1_000.0, 2),
+    ("backup s", "backup.took_ms", 1_000.0, 2),
+    ("backup CPU s", "backup.servers.cpu_us_per_op", 1e6, 2),
+    ("backup MiB", "backup.bytes", 1_048_576.0, 0),
 ];
 
 const ABOUT_MILLION: &str = "
-The keys are written in transactions of 100, followed by 100,000 single writes. Memory is measured 30 s later. Servers are stopped by `kill -9`. A follower is
-back when it has the last write from before its end, a cluster when it acknowledges a write. raftd's backup comes from a follower at up to 32 MiB a second, etcd's from the leader.
+The keys are written in transactions of 100, followed by 100,000 single writes, and memory is measured 30 s later. Servers are stopped with `kill -9`.
+A follower has restarted when it serves the last write made before it was killed, and a cluster has restarted when it acknowledges a write.
+etcd's backup comes from the leader. raftd's comes from a follower whose snapshot is already up to date; after new writes, the follower would first
+have to write another, at 32 MiB per second.
+";
+
+const ABOUT_FAILOVER: &str = "
+The table shows the longest gap between acknowledged writes when the leader's process is killed. raftd's followers notice that the process has exited, and
+do not wait for their election timeout. If the leader's machine or network fails instead, they have to wait for it.
+";
+
+const ABOUT_EQUAL_TIMERS: &str = "
+Here both systems have election timeouts of 200 to 400 ms, and send a heartbeat every 20 ms.
+";
+
+const ABOUT_VALUES: &str = "
+This section uses 100 keys and 8 requests in flight, so its rates are lower than those of the others.
 ";
 
 /// Writes the page and the charts into `folder`.
@@ -77,7 +95,6 @@ pub(crate) fn write(results: &Results, folder: &Path) -> Result<()> {
     if Part::ALL.into_iter().any(|part| has_slow_baseline(results, part)) {
         page += ABOUT_OLD_READS;
     }
-    page += &goals(results);
     for part in Part::ALL {
         let Some(section) = results.0.get(&part) else { continue };
         write!(page, "\n## {}\n\n{}\n", part.title(), setting(section))?;
@@ -85,8 +102,10 @@ pub(crate) fn write(results: &Results, folder: &Path) -> Result<()> {
             page += "These ratios overstate raftd's lead over a current etcd: [see above](#benchmarks).\n\n";
         }
         page += &match part {
-            Part::Failover | Part::FailoverEqual => gaps(section),
+            Part::Failover => gaps(section) + ABOUT_FAILOVER,
+            Part::FailoverEqual => gaps(section) + ABOUT_EQUAL_TIMERS,
             Part::Million => table(part, section, MILLION) + ABOUT_MILLION,
+            Part::Values => table(part, section, LOAD) + ABOUT_VALUES + &why(part, section),
             Part::Put
             | Part::Get
             | Part::Local
@@ -94,13 +113,12 @@ pub(crate) fn write(results: &Results, folder: &Path) -> Result<()> {
             | Part::Nodes
             | Part::Connections
             | Part::Keys
-            | Part::Values
             | Part::Followers => table(part, section, LOAD) + &notes(part, section) + &why(part, section),
         };
         if let Some(picture) = part.picture() {
             let name = format!("{FOLDER}/{picture}.svg");
             write_file(&folder.join(&name), &draw_part(part, section))?;
-            write!(page, "\n![{} a second, by {}]({name})\n", part.title(), part.varied())?;
+            write!(page, "\n![{}]({name})\n", chart_title(part))?;
         }
     }
     write_file(&folder.join("benchmarks.md"), &page)
@@ -115,29 +133,6 @@ fn has_slow_baseline(results: &Results, part: Part) -> bool {
     let is_old =
         |section: &Section| section.setting.versions.values().any(|version| version.contains("etcd Version: 3.4."));
     matches!(part, Part::Get | Part::Local | Part::Mix) && results.0.get(&part).is_some_and(is_old)
-}
-
-fn goals(results: &Results) -> String {
-    let outcomes: Vec<_> = GOALS.iter().filter_map(|goal| Some((goal, goal.outcome(results)?))).collect();
-    let reached =
-        outcomes.iter().filter(|(goal, outcome)| outcome.is_reached && !has_slow_baseline(results, goal.part)).count();
-    if outcomes.is_empty() {
-        return String::new();
-    }
-    let head = format!(
-        "\n## Goals\n\n{reached} of {} are reached; [performance.md](../internals/performance.md) names what limits the others. The column `medians` compares raftd's median with etcd's.\n\n\
-         | | wanted | found | medians | |\n|---|---|---|---|---|\n",
-        outcomes.len()
-    );
-    outcomes.iter().fold(head, |page, (goal, outcome)| {
-        let word = match (outcome.is_reached, has_slow_baseline(results, goal.part)) {
-            (true, false) => "reached",
-            (true, true) => "**only against etcd 3.4**",
-            (false, _) => "**not reached**",
-        };
-        let medians = outcome.of_medians.map_or_else(|| "–".to_owned(), ratio);
-        page + &format!("| {} | {} | {} | {medians} | {word} |\n", goal.says, outcome.wanted, outcome.found)
-    })
 }
 
 /// Where and how a part was measured.
@@ -199,7 +194,7 @@ fn notes(part: Part, section: &Section) -> String {
     if let Some(floor) = section.median("floor", 1, "floor_us") {
         let part = |figure: &str| section.median("floor", 1, figure).unwrap_or_default();
         text += &format!(
-            "\nThe floor is the lower bound of one write in the same run, {floor:.0} µs: two round trips between sleeping threads ({:.0} µs each) and three \
+            "\nIn the same run, the lower bound for the latency of a write was {floor:.0} µs: two round trips between sleeping threads ({:.0} µs each) and three \
              concurrent `fdatasync` calls ({:.0} µs).\n",
             part("round_trip_us"),
             part("fdatasync_us"),
@@ -207,7 +202,7 @@ fn notes(part: Part, section: &Section) -> String {
     }
     let median = |figure: &str| section.median(System::Raftd.name(), 1_024, figure).unwrap_or_default();
     text += &format!(
-        "\nWith 1,024 in flight, raftd's bytes to disk per write are {:.0} for the three logs, {:.0} for preallocating them, and {:.0} for snapshots.\n",
+        "\nWith 1,024 requests in flight, each write costs raftd {:.0} bytes in the three logs, {:.0} for preallocating them, and {:.0} for snapshots.\n",
         median("servers.log_bytes_per_op"),
         median("servers.filled_ahead_bytes_per_op"),
         median("servers.snapshot_bytes_per_op"),
@@ -215,7 +210,7 @@ fn notes(part: Part, section: &Section) -> String {
     if let Some(loop_us) = section.median(System::Raftd.name(), 1_024, "servers.loop_us_per_op") {
         let thousands = 1_000.0 / loop_us;
         text += &format!(
-            "The leader's event loop takes {loop_us:.1} µs a write, which allows {thousands:.0},000 a second.\n"
+            "The leader's event loop takes {loop_us:.1} µs per write, which would allow {thousands:.0},000 writes per second.\n"
         );
     }
     text
@@ -234,6 +229,10 @@ fn gaps(section: &Section) -> String {
     text
 }
 
+fn chart_title(part: Part) -> String {
+    format!("{}: operations per second", part.title())
+}
+
 fn draw_part(part: Part, section: &Section) -> String {
     let lines = [System::Raftd, System::Etcd].map(|system| {
         let value = |at: u64| section.median(system.name(), at, "ops_per_s");
@@ -241,7 +240,7 @@ fn draw_part(part: Part, section: &Section) -> String {
         let points = section.steps().into_iter().filter_map(|at| Some((at as f64, value(at)?))).collect();
         Line { name: system.name().to_owned(), points }
     });
-    draw(&format!("{} a second", part.title()), part.varied(), &lines)
+    draw(&chart_title(part), part.varied(), &lines)
 }
 
 /// A number with commas between thousands.
@@ -277,22 +276,22 @@ mod tests {
     fn a_table_has_both_systems_and_their_ratio() {
         let section = section("ops_per_s", &[("raftd", 1_024, 90_000.0), ("etcd", 1_024, 9_000.0)]);
         assert_eq!(
-            table(Part::Get, &section, &[("a second", "ops_per_s", 1.0, 0)]),
-            "| requests in flight | | a second |\n|---|---|---|\n\
+            table(Part::Get, &section, &[("per second", "ops_per_s", 1.0, 0)]),
+            "| requests in flight | | per second |\n|---|---|---|\n\
              | 1,024 | raftd | 90,000 |\n| 1,024 | etcd | 9,000 |\n| 1,024 | ratio | 10.0 × |\n"
         );
     }
 
     #[test]
-    fn a_read_goal_does_not_count_against_etcd_3_4() {
-        let goals_against = |version: &str| {
+    fn only_reads_against_etcd_3_4_have_a_slow_baseline() {
+        let is_slow = |part: Part, version: &str| {
             let mut section = section("ops_per_s", &[("raftd", 256, 170_000.0), ("etcd", 256, 5_000.0)]);
             section.setting.versions.insert("etcd".to_owned(), format!("etcd Version: {version}"));
-            goals(&Results([(Part::Get, section)].into()))
+            has_slow_baseline(&Results([(part, section)].into()), part)
         };
-        let (old, new) = (goals_against("3.4.23"), goals_against("3.6.4"));
-        assert!(old.contains("0 of 1 are reached") && old.contains("only against etcd 3.4"), "{old}");
-        assert!(new.contains("1 of 1 are reached") && !new.contains("only against"), "{new}");
+        assert!(is_slow(Part::Get, "3.4.23"));
+        assert!(!is_slow(Part::Get, "3.6.4"));
+        assert!(!is_slow(Part::Put, "3.4.23"));
     }
 
     #[test]

@@ -58,11 +58,11 @@ impl Part {
             Self::Failover => "The leader is killed, default timers",
             Self::FailoverEqual => "The leader is killed, equal timers",
             Self::Million => "One million keys",
-            Self::Nodes => "Writes by members",
-            Self::Connections => "Writes by connections",
-            Self::Keys => "Writes by keys in the store",
-            Self::Values => "Writes by bytes of a value",
-            Self::Followers => "Writes with a dead and a slow follower",
+            Self::Nodes => "Writes by cluster size",
+            Self::Connections => "Writes by number of connections",
+            Self::Keys => "Writes by number of keys",
+            Self::Values => "Writes by value size",
+            Self::Followers => "Writes with a dead or a slow follower",
         }
     }
 

@@ -15,36 +15,36 @@ pub(crate) fn why(part: Part, section: &Section) -> String {
     let (Some(first), Some(last)) = (steps.first().copied(), steps.last().copied()) else { return String::new() };
     let sentence = match part {
         Part::Nodes => format!(
-            "All members share the cores and the disk, and each writes its own log: with {first} a write costs the servers {:.0} µs of CPU and {:.0} bytes, \
-             with {last} {:.0} µs and {:.0} bytes.",
+            "All members share the cores and the disk, and each writes its own log. A write costs the servers {:.0} µs of CPU time and {:.0} bytes in a \
+             cluster of {first}, and {:.0} µs and {:.0} bytes in a cluster of {last}.",
             servers(first),
             disk(first),
             servers(last),
             disk(last),
         ),
         Part::Connections => format!(
-            "Few connections wait for the disk, many for the processor. Concurrent writes share an `fdatasync`: one costs the servers {:.0} µs with \
-             {first} connections and {:.0} µs with {last}. But each connection has one request in flight, so the client needs a system call for each, \
-             and spends {:.0} µs and {:.0} µs.",
+            "With few connections the disk is the limit, and with many the CPU. Concurrent writes share an `fdatasync`, so a write costs the servers \
+             {:.0} µs with {first} connections and {:.0} µs with {last}. The client gains nothing: each connection has one request in flight, so every \
+             request needs its own system calls. It spends {:.0} µs and {:.0} µs per write.",
             servers(first),
             servers(last),
             client(first),
             client(last),
         ),
         Part::Keys => format!(
-            "With more keys, fewer are in the processor's caches: a write costs {:.0} µs of CPU with the fewest and {:.0} µs with the most.",
+            "A larger store fits the CPU's caches less well. A write costs {:.0} µs of CPU time with the fewest keys, and {:.0} µs with the most.",
             servers(first),
             servers(last),
         ),
         Part::Values => format!(
-            "Small values are bound by the fixed cost of a write, large ones by the disk: {:.0} MB a second with the smallest, {:.0} MB a second with the \
-             largest.",
+            "Small values are limited by the fixed cost of a write, and large ones by the disk. It writes {:.0} MB per second with the smallest values, \
+             and {:.0} MB per second with the largest.",
             to_disk(first),
             to_disk(last),
         ),
         Part::Followers => format!(
-            "A majority is two of three, so no write waits for the third: p50 is {:.1} ms with all healthy, {:.1} ms with one dead, and {:.1} ms with one \
-             that is paused half of the time. The others use the CPU time that it leaves.",
+            "A majority is two of three, so no write waits for the third node. The median latency is {:.1} ms with all nodes healthy, {:.1} ms with one \
+             dead, and {:.1} ms with one that is paused half of the time. Throughput can even rise, because the others get its share of the CPU.",
             figure("p50_us", 0) / 1_000.0,
             figure("p50_us", 1) / 1_000.0,
             figure("p50_us", 2) / 1_000.0,
