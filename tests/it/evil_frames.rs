@@ -316,7 +316,8 @@ fn peers_of_another_cluster_or_with_a_wrong_id_are_rejected() {
 
 #[test]
 fn a_peer_that_sends_invalid_messages_is_disconnected() {
-    let mut cluster = Cluster::start(3);
+    // This peer announces no feature level, so its handshakes would be refused once the cluster has raised its own.
+    let mut cluster = Cluster::start_with(3, &["--max-feature-level", "0"]);
     let leader = cluster.leader();
     let (target, impersonated) = (leader, leader % 3 + 1);
     let ctl = cluster.ctl();
