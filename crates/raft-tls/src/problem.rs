@@ -91,7 +91,7 @@ impl From<Problem> for rustls::Error {
 }
 
 impl Problem {
-    /// Recovers a problem from the error of a handshake. Returns `None` for an error that rustls has found by itself.
+    /// Recovers a problem from the error of a handshake. Returns `None` for an error that rustls itself has raised.
     #[expect(clippy::wildcard_enum_match_arm, reason = "no problem is converted to the other variants")]
     pub(crate) fn of(error: &CertificateError) -> Option<Self> {
         match error {

@@ -34,7 +34,7 @@ impl From<TlsError> for RunError {
 pub(crate) struct Tls {
     pub(crate) clients: Option<Context>,
     pub(crate) peers: Option<Context>,
-    /// The hosts at which clients and peers are told to dial this server, if the configuration names them.
+    /// The hosts that this server advertises to clients and peers, if the configuration names them.
     hosts: [Option<String>; 2],
 }
 
