@@ -19,6 +19,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("raft-view", &[]),
     ("raft-node", &["raft-core", "raft-storage", "raft-net", "raft-view"]),
     ("raft-tls", &["raft-net"]),
+    ("kv-service", &["kv-store", "raft-core", "raft-net", "raft-node", "raft-storage", "raft-view"]),
     ("kv-client", &["kv-store", "raft-net", "raft-tls", "raft-view"]),
     ("etcd-api", &[]),
     ("etcd-gateway", &["etcd-api", "kv-client", "kv-store"]),
@@ -27,6 +28,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
         &[
             "raft-node",
             "kv-store",
+            "kv-service",
             "kv-client",
             "raft-net",
             "raft-tls",

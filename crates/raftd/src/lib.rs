@@ -15,14 +15,12 @@
 //! | [`cli`], [`config`], [`exit`] | flags, the configuration, the exit status |
 //! | [`server`] | the running server: starts the node, handles signals |
 //! | `listener`, `tls` | one port for every protocol; the certificates |
-//! | [`service`], [`machine`] | client requests, watches and maintenance; the store as a state machine |
 //! | `http`, `metrics` | `/metrics`, the probes and the live view; the samples of the node behind them |
 //! | `gateway` | native clients on behalf of other protocols |
 //! | [`logging`] | the log, which never blocks the server |
 //! | `offline` | the tools for stopped nodes: `raftd log`, `replay`, `verify`, `restore`, `recover` |
 
 pub mod cli;
-mod command_summary;
 pub mod config;
 pub mod exit;
 #[doc(hidden)]
@@ -32,18 +30,14 @@ mod http;
 mod listener;
 mod log_options;
 pub mod logging;
-pub mod machine;
 mod memory;
 mod metrics;
 mod offline;
-mod op_text;
 mod output;
-mod passwords;
+mod password_thread;
 mod reload;
 mod root_socket;
-mod sender_network;
 pub mod server;
-pub mod service;
 mod signals;
 mod systemd;
 mod tls;
@@ -54,10 +48,20 @@ use std::ffi::OsString;
 use cli::{Invocation, ServerFlags};
 use config::{Inputs, Loaded};
 use exit::{ExitStatus, RunError, report};
+pub use kv_service::ServiceLimits;
 pub use raft_node::{Listeners, NodeConfig, NodeId, StartError};
 pub use server::{Database, start, start_on};
-pub use service::ServiceLimits;
 use tls::Tls;
+
+/// The store as a state machine, from the crate `kv-service`.
+pub mod machine {
+    pub use kv_service::{KvMachine, Reply};
+}
+
+/// The service for clients, from the crate `kv-service`.
+pub mod service {
+    pub use kv_service::{ClientRequest, ClientService, ServiceLimits, Waiting};
+}
 
 /// Runs the command line `arguments`, which begins with the program's name, and returns how the process ends. An error
 /// is one line on standard error.

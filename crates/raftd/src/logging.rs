@@ -19,7 +19,6 @@ use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
 use tracing_subscriber::{EnvFilter, Registry, reload};
 
-pub(crate) use self::queue::as_audit;
 use self::queue::{LogQueue, MAX_AUDIT_BYTES};
 use crate::config::ConfigError;
 use crate::log_options::LogFilter;
@@ -95,9 +94,18 @@ pub(crate) fn write_lines(lines: &str) {
     }
 }
 
-/// Whether so many audit lines of writes wait for a reader that further writes must wait too.
-pub(crate) fn is_audit_behind() -> bool {
-    LOG.get().is_some_and(|log| log.queue.is_audit_behind())
+/// The log of this process, as the receiver of audit lines.
+#[derive(Debug)]
+pub(crate) struct Audit;
+
+impl kv_service::AuditLog for Audit {
+    fn is_behind(&self) -> bool {
+        LOG.get().is_some_and(|log| log.queue.is_audit_behind())
+    }
+
+    fn keep(&self, log: &dyn Fn()) {
+        queue::as_audit(log);
+    }
 }
 
 /// The limit of the audit lines that wait for the reader.

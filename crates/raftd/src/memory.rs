@@ -5,11 +5,9 @@
 
 use std::time::Duration;
 
+use kv_service::{ClientService, KvMachine};
 use raft_node::{Handle, NodeEvent};
 use tokio::sync::broadcast::error::RecvError;
-
-use crate::machine::KvMachine;
-use crate::service::ClientService;
 
 /// Writes pause if this time brings only a few: lease renewals and compactions never end.
 const PAUSE: Duration = Duration::from_secs(2);

@@ -1,7 +1,6 @@
 //! The tools for stopped nodes: `raftd log`, `replay`, `verify`, `restore` and `recover`. None changes an existing data
 //! directory.
 
-mod command_text;
 mod log;
 mod new_cluster;
 mod recover;

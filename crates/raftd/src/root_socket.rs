@@ -7,14 +7,12 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use kv_service::{ClientService, KvMachine};
 use kv_store::auth::ROOT;
 use raft_net::{Socket, Stream};
 use raft_node::{Caller, Handle};
 use tokio::net::UnixListener;
 use tracing::{info, warn};
-
-use crate::machine::KvMachine;
-use crate::service::ClientService;
 
 /// How often the state is checked for users, and a failed call is repeated.
 const INTERVAL: Duration = Duration::from_secs(1);

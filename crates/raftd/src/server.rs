@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use kv_service::{ClientService, KvMachine, ServiceLimits};
 use kv_store::auth::{Password, PasswordError, PasswordHash};
 use raft_core::NodeId;
 use raft_node::{Limits, Listeners, Network, Node, NodeConfig, StartError};
@@ -16,16 +17,12 @@ use crate::exit::RunError;
 use crate::gateway::{Arrivals, Gateway};
 use crate::http::{self, Routes};
 use crate::listener::{Gateways, Listener, ServeHttp, Statistics};
-use crate::logging;
-use crate::machine::KvMachine;
-use crate::memory;
 use crate::metrics::Monitor;
-use crate::passwords::{self, PasswordJob};
 use crate::root_socket::RootSocket;
-use crate::service::{ClientService, ServiceLimits};
 use crate::signals::{Asked, Signals};
 use crate::systemd::{Reloading, ServiceManager};
 use crate::tls::Tls;
+use crate::{logging, memory, password_thread};
 
 /// More than any header of a request.
 const MAX_HEADER_BYTES: usize = 64 << 10;
@@ -64,7 +61,7 @@ fn with_password_thread(
     let node = start(service)?;
     let handle = node.handle();
     let report = async move |derived| _ = handle.with_service(|service, _| service.handle_derived(derived)).await;
-    passwords::start_thread(jobs, report)
+    password_thread::start(jobs, report)
         .map_err(|source| StartError::System { what: "the thread that hashes passwords", source })?;
     Ok(node)
 }
@@ -121,7 +118,8 @@ async fn serve(
     let mut signals = Signals::install()?;
     allow_open_files();
     let node_config = node_config(config);
-    let service = ClientService::new(service_limits(config)).with_users(initial_root(config)?, config.has_audit_log);
+    let audit_log = config.has_audit_log.then_some(&logging::Audit as _);
+    let service = ClientService::new(service_limits(config)).with_users(initial_root(config)?, audit_log);
     let machine = KvMachine::new().held_at(config.max_feature_level());
     tls.warnings().iter().for_each(|warning| warn!("{warning}"));
     let (gateway, mut arrivals) = gateway(config);
@@ -247,7 +245,7 @@ pub(crate) fn initial_root(config: &Config) -> Result<Option<PasswordHash>, RunE
     let read = std::fs::File::open(file).map_err(PasswordError::Unreadable).and_then(Password::read);
     let password =
         read.map_err(|error| RunError::Usage(format!("cannot use --initial-root-password-file: {error}")))?;
-    Ok(Some(PasswordJob { password, stored: None }.run().map_err(RunError::failed)?.hash))
+    Ok(Some(kv_service::hash_password(password).map_err(RunError::failed)?))
 }
 
 fn service_limits(config: &Config) -> ServiceLimits {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::OnceLock;
 use std::time::Duration;
 
+use kv_service::{ClientService, KvMachine, ServiceLimits};
 use raft_core::{ClusterId, Configuration, DiskId, Incarnation, Instant, Member, NodeId};
 use raft_net::{Frame, LinkKind};
 use raft_node::{
@@ -11,8 +12,6 @@ use raft_node::{
     SnapshotWorker,
 };
 use raft_storage::{Formation, MemDisk, Options, Storage};
-use raftd::machine::KvMachine;
-use raftd::service::{ClientService, ServiceLimits};
 
 use crate::numbers::ids;
 

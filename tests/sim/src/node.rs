@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
+use kv_service::{ClientService, DerivedKey, KvMachine, PasswordJob};
 use raft_core::{DiskId, Instant, NodeId};
 use raft_net::{Announcement, Frame, LinkKind, Welcome};
 use raft_node::{
@@ -11,8 +12,6 @@ use raft_node::{
     SnapshotJob, SnapshotWorker,
 };
 use raft_storage::{MemDisk, Storage};
-use raftd::machine::KvMachine;
-use raftd::service::{ClientService, DerivedKey, PasswordJob};
 
 use crate::disk::{SimDisk, empty_disk};
 use crate::scenario::{LATEST_LEVEL, Scenario};

@@ -14,7 +14,7 @@ use toml::{Table, Value};
 use crate::program::succeed;
 
 /// The crates, and their names in a registry.
-const NAMES: [(&str, &str); 12] = [
+const NAMES: [(&str, &str); 13] = [
     ("raft-core", "raftd-core"),
     ("raft-storage", "raftd-storage"),
     ("raft-net", "raftd-net"),
@@ -22,6 +22,7 @@ const NAMES: [(&str, &str); 12] = [
     ("raft-view", "raftd-view"),
     ("raft-node", "raftd-node"),
     ("kv-store", "raftd-store"),
+    ("kv-service", "raftd-service"),
     ("kv-client", "raftd-client"),
     ("etcd-api", "raftd-etcd-api"),
     ("etcd-gateway", "raftd-etcd-gateway"),

@@ -4,10 +4,9 @@ use std::hash::{BuildHasher, RandomState};
 use std::net::IpAddr;
 use std::time::Duration;
 
+use kv_service::network_of;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep_until};
-
-use crate::sender_network::network_of;
 
 /// A quarter of a core with ECDSA.
 pub(crate) const MAX_HANDSHAKES_PER_SECOND: u32 = 1_000;

@@ -41,7 +41,7 @@ thread_local! {
 }
 
 /// Treats the lines that `log` logs as audit lines of writes.
-pub(crate) fn as_audit(log: impl FnOnce()) {
+pub(super) fn as_audit(log: impl FnOnce()) {
     let before = KIND.replace(Kind::Audit);
     log();
     KIND.set(before);

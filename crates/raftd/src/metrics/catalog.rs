@@ -4,6 +4,7 @@
 
 use std::sync::atomic::Ordering;
 
+use kv_service::latencies::Outcome;
 use raft_node::metrics::Limit;
 
 use super::families::Families;
@@ -12,7 +13,6 @@ use super::sampler::Missing;
 use super::system::{self, System};
 use super::{VERSION, readiness};
 use crate::listener::{MAX_HANDSHAKES_PER_SECOND, Statistics, max_foreign_connections};
-use crate::service::latencies::Outcome;
 use crate::tls::Tls;
 
 /// Without a sample of the node its metrics are absent: old values would hide the fault.

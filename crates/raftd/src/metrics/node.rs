@@ -2,12 +2,10 @@
 
 use std::sync::Arc;
 
+use kv_service::latencies::Latencies;
+use kv_service::{ClientService, KvMachine};
 use raft_node::metrics::{Limit, Metrics};
 use raft_node::{Handle, MemberRole, Status};
-
-use crate::machine::KvMachine;
-use crate::service::ClientService;
-use crate::service::latencies::Latencies;
 
 pub(super) type NodeHandle = Handle<KvMachine, ClientService>;
 
@@ -35,6 +33,7 @@ impl NodeSample {
         node.with_service(move |service, replica| {
             let (status, store) = (replica.status(), replica.machine().store());
             metrics.limits.extend(service.limits(store));
+            metrics.limits.push(crate::logging::audit_limit());
             let addresses =
                 status.members.iter().map(|member| replica.client_address(member.id).unwrap_or(&member.address));
             Self {

@@ -115,8 +115,8 @@ mod tests {
     use raft_node::{Node, NodeConfig};
 
     use super::*;
-    use crate::machine::KvMachine;
-    use crate::service::{ClientService, ServiceLimits};
+    use kv_service::KvMachine;
+    use kv_service::{ClientService, ServiceLimits};
 
     #[tokio::test]
     async fn each_fault_fails_its_own_check() {

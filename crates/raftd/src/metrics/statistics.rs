@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use kv_service::latencies::{Operation, Outcome};
 use kv_store::NodeStatistics;
 use raft_node::metrics::Histogram;
 
 use super::node::NodeSample;
 use super::readiness;
 use super::system::{self, System};
-use crate::service::latencies::{Operation, Outcome};
 
 pub(super) fn of(node: &NodeSample, system: &System) -> NodeStatistics {
     let (succeeded, failed): (Vec<_>, Vec<_>) =

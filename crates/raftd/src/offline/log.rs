@@ -10,10 +10,10 @@
 use std::fmt;
 use std::io::{self, Write};
 
+use kv_service::CommandText;
 use raft_core::{Configuration, Entry, LogIndex, Payload};
 
 use super::Stopped;
-use super::command_text::CommandText;
 use crate::cli::LogFlags;
 use crate::exit::RunError;
 use crate::output::{note, to_stdout};

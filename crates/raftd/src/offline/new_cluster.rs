@@ -8,9 +8,8 @@
 //! any that they can know ([`KvStore::begin_new_history`]). That needs a feature level above 0: the cluster starts at
 //! the highest one that this program supports.
 
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use kv_store::{KvStore, Revision};
 use raft_core::{
@@ -21,7 +20,6 @@ use raft_storage::{Formation, FsDisk, OpenError, Options, SnapshotError, Snapsho
 
 use crate::config::parse_members;
 use crate::exit::RunError;
-use crate::machine::SUPPORTED_LEVEL;
 use crate::output::Progress;
 
 /// The size of one write of the state.
@@ -57,7 +55,7 @@ impl FirstNode {
     /// Creates the data directory. The formation record is completed last, so that no server starts on an interrupted
     /// restore.
     pub(crate) fn create(&self, store: &mut KvStore, index: LogIndex) -> Result<ClusterId, RunError> {
-        store.raise_feature_level(SUPPORTED_LEVEL);
+        store.raise_feature_level(kv_store::FEATURE_LEVEL);
         store.begin_new_history();
         let disk = FsDisk::open(&self.directory)?;
         // Again, under the lock: another restore may have been faster.

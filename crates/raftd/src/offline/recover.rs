@@ -13,6 +13,7 @@ mod report;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use kv_service::KvMachine;
 use kv_store::KvStore;
 use raft_core::{ClusterId, Configuration, Entry, LogPosition, NodeId, Payload, Snapshot, Term};
 use raft_node::{RestoreFailure, restore_machine};
@@ -23,7 +24,6 @@ use super::apply_entry;
 use super::new_cluster::{FirstNode, summary};
 use crate::cli::RecoverRequest;
 use crate::exit::RunError;
-use crate::machine::KvMachine;
 use crate::output::{Progress, note, to_stdout};
 
 /// Runs `raftd recover`.

@@ -19,6 +19,7 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 
 use bytes::Bytes;
+use kv_service::{KvMachine, Quoted, Shortened};
 use kv_store::{Found, Item, KvStore, MAX_KEYS_PER_COMMAND, Query};
 use raft_core::{LogIndex, LogPosition};
 use raft_storage::Contents;
@@ -26,8 +27,7 @@ use raft_storage::Contents;
 use super::{Stopped, apply_entry};
 use crate::cli::{ReplayFlags, Show};
 use crate::exit::RunError;
-use crate::machine::KvMachine;
-use crate::output::{Quoted, Shortened, note, to_stdout};
+use crate::output::{note, to_stdout};
 
 /// Runs `raftd replay`.
 pub(super) fn run(flags: &ReplayFlags) -> Result<(), RunError> {

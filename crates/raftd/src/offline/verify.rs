@@ -11,6 +11,7 @@
 use std::fmt;
 use std::io::{self, Write};
 
+use kv_service::Quoted;
 use kv_store::{Limits, SnapshotCheck, SnapshotSummary};
 use raft_core::{LogIndex, LogPosition};
 use raft_node::check_covered;
@@ -18,7 +19,7 @@ use raft_storage::{Corruption, FsDisk, OpenError, SnapshotError, Snapshots, Veri
 
 use crate::cli::VerifyFlags;
 use crate::exit::RunError;
-use crate::output::{Progress, Quoted, note, to_stdout};
+use crate::output::{Progress, note, to_stdout};
 
 /// Runs `raftd verify`.
 pub(super) fn run(flags: &VerifyFlags) -> Result<(), RunError> {

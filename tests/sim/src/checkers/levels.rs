@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
+use kv_service::KvMachine;
 use raft_core::{LogIndex, Payload};
 use raft_node::Replica;
-use raftd::machine::KvMachine;
 
 use super::ledger::Ledger;
 use super::{Step, Verdict};

@@ -28,9 +28,9 @@ pub(crate) mod stalled_leader;
 pub(crate) mod state_hash;
 pub(crate) mod wgl;
 
+use kv_service::KvMachine;
 use raft_core::{Effect, LogIndex, Raft, RoleName, Term};
 use raft_node::{Actions, DiskJob, NodeEvent};
-use raftd::machine::KvMachine;
 
 use self::stalled_leader::Surroundings;
 use crate::coverage::{Count, Coverage};

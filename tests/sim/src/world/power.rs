@@ -1,10 +1,9 @@
 //! The power of machines: their processes start and end, and their disks keep what was synced; the seed decides about the rest.
 
+use kv_service::{ClientService, KvMachine, ServiceLimits};
 use raft_core::DiskId;
 use raft_node::{DiskQueue, FeatureLevels, PeerIdentity, Randomness, RecoveredServer, StartError};
 use raft_storage::{Corruption, OpenError, Unsynced};
-use raftd::machine::KvMachine;
-use raftd::service::{ClientService, ServiceLimits};
 
 use super::rot::HARD_STATE;
 use super::{Event, World};

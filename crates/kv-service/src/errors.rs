@@ -1,0 +1,72 @@
+//! The errors that clients receive.
+
+use kv_store::api::{RequestError, RequestErrorKind};
+use kv_store::auth::Denial;
+use raft_node::{ChangeRefusal, Failure};
+
+/// The error for a request that is certainly never applied.
+pub(crate) const fn rejection(kind: RequestErrorKind, message: String) -> RequestError {
+    RequestError { kind, message, maybe_applied: false }
+}
+
+pub(crate) fn denied(denial: Denial) -> RequestError {
+    let kind =
+        if denial == Denial::Unauthenticated { RequestErrorKind::Unauthenticated } else { RequestErrorKind::Denied };
+    rejection(kind, denial.to_string())
+}
+
+/// The error for a request that the node could not complete.
+pub(crate) fn request_error(failure: Failure) -> RequestError {
+    let kind = match failure {
+        Failure::NoLeader => RequestErrorKind::NoLeader,
+        Failure::NotLeader | Failure::LeaderChanged | Failure::Overwritten => RequestErrorKind::LeaderChanged,
+        Failure::Timeout => RequestErrorKind::Timeout,
+        Failure::Overloaded => RequestErrorKind::Overloaded,
+        Failure::TooLarge => RequestErrorKind::TooLarge,
+        Failure::Stopping => RequestErrorKind::Stopping,
+        Failure::NotAVoter => RequestErrorKind::Invalid,
+        Failure::NobodyToSucceed => RequestErrorKind::NoSuccessor,
+        Failure::TransferUnderWay => RequestErrorKind::Conflict,
+        Failure::SuccessorNotElected => RequestErrorKind::NotElected,
+        Failure::NoSpace => RequestErrorKind::NoSpace,
+        Failure::ChangeRefused(refusal) => change_error_kind(refusal),
+        Failure::NotMet { .. } | Failure::NotBegun => RequestErrorKind::Timeout,
+        Failure::CopyLost => RequestErrorKind::NotReady,
+    };
+    let message = if let Failure::NotMet { id } = failure {
+        let id = id.as_u64();
+        format!(
+            "no join request from node {id}; start it with `--id {id} --join` and an address of this cluster, then add it \
+             again"
+        )
+    } else {
+        failure.to_string()
+    };
+    RequestError { kind, message, maybe_applied: failure.maybe_applied() }
+}
+
+fn change_error_kind(refusal: ChangeRefusal) -> RequestErrorKind {
+    match refusal {
+        ChangeRefusal::UnderWay { .. } => RequestErrorKind::Conflict,
+        ChangeRefusal::UnknownMember { .. }
+        | ChangeRefusal::IdInUse { .. }
+        | ChangeRefusal::NotYetALearner { .. }
+        | ChangeRefusal::AnotherServer { .. }
+        | ChangeRefusal::AnotherCluster { .. }
+        | ChangeRefusal::NoVoterLeft
+        | ChangeRefusal::TooManyVoters
+        | ChangeRefusal::TooManyLearners
+        | ChangeRefusal::AddressTooLong { .. }
+        | ChangeRefusal::BelowFeatureLevel { .. } => RequestErrorKind::Invalid,
+        ChangeRefusal::NotReached { .. } => RequestErrorKind::Timeout,
+        // Temporary conditions: a later attempt may succeed.
+        ChangeRefusal::NotLeader { .. }
+        | ChangeRefusal::HandingOver { .. }
+        | ChangeRefusal::TermNotCommitted
+        | ChangeRefusal::StillAlive { .. }
+        | ChangeRefusal::NotCaughtUp { .. }
+        | ChangeRefusal::Silent { .. }
+        | ChangeRefusal::MajoritySilent
+        | _ => RequestErrorKind::NotReady,
+    }
+}

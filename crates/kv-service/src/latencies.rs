@@ -1,0 +1,143 @@
+//! The latencies of client requests, by operation and outcome.
+//!
+//! A latency is the difference of two times that the node passes to the service anyway, so it costs no clock read.
+
+use kv_store::Refusal;
+use kv_store::api::{Consistency, RequestBody, RequestError, RequestErrorKind, ResponseBody};
+use kv_store::auth::AuthRequest;
+use kv_store::ops::OpRequest;
+use raft_core::Instant;
+use raft_node::metrics::Histogram;
+
+/// The kind of a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Operation {
+    Write,
+    Read,
+    LeaseRead,
+    /// A local read, or a read of a past revision.
+    LocalRead,
+    Backup,
+    /// A login, or a request about users and roles.
+    Auth,
+    /// Status, members, leadership, hashes. A watch counts only if it does not start.
+    Other,
+}
+
+impl Operation {
+    const ALL: [Self; 7] =
+        [Self::Write, Self::Read, Self::LeaseRead, Self::LocalRead, Self::Backup, Self::Auth, Self::Other];
+
+    /// `op` is the payload, if that is a read or a watch.
+    pub(crate) fn of(body: &RequestBody, payload: &[u8], op: Option<&OpRequest>) -> Self {
+        match body {
+            RequestBody::Write => match op {
+                Some(OpRequest::Read(_, consistency)) => Self::of_read(*consistency),
+                Some(_) => Self::Other,
+                None if AuthRequest::from_payload(payload).is_some() => Self::Auth,
+                None => Self::Write,
+            },
+            RequestBody::Read { consistency, .. } => Self::of_read(*consistency),
+            RequestBody::ReadAt { .. } => Self::LocalRead,
+            RequestBody::Backup { .. } => Self::Backup,
+            RequestBody::NodeStatus
+            | RequestBody::StateHash { .. }
+            | RequestBody::TransferLeadership { .. }
+            | RequestBody::Members
+            | RequestBody::ChangeMembers { .. }
+            | RequestBody::Watch { .. }
+            | RequestBody::Unwatch { .. } => Self::Other,
+        }
+    }
+
+    const fn of_read(consistency: Consistency) -> Self {
+        match consistency {
+            Consistency::Linearizable => Self::Read,
+            Consistency::Lease => Self::LeaseRead,
+            Consistency::Local | Consistency::LocalFrom { .. } => Self::LocalRead,
+        }
+    }
+
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Write => "write",
+            Self::Read => "read",
+            Self::LeaseRead => "lease_read",
+            Self::LocalRead => "local_read",
+            Self::Backup => "backup",
+            Self::Auth => "auth",
+            Self::Other => "other",
+        }
+    }
+}
+
+/// How a request ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Outcome {
+    Ok,
+    /// The request itself is at fault: too large, an unknown lease, a compacted revision.
+    Rejected,
+    /// The user is not authenticated, or lacks a right.
+    Denied,
+    /// There is no leader, it has changed, or this node is stopping.
+    Unavailable,
+    Timeout,
+    Overloaded,
+    NoSpace,
+}
+
+impl Outcome {
+    pub const ALL: [Self; 7] =
+        [Self::Ok, Self::Rejected, Self::Denied, Self::Unavailable, Self::Timeout, Self::Overloaded, Self::NoSpace];
+
+    pub(crate) fn of(response: &Result<ResponseBody, RequestError>) -> Self {
+        use RequestErrorKind as Kind;
+        match response.as_ref().map_err(|error| error.kind) {
+            Err(Kind::Denied | Kind::Unauthenticated) => Self::Denied,
+            Err(Kind::NoLeader | Kind::LeaderChanged | Kind::Stopping) => Self::Unavailable,
+            Err(Kind::Timeout | Kind::NotElected) | Ok(ResponseBody::Written(Err(Refusal::DeadlinePassed))) => {
+                Self::Timeout
+            }
+            Err(Kind::Overloaded) | Ok(ResponseBody::Written(Err(Refusal::Overloaded { .. }))) => Self::Overloaded,
+            Err(Kind::NoSpace) | Ok(ResponseBody::Written(Err(Refusal::NoSpace { .. }))) => Self::NoSpace,
+            Err(_) | Ok(ResponseBody::Written(Err(_))) => Self::Rejected,
+            Ok(_) => Self::Ok,
+        }
+    }
+
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Ok => "ok",
+            Self::Rejected => "rejected",
+            Self::Denied => "denied",
+            Self::Unavailable => "unavailable",
+            Self::Timeout => "timeout",
+            Self::Overloaded => "overloaded",
+            Self::NoSpace => "no_space",
+        }
+    }
+}
+
+/// What a request is, and when it was received.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Receipt {
+    pub(crate) operation: Operation,
+    pub(crate) at: Instant,
+}
+
+/// One histogram for each operation and outcome.
+#[derive(Clone, Debug, Default)]
+pub struct Latencies(Box<[[Histogram; Outcome::ALL.len()]; Operation::ALL.len()]>);
+
+impl Latencies {
+    pub(crate) fn record(&mut self, receipt: Receipt, outcome: Outcome, now: Instant) {
+        let histogram = self.0.get_mut(receipt.operation as usize).and_then(|row| row.get_mut(outcome as usize));
+        histogram.expect("`ALL` lists every variant").record(now.since(receipt.at));
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = (Operation, Outcome, &Histogram)> {
+        Operation::ALL.into_iter().zip(self.0.iter()).flat_map(|(operation, row)| {
+            Outcome::ALL.into_iter().zip(row).map(move |(outcome, histogram)| (operation, outcome, histogram))
+        })
+    }
+}

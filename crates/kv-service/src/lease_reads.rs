@@ -1,0 +1,70 @@
+//! Lease reads (`--read lease`): the leader answers them without asking a majority.
+//!
+//! The state is read first and the clock afterwards. A process may be paused between a clock that says "the lease is
+//! valid" and the read that follows, long enough for others to elect a leader and to write. So the response waits for
+//! the end of the iteration, and is sent if the lease is still valid then. Otherwise the read becomes a linearizable
+//! one, as do those beyond the iteration's budget.
+
+use kv_store::api::Consistency;
+use raft_core::Term;
+
+use crate::context::Context;
+use crate::latencies::Latencies;
+use crate::reads::{ReadResult, request_read};
+use crate::request::{ClientRequest, Read};
+
+/// The number of keys that lease reads examine in one iteration. An iteration has at most a thousand requests, so this
+/// never affects reads of single keys.
+const MAX_KEYS_EXAMINED: usize = 4_000;
+
+/// The lease reads of one iteration.
+#[derive(Debug, Default)]
+pub(crate) struct LeaseReads {
+    unconfirmed: Vec<LeaseRead>,
+    examined: usize,
+}
+
+/// A result that is valid if the lease still is.
+#[derive(Debug)]
+struct LeaseRead {
+    request: ClientRequest,
+    result: ReadResult,
+    term: Term,
+}
+
+impl LeaseReads {
+    /// Reads the store if this node has a lease; otherwise the read becomes a linearizable one.
+    pub(crate) fn read(&mut self, request: ClientRequest, context: &mut Context<'_, '_>) {
+        let term = context.node.use_lease(context.now).filter(|_| self.examined < MAX_KEYS_EXAMINED);
+        // Taking the lease applies entries, which may revoke the right.
+        let is_allowed = |read: &&Read| context.store().auth().check(request.identity, read.right()).is_ok();
+        let (term, (result, examined)) = match (term, request.read.as_ref().filter(is_allowed)) {
+            (Some(term), Some(Read::Query(query))) => (term, ReadResult::of(query, request.options, context.store())),
+            (Some(term), Some(Read::Op(read))) => (term, ReadResult::of_op(read, context)),
+            _ => return request_read(request, Consistency::Lease, context.node),
+        };
+        self.examined += examined;
+        self.unconfirmed.push(LeaseRead { request, result, term });
+    }
+
+    /// Sends the results if the lease is still valid at `context.now`, which was read after them. Returns whether any
+    /// read became a linearizable one.
+    pub(crate) fn confirm(&mut self, latencies: &mut Latencies, context: &mut Context<'_, '_>) -> bool {
+        if self.unconfirmed.is_empty() {
+            return false;
+        }
+        self.examined = 0;
+        let holds = context.node.replica.lease(context.now);
+        let mut has_requested = false;
+        for LeaseRead { request, result, term } in std::mem::take(&mut self.unconfirmed) {
+            if holds == Some(term) {
+                result.reply(request.id, context);
+                context.record_response(request.receipt, latencies);
+            } else {
+                request_read(request, Consistency::Lease, context.node);
+                has_requested = true;
+            }
+        }
+        has_requested
+    }
+}

@@ -1,0 +1,78 @@
+//! The database's logic: it joins `kv-store` and `raft-node`, which do not know each other.
+//!
+//! ```no_run
+//! use kv_service::{ClientService, KvMachine, ServiceLimits};
+//! use raft_node::{Node, NodeConfig};
+//!
+//! let service = ClientService::new(ServiceLimits::default());
+//! let node = Node::start_with_service(NodeConfig::alone("data"), KvMachine::new(), service)?;
+//! println!("clients of `kv-client` connect to {}", node.address());
+//! # Ok::<(), raft_node::StartError>(())
+//! ```
+//!
+//! [`KvMachine`] is the store as a node's state machine, and [`ClientService`] turns the frames of clients into requests to that
+//! node. Neither does I/O or reads a clock, so the simulator runs what the server runs. The crate `raftd` adds TLS, logins by
+//! password, HTTP and the etcd API; to embed the database in a program, use that.
+//!
+//! | module | decides |
+//! |---|---|
+//! | `service` | what happens to each request; start here |
+//! | `machine` | how the node applies entries to the store, and takes and restores its snapshots |
+//! | `limits`, `level` | which requests this node's settings and the cluster's feature level allow |
+//! | `users`, `passwords` | who sends a request, and whether it is allowed |
+//! | `audit` | what is logged about a request |
+//! | `reads`, `lease_reads` | how recent the state must be that a read sees |
+//! | `watch_requests`, `watch` | which watches this node serves, and which events they receive |
+//! | `members`, `backup` | the answers about members, and the pieces of a backup |
+//! | `recording` | who sees how much of the protocol's events |
+//! | `maintenance` | when the leader proposes compactions, expiries and the quota |
+//! | `latencies` | what is measured |
+//!
+//! Items that this documentation does not show are public only for `raftd` and the simulator, and may change in any release.
+
+mod audit;
+mod backup;
+mod command_summary;
+mod command_text;
+mod context;
+mod errors;
+#[doc(hidden)]
+pub mod latencies;
+mod lease_reads;
+mod level;
+mod limits;
+mod machine;
+mod maintenance;
+mod members;
+mod op_text;
+mod passwords;
+mod quoted;
+mod reads;
+mod recording;
+mod request;
+mod response;
+mod sender_network;
+mod service;
+mod users;
+mod watch;
+mod watch_requests;
+
+#[doc(hidden)]
+pub use audit::AuditLog;
+#[doc(hidden)]
+pub use command_text::CommandText;
+pub use limits::ServiceLimits;
+pub use machine::{KvMachine, Reply};
+#[doc(hidden)]
+pub use passwords::{DerivedKey, PasswordJob, hash_password};
+#[doc(hidden)]
+pub use quoted::{Quoted, Shortened};
+pub use request::{ClientRequest, Waiting};
+#[doc(hidden)]
+pub use sender_network::network_of;
+pub use service::ClientService;
+
+/// The README's example is compiled as a test.
+#[cfg(doctest)]
+#[doc = include_str!("../README.md")]
+struct Readme;

@@ -1,0 +1,74 @@
+//! Maintenance of the store, proposed by the leader: compaction, expiry of leases, the quota.
+//!
+//! Owns when the store is checked. Does not own what is due ([`kv_store::KvStore::due_maintenance`]).
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use kv_store::{ClusterCommand, Policy, Stamp};
+use raft_core::{ClusterTime, Instant};
+use raft_node::Answer;
+
+use crate::context::Node;
+use crate::request::Waiting;
+
+/// How often the store is checked. A lease expires late by at most this, and the time to commit that.
+const INTERVAL: Duration = Duration::from_millis(50);
+const PROPOSAL_TIMEOUT: Duration = Duration::from_secs(5);
+/// Until this time, that of its first regular comparison of states, a cluster is in a hurry to raise its feature level.
+const NEW_CLUSTER: ClusterTime = ClusterTime(10_000_000_000);
+
+/// The approximate size of the history that one compaction removes.
+const COMPACTION_BYTES: u64 = 128 << 10;
+/// Enough at a time to keep up with any load.
+const MAX_COMPACTIONS: u64 = 64;
+
+/// One round of commands at a time: a due one, and as many compactions as the history is too long for.
+#[derive(Debug, Default)]
+pub(crate) struct Maintenance {
+    pending_commands: usize,
+    next_check: Instant,
+    is_leader: bool,
+}
+
+impl Maintenance {
+    /// Proposes what is due. Returns whether it did.
+    pub(crate) fn propose_due(&mut self, now: Instant, policy: &Policy, node: &mut Node<'_>) -> bool {
+        // The time that the proposal will be stamped with: what is due by then is done by it.
+        let time = node.leader_time(now);
+        self.is_leader = time.is_some();
+        let Some(time) = time.filter(|_| self.pending_commands == 0 && now >= self.next_check) else { return false };
+        self.next_check = now.after(INTERVAL);
+        // A follower that waits for the feature level cannot tell the leader.
+        if time < NEW_CLUSTER && node.machine().feature_level() < node.replica.supported_feature_levels().supported {
+            node.replica.compare_states_soon();
+        }
+        let store = node.machine().store();
+        let Some(first) = store.due_maintenance(Stamp(time.0), policy) else { return false };
+        let excess_bytes = store.history_bytes().saturating_sub(policy.history_bytes);
+        let compactions = (excess_bytes / COMPACTION_BYTES).min(MAX_COMPACTIONS);
+        let compaction = store.compaction(Stamp(time.0), policy).filter(|_| compactions > 0);
+        let more = compaction.iter().flat_map(|compaction| (0..compactions).map(move |_| compaction));
+        let commands: Vec<_> = std::iter::once(&first).chain(more).map(ClusterCommand::encode).collect();
+        commands.into_iter().for_each(|command| self.propose(now, command, node));
+        true
+    }
+
+    /// Proposes a command that no client waits for.
+    pub(crate) fn propose(&mut self, now: Instant, command: Bytes, node: &mut Node<'_>) {
+        self.pending_commands += 1;
+        node.propose(Waiting::Upkeep, command, now.after(PROPOSAL_TIMEOUT));
+    }
+
+    /// After an applied command more may be due at once. After a failure the next check is soon enough.
+    pub(crate) fn handle_answer(&mut self, now: Instant, answer: &Answer) {
+        self.pending_commands = self.pending_commands.saturating_sub(1);
+        if matches!(answer, Answer::Applied(_)) {
+            self.next_check = now;
+        }
+    }
+
+    pub(crate) fn next_wakeup(&self) -> Option<Instant> {
+        (self.is_leader && self.pending_commands == 0).then_some(self.next_check)
+    }
+}

@@ -1,0 +1,145 @@
+//! Password hashes and tokens, after SCRAM (RFC 5802, section 3).
+//!
+//! Argon2id derives a *client key* from a password, and only a hash of it is stored: the *stored key*. A token is the
+//! client key, masked by a MAC of its expiry under the stored key. Every node can unmask and verify it. Its holder lacks
+//! the stored key, so it cannot change the expiry. The reader of a backup lacks the client key, so it cannot make a
+//! token. A new password or a new user has another salt, which ends all tokens.
+
+use std::fmt;
+
+use argon2::{Algorithm, Argon2, Params, Version};
+use blake2::Blake2sMac256;
+use blake2::digest::Mac;
+use kv_store::Stamp;
+use kv_store::auth::{Password, PasswordHash, Token};
+
+/// The lifetime of a token in cluster time: an hour.
+pub(crate) const TOKEN_LIFETIME_NS: u64 = 3_600_000_000_000;
+
+const STORED_KEY_LABEL: &[u8] = b"raftd stored key";
+
+/// A password to hash. That takes too long for the event loop.
+#[derive(Debug)]
+pub struct PasswordJob {
+    pub(crate) password: Password,
+    /// The hash to compare with. `None` for a new password, and for an unknown user, which takes as long as a known one.
+    pub(crate) stored: Option<PasswordHash>,
+}
+
+/// The result of a [`PasswordJob`].
+pub struct DerivedKey {
+    pub(crate) hash: PasswordHash,
+    client_key: [u8; 32],
+}
+
+impl PasswordJob {
+    /// Hashes the password; a new one with the salt and the cost of `fresh`.
+    ///
+    /// # Errors
+    /// If the cost is invalid.
+    pub fn run_with(self, fresh: PasswordHash) -> Result<DerivedKey, String> {
+        let (mut hash, mut client_key) = (self.stored.unwrap_or(fresh), [0; 32]);
+        Params::new(hash.memory_kib, hash.passes, 1, None)
+            .map(|cost| Argon2::new(Algorithm::Argon2id, Version::V0x13, cost))
+            .and_then(|argon2| argon2.hash_password_into(self.password.expose(), &hash.salt, &mut client_key))
+            .map_err(|error| format!("cannot hash the password: {error}"))?;
+        hash.stored_key = mac(&client_key, STORED_KEY_LABEL).finalize().into_bytes().into();
+        Ok(DerivedKey { hash, client_key })
+    }
+
+    /// The same with a random salt, 19 MiB and two passes.
+    ///
+    /// # Errors
+    /// If the system gives no random numbers.
+    pub fn run(self) -> Result<DerivedKey, String> {
+        let mut fresh = PasswordHash::default();
+        (fresh.memory_kib, fresh.passes) = (Params::DEFAULT_M_COST, Params::DEFAULT_T_COST);
+        getrandom::fill(&mut fresh.salt).map_err(|error| format!("cannot get random numbers for a salt: {error}"))?;
+        self.run_with(fresh)
+    }
+}
+
+impl DerivedKey {
+    /// Issues a token if this is the key of the `stored` password.
+    pub(crate) fn token(&self, stored: &PasswordHash, now: Stamp) -> Option<Token> {
+        let expires = now.plus_ns(TOKEN_LIFETIME_NS);
+        is_key_of(&self.client_key, stored).then(|| Token::new(expires, masked(self.client_key, expires, stored)))
+    }
+}
+
+impl fmt::Debug for DerivedKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("DerivedKey(..)")
+    }
+}
+
+/// Hashes a new password on this thread.
+///
+/// # Errors
+/// As [`PasswordJob::run`].
+pub fn hash_password(password: Password) -> Result<PasswordHash, String> {
+    Ok(PasswordJob { password, stored: None }.run()?.hash)
+}
+
+/// Whether a token was issued for the `stored` password, with this expiry.
+pub(crate) fn is_genuine(token: &Token, stored: &PasswordHash) -> bool {
+    is_key_of(&masked(token.proof, token.expires, stored), stored)
+}
+
+/// Recognizes an attempt to log in when it is repeated against the same `stored` password. It is quick to compute, so it is
+/// kept only of wrong passwords.
+pub(crate) fn fingerprint(user: &str, given: &Password, stored: Option<&PasswordHash>) -> [u8; 32] {
+    let of_user = mac(&stored.map_or([0; 32], |stored| stored.stored_key), user.as_bytes()).finalize().into_bytes();
+    mac(&of_user.into(), given.expose()).finalize().into_bytes().into()
+}
+
+/// Compares in constant time.
+fn is_key_of(client_key: &[u8; 32], stored: &PasswordHash) -> bool {
+    mac(client_key, STORED_KEY_LABEL).verify_slice(&stored.stored_key).is_ok()
+}
+
+fn masked(mut key: [u8; 32], expires: Stamp, stored: &PasswordHash) -> [u8; 32] {
+    let mask = mac(&stored.stored_key, &expires.0.to_le_bytes()).finalize().into_bytes();
+    key.iter_mut().zip(mask).for_each(|(byte, mask)| *byte ^= mask);
+    key
+}
+
+fn mac(key: &[u8; 32], message: &[u8]) -> Blake2sMac256 {
+    Blake2sMac256::new(key.into()).chain_update(message)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn derived(password: &str, salt: u8, stored: Option<&PasswordHash>) -> DerivedKey {
+        let mut fresh = PasswordHash::default();
+        (fresh.memory_kib, fresh.passes, fresh.salt) = (8, 1, [salt; 16]);
+        PasswordJob { password: Password::new(password).unwrap(), stored: stored.cloned() }.run_with(fresh).unwrap()
+    }
+
+    /// Stored passwords must verify in every later version. The value is that of Python's argon2-cffi and hashlib.
+    #[test]
+    fn the_stored_key_is_a_format() {
+        let hex = derived("secret", 1, None).hash.stored_key.map(|byte| format!("{byte:02x}")).concat();
+        assert_eq!(hex, "65cd0a27fa020426c05f5b8c80a03be26f9a336adaf1a3c823198a867e01610f");
+    }
+
+    #[test]
+    fn only_the_right_password_gets_a_token() {
+        let stored = derived("secret", 1, None).hash;
+        assert!(derived("secret", 2, Some(&stored)).token(&stored, Stamp(0)).is_some());
+        assert!(derived("Secret", 2, Some(&stored)).token(&stored, Stamp(0)).is_none());
+    }
+
+    #[test]
+    fn a_token_is_bound_to_its_expiry_and_its_password() {
+        let key = derived("secret", 1, None);
+        let token = key.token(&key.hash, Stamp(5)).unwrap();
+        assert!(is_genuine(&token, &key.hash) && token.expires == Stamp(5 + TOKEN_LIFETIME_NS));
+        assert!(!is_genuine(&token, &derived("secret", 2, None).hash), "the password was set again");
+        assert!(!is_genuine(&Token::new(token.expires.plus_ns(1), token.proof), &key.hash), "another expiry");
+        let from_backup = masked(key.hash.stored_key, token.expires, &key.hash);
+        assert!(!is_genuine(&Token::new(token.expires, from_backup), &key.hash));
+    }
+}

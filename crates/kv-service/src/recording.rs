@@ -1,0 +1,39 @@
+//! Requests for protocol events. Every user may see the protocol, only root its keys and values.
+//!
+//! They go by this node's own users: a cluster without a leader is what an operator most needs to see.
+
+use kv_store::api::{RequestError, ResponseBody};
+use kv_store::auth::{Identity, Right};
+use raft_view::{Detail, Event, Kind, Request};
+
+use crate::context::Context;
+use crate::members::node_status;
+use crate::request::ClientRequest;
+use crate::users::Users;
+
+/// What header and status cost, in events.
+const BASE_EFFORT: usize = 20;
+
+/// Replies with the events. Returns the effort.
+pub(crate) fn reply(
+    request: &ClientRequest,
+    mut wanted: Request,
+    users: &mut Users,
+    context: &mut Context<'_, '_>,
+) -> Result<usize, RequestError> {
+    if request.identity != Identity::OWNER {
+        users.check_applied(context)?;
+    }
+    let has = |right| context.store().auth().check(request.identity, right).is_ok();
+    let may_write = has(Right::WriteAny);
+    if !has(Right::Root) {
+        wanted.detail = Detail::Protocol;
+    }
+    let mut events = context.node.replica.read_events(context.now, wanted);
+    if let Some(Event { kind: Kind::Header(header), .. }) = events.first_mut() {
+        header.may_write = may_write;
+    }
+    let status = ResponseBody::NodeStatus(node_status(context.node));
+    context.reply_with(request.id, Ok(status), raft_view::to_lines(&events).into());
+    Ok(BASE_EFFORT + events.len())
+}

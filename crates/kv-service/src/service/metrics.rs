@@ -1,0 +1,55 @@
+//! What the service and the store contribute to the metrics.
+
+use std::time::Duration;
+
+use kv_store::{KvStore, NodeStatistics, auth};
+use raft_node::metrics::Limit;
+
+use super::{ClientService, MAX_TIMEOUT};
+use crate::latencies::Latencies;
+
+#[doc(hidden)]
+impl ClientService {
+    pub const fn latencies(&self) -> &Latencies {
+        &self.latencies
+    }
+
+    /// Sets what is sent with this node's status. The service cannot measure the process or the disk itself.
+    pub fn set_statistics(&mut self, statistics: NodeStatistics) {
+        self.statistics = Some(Box::new(statistics));
+    }
+
+    /// The limits of requests, watches and the store.
+    pub fn limits(&self, store: &KvStore) -> Vec<Limit> {
+        let of_store = store.limits();
+        let mut quota = Limit::new("quota_bytes", 0).with_use(store.live_bytes());
+        quota.bound = store.quota_bytes().map_or(f64::INFINITY, |quota_bytes| quota_bytes as f64);
+        let mut limits = vec![
+            Limit::new("key_bytes", self.limits.key_bytes),
+            Limit::new("value_bytes", self.limits.value_bytes),
+            Limit::new("request_bytes", self.limits.request_bytes),
+            Limit::of_time("request_seconds", MAX_TIMEOUT),
+            Limit::new("sessions", of_store.sessions).with_use(store.session_count()),
+            Limit::new("session_responses", of_store.kept_replies_per_session),
+            Limit::new("session_response_bytes", of_store.kept_bytes_per_session),
+            Limit::new("kept_response_bytes", kv_store::MAX_KEPT_BYTES).with_use(store.kept_bytes()),
+            Limit::new("command_keys", kv_store::MAX_KEYS_PER_COMMAND),
+            Limit::new("response_bytes", kv_store::MAX_ANSWER_BYTES),
+            Limit::new("examined_keys", kv_store::MAX_KEYS_LOOKED_AT),
+            Limit::new("transaction_operations", self.limits.transaction_operations),
+            Limit::of_time("history_seconds", Duration::from_nanos(kv_store::HISTORY_KEPT_NS)),
+            Limit::new("history_bytes", self.limits.policy.history_bytes).with_use(store.history_bytes()),
+            quota,
+            Limit::new("leases", kv_store::MAX_LEASES).with_use(store.lease_count()),
+            Limit::of_time("lease_seconds", Duration::from_millis(kv_store::MAX_TTL_MS)),
+            Limit::new("users", auth::MAX_USERS).with_use(store.auth().user_count()),
+            Limit::new("roles", auth::MAX_ROLES).with_use(store.auth().role_count()),
+            Limit::new("user_roles", auth::MAX_ROLES_PER_USER),
+            Limit::new("auth_bytes", auth::MAX_AUTH_BYTES).with_use(store.auth().size_bytes()),
+            self.users.limit(),
+            Limit::new("state_hashes", kv_store::KEPT_HASHES),
+        ];
+        limits.extend(self.watches.limits());
+        limits
+    }
+}

@@ -1,0 +1,215 @@
+//! Which right a request needs, and whether this node's users are recent enough to say.
+//!
+//! A follower may lag, and a restarted node begins with its snapshot. So a request waits for a read index (§6.4) if
+//! outdated users could let it pass, or deny what was just granted. Only reads that ask for this node's own state go by
+//! its own users, and only once it has applied every change of them in its log. A node whose log does not enable users
+//! yet serves the past without a leader, like any node of a cluster without users.
+
+use bytes::Bytes;
+use kv_store::Principal;
+use kv_store::api::{BackupPart, Consistency, RequestBody, RequestError, RequestErrorKind};
+use kv_store::auth::{AUTH_LEVEL, Attributed, Denial, Identity, Right};
+use kv_store::ops::OpRequest;
+use raft_core::{LogIndex, LogPosition, Payload};
+
+use super::Users;
+use crate::context::{Context, Node};
+use crate::errors::{denied, rejection};
+use crate::request::ClientRequest;
+
+/// Whether the users in this node's state may decide about a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Rights {
+    Current,
+    /// Not before a read index.
+    Unconfirmed,
+}
+
+/// How a request comes to meet current rights.
+enum Route {
+    /// It waits for a read index anyway, and is checked again then.
+    Linearizable,
+    /// The store decides. Its content is too large to wait here, so its client retries instead.
+    Log,
+    /// The leader decides, and its client retries likewise.
+    Leader,
+    /// It reads the past, which any node knows, but by the rights of the present.
+    History,
+    /// It reads this node's state.
+    Local,
+    /// It reads this node's snapshot, which may be ahead of its state.
+    Snapshot,
+    /// A follower forwards it without its sender.
+    Forwarded,
+}
+
+impl Route {
+    const fn of_read(consistency: Consistency) -> Self {
+        match consistency {
+            Consistency::Linearizable | Consistency::Lease => Self::Linearizable,
+            Consistency::Local | Consistency::LocalFrom { .. } => Self::Local,
+        }
+    }
+}
+
+/// What each request needs.
+fn needs(body: &RequestBody) -> (Right<'_>, Route) {
+    use Consistency::{Lease, Linearizable};
+    match body {
+        RequestBody::Write => (Right::User, Route::Log),
+        RequestBody::Read { query, consistency } => (Right::to_read(query), Route::of_read(*consistency)),
+        RequestBody::ReadAt { query, .. } => (Right::to_read(query), Route::History),
+        RequestBody::Watch { target, .. } => (Right::to_watch(target), Route::History),
+        RequestBody::NodeStatus | RequestBody::Unwatch { .. } => (Right::None, Route::Local),
+        RequestBody::StateHash { .. } => (Right::Root, Route::Local),
+        RequestBody::Members
+        | RequestBody::Backup { part: BackupPart::Begin { consistency: Linearizable | Lease } } => {
+            (Right::Root, Route::Linearizable)
+        }
+        RequestBody::Backup { .. } => (Right::Root, Route::Snapshot),
+        RequestBody::ChangeMembers { .. } => (Right::Root, Route::Leader),
+        RequestBody::TransferLeadership { .. } => (Right::Root, Route::Forwarded),
+    }
+}
+
+impl Users {
+    /// Decides about a request on arrival.
+    pub(crate) fn admit(
+        &mut self,
+        request: &ClientRequest,
+        body: &RequestBody,
+        context: &Context<'_, '_>,
+    ) -> Result<Rights, RequestError> {
+        if matches!(body, RequestBody::NodeStatus | RequestBody::Unwatch { .. }) {
+            return Ok(Rights::Current);
+        }
+        self.admit_by(request, needs(body), context)
+    }
+
+    /// The same for a read or a watch of [`kv_store::ops`].
+    pub(crate) fn admit_op(
+        &mut self,
+        request: &ClientRequest,
+        wanted: &OpRequest,
+        context: &Context<'_, '_>,
+    ) -> Result<Rights, RequestError> {
+        let needs = match wanted {
+            OpRequest::Read(read, consistency) => (Right::for_read(read), Route::of_read(*consistency)),
+            OpRequest::Watch { keys, .. } => (Right::ReadKeys(keys), Route::History),
+            // Like the status, it reveals only the revision.
+            OpRequest::Progress | _ => return Ok(Rights::Current),
+        };
+        self.admit_by(request, needs, context)
+    }
+
+    fn admit_by(
+        &mut self,
+        request: &ClientRequest,
+        (right, route): (Right<'_>, Route),
+        context: &Context<'_, '_>,
+    ) -> Result<Rights, RequestError> {
+        if request.identity == Identity::OWNER {
+            return Ok(Rights::Current);
+        }
+        self.check_initialized(context)?;
+        let (node, auth) = (&*context.node, context.store().auth());
+        let verdict = self.callers.check(request, right, auth);
+        let mut is_behind = || self.unapplied.exist(node);
+        let is_named = || self.callers.name(request.id.connection).is_some();
+        let is_follower = || node.replica.leader() != Some(node.replica.id());
+        let is_in_doubt = match (&verdict, route) {
+            (Ok(()), Route::Log) => false,
+            (_, Route::Log | Route::Leader) if is_behind() => return Err(behind()),
+            (Err(_), Route::Log | Route::Leader) if is_named() && !node.has_leader() => return Err(behind()),
+            (_, Route::Log | Route::Leader) | (Ok(()), Route::Linearizable) => false,
+            (Err(_), Route::Local | Route::Snapshot) if !node.has_leader() => is_behind(),
+            // A client without any proof costs the leader nothing.
+            (Err(_), _) => is_named() || is_behind(),
+            (Ok(()), Route::History) => auth.is_enabled() || is_behind(),
+            (Ok(()), Route::Local) => is_behind(),
+            (Ok(()), Route::Snapshot) => is_behind() || is_restoring(node),
+            (Ok(()), Route::Forwarded) => is_follower() || is_behind(),
+        };
+        if is_in_doubt { Ok(Rights::Unconfirmed) } else { verdict.map(|()| Rights::Current) }
+    }
+
+    /// Checks that this node has applied every change of users in its log.
+    pub(crate) fn check_applied(&mut self, context: &Context<'_, '_>) -> Result<(), RequestError> {
+        self.check_initialized(context)?;
+        if self.unapplied.exist(context.node) || is_restoring(context.node) { Err(behind()) } else { Ok(()) }
+    }
+
+    /// Decides about a request after its read index.
+    pub(crate) fn admit_confirmed(
+        &self,
+        request: &ClientRequest,
+        body: &RequestBody,
+        context: &Context<'_, '_>,
+    ) -> Result<(), RequestError> {
+        self.callers.check(request, needs(body).0, context.store().auth())
+    }
+
+    /// Returns the entry for a client's envelope, as it was sent.
+    pub(crate) fn attribute(
+        &self,
+        request: &ClientRequest,
+        principal: &Principal,
+        encoded: Bytes,
+        context: &Context<'_, '_>,
+    ) -> Result<Bytes, RequestError> {
+        if !context.store().is_auth_enabled() {
+            return Ok(encoded);
+        }
+        let claimed = principal.as_bytes();
+        if !claimed.is_empty() && self.callers.name(request.id.connection).map(str::as_bytes) != Some(claimed) {
+            let message = "the principal of the request is not the user of its connection; leave it empty";
+            return Err(rejection(RequestErrorKind::Denied, message.to_owned()));
+        }
+        Ok(request.identity.attribute(&encoded))
+    }
+}
+
+/// The error for an entry that the store has denied.
+pub(crate) fn refused(denial: Denial) -> RequestError {
+    // This node had admitted the sender, so the users have changed since. The retry gets the verdict.
+    if denial == Denial::Unauthenticated { behind() } else { denied(denial) }
+}
+
+/// Clients of every version retry after this kind.
+pub(super) fn behind() -> RequestError {
+    let message = "this node cannot confirm that its users are up to date; retry, or use another node";
+    rejection(RequestErrorKind::NoLeader, message.to_owned())
+}
+
+fn is_restoring(node: &Node<'_>) -> bool {
+    let snapshot = node.replica.raft().and_then(|raft| raft.snapshot());
+    node.replica.feature_level() >= AUTH_LEVEL
+        && snapshot.is_some_and(|snapshot| snapshot.last.index > node.replica.applied_index())
+}
+
+/// Finds changes of users in the part of the log that is not applied yet. Each entry is examined once at most.
+#[derive(Debug, Default)]
+pub(super) struct UnappliedChanges {
+    examined: LogPosition,
+    last_change: LogIndex,
+}
+
+impl UnappliedChanges {
+    pub(super) fn exist(&mut self, node: &Node<'_>) -> bool {
+        let Some(raft) = node.replica.raft().filter(|_| node.replica.feature_level() >= AUTH_LEVEL) else {
+            return false;
+        };
+        let (log, applied) = (raft.log(), node.replica.applied_index());
+        if log.position(self.examined.index) != Some(self.examined) {
+            // The log was truncated or compacted.
+            *self = Self::default();
+        }
+        for entry in log.range(self.examined.index.max(applied).next(), log.last_index()) {
+            if matches!(&entry.payload, Payload::Command(command) if Attributed::may_change_auth(command)) {
+                self.last_change = entry.position.index;
+            }
+        }
+        self.examined = log.last_position();
+        self.last_change > applied
+    }
+}

@@ -1,0 +1,110 @@
+//! Changes of users and roles on their way to the log, and the initial password of root.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use kv_store::SessionHeader;
+use kv_store::api::{RequestError, RequestErrorKind};
+use kv_store::auth::{AUTH_LEVEL, Action, Attributed, Change, Identity, PasswordHash, Right};
+use kv_store::ops::OPS_LEVEL;
+use raft_core::Instant;
+
+use super::{Purpose, Users, Work};
+use crate::context::{Context, Node};
+use crate::errors::rejection;
+use crate::level::check_level;
+use crate::request::{ClientRequest, Waiting};
+
+/// The pause between two attempts to enable users with the initial password.
+const INITIAL_PAUSE: Duration = Duration::from_millis(100);
+
+#[derive(Debug)]
+pub(super) struct InitialRoot {
+    hash: PasswordHash,
+    next_attempt: Instant,
+    /// Why the last attempt was not made.
+    obstacle: String,
+}
+
+impl InitialRoot {
+    pub(super) fn new(hash: PasswordHash) -> Self {
+        Self { hash, next_attempt: Instant::default(), obstacle: "the cluster has no leader yet".to_owned() }
+    }
+}
+
+impl Users {
+    pub(super) fn change(
+        &mut self,
+        request: ClientRequest,
+        session: SessionHeader,
+        change: Change,
+        context: &mut Context<'_, '_>,
+    ) -> Result<(), RequestError> {
+        // The store decides. But a password is hashed only for a sender that may set it.
+        let password = change.password().cloned();
+        let right = if password.is_some() { Right::to_change(&change) } else { Right::User };
+        self.callers.check(&request, right, context.store().auth())?;
+        check_level(if change == Change::EnableExisting { OPS_LEVEL } else { AUTH_LEVEL }, "users", context.node)?;
+        if matches!(change, Change::Enable { .. } | Change::EnableExisting) {
+            check_peers(context.node)?;
+        }
+        match password {
+            Some(password) => {
+                return self.enqueue(None, Work { request, password, purpose: Purpose::Change(session, change) });
+            }
+            None => propose(request, session, change.with_password(None), context),
+        }
+        Ok(())
+    }
+
+    /// A new cluster with an initial password is never open to everybody.
+    pub(super) fn check_initialized(&self, context: &Context<'_, '_>) -> Result<(), RequestError> {
+        match &self.initial_root {
+            Some(InitialRoot { obstacle, .. }) if !context.store().auth().was_enabled() => {
+                let message = format!("this node serves nothing until the initial root password is set: {obstacle}");
+                Err(rejection(RequestErrorKind::NoLeader, message))
+            }
+            Some(_) | None => Ok(()),
+        }
+    }
+
+    /// Returns the entry that sets the initial password, if it is due. Only the first one in the log has an effect.
+    pub(crate) fn due_initialization(&mut self, context: &mut Context<'_, '_>) -> Option<Bytes> {
+        self.initial_root.take_if(|_| context.store().auth().was_enabled());
+        let initial = self.initial_root.as_mut().filter(|initial| initial.next_attempt <= context.now)?;
+        initial.next_attempt = context.now.after(INITIAL_PAUSE);
+        if !context.node.has_leader() || self.unapplied.exist(context.node) {
+            return None;
+        }
+        let Err(error) = check_level(AUTH_LEVEL, "users", context.node).and_then(|()| check_peers(context.node)) else {
+            "it is being committed".clone_into(&mut initial.obstacle);
+            return Some(Attributed::new(Identity::OWNER, Action::Initialize(initial.hash.clone())).encode());
+        };
+        if error.kind == RequestErrorKind::NotReady && error.message != initial.obstacle {
+            tracing::warn!(target: "raftd::service::users", "cannot set the initial root password yet, and serves no clients until then: {error}");
+        }
+        initial.obstacle = error.message;
+        None
+    }
+}
+
+pub(super) fn propose(
+    request: ClientRequest,
+    session: SessionHeader,
+    change: Change<PasswordHash>,
+    context: &mut Context<'_, '_>,
+) {
+    let entry = Attributed::new(request.identity, Action::Change(session, Box::new(change))).encode();
+    let deadline = request.deadline;
+    context.node.propose(Waiting::Client(request), entry, deadline);
+}
+
+/// Peers vouch for the senders of the entries that they forward, so not everybody may pose as one.
+fn check_peers(node: &Node<'_>) -> Result<(), RequestError> {
+    let Some(id) = node.replica.members_accepting_plaintext().first().map(|id| id.as_u64()) else { return Ok(()) };
+    let message = format!(
+        "node {id} accepts peers without TLS on an address other than loopback or through a proxy, or has not been \
+         reached; start all members with --peer-cert-file and --peer-tls require first"
+    );
+    Err(rejection(RequestErrorKind::NotReady, message))
+}

@@ -1,0 +1,100 @@
+//! Logins by password and by token.
+
+use std::time::Duration;
+
+use kv_store::api::{RequestError, RequestErrorKind};
+use kv_store::auth::{AuthResponse, Password, Token};
+use raft_core::Instant;
+
+use super::admission::behind;
+use super::{Purpose, Rights, Users, Work, respond};
+use crate::context::Context;
+use crate::errors::rejection;
+use crate::passwords::{self, DerivedKey};
+use crate::request::ClientRequest;
+
+/// How long a login waits for a read index. Then it goes by this node's own state.
+const CONFIRMATION_LIMIT: Duration = Duration::from_millis(500);
+
+pub(super) fn confirmation_deadline(request: &ClientRequest, now: Instant) -> Instant {
+    now.after(CONFIRMATION_LIMIT.min(request.deadline.since(now) / 2))
+}
+
+impl Users {
+    pub(super) fn log_in(
+        &mut self,
+        request: ClientRequest,
+        user: String,
+        password: Password,
+        rights: Rights,
+        context: &mut Context<'_, '_>,
+    ) -> Result<(), RequestError> {
+        self.callers.begin_login(request.id.connection);
+        if context.store().is_auth_enabled() {
+            return self
+                .enqueue(Some(user.clone()), Work { request, password, purpose: Purpose::Login { user, rights } });
+        }
+        respond(&request, &self.not_enabled(context)?, context);
+        Ok(())
+    }
+
+    /// Credentials are not verified while users are not enabled.
+    fn not_enabled(&mut self, context: &Context<'_, '_>) -> Result<AuthResponse, RequestError> {
+        if self.unapplied.exist(context.node) { Err(behind()) } else { Ok(AuthResponse::NotEnabled) }
+    }
+
+    /// Completes a login by password. The stored one may have changed while the key was derived.
+    pub(super) fn verify_key(
+        &mut self,
+        request: &ClientRequest,
+        user: String,
+        key: &DerivedKey,
+        rights: Rights,
+        context: &mut Context<'_, '_>,
+    ) -> Result<(), RequestError> {
+        let stored = context.store().auth().password(&user);
+        let issued = stored.and_then(|(identity, hash)| Some((identity, key.token(hash, context.cluster_time())?)));
+        let (identity, token) = issued.ok_or_else(|| wrong_password(rights))?;
+        self.callers.finish_login(request.id.connection, user, identity, None);
+        respond(request, &AuthResponse::Authenticated(token), context);
+        Ok(())
+    }
+
+    pub(super) fn verify_token(
+        &mut self,
+        request: &ClientRequest,
+        user: String,
+        token: Token,
+        rights: Rights,
+        context: &Context<'_, '_>,
+    ) -> Result<AuthResponse, RequestError> {
+        self.callers.begin_login(request.id.connection);
+        let stored = context.store().auth().password(&user).filter(|(_, hash)| passwords::is_genuine(&token, hash));
+        let used = stored.and_then(|(identity, _)| {
+            Some((identity, self.callers.tokens.begin_use(identity, &token, context.cluster_time())?))
+        });
+        match used {
+            Some((identity, used)) => {
+                self.callers.finish_login(request.id.connection, user, identity, Some(used));
+                Ok(AuthResponse::Authenticated(token))
+            }
+            None if !context.store().is_auth_enabled() => self.not_enabled(context),
+            // The token may be newer than this node's users, and some clients give up for good once it is called invalid.
+            None if rights == Rights::Unconfirmed && stored.is_none() => Err(behind()),
+            None => {
+                let message = "the token is invalid or has expired; authenticate with the password";
+                Err(rejection(RequestErrorKind::Unauthenticated, message.to_owned()))
+            }
+        }
+    }
+}
+
+pub(super) fn wrong_password(rights: Rights) -> RequestError {
+    match rights {
+        Rights::Current => rejection(RequestErrorKind::Denied, "wrong user name or password".to_owned()),
+        Rights::Unconfirmed => RequestError {
+            message: "wrong user name or password, or this node is behind: it cannot reach a leader".to_owned(),
+            ..behind()
+        },
+    }
+}

@@ -1,0 +1,53 @@
+//! Changes as the events that clients receive.
+
+use bytes::Bytes;
+use kv_store::Keys;
+use kv_store::api::WatchEvent;
+use kv_store::ops::{KeyChange, KeyValue, WatchPush};
+
+/// The approximate size of one frame of events.
+pub(super) const FRAME_BYTES: usize = 64 << 10;
+
+/// What a watch receives. Watches with equal filters receive the same bytes.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Filter {
+    pub(crate) keys: Keys,
+    /// Whether events include the previous value.
+    pub(crate) previous: bool,
+    pub(crate) form: Form,
+}
+
+/// How a watch was requested.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Form {
+    /// It begins with a push, and its response ends it.
+    Released,
+    /// It begins with its response, and a push ends it: [`kv_store::ops::OpRequest::Watch`].
+    Op,
+}
+
+/// The approximate size of an event in a frame.
+pub(super) fn event_bytes(event: &KeyChange) -> usize {
+    let length = |item: &Option<KeyValue>| item.as_ref().map_or(0, |item| item.key.len() + item.value.len());
+    16 + event.key.len() + length(&event.current) + length(&event.previous)
+}
+
+/// Encodes events as payloads of about [`FRAME_BYTES`].
+pub(super) fn encode_frames(events: Vec<KeyChange>, form: Form) -> Vec<Bytes> {
+    let (mut frames, mut events) = (Vec::new(), events.into_iter().peekable());
+    while events.peek().is_some() {
+        let mut size_bytes = 0;
+        let frame = std::iter::from_fn(|| {
+            events.next_if(|_| size_bytes < FRAME_BYTES).inspect(|event| size_bytes += event_bytes(event))
+        });
+        frames.push(match form {
+            Form::Released => encode(&frame.map(WatchEvent::from).collect::<Vec<_>>()),
+            Form::Op => encode(&WatchPush::Changes(frame.collect())),
+        });
+    }
+    frames
+}
+
+pub(super) fn encode(payload: &impl serde::Serialize) -> Bytes {
+    postcard::to_allocvec(payload).expect("encoding into a growing buffer cannot fail").into()
+}
