@@ -1,5 +1,5 @@
 //! `cargo xtask upgrade`: builds each earlier release from git's history and runs the upgrade test with its programs. With `--record` it
-//! adds a release to `tests/releases`.
+//! adds a release to `tests/compat/releases`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,7 +11,7 @@ use raftd_local::cargo::{build, cargo, target_directory, workspace_root};
 use crate::program::run_program;
 
 /// The folder of the recorded releases. Each has a folder in it that is named after its commit.
-const RELEASES: &str = "tests/releases";
+const RELEASES: &str = "tests/compat/releases";
 /// The number of a commit's digits in that name.
 const NAME_DIGITS: usize = 7;
 
@@ -23,10 +23,10 @@ const FORMATS: [&str; 2] = ["crates/*/tests/it/golden/*", "tests/fuzz/corpus/*/s
 
 #[derive(clap::Args)]
 pub(crate) struct Arguments {
-    /// The earlier release: a commit, which is built once, or a folder with its raftd and raftctl [default: each in tests/releases]
+    /// The earlier release: a commit, which is built once, or a folder with its raftd and raftctl [default: each in tests/compat/releases]
     #[arg(long, value_name = "COMMIT|DIR")]
     from: Option<String>,
-    /// Instead of upgrading, add the release to tests/releases, for the tests of all later ones
+    /// Instead of upgrading, add the release to tests/compat/releases, for the tests of all later ones
     #[arg(long, requires = "from")]
     record: bool,
 }

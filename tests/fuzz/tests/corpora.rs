@@ -27,7 +27,7 @@ fn entries(folder: &Path) -> Vec<PathBuf> {
 /// Its inputs, in the order of their names; after today's seeds those of each release, which nothing rewrites.
 fn inputs(target: &str) -> Vec<(String, Vec<u8>)> {
     let mut paths = entries(&corpus(target));
-    for release in entries(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../releases")) {
+    for release in entries(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../compat/releases")) {
         let seeds = release.join("formats/tests/fuzz/corpus").join(target);
         // A target that is younger than the release.
         paths.extend(if seeds.exists() { entries(&seeds) } else { Vec::new() });

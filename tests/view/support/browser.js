@@ -11,7 +11,7 @@ const executablePath = process.env.CHROMIUM ?? onPath.find(existsSync);
 /** The options of a suite that needs the browser. */
 export const NEEDS_BROWSER = { skip: !executablePath && 'chromium is not on the path, and CHROMIUM is not set' };
 
-// The gate reads this file, whose format is that of tests/local/src/skips.rs.
+// The gate reads this file, whose format is that of tests/harness/local/src/skips.rs.
 if (NEEDS_BROWSER.skip && process.env.SKIPPED_TESTS) {
   appendFileSync(process.env.SKIPPED_TESTS, `chromium\tthe page in a browser\t${NEEDS_BROWSER.skip}\n`);
 }

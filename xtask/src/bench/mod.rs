@@ -10,7 +10,7 @@
 //! | `results`, `setting` | the stored results, with machine and versions |
 //! | `page`, `plot`, `why` | `docs/operate/benchmarks.md`, its charts and its explanations |
 //!
-//! The load comes from the load generators in `tests/load`, which are separate programs: no client is linked here.
+//! The load comes from the load generators in `tests/bench/load`, which are separate programs: no client is linked here.
 
 mod curves;
 mod measure;

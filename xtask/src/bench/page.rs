@@ -21,7 +21,7 @@ const HEAD: &str = "# Benchmarks
 This page compares raftd with etcd. `cargo xtask bench --against etcd` takes the measurements and writes the page; `--only PART` repeats one part, and
 `--render` rewrites the page from the stored results. [Performance](../internals/performance.md) explains what limits these figures.
 
-Each system runs as three nodes on one machine and acknowledges a write after `fdatasync` on a majority. One load generator (`tests/load`) drives both,
+Each system runs as three nodes on one machine and acknowledges a write after `fdatasync` on a majority. One load generator (`tests/bench/load`) drives both,
 each through its own client library. The systems take turns, and the figures are the medians over all `--rounds`. Unless a section says otherwise, the store
 holds 100,000 keys of 16 bytes with values of 128 bytes, and all requests go to the leader over 16 connections.
 

@@ -33,7 +33,7 @@ impl Setting {
         let cores = std::thread::available_parallelism()?;
         let folder = target_directory()?;
         let folder = folder.to_string_lossy();
-        let changed = !output_of("git", &["status", "--porcelain", "--", "crates", "tests/load"]).is_empty();
+        let changed = !output_of("git", &["status", "--porcelain", "--", "crates", "tests/bench/load"]).is_empty();
         let commit = output_of("git", &["rev-parse", "--short", "HEAD"]);
         Ok(Self {
             machine: format!("{cores} cores of {processor}, {} GiB", memory_kib.div_ceil(1 << 20)),

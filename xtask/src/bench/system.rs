@@ -79,7 +79,7 @@ impl System {
             Self::Etcd => {
                 let mut command = cargo();
                 command.args(["build", "--release", "--target-dir"]).arg(target_directory()?.join("load-etcd"));
-                command.current_dir(workspace_root().join("tests/load/etcd"));
+                command.current_dir(workspace_root().join("tests/bench/load/etcd"));
                 (PathBuf::from("etcd"), build(&mut command)?.find("raftd-load-etcd")?)
             }
         };

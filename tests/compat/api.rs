@@ -1,0 +1,9 @@
+//! Programs that use every public item of earlier releases must compile unchanged. `cargo xtask upgrade --record` adds the next release.
+
+#[rustfmt::skip]
+#[path = "releases/6d72e9b/api.rs"]
+mod release_6d72e9b;
+
+#[rustfmt::skip]
+#[path = "releases/ed48b78/api.rs"]
+mod release_ed48b78;

@@ -1,0 +1,48 @@
+//! Data, commands and formats of earlier releases keep working (rule 11).
+//!
+//! `cargo xtask upgrade --record` adds a release.
+
+use std::path::{Path, PathBuf};
+
+use raftd_local::cargo::workspace_root;
+use raftd_tests::programs::programs;
+use raftd_tests::releases::{check, folder, situations, untried_flags};
+
+#[test]
+fn data_and_commands_of_every_release_keep_working() {
+    let programs = programs();
+    std::thread::scope(|scope| {
+        let checks: Vec<_> = situations().into_iter().map(|path| scope.spawn(move || check(programs, &path))).collect();
+        let failed = checks.into_iter().filter_map(|check| check.join().err()).count();
+        assert_eq!(failed, 0, "situations with changed answers, see above");
+    });
+}
+
+/// The next release is recorded with every flag that users can rely on.
+#[test]
+fn recorded_commands_try_every_flag() {
+    assert_eq!(untried_flags(programs()), [""; 0], "add them to tests/harness/releases/commands.rs");
+}
+
+/// All files below a folder.
+fn files(folder: &Path) -> Vec<PathBuf> {
+    let entries = folder.read_dir().unwrap().map(|entry| entry.unwrap().path());
+    entries.flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()
+}
+
+/// The crates' own tests still read the fixtures of every release.
+#[test]
+fn no_fixture_of_a_release_is_changed_or_removed() {
+    for release in folder().read_dir().unwrap().map(|entry| entry.unwrap().path()) {
+        let formats = release.join("formats");
+        let fixtures = files(&formats.join("crates"));
+        assert!(!fixtures.is_empty(), "{} has fixtures", formats.display());
+        for path in fixtures {
+            let now = workspace_root().join(path.strip_prefix(&formats).unwrap());
+            let (then, text) =
+                (std::fs::read_to_string(&path).unwrap(), std::fs::read_to_string(&now).unwrap_or_default());
+            let lost = then.lines().find(|line| !line.starts_with('#') && !text.lines().any(|today| today == *line));
+            assert_eq!(lost, None, "{} must stay readable; add new fixtures beside it", now.display());
+        }
+    }
+}

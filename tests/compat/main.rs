@@ -1,0 +1,6 @@
+//! The programs, data and commands of earlier releases keep working. `releases/` holds what each release has left, and never changes.
+#![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test fails by panicking")]
+
+mod api;
+mod api_breaks;
+mod data_and_commands;

@@ -1,0 +1,100 @@
+//! A full disk (F8): a server on a small file system.
+//!
+//! To mount it without being root, the test runs itself again in its own user and mount namespace. Where the system does not allow that, it
+//! is skipped.
+
+use std::fs::File;
+use std::io::Write as _;
+use std::path::Path;
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+use raftd_local::Ports;
+use raftd_local::skips::{USER_MOUNTS, skip};
+use raftd_tests::{Ctl, Node};
+use serde_json::json;
+
+/// The mount point, set in the second run.
+const MOUNTED_AT: &str = "FULL_DISK_TEST_MOUNTED_AT";
+const TEST: &str = "cluster::full_disk::a_server_on_a_full_disk_serves_reads_and_resumes_writes_once_there_is_space";
+const MOUNT_AND_RUN: &str = r#"mount -t tmpfs -o size=4m full "$0" && exec "$@""#;
+/// Only to fail instead of hanging.
+const PATIENCE: Duration = Duration::from_secs(60);
+
+#[test]
+fn a_server_on_a_full_disk_serves_reads_and_resumes_writes_once_there_is_space() {
+    if let Some(folder) = std::env::var_os(MOUNTED_AT) {
+        return run_on(Path::new(&folder));
+    }
+    let folder = tempfile::tempdir().unwrap();
+    let namespace = |program: &str| {
+        let mut command = Command::new("unshare");
+        command.args(["--map-root-user", "--mount", program]);
+        command
+    };
+    let can_mount = namespace("sh").args(["-c", MOUNT_AND_RUN]).arg(folder.path()).arg("true").output();
+    if !can_mount.is_ok_and(|output| output.status.success()) {
+        return skip(USER_MOUNTS, "cannot mount under `unshare --map-root-user --mount`");
+    }
+    let mut again = namespace("sh");
+    again.args(["-c", MOUNT_AND_RUN]).arg(folder.path()).arg(std::env::current_exe().unwrap());
+    let status = again.args(["--exact", TEST, "--nocapture"]).env(MOUNTED_AT, folder.path()).status().unwrap();
+    assert!(status.success(), "the run within the namespace failed: {status}");
+}
+
+/// Fills the disk with a file.
+fn fill(path: &Path) {
+    let mut file = File::options().create(true).append(true).open(path).unwrap();
+    while file.write_all(&[b'x'; 4096]).is_ok() {}
+}
+
+fn run_on(folder: &Path) {
+    let ports = Ports::reserve().unwrap();
+    let address = ports.address(1);
+    let list = format!("1={address}");
+    let mut node = Node::new(folder, 1, &["--listen", &address, "--cluster", &list, "--segment-size", "64KiB"]);
+    node.start();
+    let ctl = Ctl::new(&address);
+    ctl.run(&["set", "first", "1"]).done();
+
+    let others = folder.join("others");
+    fill(&others);
+    let value = "v".repeat(4_000);
+    let mut script = ctl.script();
+    let mut count = 0;
+    let rejection = loop {
+        let answer = script.ask(&format!("set k{count} {value}"));
+        if answer["ok"] != json!(true) {
+            break answer;
+        }
+        count += 1;
+        assert!(count < 1_000, "the disk is never full");
+    };
+    assert_eq!((&rejection["error"], &rejection["maybe_applied"]), (&json!("no_space"), &json!(false)), "{rejection}");
+    let rejected = ctl.run(&["set", "first", "2"]);
+    assert_eq!((rejected.code, &rejected.json()["error"]), (6, &json!("no_space")));
+    assert_eq!(ctl.run(&["get", "first"]).done()["value"], json!("1"));
+
+    // Other files take the space of the ballast file too, and the server crashes.
+    fill(&others);
+    node.kill();
+    node.start();
+    assert_eq!(ctl.run(&["get", "first"]).done()["value"], json!("1"), "a read by a new leader");
+    assert_eq!(ctl.run(&["set", "first", "2"]).json()["error"], json!("no_space"));
+
+    std::fs::remove_file(&others).unwrap();
+    let begin = Instant::now();
+    while ctl.run(&["set", "first", "3"]).code != 0 {
+        assert!(begin.elapsed() < PATIENCE, "writes do not resume");
+    }
+    eprintln!("writes resumed {} ms after space was available", begin.elapsed().as_millis());
+    for number in 0..count {
+        assert_eq!(
+            ctl.run(&["get", &format!("k{number}")]).done()["value"],
+            json!(value),
+            "k{number} was acknowledged"
+        );
+    }
+    assert_eq!(ctl.run(&["get", "first"]).done()["value"], json!("3"));
+    assert!(node.terminate().success());
+}

@@ -1,0 +1,187 @@
+//! Streams of watches.
+
+use etcd_api::*;
+use raftd_tests::Cluster;
+use raftd_tests::etcd::connect;
+
+use super::*;
+
+#[tokio::test]
+async fn one_stream_has_ten_thousand_watches() {
+    let cluster = Cluster::start(1);
+    let client = connect(&cluster.address(1)).await;
+    let mut watcher = Watcher::open(&client, (0..10_000).map(|number| of_key(format!("{number:05}")))).await;
+    for id in 0..10_000 {
+        let created = watcher.next().await;
+        assert_eq!((created.created, created.canceled, created.watch_id), (true, false, id));
+    }
+    fill(&client, 10_000).await;
+    watcher.requests.try_send(WatchRequest { progress_request: Some(Empty {}), ..WatchRequest::default() }).unwrap();
+    let mut notified = Vec::new();
+    let progress = loop {
+        let response = watcher.next().await;
+        let [event] = &*response.events else { break response };
+        assert_eq!(event.kv.as_ref().unwrap().key, format!("{:05}", response.watch_id));
+        notified.push(response.watch_id);
+    };
+    notified.sort_unstable();
+    assert!(notified.into_iter().eq(0..10_000), "progress comes after all events");
+    assert_eq!((progress.watch_id, progress.header.unwrap().revision), (-1, 101));
+}
+
+/// The stalled stream is behind by many times what all buffers on its way hold.
+#[tokio::test]
+async fn a_watcher_that_does_not_read_delays_nobody_and_misses_nothing() {
+    let cluster = Cluster::start(1);
+    let (slow, client) = (connect(&cluster.address(1)).await, connect(&cluster.address(1)).await);
+    let (mut stalled, mut reading) =
+        (Watcher::open(&slow, [of_key("k")]).await, Watcher::open(&client, [of_key("k")]).await);
+    assert!(stalled.next().await.created && reading.next().await.created);
+    let value = Bytes::from(vec![b'v'; 128 << 10]);
+    for _ in 0..200 {
+        let revision = put(&client, "k", value.clone()).await;
+        assert_eq!(reading.events_until(revision).await.len(), 1);
+    }
+    assert!(stalled.events_until(201).await.iter().map(revision_of).eq(2..=201));
+}
+
+#[tokio::test]
+async fn watches_are_created_and_cancelled_as_in_etcd() {
+    let cluster = Cluster::start(1);
+    let client = connect(&cluster.address(1)).await;
+    for _ in 2..=5 {
+        put(&client, "k", "").await;
+    }
+    client.call::<HeaderResponse>(Method::Compact, &CompactionRequest { revision: 4, physical: false }).await.unwrap();
+    let watches = [
+        WatchCreateRequest { start_revision: 8, watch_id: 1, ..of_key("k") },
+        WatchCreateRequest { watch_id: 1, ..of_key("k") },
+        WatchCreateRequest { range_end: "a".into(), ..of_key("k") },
+        WatchCreateRequest { start_revision: 3, ..of_key("k") },
+        of_key(vec![b'k'; 5_000]),
+        of_key("quiet"),
+    ];
+    let mut watcher = Watcher::open(&client, watches).await;
+    for expected in [
+        r#"{"watch_id":"1","created":true}"#,
+        r#"{"watch_id":"-1","created":true,"canceled":true,"cancel_reason":"mvcc: duplicate watch ID provided on the WatchStream"}"#,
+        r#"{"watch_id":"-1","created":true,"canceled":true,"cancel_reason":"mvcc: watcher range is empty"}"#,
+        r#"{"created":true}"#,
+        r#"{"canceled":true,"compact_revision":"4"}"#,
+        r#"{"watch_id":"-1","created":true,"canceled":true,"cancel_reason":"rpc error: code = InvalidArgument desc = the key has 5000 bytes, the limit is 4096"}"#,
+        r#"{"watch_id":"3","created":true}"#,
+    ] {
+        let mut response = watcher.next().await;
+        assert_eq!((response.header.take().unwrap().revision, &*response.to_json()), (5, expected));
+    }
+    for _ in 6..=8 {
+        put(&client, "k", "").await;
+    }
+    assert!(watcher.events_until(8).await.iter().map(revision_of).eq([8]), "it has waited for its start");
+    let cancel = WatchRequest { cancel_request: Some(WatchCancelRequest { watch_id: 1 }), ..WatchRequest::default() };
+    watcher.requests.try_send(cancel).unwrap();
+    assert!(watcher.next().await.canceled);
+    let revision = (put(&client, "k", "").await, put(&client, "quiet", "").await).1;
+    assert!(watcher.events_until(revision).await.iter().map(revision_of).eq([revision]));
+}
+
+/// After "no leader" clients give up their watches, and those of Python after any error.
+#[tokio::test]
+async fn a_node_without_a_leader_ends_only_the_streams_that_need_one() {
+    let mut cluster = Cluster::start(3);
+    let patient = connect(&cluster.address(1)).await;
+    let impatient = patient.clone().with_metadata("hasleader", "true").unwrap();
+    let revision = put(&patient, "k", "v").await;
+    let mut watchers = [Watcher::open(&patient, [of_key("k")]).await, Watcher::open(&impatient, [of_key("k")]).await];
+    for watcher in &mut watchers {
+        assert!(watcher.next().await.created);
+    }
+    let mut native = cluster.ctl_of(1).with("--timeout", "2s").script();
+    native.ask("watch k");
+    [2, 3].into_iter().for_each(|id| cluster.node(id).kill());
+    let [mut waiting, mut ending] = watchers;
+    let end = ending.responses.next().await.unwrap_err();
+    assert_eq!((end.code, &*end.message), (Code::Unavailable, "etcdserver: no leader"));
+    assert_eq!(native.next()["error"], "no_leader", "a native watch tries other nodes");
+    let mut from_past = Watcher::open(&patient, [WatchCreateRequest { start_revision: 1, ..of_key("k") }]).await;
+    assert_eq!(from_past.events_until(revision).await.len(), 1, "the history needs no leader");
+    let mut from_now = Watcher::open(&patient, [of_key("k")]).await;
+    let local = RangeRequest { serializable: true, ..all_keys() };
+    assert_eq!(
+        impatient.call::<RangeResponse>(Method::Range, &local).await.unwrap_err().message,
+        "etcdserver: no leader"
+    );
+    assert_eq!(range(&patient, local).await.header.unwrap().revision, revision);
+    let health: HealthCheckResponse = patient.call(Method::HealthCheck, &Empty {}).await.unwrap();
+    assert_eq!(health.status, serving_status::SERVING, "as in etcd, it is a liveness probe");
+
+    cluster.start_all();
+    assert!(from_now.next().await.created);
+    let revision = put(&patient, "k", "again").await;
+    for watcher in [&mut waiting, &mut from_past, &mut from_now] {
+        assert_eq!(watcher.events_until(revision).await.len(), 1);
+    }
+}
+
+#[tokio::test]
+async fn a_removed_node_sends_its_watchers_elsewhere() {
+    let cluster = Cluster::start(3);
+    let client = connect(&cluster.address(3)).await;
+    let mut watcher = Watcher::open(&client, [of_key("k")]).await;
+    assert!(watcher.next().await.created);
+    cluster.ctl().run(&["member", "remove", "3"]).done();
+    let end = watcher.responses.next().await.unwrap_err();
+    let refusal = Watcher::open(&client, [of_key("k")]).await.responses.next().await.unwrap_err();
+    for status in [end, refusal] {
+        assert!(status.code == Code::Unavailable && !status.message.starts_with("etcdserver"), "{status:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_node_with_default_settings_serves_five_thousand_streams() {
+    let cluster = Cluster::start(1);
+    let (client, mut watchers) = (connect(&cluster.address(1)).await, Vec::new());
+    for _ in 0..5_000 {
+        watchers.push(Watcher::open(&client, [of_key("k")]).await);
+    }
+    for watcher in &mut watchers {
+        assert!(watcher.next().await.created);
+    }
+    let revision = put(&client, "k", "v").await;
+    for watcher in &mut watchers {
+        assert_eq!(watcher.events_until(revision).await.len(), 1);
+    }
+    let metrics = raftd_tests::http::scrape(&cluster.address(1));
+    let used = |limit| metrics[&format!("raftd_limit_used{{limit=\"{limit}\"}}")];
+    assert!(used("etcd_streams") == 5_000.0 && used("clients") < 10.0, "they leave native clients their room");
+}
+
+/// The node has room for 24 streams.
+#[tokio::test]
+async fn streams_leave_room_for_other_calls_and_end_with_their_clients() {
+    use std::io::{BufRead, BufReader, Read, Write};
+
+    let cluster = Cluster::start_with(1, &["--max-connections", "32"]);
+    let (address, create) = (cluster.address(1), r#"{"create_request":{"key":"aw=="}}"#);
+    let watch = || {
+        let mut stream = BufReader::new(std::net::TcpStream::connect(&address).unwrap());
+        let head = format!("POST /v3/watch HTTP/1.1\r\nHost: {address}\r\nContent-Length: {}", create.len());
+        stream.get_mut().write_all(format!("{head}\r\n\r\n{create}").as_bytes()).unwrap();
+        let first = stream.by_ref().lines().map(Result::unwrap).find(|line| line.starts_with('{')).unwrap();
+        // With the rest of its chunk: to close a connection with unread bytes would reset it.
+        stream.read_line(&mut String::new()).unwrap();
+        (first, stream)
+    };
+    let (client, mut others) = (connect(&address).await, Vec::new());
+    for _ in 0..21 {
+        others.push(Watcher::open(&client, [of_key("k")]).await);
+        assert!(others.last_mut().unwrap().next().await.created);
+    }
+    let streams = [watch(), watch(), watch()];
+    assert!(streams.iter().all(|(first, _)| first.contains(r#""created":true"#)), "{streams:?}");
+    let refusal = watch().0;
+    assert!([r#""grpc_code":14"#, "etcd_streams", "--max-connections"].iter().all(|part| refusal.contains(part)));
+    put(&client, "other", "").await;
+    drop(streams);
+    crate::operations::probes_and_metrics::until(|| watch().0, |first| first.contains(r#""created":true"#));
+}

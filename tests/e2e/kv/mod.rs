@@ -1,0 +1,7 @@
+//! The data model, through `raftctl`, `kv-client` and the etcd API.
+
+mod etcd_api;
+mod history;
+mod local_reads;
+mod locks;
+mod watches;

@@ -1,0 +1,8 @@
+//! End-to-end tests: the real programs, on real sockets and disks. They are one binary, because each binary must be linked.
+#![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test fails by panicking")]
+
+mod cli;
+mod cluster;
+mod kv;
+mod operations;
+mod security;

@@ -1,0 +1,138 @@
+//! Installation: the package, the page that leads from it to a secured cluster, and what systemd expects.
+
+use std::fs;
+use std::os::unix::net::UnixDatagram;
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::time::Duration;
+
+use raftd_local::Ports;
+use raftd_local::cargo::workspace_root;
+use raftd_local::skips::{has_or_skips, skip};
+use raftd_tests::programs::{folder, xtask};
+use raftd_tests::workspace::files_ending_in;
+use raftd_tests::{Cluster, raftd};
+use rcgen::SanType;
+
+/// Returns the output of a program that must succeed.
+#[track_caller]
+fn output_of(command: &mut Command) -> String {
+    let output = command.stdin(Stdio::null()).output().unwrap();
+    let text = String::from_utf8_lossy(&[output.stderr, output.stdout].concat()).into_owned();
+    assert!(output.status.success(), "{text}");
+    text
+}
+
+#[test]
+fn the_manual_leads_to_a_secured_cluster_with_backups_and_metrics() {
+    if !(has_or_skips("openssl") && has_or_skips("curl")) {
+        return;
+    }
+    if output_of(Command::new("openssl").arg("version")).starts_with("OpenSSL 1") {
+        return skip("openssl", "the manual needs OpenSSL 3");
+    }
+    let (home, ports) = (folder(), Ports::reserve().unwrap());
+    let page = fs::read_to_string(workspace_root().join("docs/operate/deploy.md")).unwrap();
+    let commands: String = page.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();
+    let commands = commands.replace("10.0.0.", "127.0.0.").replace(":7001", &ports.address(1).replace("127.0.0.1", ""));
+    let mut shell = Command::new("bash");
+    shell.arg("-c").arg([include_str!("installation.sh"), &commands].concat()).current_dir(&home);
+    shell.env("REAL_HOME", std::env::home_dir().unwrap()).env("HOME", home.path()).env("HOSTS", home.path());
+    let output = output_of(shell.env("XTASK", xtask()).env("no_proxy", "*"));
+    for shown in ["denied, with exit status 5", "key=\"app/color\" value=\"green\"", "\nraftd_server_has_leader "] {
+        assert!(output.contains(shown), "{shown:?} is not in:\n{output}");
+    }
+    assert!(!output.contains("anyone who can reach"), "{output}");
+    check_package(&home.path().join("raftd-admin/raftd.deb"), &home.path().join("workstation/usr"));
+}
+
+fn check_package(deb: &Path, installed: &Path) {
+    for file in ["man/man1/NAME.1.gz", "bash-completion/completions/NAME", "zsh/vendor-completions/_NAME"] {
+        for name in ["raftd", "raftctl"] {
+            assert!(
+                fs::metadata(installed.join("share").join(file.replace("NAME", name))).unwrap().len() > 500,
+                "{file}"
+            );
+        }
+    }
+    if has_or_skips("dpkg-deb") {
+        let fields = output_of(Command::new("dpkg-deb").arg("--field").arg(deb));
+        assert!(fields.contains("Depends: libc6 (>= 2.") && !fields.contains("2.0)"), "{fields}");
+    }
+    for unit in fs::read_dir(installed.join("lib/systemd/system")).unwrap().map(|entry| entry.unwrap().path()) {
+        let program = format!("ExecStart={}/bin/raftd", installed.display());
+        fs::write(&unit, fs::read_to_string(&unit).unwrap().replace("ExecStart=raftd", &program)).unwrap();
+    }
+    let mut verify = Command::new("systemd-analyze");
+    verify.args(["verify", "--man=no", "./raftd.service", "./raftd-backup.service", "./raftd-backup.timer"]);
+    if has_or_skips("systemd-analyze") {
+        let complaints = output_of(verify.current_dir(installed.join("lib/systemd/system")));
+        assert!(!complaints.contains("raftd"), "{complaints}");
+    }
+}
+
+#[test]
+fn systemd_learns_that_a_node_without_a_leader_is_ready_and_alive() {
+    // In the system's folder, as the path of a socket must be short.
+    let sockets = tempfile::tempdir().unwrap();
+    let manager = UnixDatagram::bind(sockets.path().join("notify")).unwrap();
+    manager.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
+    let mut cluster = Cluster::new(3, &[]);
+    let as_systemd = "NOTIFY_SOCKET=$0/notify WATCHDOG_USEC=200000 WATCHDOG_PID=$$ exec \"$@\"";
+    cluster.node(1).run_under(&["sh", "-c", as_systemd, sockets.path().to_str().unwrap()]);
+    cluster.node(1).start();
+    let mut reports = (0..1_000).map(|_| {
+        let mut report = [0; 64];
+        let length = manager.recv(&mut report).unwrap();
+        String::from_utf8_lossy(&report[..length]).into_owned()
+    });
+    assert!(reports.any(|report| report == "READY=1\n"));
+    assert!(reports.take(3).all(|report| report == "WATCHDOG=1\n"));
+    assert!(cluster.node(1).terminate().success());
+}
+
+#[test]
+fn the_settings_of_the_example_and_of_the_manifest_are_valid() {
+    let folder = folder();
+    let here = folder.path().to_str().unwrap();
+    let (of_clients, of_peers) = raftd_local::certificates::create(folder.path()).unwrap();
+    for (authority, name) in [(of_clients, "server"), (of_peers, "peer")] {
+        let of_example = SanType::IpAddress([10, 0, 0, 1].into());
+        let of_manifest = SanType::DnsName("*.raftd.db.svc".try_into().unwrap());
+        authority.issue_changed(name, |issued| issued.subject_alt_names = vec![of_example, of_manifest]).unwrap();
+    }
+    let read = |file: &str| fs::read_to_string(workspace_root().join(file)).unwrap().replace("/etc/raftd", here);
+
+    let example = read("xtask/package/raftd.toml");
+    let settings = example.lines().filter(|line| !line.starts_with("# ")).map(|line| line.trim_start_matches('#'));
+    fs::write(folder.path().join("raftd.toml"), settings.collect::<Vec<_>>().join("\n")).unwrap();
+    let checked = output_of(raftd().current_dir(here).args(["--check-config", "--config", "raftd.toml"]));
+    assert!(!checked.contains("warning"), "{checked}");
+
+    let names = [
+        ("$(ID)", "2"),
+        ("$(NAMESPACE)", "db"),
+        ("/tls.crt", ".pem"),
+        ("/tls.key", "-key.pem"),
+        ("server/ca.crt", "ca.pem"),
+        ("/ca.crt", "-ca.pem"),
+    ];
+    let manifest = names.iter().fold(read("docs/deploy/kubernetes.yaml"), |text, (from, to)| text.replace(from, to));
+    let flags =
+        manifest.lines().filter_map(|line| line.trim().strip_prefix("- ")).filter(|item| item.starts_with("--"));
+    let checked = output_of(raftd().arg("--check-config").args(flags));
+    assert!(!checked.contains("warning"), "{checked}");
+}
+
+#[test]
+fn shell_scripts_pass_shellcheck() {
+    if !has_or_skips("shellcheck") {
+        return;
+    }
+    let named = [".ci/run", "xtask/package/debian/postinst", "xtask/package/debian/prerm"];
+    let found =
+        ["crates", "docs", "tests", "xtask"].map(|folder| files_ending_in(&workspace_root().join(folder), "sh"));
+    let complaints =
+        output_of(Command::new("shellcheck").current_dir(workspace_root()).args(named).args(found.concat()).arg("-x"));
+    assert_eq!(complaints, "");
+}

@@ -1,0 +1,41 @@
+//! What a server reports to its service manager.
+
+use std::os::linux::net::SocketAddrExt;
+use std::os::unix::net::{SocketAddr, UnixDatagram};
+
+use raftd_tests::Cluster;
+use rustix::process::Signal;
+use rustix::time::{ClockId, clock_gettime};
+
+use crate::operations::probes_and_metrics::PATIENCE;
+
+fn monotonic_us() -> i64 {
+    let now = clock_gettime(ClockId::Monotonic);
+    now.tv_sec * 1_000_000 + now.tv_nsec / 1_000
+}
+
+#[test]
+fn a_socket_in_the_abstract_namespace_learns_of_the_start_a_reload_and_the_stop() {
+    let name = format!("raftd-test-{}", std::process::id());
+    let manager = UnixDatagram::bind_addr(&SocketAddr::from_abstract_name(&name).unwrap()).unwrap();
+    manager.set_read_timeout(Some(PATIENCE)).unwrap();
+    let next = || {
+        let mut report = [0; 64];
+        let length = manager.recv(&mut report).unwrap();
+        String::from_utf8_lossy(&report[..length]).into_owned()
+    };
+    let mut cluster = Cluster::new(1, &[]);
+    cluster.node(1).run_under(&["env", &format!("NOTIFY_SOCKET=@{name}"), "WATCHDOG_USEC=0"]);
+    cluster.node(1).start();
+    assert_eq!(next(), "READY=1\n");
+
+    let signalled_us = monotonic_us();
+    cluster.node(1).signal(Signal::HUP);
+    let reported_us = next().strip_prefix("RELOADING=1\nMONOTONIC_USEC=").unwrap().trim_end().parse().unwrap();
+    assert!((signalled_us..=monotonic_us()).contains(&reported_us));
+    assert_eq!(next(), "READY=1\n");
+
+    cluster.node(1).signal(Signal::TERM);
+    assert_eq!(next(), "STOPPING=1\n");
+    assert!(cluster.node(1).wait().success());
+}

@@ -1,0 +1,8 @@
+//! TLS, users, the audit log, and input that cannot be trusted.
+
+mod audit;
+mod certificates;
+mod foreign_connections;
+mod invalid_frames;
+pub(crate) mod tls;
+pub(crate) mod users;

@@ -1,0 +1,68 @@
+//! Earlier releases: the programs of this tree open their data and answer as they did.
+//!
+//! `tests/compat/releases/RELEASE/SITUATION` holds small data directories and backups as that release's servers left them, and in `answers`
+//! commands with the output of its programs. The programs of this tree run the same commands on a copy and must not break what
+//! users rely on ([`Output::broken_by`]). The situation `commands` begins without data and tries each command and flag.
+//!
+//! [`api`] does the same for the libraries.
+
+pub mod api;
+mod commands;
+mod scenarios;
+mod session;
+mod transcript;
+
+use std::path::{Path, PathBuf};
+
+use raftd_local::cargo::workspace_root;
+
+use crate::programs::Programs;
+
+pub use commands::untried_flags;
+pub use scenarios::record;
+pub use session::{Session, run_shell};
+pub use transcript::{Output, Transcript};
+
+/// The file beside the data, with the commands and their output.
+const ANSWERS: &str = "answers";
+
+/// The folders of all releases.
+pub fn folder() -> PathBuf {
+    workspace_root().join("tests/compat/releases")
+}
+
+/// The situations of all releases whose data is kept.
+///
+/// # Panics
+/// If there are none.
+pub fn situations() -> Vec<PathBuf> {
+    let releases = entries(&folder());
+    let situations = releases.iter().flat_map(|release| entries(release)).filter(|path| path.join(ANSWERS).exists());
+    let situations: Vec<PathBuf> = situations.collect();
+    assert!(!situations.is_empty(), "{} holds data of a release", folder().display());
+    situations
+}
+
+/// Runs the recorded commands of `situation` with `programs`.
+///
+/// # Panics
+/// If they break something that users of the release rely on.
+pub fn check(programs: &Programs, situation: &Path) {
+    let path = situation.join(ANSWERS);
+    let text = std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    let mut session = Session::of_copy(programs, situation);
+    // It stops at the first difference: most of the later ones follow from it, and without a server every command times out.
+    for (command, recorded) in Transcript::parse(&text).0 {
+        if let Some(difference) = recorded.broken_by(&session.output_of(&command)) {
+            panic!("{}: this answer has changed:\n$ {command}\n{difference}", situation.display());
+        }
+    }
+}
+
+/// The paths in a folder, sorted.
+fn entries(folder: &Path) -> Vec<PathBuf> {
+    let entries = folder.read_dir().unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
+    let mut paths: Vec<PathBuf> = entries.map(|entry| entry.expect("a folder can be listed").path()).collect();
+    paths.sort();
+    paths
+}

@@ -1,0 +1,475 @@
+//! The situations whose data is kept of each release: how its programs create them, and the commands whose output is recorded.
+
+use std::fs::{create_dir_all, read, remove_dir_all, remove_file, rename, write};
+use std::path::{Path, PathBuf};
+
+use serde_json::Value;
+
+use super::commands::commands;
+use super::session::{Session, copy};
+use super::transcript::{Output, Transcript};
+use super::{ANSWERS, entries, folder};
+use crate::programs::Programs;
+
+/// The smallest segments, to keep the data small.
+const SMALL: &str = "--segment-size 4KiB";
+/// The flags of a node with snapshots, also when it is started on the recorded data.
+const SNAPSHOTS: &str = "--segment-size 4KiB --snapshot-threshold 4KiB --history-bytes 4KiB --quota-bytes 6KiB";
+/// Only to fail instead of hanging: the most attempts at something that must succeed.
+const TRIES: u32 = 2_000;
+
+/// Creates a situation in an empty folder, and returns the commands to record, one a line.
+type Scenario = fn(&mut Session) -> String;
+
+const SCENARIOS: [(&str, Scenario); 11] = [
+    ("log", log),
+    ("snapshot", snapshot),
+    ("backup", backup),
+    ("members", members),
+    ("torn", torn),
+    ("recovering", recovering),
+    ("forming", forming),
+    ("users", users),
+    ("users-snapshot", users_in_a_snapshot),
+    ("http", http),
+    ("commands", commands),
+];
+
+/// Writes the data of a release, and the output of its programs, to `tests/compat/releases/RELEASE`. Situations that are there already
+/// stay: they never change.
+///
+/// # Panics
+/// If the release does not do what is expected here.
+pub fn record(programs: &Programs, release: &str) {
+    let folder = folder().join(release);
+    for (name, scenario) in SCENARIOS.into_iter().filter(|(name, _)| !folder.join(name).exists()) {
+        let mut session = Session::new(programs);
+        let commands = scenario(&mut session);
+        assert_eq!(session.run("stop"), [""; 0]);
+        let data = folder.with_extension("unfinished");
+        // An interrupted run leaves its data.
+        let _ = remove_dir_all(&data);
+        copy(session.folder(), &data);
+        for path in entries(&data).into_iter().filter(|path| path.extension().is_some_and(|kind| kind == "log")) {
+            remove_file(path).expect("it was copied just now");
+        }
+        let mut session = Session::of_copy(programs, &data);
+        let answers = lines(&commands).scan(false, |is_new_cluster, command| {
+            if command.starts_with("start") {
+                *is_new_cluster = command == "start 7";
+            }
+            Some((command.to_owned(), without_varying(session.output_of(command), *is_new_cluster)))
+        });
+        let answers = Transcript(answers.collect()).to_string();
+        write(data.join(ANSWERS), answers).expect("the data was written beside it");
+        create_dir_all(&folder).expect("the folder of the releases is writable");
+        rename(data, folder.join(name)).expect("both are in the same folder");
+    }
+}
+
+/// Removes the fields that differ from run to run: remaining lifetimes, listen addresses, terms, texts for people, and after a restore the
+/// revision, since a new cluster may continue at any later one.
+fn without_varying(output: Output, is_new_cluster: bool) -> Output {
+    let varies = |name: &str, value: &Value| match name {
+        // `shape` has set it to 0.
+        "left_ms" | "expires_in_ms" => *value != 0,
+        "revision" => is_new_cluster,
+        _ => ["addr", "message", "raft_term"].contains(&name),
+    };
+    let lasting = |line: String| {
+        let Ok(answer) = serde_json::from_str::<Value>(&line) else { return line };
+        let mut lasting = answer.clone();
+        remove_fields(&mut lasting, &varies);
+        if lasting == answer { line } else { lasting.to_string() }
+    };
+    Output { lines: output.lines.into_iter().map(lasting).collect(), ..output }
+}
+
+fn remove_fields(answer: &mut Value, is_removed: &impl Fn(&str, &Value) -> bool) {
+    match answer {
+        Value::Object(fields) => {
+            fields.retain(|name, value| !is_removed(name, value));
+            fields.values_mut().for_each(|value| remove_fields(value, is_removed));
+        }
+        Value::Array(items) => items.iter_mut().for_each(|item| remove_fields(item, is_removed)),
+        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
+    }
+}
+
+/// The commands in `text`, one a line.
+fn lines(text: &str) -> impl Iterator<Item = &str> {
+    text.lines().map(str::trim).filter(|line| !line.is_empty())
+}
+
+fn run_all(session: &mut Session, commands: &str) {
+    lines(commands).for_each(|command| _ = session.run(command));
+}
+
+/// The value of `name=..` in the last line that has one.
+fn word(output: &[String], name: &str) -> u64 {
+    let words = output.iter().rev().flat_map(|line| line.split(' '));
+    let value = words.filter_map(|word| word.strip_prefix(name)?.strip_prefix('=')).next();
+    value.and_then(|value| value.parse().ok()).unwrap_or_else(|| panic!("no {name} in {output:?}"))
+}
+
+/// The commands that read a stopped node's files.
+fn files(node: &str) -> String {
+    format!("raftd verify --data-dir {node}\nraftd log --data-dir {node}\nraftd replay --data-dir {node}\n")
+}
+
+/// The commands that print node 1's state at each index of its log.
+fn states(session: &mut Session) -> String {
+    let last = word(&session.run("raftd log --data-dir n1"), "index");
+    (1..=last).map(|index| format!("raftd replay --data-dir n1 --to {index}\n")).collect()
+}
+
+/// The commands that print the store at each revision up to the current one.
+fn history(session: &mut Session) -> String {
+    let last = session.run("raftctl scan --keys");
+    let last: Value = serde_json::from_str(last.last().map_or("", String::as_str)).expect("a scan answers in JSON");
+    let last = last.get("revision").and_then(Value::as_u64).expect("an answer has a revision");
+    let scan = |revision| format!("raftctl scan --rev {revision}\n");
+    (1..=last).map(scan).collect::<String>() + "raftctl scan\n"
+}
+
+// --- the situations --------------------------------------------------------------------------------------------------
+
+/// Writes one of each command to the log of a single node.
+fn write_one_of_each(session: &mut Session) {
+    run_all(
+        session,
+        r#"
+        raftctl set color green
+        raftctl set color blue
+        raftctl cas color blue red
+        raftctl set color white --if-absent; test $? = 1
+        raftctl incr visits 41
+        raftctl incr visits
+        raftctl set leased for-ten-days --ttl 240h
+        raftctl set held 1 --lease $(raftctl --output text lease grant 240h | cut -d ' ' -f 2 | tr -d ,)
+        raftctl lease grant 240h
+        raftctl set gone 1
+        raftctl del gone
+        raftctl set many/1 a; raftctl set many/2 b
+        raftctl del --prefix many/
+        raftctl txn 'if value(color) == "red" && version(visits) == 2 then set b 2; get color; del leased else get a'
+        raftctl txn 'if create(color) > 5 then set never 1 else scan c; set else 1'; test $? = 1
+        printf 'set %s %s\n' "\$'\xff\x00'" "\$'\xfe'" | raftctl
+        "#,
+    );
+}
+
+/// The log of a single node, with one entry of each kind and without a snapshot.
+fn log(session: &mut Session) -> String {
+    let member = session.cluster().member(1);
+    session.run(&format!("start 1 --cluster {member} {SMALL}"));
+    write_one_of_each(session);
+    let again = session.increment_by_hand(7, 1, "by-hand");
+    session.run(&format!("send {again}"));
+    let history = history(session);
+    session.run("stop");
+    let (files, states) = (files("n1"), states(session));
+    let commands = r#"
+        raftctl get color
+        raftctl get gone
+        raftctl get gone --rev 9
+        raftctl get visits --raw
+        raftctl lease list
+        raftctl watch --prefix '' --from 1 --count 17 --prev
+        raftctl txn 'if mod(visits) == 5 && version(visits) == 2 && create(visits) == 4 then get visits'
+        raftctl incr visits
+        raftctl member list
+        stop
+        "#;
+    // A retried write is answered again, and not applied again. What was stored reads the same after new writes.
+    format!("{files}start 1\n{history}send {again}\nraftctl get by-hand\n{commands}{states}")
+}
+
+/// A single node whose log was compacted, with everything that a snapshot can contain.
+fn snapshot(session: &mut Session) -> String {
+    let again = begin_snapshot(session);
+    session.run("stop");
+    let commands = r#"
+        raftctl lease list
+        raftctl get color --rev 1
+        raftctl get filler --rev 30
+        raftctl set large $(printf '%06000d' 0)
+        raftctl incr visits
+        stop
+        "#;
+    let files = files("n1");
+    format!("{files}start 1 {SNAPSHOTS}\nraftctl scan\nsend {again}\nraftctl get by-hand\n{commands}")
+}
+
+/// Writes until the log is compacted. Returns the bytes of a request that was answered.
+fn begin_snapshot(session: &mut Session) -> String {
+    let member = session.cluster().member(1);
+    session.run(&format!("start 1 --cluster {member} {SNAPSHOTS}"));
+    write_one_of_each(session);
+    let again = session.increment_by_hand(7, 1, "by-hand");
+    session.run(&format!("send {again}"));
+    fill_until_compacted(session, "raftctl");
+    again
+}
+
+/// Writes with the command `ctl` until no entry that node 1 has now is left in its log.
+fn fill_until_compacted(session: &mut Session, ctl: &str) {
+    let is_segment = |path: &PathBuf| path.file_name().is_some_and(|name| name.to_string_lossy().starts_with("log-"));
+    let last_segment = entries(&session.folder().join("n1")).into_iter().rfind(is_segment);
+    let last_segment = last_segment.expect("the log has a segment");
+    let mut tries = 0..TRIES;
+    while last_segment.exists() {
+        tries.next().expect("the log is compacted");
+        session.run(&format!("{ctl} set filler $(printf '%0300d' 0)"));
+    }
+}
+
+/// A backup alone.
+fn backup(session: &mut Session) -> String {
+    begin_snapshot(session);
+    session.run("raftctl backup monday.raftd");
+    session.run("stop");
+    remove_dir_all(session.folder().join("n1")).expect("the node has stopped");
+    "
+        raftd restore --from monday.raftd --data-dir n7 --id 7 --cluster 7=127.0.0.1:7007 > /dev/null
+        raftd verify --data-dir n7 > /dev/null
+        start 7
+        raftctl scan
+        raftctl get visits
+        raftctl lease list
+        raftctl incr visits
+        stop
+        "
+    .to_owned()
+}
+
+/// Three nodes after several changes of leaders and members.
+fn members(session: &mut Session) -> String {
+    let list = [1, 2, 3].map(|id| session.cluster().member(id));
+    let joining = session.cluster().member(4);
+    let seed = session.cluster().address(2);
+    run_all(
+        session,
+        &format!(
+            "
+            start 1 2 3 --cluster {} {SMALL} --read-lease 100ms
+            raftctl set color green
+            raftctl leader transfer 1
+            raftctl set color blue
+            raftctl leader transfer 2
+            raftctl incr visits 41
+            start 4 --join {seed} {SMALL}
+            raftctl member add {joining} --wait
+            raftctl member remove 1
+            raftctl leader transfer 3
+            raftctl incr visits
+            ",
+            list.join(",")
+        ),
+    );
+    session.run("stop");
+    let files = ["n2", "n3", "n4"].map(files).concat();
+    remove_dir_all(session.folder().join("n1")).expect("the node has stopped");
+    let commands = "
+        raftd recover --data-dir n2 --data-dir n3 --data-dir n4
+        start 2 3 4
+        raftctl member list
+        raftctl scan
+        raftctl scan --rev 1
+        raftctl leader transfer 4 > /dev/null
+        raftctl incr visits
+        settle
+        stop
+        ";
+    format!("{files}{commands}")
+}
+
+/// A single node after a power failure: the last write is torn, as one of its sectors did not reach the disk.
+fn torn(session: &mut Session) -> String {
+    let member = session.cluster().member(1);
+    session.run(&format!("start 1 --cluster {member} --segment-size 16KiB"));
+    session.run("raftctl set color green");
+    let segment = session.folder().join("n1/log-00000000000000000001");
+    let before = read(&segment).expect("the log has a segment");
+    session.run("raftctl set torn $(printf '%02000d' 0)");
+    session.cluster().node(1).kill();
+    let mut after = read(&segment).expect("the log has a segment");
+    let sectors = after.chunks_mut(512).zip(before.chunks(512));
+    let (written, old) = sectors.filter(|(after, before)| after != before).last().expect("a batch was written");
+    written.copy_from_slice(old);
+    write(&segment, after).expect("the node has stopped");
+    let commands = "
+        start 1
+        raftctl scan
+        raftctl set torn again
+        stop
+        raftd verify --data-dir n1 > /dev/null
+        ";
+    files("n1") + commands
+}
+
+/// Three nodes, one of which has lost an entry in the middle of its log, has detected it, and has reached no peer since.
+fn recovering(session: &mut Session) -> String {
+    let list = [1, 2, 3].map(|id| session.cluster().member(id)).join(",");
+    session.run(&format!("start 1 2 3 --cluster {list} {SMALL}"));
+    for number in 1..=9 {
+        session.run(&format!("raftctl set key{number} value{number}"));
+    }
+    session.run("settle");
+    session.run("stop");
+    flip_a_bit_of(&session.folder().join("n1"), b"value5");
+    session.run(&format!("start 1 {SMALL}"));
+    session.run("stop");
+    "
+        raftd verify --data-dir n1
+        raftd log --data-dir n1
+        raftd recover --data-dir n1 --data-dir n2 --data-dir n3
+        raftd recover --data-dir n1 --data-dir n2 --data-dir n3 --yes --into n7 --id 7 --cluster 7=127.0.0.1:7007 > /dev/null
+        start 7
+        raftctl scan
+        stop
+        start 1 2 3
+        raftctl scan
+        settle
+        stop
+        raftd verify --data-dir n1 > /dev/null
+        "
+    .to_owned()
+}
+
+/// Flips a bit of `value` in the log of a stopped node.
+fn flip_a_bit_of(data: &Path, value: &[u8]) {
+    let found = entries(data).into_iter().find_map(|path| {
+        let bytes = read(&path).expect("the node has stopped");
+        let place = bytes.windows(value.len()).position(|window| window == value)?;
+        Some((path, bytes, place))
+    });
+    let (path, mut bytes, place) = found.expect("the log has the entry");
+    bytes.get_mut(place).into_iter().for_each(|byte| *byte ^= 1);
+    write(path, bytes).expect("the node has stopped");
+}
+
+/// Three nodes that were stopped while they formed their cluster: two have prepared it, and the third does not know.
+fn forming(session: &mut Session) -> String {
+    let list = [1, 2, 3].map(|id| session.cluster().member(id)).join(",");
+    // Node 3 reaches the others, and they do not reach it.
+    let unreachable = session.cluster().address(9);
+    session.run(&format!("start 1 2 --cluster {list} {SMALL} --dial 3={unreachable}"));
+    session.run(&format!("start 3 --cluster {list} {SMALL}"));
+    let prepared = ["n1", "n2"].map(|node| session.folder().join(node).join("formation.copy"));
+    let mut tries = 0..TRIES;
+    while !prepared.iter().all(|path| path.exists()) {
+        tries.next().expect("two nodes prepare the cluster");
+        session.output_of("raftctl status");
+    }
+    format!(
+        "raftd verify --data-dir n1\nstart 1 2 3 --cluster {list}\nraftctl set color green\nsettle\nraftctl member list\nstop\nraftd verify --data-dir n3 | grep -o 'cluster=[0-9a-f]*'\n"
+    )
+}
+
+// --- the situations since 0.1.1, which has users, operations and HTTP ------------------------------------------------
+
+/// Waits until the cluster has the highest feature level of its release.
+const AWAIT_LEVEL: &str = r#"until raftctl status | grep -Eq '"level":([0-9]+),"supported":\1,'; do raftctl --timeout 1s hash --rev 99999; done; true"#;
+
+/// Each change of users and roles, and each operation, by users with different rights.
+const WRITE_AS_USERS: &str = r#"
+    printf 'role add app\nrole grant app readwrite --prefix app/\nrole grant app read shared\nrole grant app write --from c --to d\n' | raftctl
+    printf 'role add former\nrole grant former read a\nrole grant app read b\nrole revoke app b\n' | raftctl
+    export RAFTCTL_NEW_PASSWORD=old; raftctl user add alice
+    printf 'user add gone --no-password\nuser delete gone\nuser add bob --no-password\n' | raftctl
+    printf 'user grant alice app\nuser grant alice former\nuser grant bob app\nuser revoke bob app\nrole delete former\n' | raftctl
+    export RAFTCTL_NEW_PASSWORD=of-root; raftctl auth enable
+    export RAFTCTL_NEW_PASSWORD=of-alice; as root user passwd alice
+    printf 'set shared 1\nset secret 2\nset x/1 a\nset x/2 b\ndel --from x/ --to x0\ncompact 3\n' | as root
+    printf 'lease grant 240h --id 7f\nset app/leased 1 --lease 7f\nset app/leased 2 --keep-lease\nset app/own 1 --ttl 240h\n' | as alice
+    printf 'lease grant 240h --id 80\nset app/revoked 1 --lease 80\nlease revoke 80\n' | as alice
+    printf 'set app/freed 1 --lease 7f\ntouch app/freed --no-lease\nset c1 blind\n' | as alice
+    as alice txn 'if exists(app/leased) then incr app/visits; (if absent(--prefix app/none) then set app/nested 1 else del app/own); count app/'
+"#;
+
+/// Reads all of that, tries the rights, and writes again.
+const READ_AS_USERS: &str = r"
+    raftctl get shared
+    as bob get shared
+    export RAFTCTL_USER=alice RAFTCTL_PASSWORD=old; raftctl get shared
+    as alice auth status
+    as root user list
+    as root role list
+    as alice get shared
+    as alice get secret
+    as alice get c1
+    as alice set shared 2
+    as alice scan app/
+    as root scan --from c --to d
+    as root count x/
+    as root get shared --rev 1
+    as root lease show 7f --keys
+    as alice lease keep-alive 80
+    as root lease grant 1h --id 7f
+    as alice incr app/visits
+    as alice lease revoke 7f
+    as alice scan app/ --keys
+    as root user add carol --no-password
+    as root user list
+    stop
+";
+
+fn begin_with_users(session: &mut Session, flags: &str) {
+    let member = session.cluster().member(1);
+    session.run(&format!("start 1 --cluster {member} {flags}"));
+    session.run(AWAIT_LEVEL);
+    run_all(session, WRITE_AS_USERS);
+}
+
+/// The log of a single node with users, leases and operations.
+fn users(session: &mut Session) -> String {
+    begin_with_users(session, SMALL);
+    format!("{}start 1\nas root watch --prefix '' --from 3 --count 14 --full\n{READ_AS_USERS}", files("n1"))
+}
+
+/// The same in a snapshot, and in a backup.
+fn users_in_a_snapshot(session: &mut Session) -> String {
+    begin_with_users(session, SNAPSHOTS);
+    fill_until_compacted(session, "as root");
+    session.run("as root backup monday.raftd");
+    let restore = "raftd restore --from monday.raftd --data-dir n7 --id 7 --cluster 7=127.0.0.1:7007 > /dev/null";
+    let restored =
+        "as root user list\nas root role list\nas alice scan app/\nas alice get secret\nas root lease show 7f --keys";
+    format!("{}start 1 {SNAPSHOTS}\n{READ_AS_USERS}\n{restore}\nstart 7\n{restored}\nstop", files("n1"))
+}
+
+/// What a node serves over HTTP: the etcd API on data that was written through it, probes and metrics.
+fn http(session: &mut Session) -> String {
+    let member = session.cluster().member(1);
+    session.run(&format!("start 1 --cluster {member} {SMALL}"));
+    session.run(AWAIT_LEVEL);
+    let writes = r#"
+        http /v3/lease/grant {"ID":"7","TTL":"864000"}
+        http /v3/kv/put {"key":"YQ==","value":"MQ=="}
+        http /v3/kv/put {"key":"Yg==","value":"Mg==","lease":"7"}
+        http /v3/kv/txn {"compare":[{"key":"YQ==","target":"VERSION","version":"1"}],"success":[{"request_put":{"key":"YQ==","value":"Mw=="}}]}
+        "#;
+    for write in lines(writes) {
+        assert_eq!(session.run(write).first().map(String::as_str), Some("status=200"), "{write}");
+    }
+    r#"
+        start 1
+        raftctl scan --keys
+        http /v3/kv/range {"key":"AA==","range_end":"AA=="}
+        http /v3/kv/range {"key":"YQ==","revision":"2"}
+        http /v3/kv/put {"key":"YQ==","value":"NA==","prev_kv":true}
+        http /v3/kv/txn {"compare":[{"key":"Yg==","target":"LEASE","lease":"7"}],"success":[{"request_range":{"key":"Yg=="}}]}
+        http /v3/lease/leases {}
+        http /v3/lease/keepalive {"ID":"7"}
+        http /v3/lease/revoke {"ID":"7"}
+        http /v3/kv/deleterange {"key":"AA==","range_end":"AA==","prev_kv":true}
+        http /v3/kv/compaction {"revision":"4"}
+        http /v3/kv/range {"key":"YQ==","revision":"2"}
+        http /livez
+        http /
+        metrics
+        stop
+        "#
+    .to_owned()
+}

@@ -1,0 +1,139 @@
+//! The modules of a crate import each other in one direction, so that it can be read from the bottom up.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use raftd_local::cargo::workspace_root;
+use raftd_tests::workspace::sources;
+
+/// Each module at the top of a crate, and those that it uses.
+type Imports = BTreeMap<String, BTreeSet<String>>;
+
+#[test]
+fn modules_import_each_other_in_one_direction() {
+    let root = workspace_root();
+    let crates = std::fs::read_dir(root.join("crates")).unwrap().map(|entry| entry.unwrap().path());
+    let others = ["xtask", "tests/sim", "tests/bench/load", "tests/model"].map(|path| root.join(path));
+    for package in crates.chain(others) {
+        let imports = imports(&package.join("src"));
+        assert!(!imports.is_empty(), "{} has modules", package.display());
+        assert_eq!(circle(&imports), None, "{}: move what is shared below those that use it", package.display());
+    }
+}
+
+#[test]
+fn a_circle_is_found() {
+    let imports = |edges: &[(&str, &str)]| {
+        let mut imports = Imports::new();
+        for (from, to) in edges {
+            imports.entry((*from).to_owned()).or_default().insert((*to).to_owned());
+        }
+        imports
+    };
+    assert_eq!(circle(&imports(&[("a", "b"), ("a", "c"), ("b", "d"), ("c", "d")])), None);
+    let found = circle(&imports(&[("a", "b"), ("b", "c"), ("c", "d"), ("d", "b")])).unwrap();
+    assert_eq!(found, ["b", "c", "d", "b"]);
+    assert_eq!(used("use crate::{a::B, c::{D, e::F}}; fn f(_: crate::g::H) {}"), ["a", "c", "g"]);
+}
+
+fn imports(folder: &Path) -> Imports {
+    let files = sources(folder);
+    let module = |file: &Path| {
+        let name = file.strip_prefix(folder).unwrap().components().next().unwrap().as_os_str().to_str().unwrap();
+        name.trim_end_matches(".rs").to_owned()
+    };
+    let modules: BTreeSet<String> = files.iter().map(|file| module(file)).collect();
+    let root =
+        ["lib.rs", "main.rs"].map(|name| std::fs::read_to_string(folder.join(name)).unwrap_or_default()).concat();
+    let mut imports = Imports::new();
+    for file in files.iter().filter(|file| !file.to_str().unwrap().ends_with("tests.rs")) {
+        let name = module(file);
+        // The root knows all of them, and former names point to the new ones.
+        if ["lib", "main", "former_names"].contains(&name.as_str()) {
+            continue;
+        }
+        let text = std::fs::read_to_string(file).unwrap();
+        let code: String = text.split("#[cfg(test)]").next().unwrap().lines().map(without_comment).collect();
+        let code = without_exports(&code);
+        let used = used(&code).into_iter().map(|used| exported_from(&root, used).unwrap_or_else(|| used.to_owned()));
+        let others = used.filter(|used| *used != name && modules.contains(used));
+        imports.entry(name.clone()).or_default().extend(others);
+    }
+    imports
+}
+
+fn without_comment(line: &str) -> &str {
+    line.split("//").next().unwrap_or_default()
+}
+
+/// A path of a release can stay as an export of what has moved; nothing is used by that.
+fn without_exports(code: &str) -> String {
+    let mut parts = code.split("pub use ");
+    let first = parts.next().unwrap_or_default();
+    std::iter::once(first).chain(parts.filter_map(|part| part.split_once(';')).map(|(_, rest)| rest)).collect()
+}
+
+/// The names that stand right behind `crate::`.
+fn used(code: &str) -> Vec<&str> {
+    let mut names = Vec::new();
+    for rest in code.split("crate::").skip(1) {
+        let Some(list) = rest.strip_prefix('{') else {
+            names.push(first_word(rest));
+            continue;
+        };
+        let (mut depth, mut begins) = (0, true);
+        for (at, symbol) in list.char_indices() {
+            match symbol {
+                '{' => depth += 1,
+                '}' if depth == 0 => break,
+                '}' => depth -= 1,
+                ',' if depth == 0 => begins = true,
+                symbol if begins && !symbol.is_whitespace() => {
+                    names.push(first_word(&list[at..]));
+                    begins = false;
+                }
+                _ => {}
+            }
+        }
+    }
+    names
+}
+
+fn first_word(text: &str) -> &str {
+    text.split(|symbol: char| !symbol.is_alphanumeric() && symbol != '_').next().unwrap_or_default()
+}
+
+/// The module that the crate's root exports `name` from.
+fn exported_from(root: &str, name: &str) -> Option<String> {
+    let exports = root.split("pub use ").skip(1).filter_map(|export| export.split(';').next());
+    let exports = exports.filter_map(|export| export.split_once("::"));
+    let is_name = |word: &str| word == name;
+    exports
+        .filter(|(_, names)| names.split(|symbol: char| !symbol.is_alphanumeric() && symbol != '_').any(is_name))
+        .map(|(module, _)| module.to_owned())
+        .next()
+}
+
+/// A way from a module back to itself.
+fn circle(imports: &Imports) -> Option<Vec<String>> {
+    fn follow<'a>(imports: &'a Imports, path: &mut Vec<&'a str>, done: &mut BTreeSet<&'a str>) -> Option<Vec<String>> {
+        let here = *path.last()?;
+        for next in imports.get(here).into_iter().flatten() {
+            if let Some(start) = path.iter().position(|module| module == next) {
+                return Some(path[start..].iter().chain([&next.as_str()]).map(|name| (*name).to_owned()).collect());
+            }
+            if !done.contains(next.as_str()) {
+                path.push(next);
+                let found = follow(imports, path, done);
+                path.pop();
+                if found.is_some() {
+                    return found;
+                }
+            }
+        }
+        done.insert(here);
+        None
+    }
+    let mut done = BTreeSet::new();
+    imports.keys().find_map(|module| follow(imports, &mut vec![module], &mut done))
+}

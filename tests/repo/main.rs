@@ -1,0 +1,6 @@
+//! Checks of the repository itself: its documentation, and the rules that its code follows. They start no server.
+#![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test fails by panicking")]
+
+mod documentation;
+mod import_direction;
+mod workspace_rules;

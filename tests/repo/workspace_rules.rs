@@ -1,0 +1,193 @@
+//! The rules of the workspace (docs/internals/architecture.md): allowed dependencies, and banned constructs.
+
+use std::collections::BTreeMap;
+use std::process::Command;
+
+use raftd_local::cargo::workspace_root;
+use raftd_tests::programs::xtask;
+use raftd_tests::workspace::{Package, built_with, packages, sources};
+
+/// Packages that may depend on every other.
+const TESTS: &[&str] = &["raftd-tests", "raftd-sim", "raftd-model", "raftd-differential", "raftd-fuzz", "raftd-load"];
+
+/// The allowed dependencies between packages.
+const ALLOWED: &[(&str, &[&str])] = &[
+    ("raft-core", &[]),
+    ("kv-store", &[]),
+    ("raft-storage", &["raft-core"]),
+    ("raft-net", &["raft-core"]),
+    ("raft-view", &[]),
+    ("raft-node", &["raft-core", "raft-storage", "raft-net", "raft-view"]),
+    ("raft-tls", &["raft-net"]),
+    ("kv-service", &["kv-store", "raft-core", "raft-net", "raft-node", "raft-storage", "raft-view"]),
+    ("kv-client", &["kv-store", "raft-net", "raft-tls", "raft-view"]),
+    ("etcd-api", &[]),
+    ("etcd-gateway", &["etcd-api", "kv-client", "kv-store"]),
+    (
+        "raftd",
+        &[
+            "raft-node",
+            "kv-store",
+            "kv-service",
+            "kv-client",
+            "raft-net",
+            "raft-tls",
+            "raft-view",
+            "raft-storage",
+            "raft-core",
+            "etcd-api",
+            "etcd-gateway",
+        ],
+    ),
+    ("raftctl", &["kv-client", "kv-store", "raft-view", "etcd-api", "raft-net", "raft-tls"]),
+    ("raftd-local", &[]),
+    ("raftd-manuals", &["raftd", "raftctl"]),
+    ("xtask", &["raftd-local"]),
+];
+
+#[test]
+fn only_allowed_dependencies_between_packages_exist() {
+    let allowed: BTreeMap<&str, &[&str]> = ALLOWED.iter().copied().collect();
+    let packages = packages();
+    let ours: Vec<&str> = packages.iter().map(|package| package.name.as_str()).collect();
+    for package in packages.iter().filter(|package| !TESTS.contains(&package.name.as_str())) {
+        let name = package.name.as_str();
+        let allowed = allowed.get(name).unwrap_or_else(|| panic!("{name} is new: add its allowed dependencies here"));
+        for dependency in package.dependencies.iter().filter(|dependency| ours.contains(&dependency.name.as_str())) {
+            // A crate may be its own dev-dependency, to enable a feature for its tests.
+            let is_itself = dependency.name == name && dependency.is_for_tests;
+            let other = dependency.name.as_str();
+            assert!(is_itself || allowed.contains(&other), "{name} must not depend on {other}");
+        }
+    }
+    for name in allowed.keys() {
+        assert!(ours.contains(name), "{name} does not exist");
+    }
+}
+
+/// Clients must not depend on the protocol: raft-net needs raft-core only with its feature `peer`.
+#[test]
+fn clients_are_built_without_the_protocol() {
+    let packages = packages();
+    let find = |name: &str| packages.iter().find(|package| package.name == name).unwrap();
+    let core = find("raft-net").dependencies.iter().find(|dependency| dependency.name == "raft-core").unwrap();
+    assert!(core.is_optional, "raft-net needs raft-core only with feature `peer`");
+    let net = find("kv-client").dependencies.iter().find(|dependency| dependency.name == "raft-net").unwrap();
+    assert!(!net.features.iter().any(|feature| feature == "peer"), "kv-client must not enable `peer`");
+
+    for client in ["kv-client", "raftctl"] {
+        let built: Vec<String> = built_with(client, "").into_iter().map(|(name, _)| name).collect();
+        assert!(built.iter().any(|name| name == "raft-net"), "{client}: {built:?}");
+        assert!(!built.iter().any(|name| name == "raft-core"), "{client} is built with raft-core");
+    }
+    let with_peer: Vec<String> = built_with("raft-net", "peer").into_iter().map(|(name, _)| name).collect();
+    assert!(with_peer.iter().any(|name| name == "raft-core"), "feature `peer` brings raft-core: {with_peer:?}");
+}
+
+/// Without `std` raft-core has no access to I/O, clocks, threads and randomness.
+#[test]
+fn the_core_and_its_dependencies_are_no_std() {
+    let library = std::fs::read_to_string(workspace_root().join("crates/raft-core/src/lib.rs")).unwrap();
+    assert!(library.lines().any(|line| line == "#![no_std]"), "raft-core is #![no_std]");
+    for source in sources(&workspace_root().join("crates/raft-core/src")) {
+        let text = std::fs::read_to_string(&source).unwrap();
+        let before_tests = text.split("#[cfg(test)]").next().unwrap_or_default();
+        let is_test_file = source.ends_with("tests.rs") || source.components().any(|part| part.as_os_str() == "tests");
+        assert!(is_test_file || !before_tests.contains("extern crate std"), "{} uses std", source.display());
+    }
+    for (name, features) in built_with("raft-core", "") {
+        assert!(
+            !features.iter().any(|feature| feature == "std"),
+            "raft-core is built with the feature `std` of {name}"
+        );
+    }
+}
+
+#[test]
+fn no_package_is_published_and_all_share_the_lints() {
+    for Package { name, manifest, is_published, .. } in packages() {
+        assert!(!is_published, "{name}: names like raft-core belong to other projects in the public registry");
+        let text = std::fs::read_to_string(&manifest).unwrap();
+        assert!(text.contains("[lints]\nworkspace = true"), "{name} does not use the workspace's lints");
+    }
+}
+
+/// A `clippy.toml` in a crate replaces that of the workspace, so it must repeat its keys.
+#[test]
+fn deterministic_crates_ban_clocks_and_random_order() {
+    for name in ["raft-core", "kv-store"] {
+        let path = workspace_root().join("crates").join(name).join("clippy.toml");
+        let text = std::fs::read_to_string(path).unwrap();
+        for banned in ["std::time::SystemTime::now", "std::time::Instant::now", "std::collections::HashMap"] {
+            assert!(text.contains(&format!("path = \"{banned}\"")), "{name} does not ban {banned}");
+        }
+    }
+    let root = std::fs::read_to_string(workspace_root().join("clippy.toml")).unwrap();
+    assert!(root.contains("std::time::SystemTime::now"), "the wall clock is banned everywhere (rule 6)");
+}
+
+#[test]
+fn no_unsafe_code_no_ignored_tests_no_sleeping_tests() {
+    for folder in ["crates", "tests", "xtask"] {
+        for source in sources(&workspace_root().join(folder)) {
+            let text = std::fs::read_to_string(&source).unwrap();
+            // In parts, so that this file does not contain them.
+            for banned in [
+                concat!("#[", "ignore"),
+                concat!("allow(", "unsafe_code"),
+                concat!("to", "do!("),
+                concat!("unimplemented", "!("),
+            ] {
+                assert!(!text.contains(banned), "{} contains {banned}", source.display());
+            }
+            let is_test = folder == "tests" || source.components().any(|part| part.as_os_str() == "tests");
+            let sleeps = concat!("thread::", "sleep");
+            assert!(!is_test || !text.contains(sleeps), "{} sleeps", source.display());
+        }
+    }
+}
+
+/// The gate knows only of the skips that `raftd_local::skips` records.
+#[test]
+fn no_test_is_skipped_by_a_mere_message() {
+    let root = workspace_root();
+    for source in ["crates", "tests", "xtask"].into_iter().flat_map(|folder| sources(&root.join(folder))) {
+        let text = std::fs::read_to_string(&source).unwrap().to_lowercase();
+        let prints_a_skip = text.contains(concat!("println!(\"", "skip")) && !source.ends_with("local/src/skips.rs");
+        assert!(!prints_a_skip, "{}: use raftd_local::skips", source.display());
+    }
+}
+
+/// The crate itself compiles them, or `tests` if they need a crate that it may not depend on.
+#[test]
+fn the_examples_in_every_readme_are_compiled() {
+    let root = workspace_root();
+    let tests = std::fs::read_to_string(root.join("tests/harness/lib.rs")).unwrap();
+    for folder in std::fs::read_dir(root.join("crates")).unwrap().map(|entry| entry.unwrap().path()) {
+        let library = std::fs::read_to_string(folder.join("src/lib.rs")).unwrap();
+        let name = folder.file_name().unwrap().to_string_lossy();
+        let is_tested = library.contains("#[doc = include_str!(\"../README.md\")]")
+            || tests.contains(&format!("#[doc = include_str!(\"../../crates/{name}/README.md\")]"));
+        assert!(is_tested, "the examples in the README of {name} are not compiled");
+    }
+}
+
+#[test]
+fn the_documentation_of_every_crate_starts_with_an_example() {
+    for folder in std::fs::read_dir(workspace_root().join("crates")).unwrap().map(|entry| entry.unwrap().path()) {
+        let library = std::fs::read_to_string(folder.join("src/lib.rs")).unwrap();
+        let front_page = library.lines().take_while(|line| line.starts_with("//!"));
+        assert!(front_page.take(12).any(|line| line.starts_with("//! ```")), "{} has no example", folder.display());
+    }
+}
+
+/// Packages need versions beside paths, licences, and free names.
+#[test]
+fn the_crates_can_be_packaged() {
+    let packaged = Command::new(xtask()).args(["package", "--only", "crates"]).output().unwrap();
+    let log = String::from_utf8_lossy(&packaged.stderr);
+    assert!(packaged.status.success(), "{log}");
+    for name in ["raftd-core", "raftd-client", "raftctl"] {
+        assert!(log.contains(&format!("Packaging {name} v")), "{log}");
+    }
+}
