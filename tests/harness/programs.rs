@@ -1,6 +1,7 @@
 //! The programs under test, built once for each test process.
 
 use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
 use std::sync::OnceLock;
 
 use raftd_local::cargo::build_programs;
@@ -55,4 +56,16 @@ pub fn folder() -> TempDir {
     let parent = profile_folder.parent().expect("the folder of a profile lies in another").join("tmp");
     std::fs::create_dir_all(&parent).expect("the build's folder is writable");
     tempfile::Builder::new().prefix("e2e-").tempdir_in(parent).expect("the build's folder is writable")
+}
+
+/// Runs a program, and returns its standard error followed by its standard output.
+///
+/// # Panics
+/// If the program fails.
+#[track_caller]
+pub fn output_of(command: &mut Command) -> String {
+    let output = command.stdin(Stdio::null()).output().expect("the program starts");
+    let text = String::from_utf8_lossy(&[output.stderr, output.stdout].concat()).into_owned();
+    assert!(output.status.success(), "{text}");
+    text
 }

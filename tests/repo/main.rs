@@ -3,4 +3,5 @@
 
 mod documentation;
 mod import_direction;
+mod shell_scripts;
 mod workspace_rules;

@@ -1,136 +1,19 @@
-//! The commands of `raftctl` that need operations, and its import from a real etcd.
+//! `raftctl import`, from a real etcd.
 
 use std::io::{BufRead, BufReader, Write};
 use std::process::{ChildStdout, Command, Stdio};
-use std::time::Duration;
 
 use raftd_local::certificates;
 use raftd_local::ports::Ports;
 use raftd_local::process::Process;
 use raftd_local::skips::has_or_skips;
+use raftd_tests::Cluster;
+use raftd_tests::patience::PATIENCE;
 use raftd_tests::programs::{folder, programs};
-use raftd_tests::{Cluster, Ctl};
+use raftd_tests::shorthand::{done, ended, text};
 use rustix::process::Signal;
 use serde_json::{Value, json};
 use tempfile::TempDir;
-
-/// Only to fail instead of hanging.
-const PATIENCE: Duration = Duration::from_secs(60);
-const LEASE: &str = "000000000000007f";
-
-/// Runs a command whose words have no blanks.
-#[track_caller]
-fn done(ctl: &Ctl, line: &str) -> Value {
-    ctl.run(&line.split(' ').collect::<Vec<_>>()).done()
-}
-
-/// Returns the answer of a command that must end with `code`.
-#[track_caller]
-fn ended(ctl: &Ctl, line: &str, code: i32) -> Value {
-    let answer = ctl.run(&line.split(' ').collect::<Vec<_>>());
-    assert_eq!(answer.code, code, "{answer:?}");
-    answer.json()
-}
-
-/// The output of a script, as text.
-#[track_caller]
-fn text(ctl: &Ctl, script: &str) -> String {
-    let answer = ctl.clone().with("--output", "text").run_with_input(&[], script.as_bytes());
-    assert_eq!(answer.code, 0, "{answer:?}");
-    answer.text()
-}
-
-#[test]
-fn ranges_are_listed_counted_and_deleted() {
-    let cluster = Cluster::start(1);
-    let ctl = cluster.ctl();
-    let written = ctl.run(&["txn", "then set a 1; set b 2; set c 3; set d 4"]).done()["revision"].clone();
-    assert_eq!(text(&ctl, "scan --from b --to d\ncount\ncount --to c"), "b\t2\nc\t3\n4\n2\n");
-    let page = done(&ctl, "scan --to d --limit 2 --keys");
-    assert_eq!((page["items"].as_array().unwrap().len(), &page["next"]), (2, &json!("c")));
-    assert_eq!(done(&ctl, "scan --to d --limit 3")["more"], false);
-
-    let deleted = done(&ctl, "del --from b --to d");
-    assert_eq!(deleted["deleted"], 2);
-    assert_eq!(ended(&ctl, "del --from b --to d", 1)["deleted"], 0);
-    let past = format!("count --from b --rev {written}");
-    assert_eq!(done(&ctl, &past), json!({"ok": true, "op": "count", "count": 3, "revision": written}));
-    assert_eq!(done(&ctl, &format!("compact {}", deleted["revision"]))["oldest"], deleted["revision"]);
-    assert_eq!(ended(&ctl, &past, 6)["error"], "compacted");
-    assert_eq!(ended(&ctl, "compact 999", 2)["maybe_applied"], false);
-}
-
-#[test]
-fn values_and_leases_are_kept_and_leases_are_chosen_and_shown() {
-    let cluster = Cluster::start(1);
-    let ctl = cluster.ctl();
-    assert_eq!(done(&ctl, "lease grant 1h --id 7f")["id"], LEASE);
-    assert_eq!(ended(&ctl, "lease grant 1h --id 7f", 6)["error"], "conflict");
-    assert_eq!(ended(&ctl, "touch k", 1)["set"], false);
-    assert_eq!(ended(&ctl, "set k v --keep-lease", 1)["set"], false);
-
-    text(&ctl, "set k 1\ntouch k --lease 7f\nset k 2 --keep-lease\ntouch k");
-    let got = done(&ctl, "get k");
-    assert_eq!((&got["value"], &got["lease"], &got["version"]), (&json!("2"), &json!(LEASE), &json!(4)));
-    let shown = done(&ctl, "lease show 7f --keys");
-    assert_eq!((&shown["ttl_ms"], &shown["attached"]), (&json!(3_600_000), &json!([{"key": "k"}])));
-    assert!(shown["left_ms"].is_u64());
-    done(&ctl, "touch k --no-lease");
-    assert_eq!(done(&ctl, "lease show 7f")["keys"], 0);
-    assert_eq!(ended(&ctl, "lease show 80", 6)["error"], "no_such_lease");
-}
-
-#[test]
-fn a_large_value_needs_its_flag_and_is_read_like_any_other() {
-    let cluster = Cluster::start(1);
-    let (ctl, value) = (cluster.ctl(), vec![b'x'; (3 << 19) + 1]);
-    assert!(ctl.run_with_input(&["set", "k", "-"], &value[1..]).text().contains("--large"));
-    assert_eq!(ctl.run_with_input(&["set", "k", "-", "--large"], &value).json()["error"], "too_large");
-    ctl.run_with_input(&["set", "k", "-", "--large"], &value[1..]).done();
-    assert!(ctl.run(&["get", "k", "--raw"]).stdout == value[1..]);
-    assert_eq!(ended(&ctl, "set k v --large --if-absent", 1)["set"], false);
-    done(&ctl, "set l v");
-    assert_eq!(done(&ctl, "scan --to z")["next"], "l");
-    let twice = ctl.run(&["txn", "then get k; get k; incr n"]).done();
-    assert_eq!(twice["results"][1], json!({"op": "get", "key": "k", "more": true}));
-}
-
-#[test]
-fn transactions_nest_and_compare_leases_and_ranges() {
-    let cluster = Cluster::start(1);
-    let ctl = cluster.ctl();
-    done(&ctl, "lease grant 1h --id 7f");
-    let first = "if absent(--prefix j/) then set j/1 a --lease 7f; set j/2 b --ttl 1h; incr n 5; count j/";
-    let set = json!({"op": "set", "set": true});
-    assert_eq!(
-        ctl.run(&["txn", first]).done()["results"],
-        json!([set, set, {"op": "incr", "value": 5, "value_str": "5"}, {"op": "count", "count": 2}])
-    );
-    assert_eq!(ctl.run(&["txn", first]).code, 1);
-    let second = "txn 'if lease(j/1) == 7f then (if lease(--from j --to k) == none then else del --from j/2 --to k); \
-                  touch j/1; scan --to k'";
-    let out = text(&ctl, second);
-    assert!(out.starts_with("deleted 1\n(conditions not met, ran `else`)\nset\nj/1\ta\ndone, revision "), "{out}");
-}
-
-#[test]
-fn a_watch_follows_a_range_and_says_why_keys_went() {
-    let cluster = Cluster::start(1);
-    let ctl = cluster.ctl();
-    let from = done(&ctl, "lease grant 1h --id 7f")["revision"].as_u64().unwrap() + 1;
-    text(&ctl, "set b 1 --lease 7f\nset z 1\nlease revoke 7f\nset c 2 --ttl 1ms");
-    let watch = format!("watch --from-key b --to d --from {from}");
-    let mut script = ctl.script();
-    assert_eq!(script.ask(&format!("{watch} --count 4 --full --prev"))["op"], "watch");
-    let [set, revoked, _, expired] = [(); 4].map(|()| script.next());
-    assert_eq!((&set["lease"], &set["version"]), (&json!(LEASE), &json!(1)));
-    assert_eq!((&revoked["cause"], &revoked["prev"]), (&json!("revoked"), &json!("1")));
-    assert_eq!((&expired["key"], &expired["cause"]), (&json!("c"), &json!("expired")));
-    let revoked_at = from + 2;
-    assert_eq!(text(&ctl, &format!("{watch} --count 2")), format!("{from} set b\t1\n{revoked_at} del b\n"));
-    let full = text(&ctl, &format!("watch b --from {revoked_at} --count 1 --full"));
-    assert_eq!(full, format!("{revoked_at} del b\t(revoked)\n"));
-}
 
 /// One etcd on the loopback interface.
 struct Etcd {
@@ -376,30 +259,4 @@ fn an_import_reaches_etcd_with_tls_and_a_password() {
     etcd.ctl("put p/2 2 --user=app:secret");
     import.interrupt();
     assert_eq!(text(&cluster.ctl(), "scan"), "p/1\t1\np/2\t2\n");
-}
-
-#[tokio::test]
-async fn a_watch_of_a_range_resumes_at_other_nodes_without_a_gap() {
-    use kv_client::{Client, ClientConfig, Keys, KeysNotice, KeysWatchRequest, Op, Put, Txn};
-
-    let mut cluster = Cluster::start(3);
-    let client = Client::connect(ClientConfig { timeout: PATIENCE, ..ClientConfig::new(cluster.endpoints()) }).unwrap();
-    let write = Op::Txn(Txn { then: ["a", "b", "c"].map(|key| Op::Put(Put::new(key, ""))).into(), ..Txn::default() });
-    let first = client.execute(write.clone()).await.unwrap().revision;
-    let request =
-        KeysWatchRequest { keys: Keys::range("a".into(), Some("c".into())), from: Some(first), previous: false };
-    let (mut watch, mut seen) = (client.watch_keys(request).await.unwrap(), Vec::new());
-    // Whichever node serves it is killed, and the watch is always in the middle of a revision then.
-    for (id, changes) in [(1, 1), (2, 3), (3, 5), (1, 8)] {
-        while seen.len() < changes {
-            if let KeysNotice::Change(change) = watch.next().await.unwrap() {
-                seen.push((change.key, change.current.unwrap().version));
-            }
-        }
-        cluster.node(id).kill();
-        client.execute(write.clone()).await.unwrap();
-        cluster.node(id).start();
-    }
-    let expected = (1..=4).flat_map(|version| [("a".into(), version), ("b".into(), version)]);
-    assert_eq!(seen, expected.collect::<Vec<_>>());
 }

@@ -6,5 +6,7 @@ mod error_messages;
 pub(crate) mod exit_codes;
 mod help_texts;
 mod import;
+mod invalid_input;
 mod repl;
+mod status;
 mod top;

@@ -4,11 +4,10 @@ use std::process::Command;
 
 use expectrl::{Expect, Session};
 use raftd_tests::http::scrape;
+use raftd_tests::patience::{PATIENCE, until};
 use raftd_tests::programs::programs;
 use raftd_tests::{Cluster, Counter};
 use serde_json::{Value, json};
-
-use crate::operations::probes_and_metrics::{PATIENCE, until};
 
 #[test]
 fn reports_have_the_figures_of_the_metrics_while_a_node_is_down() {

@@ -1,4 +1,4 @@
-//! The main use case on real data: the machine's package list is written again and again while leaders are killed.
+//! No acknowledged write is lost: the machine's package list is written again and again while leaders are killed.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

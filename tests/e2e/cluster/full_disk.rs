@@ -7,10 +7,11 @@ use std::fs::File;
 use std::io::Write as _;
 use std::path::Path;
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use raftd_local::Ports;
 use raftd_local::skips::{USER_MOUNTS, skip};
+use raftd_tests::patience::PATIENCE;
 use raftd_tests::{Ctl, Node};
 use serde_json::json;
 
@@ -18,8 +19,6 @@ use serde_json::json;
 const MOUNTED_AT: &str = "FULL_DISK_TEST_MOUNTED_AT";
 const TEST: &str = "cluster::full_disk::a_server_on_a_full_disk_serves_reads_and_resumes_writes_once_there_is_space";
 const MOUNT_AND_RUN: &str = r#"mount -t tmpfs -o size=4m full "$0" && exec "$@""#;
-/// Only to fail instead of hanging.
-const PATIENCE: Duration = Duration::from_secs(60);
 
 #[test]
 fn a_server_on_a_full_disk_serves_reads_and_resumes_writes_once_there_is_space() {

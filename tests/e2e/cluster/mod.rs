@@ -4,6 +4,7 @@ mod disk_faults;
 mod durability;
 mod embedded;
 mod failover;
+mod feature_level;
 mod full_disk;
 mod leader_transfer;
 mod membership;

@@ -1,13 +1,11 @@
 //! Stalled disks (F9, §3.10): the only thread of a server that writes to the disk is stopped. Where the system does not allow that, the
 //! tests are skipped.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
+use raftd_tests::patience::PATIENCE;
 use raftd_tests::{Cluster, Counter, Ctl};
 use serde_json::{Value, json};
-
-/// Only to fail instead of hanging.
-const PATIENCE: Duration = Duration::from_secs(60);
 
 /// The value of the counter.
 fn counted(ctl: &Ctl) -> u64 {

@@ -1,27 +1,15 @@
-//! Installation: the package, the page that leads from it to a secured cluster, and what systemd expects.
+//! Installation: the package, its example settings, and the page that leads from it to a secured cluster.
 
 use std::fs;
-use std::os::unix::net::UnixDatagram;
 use std::path::Path;
-use std::process::{Command, Stdio};
-use std::time::Duration;
+use std::process::Command;
 
 use raftd_local::Ports;
 use raftd_local::cargo::workspace_root;
 use raftd_local::skips::{has_or_skips, skip};
-use raftd_tests::programs::{folder, xtask};
-use raftd_tests::workspace::files_ending_in;
-use raftd_tests::{Cluster, raftd};
+use raftd_tests::programs::{folder, output_of, xtask};
+use raftd_tests::raftd;
 use rcgen::SanType;
-
-/// Returns the output of a program that must succeed.
-#[track_caller]
-fn output_of(command: &mut Command) -> String {
-    let output = command.stdin(Stdio::null()).output().unwrap();
-    let text = String::from_utf8_lossy(&[output.stderr, output.stdout].concat()).into_owned();
-    assert!(output.status.success(), "{text}");
-    text
-}
 
 #[test]
 fn the_manual_leads_to_a_secured_cluster_with_backups_and_metrics() {
@@ -72,26 +60,6 @@ fn check_package(deb: &Path, installed: &Path) {
 }
 
 #[test]
-fn systemd_learns_that_a_node_without_a_leader_is_ready_and_alive() {
-    // In the system's folder, as the path of a socket must be short.
-    let sockets = tempfile::tempdir().unwrap();
-    let manager = UnixDatagram::bind(sockets.path().join("notify")).unwrap();
-    manager.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
-    let mut cluster = Cluster::new(3, &[]);
-    let as_systemd = "NOTIFY_SOCKET=$0/notify WATCHDOG_USEC=200000 WATCHDOG_PID=$$ exec \"$@\"";
-    cluster.node(1).run_under(&["sh", "-c", as_systemd, sockets.path().to_str().unwrap()]);
-    cluster.node(1).start();
-    let mut reports = (0..1_000).map(|_| {
-        let mut report = [0; 64];
-        let length = manager.recv(&mut report).unwrap();
-        String::from_utf8_lossy(&report[..length]).into_owned()
-    });
-    assert!(reports.any(|report| report == "READY=1\n"));
-    assert!(reports.take(3).all(|report| report == "WATCHDOG=1\n"));
-    assert!(cluster.node(1).terminate().success());
-}
-
-#[test]
 fn the_settings_of_the_example_and_of_the_manifest_are_valid() {
     let folder = folder();
     let here = folder.path().to_str().unwrap();
@@ -122,17 +90,4 @@ fn the_settings_of_the_example_and_of_the_manifest_are_valid() {
         manifest.lines().filter_map(|line| line.trim().strip_prefix("- ")).filter(|item| item.starts_with("--"));
     let checked = output_of(raftd().arg("--check-config").args(flags));
     assert!(!checked.contains("warning"), "{checked}");
-}
-
-#[test]
-fn shell_scripts_pass_shellcheck() {
-    if !has_or_skips("shellcheck") {
-        return;
-    }
-    let named = [".ci/run", "xtask/package/debian/postinst", "xtask/package/debian/prerm"];
-    let found =
-        ["crates", "docs", "tests", "xtask"].map(|folder| files_ending_in(&workspace_root().join(folder), "sh"));
-    let complaints =
-        output_of(Command::new("shellcheck").current_dir(workspace_root()).args(named).args(found.concat()).arg("-x"));
-    assert_eq!(complaints, "");
 }

@@ -6,9 +6,9 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use raft_view::{Detail, Event, Header, Kind, Role};
 use raftd_tests::Cluster;
 use raftd_tests::http::{get, post, scrape};
+use raftd_tests::patience::until;
 use serde_json::{Value, json};
 
-use crate::operations::probes_and_metrics::until;
 use crate::security::users::{SECRET, password_file, secured, user};
 
 const VALUES: &str = r#"{"detail":"values"}"#;

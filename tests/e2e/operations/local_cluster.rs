@@ -4,20 +4,18 @@ use std::io::{BufRead, BufReader};
 use std::os::fd::{AsFd as _, OwnedFd};
 use std::path::PathBuf;
 use std::process::{ChildStdout, Command, Output, Stdio};
-use std::time::Duration;
 
 use raftd_local::Process;
 use raftd_local::cargo::{target_directory, workspace_root};
 use raftd_local::wait::wait_readable;
 use raftd_tests::Ctl;
+use raftd_tests::patience::PATIENCE;
 use raftd_tests::programs::{programs, xtask};
 use rustix::process::{Pid, PidfdFlags, Signal, kill_process, pidfd_open};
 use serde_json::json;
 
 /// How often a request is repeated that itself waits until its timeout.
 const TRIES: u32 = 12;
-/// Only to fail instead of hanging.
-const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A cluster with its own name. Dropping it stops and deletes the cluster.
 pub(crate) struct Local {

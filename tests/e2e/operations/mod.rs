@@ -1,12 +1,42 @@
 //! Running servers: installation, monitoring, backups, and the tools of an operator.
 
+mod backups;
+mod configuration_file;
 mod installation;
 mod live_view;
-pub(crate) mod local_cluster;
+mod local_cluster;
 mod local_cluster_controls;
+mod log_output;
 mod monitoring;
 mod offline_tools;
-pub(crate) mod probes_and_metrics;
+mod probes_and_metrics;
 mod resource_limits;
 mod shared_port;
+mod signals;
 mod systemd;
+
+use raftd_tests::{Cluster, Ctl, Node, raftd};
+
+/// Only to fail instead of hanging: how often a request is repeated until it succeeds.
+const TRIES: usize = 2_000;
+
+/// The output of `raftd`.
+struct Output {
+    code: i32,
+    stdout: String,
+    stderr: String,
+}
+
+fn run(words: &[&str]) -> Output {
+    let output = raftd().args(words).output().unwrap();
+    let text = |bytes: Vec<u8>| String::from_utf8(bytes).unwrap();
+    Output { code: output.status.code().unwrap(), stdout: text(output.stdout), stderr: text(output.stderr) }
+}
+
+/// Starts the node that `restore` or `recover` has created. It needs no `--cluster`.
+fn start_node_7(cluster: &Cluster) -> (Node, Ctl) {
+    let address = cluster.address(7);
+    let mut node = Node::new(cluster.folder(), 7, &["--listen", &address]);
+    node.start();
+    (node, Ctl::new(&address))
+}

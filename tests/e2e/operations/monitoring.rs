@@ -8,12 +8,11 @@ use raftd_local::cargo::workspace_root;
 use raftd_local::skips::has_or_skips;
 use raftd_local::{Process, certificates};
 use raftd_tests::http::{get, scrape};
+use raftd_tests::patience::until;
 use raftd_tests::programs::{folder, programs};
 use raftd_tests::{Cluster, Ctl};
 use serde_json::Value;
 use tempfile::TempDir;
-
-use crate::operations::probes_and_metrics::until;
 
 fn document(name: &str) -> String {
     fs::read_to_string(workspace_root().join("docs").join(name)).unwrap()

@@ -1,29 +1,12 @@
 //! Metrics and probes of real servers, on the port of their clients.
 
 use std::collections::BTreeMap;
-use std::fmt::Debug;
 use std::process::Command;
-use std::time::{Duration, Instant};
 
 use raftd_local::skips::has_or_skips;
 use raftd_tests::Cluster;
 use raftd_tests::http::{get, scrape};
-
-/// Only to fail instead of hanging.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
-
-/// Repeats a request until it has the wanted result. A server answers ten scrapes or probes of readiness a second.
-#[track_caller]
-pub(crate) fn until<T: Debug>(request: impl Fn() -> T, is_wanted: impl Fn(&T) -> bool) -> T {
-    let began = Instant::now();
-    loop {
-        let result = request();
-        if is_wanted(&result) {
-            return result;
-        }
-        assert!(began.elapsed() < PATIENCE, "{result:#?}");
-    }
-}
+use raftd_tests::patience::until;
 
 #[track_caller]
 fn wait_for_readyz(address: &str, status: u16, part: &str) {

@@ -2,12 +2,12 @@
 
 use std::os::linux::net::SocketAddrExt;
 use std::os::unix::net::{SocketAddr, UnixDatagram};
+use std::time::Duration;
 
 use raftd_tests::Cluster;
+use raftd_tests::patience::PATIENCE;
 use rustix::process::Signal;
 use rustix::time::{ClockId, clock_gettime};
-
-use crate::operations::probes_and_metrics::PATIENCE;
 
 fn monotonic_us() -> i64 {
     let now = clock_gettime(ClockId::Monotonic);
@@ -38,4 +38,24 @@ fn a_socket_in_the_abstract_namespace_learns_of_the_start_a_reload_and_the_stop(
     cluster.node(1).signal(Signal::TERM);
     assert_eq!(next(), "STOPPING=1\n");
     assert!(cluster.node(1).wait().success());
+}
+
+#[test]
+fn systemd_learns_that_a_node_without_a_leader_is_ready_and_alive() {
+    // In the system's folder, as the path of a socket must be short.
+    let sockets = tempfile::tempdir().unwrap();
+    let manager = UnixDatagram::bind(sockets.path().join("notify")).unwrap();
+    manager.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
+    let mut cluster = Cluster::new(3, &[]);
+    let as_systemd = "NOTIFY_SOCKET=$0/notify WATCHDOG_USEC=200000 WATCHDOG_PID=$$ exec \"$@\"";
+    cluster.node(1).run_under(&["sh", "-c", as_systemd, sockets.path().to_str().unwrap()]);
+    cluster.node(1).start();
+    let mut reports = (0..1_000).map(|_| {
+        let mut report = [0; 64];
+        let length = manager.recv(&mut report).unwrap();
+        String::from_utf8_lossy(&report[..length]).into_owned()
+    });
+    assert!(reports.any(|report| report == "READY=1\n"));
+    assert!(reports.take(3).all(|report| report == "WATCHDOG=1\n"));
+    assert!(cluster.node(1).terminate().success());
 }

@@ -3,6 +3,7 @@
 use base64::prelude::{BASE64_STANDARD, Engine};
 use raftd_tests::Cluster;
 use raftd_tests::http::post;
+use raftd_tests::patience::until;
 use serde_json::{Value, json};
 
 /// The audit lines of node 1, which is stopped so that its log is complete.
@@ -39,7 +40,7 @@ fn a_write_is_logged_although_its_client_has_left() {
     cluster.ctl().run(&["set", "first", "1"]).done();
     let Some(disk) = cluster.node(1).stall_disk() else { return };
     let write = || cluster.ctl().with("--timeout", "500ms").run(&["set", "abandoned", "1"]).json();
-    crate::operations::probes_and_metrics::until(write, |answer| answer["maybe_applied"] == true);
+    until(write, |answer| answer["maybe_applied"] == true);
     drop(disk);
     cluster.ctl().run(&["set", "last", "1"]).done();
     let is_logged = |line: &String| line.contains(r#"op=set key="abandoned""#) && !line.contains("rejected");

@@ -11,12 +11,12 @@ use raftd_local::process::Process;
 use raftd_tests::Cluster;
 use raftd_tests::http::scrape;
 use raftd_tests::node::raftd;
+use raftd_tests::patience::until;
 use rcgen::ExtendedKeyUsagePurpose::{ClientAuth, ServerAuth};
 use rcgen::{CertificateParams, SanType, date_time_ymd};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-use crate::operations::probes_and_metrics::until;
 use crate::security::tls::{Secured, expired};
 
 fn dns(name: &str) -> SanType {

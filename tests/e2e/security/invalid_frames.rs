@@ -1,8 +1,6 @@
 //! Invalid frames after a valid handshake, from a client and from a server that claims to be a peer. Each ends with an error response or a
 //! closed connection, and affects no other connection.
 
-use std::time::Duration;
-
 use bytes::{BufMut, Bytes, BytesMut};
 use kv_store::api::{Consistency, Request, RequestBody, RequestErrorKind, Response, ResponseBody, WatchTarget};
 use kv_store::{
@@ -14,12 +12,11 @@ use raft_net::{
     connect, peer,
 };
 use raftd_tests::Cluster;
+use raftd_tests::patience::PATIENCE;
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-/// Only to fail instead of hanging.
-const PATIENCE: Duration = Duration::from_secs(60);
 /// The largest frame that the test reads.
 const LIMIT: usize = 64 << 20;
 

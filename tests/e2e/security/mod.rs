@@ -4,5 +4,6 @@ mod audit;
 mod certificates;
 mod foreign_connections;
 mod invalid_frames;
-pub(crate) mod tls;
+mod terminal_escapes;
+mod tls;
 pub(crate) mod users;

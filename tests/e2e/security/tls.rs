@@ -3,7 +3,6 @@
 use std::fs;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
-use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use kv_client::{Options, Tls};
@@ -14,15 +13,11 @@ use raft_net::{
 use raft_tls::{Certificates, Context, Files, Purpose};
 use raftd_local::certificates::{self, Authority};
 use raftd_tests::http::scrape;
+use raftd_tests::patience::{PATIENCE, until};
 use raftd_tests::{Cluster, Ctl, Load, Started};
 use rcgen::{CertificateParams, ExtendedKeyUsagePurpose, SanType, date_time_ymd};
 use rustix::process::Signal;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-
-use crate::operations::probes_and_metrics::until;
-
-/// Only to fail instead of hanging.
-const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A cluster that requires certificates. Its nodes are not running yet.
 pub(crate) struct Secured {

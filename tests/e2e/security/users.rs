@@ -1,7 +1,6 @@
 //! Users and roles with real servers.
 
 use std::process::Command;
-use std::time::Duration;
 
 use expectrl::{Expect, Session};
 use kv_client::{
@@ -11,12 +10,10 @@ use kv_store::auth::Identity;
 use kv_store::{ClientId, Principal, SessionHeader, Stamp};
 use raftd_local::certificates;
 use raftd_tests::node::raftd;
+use raftd_tests::patience::{PATIENCE, until};
 use raftd_tests::programs::{folder, programs};
 use raftd_tests::{Cluster, Ctl};
 use serde_json::json;
-
-/// Only to fail instead of hanging.
-const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Every password contains it.
 pub(crate) const SECRET: &str = "s3cr3t";
@@ -131,7 +128,7 @@ fn tokens_work_on_every_node_and_connections_end_with_their_password_or_user() {
         let log = std::fs::read_to_string(cluster.folder().join(format!("n{id}.log"))).unwrap();
         log.contains("name=\"alice\" by=password")
     };
-    let issuer = crate::operations::probes_and_metrics::until(|| (1..=3).find(has_login), Option::is_some).unwrap();
+    let issuer = until(|| (1..=3).find(has_login), Option::is_some).unwrap();
     cluster.node(issuer).terminate();
     assert_eq!(open.ask("incr app/n")["value"], 2);
 
@@ -280,7 +277,7 @@ fn metrics_count_logins_and_denials_and_top_works_with_users() {
         );
     }
     let top = || user(&cluster, "root").run(&["top", "--interval", "500ms"]).json();
-    crate::operations::probes_and_metrics::until(top, |report| report["nodes"][0]["keys"] == 1);
+    until(top, |report| report["nodes"][0]["keys"] == 1);
 }
 
 #[test]

@@ -4,9 +4,9 @@ use etcd_api::*;
 use raftd_tests::Cluster;
 use raftd_tests::etcd::connect;
 use raftd_tests::http::{get, post};
+use raftd_tests::patience::until;
 
 use super::*;
-use crate::operations::probes_and_metrics::until;
 use crate::security::users::{SECRET, secured, user};
 
 #[test]

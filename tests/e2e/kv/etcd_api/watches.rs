@@ -3,6 +3,7 @@
 use etcd_api::*;
 use raftd_tests::Cluster;
 use raftd_tests::etcd::connect;
+use raftd_tests::patience::until;
 
 use super::*;
 
@@ -183,5 +184,5 @@ async fn streams_leave_room_for_other_calls_and_end_with_their_clients() {
     assert!([r#""grpc_code":14"#, "etcd_streams", "--max-connections"].iter().all(|part| refusal.contains(part)));
     put(&client, "other", "").await;
     drop(streams);
-    crate::operations::probes_and_metrics::until(|| watch().0, |first| first.contains(r#""created":true"#));
+    until(|| watch().0, |first| first.contains(r#""created":true"#));
 }

@@ -5,9 +5,9 @@ use std::net::TcpStream;
 
 use raftd_tests::Cluster;
 use raftd_tests::http::{get, post};
+use raftd_tests::patience::{PATIENCE, until};
 use rustix::process::Signal;
 
-use crate::operations::probes_and_metrics::{PATIENCE, until};
 use crate::security::users::{SECRET, secured};
 
 const TEXT: u8 = 0x81;

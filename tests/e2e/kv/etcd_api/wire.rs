@@ -8,9 +8,9 @@ use flate2::read::GzEncoder;
 use raftd_tests::Cluster;
 use raftd_tests::etcd::connect;
 use raftd_tests::http::post;
+use raftd_tests::patience::PATIENCE;
 
 use super::*;
-use crate::operations::probes_and_metrics::PATIENCE;
 use crate::security::users::{SECRET, secured};
 
 /// Makes one call with these headers beside the usual ones, and returns its response.

@@ -1,0 +1,51 @@
+//! Transactions on real servers.
+
+use raftd_tests::Cluster;
+use raftd_tests::shorthand::{done, text};
+use serde_json::json;
+
+use super::{failed, set};
+
+#[test]
+fn a_transaction_is_atomic() {
+    let cluster = Cluster::start(3);
+    let ctl = cluster.ctl();
+    let one = set(&ctl, "a", "1");
+    let text = "if value(a) == \"1\" && mod(b) < 7 then set b 2; get a; del nothing; scan b else get a";
+    let done = json!({"ok": true, "op": "txn", "succeeded": true, "revision": one + 1, "results": [
+        {"op": "set", "set": true},
+        {"op": "get", "found": true, "key": "a", "value": "1", "create_revision": one, "mod_revision": one, "version": 1},
+        {"op": "del", "deleted": 0},
+        {"op": "scan", "items": [{"key": "b", "value": "2", "mod_revision": one + 1}], "more": false},
+    ]});
+    assert_eq!(ctl.run(&["txn", text]).done(), done);
+    let otherwise = ctl.run(&["txn", "if absent(b) then del --prefix '' else get missing"]);
+    let expected = json!({"ok": true, "op": "txn", "succeeded": false, "revision": one + 1,
+        "results": [{"op": "get", "found": false, "key": "missing"}]});
+    assert_eq!((otherwise.code, otherwise.json()), (1, expected));
+
+    let many = |count: usize| format!("then {}", "get a;".repeat(count));
+    ctl.run(&["txn", &many(128)]).done();
+    let line = failed(&ctl.run(&["txn", &many(129)]), 2, "too_large");
+    assert_eq!(line["maybe_applied"], json!(false));
+    let line = failed(&ctl.run(&["txn", "if value(a) = 1 then get a"]), 2, "usage");
+    assert!(line["message"].as_str().is_some_and(|text| text.contains("column 13")), "{line}");
+}
+
+#[test]
+fn transactions_nest_and_compare_leases_and_ranges() {
+    let cluster = Cluster::start(1);
+    let ctl = cluster.ctl();
+    done(&ctl, "lease grant 1h --id 7f");
+    let first = "if absent(--prefix j/) then set j/1 a --lease 7f; set j/2 b --ttl 1h; incr n 5; count j/";
+    let set = json!({"op": "set", "set": true});
+    assert_eq!(
+        ctl.run(&["txn", first]).done()["results"],
+        json!([set, set, {"op": "incr", "value": 5, "value_str": "5"}, {"op": "count", "count": 2}])
+    );
+    assert_eq!(ctl.run(&["txn", first]).code, 1);
+    let second = "txn 'if lease(j/1) == 7f then (if lease(--from j --to k) == none then else del --from j/2 --to k); \
+                  touch j/1; scan --to k'";
+    let out = text(&ctl, second);
+    assert!(out.starts_with("deleted 1\n(conditions not met, ran `else`)\nset\nj/1\ta\ndone, revision "), "{out}");
+}

@@ -1,0 +1,47 @@
+//! Values of any size and content.
+
+use raftd_tests::Cluster;
+use raftd_tests::noise::noise;
+use raftd_tests::shorthand::{done, ended};
+use serde_json::json;
+
+#[test]
+fn a_large_value_needs_its_flag_and_is_read_like_any_other() {
+    let cluster = Cluster::start(1);
+    let (ctl, value) = (cluster.ctl(), vec![b'x'; (3 << 19) + 1]);
+    assert!(ctl.run_with_input(&["set", "k", "-"], &value[1..]).text().contains("--large"));
+    assert_eq!(ctl.run_with_input(&["set", "k", "-", "--large"], &value).json()["error"], "too_large");
+    ctl.run_with_input(&["set", "k", "-", "--large"], &value[1..]).done();
+    assert!(ctl.run(&["get", "k", "--raw"]).stdout == value[1..]);
+    assert_eq!(ended(&ctl, "set k v --large --if-absent", 1)["set"], false);
+    done(&ctl, "set l v");
+    assert_eq!(done(&ctl, "scan --to z")["next"], "l");
+    let twice = ctl.run(&["txn", "then get k; get k; incr n"]).done();
+    assert_eq!(twice["results"][1], json!({"op": "get", "key": "k", "more": true}));
+}
+
+#[test]
+fn values_may_contain_any_bytes() {
+    let cluster = Cluster::start(1);
+    let ctl = cluster.ctl();
+    for value in
+        [&b""[..], b"\0", b"\xFF\xFE", b"\x1b[31mred", b"two\nlines", "\u{e9}\u{1F600}".as_bytes(), &noise(1 << 19)]
+    {
+        assert_eq!(ctl.run_with_input(&["set", "k", "-"], value).code, 0);
+        let raw = ctl.run(&["get", "k", "--raw"]);
+        assert_eq!((raw.code, raw.stdout.as_slice()), (0, value));
+        let json = ctl.run(&["get", "k"]).done();
+        match std::str::from_utf8(value) {
+            Ok(text) => assert_eq!(json["value"], json!(text)),
+            Err(_) => assert!(json["value_b64"].is_string() && json.get("value").is_none(), "{json}"),
+        }
+    }
+    let mut script = ctl.script();
+    assert_eq!(script.ask(r"set $'bin\xFF' $'\x00\x01'")["ok"], json!(true));
+    assert_eq!(script.ask(r"set 'quoted key' 'a b'")["ok"], json!(true));
+    let scan = script.ask("scan");
+    let items = scan["items"].as_array().unwrap();
+    assert_eq!(items.len(), 3);
+    assert!(items.iter().any(|item| item["key_b64"].is_string()), "{scan}");
+    assert_eq!(script.finish(), 0);
+}

@@ -1,0 +1,143 @@
+//! Backups, and new clusters that are restored from them.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use kv_store::NEW_HISTORY_DISTANCE;
+use raftd_tests::{Cluster, Ctl, Node};
+use serde_json::{Value, json};
+
+use super::{Output, run, start_node_7};
+
+/// Restores the backup `file` as node 7.
+fn restore(cluster: &Cluster, file: &Path) -> Output {
+    let (data, member) = (cluster.folder().join("n7"), cluster.member(7));
+    let (file, data) = (file.to_str().unwrap(), data.to_str().unwrap());
+    run(&["restore", "--from", file, "--data-dir", data, "--id", "7", "--cluster", &member])
+}
+
+fn hash_at(ctl: &Ctl, revision: &Value) -> BTreeMap<String, String> {
+    let answer = ctl.run(&["hash", "--rev", &revision.to_string()]).done();
+    assert_eq!(answer["equal"], json!(true), "{answer}");
+    serde_json::from_value(answer["hashes"].clone()).unwrap()
+}
+
+#[test]
+fn a_backup_under_load_is_the_state_at_its_revision() {
+    let cluster = Cluster::start_with(3, &["--snapshot-threshold", "256KiB", "--segment-size", "64KiB"]);
+    let is_over = AtomicBool::new(false);
+    let file = cluster.folder().join("backup");
+    let name = file.to_str().unwrap();
+    let (before, backup) = std::thread::scope(|scope| {
+        let writer = scope.spawn(|| {
+            let mut script = cluster.ctl().script();
+            while !is_over.load(Ordering::SeqCst) {
+                assert_eq!(script.ask("incr counter")["ok"], json!(true));
+                assert_eq!(script.ask(&format!("set filler {}", "x".repeat(5_000)))["ok"], json!(true));
+            }
+            script.finish()
+        });
+        let ctl = cluster.ctl();
+        let counted = || ctl.run(&["get", "counter"]).json()["value"].as_str().map_or(0, |n| n.parse::<u64>().unwrap());
+        while counted() < 200 {}
+        let before = counted();
+        let backup = ctl.run(&["backup", name]).done();
+        is_over.store(true, Ordering::SeqCst);
+        assert_eq!(writer.join().unwrap(), 0);
+        (before, backup)
+    });
+    assert_eq!((&backup["op"], &backup["file"]), (&json!("backup"), &json!(name)));
+    assert_eq!(backup["bytes"], json!(file.metadata().unwrap().len()));
+    assert!(!cluster.folder().join("backup.part").exists());
+
+    let restored = restore(&cluster, &file);
+    assert_eq!(restored.code, 0, "{}", restored.stderr);
+    let (mut node, ctl) = start_node_7(&cluster);
+    let counter = ctl.run(&["get", "counter"]).done();
+    assert!(
+        counter["value"].as_str().unwrap().parse::<u64>().unwrap() >= before,
+        "the backup has every write that was acknowledged before"
+    );
+    // Requests with revisions of the old cluster fail, as the new one has another history.
+    let last_known = backup["revision"].as_u64().unwrap();
+    let begun = last_known + NEW_HISTORY_DISTANCE;
+    assert_eq!(counter["revision"], json!(begun));
+    let original = hash_at(&cluster.ctl(), &backup["revision"]);
+    assert_eq!(hash_at(&ctl, &json!(begun))["7"], original["1"]);
+    for from in [1, last_known, last_known + 1_000_000] {
+        for command in [["watch", "counter", "--from"], ["get", "counter", "--rev"]] {
+            let answer = ctl.run(&[&command[..], &[&from.to_string()]].concat());
+            assert_eq!((answer.code, &answer.json()["error"]), (6, &json!("compacted")), "{answer:?}");
+        }
+    }
+    assert_ne!(ctl.run(&["status"]).done()["cluster"], cluster.ctl().run(&["status"]).done()["cluster"]);
+
+    // Nodes can join the new cluster, and it survives a crash.
+    let address = cluster.address(8);
+    let mut joining = Node::new(cluster.folder(), 8, &["--listen", &address, "--join", &cluster.address(7)]);
+    joining.start();
+    let members = ctl.run(&["member", "add", &cluster.member(8), "--wait"]).done();
+    assert_eq!(members["voters"], json!([7, 8]));
+    node.kill();
+    node.start();
+    assert_eq!(ctl.run(&["incr", "counter"]).done()["ok"], json!(true));
+}
+
+#[test]
+fn a_backup_can_be_piped() {
+    let cluster = Cluster::start(1);
+    cluster.ctl().run(&["set", "a", "1"]).done();
+    let piped = cluster.ctl().run(&["backup", "-"]);
+    assert_eq!(piped.code, 0, "{piped:?}");
+    let answer: Value = serde_json::from_str(&piped.stderr).unwrap();
+    assert_eq!((&answer["file"], &answer["bytes"]), (&json!("-"), &json!(piped.stdout.len())));
+    let file = cluster.folder().join("piped");
+    std::fs::write(&file, &piped.stdout).unwrap();
+    let restored = restore(&cluster, &file);
+    assert_eq!(restored.code, 0, "{}", restored.stderr);
+    // A file with this name needs a path.
+    let named = cluster.folder().join("-");
+    cluster.ctl().run(&["backup", named.to_str().unwrap()]).done();
+    assert!(named.exists());
+}
+
+#[test]
+fn invalid_backups_are_rejected_and_files_are_not_overwritten() {
+    let cluster = Cluster::start(1);
+    assert_eq!(cluster.ctl().run(&["set", "a", "1"]).code, 0);
+    let file = cluster.folder().join("backup");
+    let name = file.to_str().unwrap();
+    cluster.ctl().run(&["backup", name]).done();
+    let sound = std::fs::read(&file).unwrap();
+
+    let again = cluster.ctl().run(&["backup", name]);
+    assert_eq!((again.code, &again.json()["error"]), (2, &json!("usage")));
+    assert!(again.json()["message"].as_str().unwrap().contains("already exists"));
+    assert_eq!(std::fs::read(&file).unwrap(), sound);
+    let nowhere = cluster.ctl().run(&["backup", "/nowhere/backup"]);
+    assert!(nowhere.json()["message"].as_str().unwrap().contains("no backup was created"), "{nowhere:?}");
+
+    let corrupt = cluster.folder().join("corrupt");
+    let mut flipped = sound.clone();
+    flipped[sound.len() / 2] ^= 1;
+    for (bytes, why) in
+        [(&sound[..sound.len() - 1], "ends after"), (&flipped, "is not a valid backup"), (b"", "ends after")]
+    {
+        std::fs::write(&corrupt, bytes).unwrap();
+        let rejected = restore(&cluster, &corrupt);
+        assert_eq!(rejected.code, 4, "{}", rejected.stderr);
+        assert!(rejected.stderr.contains(why) && rejected.stderr.contains("Use another backup"), "{}", rejected.stderr);
+        assert!(!cluster.folder().join("n7").exists());
+    }
+    let missing = restore(&cluster, &cluster.folder().join("none"));
+    assert_eq!(missing.code, 1);
+    assert!(missing.stderr.contains("No such file"), "{}", missing.stderr);
+
+    assert_eq!(restore(&cluster, &file).code, 0);
+    let twice = restore(&cluster, &file);
+    assert_eq!(twice.code, 2);
+    assert!(twice.stderr.contains("is not empty"), "{}", twice.stderr);
+    let two = ["restore", "--from", name, "--data-dir", "x", "--id", "1", "--cluster", "1=a:1,2=b:1"];
+    assert!(run(&two).stderr.contains("node 1 is the only member at first"));
+}
