@@ -9,15 +9,15 @@ use kv_store::api::{RequestBody, Response, ResponseBody};
 use kv_store::{Answer, Command, Details, Outcome, Query, ReadOptions};
 use tokio::time::sleep_until;
 
+use crate::call::request::{Request, When};
+use crate::call::state::ClientState;
 use crate::call::{Action, Call};
 use crate::config::ClientConfig;
-use crate::connection::Connection;
-use crate::credentials::{Credentials, NOT_CONFIDENTIAL};
 use crate::error::{ConnectionError, Error, ErrorKind};
-use crate::options::Options;
-use crate::pool::Pool;
-use crate::request::{Request, When};
-use crate::state::ClientState;
+use crate::net::connection::Connection;
+use crate::net::credentials::{Credentials, NOT_CONFIDENTIAL};
+use crate::net::options::Options;
+use crate::net::pool::Pool;
 
 /// A client of one cluster. Cheap to clone: clones share connections and session, and their requests travel together.
 ///

@@ -45,46 +45,27 @@
 //!
 //! Those from `call` to `random` do no I/O and take the time as an argument. The simulator of whole clusters runs them, too.
 
-mod attempts;
-mod backup;
-mod builders;
+mod api;
 mod call;
 mod client;
-mod cluster;
+mod compat;
 mod config;
-mod connection;
-mod credentials;
-mod cursor;
 mod error;
-mod feed;
-mod former_names;
-mod in_flight;
-mod keys_watch;
-mod lock;
-mod membership;
-mod operations;
-mod ops;
-mod options;
-mod pool;
-mod random;
-mod recording;
-mod request;
-mod routing;
-mod session;
-mod state;
-mod survey;
-mod users;
+mod net;
 mod watch;
-mod watch_stream;
 
-pub use backup::{Backup, BackupPiece};
+pub use api::backup::{Backup, BackupPiece};
+pub use api::cluster::status::{ClusterStatus, HashReport, NodeReport};
+pub use api::kv::{
+    Detailed, GetResponse, Lease, Leases, Page, ScanRequest, SetOptions, TransactionResponse, WriteResponse,
+};
+pub use api::lock::Lock;
+pub use api::txn::{LeaseDetails, OpResponse, Range};
 pub use client::Client;
-pub use config::{ClientConfig, MAX_IN_FLIGHT};
-pub use credentials::Credentials;
-pub use error::{Error, ErrorKind};
 #[allow(deprecated, reason = "they are for earlier programs")]
-pub use former_names::{Got, Transacted, Written};
-pub use keys_watch::{KeysNotice, KeysWatch};
+pub use compat::{Got, Transacted, Written};
+pub use config::{ClientConfig, MAX_IN_FLIGHT};
+pub use error::{Error, ErrorKind};
 pub use kv_store::api::{
     Consistency, LeaderChange, Leadership, MemberChange, Members, NodeStatus, WatchEvent, WatchTarget,
 };
@@ -99,27 +80,23 @@ pub use kv_store::{
     NodeStatistics, Operation, OperationResult, Relation, Revision, Test, Transaction,
 };
 pub use kv_store::{Refusal, StateHash};
-pub use lock::Lock;
-pub use operations::{
-    Detailed, GetResponse, Lease, Leases, Page, ScanRequest, SetOptions, TransactionResponse, WriteResponse,
-};
-pub use ops::{LeaseDetails, OpResponse, Range};
-pub use options::{Options, Tls};
+pub use net::credentials::Credentials;
+pub use net::options::{Options, Tls};
 #[doc(hidden)]
 pub use raft_net::{host_of, socket_path};
-pub use survey::{ClusterStatus, HashReport, NodeReport};
-pub use watch::{Notice, Watch, WatchRequest};
-pub use watch_stream::{KeysWatchRequest, StreamMessage, WatchId, WatchStream};
+pub use watch::keys_watch::{KeysNotice, KeysWatch};
+pub use watch::resume::{Notice, Watch, WatchRequest};
+pub use watch::stream::{KeysWatchRequest, StreamMessage, WatchId, WatchStream};
 
 /// What the simulator of whole clusters drives in place of [`Client`]. Not for other programs: it may change in any release.
 #[doc(hidden)]
 pub mod simulation {
+    pub use crate::call::handshake::{Cluster, Greeting};
+    pub use crate::call::request::{Request, When};
+    pub use crate::call::state::ClientState;
     pub use crate::call::{Action, Call};
-    pub use crate::cluster::{Cluster, Greeting};
-    pub use crate::cursor::Cursor;
     pub use crate::error::ConnectionError;
-    pub use crate::request::{Request, When};
-    pub use crate::state::ClientState;
+    pub use crate::watch::cursor::Cursor;
 }
 
 /// The README's examples are compiled as tests.

@@ -7,11 +7,11 @@ use kv_store::ops::KeyChange;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::client::{Client, unexpected};
-use crate::connection::IDLE_TIMEOUT;
-use crate::cursor::Cursor;
 use crate::error::{Error, ErrorKind};
-use crate::watch::PAUSES;
-use crate::watch_stream::{KeysWatchRequest, StreamMessage, WatchStream};
+use crate::net::connection::IDLE_TIMEOUT;
+use crate::watch::cursor::Cursor;
+use crate::watch::resume::PAUSES;
+use crate::watch::stream::{KeysWatchRequest, StreamMessage, WatchStream};
 
 /// What a [`KeysWatch`] delivers.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -16,9 +16,9 @@ use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 use crate::client::{Client, unexpected};
-use crate::connection::Connection;
 use crate::error::{Error, ErrorKind};
-use crate::watch::refused;
+use crate::net::connection::Connection;
+use crate::watch::resume::refused;
 
 /// How many frames wait for the reader. One has some 64 KiB, or one large change.
 const MAX_FRAMES: usize = 16;

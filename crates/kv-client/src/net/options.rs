@@ -4,8 +4,8 @@ use std::path::Path;
 
 use raft_tls::{Certificates, Context, Files, Purpose, Side};
 
-use crate::credentials::Credentials;
 use crate::error::{Error, ErrorKind};
+use crate::net::credentials::Credentials;
 
 /// The settings of [`Client::with_options`](crate::Client::with_options). Later versions may add more.
 #[derive(Clone, Debug, Default)]

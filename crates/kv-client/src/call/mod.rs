@@ -4,18 +4,26 @@
 //! reads a clock: [`crate::Client`] drives calls over sockets, and the simulator of whole clusters drives the same code over
 //! its own network and clock.
 
+mod attempts;
+pub(crate) mod handshake;
+mod random;
+pub(crate) mod request;
+mod routing;
+mod session;
+pub(crate) mod state;
+
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use kv_store::api::{RequestBody, Response, ResponseBody};
 
-use crate::attempts::{Attempts, Next, Renewal, RetryTarget};
-use crate::cluster::{Greeting, outside};
+use crate::call::attempts::{Attempts, Next, Renewal, RetryTarget};
+use crate::call::handshake::{Greeting, outside};
+use crate::call::random::BACKOFF;
+use crate::call::request::Request;
+use crate::call::state::ClientState;
 use crate::error::{ConnectionError, Error};
-use crate::random::BACKOFF;
-use crate::request::Request;
-use crate::state::ClientState;
 
 /// One operation in progress.
 #[derive(Debug)]
@@ -221,5 +229,4 @@ impl Call {
 }
 
 #[cfg(test)]
-#[path = "call_tests.rs"]
 mod tests;

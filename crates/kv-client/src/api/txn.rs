@@ -7,10 +7,10 @@ use kv_store::api::{Consistency, ResponseBody};
 use kv_store::ops::{Get, KeyValue, Op, OpResult, Page, Read, Write};
 use kv_store::{Effect, Keys, LeaseId, LeaseInfo, Outcome, Revision};
 
+use crate::api::kv::{Lease, WriteResponse, leased};
+use crate::call::request::Request;
 use crate::client::{Client, unexpected};
 use crate::error::{Error, ErrorKind};
-use crate::operations::{Lease, WriteResponse, leased};
-use crate::request::Request;
 
 /// The results of an operation.
 #[derive(Clone, Debug, PartialEq, Eq)]

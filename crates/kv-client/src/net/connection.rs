@@ -19,8 +19,8 @@ use tokio_util::codec::Decoder;
 
 use crate::config::{MAX_FRAME_BYTES, MAX_IN_FLIGHT};
 use crate::error::ConnectionError;
-use crate::feed::{FeedReceiver, WatchMessage, feed};
-use crate::in_flight::{InFlight, MAX_UNSENT_BYTES, Waiter, request_frame};
+use crate::net::feed::{FeedReceiver, WatchMessage, feed};
+use crate::net::in_flight::{InFlight, MAX_UNSENT_BYTES, Waiter, request_frame};
 
 /// How long a server may be silent towards watches, to which it sends something at least every 10 s. Then it counts as gone.
 pub(crate) const IDLE_TIMEOUT: Duration = Duration::from_secs(30);

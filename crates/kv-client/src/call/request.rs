@@ -8,10 +8,10 @@ use kv_store::auth::{AuthRequest, Change};
 use kv_store::ops::{self, OpRequest};
 use kv_store::{Command, MAX_ENVELOPE_BYTES, Query, ReadOptions, Revision};
 
-use crate::cluster::later;
+use crate::call::handshake::later;
+use crate::call::session::Ticket;
+use crate::call::state::ClientState;
 use crate::error::{Error, ErrorKind};
-use crate::session::Ticket;
-use crate::state::ClientState;
 
 /// What an operation requests.
 #[derive(Debug)]

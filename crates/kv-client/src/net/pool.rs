@@ -10,9 +10,9 @@ use tokio::runtime::{self, Handle};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
 
-use crate::cluster::{Cluster, Greeting, outside};
-use crate::connection::{Connection, Purpose, Subscription};
-use crate::options::Tls;
+use crate::call::handshake::{Cluster, Greeting, outside};
+use crate::net::connection::{Connection, Purpose, Subscription};
+use crate::net::options::Tls;
 
 /// The most servers a client keeps connections to; the endpoints, the leader and all members fit.
 const MAX_SERVERS: usize = 256;

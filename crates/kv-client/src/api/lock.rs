@@ -22,10 +22,10 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, sleep_until};
 
+use crate::api::kv::{ScanRequest, SetOptions};
 use crate::client::Client;
 use crate::error::{Error, ErrorKind};
-use crate::operations::{ScanRequest, SetOptions};
-use crate::watch::{Notice, PAUSES, WatchRequest};
+use crate::watch::resume::{Notice, PAUSES, WatchRequest};
 
 /// A lock that is held until it is released or lost. Dropped without [`Lock::release`], it is free once its lease expires.
 #[derive(Debug)]

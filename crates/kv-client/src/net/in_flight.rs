@@ -13,7 +13,7 @@ use tokio::time::{Instant, timeout_at};
 
 use crate::config::MAX_FRAME_BYTES;
 use crate::error::ConnectionError;
-use crate::feed::{FeedSender, WatchMessage};
+use crate::net::feed::{FeedSender, WatchMessage};
 
 /// How much may wait for the socket before callers wait, too. One more request may exceed it.
 pub(crate) const MAX_UNSENT_BYTES: usize = 1 << 20;

@@ -9,10 +9,10 @@ use bytes::Bytes;
 use kv_store::api::{self, BackupPart, Consistency, RequestBody, RequestErrorKind, Response, ResponseBody};
 use tokio::time::{Instant, sleep};
 
+use crate::api::cluster::status::NodeReport;
+use crate::call::handshake::outside;
 use crate::client::{Client, unexpected};
-use crate::cluster::outside;
 use crate::error::{Error, ErrorKind};
-use crate::survey::NodeReport;
 
 /// How long a node may take for its snapshot: half a minute is normal, more if the disk is busy.
 const SNAPSHOT_LIMIT: Duration = Duration::from_secs(300);

@@ -9,8 +9,8 @@ use kv_store::api::{RequestBody, RequestError, RequestErrorKind, Response};
 use kv_store::auth::{AuthRequest, AuthResponse, Password, Token};
 use tokio::time::{Instant, timeout_at};
 
-use crate::connection::Connection;
 use crate::error::ConnectionError;
+use crate::net::connection::Connection;
 
 /// Why a password is not sent.
 pub(crate) const NOT_CONFIDENTIAL: &str =
@@ -162,8 +162,8 @@ mod tests {
     use tokio::net::TcpListener;
 
     use super::*;
-    use crate::cluster::Cluster;
-    use crate::connection::Purpose;
+    use crate::call::handshake::Cluster;
+    use crate::net::connection::Purpose;
 
     /// The server responds to nothing, so the denial is the client's own.
     #[tokio::test]

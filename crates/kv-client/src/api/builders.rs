@@ -6,8 +6,8 @@ use bytes::Bytes;
 use kv_store::api::{Consistency, WatchTarget};
 use kv_store::{LeaseChoice, LeaseId, Revision};
 
-use crate::operations::{ScanRequest, SetOptions};
-use crate::watch::WatchRequest;
+use crate::api::kv::{ScanRequest, SetOptions};
+use crate::watch::resume::WatchRequest;
 
 /// ```
 /// use kv_client::{Consistency, ScanRequest};

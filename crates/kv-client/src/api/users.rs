@@ -4,9 +4,9 @@ use kv_store::Revision;
 use kv_store::api::ResponseBody;
 use kv_store::auth::{AuthRequest, AuthResponse, AuthStatus, Change, Directory, ROOT};
 
+use crate::call::request::Request;
 use crate::client::{Client, unexpected};
 use crate::error::{Error, ErrorKind};
-use crate::request::Request;
 
 /// # Errors
 /// Every operation ends with an [`Error`] within [`crate::ClientConfig::timeout`] if it has no result by then;

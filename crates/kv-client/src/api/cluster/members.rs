@@ -3,10 +3,10 @@
 use kv_store::Details;
 use kv_store::api::{Leadership, MemberChange, Members, ResponseBody};
 
+use crate::api::kv::Detailed;
+use crate::call::request::Request;
 use crate::client::{Client, unexpected};
 use crate::error::{Error, ErrorKind};
-use crate::operations::Detailed;
-use crate::request::Request;
 
 /// # Errors
 /// Every operation ends with an [`Error`] within [`crate::ClientConfig::timeout`] if it has no result by then.

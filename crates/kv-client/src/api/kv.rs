@@ -11,11 +11,11 @@ use kv_store::{
     ReadOptions, Revision, Transaction,
 };
 
+use crate::call::request::When;
 use crate::client::{Client, unexpected};
 use crate::error::Error;
 #[cfg(doc)]
 use crate::error::ErrorKind;
-use crate::request::When;
 
 /// The result of a write, with the store's revision after it (the current one if it changed nothing).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -14,10 +14,10 @@ use kv_store::api::{RequestBody, RequestError, RequestErrorKind, WatchEvent, Wat
 use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::client::Client;
-use crate::connection::Subscription;
-use crate::cursor::Cursor;
 use crate::error::{Error, ErrorKind};
-use crate::feed::WatchMessage;
+use crate::net::connection::Subscription;
+use crate::net::feed::WatchMessage;
+use crate::watch::cursor::Cursor;
 
 /// The pause before a watch tries the same nodes again, at first and at most.
 pub(crate) const PAUSES: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));

@@ -9,12 +9,12 @@ use kv_store::api::{Consistency, ResponseBody};
 use kv_store::{ClientId, Principal, Revision};
 use raft_net::Backoff;
 
-use crate::cluster::Cluster;
+use crate::call::handshake::Cluster;
+use crate::call::random::Random;
+use crate::call::routing::Routing;
+use crate::call::session::Sessions;
 use crate::config::ClientConfig;
 use crate::error::{Error, ErrorKind};
-use crate::random::Random;
-use crate::routing::Routing;
-use crate::session::Sessions;
 
 /// The state of a client, shared by its clones.
 #[derive(Debug)]

@@ -8,11 +8,11 @@ use kv_store::{Details, LevelStatus, NodeStatistics, Query, ReadOptions, Revisio
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
+use crate::api::kv::Detailed;
+use crate::call::request::Request;
+use crate::call::request::When;
 use crate::client::{Client, unexpected};
 use crate::error::{Error, ErrorKind};
-use crate::operations::Detailed;
-use crate::request::Request;
-use crate::request::When;
 
 /// The longest wait for a node; half the timeout, if that is shorter.
 const NODE_LIMIT: Duration = Duration::from_secs(1);
@@ -357,5 +357,5 @@ fn summary(mut found: Found) -> ClusterStatus {
 }
 
 #[cfg(test)]
-#[path = "survey_tests.rs"]
+#[path = "status_tests.rs"]
 mod tests;
