@@ -9,7 +9,7 @@ use kv_store::api::{RequestBody, Response, ResponseBody};
 use kv_store::{Answer, Command, Details, Outcome, Query, ReadOptions};
 use tokio::time::sleep_until;
 
-use crate::call::request::{Request, When};
+use crate::call::request::{CallRequest, When};
 use crate::call::state::ClientState;
 use crate::call::{Action, Call};
 use crate::config::ClientConfig;
@@ -94,7 +94,7 @@ impl Client {
     /// Boxed, since each `async fn` that awaits it would copy the whole future.
     pub(crate) fn call(
         &self,
-        request: Request,
+        request: CallRequest,
         deadline: Instant,
     ) -> Pin<Box<impl Future<Output = Result<(ResponseBody, Bytes), Error>>>> {
         let Shared { state, pool, .. } = &*self.shared;
@@ -161,7 +161,7 @@ impl Client {
     }
 
     pub(crate) async fn write(&self, command: Command, deadline: Instant) -> Result<Outcome, Error> {
-        match self.call(Request::write(command), deadline).await? {
+        match self.call(CallRequest::write(command), deadline).await? {
             (ResponseBody::Written(Ok(outcome)), _) => Ok(outcome),
             (other, _) => Err(unexpected(&other).in_doubt(true)),
         }
@@ -179,7 +179,7 @@ impl Client {
         when: When,
         options: ReadOptions,
     ) -> Result<(Answer, Option<Details>), Error> {
-        match self.call(Request::Read { query, when, options }, self.deadline()).await? {
+        match self.call(CallRequest::Read { query, when, options }, self.deadline()).await? {
             (ResponseBody::Answer(answer), payload) => Ok((answer, Details::from_payload(&payload))),
             (other, _) => Err(unexpected(&other)),
         }

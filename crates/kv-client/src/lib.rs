@@ -91,8 +91,8 @@ pub use watch::stream::{KeysWatchRequest, StreamMessage, WatchId, WatchStream};
 /// What the simulator of whole clusters drives in place of [`Client`]. Not for other programs: it may change in any release.
 #[doc(hidden)]
 pub mod simulation {
-    pub use crate::call::handshake::{Cluster, Greeting};
-    pub use crate::call::request::{Request, When};
+    pub use crate::call::handshake::{Greeting, KnownCluster};
+    pub use crate::call::request::{CallRequest, When};
     pub use crate::call::state::ClientState;
     pub use crate::call::{Action, Call};
     pub use crate::error::ConnectionError;

@@ -8,7 +8,7 @@ use kv_store::ops::{Get, KeyValue, Op, OpResult, Page, Read, Write};
 use kv_store::{Effect, Keys, LeaseId, LeaseInfo, Outcome, Revision};
 
 use crate::api::kv::{Lease, WriteResponse, leased};
-use crate::call::request::Request;
+use crate::call::request::CallRequest;
 use crate::client::{Client, unexpected};
 use crate::error::{Error, ErrorKind};
 
@@ -67,7 +67,7 @@ impl Client {
     /// ```
     pub async fn execute(&self, op: Op) -> Result<OpResponse, Error> {
         op.validate().map_err(|refusal| Error::refused(&refusal))?;
-        op_response(self.call(Request::write_op(Write::Op(op)), self.deadline()).await?)
+        op_response(self.call(CallRequest::write_op(Write::Op(op)), self.deadline()).await?)
             .map_err(|error| error.in_doubt(true))
     }
 
@@ -144,14 +144,14 @@ impl Client {
     }
 
     async fn write_op(&self, write: Write) -> Result<Outcome, Error> {
-        match self.call(Request::write_op(write), self.deadline()).await? {
+        match self.call(CallRequest::write_op(write), self.deadline()).await? {
             (ResponseBody::Written(Ok(outcome)), _) => Ok(outcome),
             (other, _) => Err(unexpected(&other).in_doubt(true)),
         }
     }
 
     async fn read_op(&self, read: Read, consistency: Consistency) -> Result<OpResponse, Error> {
-        op_response(self.call(Request::ReadOp(read, consistency), self.deadline()).await?)
+        op_response(self.call(CallRequest::ReadOp(read, consistency), self.deadline()).await?)
     }
 
     async fn read_page(&self, read: Read, consistency: Consistency) -> Result<(Page, Revision), Error> {

@@ -4,7 +4,7 @@ use kv_store::Revision;
 use kv_store::api::ResponseBody;
 use kv_store::auth::{AuthRequest, AuthResponse, AuthStatus, Change, Directory, ROOT};
 
-use crate::call::request::Request;
+use crate::call::request::CallRequest;
 use crate::client::{Client, unexpected};
 use crate::error::{Error, ErrorKind};
 
@@ -16,7 +16,7 @@ impl Client {
     /// its own password continues with the new one.
     pub async fn change_auth(&self, change: Change) -> Result<Revision, Error> {
         change.validate().map_err(|error| Error::new(ErrorKind::Invalid, error.to_string()))?;
-        let outcome = match self.call(Request::change_auth(change.clone()), self.deadline()).await? {
+        let outcome = match self.call(CallRequest::change_auth(change.clone()), self.deadline()).await? {
             (ResponseBody::Written(Ok(outcome)), _) => outcome,
             (other, _) => return Err(unexpected(&other).in_doubt(true)),
         };
@@ -45,7 +45,7 @@ impl Client {
     }
 
     async fn read_auth(&self, request: AuthRequest) -> Result<Option<AuthResponse>, Error> {
-        let (_, payload) = self.call(Request::ReadAuth(Box::new(request)), self.deadline()).await?;
+        let (_, payload) = self.call(CallRequest::ReadAuth(Box::new(request)), self.deadline()).await?;
         Ok(AuthResponse::from_payload(&payload))
     }
 }

@@ -15,7 +15,7 @@ use raft_net::{Hello, Role, Welcome};
 
 /// What a client knows about its cluster.
 #[derive(Debug, Default)]
-pub struct Cluster(Mutex<Known>);
+pub struct KnownCluster(Mutex<Known>);
 
 #[derive(Debug, Default)]
 struct Known {
@@ -35,7 +35,7 @@ pub struct Greeting {
     pub is_outside: bool,
 }
 
-impl Cluster {
+impl KnownCluster {
     /// The first message of the client.
     pub fn hello(&self) -> Hello {
         Hello { versions: raft_net::PROTOCOL_VERSIONS, cluster: self.known().id, role: Role::Client }
@@ -120,7 +120,7 @@ mod tests {
         assert_eq!(known.time_at(start + Duration::from_nanos(5)), Some(Stamp(1_005)));
         known.observe(Stamp(2_000), start + Duration::from_nanos(10));
         assert_eq!(known.time_at(start + Duration::from_nanos(10)), Some(Stamp(2_000)));
-        let cluster = Cluster(Mutex::new(known));
+        let cluster = KnownCluster(Mutex::new(known));
         cluster.forget_time();
         cluster.known().observe(Stamp(1), start);
         assert_eq!(cluster.time(start), Stamp(1));

@@ -21,14 +21,14 @@ use kv_store::api::{RequestBody, Response, ResponseBody};
 use crate::call::attempts::{Attempts, Next, Renewal, RetryTarget};
 use crate::call::handshake::{Greeting, outside};
 use crate::call::random::BACKOFF;
-use crate::call::request::Request;
+use crate::call::request::CallRequest;
 use crate::call::state::ClientState;
 use crate::error::{ConnectionError, Error};
 
 /// One operation in progress.
 #[derive(Debug)]
 pub struct Call {
-    request: Request,
+    request: CallRequest,
     /// When the caller gives up.
     deadline: Instant,
     /// The server of the attempt in progress.
@@ -74,7 +74,7 @@ pub enum Action {
 
 impl Call {
     /// An operation that ends at `deadline` at the latest. Begins with [`Self::attempt`].
-    pub fn new(request: Request, deadline: Instant) -> Self {
+    pub fn new(request: CallRequest, deadline: Instant) -> Self {
         let (attempts, backoff) = (Attempts::default(), BACKOFF);
         Self { request, deadline, address: Arc::default(), skipped: 0, attempts, backoff }
     }
@@ -170,7 +170,7 @@ impl Call {
             RetryTarget::Elsewhere => client.routing().failed(&self.address, now),
             RetryTarget::Later => {
                 client.routing().move_on(&self.address);
-                self.skipped += usize::from(!matches!(self.request, Request::StateHash { .. }));
+                self.skipped += usize::from(!matches!(self.request, CallRequest::StateHash { .. }));
             }
         }
         // The next endpoint need not wait for a dead one; but a whole round of dead ones is a reason to pause.

@@ -15,7 +15,7 @@ use crate::error::{Error, ErrorKind};
 
 /// What an operation requests.
 #[derive(Debug)]
-pub enum Request {
+pub enum CallRequest {
     /// A read.
     Read {
         /// What to read.
@@ -26,7 +26,7 @@ pub enum Request {
         options: ReadOptions,
     },
     /// A write.
-    Write(Write),
+    Write(SessionWrite),
     /// Another leader: this node, or the most up-to-date follower.
     TransferLeadership {
         /// Its ID.
@@ -63,13 +63,13 @@ pub enum When {
 
 /// A command, and its envelope from the first attempt on.
 #[derive(Debug)]
-pub struct Write {
-    content: Content,
+pub struct SessionWrite {
+    content: WriteForm,
     sealed: Option<(Ticket, Bytes)>,
 }
 
 #[derive(Debug)]
-enum Content {
+enum WriteForm {
     Command(Command),
     Op(ops::Write),
 }
@@ -81,7 +81,7 @@ pub struct AuthChange {
     ticket: Option<Ticket>,
 }
 
-impl Request {
+impl CallRequest {
     pub(crate) fn change_auth(change: Change) -> Self {
         Self::ChangeAuth(Box::new(AuthChange { change, ticket: None }))
     }
@@ -93,12 +93,12 @@ impl Request {
 
     /// A write of `command`.
     pub const fn write(command: Command) -> Self {
-        Self::Write(Write { content: Content::Command(command), sealed: None })
+        Self::Write(SessionWrite { content: WriteForm::Command(command), sealed: None })
     }
 
     /// A write of [`kv_store::ops`].
     pub const fn write_op(write: ops::Write) -> Self {
-        Self::Write(Write { content: Content::Op(write), sealed: None })
+        Self::Write(SessionWrite { content: WriteForm::Op(write), sealed: None })
     }
 
     /// Whether it changes something, so that it is in doubt until there is a response.
@@ -176,15 +176,15 @@ impl Request {
     }
 }
 
-impl Write {
+impl SessionWrite {
     fn envelope(&mut self, client: &ClientState, deadline: Instant, now: Instant) -> Result<Bytes, Error> {
         if let Some((_, envelope)) = &self.sealed {
             return Ok(envelope.clone());
         }
         let ticket = take_ticket(client, deadline, now)?;
         let envelope = match &self.content {
-            Content::Command(command) => ticket.header().seal(&client.principal, command),
-            Content::Op(write) => write.seal(ticket.header(), &client.principal),
+            WriteForm::Command(command) => ticket.header().seal(&client.principal, command),
+            WriteForm::Op(write) => write.seal(ticket.header(), &client.principal),
         };
         if envelope.len() > MAX_ENVELOPE_BYTES {
             let message = format!("the request has {} bytes, the limit is {MAX_ENVELOPE_BYTES}", envelope.len());

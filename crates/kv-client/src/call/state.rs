@@ -9,7 +9,7 @@ use kv_store::api::{Consistency, ResponseBody};
 use kv_store::{ClientId, Principal, Revision};
 use raft_net::Backoff;
 
-use crate::call::handshake::Cluster;
+use crate::call::handshake::KnownCluster;
 use crate::call::random::Random;
 use crate::call::routing::Routing;
 use crate::call::session::Sessions;
@@ -22,7 +22,7 @@ pub struct ClientState {
     pub(crate) config: ClientConfig,
     pub(crate) principal: Principal,
     pub(crate) sessions: Sessions,
-    cluster: Arc<Cluster>,
+    cluster: Arc<KnownCluster>,
     routing: Mutex<Routing>,
     /// The newest revision in any response: local reads never go behind it.
     seen: AtomicU64,
@@ -50,7 +50,7 @@ impl ClientState {
     }
 
     /// What the client has learned from handshakes.
-    pub fn cluster(&self) -> &Arc<Cluster> {
+    pub fn cluster(&self) -> &Arc<KnownCluster> {
         &self.cluster
     }
 

@@ -13,8 +13,8 @@ fn client() -> ClientState {
     ClientState::new(config, false, 7).unwrap()
 }
 
-fn write() -> Request {
-    Request::write(Command::Delete { key: "k".into() })
+fn write() -> CallRequest {
+    CallRequest::write(Command::Delete { key: "k".into() })
 }
 
 #[track_caller]
@@ -97,7 +97,7 @@ fn last_moments_are_not_spent_on_creating_a_doubt() {
 fn transfer_to_any_follower_is_not_repeated_while_in_doubt() {
     let (client, now) = (client(), Instant::now());
     let ended_by = |maybe_applied| {
-        let mut call = Call::new(Request::TransferLeadership { to: None }, now + TIMEOUT);
+        let mut call = Call::new(CallRequest::TransferLeadership { to: None }, now + TIMEOUT);
         call.attempt(&client, now);
         call.handle_connected(&client, &Greeting::default(), now);
         let error = RequestError { kind: RequestErrorKind::LeaderChanged, message: "..".into(), maybe_applied };

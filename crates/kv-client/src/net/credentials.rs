@@ -162,14 +162,15 @@ mod tests {
     use tokio::net::TcpListener;
 
     use super::*;
-    use crate::call::handshake::Cluster;
+    use crate::call::handshake::KnownCluster;
     use crate::net::connection::Purpose;
 
     /// The server responds to nothing, so the denial is the client's own.
     #[tokio::test]
     async fn a_password_is_not_sent_over_plaintext_to_another_machine() {
         let (listener, patience) = (TcpListener::bind("127.0.0.1:0").await.unwrap(), Duration::from_secs(30));
-        let (dialer, hello) = (Dialer::new(listener.local_addr().unwrap().to_string()), Cluster::default().hello());
+        let (dialer, hello) =
+            (Dialer::new(listener.local_addr().unwrap().to_string()), KnownCluster::default().hello());
         let limits = AcceptLimits { handshake_timeout: patience, max_frame_bytes: 1 << 20 };
         let welcome = Welcome {
             version: PROTOCOL_VERSIONS.max,

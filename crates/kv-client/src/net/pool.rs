@@ -10,7 +10,7 @@ use tokio::runtime::{self, Handle};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
 
-use crate::call::handshake::{Cluster, Greeting, outside};
+use crate::call::handshake::{Greeting, KnownCluster, outside};
 use crate::net::connection::{Connection, Purpose, Subscription};
 use crate::net::options::Tls;
 
@@ -21,25 +21,25 @@ const MAX_SERVERS: usize = 256;
 #[derive(Debug)]
 pub(crate) struct Pool {
     runtimes: Mutex<HashMap<runtime::Id, Servers>>,
-    cluster: Arc<Cluster>,
+    cluster: Arc<KnownCluster>,
     tls: Option<Tls>,
     /// Used for its address in place of TCP.
     pub(crate) in_process: Option<(Arc<str>, InProcess)>,
 }
 
 /// The servers of one runtime, by address.
-type Servers = BTreeMap<String, Arc<Server>>;
+type Servers = BTreeMap<String, Arc<ServerConnections>>;
 
 /// The connections to one server. The locks are held while connecting, so that many requests, or watches, share one attempt.
 #[derive(Debug)]
-struct Server {
+struct ServerConnections {
     dialer: Arc<Dialer>,
     requests: tokio::sync::Mutex<Option<Arc<Connection>>>,
     /// The one that takes further watches. It belongs to them: the last one closes it.
     watches: tokio::sync::Mutex<Weak<Connection>>,
 }
 
-impl Server {
+impl ServerConnections {
     fn new(dialer: Arc<Dialer>) -> Self {
         Self { dialer, requests: tokio::sync::Mutex::default(), watches: tokio::sync::Mutex::default() }
     }
@@ -66,7 +66,7 @@ impl PooledConnection {
 
 impl Pool {
     /// A pool without connections. `cluster` learns from their handshakes.
-    pub(crate) fn new(cluster: Arc<Cluster>, tls: Option<Tls>) -> Self {
+    pub(crate) fn new(cluster: Arc<KnownCluster>, tls: Option<Tls>) -> Self {
         Self { runtimes: Mutex::default(), cluster, tls, in_process: None }
     }
 
@@ -155,7 +155,7 @@ impl Pool {
     pub(crate) fn renew(&self) {
         for server in self.runtimes().values_mut().flat_map(BTreeMap::values_mut) {
             // The addresses of its name are still known.
-            *server = Arc::new(Server::new(Arc::clone(&server.dialer)));
+            *server = Arc::new(ServerConnections::new(Arc::clone(&server.dialer)));
         }
     }
 
@@ -166,7 +166,7 @@ impl Pool {
         addresses.iter().any(|address| servers.get(address).is_some_and(|server| !server.dialer.is_resolved()))
     }
 
-    fn server(&self, address: &str) -> Result<Arc<Server>, String> {
+    fn server(&self, address: &str) -> Result<Arc<ServerConnections>, String> {
         let (mut runtimes, runtime) = (self.runtimes(), Handle::current().id());
         if !runtimes.contains_key(&runtime) {
             // A runtime that has ended has closed its connections.
@@ -188,7 +188,7 @@ impl Pool {
             Some((name, server)) if **name == *address => Dialer::new(address).in_process(server.clone()),
             Some(_) | None => Dialer::new(address),
         };
-        let server = Arc::new(Server::new(Arc::new(dialer)));
+        let server = Arc::new(ServerConnections::new(Arc::new(dialer)));
         servers.insert(address.to_owned(), Arc::clone(&server));
         Ok(server)
     }
@@ -241,7 +241,7 @@ mod tests {
             Box::pin(async { given.await.map_err(std::io::Error::other) })
         });
         let pool = Pool::new(Arc::default(), None);
-        let server = Server::new(Arc::new(Dialer::with_lookup(ADDRESS, lookup)));
+        let server = ServerConnections::new(Arc::new(Dialer::with_lookup(ADDRESS, lookup)));
         let servers = BTreeMap::from([(ADDRESS.to_owned(), Arc::new(server))]);
         pool.runtimes().insert(Handle::current().id(), servers);
 

@@ -4,7 +4,7 @@ use kv_store::Details;
 use kv_store::api::{Leadership, MemberChange, Members, ResponseBody};
 
 use crate::api::kv::Detailed;
-use crate::call::request::Request;
+use crate::call::request::CallRequest;
 use crate::client::{Client, unexpected};
 use crate::error::{Error, ErrorKind};
 
@@ -14,7 +14,7 @@ impl Client {
     /// Transfers the leadership to node `to`, or to the most up-to-date follower (§3.10), and returns the new leader. It is no
     /// error if `to` is the leader already. Writes are delayed meanwhile, not rejected.
     pub async fn transfer_leadership(&self, to: Option<u64>) -> Result<Leadership, Error> {
-        match self.call(Request::TransferLeadership { to }, self.deadline()).await? {
+        match self.call(CallRequest::TransferLeadership { to }, self.deadline()).await? {
             (ResponseBody::Leadership(leadership), _) => Ok(leadership),
             (other, _) => Err(unexpected(&other).in_doubt(true)),
         }
@@ -27,7 +27,7 @@ impl Client {
 
     /// The same with the address of each member: [`Details::members`].
     pub async fn members_with_addresses(&self) -> Result<Detailed<Members>, Error> {
-        match self.call(Request::Members, self.deadline()).await? {
+        match self.call(CallRequest::Members, self.deadline()).await? {
             (ResponseBody::Members(found), payload) => Ok(Detailed { found, details: Details::from_payload(&payload) }),
             (other, _) => Err(unexpected(&other)),
         }
@@ -42,7 +42,7 @@ impl Client {
     /// The same with the address of each member: [`Details::members`].
     pub async fn change_members_with_addresses(&self, change: MemberChange) -> Result<Detailed<Members>, Error> {
         let removed = if let MemberChange::Remove { id } = change { Some(id) } else { None };
-        match self.call(Request::ChangeMembers { change }, self.deadline()).await {
+        match self.call(CallRequest::ChangeMembers { change }, self.deadline()).await {
             Ok((ResponseBody::Members(found), payload)) => {
                 Ok(Detailed { found, details: Details::from_payload(&payload) })
             }

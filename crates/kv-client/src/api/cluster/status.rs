@@ -9,7 +9,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
 use crate::api::kv::Detailed;
-use crate::call::request::Request;
+use crate::call::request::CallRequest;
 use crate::call::request::When;
 use crate::client::{Client, unexpected};
 use crate::error::{Error, ErrorKind};
@@ -116,14 +116,14 @@ impl Client {
     /// # Errors
     /// As [`Client::node_status`]; [`Error::is_denied`] without the role `root`.
     pub async fn node_state_hash(&self, revision: Option<Revision>) -> Result<(Revision, Option<StateHash>), Error> {
-        match self.call(Request::StateHash { revision }, self.deadline()).await? {
+        match self.call(CallRequest::StateHash { revision }, self.deadline()).await? {
             (ResponseBody::StateHash { revision, hash }, _) => Ok((revision, hash)),
             (other, _) => Err(unexpected(&other)),
         }
     }
 
     /// Every node that responds, by ID.
-    async fn survey(&self) -> Result<Found, Error> {
+    async fn survey(&self) -> Result<NodeViews, Error> {
         let limit = NODE_LIMIT.min(self.shared.state.config.timeout / 2);
         let endpoints = self.shared.state.config.endpoints.clone();
         let deadline = Instant::from_std(self.deadline());
@@ -239,7 +239,7 @@ impl Client {
                 Ok((address, Ok((ResponseBody::NodeStatus(status), details)))) => {
                     let Details { members, feature_level, statistics, .. } = details.unwrap_or_default();
                     let peers = members.into_iter().map(|member| (member.id, member.peers)).collect();
-                    statuses.found.insert(status.id, View { address, status, peers, feature_level, statistics });
+                    statuses.found.insert(status.id, NodeView { address, status, peers, feature_level, statistics });
                 }
                 Ok((
                     address,
@@ -285,10 +285,10 @@ impl Client {
 }
 
 /// Nodes that responded, by ID.
-type Found = BTreeMap<u64, View>;
+type NodeViews = BTreeMap<u64, NodeView>;
 
 /// What a node reports of itself and the others.
-struct View {
+struct NodeView {
     /// The address that reached it.
     address: String,
     status: NodeStatus,
@@ -303,12 +303,12 @@ struct View {
 #[derive(Default)]
 struct Statuses {
     addresses: Vec<String>,
-    found: Found,
+    found: NodeViews,
     errors: Vec<String>,
 }
 
 /// All members that any of the nodes names, with an address where any knows one.
-fn members(found: &Found) -> BTreeMap<u64, Option<String>> {
+fn members(found: &NodeViews) -> BTreeMap<u64, Option<String>> {
     let mut members = BTreeMap::new();
     for view in found.values() {
         for member in &view.status.members {
@@ -330,13 +330,13 @@ fn members(found: &Found) -> BTreeMap<u64, Option<String>> {
 }
 
 /// The feature level of the leader, which raises it; else that of the node with the highest term.
-fn feature_level(found: &Found) -> Option<LevelStatus> {
+fn feature_level(found: &NodeViews) -> Option<LevelStatus> {
     let known = found.values().filter(|view| view.feature_level.is_some());
-    let best = known.max_by_key(|View { status, .. }| (status.term, status.leader == Some(status.id)))?;
+    let best = known.max_by_key(|NodeView { status, .. }| (status.term, status.leader == Some(status.id)))?;
     best.feature_level.clone()
 }
 
-fn summary(mut found: Found) -> ClusterStatus {
+fn summary(mut found: NodeViews) -> ClusterStatus {
     let statuses = || found.values().map(|view| &view.status);
     let term = statuses().map(|status| status.term).max().unwrap_or(0);
     let leader = statuses()

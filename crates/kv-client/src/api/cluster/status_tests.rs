@@ -4,7 +4,7 @@ use kv_store::api::MemberAddress;
 
 use super::*;
 
-fn status(id: u64, term: u64, leader: Option<u64>, members: &[(u64, Option<&str>)]) -> View {
+fn status(id: u64, term: u64, leader: Option<u64>, members: &[(u64, Option<&str>)]) -> NodeView {
     let status = NodeStatus {
         id,
         cluster: Some("c".into()),
@@ -20,10 +20,10 @@ fn status(id: u64, term: u64, leader: Option<u64>, members: &[(u64, Option<&str>
             .map(|(id, address)| MemberAddress { id: *id, address: address.map(Into::into) })
             .collect(),
     };
-    View { address: format!("seed:{id}"), status, peers: BTreeMap::new(), feature_level: None, statistics: None }
+    NodeView { address: format!("seed:{id}"), status, peers: BTreeMap::new(), feature_level: None, statistics: None }
 }
 
-fn found(views: Vec<View>) -> Found {
+fn found(views: Vec<NodeView>) -> NodeViews {
     views.into_iter().map(|view| (view.status.id, view)).collect()
 }
 
@@ -60,7 +60,7 @@ fn leader_of_the_highest_term_wins() {
 fn feature_level_is_the_leaders_or_the_best_known() {
     let view = |id, leader, level| {
         let feature_level = Some(LevelStatus::new(level, 1, Vec::new()));
-        View { feature_level, ..status(id, 7, Some(leader), &[]) }
+        NodeView { feature_level, ..status(id, 7, Some(leader), &[]) }
     };
     let level = |views| feature_level(&found(views)).map(|known| known.level);
     assert_eq!(level(vec![view(1, 2, 0), view(2, 2, 1), view(3, 2, 0)]), Some(1));

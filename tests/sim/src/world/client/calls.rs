@@ -4,7 +4,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use kv_client::simulation::{Action, Call, ClientState, ConnectionError, Request as Wanted, When};
+use kv_client::simulation::{Action, Call, CallRequest as Wanted, ClientState, ConnectionError, When};
 use kv_store::ReadOptions;
 use kv_store::api::Consistency;
 use kv_store::ops::OPS_LEVEL;
