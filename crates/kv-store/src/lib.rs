@@ -91,6 +91,7 @@ mod snapshot;
 mod statistics;
 mod store;
 mod transaction;
+mod txn_builders;
 mod types;
 mod version;
 
