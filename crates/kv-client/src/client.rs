@@ -6,22 +6,21 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use kv_store::api::{RequestBody, Response, ResponseBody};
-use kv_store::{Answer, Command, Details, Outcome, Query, ReadOptions};
 use tokio::time::sleep_until;
 
-use crate::call::request::{CallRequest, When};
+use crate::call::request::CallRequest;
 use crate::call::state::ClientState;
 use crate::call::{Action, Call};
-use crate::config::ClientConfig;
 use crate::error::{ConnectionError, Error, ErrorKind};
 use crate::net::connection::Connection;
 use crate::net::credentials::{Credentials, NOT_CONFIDENTIAL};
-use crate::net::options::Options;
 use crate::net::pool::Pool;
 
-/// A client of one cluster. Cheap to clone: clones share connections and session, and their requests travel together.
+/// A client of one cluster, created with [`Client::builder`]. It is cheap to clone, and clones share their connections and
+/// their session.
 ///
-/// Must be used within a tokio runtime with I/O and time.
+/// Every operation returns a result or an [`Error`] within the client's [timeout](crate::ClientBuilder::timeout). The client
+/// needs a tokio runtime with I/O and time enabled.
 #[derive(Clone, Debug)]
 pub struct Client {
     pub(crate) shared: Arc<Shared>,
@@ -36,53 +35,13 @@ pub(crate) struct Shared {
 }
 
 impl Client {
-    /// A client of the cluster that `config` names. Nothing is connected before the first operation.
-    ///
-    /// # Errors
-    /// [`ErrorKind::Invalid`] for a configuration that cannot work, [`ErrorKind::Server`] if the operating system gives no
-    /// random numbers.
-    pub fn connect(config: ClientConfig) -> Result<Self, Error> {
-        Self::with_options(config, Options::default())
-    }
-
-    /// The same for a program that writes once and exits, such as a command-line tool.
-    ///
-    /// The servers remember a client for ten minutes after its last write, and 100,000 at a time. This one they remember until a second after
-    /// the write's [`ClientConfig::timeout`]: it is applied once all the same. It may write more than once, but each write then counts as
-    /// a client.
-    ///
-    /// # Errors
-    /// As [`Client::connect`].
-    pub fn connect_one_shot(config: ClientConfig) -> Result<Self, Error> {
-        Self::with_options(config, Options { is_one_shot: true, ..Options::default() })
-    }
-
-    /// Like [`Client::connect`], with TLS and other options.
-    ///
-    /// # Errors
-    /// As [`Client::connect`].
-    pub fn with_options(config: ClientConfig, options: Options) -> Result<Self, Error> {
-        let mut seed = [0; 16];
-        getrandom::fill(&mut seed).map_err(|error| {
-            Error::new(ErrorKind::Server, format!("cannot get random numbers from the operating system: {error}"))
-        })?;
-        let state = ClientState::new(config, options.is_one_shot, u128::from_ne_bytes(seed))?;
-        let mut pool = Pool::new(Arc::clone(state.cluster()), options.tls);
-        if let Some(server) = options.in_process {
-            let mut routing = state.routing();
-            routing.is_pinned = true;
-            pool.in_process = Some((routing.first(), server));
-        }
-        Ok(Self { shared: Arc::new(Shared { state, pool, credentials: options.credentials }) })
-    }
-
-    /// Where the next operation goes first: to the leader if one is known, else to one of the endpoints.
+    /// Returns the address that the next operation tries first: the leader's if it is known, or else one of the endpoints.
     #[must_use]
     pub fn address(&self) -> String {
         self.shared.state.routing().choose().as_ref().to_owned()
     }
 
-    /// When an operation ends that begins now.
+    /// Returns the deadline of an operation that starts now.
     pub(crate) fn deadline(&self) -> Instant {
         // A timeout beyond the clock's range is as good as one of a year.
         let now = now();
@@ -159,39 +118,14 @@ impl Client {
             None => connection.request_with_payload(body, payload, until, deadline).await,
         }
     }
-
-    pub(crate) async fn write(&self, command: Command, deadline: Instant) -> Result<Outcome, Error> {
-        match self.call(CallRequest::write(command), deadline).await? {
-            (ResponseBody::Written(Ok(outcome)), _) => Ok(outcome),
-            (other, _) => Err(unexpected(&other).in_doubt(true)),
-        }
-    }
-
-    /// Reads the present, as fresh as `when` says, or the past.
-    pub(crate) async fn read(&self, query: Query, when: When) -> Result<Answer, Error> {
-        Ok(self.read_with(query, when, ReadOptions::default()).await?.0)
-    }
-
-    /// The same with the details that `options` request; without them if the server is of the first release.
-    pub(crate) async fn read_with(
-        &self,
-        query: Query,
-        when: When,
-        options: ReadOptions,
-    ) -> Result<(Answer, Option<Details>), Error> {
-        match self.call(CallRequest::Read { query, when, options }, self.deadline()).await? {
-            (ResponseBody::Answer(answer), payload) => Ok((answer, Details::from_payload(&payload))),
-            (other, _) => Err(unexpected(&other)),
-        }
-    }
 }
 
-/// The time that calls go by. Not the system's directly: a runtime of tests may have its own.
+/// Reads the runtime's clock, which a test may control.
 fn now() -> Instant {
     tokio::time::Instant::now().into_std()
 }
 
-/// The response is of another kind than the request.
+/// Returns the error for a response that does not match its request.
 pub(crate) fn unexpected(response: &impl std::fmt::Debug) -> Error {
     tracing::debug!(?response, "unexpected response");
     Error::new(ErrorKind::Server, "the server sent an unexpected response; compare its version with the client's")

@@ -13,7 +13,8 @@ pub(crate) const MAX_FRAME_BYTES: usize = 4 << 20;
 /// The most endpoints of a client.
 const MAX_ENDPOINTS: usize = 64;
 
-/// How a client finds the cluster, and how long it tries.
+/// The endpoints, timeout and name of a client, as [`Client::connect`](crate::Client::connect) takes them. New code sets them with
+/// [`Client::builder`](crate::Client::builder).
 #[derive(Clone, Debug)]
 pub struct ClientConfig {
     /// `HOST:PORT` of any nodes of one cluster. The client learns the leader from their responses. Reads with
@@ -45,7 +46,7 @@ impl ClientConfig {
             return invalid("no endpoints given; name at least one node as HOST:PORT");
         }
         if self.endpoints.len() > MAX_ENDPOINTS {
-            return invalid("more than 64 endpoints given; name a few, the client finds the others");
+            return invalid("more than 64 endpoints given; name a few, and the client will find the others");
         }
         if let Some(endpoint) = self.endpoints.iter().find(|endpoint| !is_address(endpoint)) {
             return invalid(&format!("the endpoint {endpoint:?} is not of the form HOST:PORT"));

@@ -169,6 +169,11 @@ impl Error {
     }
 }
 
+/// Returns the message for an operation that could not connect to any endpoint.
+pub(crate) fn no_endpoint_is_reachable(last_reason: &str) -> String {
+    format!("no endpoint is reachable; check the addresses and that the servers are running (last: {last_reason})")
+}
+
 /// Why a request on a connection has no response.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ConnectionError {

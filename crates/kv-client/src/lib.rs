@@ -2,9 +2,9 @@
 //!
 //! ```no_run
 //! # async fn example() -> Result<(), kv_client::Error> {
-//! use kv_client::{Client, ClientConfig, Consistency};
+//! use kv_client::{Client, Consistency};
 //!
-//! let client = Client::connect(ClientConfig::new(["127.0.0.1:7001", "127.0.0.1:7002"]))?;
+//! let client = Client::builder(["127.0.0.1:7001", "127.0.0.1:7002"]).build()?;
 //! client.set("greeting", "hello").await?;
 //! let got = client.get("greeting", Consistency::Linearizable).await?;
 //! assert_eq!(got.item.map(|item| item.value), Some("hello".into()));
@@ -12,81 +12,87 @@
 //! # }
 //! ```
 //!
+//! | to | use |
+//! |---|---|
+//! | configure a client | [`Client::builder`] |
+//! | read and write keys | [`Client::get`], [`Client::set`], [`Client::delete`], [`Client::range`] |
+//! | run a transaction | [`Client::txn`] |
+//! | watch keys | [`Client::watch_keys`] |
+//! | let keys expire | [`SetOptions`], [`Client::grant_lease`] |
+//! | take a lock, or elect a leader | [`Client::lock`] |
+//!
 //! # What a caller can rely on
-//! - **Any node will do.** The client learns the leader from responses and sends its requests there first.
-//! - **A deadline on everything.** An operation ends within [`ClientConfig::timeout`], whatever the servers do: also if they
-//!   accept and never speak.
-//! - **Exactly once.** Writes are retried, under a session, with the same bytes each time; the store applies them once
-//!   (rules 7 and 8). When an error leaves open whether a write was applied, [`Error::maybe_applied`] says so.
-//! - **Bounded.** At most [`MAX_IN_FLIGHT`] requests are in flight on a connection; more wait, within their deadline.
+//! - **Any node will do.** The client learns the leader's address from responses and sends its requests there first.
+//! - **Every operation has a deadline.** It ends within the [timeout](ClientBuilder::timeout), even if the servers accept
+//!   connections and never respond.
+//! - **Writes are applied exactly once.** A retry sends the same bytes within the same session, and the store deduplicates
+//!   it (rules 7 and 8). If an error leaves open whether a write was applied, [`Error::maybe_applied`] says so.
+//! - **Memory is bounded.** At most [`MAX_IN_FLIGHT`] requests are in flight on a connection. Further requests wait, until
+//!   their deadline.
 //!
 //! # Modules
-//! | module | decides |
-//! |---|---|
-//! | `operations`, `ops`, `membership`, `survey`, `users`, `recording` | what can be requested |
-//! | `builders` | short ways to write it |
-//! | `watch`, `keys_watch` | how changes are followed from node to node |
-//! | `watch_stream` | how many watches share one reader |
-//! | `cursor` | where a watch resumes |
-//! | `backup` | how a whole state is read |
-//! | `lock` | locks and elections, a recipe of leases and watches |
-//! | `client` | drives calls over sockets |
-//! | `call` | one operation: which server is tried next, and when |
-//! | `attempts` | what a response means: done, failed, retry, renew; and what is in doubt |
-//! | `request` | the message of an operation |
-//! | `state` | what all operations of a client share |
-//! | `session` | the sequence of a write, and when a session is replaced |
-//! | `routing` | which server gets the next request |
-//! | `cluster` | which cluster it is, and its time |
-//! | `random` | how long to pause |
-//! | `pool`, `connection`, `in_flight` | how requests travel |
-//! | `credentials` | when a connection authenticates, and with what |
-//! | `feed` | how much of a watch is buffered for its reader |
+//! Each module uses only those below it.
 //!
-//! Those from `call` to `random` do no I/O and take the time as an argument. The simulator of whole clusters runs them, too.
+//! | module | responsible for |
+//! |---|---|
+//! | `compat` | the older ways to configure, to write a transaction and to watch |
+//! | `api/` | the public calls: keys, transactions, leases, locks, the cluster, users and backups |
+//! | `watch/` | watches, and the loop that resumes them at another node |
+//! | `builder`, `client` | creating a client; driving its calls over sockets |
+//! | `net/` | connections, TLS and logins |
+//! | `call/` | retries, sessions and routing, without I/O or a clock, so that the simulator runs the same code |
+//! | `disguise` | the requests that travel under the name of another request |
+//! | `config`, `error` | timeouts and limits; errors |
 
 mod api;
+mod builder;
 mod call;
 mod client;
 mod compat;
 mod config;
+mod disguise;
 mod error;
 mod net;
 mod watch;
 
 pub use api::backup::{Backup, BackupPiece};
 pub use api::cluster::status::{ClusterStatus, HashReport, NodeReport};
-pub use api::kv::{
-    Detailed, GetResponse, Lease, Leases, Page, ScanRequest, SetOptions, TransactionResponse, WriteResponse,
-};
+pub use api::kv::{GetResponse, SetOptions};
+pub use api::lease::{Lease, LeaseDetails, Leases};
 pub use api::lock::Lock;
-pub use api::txn::{LeaseDetails, OpResponse, Range};
+pub use api::range::{Page, Range, ScanRequest};
+pub use api::txn::{OpResponse, TxnResponse};
+pub use api::{Detailed, WriteResponse};
+pub use builder::ClientBuilder;
 pub use client::Client;
-#[allow(deprecated, reason = "they are for earlier programs")]
-pub use compat::{Got, Transacted, Written};
 pub use config::{ClientConfig, MAX_IN_FLIGHT};
 pub use error::{Error, ErrorKind};
-pub use kv_store::api::{
-    Consistency, LeaderChange, Leadership, MemberChange, Members, NodeStatus, WatchEvent, WatchTarget,
-};
-pub use kv_store::auth::{
-    AuthStatus, Change, Directory, Keys, Password, PasswordError, Permission, RoleInfo, UserInfo,
-};
-pub use kv_store::auth::{ChangeError, Token};
-pub use kv_store::ops::Page as OpPage;
-pub use kv_store::ops::{Compare, Condition, Get, KeyChange, KeyValue, LeaseEnd, Op, OpResult, Put, PutLease, Txn};
-pub use kv_store::{
-    Comparison, Details, Expiry, Item, LeaseChoice, LeaseId, LeaseInfo, LevelBlocker, LevelStatus, MemberAddresses,
-    NodeStatistics, Operation, OperationResult, Relation, Revision, Test, Transaction,
-};
-pub use kv_store::{Refusal, StateHash};
 pub use net::credentials::Credentials;
-pub use net::options::{Options, Tls};
+pub use net::tls::Tls;
 #[doc(hidden)]
 pub use raft_net::{host_of, socket_path};
-pub use watch::keys_watch::{KeysNotice, KeysWatch};
-pub use watch::resume::{Notice, Watch, WatchRequest};
-pub use watch::stream::{KeysWatchRequest, StreamMessage, WatchId, WatchStream};
+pub use watch::keys_watch::{KeysNotice, KeysWatch, KeysWatchRequest};
+pub use watch::stream::{StreamMessage, WatchId, WatchStream};
+
+// The types of the store that appear in calls, so that a program needs no other crate.
+pub use kv_store::api::{Consistency, LeaderChange, Leadership, MemberChange, Members, NodeStatus};
+pub use kv_store::auth::{
+    AuthStatus, Change, ChangeError, Directory, Password, PasswordError, Permission, RoleInfo, Token, UserInfo,
+};
+pub use kv_store::ops::{
+    Compare, Condition, Get, KeyChange, KeyValue, LeaseEnd, Op, OpResult, Page as OpPage, Put, PutLease, Txn,
+};
+pub use kv_store::{
+    Details, Expiry, Item, Keys, LeaseChoice, LeaseId, LeaseInfo, LevelBlocker, LevelStatus, MemberAddresses,
+    NodeStatistics, Refusal, Relation, Revision, StateHash, Test,
+};
+
+// The older ways, and their types.
+#[allow(deprecated, reason = "they are for earlier programs")]
+pub use compat::{Got, Transacted, Written};
+pub use compat::{Notice, Options, TransactionResponse, Watch, WatchRequest};
+pub use kv_store::api::{WatchEvent, WatchTarget};
+pub use kv_store::{Comparison, Operation, OperationResult, Transaction};
 
 /// What the simulator of whole clusters drives in place of [`Client`]. Not for other programs: it may change in any release.
 #[doc(hidden)]

@@ -39,6 +39,7 @@ pub struct BackupPiece {
     pub total_bytes: u64,
 }
 
+/// # Backups
 impl Client {
     /// Begins a backup of a follower, or of the leader if no follower serves one. It has every write that was acknowledged before;
     /// with [`Consistency::Local`] it is the state of the first endpoint, and needs no leader. Waits until the node has taken a
@@ -89,7 +90,7 @@ impl Backup {
     /// The next piece; `None` after the last. After an error, or if the future is dropped, the same piece is next.
     ///
     /// # Errors
-    /// If the node does not respond within [`crate::ClientConfig::timeout`], or has lost its snapshot. Then start the backup again.
+    /// If the node does not respond within the client's timeout, or has lost its snapshot. Then start the backup again.
     pub async fn next(&mut self) -> Result<Option<BackupPiece>, Error> {
         if self.ready.is_none()
             && let Some(part) = self.next

@@ -17,15 +17,20 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use kv_store::api::{Consistency, WatchTarget};
-use kv_store::{Comparison, Item, LeaseChoice, LeaseId, Relation, Revision, Test};
+use kv_store::{Comparison, Item, LeaseId, Relation, Revision, Test};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, sleep_until};
 
-use crate::api::kv::{ScanRequest, SetOptions};
+use crate::api::kv::SetOptions;
+use crate::api::range::ScanRequest;
 use crate::client::Client;
 use crate::error::{Error, ErrorKind};
-use crate::watch::resume::{Notice, PAUSES, WatchRequest};
+use crate::watch::resume::{Delivery, ResumingWatch};
+use crate::watch::transport::V1;
+
+/// The pause before a waiting client lists the queue again, after a temporary error.
+const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
 /// A lock that is held until it is released or lost. Dropped without [`Lock::release`], it is free once its lease expires.
 #[derive(Debug)]
@@ -51,6 +56,7 @@ impl Drop for KeptLease {
     }
 }
 
+/// # Locks and elections
 impl Client {
     /// Waits for the lock `name`, as long as it takes. Others can read `value` ([`Client::holder`]): in an election, it names
     /// the leader. The lock is lost if the client does not reach the cluster for `ttl`.
@@ -65,7 +71,7 @@ impl Client {
         let lease = KeptLease::grant(self, ttl).await?;
         let key = [name, format!("/{:016x}", lease.id.0).as_bytes()].concat();
         let key = Bytes::from(key);
-        let options = SetOptions { if_absent: true, lease: Some(LeaseChoice::Granted(lease.id)) };
+        let options = SetOptions::on_lease(lease.id).only_if_absent();
         let token = self.set_with(key.clone(), value, options).await?.revision;
         let lock = Lock { client: self.clone(), lease, key, token };
         while !lock.is_first(name).await? {}
@@ -83,14 +89,7 @@ impl Client {
     /// The keys of all clients that hold the lock or wait for it, at one revision.
     async fn claims(&self, name: &[u8]) -> Result<(Vec<Item>, Revision), Error> {
         let prefix = Bytes::from([name, b"/"].concat());
-        let mut request = ScanRequest {
-            prefix: prefix.clone(),
-            from: None,
-            limit: 1_000,
-            keys_only: false,
-            consistency: Consistency::Linearizable,
-            revision: None,
-        };
+        let mut request = ScanRequest::new(prefix.clone()).limit(1_000);
         let mut claims = Vec::new();
         loop {
             let page = self.scan(request.clone()).await?;
@@ -130,8 +129,8 @@ impl Lock {
         self.token
     }
 
-    /// A comparison that succeeds while this lock is held: with it a [`crate::Transaction`] does nothing for a holder that has
-    /// lost the lock without knowing.
+    /// Returns a comparison that holds while this lock is held. A transaction that starts with `Txn::if_all([lock.guard()])`
+    /// does nothing for a holder that has lost the lock without knowing it.
     #[must_use]
     pub fn guard(&self) -> Comparison {
         Comparison { key: self.key.clone(), test: Test::CreateRevision(Relation::Equal, self.token) }
@@ -167,7 +166,7 @@ impl Lock {
             Ok(claims) => claims,
             // While the lease lives, so does its key.
             Err(error) if is_temporary(&error) && !self.is_lost() => {
-                sleep(PAUSES.0).await;
+                sleep(RETRY_PAUSE).await;
                 return Ok(false);
             }
             Err(error) => return Err(error),
@@ -188,10 +187,10 @@ impl Lock {
 impl Client {
     /// Waits until `key` is deleted at `from` or later, or until that cannot be told.
     async fn wait_for_delete(&self, key: Bytes, from: Revision) {
-        let request = WatchRequest { target: WatchTarget::Key(key), from: Some(from), previous: false };
-        let Ok(mut watch) = self.watch(request).await else { return };
-        while let Ok(notice) = watch.next().await {
-            if matches!(&notice, Notice::Event(event) if event.value.is_none()) {
+        let transport = V1 { target: WatchTarget::Key(key), previous: false };
+        let Ok(mut watch) = ResumingWatch::start(self, transport, Some(from)).await else { return };
+        while let Ok(delivery) = watch.next().await {
+            if matches!(&delivery, Delivery::Event(event) if event.value.is_none()) {
                 return;
             }
         }

@@ -1,9 +1,50 @@
-//! What can be requested.
+//! The public calls, one file per topic. Each turns its arguments into a request, and the response into a result.
+//!
+//! A call sends the first release's form of its request (a `Command` or a `Query`) wherever that has the same result, because
+//! every server executes it at every feature level. Anything else is sent as an operation of [`kv_store::ops`].
+//!
+//! | module | calls |
+//! |---|---|
+//! | `kv` | get, set, delete, compare-and-swap, increment |
+//! | `range` | reading many keys page by page; compacting the history |
+//! | `txn`, `v1_form` | transactions and single operations; which transactions have the first release's form |
+//! | `lease`, `lock` | leases; locks and elections, which are built on leases and watches |
+//! | `cluster/` | members, leadership, status and state hashes |
+//! | `users`, `backup` | users and roles; backups |
+//! | `send` | sending a read or a write, for all of the above |
 
 pub(crate) mod backup;
-mod builders;
 pub(crate) mod cluster;
 pub(crate) mod kv;
+pub(crate) mod lease;
 pub(crate) mod lock;
+pub(crate) mod range;
+mod send;
 pub(crate) mod txn;
 mod users;
+mod v1_form;
+
+use kv_store::{Details, Revision};
+
+#[cfg(doc)]
+use crate::client::Client;
+
+/// The result of a write, with the store's revision after it (the current one if it changed nothing).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct WriteResponse<T> {
+    /// What the write did.
+    pub result: T,
+    /// The revision after it.
+    pub revision: Revision,
+}
+
+/// A result with its details: see [`Client::get_with_expiry`], [`Client::members_with_addresses`] and
+/// [`Client::status_with_feature_level`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Detailed<T> {
+    /// The result.
+    pub found: T,
+    /// Its details; `None` from a server of the first release.
+    pub details: Option<Details>,
+}

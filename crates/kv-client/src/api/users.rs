@@ -1,31 +1,28 @@
 //! Users and roles.
 
 use kv_store::Revision;
-use kv_store::api::ResponseBody;
 use kv_store::auth::{AuthRequest, AuthResponse, AuthStatus, Change, Directory, ROOT};
 
 use crate::call::request::CallRequest;
 use crate::client::{Client, unexpected};
+use crate::disguise;
 use crate::error::{Error, ErrorKind};
 
-/// # Errors
-/// Every operation ends with an [`Error`] within [`crate::ClientConfig::timeout`] if it has no result by then;
-/// [`Error::is_denied`] without the role `root`.
+/// # Users and roles
+/// Changing or listing them needs the role `root`. Without it, the error [is denied](Error::is_denied).
 impl Client {
     /// Changes users or roles, exactly once. Returns the store's revision, which stays as it is. A client that changes
     /// its own password continues with the new one.
     pub async fn change_auth(&self, change: Change) -> Result<Revision, Error> {
         change.validate().map_err(|error| Error::new(ErrorKind::Invalid, error.to_string()))?;
-        let outcome = match self.call(CallRequest::change_auth(change.clone()), self.deadline()).await? {
-            (ResponseBody::Written(Ok(outcome)), _) => outcome,
-            (other, _) => return Err(unexpected(&other).in_doubt(true)),
-        };
+        let (response, _) = self.call(CallRequest::change_auth(change.clone()), self.deadline()).await?;
+        let revision = disguise::acknowledged_at(&response).ok_or_else(|| unexpected(&response).in_doubt(true))?;
         match (&self.shared.credentials, change) {
             (Some(own), Change::SetPassword { user, password: Some(new) }) => own.note_password(&user, new),
             (Some(own), Change::Enable { password: Some(new) }) => own.note_password(ROOT, new),
             (_, _) => {}
         }
-        Ok(outcome.revision)
+        Ok(revision)
     }
 
     /// All users and roles, after all changes that were acknowledged before.

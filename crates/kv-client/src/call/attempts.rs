@@ -12,7 +12,7 @@
 use kv_store::api::{RequestError, RequestErrorKind, ResponseBody};
 use kv_store::{Limit, Outcome, Refusal};
 
-use crate::error::{ConnectionError, Error, ErrorKind};
+use crate::error::{ConnectionError, Error, ErrorKind, no_endpoint_is_reachable};
 
 /// How often one operation may start over after the store called its session or its deadline too old. Once is normal
 /// after a long rest; more mean that the servers disagree about the time.
@@ -110,12 +110,9 @@ impl Attempts {
     /// The error of an operation whose time is over: what kept it from a result last.
     pub(crate) fn timed_out(&self) -> Error {
         let (kind, reason) = match &self.last_error {
-            Some(AttemptError::Unreachable(reason)) if !self.was_reached => (
-                ErrorKind::Unavailable,
-                format!(
-                    "no endpoint is reachable; check the addresses and that the servers are running (last: {reason})"
-                ),
-            ),
+            Some(AttemptError::Unreachable(reason)) if !self.was_reached => {
+                (ErrorKind::Unavailable, no_endpoint_is_reachable(reason))
+            }
             Some(AttemptError::NoLeader(reason)) => (ErrorKind::NoLeader, reason.clone()),
             Some(AttemptError::NotInTime(reason)) => (ErrorKind::Timeout, reason.clone()),
             Some(AttemptError::Full(reason)) => (ErrorKind::Overloaded, reason.clone()),

@@ -3,6 +3,17 @@
 //! A driver carries out each [`Action`] and reports how it ended; the report returns the next action. Nothing here does I/O or
 //! reads a clock: [`crate::Client`] drives calls over sockets, and the simulator of whole clusters drives the same code over
 //! its own network and clock.
+//!
+//! | module | decides |
+//! |---|---|
+//! | this one | which server is tried next, and when |
+//! | `attempts` | what a response means (done, failed, retry or renew), and whether a write is in doubt |
+//! | `request` | the message that an attempt sends |
+//! | `session` | the sequence number of a write, and when a session is replaced |
+//! | `routing` | which server gets the next request |
+//! | `handshake` | which cluster this is, and what its time is |
+//! | `random` | how long to pause |
+//! | `state` | nothing: it holds what all calls of a client share |
 
 mod attempts;
 pub(crate) mod handshake;

@@ -11,9 +11,10 @@ use kv_store::{Command, MAX_ENVELOPE_BYTES, Query, ReadOptions, Revision};
 use crate::call::handshake::later;
 use crate::call::session::Ticket;
 use crate::call::state::ClientState;
+use crate::disguise;
 use crate::error::{Error, ErrorKind};
 
-/// What an operation requests.
+/// What a call requests. Each attempt encodes it as a [`kv_store::api::Request`] for the wire.
 #[derive(Debug)]
 pub enum CallRequest {
     /// A read.
@@ -113,15 +114,35 @@ impl CallRequest {
     /// already, or a member that is already what was requested, is no further change. Only a leader of the cluster's choice
     /// would be chosen twice.
     pub(crate) const fn is_idempotent(&self) -> bool {
-        !matches!(self, Self::TransferLeadership { to: None })
+        match self {
+            Self::TransferLeadership { to } => to.is_some(),
+            Self::Read { .. }
+            | Self::Write(_)
+            | Self::Members
+            | Self::ChangeMembers { .. }
+            | Self::ReadAuth(_)
+            | Self::ChangeAuth(_)
+            | Self::ReadOp(..)
+            | Self::StateHash { .. } => true,
+        }
     }
 
     /// Whether it is about one node, and not about the cluster.
     pub(crate) const fn is_local(&self) -> bool {
-        let (Self::Read { when: When::Now(consistency), .. } | Self::ReadOp(_, consistency)) = self else {
-            return matches!(self, Self::StateHash { .. });
-        };
-        matches!(consistency, Consistency::Local | Consistency::LocalFrom { .. })
+        match self {
+            Self::Read { when: When::Now(consistency), .. } | Self::ReadOp(_, consistency) => match consistency {
+                Consistency::Local | Consistency::LocalFrom { .. } => true,
+                Consistency::Linearizable | Consistency::Lease => false,
+            },
+            Self::StateHash { .. } => true,
+            Self::Read { when: When::At(_), .. }
+            | Self::Write(_)
+            | Self::TransferLeadership { .. }
+            | Self::Members
+            | Self::ChangeMembers { .. }
+            | Self::ReadAuth(_)
+            | Self::ChangeAuth(_) => false,
+        }
     }
 
     /// The message, and its payload. A write is sealed once, at its first attempt: a retry sends the same bytes.
@@ -141,16 +162,16 @@ impl CallRequest {
                 (body, options.to_payload())
             }
             Self::ReadOp(read, consistency) => {
-                (RequestBody::Write, OpRequest::Read(read.clone(), client.not_behind(*consistency)).to_payload())
+                disguise::op_request(&OpRequest::Read(read.clone(), client.not_behind(*consistency)))
             }
             Self::StateHash { revision } => (RequestBody::StateHash { revision: *revision }, Bytes::new()),
             Self::Write(write) => (RequestBody::Write, write.envelope(client, deadline, now)?),
             Self::TransferLeadership { to } => (RequestBody::TransferLeadership { to: *to }, Bytes::new()),
-            Self::ReadAuth(request) => (RequestBody::Write, request.to_payload()),
+            Self::ReadAuth(request) => disguise::auth_request(request),
             Self::ChangeAuth(auth) => {
                 let ticket = auth.ticket.take().map_or_else(|| take_ticket(client, deadline, now), Ok)?;
                 let session = *auth.ticket.insert(ticket).header();
-                (RequestBody::Write, AuthRequest::Change { session, change: auth.change.clone() }.to_payload())
+                disguise::auth_request(&AuthRequest::Change { session, change: auth.change.clone() })
             }
             Self::Members => (RequestBody::Members, ReadOptions::with_details().to_payload()),
             Self::ChangeMembers { change } => {

@@ -23,7 +23,7 @@ use crate::net::feed::{FeedReceiver, WatchMessage, feed};
 use crate::net::in_flight::{InFlight, MAX_UNSENT_BYTES, Waiter, request_frame};
 
 /// How long a server may be silent towards watches, to which it sends something at least every 10 s. Then it counts as gone.
-pub(crate) const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A request of more bytes than this may be in flight for longer than a response takes.
 const LARGE_BYTES: usize = 16 << 10;
@@ -190,8 +190,13 @@ pub(crate) struct Subscription {
 
 impl Subscription {
     /// Requests the watch from the server, which responds until `until`, with a message for [`Self::next`].
-    pub(crate) async fn request(&self, body: RequestBody, until: Instant) -> Result<(), ConnectionError> {
-        let frame = request_frame(self.id, body, Bytes::new(), until.saturating_duration_since(Instant::now()));
+    pub(crate) async fn request(
+        &self,
+        body: RequestBody,
+        payload: Bytes,
+        until: Instant,
+    ) -> Result<(), ConnectionError> {
+        let frame = request_frame(self.id, body, payload, until.saturating_duration_since(Instant::now()));
         self.connection.in_flight.send(&frame, until).await.map(drop)
     }
 

@@ -9,6 +9,7 @@ use kv_store::api::{RequestBody, RequestError, RequestErrorKind, Response};
 use kv_store::auth::{AuthRequest, AuthResponse, Password, Token};
 use tokio::time::{Instant, timeout_at};
 
+use crate::disguise;
 use crate::error::ConnectionError;
 use crate::net::connection::Connection;
 
@@ -124,7 +125,8 @@ impl Credentials {
     }
 
     async fn send(&self, connection: &Connection, request: AuthRequest, until: Instant) -> Result<(), RequestError> {
-        let sent = connection.request_with_payload(&RequestBody::Write, &request.to_payload(), until, until).await;
+        let (body, payload) = disguise::auth_request(&request);
+        let sent = connection.request_with_payload(&body, &payload, until, until).await;
         let (response, payload) = sent.map_err(not_in_time)?;
         match response.body {
             Ok(_) => {

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use bytes::Bytes;
 use kv_store::Revision;
-use kv_store::api::{PushBody, RequestError, WatchEvent};
+use kv_store::api::{PushBody, RequestError};
 use tokio::sync::mpsc;
 
 /// How much may be buffered for one watch before its last message; then the watch is ended.
@@ -19,9 +19,10 @@ const MAX_BUFFERED_FRAMES: usize = 4_096;
 /// What a server sends to a watch.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum WatchMessage {
-    /// It has begun, when the store was at this revision.
-    Watching(Revision),
-    Events(Vec<WatchEvent>),
+    /// The watch has started, and the store was at this revision.
+    Started(Revision),
+    /// Encoded events. Only the watch knows which form they have.
+    Events(Bytes),
     /// The watch has everything up to this revision.
     Progress(Revision),
     /// The server has ended the watch, for this reason.
@@ -30,12 +31,13 @@ pub(crate) enum WatchMessage {
 
 impl WatchMessage {
     /// Reads a pushed frame.
-    pub(crate) fn read(body: PushBody, payload: &Bytes) -> Result<Self, postcard::Error> {
-        Ok(match body {
-            PushBody::Watching { revision } => Self::Watching(revision),
+    pub(crate) fn read(body: PushBody, payload: &[u8]) -> Self {
+        match body {
+            PushBody::Watching { revision } => Self::Started(revision),
             PushBody::Progress { revision } => Self::Progress(revision),
-            PushBody::Events => Self::Events(postcard::from_bytes(payload)?),
-        })
+            // Without a copy, a small buffered frame would keep the connection's whole read buffer alive.
+            PushBody::Events => Self::Events(Bytes::copy_from_slice(payload)),
+        }
     }
 }
 

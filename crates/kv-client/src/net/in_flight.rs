@@ -1,6 +1,7 @@
 //! What is in flight on one connection: frames that wait for the socket, and those who wait for responses and events.
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -12,6 +13,7 @@ use tokio::sync::{Notify, oneshot};
 use tokio::time::{Instant, timeout_at};
 
 use crate::config::MAX_FRAME_BYTES;
+use crate::disguise;
 use crate::error::ConnectionError;
 use crate::net::feed::{FeedSender, WatchMessage};
 
@@ -65,7 +67,7 @@ impl std::fmt::Debug for State {
 pub(crate) enum Waiter {
     /// A request, for its one response.
     Response(oneshot::Sender<(Response, Bytes)>),
-    /// A watch, for its messages, until a response ends it.
+    /// A watch, for its messages.
     Watch(FeedSender),
 }
 
@@ -191,15 +193,22 @@ impl InFlight {
 
     /// Drops a response whose caller has left.
     fn deliver_response(&self, response: Response, payload: Bytes) -> bool {
-        let waiter = self.lock().waiters.remove(&response.id);
+        let mut state = self.lock();
+        let Entry::Occupied(entry) = state.waiters.entry(response.id) else { return false };
+        // In the general form a response starts a watch, whereas in the first release's form it only ever ends one.
+        if let Waiter::Watch(sender) = entry.get()
+            && let Some(revision) = response.body.as_ref().ok().and_then(disguise::acknowledged_at)
+        {
+            sender.try_send(WatchMessage::Started(revision), 0);
+            return true;
+        }
+        let waiter = entry.remove();
+        drop(state);
         match waiter {
             // The caller may have left just now.
-            Some(Waiter::Response(sender)) => _ = sender.send((response, payload)),
+            Waiter::Response(sender) => _ = sender.send((response, payload)),
             // A watch that ended without an error, or has no room for it, resumes elsewhere.
-            Some(Waiter::Watch(sender)) => {
-                _ = response.body.map_err(|error| sender.try_send(WatchMessage::Ended(error), 0))
-            }
-            None => return false,
+            Waiter::Watch(sender) => _ = response.body.map_err(|error| sender.try_send(WatchMessage::Ended(error), 0)),
         }
         true
     }
@@ -210,13 +219,13 @@ impl InFlight {
         if !self.lock().waiters.contains_key(&push.id) {
             return Ok(false);
         }
-        let message = WatchMessage::read(push.body, &frame.payload)?;
+        let message = WatchMessage::read(push.body, &frame.payload);
         let is_too_slow = match self.lock().waiters.get(&push.id) {
             Some(Waiter::Watch(sender)) => !sender.try_send(message, frame.size_bytes()),
             Some(Waiter::Response(_)) | None => false,
         };
         if is_too_slow {
-            tracing::debug!(id = push.id, "a watch is read too slowly; it resumes from the history later");
+            tracing::debug!(id = push.id, "a watch is read too slowly; it will resume from the history");
             self.end_watch(push.id);
         }
         Ok(true)

@@ -12,7 +12,7 @@ use tokio::time::{Instant, timeout_at};
 
 use crate::call::handshake::{Greeting, KnownCluster, outside};
 use crate::net::connection::{Connection, Purpose, Subscription};
-use crate::net::options::Tls;
+use crate::net::tls::Tls;
 
 /// The most servers a client keeps connections to; the endpoints, the leader and all members fit.
 const MAX_SERVERS: usize = 256;

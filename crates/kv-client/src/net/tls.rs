@@ -5,21 +5,6 @@ use std::path::Path;
 use raft_tls::{Certificates, Context, Files, Purpose, Side};
 
 use crate::error::{Error, ErrorKind};
-use crate::net::credentials::Credentials;
-
-/// The settings of [`Client::with_options`](crate::Client::with_options). Later versions may add more.
-#[derive(Clone, Debug, Default)]
-#[non_exhaustive]
-pub struct Options {
-    /// Encrypts all connections, and verifies the servers.
-    pub tls: Option<Tls>,
-    /// The user of all requests. Without them it is the common name of the client certificate, if there is one.
-    pub credentials: Option<Credentials>,
-    /// Whether the program writes once and exits: see [`Client::connect_one_shot`](crate::Client::connect_one_shot).
-    pub is_one_shot: bool,
-    /// A server in this process that takes the place of the first endpoint. The client stays with it.
-    pub in_process: Option<raft_net::InProcess>,
-}
 
 /// The certificates of a client.
 #[derive(Clone, Debug)]

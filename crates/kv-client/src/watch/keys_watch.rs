@@ -1,118 +1,119 @@
-//! A watch of a key, a prefix or a range with whole items: changes in order, each once, whichever node serves them.
+//! Watching a key, a prefix or a range.
 
-use std::collections::VecDeque;
-
-use kv_store::Revision;
+use bytes::Bytes;
 use kv_store::ops::KeyChange;
-use tokio::time::{Instant, sleep, timeout};
+use kv_store::{Keys, Revision};
 
-use crate::client::{Client, unexpected};
-use crate::error::{Error, ErrorKind};
-use crate::net::connection::IDLE_TIMEOUT;
-use crate::watch::cursor::Cursor;
-use crate::watch::resume::PAUSES;
-use crate::watch::stream::{KeysWatchRequest, StreamMessage, WatchStream};
+use super::resume::{Delivery, ResumingWatch};
+use super::transport::General;
+use crate::client::Client;
+use crate::error::Error;
+#[cfg(doc)]
+use crate::error::ErrorKind;
+
+/// What [`Client::watch_keys`] watches.
+///
+/// ```
+/// use kv_client::{KeysWatchRequest, Revision};
+///
+/// let request = KeysWatchRequest::prefix("config/").starting_at(Revision(7)).with_previous();
+/// assert_eq!((request.from, request.previous), (Some(Revision(7)), true));
+/// ```
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KeysWatchRequest {
+    /// The keys to watch.
+    pub keys: Keys,
+    /// The first revision to deliver, which may be at most the store's next one. With `None`, the watch starts after every write
+    /// that has been acknowledged.
+    pub from: Option<Revision>,
+    /// Whether each change includes the key's previous value and metadata.
+    pub previous: bool,
+}
+
+impl KeysWatchRequest {
+    /// Watches `key` from now on.
+    #[must_use]
+    pub fn key(key: impl Into<Bytes>) -> Self {
+        Self::of(Keys::Key(key.into()))
+    }
+
+    /// Watches the keys that start with `prefix` from now on.
+    #[must_use]
+    pub fn prefix(prefix: impl Into<Bytes>) -> Self {
+        Self::of(Keys::Prefix(prefix.into()))
+    }
+
+    /// Watches the keys from `from` up to, but not including, `to` from now on.
+    #[must_use]
+    pub fn range(from: impl Into<Bytes>, to: impl Into<Bytes>) -> Self {
+        Self::of(Keys::range(from.into(), Some(to.into())))
+    }
+
+    /// Starts with the changes of `revision`, which the history must still contain.
+    #[must_use]
+    pub fn starting_at(self, revision: Revision) -> Self {
+        Self { from: Some(revision), ..self }
+    }
+
+    /// Includes the key's previous value and metadata in each change.
+    #[must_use]
+    pub fn with_previous(self) -> Self {
+        Self { previous: true, ..self }
+    }
+
+    const fn of(keys: Keys) -> Self {
+        Self { keys, from: None, previous: false }
+    }
+}
 
 /// What a [`KeysWatch`] delivers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum KeysNotice {
-    /// A change.
+    /// A key was set or deleted.
     Change(Box<KeyChange>),
-    /// Everything up to this revision was delivered, though the keys have not changed.
+    /// Every change up to this revision has been delivered. A watch receives this while its keys do not change.
     Progress(Revision),
 }
 
-/// A watch in progress, on a connection of its own. Dropping it ends it.
+/// A running watch. Dropping it cancels it.
 #[derive(Debug)]
-pub struct KeysWatch {
-    client: Client,
-    request: KeysWatchRequest,
-    began_at: Revision,
-    cursor: Cursor,
-    /// `None`: it resumes with the next call.
-    stream: Option<WatchStream>,
-    /// What has arrived and was not delivered yet.
-    ready: VecDeque<KeyChange>,
-}
+pub struct KeysWatch(ResumingWatch<General>);
 
+/// # Watches
 impl Client {
-    /// Follows changes as [`Client::watch`] does; also of a range, and with the metadata of keys and the cause of deletions.
+    /// Watches a key, a prefix or a range. The watch delivers every change once and in order, and resumes at another node if
+    /// its node fails. Servers of release 0.1.0 support only [`Client::watch`].
     ///
     /// # Errors
-    /// As [`Client::watch`].
+    /// [`ErrorKind::Compacted`] if the history no longer contains the first revision. If no node starts the watch within the
+    /// client's timeout, the error is that of the last attempt.
     pub async fn watch_keys(&self, request: KeysWatchRequest) -> Result<KeysWatch, Error> {
-        let (stream, began_at) = open(self, &request).await?;
-        let cursor = Cursor::new(request.from.unwrap_or_else(|| began_at.next()));
-        Ok(KeysWatch { client: self.clone(), request, began_at, cursor, stream: Some(stream), ready: VecDeque::new() })
+        let KeysWatchRequest { keys, from, previous } = request;
+        ResumingWatch::start(self, General { keys, previous }, from).await.map(KeysWatch)
     }
 }
 
 impl KeysWatch {
-    /// The revision of the store when the watch began.
+    /// Returns the store's revision when the watch started.
     pub const fn began_at(&self) -> Revision {
-        self.began_at
+        self.0.began_at()
     }
 
-    /// As [`Watch::resume`](crate::Watch::resume).
+    /// Returns the revision at which a new watch continues this one without a gap ([`KeysWatchRequest::starting_at`]). If a
+    /// revision was delivered only in part, the new watch delivers all of it again.
     pub const fn resume(&self) -> Revision {
-        self.cursor.revision()
+        self.0.next_revision()
     }
 
-    /// Waits for the next notice. May be dropped and called again: nothing is lost.
+    /// Waits for the next notice. This is cancel safe: dropping the future loses no change.
     ///
     /// # Errors
-    /// As [`Watch::next`](crate::Watch::next).
+    /// [`ErrorKind::Compacted`] if the reader has fallen behind the retained history. If no node resumes the watch within the
+    /// client's timeout, the error is that of the last attempt. [`Self::resume`] returns where a new watch can continue.
     pub async fn next(&mut self) -> Result<KeysNotice, Error> {
-        loop {
-            while let Some(change) = self.ready.pop_front() {
-                if self.cursor.pass(change.revision, change.last) {
-                    return Ok(KeysNotice::Change(Box::new(change)));
-                }
-            }
-            let Some(stream) = &mut self.stream else {
-                self.request.from = Some(self.cursor.revision());
-                self.stream = Some(open(&self.client, &self.request).await?.0);
-                self.cursor.resume();
-                continue;
-            };
-            match timeout(IDLE_TIMEOUT, stream.next()).await {
-                Ok(Ok(StreamMessage::Changes(_, changes))) => self.ready.extend(changes),
-                Ok(Ok(StreamMessage::Progress(_, revision))) if self.cursor.advance_to(revision) => {
-                    return Ok(KeysNotice::Progress(revision));
-                }
-                Ok(Ok(StreamMessage::Progress(..) | StreamMessage::Started(..) | StreamMessage::AllProgress(_))) => {}
-                // If the reason is final, the next node gives it, too.
-                Ok(Ok(StreamMessage::Ended(..)) | Err(_)) | Err(_) => self.stream = None,
-            }
-        }
-    }
-}
-
-/// Begins a watch at any node that accepts it.
-async fn open(client: &Client, request: &KeysWatchRequest) -> Result<(WatchStream, Revision), Error> {
-    let (until, mut pause, mut attempts) = (Instant::from_std(client.deadline()), PAUSES.0, 0);
-    loop {
-        let begun = timeout(client.shared.state.config.response_limit(attempts), begin(client, request)).await;
-        let error = match begun.unwrap_or_else(|_| Err(Error::new(ErrorKind::Timeout, "no response in time"))) {
-            Ok(begun) => return Ok(begun),
-            Err(error) => error,
-        };
-        if !error.is_retry_safe() || Instant::now() + pause >= until {
-            return Err(error);
-        }
-        sleep(pause).await;
-        (pause, attempts) = ((pause * 2).min(PAUSES.1), attempts + u32::from(error.kind() == ErrorKind::Timeout));
-    }
-}
-
-async fn begin(client: &Client, request: &KeysWatchRequest) -> Result<(WatchStream, Revision), Error> {
-    let mut stream = client.watch_stream().await?;
-    stream.start(request.clone());
-    match stream.next().await? {
-        StreamMessage::Started(_, revision) => Ok((stream, revision)),
-        StreamMessage::Ended(_, error) => Err(error),
-        other @ (StreamMessage::Changes(..) | StreamMessage::Progress(..) | StreamMessage::AllProgress(_)) => {
-            Err(unexpected(&other))
-        }
+        Ok(match self.0.next().await? {
+            Delivery::Event(change) => KeysNotice::Change(Box::new(change)),
+            Delivery::Progress(revision) => KeysNotice::Progress(revision),
+        })
     }
 }

@@ -1,244 +1,189 @@
-//! Watches: changes in order, each once, whichever node serves them.
+//! The loop that keeps a watch going: it starts the watch at any node, and resumes it from its cursor when that node fails.
 //!
-//! Watches share connections, up to 256 on each. One whose events are not read does not delay the others: with more than 1 MiB
-//! buffered the server ends it, and it resumes from the history once the caller has taken the rest. When the connection breaks,
-//! or the node stops or loses its leader, it resumes in the same way at another node.
-
-#![expect(clippy::wildcard_enum_match_arm, reason = "other messages are unexpected, in later versions too")]
+//! Watches share connections, up to 256 on each, and a slow reader does not delay the others. Once more than 1 MiB is buffered
+//! for a watch, the client cancels it at the server, and resumes it from the history when the reader has caught up. It resumes
+//! in the same way when the connection breaks, or when the node stops or loses its leader.
 
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use bytes::Bytes;
 use kv_store::Revision;
-use kv_store::api::{RequestBody, RequestError, RequestErrorKind, WatchEvent, WatchTarget};
+use kv_store::api::{RequestBody, RequestError, RequestErrorKind};
 use tokio::time::{Instant, sleep, timeout_at};
 
-use crate::client::Client;
-use crate::error::{Error, ErrorKind};
+use super::cursor::Cursor;
+use super::failure::{StartFailure, is_final, watch_error};
+use super::transport::{Pushed, Transport};
+use crate::client::{Client, unexpected};
+use crate::error::Error;
 use crate::net::connection::Subscription;
 use crate::net::feed::WatchMessage;
-use crate::watch::cursor::Cursor;
 
-/// The pause before a watch tries the same nodes again, at first and at most.
-pub(crate) const PAUSES: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));
+/// The pause after every endpoint has failed once. It doubles with each round.
+const FIRST_PAUSE: Duration = Duration::from_millis(20);
+/// The longest that a watch may sleep after the cluster has recovered.
+const LONGEST_PAUSE: Duration = Duration::from_millis(500);
 
-/// What [`Client::watch`] follows.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct WatchRequest {
-    /// Whose changes.
-    pub target: WatchTarget,
-    /// The first revision whose changes are wanted. `None`: all changes after every write that was acknowledged before.
-    pub from: Option<Revision>,
-    /// Include the value before each change.
-    pub previous: bool,
+/// A watch that outlives the node that serves it. Dropping it cancels it.
+#[derive(Debug)]
+pub(crate) struct ResumingWatch<T: Transport> {
+    client: Client,
+    transport: T,
+    began_at: Revision,
+    cursor: Cursor,
+    /// `None` if the watch must resume before it can receive more.
+    subscription: Option<Subscription>,
+    /// Events that have arrived and were not delivered yet.
+    ready: VecDeque<T::Event>,
 }
 
-/// What a watch delivers.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Notice {
-    /// A change.
-    Event(WatchEvent),
-    /// Everything up to this revision was delivered, though the keys have not changed.
+/// What [`ResumingWatch::next`] returns.
+pub(crate) enum Delivery<E> {
+    Event(E),
+    /// Every change up to this revision has been delivered.
     Progress(Revision),
 }
 
-/// A watch in progress. Dropping it ends it.
-#[derive(Debug)]
-pub struct Watch {
-    client: Client,
-    request: WatchRequest,
-    /// The revision of the store when it began.
-    began_at: Revision,
-    cursor: Cursor,
-    /// `None`: it resumes with the next call.
-    subscription: Option<Subscription>,
-    /// What has arrived and was not delivered yet.
-    ready: VecDeque<WatchEvent>,
-}
-
-impl Client {
-    /// Follows the changes of a key, or of those with a prefix.
-    ///
-    /// # Errors
-    /// [`ErrorKind::Compacted`] if the history does not reach back so far; or whatever kept all nodes from a response
-    /// within [`crate::ClientConfig::timeout`].
-    pub async fn watch(&self, request: WatchRequest) -> Result<Watch, Error> {
-        let (subscription, began_at) = open(self, &request, request.from).await?;
-        let cursor = Cursor::new(request.from.unwrap_or_else(|| began_at.next()));
-        let (client, subscription) = (self.clone(), Some(subscription));
-        Ok(Watch { client, request, began_at, cursor, subscription, ready: VecDeque::new() })
+impl<T: Transport> ResumingWatch<T> {
+    /// Starts a watch at the revision `from`, or else after every acknowledged write.
+    pub(crate) async fn start(client: &Client, transport: T, from: Option<Revision>) -> Result<Self, Error> {
+        let (subscription, began_at) = start_at_any_node(client, transport.request(from)).await?;
+        let cursor = Cursor::new(from.unwrap_or_else(|| began_at.next()));
+        let (client, subscription) = (client.clone(), Some(subscription));
+        Ok(Self { client, transport, began_at, cursor, subscription, ready: VecDeque::new() })
     }
-}
 
-impl Watch {
-    /// The revision of the store when the watch began.
-    #[must_use]
-    pub const fn began_at(&self) -> Revision {
+    /// Returns the store's revision when the watch started.
+    pub(crate) const fn began_at(&self) -> Revision {
         self.began_at
     }
 
-    /// Where a new watch continues without a gap: [`WatchRequest::from`]. After a revision that was delivered only in part it
-    /// begins with that one again.
-    #[must_use]
-    pub const fn resume(&self) -> Revision {
+    /// Returns the first revision that has not been delivered completely.
+    pub(crate) const fn next_revision(&self) -> Revision {
         self.cursor.revision()
     }
 
-    /// Waits for the next notice. May be dropped and called again: nothing is lost.
-    ///
-    /// # Errors
-    /// The watch is over: [`ErrorKind::Compacted`] if it was too slow for the retained history, or whatever kept all nodes
-    /// from a response within [`crate::ClientConfig::timeout`]. [`Self::resume`] says where a new one continues.
-    pub async fn next(&mut self) -> Result<Notice, Error> {
+    /// Waits for the next event or progress notification. Dropping the future loses nothing.
+    pub(crate) async fn next(&mut self) -> Result<Delivery<T::Event>, Error> {
         loop {
             while let Some(event) = self.ready.pop_front() {
-                if self.cursor.advance(&event) {
-                    return Ok(Notice::Event(event));
+                let (revision, is_last) = T::position(&event);
+                if self.cursor.pass(revision, is_last) {
+                    return Ok(Delivery::Event(event));
                 }
             }
             let Some(subscription) = &mut self.subscription else {
-                let (subscription, _) = open(&self.client, &self.request, Some(self.cursor.revision())).await?;
+                let request = self.transport.request(Some(self.cursor.revision()));
+                self.subscription = Some(start_at_any_node(&self.client, request).await?.0);
                 self.cursor.resume();
-                self.subscription = Some(subscription);
                 continue;
             };
             match subscription.next().await {
-                Some(WatchMessage::Events(events)) => self.ready.extend(events),
+                Some(WatchMessage::Events(payload)) => self.handle_push(&payload)?,
                 Some(WatchMessage::Progress(revision)) if self.cursor.advance_to(revision) => {
-                    return Ok(Notice::Progress(revision));
+                    return Ok(Delivery::Progress(revision));
                 }
-                Some(WatchMessage::Progress(_) | WatchMessage::Watching(_)) => {}
-                Some(WatchMessage::Ended(error)) if is_final(&error) => return Err(refused(error)),
-                Some(WatchMessage::Ended(error)) => {
-                    tracing::debug!(%error, "a watch resumes elsewhere");
-                    self.subscription = None;
-                }
+                Some(WatchMessage::Progress(_) | WatchMessage::Started(_)) => {}
+                Some(WatchMessage::Ended(reason)) => self.handle_end(reason)?,
                 None => self.subscription = None,
             }
         }
     }
+
+    fn handle_push(&mut self, payload: &[u8]) -> Result<(), Error> {
+        match T::decode(payload) {
+            Some(Pushed::Events(events)) => self.ready.extend(events),
+            Some(Pushed::Ended(reason)) => self.handle_end(reason)?,
+            None => {
+                // Delivering the frames behind this one would leave a gap.
+                self.subscription = None;
+                return Err(unexpected(&"unreadable events"));
+            }
+        }
+        Ok(())
+    }
+
+    /// The server has cancelled the watch. It resumes unless every node would do the same.
+    fn handle_end(&mut self, reason: RequestError) -> Result<(), Error> {
+        self.subscription = None;
+        if is_final(&reason) {
+            return Err(watch_error(reason));
+        }
+        tracing::debug!(%reason, "the server cancelled a watch; resuming it");
+        Ok(())
+    }
 }
 
-/// Begins a watch at any node that accepts it.
-async fn open(
-    client: &Client,
-    request: &WatchRequest,
-    from: Option<Revision>,
-) -> Result<(Subscription, Revision), Error> {
-    let shared = &client.shared;
-    let until = Instant::from_std(client.deadline());
-    let (mut pause, mut attempts) = (PAUSES.0, 0);
-    for address in shared.state.endpoints_in_any_order() {
-        let limit = until.saturating_duration_since(Instant::now()).min(shared.state.config.connect_limit(attempts));
-        let begun = match shared.pool.subscription(address, limit).await {
+/// Tries the endpoints in turn until one starts the watch, or the client's timeout elapses. Returns the store's revision too.
+async fn start_at_any_node(client: &Client, request: (RequestBody, Bytes)) -> Result<(Subscription, Revision), Error> {
+    let (state, pool) = (&client.shared.state, &client.shared.pool);
+    let deadline = Instant::from_std(client.deadline());
+    let (mut pause, mut attempts) = (FIRST_PAUSE, 0);
+    for address in state.endpoints_in_any_order() {
+        let limit = deadline.saturating_duration_since(Instant::now()).min(state.config.connect_limit(attempts));
+        let started = match pool.subscription(address, limit).await {
             Ok(subscription) => {
-                let until = until.min(Instant::now() + shared.state.config.response_limit(attempts));
-                begin(client, subscription, request, from, until).await
+                let until = deadline.min(Instant::now() + state.config.response_limit(attempts));
+                start_on(subscription, client, request.clone(), until).await
             }
-            Err(reason) => Err(Lost::Unreachable(reason)),
+            Err(reason) => Err(StartFailure::Unreachable(reason)),
         };
-        let lost = match begun {
-            Ok(begun) => return Ok(begun),
-            Err(Lost::For(error)) if is_final(&error) => return Err(refused(error)),
-            Err(lost) => lost,
+        let failure = match started {
+            Ok(started) => return Ok(started),
+            Err(failure) if failure.is_final() => return Err(failure.into_error()),
+            Err(failure) => failure,
         };
         attempts += 1;
-        if attempts.is_multiple_of(shared.state.config.endpoint_count()) {
+        if attempts.is_multiple_of(state.config.endpoint_count()) {
             sleep(pause).await;
-            pause = (pause * 2).min(PAUSES.1);
+            pause = (pause * 2).min(LONGEST_PAUSE);
         }
-        if Instant::now() >= until {
-            return Err(lost.into_error());
+        if Instant::now() >= deadline {
+            return Err(failure.into_error());
         }
     }
-    unreachable!("the endpoints come round again, and there is one at least")
+    unreachable!("the endpoints repeat forever, and there is at least one")
 }
 
-/// Requests a watch, and waits until it has begun.
-async fn begin(
-    client: &Client,
+/// Requests the watch on the connection of `subscription`, and waits until it has started.
+async fn start_on(
     mut subscription: Subscription,
-    request: &WatchRequest,
-    from: Option<Revision>,
+    client: &Client,
+    (body, payload): (RequestBody, Bytes),
     until: Instant,
-) -> Result<(Subscription, Revision), Lost> {
-    let WatchRequest { target, previous, .. } = request.clone();
-    if let Some(credentials) = &client.shared.credentials {
-        credentials.log_in(subscription.connection(), 0, until).await.map_err(Lost::For)?;
+) -> Result<(Subscription, Revision), StartFailure> {
+    let needs_user = |reason: &RequestError| reason.kind == RequestErrorKind::Unauthenticated;
+    if let Some(credentials) = &client.shared.credentials
+        && let Err(reason) = credentials.log_in(subscription.connection(), 0, until).await
+    {
+        return Err(if needs_user(&reason) { StartFailure::NoUser(reason) } else { StartFailure::Rejected(reason) });
     }
-    let beginning = async {
-        subscription.request(RequestBody::Watch { target, from, previous }, until).await.map_err(|_| Lost::Silent)?;
+    let starting = async {
+        subscription.request(body, payload, until).await.map_err(|_| StartFailure::Silent)?;
         match subscription.next().await {
-            Some(WatchMessage::Watching(revision)) => Ok(revision),
-            Some(WatchMessage::Ended(error)) => Err(Lost::For(error)),
+            Some(WatchMessage::Started(revision)) => Ok(revision),
+            Some(WatchMessage::Ended(reason)) => Err(StartFailure::Rejected(reason)),
             Some(WatchMessage::Events(_) | WatchMessage::Progress(_)) => {
-                Err(Lost::Broken("the server began in the middle".to_owned()))
+                Err(StartFailure::Broken("the server sent events before it had started the watch".to_owned()))
             }
-            None => Err(Lost::Broken(subscription.connection().close_reason())),
+            None => Err(StartFailure::Broken(subscription.connection().close_reason())),
         }
     };
-    match timeout_at(until, beginning).await {
-        Ok(Err(Lost::For(error))) if error.kind == RequestErrorKind::Unauthenticated => {
+    match timeout_at(until, starting).await {
+        Ok(Err(StartFailure::Rejected(reason))) if needs_user(&reason) => {
             if client.shared.credentials.is_none() {
-                return Err(Lost::For(RequestError { kind: RequestErrorKind::Denied, ..error }));
+                return Err(StartFailure::NoUser(reason));
             }
-            // Users were enabled or have changed since this connection authenticated. The next one does so again.
+            // Users were enabled or have changed since this connection logged in. The next attempt opens a new one.
             subscription.connection().retire();
-            Err(Lost::For(error))
+            Err(StartFailure::Rejected(reason))
         }
-        Ok(begun) => begun.map(|revision| (subscription, revision)),
+        Ok(started) => started.map(|revision| (subscription, revision)),
         Err(_) => {
-            // The server has stopped, or accepts fewer requests than there are watches: the next one uses another connection.
+            // The server has stopped, or it accepts fewer requests per connection than there are watches on this one.
             subscription.connection().retire();
-            Err(Lost::Silent)
-        }
-    }
-}
-
-/// Whether another node would respond the same.
-const fn is_final(error: &RequestError) -> bool {
-    matches!(
-        error.kind,
-        RequestErrorKind::Compacted { .. }
-            | RequestErrorKind::Invalid
-            | RequestErrorKind::TooLarge
-            | RequestErrorKind::Denied
-    )
-}
-
-pub(crate) fn refused(error: RequestError) -> Error {
-    match error.kind {
-        RequestErrorKind::Compacted { oldest } => Error::compacted(error.message, oldest),
-        RequestErrorKind::Denied | RequestErrorKind::Unauthenticated => Error::denied_by(error),
-        RequestErrorKind::TooLarge => Error::new(ErrorKind::TooLarge, error.message),
-        RequestErrorKind::Invalid => Error::new(ErrorKind::Invalid, error.message),
-        RequestErrorKind::NoLeader | RequestErrorKind::LeaderChanged => Error::new(ErrorKind::NoLeader, error.message),
-        RequestErrorKind::Overloaded => Error::new(ErrorKind::Overloaded, error.message),
-        RequestErrorKind::Timeout | RequestErrorKind::Stopping => Error::new(ErrorKind::Timeout, error.message),
-        _ => Error::new(ErrorKind::Server, error.message),
-    }
-}
-
-/// Why a node does not serve a watch.
-#[derive(Debug, thiserror::Error)]
-enum Lost {
-    #[error("no endpoint is reachable; check the addresses and that the servers are running (last: {0})")]
-    Unreachable(String),
-    #[error("{0}")]
-    Broken(String),
-    #[error("no response in time")]
-    Silent,
-    /// Its own reason.
-    #[error("{0}")]
-    For(RequestError),
-}
-
-impl Lost {
-    fn into_error(self) -> Error {
-        match self {
-            Self::Unreachable(_) => Error::new(ErrorKind::Unavailable, self.to_string()),
-            Self::Broken(_) | Self::Silent => Error::new(ErrorKind::Timeout, self.to_string()),
-            Self::For(error) => refused(error),
+            Err(StartFailure::Silent)
         }
     }
 }

@@ -8,32 +8,23 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use kv_store::api::{Push, PushBody, RequestBody, Response, ResponseBody};
-use kv_store::ops::{KeyChange, OpRequest, WatchPush};
-use kv_store::{Keys, Revision};
+use kv_store::Revision;
+use kv_store::api::{Push, PushBody, RequestBody, Response};
+use kv_store::ops::{KeyChange, OpRequest};
 use raft_net::{Frame, FrameKind};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
+use super::failure::{StartFailure, watch_error};
+use super::keys_watch::KeysWatchRequest;
+use super::transport::{General, Pushed, Transport};
 use crate::client::{Client, unexpected};
+use crate::disguise;
 use crate::error::{Error, ErrorKind};
 use crate::net::connection::Connection;
-use crate::watch::resume::refused;
 
 /// How many frames wait for the reader. One has some 64 KiB, or one large change.
 const MAX_FRAMES: usize = 16;
-
-/// What a watch of a key, a prefix or a range follows.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct KeysWatchRequest {
-    /// Whose changes.
-    pub keys: Keys,
-    /// The first revision whose changes are wanted, at most the next one. `None`: all changes after every write that was
-    /// acknowledged before.
-    pub from: Option<Revision>,
-    /// Include what each key was before.
-    pub previous: bool,
-}
 
 /// Identifies a watch of a stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -54,7 +45,10 @@ pub enum StreamMessage {
     AllProgress(Revision),
 }
 
-/// Watches that share a connection. Dropping it ends them.
+/// Watches with one reader, on a connection of their own. Dropping the stream cancels them.
+///
+/// This is for proxies such as the etcd gateway, whose clients resume their own watches: a stream does not resume at another
+/// node. Other programs use [`Client::watch_keys`].
 #[derive(Debug)]
 pub struct WatchStream {
     connection: Arc<Connection>,
@@ -85,7 +79,7 @@ impl Client {
                         credentials
                             .log_in(&connection, 0, Instant::from_std(self.deadline()))
                             .await
-                            .map_err(refused)?;
+                            .map_err(watch_error)?;
                     }
                     return Ok(WatchStream {
                         connection,
@@ -97,9 +91,7 @@ impl Client {
                 Err(failure) => reason = failure,
             }
         }
-        let message =
-            format!("no endpoint is reachable; check the addresses and that the servers are running (last: {reason})");
-        Err(Error::new(ErrorKind::Unavailable, message))
+        Err(StartFailure::Unreachable(reason).into_error())
     }
 }
 
@@ -108,7 +100,7 @@ impl WatchStream {
     /// thousands of requests go unanswered is closed.
     pub fn start(&mut self, request: KeysWatchRequest) -> WatchId {
         let KeysWatchRequest { keys, from, previous } = request;
-        WatchId(self.post(&OpRequest::Watch { keys, from, previous }, Expected::Watch))
+        WatchId(self.post(General { keys, previous }.request(from), Expected::Watch))
     }
 
     /// Ends a watch. Nothing more is delivered for it.
@@ -120,11 +112,11 @@ impl WatchStream {
 
     /// Requests [`StreamMessage::AllProgress`], which comes once all watches have caught up.
     pub fn request_progress(&mut self) {
-        self.post(&OpRequest::Progress, Expected::Progress);
+        self.post(disguise::op_request(&OpRequest::Progress), Expected::Progress);
     }
 
-    fn post(&mut self, request: &OpRequest, expected: Expected) -> u64 {
-        let id = self.connection.post(RequestBody::Write, request.to_payload(), self.timeout);
+    fn post(&mut self, (body, payload): (RequestBody, Bytes), expected: Expected) -> u64 {
+        let id = self.connection.post(body, payload, self.timeout);
         self.expected.insert(id, expected);
         id
     }
@@ -150,18 +142,19 @@ impl WatchStream {
     fn read_response(&mut self, frame: &Frame) -> Result<Option<StreamMessage>, Error> {
         let Response { id, body, .. } =
             Response::decode(&frame.header, &frame.payload).map_err(|error| unexpected(&error))?;
-        Ok(Some(match (self.expected.get(&id), body) {
-            (None, _) => return Ok(None),
-            (Some(Expected::Watch), Ok(ResponseBody::Written(Ok(outcome)))) => {
-                StreamMessage::Started(WatchId(id), outcome.revision)
-            }
-            (Some(Expected::Watch), Err(error)) => StreamMessage::Ended(WatchId(id), refused(error)),
-            (Some(Expected::Progress), Ok(ResponseBody::Written(Ok(outcome)))) => {
+        let Some(&expected) = self.expected.get(&id) else { return Ok(None) };
+        let verdict = match body {
+            Ok(body) => Ok(disguise::acknowledged_at(&body).ok_or_else(|| unexpected(&body))?),
+            Err(reason) => Err(watch_error(reason)),
+        };
+        Ok(Some(match (expected, verdict) {
+            (Expected::Watch, Ok(revision)) => StreamMessage::Started(WatchId(id), revision),
+            (Expected::Watch, Err(error)) => StreamMessage::Ended(WatchId(id), error),
+            (Expected::Progress, Ok(revision)) => {
                 self.expected.remove(&id);
-                StreamMessage::AllProgress(outcome.revision)
+                StreamMessage::AllProgress(revision)
             }
-            (Some(Expected::Progress), Err(error)) => return Err(refused(error)),
-            (Some(_), Ok(other)) => return Err(unexpected(&other)),
+            (Expected::Progress, Err(error)) => return Err(error),
         }))
     }
 
@@ -170,10 +163,10 @@ impl WatchStream {
         Ok(Some(match body {
             _ if !self.expected.contains_key(&id) => return Ok(None),
             PushBody::Progress { revision } => StreamMessage::Progress(WatchId(id), revision),
-            PushBody::Events => match postcard::from_bytes(&frame.payload) {
-                Ok(WatchPush::Changes(changes)) => StreamMessage::Changes(WatchId(id), changes),
-                Ok(WatchPush::Ended(error)) => StreamMessage::Ended(WatchId(id), refused(error)),
-                other => return Err(unexpected(&other)),
+            PushBody::Events => match General::decode(&frame.payload) {
+                Some(Pushed::Events(changes)) => StreamMessage::Changes(WatchId(id), changes),
+                Some(Pushed::Ended(reason)) => StreamMessage::Ended(WatchId(id), watch_error(reason)),
+                None => return Err(unexpected(&"unreadable events")),
             },
             PushBody::Watching { .. } => return Err(unexpected(&body)),
         }))

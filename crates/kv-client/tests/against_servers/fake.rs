@@ -8,12 +8,13 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
-use kv_client::{Client, ClientConfig};
+use kv_client::Client;
 use kv_store::api::{
     Leadership, MemberAddress, MemberChange, Members, NodeAddress, NodeStatus, Push, PushBody, Request, RequestBody,
     RequestError, RequestErrorKind, Response, ResponseBody,
 };
-use kv_store::{KvStore, Revision, Stamp};
+use kv_store::ops::{OPS_LEVEL, OpRequest, WatchPush};
+use kv_store::{Effect, KvStore, Outcome, Revision, Stamp};
 use raft_net::{AcceptLimits, Frame, FrameCodec, FrameKind, HandshakeRefusal, Hello, Welcome};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
@@ -41,6 +42,8 @@ pub(crate) enum Reaction {
     AnswerAfterNext,
     /// Sends bytes that are no frame.
     Babble,
+    /// Starts a watch of the general form, sends the changes so far, and then cancels it for this reason.
+    CancelWatch(RequestErrorKind),
 }
 
 #[derive(Debug)]
@@ -82,6 +85,13 @@ impl Cluster {
     pub(crate) fn new(id: u128) -> Self {
         let state = State { store: KvStore::default(), stamp_ns: 1_000_000_000_000, envelopes: Vec::new() };
         Self { id, state: Arc::new(Mutex::new(state)) }
+    }
+
+    /// A cluster that executes operations of the general form. That of [`Cluster::new`] is at feature level 0.
+    pub(crate) fn with_operations(id: u128) -> Self {
+        let cluster = Self::new(id);
+        cluster.state().store.raise_feature_level(OPS_LEVEL);
+        cluster
     }
 
     pub(crate) fn state(&self) -> MutexGuard<'_, State> {
@@ -159,17 +169,17 @@ impl Drop for Server {
 
 /// A client with a time-out that no test should reach.
 pub(crate) fn patient<'a>(addresses: impl IntoIterator<Item = &'a str>) -> Client {
-    Client::connect(ClientConfig { timeout: Duration::from_secs(30), ..ClientConfig::new(addresses) }).unwrap()
+    Client::builder(addresses).timeout(Duration::from_secs(30)).build().unwrap()
 }
 
 /// A client for tests in which a server is reached and the time-out is what ends the operation.
 pub(crate) fn bounded<'a>(addresses: impl IntoIterator<Item = &'a str>) -> Client {
-    Client::connect(ClientConfig { timeout: Duration::from_secs(2), ..ClientConfig::new(addresses) }).unwrap()
+    Client::builder(addresses).timeout(Duration::from_secs(2)).build().unwrap()
 }
 
 /// A client for tests in which nobody is reached.
 pub(crate) fn hasty<'a>(addresses: impl IntoIterator<Item = &'a str>) -> Client {
-    Client::connect(ClientConfig { timeout: Duration::from_millis(300), ..ClientConfig::new(addresses) }).unwrap()
+    Client::builder(addresses).timeout(Duration::from_millis(300)).build().unwrap()
 }
 
 /// An address that accepts and never says a word.
@@ -215,7 +225,7 @@ async fn serve(stream: TcpStream, shared: Arc<Shared>) {
     let parts = framed.into_parts();
     let (mut socket, mut buffer) = (parts.io, parts.read_buf);
     let mut codec = FrameCodec::new(MAX_FRAME_BYTES);
-    let mut held: Vec<Response> = Vec::new();
+    let mut held: Vec<Frame> = Vec::new();
     loop {
         let frame = match codec.decode(&mut buffer).unwrap() {
             Some(frame) => frame,
@@ -241,18 +251,28 @@ async fn serve(stream: TcpStream, shared: Arc<Shared>) {
             }
             Reaction::AfterTime(time) => {
                 shared.cluster.state().stamp_ns += u64::try_from(time.as_nanos()).unwrap();
-                codec.encode(frame_of(&shared.respond(request, &frame.payload)), &mut out).unwrap();
+                codec.encode(shared.respond(request, &frame.payload), &mut out).unwrap();
             }
-            // A watch begins, and is told no more.
+            Reaction::CancelWatch(kind) => {
+                let reason = RequestError { kind, message: "as the script says".into(), maybe_applied: false };
+                let frames = shared.start_watch(request.id, &frame.payload).expect("the script expects a watch");
+                for frame in frames.into_iter().chain([push_of(request.id, &WatchPush::Ended(reason))]) {
+                    codec.encode(frame, &mut out).unwrap();
+                }
+            }
+            Reaction::Answer if let Some(frames) = shared.start_watch(request.id, &frame.payload) => {
+                frames.into_iter().for_each(|frame| codec.encode(frame, &mut out).unwrap());
+            }
+            // A watch of the first release starts, and receives nothing.
             Reaction::Answer if matches!(request.body, RequestBody::Watch { .. }) => {
                 let push = Push { id: request.id, body: PushBody::Watching { revision: Revision(0) } };
                 shared.requests.lock().unwrap().push(request.body);
                 codec.encode(Frame::new(FrameKind::Push, &push, Bytes::new()), &mut out).unwrap();
             }
             Reaction::Answer => {
-                codec.encode(frame_of(&shared.respond(request, &frame.payload)), &mut out).unwrap();
+                codec.encode(shared.respond(request, &frame.payload), &mut out).unwrap();
                 for response in held.drain(..) {
-                    codec.encode(frame_of(&response), &mut out).unwrap();
+                    codec.encode(response, &mut out).unwrap();
                 }
             }
         }
@@ -264,6 +284,15 @@ async fn serve(stream: TcpStream, shared: Arc<Shared>) {
 
 fn frame_of(response: &Response) -> Frame {
     Frame::new(FrameKind::Response, response, Bytes::new())
+}
+
+fn push_of(id: u64, push: &WatchPush) -> Frame {
+    Frame::new(FrameKind::Push, &Push { id, body: PushBody::Events }, postcard::to_allocvec(push).unwrap().into())
+}
+
+/// The response to a read or a watch of the general form.
+fn unchanged(revision: Revision) -> ResponseBody {
+    ResponseBody::Written(Ok(Outcome { revision, effect: Effect::Kept }))
 }
 
 /// Three voters, and these learners.
@@ -290,15 +319,33 @@ impl Shared {
         })
     }
 
-    fn respond(&self, request: Request, payload: &Bytes) -> Response {
+    /// If `payload` requests a watch of the general form, returns its response and the changes so far. No later ones follow.
+    fn start_watch(&self, id: u64, payload: &Bytes) -> Option<[Frame; 2]> {
+        let Ok(OpRequest::Watch { keys, from, previous }) = OpRequest::from_payload(payload)? else { return None };
+        let store = &self.cluster.state().store;
+        let revisions = from.unwrap_or(store.revision().next()).0..=store.revision().0;
+        let events = revisions.flat_map(|revision| store.events(Revision(revision)));
+        let changes = events.filter(|event| keys.contains(event.key())).map(|event| event.to_change(previous));
+        let started = Response { id, leader: None, body: Ok(unchanged(store.revision())) };
+        Some([frame_of(&started), push_of(id, &WatchPush::Changes(changes.collect()))])
+    }
+
+    fn respond(&self, request: Request, payload: &Bytes) -> Frame {
         self.requests.lock().unwrap().push(request.body.clone());
         let mut state = self.cluster.state();
+        let mut results = Bytes::new();
         let body = match request.body {
+            RequestBody::Write if let Some(Ok(OpRequest::Read(read, _))) = OpRequest::from_payload(payload) => {
+                results = state.store.read(&read, Stamp(state.stamp_ns)).0.unwrap();
+                unchanged(state.store.revision())
+            }
             RequestBody::Write => {
                 state.envelopes.push(payload.clone());
                 state.stamp_ns += 1;
                 let (index, stamp) = (state.store.applied_index() + 1, Stamp(state.stamp_ns));
-                ResponseBody::Written(state.store.apply(index, stamp, payload))
+                let reply = state.store.apply_with_results(index, stamp, payload);
+                results = reply.results;
+                ResponseBody::Written(reply.outcome)
             }
             RequestBody::Read { query, consistency: _ } => ResponseBody::Answer(state.store.query(&query)),
             RequestBody::ReadAt { query, revision } => match state.store.query_at(&query, revision) {
@@ -325,7 +372,7 @@ impl Shared {
             }
         };
         let leader = self.leader.lock().unwrap().clone();
-        Response { id: request.id, leader, body: Ok(body) }
+        Frame::new(FrameKind::Response, &Response { id: request.id, leader, body: Ok(body) }, results)
     }
 
     fn status(&self, state: &State) -> NodeStatus {
@@ -344,7 +391,7 @@ impl Shared {
     }
 }
 
-fn refusal(id: u64, message: String) -> Response {
+fn refusal(id: u64, message: String) -> Frame {
     let error = RequestError { kind: RequestErrorKind::Invalid, message, maybe_applied: false };
-    Response { id, leader: None, body: Err(error) }
+    frame_of(&Response { id, leader: None, body: Err(error) })
 }

@@ -6,6 +6,8 @@
 
 mod exactly_once;
 mod fake;
+mod large_values;
 mod operations;
 mod reaching;
+mod transactions;
 mod watches;

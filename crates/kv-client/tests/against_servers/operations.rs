@@ -1,8 +1,9 @@
 //! What each operation does when all is well.
 
-use kv_client::{Client, ClientConfig, Consistency, Credentials, ErrorKind, Options, Password, ScanRequest};
+use kv_client::{Client, Consistency, Credentials, ErrorKind, Password, ScanRequest};
 use kv_store::Revision;
 use kv_store::api::{RequestBody, RequestErrorKind};
+use kv_store::ops::MAX_PUT_BYTES;
 
 use crate::fake::{Cluster, Reaction, Server, patient};
 
@@ -59,7 +60,7 @@ async fn refusals_of_the_store_have_their_kind() {
     client.set("text", "x").await.unwrap();
     let wrong_type = client.increment("text", 1).await.unwrap_err();
     assert_eq!((wrong_type.kind(), wrong_type.maybe_applied()), (ErrorKind::WrongType, false));
-    assert_eq!(client.set("k", vec![0; (1 << 20) + 1]).await.unwrap_err().kind(), ErrorKind::TooLarge);
+    assert_eq!(client.set("k", vec![0; MAX_PUT_BYTES + 1]).await.unwrap_err().kind(), ErrorKind::TooLarge);
     assert_eq!(client.set("", "v").await.unwrap_err().kind(), ErrorKind::Invalid);
 
     let before = server.requests();
@@ -166,11 +167,22 @@ async fn credentials_do_no_harm_with_a_server_from_before_users() {
     let cluster = Cluster::new(1);
     let server = cluster.server(1).await;
     server.script([Reaction::Fail(RequestErrorKind::Invalid)]);
-    let mut options = Options::default();
-    options.credentials = Some(Credentials::new("app", Password::new("pw").unwrap()));
-    let config = ClientConfig { timeout: std::time::Duration::from_secs(60), ..ClientConfig::new([&server.address]) };
-    let client = Client::with_options(config, options).unwrap();
+    let builder = Client::builder([&server.address]).timeout(std::time::Duration::from_secs(60));
+    let client = builder.credentials(Credentials::new("app", Password::new("pw").unwrap())).build().unwrap();
     let (first, second) = tokio::join!(client.increment("n", 1), client.increment("n", 1));
     assert_eq!(first.unwrap().result + second.unwrap().result, 3);
     assert_eq!(server.left_of_script(), 0);
+}
+
+#[tokio::test]
+async fn settings_of_the_builder_reach_the_server() {
+    let cluster = Cluster::new(1);
+    let server = cluster.server(1).await;
+    let builder = Client::builder([&server.address]).timeout(std::time::Duration::from_secs(60));
+    let client = builder.principal("importer").one_shot().build().unwrap();
+    client.set("k", "1").await.unwrap();
+    client.set("k", "2").await.unwrap();
+    let [first, second] = [0, 1].map(|write| kv_store::Envelope::decode(&cluster.state().envelopes[write]).unwrap());
+    assert_eq!(first.principal, kv_store::Principal::new("importer".into()).unwrap());
+    assert_ne!(first.session.client, second.session.client, "each write has its own session");
 }

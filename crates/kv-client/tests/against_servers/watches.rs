@@ -1,7 +1,7 @@
-//! How watches share connections.
+//! How watches share connections, and when they resume.
 
-use kv_client::{Client, Watch, WatchRequest};
-use kv_store::api::{RequestBody, WatchTarget};
+use kv_client::{Client, ErrorKind, KeysNotice, KeysWatch, KeysWatchRequest, Revision, Watch, WatchRequest};
+use kv_store::api::{RequestBody, RequestErrorKind, WatchTarget};
 
 use crate::fake::{Cluster, Reaction, bounded, patient};
 
@@ -51,4 +51,47 @@ async fn connection_that_rejects_a_watch_gets_no_more() {
     server.script([Reaction::BeSilent]);
     let _second = watch(&client, 1).await;
     assert_eq!(server.handshakes(), 2);
+}
+
+async fn next_key(watch: &mut KeysWatch) -> bytes::Bytes {
+    let KeysNotice::Change(change) = watch.next().await.unwrap() else { panic!("no change") };
+    change.key
+}
+
+#[tokio::test]
+async fn watches_of_both_forms_share_a_connection() {
+    let server = Cluster::new(1).server(1).await;
+    let writer = patient([server.address.as_str()]);
+    for key in ["a", "b", "c"] {
+        writer.set(key, "").await.unwrap();
+    }
+    let (client, handshakes) = (patient([server.address.as_str()]), server.handshakes());
+    let _first = watch(&client, 0).await;
+    let mut range = client.watch_keys(KeysWatchRequest::range("b", "z").starting_at(Revision(1))).await.unwrap();
+    let mut key = client.watch_keys(KeysWatchRequest::key("c").starting_at(Revision(1))).await.unwrap();
+    assert_eq!([next_key(&mut key).await, next_key(&mut range).await], ["c", "b"]);
+    assert_eq!(server.handshakes(), handshakes + 1);
+}
+
+#[tokio::test]
+async fn cancelled_watch_resumes_at_its_cursor_unless_the_reason_is_final() {
+    let cluster = Cluster::new(1);
+    let (server, other) = (cluster.server(1).await, cluster.server(2).await);
+    let (client, writer) = (patient([server.address.as_str()]), patient([other.address.as_str()]));
+    let compacted = RequestErrorKind::Compacted { oldest: Revision(9) };
+    server.script([Reaction::CancelWatch(RequestErrorKind::Stopping), Reaction::CancelWatch(compacted)]);
+    writer.set("a", "").await.unwrap();
+    let mut watch = client.watch_keys(KeysWatchRequest::prefix("").starting_at(Revision(1))).await.unwrap();
+    writer.set("b", "").await.unwrap();
+    assert_eq!([next_key(&mut watch).await, next_key(&mut watch).await], ["a", "b"]);
+    let error = watch.next().await.unwrap_err();
+    assert_eq!((error.kind(), error.oldest(), watch.resume()), (ErrorKind::Compacted, Some(Revision(9)), Revision(3)));
+}
+
+#[tokio::test]
+async fn watch_that_needs_a_user_is_not_retried() {
+    let server = Cluster::new(1).server(1).await;
+    server.script([Reaction::Fail(RequestErrorKind::Unauthenticated)]);
+    let error = patient([server.address.as_str()]).watch_keys(KeysWatchRequest::key("k")).await.unwrap_err();
+    assert!(error.is_unauthenticated(), "{error}");
 }

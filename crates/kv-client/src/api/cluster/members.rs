@@ -3,13 +3,12 @@
 use kv_store::Details;
 use kv_store::api::{Leadership, MemberChange, Members, ResponseBody};
 
-use crate::api::kv::Detailed;
+use crate::api::Detailed;
 use crate::call::request::CallRequest;
 use crate::client::{Client, unexpected};
 use crate::error::{Error, ErrorKind};
 
-/// # Errors
-/// Every operation ends with an [`Error`] within [`crate::ClientConfig::timeout`] if it has no result by then.
+/// # Members and leadership
 impl Client {
     /// Transfers the leadership to node `to`, or to the most up-to-date follower (§3.10), and returns the new leader. It is no
     /// error if `to` is the leader already. Writes are delayed meanwhile, not rejected.

@@ -1,10 +1,11 @@
 //! The protocol events of one node.
 
 use bytes::Bytes;
-use kv_store::api::{RequestBody, RequestErrorKind};
+use kv_store::api::RequestErrorKind;
 use tokio::time::Instant;
 
 use crate::client::Client;
+use crate::disguise;
 use crate::error::{Error, ErrorKind};
 
 impl Client {
@@ -18,8 +19,8 @@ impl Client {
         let unavailable = |why: String| Error::new(ErrorKind::Unavailable, why);
         let until = Instant::from_std(self.deadline());
         let opened = self.shared.pool.connection(address, until - Instant::now()).await.map_err(unavailable)?;
-        let sent =
-            self.send(&opened.connection, &RequestBody::NodeStatus, &request.to_payload().into(), until, until).await;
+        let (body, payload) = disguise::viewer_request(&request);
+        let sent = self.send(&opened.connection, &body, &payload, until, until).await;
         let (response, lines) = sent.map_err(|why| unavailable(format!("{address}: {why}")))?;
         match response.body {
             Ok(_) if lines.is_empty() => {

@@ -8,7 +8,7 @@ use kv_store::{Details, LevelStatus, NodeStatistics, Query, ReadOptions, Revisio
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
-use crate::api::kv::Detailed;
+use crate::api::Detailed;
 use crate::call::request::CallRequest;
 use crate::call::request::When;
 use crate::client::{Client, unexpected};
@@ -67,6 +67,7 @@ impl HashReport {
     }
 }
 
+/// # Status
 impl Client {
     /// Returns the status of every node: first of the endpoints, then of the members they name. Takes no more than the timeout,
     /// needs no quorum, and lists members that do not respond.

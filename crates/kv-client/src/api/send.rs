@@ -1,0 +1,95 @@
+//! Sending a read or a write in either form, and unwrapping its response.
+
+use std::time::Instant;
+
+use bytes::Bytes;
+use kv_store::api::{Consistency, ResponseBody};
+use kv_store::ops::{OpResult, Read, Write};
+use kv_store::{Answer, Command, Details, Effect, Outcome, Query, ReadOptions};
+
+use super::WriteResponse;
+use super::txn::OpResponse;
+use crate::call::request::{CallRequest, When};
+use crate::client::{Client, unexpected};
+use crate::disguise;
+use crate::error::Error;
+
+/// The form of the first release.
+impl Client {
+    pub(super) async fn write(&self, command: Command, deadline: Instant) -> Result<Outcome, Error> {
+        match self.call(CallRequest::write(command), deadline).await? {
+            (ResponseBody::Written(Ok(outcome)), _) => Ok(outcome),
+            (other, _) => Err(unexpected(&other).in_doubt(true)),
+        }
+    }
+
+    /// Writes a command, and converts its effect with `result`, which hands back an effect that it does not expect.
+    pub(super) async fn write_for<T>(
+        &self,
+        command: Command,
+        result: impl FnOnce(Effect) -> Result<T, Effect>,
+    ) -> Result<WriteResponse<T>, Error> {
+        let outcome = self.write(command, self.deadline()).await?;
+        // The effect belongs to another command only if client and server do not understand each other.
+        let result = result(outcome.effect).map_err(|other| unexpected(&other).in_doubt(true))?;
+        Ok(WriteResponse { result, revision: outcome.revision })
+    }
+
+    /// Repeats a command that deletes a bounded number of keys until none are left. All batches share one timeout.
+    pub(super) async fn delete_in_batches(&self, command: Command) -> Result<WriteResponse<u64>, Error> {
+        let deadline = self.deadline();
+        let mut result = 0;
+        loop {
+            let batch = self.write(command.clone(), deadline).await;
+            let Outcome { revision, effect } = batch.map_err(|error| error.in_doubt_if(result > 0))?;
+            let (Effect::Deleted { keys, more } | Effect::Revoked { keys, more }) = effect else {
+                return Err(unexpected(&effect).in_doubt(true));
+            };
+            result += keys;
+            if !more {
+                return Ok(WriteResponse { result, revision });
+            }
+        }
+    }
+
+    /// Reads the current state or a past one.
+    pub(super) async fn read(&self, query: Query, when: When) -> Result<Answer, Error> {
+        Ok(self.read_with(query, when, ReadOptions::default()).await?.0)
+    }
+
+    /// Reads with the details that `options` request. A server of the first release sends none.
+    pub(super) async fn read_with(
+        &self,
+        query: Query,
+        when: When,
+        options: ReadOptions,
+    ) -> Result<(Answer, Option<Details>), Error> {
+        match self.call(CallRequest::Read { query, when, options }, self.deadline()).await? {
+            (ResponseBody::Answer(answer), payload) => Ok((answer, Details::from_payload(&payload))),
+            (other, _) => Err(unexpected(&other)),
+        }
+    }
+}
+
+/// The general form.
+impl Client {
+    /// Sends a write whose outcome is all that it returns.
+    pub(super) async fn write_op(&self, write: Write) -> Result<Outcome, Error> {
+        match self.call(CallRequest::write_op(write), self.deadline()).await? {
+            (ResponseBody::Written(Ok(outcome)), _) => Ok(outcome),
+            (other, _) => Err(unexpected(&other).in_doubt(true)),
+        }
+    }
+
+    pub(super) async fn read_op(&self, read: Read, consistency: Consistency) -> Result<OpResponse, Error> {
+        op_response(self.call(CallRequest::ReadOp(read, consistency), self.deadline()).await?)
+    }
+}
+
+/// Decodes the response to an operation.
+pub(super) fn op_response((body, payload): (ResponseBody, Bytes)) -> Result<OpResponse, Error> {
+    match (disguise::acknowledged_at(&body), OpResult::from_payload(&payload)) {
+        (Some(revision), Some(results)) => Ok(OpResponse { results, revision }),
+        (None, _) | (_, None) => Err(unexpected(&body)),
+    }
+}
