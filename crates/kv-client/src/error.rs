@@ -10,7 +10,7 @@ pub enum ErrorKind {
     Timeout,
     /// The nodes that were reached know no leader: there is an election, no quorum, or a cluster that is still forming.
     NoLeader,
-    /// No node was reachable before the deadline.
+    /// No node was reachable before the deadline. A local read tries only the first endpoint.
     Unavailable,
     /// A limit of the servers is reached; a later retry may succeed.
     Overloaded,

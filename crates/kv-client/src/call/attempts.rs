@@ -21,6 +21,8 @@ const MAX_RENEWALS: u32 = 3;
 /// What the attempts of one operation have shown so far.
 #[derive(Debug, Default)]
 pub(crate) struct Attempts {
+    /// Whether the request is about one node, so that an unreachable endpoint is not followed by the next.
+    is_local: bool,
     /// How many have ended.
     pub(crate) ended: u32,
     /// Whether the write may have been applied.
@@ -95,6 +97,10 @@ pub(crate) enum Renewal {
 }
 
 impl Attempts {
+    pub(crate) fn new(is_local: bool) -> Self {
+        Self { is_local, ..Self::default() }
+    }
+
     /// A request is about to be sent. `is_last`: it has all the time that is left.
     pub(crate) const fn begin(&mut self, is_change: bool, is_last: bool) {
         self.was_in_doubt = self.in_doubt;
@@ -110,6 +116,13 @@ impl Attempts {
     /// The error of an operation whose time is over: what kept it from a result last.
     pub(crate) fn timed_out(&self) -> Error {
         let (kind, reason) = match &self.last_error {
+            Some(AttemptError::Unreachable(reason)) if !self.was_reached && self.is_local => (
+                ErrorKind::Unavailable,
+                format!(
+                    "the first endpoint is unreachable, and local reads use no other; \
+                     start that node or list another one first ({reason})"
+                ),
+            ),
             Some(AttemptError::Unreachable(reason)) if !self.was_reached => {
                 (ErrorKind::Unavailable, no_endpoint_is_reachable(reason))
             }

@@ -86,7 +86,7 @@ pub enum Action {
 impl Call {
     /// An operation that ends at `deadline` at the latest. Begins with [`Self::attempt`].
     pub fn new(request: CallRequest, deadline: Instant) -> Self {
-        let (attempts, backoff) = (Attempts::default(), BACKOFF);
+        let (attempts, backoff) = (Attempts::new(request.is_local()), BACKOFF);
         Self { request, deadline, address: Arc::default(), skipped: 0, attempts, backoff }
     }
 

@@ -41,6 +41,17 @@ async fn refused_connection_is_named_in_the_error() {
     assert!(error.to_string().contains(&address), "{error}");
 }
 
+/// A local read is about one node, so it does not move on. Its error must not claim that the other endpoints are down too.
+#[tokio::test]
+async fn local_read_blames_only_the_first_endpoint() {
+    let server = Cluster::new(1).server(1).await;
+    let dead = nobody().await;
+    let error = hasty([dead.as_str(), server.address.as_str()]).get("k", Consistency::Local).await.unwrap_err();
+    assert_eq!((error.kind(), server.handshakes()), (ErrorKind::Unavailable, 0));
+    let message = error.to_string();
+    assert!(message.starts_with("the first endpoint is unreachable") && message.contains(&dead), "{message}");
+}
+
 #[tokio::test]
 async fn server_that_sends_garbage_is_replaced_by_another() {
     let cluster = Cluster::new(1);
