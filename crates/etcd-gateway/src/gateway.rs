@@ -16,18 +16,18 @@ use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
 use crate::memory::Account;
-use crate::node::{Caller, Connect, Identity, Node};
+use crate::node::{Caller, Connect, Identity, LocalNode};
 use crate::serve::{Call, auth, cluster, election, health, kv, lease, watch};
 use crate::translate::auth::names_a_user;
 use crate::translate::errors;
-use crate::transport::{Encoding, RequestBody, Requests, ResponseBody, Sink, is_grpc};
+use crate::transport::{Encoding, RequestBody, RequestStream, ResponseBody, Sink, is_grpc};
 
 /// Clients open a new stream at once when one has failed.
 const FAILURE_PAUSE: Duration = Duration::from_millis(250);
 
 /// Serves the etcd API of one node.
 pub struct Gateway {
-    node: Arc<Node>,
+    node: Arc<LocalNode>,
     held_bytes: Arc<AtomicUsize>,
 }
 
@@ -54,7 +54,7 @@ impl Gateway {
     /// compatibility.
     #[doc(hidden)]
     pub fn with_stream_slots(connect: Connect, slots: Arc<Semaphore>) -> Self {
-        Self { node: Node::new(connect, slots), held_bytes: Arc::default() }
+        Self { node: LocalNode::new(connect, slots), held_bytes: Arc::default() }
     }
 
     /// The state of a new connection. Its streams end once `stopping` is cancelled.
@@ -96,7 +96,7 @@ impl Gateway {
         let (Connection { caller, account, .. }, encoding) = (connection, Encoding::of(request));
         let (method, needs_leader) = (method_of(request)?, needs_leader(request));
         let exchange =
-            Exchange { encoding, requests: Requests::new(encoding, body, account)?, connection, needs_leader };
+            Exchange { encoding, requests: RequestStream::new(encoding, body, account)?, connection, needs_leader };
         let call = Call {
             // A client that authenticates again still sends its old token.
             identity: if method == Method::Authenticate { Identity::Anonymous } else { identity(request, caller)? },
@@ -204,7 +204,7 @@ fn identity(request: &Parts, caller: &Caller) -> Result<Identity, Status> {
 /// The requests of a call, and the way back.
 struct Exchange<'a> {
     encoding: Encoding,
-    requests: Requests,
+    requests: RequestStream,
     connection: &'a Connection,
     needs_leader: bool,
 }
@@ -222,7 +222,7 @@ impl Exchange<'_> {
     fn stream<F: Future<Output = Result<(), Status>> + Send + 'static>(
         self,
         call: Call,
-        serve: impl FnOnce(Call, Requests, Sink) -> F,
+        serve: impl FnOnce(Call, RequestStream, Sink) -> F,
     ) -> Response<ResponseBody> {
         let (mut end, result) = tokio::sync::oneshot::channel();
         let (sink, response) = self.encoding.stream(result, &self.connection.account);

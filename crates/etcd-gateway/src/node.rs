@@ -62,7 +62,7 @@ pub(crate) enum Identity {
 
 /// What each response says of the node.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct View {
+pub(crate) struct NodeView {
     cluster_id: u64,
     member_id: u64,
     term: u64,
@@ -72,19 +72,19 @@ pub(crate) struct View {
     pub(crate) is_outside: bool,
 }
 
-pub(crate) struct Node {
+pub(crate) struct LocalNode {
     connect: Connect,
     stream_slots: Arc<Semaphore>,
     opening: Semaphore,
     renewal_slots: Arc<Semaphore>,
     /// With the time of their last use. Each thread has its own, as a connection belongs to the runtime that opened it.
     shared: Mutex<HashMap<(ThreadId, Identity), (Client, Instant)>>,
-    view: Mutex<Option<(View, Instant)>>,
+    view: Mutex<Option<(NodeView, Instant)>>,
     /// Held while the node is asked, so that many calls share one request.
     asking: tokio::sync::Mutex<()>,
 }
 
-impl Node {
+impl LocalNode {
     pub(crate) fn new(connect: Connect, stream_slots: Arc<Semaphore>) -> Arc<Self> {
         Arc::new(Self {
             connect,
@@ -153,17 +153,17 @@ impl Node {
     }
 
     /// The node's status of a moment ago.
-    pub(crate) async fn view(&self) -> Result<View, Status> {
+    pub(crate) async fn view(&self) -> Result<NodeView, Status> {
         // Both end in a moment, and calls must learn that at once.
         self.view_if(|view, age| age < STATUS_AGE && view.has_leader && view.revision > Revision(0)).await
     }
 
     /// The node's status, at most `max_age` old. Thousands of waiting calls share one request.
-    pub(crate) async fn view_within(&self, max_age: Duration) -> Result<View, Status> {
+    pub(crate) async fn view_within(&self, max_age: Duration) -> Result<NodeView, Status> {
         self.view_if(|_, age| age < max_age).await
     }
 
-    async fn view_if(&self, is_recent: impl Fn(&View, Duration) -> bool) -> Result<View, Status> {
+    async fn view_if(&self, is_recent: impl Fn(&NodeView, Duration) -> bool) -> Result<NodeView, Status> {
         let recent = || lock(&self.view).filter(|(view, at)| is_recent(view, at.elapsed())).map(|(view, _)| view);
         if let Some(view) = recent() {
             return Ok(view);
@@ -174,7 +174,7 @@ impl Node {
                 return Ok(view);
             }
             let status = self.shared_client(&Identity::Anonymous)?.node_status().await;
-            let view = View::of(&status.map_err(errors::of)?.found);
+            let view = NodeView::of(&status.map_err(errors::of)?.found);
             *lock(&self.view) = Some((view, Instant::now()));
             Ok(view)
         };
@@ -193,7 +193,7 @@ impl Node {
     }
 }
 
-impl View {
+impl NodeView {
     pub(crate) fn of(status: &NodeStatus) -> Self {
         let cluster = status.cluster.as_deref().and_then(|cluster| u128::from_str_radix(cluster, 16).ok());
         Self {

@@ -105,14 +105,14 @@ impl Encoding {
 pub(crate) type RequestBody = BoxBody<Bytes, Box<dyn Error + Send + Sync>>;
 
 /// The requests of a call.
-pub(crate) struct Requests {
+pub(crate) struct RequestStream {
     encoding: Encoding,
     body: RequestBody,
     buffer: BytesMut,
     charge: Charge,
 }
 
-impl Requests {
+impl RequestStream {
     pub(crate) fn new(encoding: Encoding, body: RequestBody, account: &Arc<Account>) -> Result<Self, Status> {
         let mut charge = account.charge();
         charge.add(CALL_BYTES)?;

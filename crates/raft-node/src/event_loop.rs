@@ -25,7 +25,7 @@ use crate::admission::{self, ConnectionId, HandshakeView};
 use crate::answer::Leadership;
 use crate::error::NodeError;
 use crate::event::NodeEvent;
-use crate::handle::OwnRequest;
+use crate::handle::HandleRequest;
 use crate::io::client_handle::ClientHandle;
 use crate::io::dial::{self, PeerDialer};
 use crate::io::event::{ClientEvent, PeerEvent};
@@ -35,8 +35,8 @@ use crate::io::snapshot_worker::SnapshotReport;
 use crate::jobs::{DiskCompletion, DiskJob, SnapshotJob};
 use crate::logging::{Logger, Subject};
 use crate::machine::StateMachine;
-use crate::meter::Meter;
 use crate::metrics::Metrics;
+use crate::metrics_collector::MetricsCollector;
 use crate::monotonic_clock::MonotonicClock;
 use crate::os_random::draw;
 use crate::peer_message::PeerMessage;
@@ -58,7 +58,7 @@ pub(crate) struct Inbox<M: StateMachine, S: Service<M>> {
     pub(crate) peers: mpsc::Receiver<PeerEvent>,
     pub(crate) links: mpsc::Receiver<LinkEvent>,
     pub(crate) clients: mpsc::Receiver<ClientEvent>,
-    pub(crate) own: mpsc::Receiver<OwnRequest<M, S>>,
+    pub(crate) own: mpsc::Receiver<HandleRequest<M, S>>,
 }
 
 pub(crate) struct PeerLinks {
@@ -83,7 +83,7 @@ impl PeerLinks {
 /// The event loop and what it owns.
 pub(crate) struct EventLoop<M: StateMachine, S: Service<M>> {
     pub(crate) server: Server<M, S>,
-    pub(crate) meter: Meter,
+    pub(crate) collector: MetricsCollector,
     pub(crate) limits: IoLimits,
     /// Set while the loop is blocked on a full queue of jobs.
     pub(crate) is_waiting_for_disk: Arc<AtomicBool>,
@@ -155,7 +155,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             let now = self.now();
             self.server.tick(now, &mut draw);
             self.flush().await;
-            self.meter.note_state(now, self.server.replica());
+            self.collector.note_state(now, self.server.replica());
             self.logger.log_due(now);
             if self.is_drained() {
                 self.finish(inbox).await;
@@ -179,7 +179,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             if report.is_some() {
                 self.handle_snapshot_report(report)?;
             }
-            request.into_iter().for_each(|request| self.handle_own_request(request));
+            request.into_iter().for_each(|request| self.serve_handle_request(request));
             event.into_iter().for_each(|event| self.handle_client_event(self.now(), event));
         }
         let mut left = MAX_EVENTS_PER_ITERATION;
@@ -193,7 +193,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             } else if let Ok(event) = inbox.links.try_recv() {
                 self.handle_link_event(event);
             } else if let Ok(request) = inbox.own.try_recv() {
-                self.handle_own_request(request);
+                self.serve_handle_request(request);
             } else {
                 break;
             }
@@ -220,7 +220,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             Some(event) = inbox.peers.recv() => self.handle_peer_event(event),
             report = inbox.snapshots.recv() => self.handle_snapshot_report(report)?,
             Some(event) = inbox.links.recv() => self.handle_link_event(event),
-            Some(request) = inbox.own.recv() => self.handle_own_request(request),
+            Some(request) = inbox.own.recv() => self.serve_handle_request(request),
             Some(event) = inbox.clients.recv() => self.handle_client_event(self.now(), event),
             () = self.dropped.cancelled(), if self.stopping.is_none() => self.begin_stop(),
             () = timer.sleep.as_mut() => {}
@@ -232,7 +232,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
     async fn finish(mut self, mut inbox: Inbox<M, S>) {
         inbox.own.close();
         while let Ok(request) = inbox.own.try_recv() {
-            self.handle_own_request(request);
+            self.serve_handle_request(request);
         }
         self.server.abandon_requests();
         self.flush().await;
@@ -270,7 +270,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
         match report {
             Some(Ok((done, duration))) => {
                 if let DiskCompletion::Persisted(_) = done {
-                    self.meter.note_fsync(duration);
+                    self.collector.note_fsync(duration);
                     self.server.replica_mut().note_sync_duration(duration);
                 }
                 self.server.handle_disk(self.now(), done);
@@ -305,7 +305,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             PeerEvent::Announced { from, announced } => self.server.handle_announcement(from, announced),
             PeerEvent::Message { from, message } => {
                 let now = self.now();
-                self.meter.note_received(now, from.id, &message);
+                self.collector.note_received(now, from.id, &message);
                 self.server.handle_peer(now, from, message, &mut draw);
             }
             PeerEvent::LinkLost { peer, link } => self.server.handle_peer_link_lost(peer, link),
@@ -344,31 +344,33 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
         }
     }
 
-    fn handle_own_request(&mut self, request: OwnRequest<M, S>) {
+    fn serve_handle_request(&mut self, request: HandleRequest<M, S>) {
         let now = self.now();
         match request {
-            OwnRequest::Propose { waiter, command, timeout } => {
+            HandleRequest::Propose { waiter, command, timeout } => {
                 self.server.propose(waiter, command, now.after(timeout));
             }
-            OwnRequest::Read { waiter, timeout } => self.server.read(waiter, now.after(timeout)),
-            OwnRequest::Transfer { waiter, to, timeout } => self.server.transfer(now, waiter, to, now.after(timeout)),
-            OwnRequest::Change { waiter, request, timeout } => {
+            HandleRequest::Read { waiter, timeout } => self.server.read(waiter, now.after(timeout)),
+            HandleRequest::Transfer { waiter, to, timeout } => {
+                self.server.transfer(now, waiter, to, now.after(timeout))
+            }
+            HandleRequest::Change { waiter, request, timeout } => {
                 self.server.change_membership(now, waiter, request, now.after(timeout));
             }
-            OwnRequest::Call(function) => self.server.with_service(function),
+            HandleRequest::Call(function) => self.server.with_service(function),
             // The caller may have stopped waiting.
-            OwnRequest::Metrics(sender) => drop(sender.send(self.metrics(now))),
-            OwnRequest::Wake { after, mut sender } => {
+            HandleRequest::Metrics(sender) => drop(sender.send(self.metrics(now))),
+            HandleRequest::Wake { after, mut sender } => {
                 tokio::spawn(async move { tokio::time::timeout(after, sender.closed()).await });
             }
-            OwnRequest::Stop => self.begin_stop(),
+            HandleRequest::Stop => self.begin_stop(),
         }
     }
 
     fn metrics(&self, now: Instant) -> Metrics {
         let is_connected =
             |peer| self.links.get(&peer).is_some_and(|links| links.control.is_up() && links.bulk.is_up());
-        let mut metrics = self.meter.metrics(now, self.server.replica(), is_connected);
+        let mut metrics = self.collector.metrics(now, self.server.replica(), is_connected);
         let links = self.links.values().flat_map(|links| [&links.control, &links.bulk]);
         metrics.limits.extend(self.limits.list(self.clients.values().map(|client| client.unanswered), links));
         metrics
@@ -415,7 +417,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             let (now, applied) = (self.now(), self.server.replica().applied_index());
             let actions = self.server.flush(now);
             if self.server.replica().applied_index() > applied {
-                self.meter.note_apply(self.now().since(now));
+                self.collector.note_apply(self.now().since(now));
             }
             if actions.is_empty() {
                 break;
@@ -467,7 +469,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
         let closed: Vec<NodeId> =
             self.links.extract_if(.., |id, links| !is_kept(id, links)).map(|(id, _)| id).collect();
         for peer in closed {
-            self.meter.remove_peer(peer);
+            self.collector.remove_peer(peer);
             // Messages in flight on them are lost.
             for link in [LinkKind::Control, LinkKind::Bulk] {
                 self.server.handle_link_lost(self.now(), peer, link);
@@ -494,7 +496,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             (LinkKind::Control, None) => Err(SendError::NotConnected),
             (LinkKind::Bulk, _) => links.bulk.try_send(frame),
         };
-        self.meter.note_sent(now, to, message, sent.is_ok().then_some(size_bytes));
+        self.collector.note_sent(now, to, message, sent.is_ok().then_some(size_bytes));
         if let Err(why) = sent {
             self.server.handle_send_failed(self.now(), to, message, why);
         }

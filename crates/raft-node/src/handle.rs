@@ -27,7 +27,7 @@ const CONFIRMATION: (Duration, Duration) = (Duration::from_secs(1), Duration::fr
 type ServiceFunction<M, S> = Box<dyn FnOnce(&mut S, &Replica<M, Waiter<M, <S as Service<M>>::Waiter>>) + Send>;
 
 /// A request through a [`crate::Handle`].
-pub(crate) enum OwnRequest<M: StateMachine, S: Service<M>> {
+pub(crate) enum HandleRequest<M: StateMachine, S: Service<M>> {
     Propose {
         waiter: Waiter<M, S::Waiter>,
         command: Bytes,
@@ -60,7 +60,7 @@ pub(crate) enum OwnRequest<M: StateMachine, S: Service<M>> {
 /// A handle to a node. Cheap to clone.
 #[derive(Debug)]
 pub struct Handle<M: StateMachine, S: Service<M> = NoClients> {
-    pub(crate) requests: mpsc::Sender<OwnRequest<M, S>>,
+    pub(crate) requests: mpsc::Sender<HandleRequest<M, S>>,
     /// Weak, so that the stream of events ends with the event loop, which holds the strong sender.
     pub(crate) events: broadcast::WeakSender<NodeEvent>,
     /// The leader known to the node.
@@ -92,7 +92,7 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
             let (sender, receiver) = oneshot::channel();
             let leader = *self.leader.borrow();
             let (waiter, command, timeout) = (Waiter::Propose(sender), command.clone(), remaining(deadline));
-            let request = OwnRequest::Propose { waiter, command, timeout };
+            let request = HandleRequest::Propose { waiter, command, timeout };
             self.requests.send(request).await.map_err(|_| Failure::Stopping)?;
             let outcome = receiver.await.unwrap_or(Err(Failure::LeaderChanged));
             match outcome {
@@ -129,7 +129,7 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
                 // The caller may have stopped waiting.
                 let _ = sender.send(outcome);
             }));
-            let request = OwnRequest::Read { waiter, timeout: remaining(deadline) };
+            let request = HandleRequest::Read { waiter, timeout: remaining(deadline) };
             self.requests.send(request).await.map_err(|_| Failure::Stopping)?;
             match receiver.await.map_err(|_| Failure::Stopping)? {
                 Ok(result) => return Ok(result),
@@ -156,7 +156,7 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     /// Returns after `time`, or when the node has stopped.
     async fn sleep(&self, time: Duration) {
         let (sender, is_over) = oneshot::channel();
-        if self.requests.send(OwnRequest::Wake { after: time, sender }).await.is_ok() {
+        if self.requests.send(HandleRequest::Wake { after: time, sender }).await.is_ok() {
             // Nothing is sent: the node drops its end.
             let _ = is_over.await;
         }
@@ -170,7 +170,7 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     /// or may be yet.
     pub async fn transfer(&self, to: Option<NodeId>, timeout: Duration) -> Result<Leadership, Failure> {
         let (sender, receiver) = oneshot::channel();
-        let request = OwnRequest::Transfer { waiter: Waiter::Transfer(sender), to, timeout };
+        let request = HandleRequest::Transfer { waiter: Waiter::Transfer(sender), to, timeout };
         self.requests.send(request).await.map_err(|_| Failure::Stopping)?;
         receiver.await.unwrap_or(Err(Failure::LeaderChanged))
     }
@@ -183,7 +183,7 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     /// may be yet.
     pub async fn change_membership(&self, request: MemberRequest, timeout: Duration) -> Result<Members, Failure> {
         let (sender, receiver) = oneshot::channel();
-        let request = OwnRequest::Change { waiter: Waiter::Change(sender), request, timeout };
+        let request = HandleRequest::Change { waiter: Waiter::Change(sender), request, timeout };
         self.requests.send(request).await.map_err(|_| Failure::Stopping)?;
         receiver.await.unwrap_or(Err(Failure::LeaderChanged))
     }
@@ -196,7 +196,7 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     /// Returns what the node has measured, and its limits; `None` if it has stopped.
     pub async fn metrics(&self) -> Option<Metrics> {
         let (sender, receiver) = oneshot::channel();
-        self.requests.send(OwnRequest::Metrics(sender)).await.ok()?;
+        self.requests.send(HandleRequest::Metrics(sender)).await.ok()?;
         receiver.await.ok()
     }
 
@@ -214,7 +214,7 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     ) -> Option<R> {
         let (sender, receiver) = oneshot::channel();
         // The caller may have stopped waiting.
-        let call = OwnRequest::Call(Box::new(|service, replica| drop(sender.send(function(service, replica)))));
+        let call = HandleRequest::Call(Box::new(|service, replica| drop(sender.send(function(service, replica)))));
         self.requests.send(call).await.ok()?;
         receiver.await.ok()
     }
@@ -246,7 +246,7 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     /// Requests the node to stop, without waiting for it.
     pub async fn stop(&self) {
         // The node may have stopped already.
-        let _ = self.requests.send(OwnRequest::Stop).await;
+        let _ = self.requests.send(HandleRequest::Stop).await;
     }
 }
 

@@ -31,7 +31,7 @@ use crate::io::peer_links::PeerLinkRegistry;
 use crate::io::{log_writer, snapshot_worker};
 use crate::logging::Logger;
 use crate::machine::StateMachine;
-use crate::meter::Meter;
+use crate::metrics_collector::MetricsCollector;
 use crate::monotonic_clock::MonotonicClock;
 use crate::os_random::draw;
 use crate::server::{Randomness, RecoveredServer, Server};
@@ -168,7 +168,7 @@ fn run<M: StateMachine, S: Service<M>>(
     link_options.silence_limit = config.election_timeout_max;
     let event_loop = EventLoop {
         server,
-        meter: Meter::new(config.heartbeat_interval),
+        collector: MetricsCollector::new(config.heartbeat_interval),
         limits: acceptor.limits(config),
         is_waiting_for_disk: Arc::clone(&handle.is_waiting_for_disk),
         clock,

@@ -10,7 +10,7 @@ use kv_client::{Detailed, Details, ErrorKind, MemberAddresses, NodeStatus};
 
 use super::Call;
 use crate::ETCD_VERSION;
-use crate::node::{Identity, View};
+use crate::node::{Identity, NodeView};
 use crate::translate::{errors, number, revision};
 
 /// How long a list of members waits to learn who is a learner. Clients need the rest also without a quorum.
@@ -48,7 +48,7 @@ pub(crate) async fn status(call: Call, _: Empty) -> Result<StatusResponse, Statu
     let size =
         number(details.statistics.map_or(0, |statistics| statistics.live_bytes + statistics.history_bytes)).max(4_096);
     Ok(StatusResponse {
-        header: View::of(&status).header(status.revision),
+        header: NodeView::of(&status).header(status.revision),
         version: ETCD_VERSION.to_owned(),
         db_size: size,
         leader: status.leader.unwrap_or_default(),

@@ -17,7 +17,7 @@ use tokio::sync::oneshot;
 use super::{Call, kv};
 use crate::translate::queue::{self, Place};
 use crate::translate::{errors, key_value, lease_id, lease_number, number, revision};
-use crate::transport::{Requests, Sink};
+use crate::transport::{RequestStream, Sink};
 
 /// The TTL of the lease of a contender that names none, as in etcd.
 const DEFAULT_TTL: Duration = Duration::from_secs(60);
@@ -123,7 +123,7 @@ pub(crate) async fn leader(call: Call, request: ElectionName) -> Result<LeaderRe
 }
 
 /// Sends the leader, and then each new one and each value that one proclaims.
-pub(crate) async fn observe(call: Call, mut requests: Requests, mut sink: Sink) -> Result<(), Status> {
+pub(crate) async fn observe(call: Call, mut requests: RequestStream, mut sink: Sink) -> Result<(), Status> {
     let (ElectionName { name }, _slot) = (requests.only().await?, call.node.stream_slot()?);
     let (mut found, mut at) = call.patiently(|| contenders(&call, &name, None)).await?;
     let (mut watch, mut sent) = (call.patiently(|| watch(&call, queue::keys(&name), at)).await?, None);

@@ -5,7 +5,7 @@
 use etcd_api::{Code, HealthCheckRequest, HealthCheckResponse, Status, serving_status};
 
 use super::Call;
-use crate::transport::{Requests, Sink};
+use crate::transport::{RequestStream, Sink};
 
 pub(crate) async fn check(_: Call, request: HealthCheckRequest) -> Result<HealthCheckResponse, Status> {
     let known = request.service.is_empty().then_some(HealthCheckResponse { status: serving_status::SERVING });
@@ -13,7 +13,7 @@ pub(crate) async fn check(_: Call, request: HealthCheckRequest) -> Result<Health
 }
 
 /// Sends the status, which holds until the server stops and ends the stream.
-pub(crate) async fn watch(call: Call, mut requests: Requests, mut sink: Sink) -> Result<(), Status> {
+pub(crate) async fn watch(call: Call, mut requests: RequestStream, mut sink: Sink) -> Result<(), Status> {
     let unknown = HealthCheckResponse { status: serving_status::SERVICE_UNKNOWN };
     sink.send(&check(call, requests.only().await?).await.unwrap_or(unknown)).await?;
     std::future::pending().await

@@ -16,7 +16,7 @@ use tokio_util::task::AbortOnDropHandle;
 use super::Call;
 use crate::node::Identity;
 use crate::translate::{auth, errors, lease_id, lease_number, number};
-use crate::transport::{Requests, Sink};
+use crate::transport::{RequestStream, Sink};
 
 /// The shortest TTL, as in etcd with its default election timeout.
 const MIN_TTL_SECONDS: i64 = 2;
@@ -35,7 +35,7 @@ pub(crate) async fn revoke(call: Call, request: LeaseId) -> Result<HeaderRespons
 }
 
 /// Responds to each request, in order.
-pub(crate) async fn keep_alive(call: Call, mut requests: Requests, mut sink: Sink) -> Result<(), Status> {
+pub(crate) async fn keep_alive(call: Call, mut requests: RequestStream, mut sink: Sink) -> Result<(), Status> {
     let renewer = Arc::new(Renewer { call, was_accepted: AtomicBool::new(false), lasting: OnceLock::new() });
     let (mut renewals, mut has_more) = (VecDeque::new(), true);
     while has_more || !renewals.is_empty() {

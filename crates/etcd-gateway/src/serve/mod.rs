@@ -15,7 +15,7 @@ use etcd_api::{Code, HeaderResponse, ResponseHeader, Status};
 use kv_client::{Client, Op, Revision, Txn};
 
 use crate::memory::Account;
-use crate::node::{Caller, Identity, Node, View};
+use crate::node::{Caller, Identity, LocalNode, NodeView};
 use crate::translate::errors;
 
 /// The pause before a request is repeated that has found no leader.
@@ -23,8 +23,8 @@ const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
 /// What a handler works with.
 pub(crate) struct Call {
-    pub(crate) node: Arc<Node>,
-    pub(crate) view: View,
+    pub(crate) node: Arc<LocalNode>,
+    pub(crate) view: NodeView,
     pub(crate) caller: Arc<Caller>,
     pub(crate) identity: Identity,
     pub(crate) account: Arc<Account>,

@@ -17,16 +17,16 @@ use crate::memory::Charge;
 use crate::node::Caller;
 use crate::translate::watch::{Watch, change_bytes};
 use crate::translate::{errors, number};
-use crate::transport::{Requests, Sink};
+use crate::transport::{RequestStream, Sink};
 
 /// The ID of a response that is about no watch, or about all.
 const NO_WATCH: i64 = -1;
 
-struct Stream {
+struct WatchCall {
     call: Call,
     sink: Sink,
     native: WatchStream,
-    watches: BTreeMap<WatchId, Entry>,
+    watches: BTreeMap<WatchId, ActiveWatch>,
     /// By the IDs that the client knows.
     ids: BTreeMap<i64, WatchId>,
     next_id: i64,
@@ -38,20 +38,30 @@ struct Stream {
     progress_requests: u8,
 }
 
-struct Entry {
+struct ActiveWatch {
     id: i64,
     watch: Watch,
     /// For the changes that wait for the rest of their revision.
     charge: Charge,
 }
 
-pub(crate) async fn serve(call: Call, requests: Requests, sink: Sink) -> Result<(), Status> {
+pub(crate) async fn serve(call: Call, requests: RequestStream, sink: Sink) -> Result<(), Status> {
     let _slot = call.node.stream_slot()?;
     let native = call.patiently(|| open(&call)).await?;
     let (watches, ids) = Default::default();
-    Stream { call, sink, native, watches, ids, next_id: 0, revision: Revision(0), starting: None, progress_requests: 0 }
-        .run(requests)
-        .await
+    WatchCall {
+        call,
+        sink,
+        native,
+        watches,
+        ids,
+        next_id: 0,
+        revision: Revision(0),
+        starting: None,
+        progress_requests: 0,
+    }
+    .run(requests)
+    .await
 }
 
 /// As in etcd, a stream opens without a valid token, and each of its watches is refused: only then does jetcd log in again.
@@ -70,8 +80,8 @@ async fn open(call: &Call) -> Result<WatchStream, Status> {
     opened.map_err(|error| call.failure(error))
 }
 
-impl Stream {
-    async fn run(&mut self, mut requests: Requests) -> Result<(), Status> {
+impl WatchCall {
+    async fn run(&mut self, mut requests: RequestStream) -> Result<(), Status> {
         // The watches outlive the last request: in JSON that is mostly the first.
         let mut has_more = true;
         loop {
@@ -122,11 +132,11 @@ impl Stream {
             id = (self.next_id..).find(|id| !self.ids.contains_key(id)).unwrap_or_default();
             self.next_id = id + 1;
         }
-        self.start(Entry { id, watch, charge: self.call.account.charge() });
+        self.start(ActiveWatch { id, watch, charge: self.call.account.charge() });
         Ok(())
     }
 
-    fn start(&mut self, entry: Entry) {
+    fn start(&mut self, entry: ActiveWatch) {
         let native = self.native.start(entry.watch.request.clone());
         self.ids.insert(entry.id, native);
         self.watches.insert(native, entry);
@@ -154,7 +164,7 @@ impl Stream {
             StreamMessage::Changes(native, changes) => return self.handle_changes(native, changes).await,
             StreamMessage::Ended(native, error) => return self.handle_end(native, error).await,
             StreamMessage::Started(native, revision) => {
-                let Some(Entry { id, watch, .. }) = self.watches.get(&native) else { return Ok(()) };
+                let Some(ActiveWatch { id, watch, .. }) = self.watches.get(&native) else { return Ok(()) };
                 // Its start was in the future, and is not any more.
                 if watch.request.from.is_none() && (Revision(1)..=revision).contains(&watch.start()) {
                     self.restart(native, Some(watch.start()));
@@ -164,7 +174,7 @@ impl Stream {
                 (*id, revision, true)
             }
             StreamMessage::Progress(native, revision) => match self.watches.get(&native) {
-                Some(Entry { id, watch, .. }) if watch.wants_progress() && watch.has_reached(revision) => {
+                Some(ActiveWatch { id, watch, .. }) if watch.wants_progress() && watch.has_reached(revision) => {
                     (*id, revision, false)
                 }
                 Some(_) | None => return Ok(()),
@@ -186,7 +196,7 @@ impl Stream {
     }
 
     async fn handle_changes(&mut self, native: WatchId, changes: Vec<KeyChange>) -> Result<(), Status> {
-        let Some(Entry { id, watch, charge }) = self.watches.get_mut(&native) else { return Ok(()) };
+        let Some(ActiveWatch { id, watch, charge }) = self.watches.get_mut(&native) else { return Ok(()) };
         charge.add(changes.iter().map(change_bytes).sum())?;
         let is_complete = changes.iter().any(|change| change.last);
         let complete = watch.push(changes);

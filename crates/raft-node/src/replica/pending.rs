@@ -78,7 +78,7 @@ pub(super) enum Requester<W> {
 }
 
 #[derive(Debug)]
-struct Request<W> {
+struct PendingRequest<W> {
     kind: Kind,
     requester: Requester<W>,
     deadline: Instant,
@@ -87,7 +87,7 @@ struct Request<W> {
 /// The table of pending requests.
 #[derive(Debug)]
 pub(super) struct Pending<W> {
-    requests: SlotMap<RequestId, Request<W>>,
+    requests: SlotMap<RequestId, PendingRequest<W>>,
     counts: Counts,
 }
 
@@ -143,7 +143,7 @@ impl<W> Pending<W> {
             return Err(requester);
         }
         *count += 1;
-        Ok(self.requests.insert(Request { kind, requester, deadline }))
+        Ok(self.requests.insert(PendingRequest { kind, requester, deadline }))
     }
 
     /// The requests whose deadline has passed.
@@ -154,7 +154,7 @@ impl<W> Pending<W> {
 
     /// Removes a request, if it has no answer yet.
     pub(super) fn take(&mut self, request: RequestId) -> Option<Requester<W>> {
-        let Request { kind, requester, .. } = self.requests.remove(request)?;
+        let PendingRequest { kind, requester, .. } = self.requests.remove(request)?;
         *self.counts.of(kind) -= 1;
         Some(requester)
     }

@@ -32,7 +32,7 @@ const MAX_BATCH_BYTES: usize = 4 << 20;
 
 /// A command that is not in a log yet.
 #[derive(Debug)]
-pub(super) struct Command {
+pub(super) struct QueuedCommand {
     pub(super) request: RequestId,
     pub(super) command: Bytes,
     pub(super) load: Load,
@@ -53,7 +53,7 @@ struct InLog {
 
 #[derive(Debug, Default)]
 pub(in crate::replica) struct Commands {
-    waiting: Vec<Command>,
+    waiting: Vec<QueuedCommand>,
     /// In the order of the log: a server fails them all when it becomes leader.
     in_log: VecDeque<InLog>,
     /// The load of all commands in progress, including forwarded ones.
@@ -72,7 +72,7 @@ impl Commands {
     }
 
     /// Adds a command to the next batch. Returns `false` if a limit is reached.
-    pub(super) fn admit(&mut self, command: Command) -> bool {
+    pub(super) fn admit(&mut self, command: QueuedCommand) -> bool {
         let (ours, more) = (self.load, command.load);
         let is_too_much_work = more.effort > 0 && ours.effort + more.effort > MAX_EFFORT;
         if ours.commands >= MAX_COMMANDS || ours.bytes + more.bytes > MAX_BYTES || is_too_much_work {
@@ -90,9 +90,9 @@ impl Commands {
 
     /// Takes the next batch: the waiting commands in order, up to the size of a batch and the capacity of the log.
     /// Empty if none is waiting or all are held back.
-    fn take_batch(&mut self) -> Vec<Command> {
+    fn take_batch(&mut self) -> Vec<QueuedCommand> {
         let (mut room, mut effort_in_log, mut count) = (MAX_BATCH_BYTES, self.effort_in_log, 0);
-        for Command { load, .. } in &self.waiting {
+        for QueuedCommand { load, .. } in &self.waiting {
             if (count > 0 && load.bytes > room) || !has_capacity(effort_in_log, load.effort) {
                 break;
             }
@@ -127,12 +127,18 @@ impl Commands {
         }
     }
 
-    fn forward(&mut self, shared: &mut Shared, forwards: &mut Forwards, leader: Option<NodeId>, command: Command) {
+    fn forward(
+        &mut self,
+        shared: &mut Shared,
+        forwards: &mut Forwards,
+        leader: Option<NodeId>,
+        command: QueuedCommand,
+    ) {
         match leader {
             _ if command.was_forwarded => self.refuse(shared, &command, Failure::NotLeader),
             None => self.refuse(shared, &command, Failure::NoLeader),
             Some(leader) => {
-                let Command { request, command, load, deadline, .. } = command;
+                let QueuedCommand { request, command, load, deadline, .. } = command;
                 shared.counters.proposals_forwarded += 1;
                 let (id, timeout_ms) =
                     (forwards.note(leader, request, Some(load)), milliseconds(deadline.since(shared.now)));
@@ -141,12 +147,12 @@ impl Commands {
         }
     }
 
-    fn append(&mut self, shared: &mut Shared, batch: Vec<Command>) {
+    fn append(&mut self, shared: &mut Shared, batch: Vec<QueuedCommand>) {
         shared.counters.commands_proposed += batch.len() as u64;
         shared.counters.batches_proposed += 1;
         match shared.propose(packed(&batch)) {
             Ok(mut position) => {
-                for Command { request, load, .. } in batch {
+                for QueuedCommand { request, load, .. } in batch {
                     self.effort_in_log += load.effort;
                     self.in_log.push_back(InLog { request, position, load });
                     position.index = position.index.next();
@@ -165,7 +171,7 @@ impl Commands {
     }
 
     /// Rejects an admitted command, which is certainly not applied.
-    fn refuse(&mut self, shared: &mut Shared, command: &Command, failure: Failure) {
+    fn refuse(&mut self, shared: &mut Shared, command: &QueuedCommand, failure: Failure) {
         shared.counters.proposals_refused += 1;
         self.load -= command.load;
         shared.fail(command.request, failure);
@@ -238,9 +244,9 @@ impl Commands {
 
 /// Copies of the commands in one allocation. The log keeps them for long: apart, they would take half as much memory again,
 /// and compaction would free them one by one.
-fn packed(batch: &[Command]) -> Vec<Bytes> {
+fn packed(batch: &[QueuedCommand]) -> Vec<Bytes> {
     let mut room = BytesMut::with_capacity(batch.iter().map(|command| command.command.len()).sum());
-    let copy = |command: &Command| {
+    let copy = |command: &QueuedCommand| {
         room.extend_from_slice(&command.command);
         room.split().freeze()
     };

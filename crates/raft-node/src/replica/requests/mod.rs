@@ -11,7 +11,7 @@ mod transfer;
 use bytes::Bytes;
 use raft_core::{Config, Instant, NodeId};
 
-use self::commands::{Command, Commands};
+use self::commands::{Commands, QueuedCommand};
 use self::forwards::{Forwarded, Forwards, milliseconds};
 use self::load::Load;
 use self::reads::Reads;
@@ -63,7 +63,7 @@ impl Requests {
         } else if command.len() > MAX_COMMAND_BYTES {
             // In the log it would stop the disk of every server.
             Failure::TooLarge
-        } else if self.commands.admit(Command { request, command, load, deadline, was_forwarded }) {
+        } else if self.commands.admit(QueuedCommand { request, command, load, deadline, was_forwarded }) {
             return;
         } else {
             Failure::Overloaded

@@ -14,9 +14,9 @@ use crate::peer_message::PeerMessage;
 use crate::replica::Replica;
 
 #[derive(Debug, Default)]
-pub(crate) struct Meter {
+pub(crate) struct MetricsCollector {
     heartbeat_interval: Duration,
-    /// The counters and histograms. The other fields are set in [`Meter::metrics`].
+    /// The counters and histograms. The other fields are set in [`MetricsCollector::metrics`].
     totals: Metrics,
     peers: BTreeMap<NodeId, Peer>,
     /// The last term with a known leader.
@@ -42,7 +42,7 @@ struct Heartbeat {
     sent: Instant,
 }
 
-impl Meter {
+impl MetricsCollector {
     pub(crate) fn new(heartbeat_interval: Duration) -> Self {
         Self { heartbeat_interval, ..Self::default() }
     }
@@ -145,55 +145,59 @@ mod tests {
 
     const PEER: NodeId = NodeId::new(2).unwrap();
 
-    fn send(meter: &mut Meter, at_ms: u64, term: u64, round: u64) {
+    fn send(collector: &mut MetricsCollector, at_ms: u64, term: u64, round: u64) {
         let body = Body::Heartbeat { commit: LogIndex(0), round: ReadRound(round) };
         let message = PeerMessage::Raft(Message { term: Term(term), body });
-        meter.note_sent(Instant(at_ms * 1_000_000), PEER, &message, Some(10));
+        collector.note_sent(Instant(at_ms * 1_000_000), PEER, &message, Some(10));
     }
 
-    fn receive(meter: &mut Meter, at_ms: u64, term: u64, round: u64) {
+    fn receive(collector: &mut MetricsCollector, at_ms: u64, term: u64, round: u64) {
         let body = Body::HeartbeatReply { round: ReadRound(round) };
-        meter.note_received(Instant(at_ms * 1_000_000), PEER, &PeerMessage::Raft(Message { term: Term(term), body }));
+        collector.note_received(
+            Instant(at_ms * 1_000_000),
+            PEER,
+            &PeerMessage::Raft(Message { term: Term(term), body }),
+        );
     }
 
     #[test]
     fn a_round_trip_ends_with_the_response_to_the_same_heartbeat() {
-        let meter = &mut Meter::new(Duration::from_millis(30));
+        let collector = &mut MetricsCollector::new(Duration::from_millis(30));
         // Longer than the interval.
-        send(meter, 0, 1, 1);
-        send(meter, 30, 1, 2);
-        receive(meter, 40, 1, 1);
+        send(collector, 0, 1, 1);
+        send(collector, 30, 1, 2);
+        receive(collector, 40, 1, 1);
         // Round 3 is lost.
-        send(meter, 60, 1, 3);
-        receive(meter, 70, 1, 2);
-        send(meter, 90, 1, 4);
-        receive(meter, 95, 1, 4);
-        send(meter, 120, 1, 5);
-        receive(meter, 122, 1, 5);
-        let round_trip = &meter.peers[&PEER].totals.round_trip;
+        send(collector, 60, 1, 3);
+        receive(collector, 70, 1, 2);
+        send(collector, 90, 1, 4);
+        receive(collector, 95, 1, 4);
+        send(collector, 120, 1, 5);
+        receive(collector, 122, 1, 5);
+        let round_trip = &collector.peers[&PEER].totals.round_trip;
         assert_eq!((round_trip.count(), round_trip.sum()), (2, Duration::from_millis(42)));
     }
 
     #[test]
     fn lag_includes_committed_entries_that_are_not_received_yet() {
-        let mut meter = Meter::default();
-        assert_eq!(meter.lag_entries(LogIndex(10), LogIndex(7)), 3);
+        let mut collector = MetricsCollector::default();
+        assert_eq!(collector.lag_entries(LogIndex(10), LogIndex(7)), 3);
         let last = raft_core::LogPosition::new(Term(1), LogIndex(107));
         for (body, lag) in [
             (Body::InstallSnapshot { last, offset: 0, data: bytes::Bytes::new(), done: false }, 100),
             (Body::AppendEntries { prev: last, entries: Vec::new(), commit: LogIndex(207) }, 200),
         ] {
-            meter.note_received(Instant(0), PEER, &PeerMessage::Raft(Message { term: Term(1), body }));
-            assert_eq!(meter.lag_entries(LogIndex(10), LogIndex(7)), lag);
+            collector.note_received(Instant(0), PEER, &PeerMessage::Raft(Message { term: Term(1), body }));
+            assert_eq!(collector.lag_entries(LogIndex(10), LogIndex(7)), lag);
         }
     }
 
     #[test]
     fn a_heartbeat_is_late_after_two_intervals_of_one_term() {
-        let meter = &mut Meter::new(Duration::from_millis(30));
+        let collector = &mut MetricsCollector::new(Duration::from_millis(30));
         for (at_ms, term, late) in [(0, 1, 0), (60, 1, 0), (121, 1, 1), (9_000, 3, 1)] {
-            send(meter, at_ms, term, at_ms);
-            assert_eq!(meter.totals.late_heartbeats, late, "at {at_ms} ms");
+            send(collector, at_ms, term, at_ms);
+            assert_eq!(collector.totals.late_heartbeats, late, "at {at_ms} ms");
         }
     }
 }
