@@ -31,7 +31,7 @@ pub struct Gateway {
     held_bytes: Arc<AtomicUsize>,
 }
 
-/// One HTTP connection.
+/// What the calls on one HTTP connection share: their [`Caller`], and their budget of memory.
 #[derive(Debug)]
 pub struct Connection {
     caller: Arc<Caller>,

@@ -27,7 +27,7 @@ const LEADER_CHECKS: (Duration, u32) = (Duration::from_secs(1), 3);
 /// How many leases all streams together renew at a time. It leaves most of a shared client's writes to other calls.
 const MAX_RENEWING: usize = 1_024;
 
-/// The other side of a connection.
+/// Who is at the other end of a [`Connection`](crate::Connection), as far as its address and certificate show.
 #[derive(Clone, Debug, Default)]
 pub struct Caller {
     /// Its address; `None` for a native client that many connections share.
@@ -72,6 +72,7 @@ pub(crate) struct NodeView {
     pub(crate) is_outside: bool,
 }
 
+/// The raftd node in this process, as the gateway reaches it: through native clients.
 pub(crate) struct LocalNode {
     connect: Connect,
     stream_slots: Arc<Semaphore>,

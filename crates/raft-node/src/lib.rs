@@ -40,6 +40,19 @@
 //! [`Node::start`] takes a [`NodeConfig`] and a [`StateMachine`]. The node's [`Handle`] proposes commands, reads
 //! linearizably and delivers events. A server daemon adds a [`Service`], which serves clients over the network.
 //!
+//! # Which type is which
+//! From the outside in, each of these contains the next:
+//!
+//! | type | what it is | does I/O |
+//! |---|---|---|
+//! | [`Node`] | a running server with its threads, sockets and disk, which a program starts and stops | yes |
+//! | `Server` | a replica joined with a [`Service`], which translates between clients' frames and the replica's requests | no |
+//! | [`Replica`] | the Raft protocol joined with the state machine and the pending requests | no |
+//!
+//! A node describes itself in three ways. [`Status`] is its current state, such as its role, term and leader. [`Counters`] count
+//! the replica's decisions, such as elections and proposals. [`metrics::Metrics`] are measured around the replica by the event
+//! loop, such as the duration of a sync or a round trip.
+//!
 //! # One loop, one disk
 //! One thread runs the event loop, which owns protocol, sockets and node logic. Two more threads do the disk's work. No
 //! other thread is on the path of a write. An iteration of the loop takes all pending events, then flushes once, so

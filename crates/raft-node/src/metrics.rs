@@ -7,7 +7,10 @@ use std::time::Duration;
 
 use raft_core::NodeId;
 
-/// The measurements of one node at one moment. Counters and histograms begin at its start.
+/// What the event loop has measured of one node: durations, traffic, lag and the use of limits. Totals and histograms cover the
+/// time since the node started.
+///
+/// The replica counts its own decisions, such as elections and proposals, in [`Counters`](crate::Counters).
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Metrics {

@@ -1,4 +1,4 @@
-//! Measures a server from outside, by what passes through its event loop.
+//! Collects the [`Metrics`] of a server from outside, by observing what passes through its event loop.
 //!
 //! No decision depends on a measurement, so the replica and the simulator do without them.
 

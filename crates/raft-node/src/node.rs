@@ -16,7 +16,9 @@ use crate::machine::StateMachine;
 use crate::service::{NoClients, Service};
 use crate::startup::{self, Ended, Started};
 
-/// A node in this process. Dropping it stops the node like [`Node::shutdown`], but without waiting.
+/// A running server in this process: the threads, sockets and disk around a [`Replica`](crate::Replica) and its [`Service`].
+///
+/// Dropping it stops the node like [`Node::shutdown`], but without waiting.
 #[derive(Debug)]
 pub struct Node<M: StateMachine, S: Service<M> = NoClients> {
     handle: Handle<M, S>,

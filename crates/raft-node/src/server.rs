@@ -106,7 +106,7 @@ impl<M> Actions<M> {
     }
 }
 
-/// One server without its I/O.
+/// A [`Replica`] joined with the [`Service`] for its clients: all of a [`Node`](crate::Node) except its I/O.
 #[derive(Debug)]
 pub struct Server<M: StateMachine, S: Service<M>> {
     replica: Replica<M, Waiter<M, S::Waiter>>,

@@ -11,7 +11,8 @@ use crate::caller::Caller;
 use crate::machine::StateMachine;
 use crate::replica::{MemberRequest, Replica, Status};
 
-/// Serves network clients: turns their frames into requests, and answers into response frames.
+/// The protocol of a server's network clients: it turns their frames into requests to the [`Replica`], and its answers into
+/// response frames. A program that uses only the [`Handle`](crate::Handle) of its node needs none ([`NoClients`]).
 pub trait Service<M: StateMachine>: Send + 'static {
     /// What the service needs to answer a request once it is done.
     type Waiter: std::fmt::Debug + Send + 'static;

@@ -21,7 +21,7 @@ use crate::translate::errors;
 /// The pause before a request is repeated that has found no leader.
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
-/// What a handler works with.
+/// One call of an etcd method, with everything that its handler needs except the request itself.
 pub(crate) struct Call {
     pub(crate) node: Arc<LocalNode>,
     pub(crate) view: NodeView,

@@ -22,6 +22,7 @@ use crate::transport::{RequestStream, Sink};
 /// The ID of a response that is about no watch, or about all.
 const NO_WATCH: i64 = -1;
 
+/// One call of etcd's `Watch` method, which carries any number of watches.
 struct WatchCall {
     call: Call,
     sink: Sink,

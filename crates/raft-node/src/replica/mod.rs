@@ -67,7 +67,7 @@ pub(crate) const REPLY_BYTES_PER_EFFORT: usize = 4 << 10;
 /// The wakeup time of work that is due now.
 pub const IMMEDIATELY: Instant = Instant(0);
 
-/// The settings of a replica.
+/// The settings of a replica: the part of a [`NodeConfig`](crate::NodeConfig) that its decisions depend on.
 #[derive(Clone, Debug)]
 pub struct ReplicaConfig {
     /// This server's disk.
@@ -118,7 +118,10 @@ impl<M, W> Default for Outputs<M, W> {
     }
 }
 
-/// One server without its I/O. `W` is what the driver needs to deliver an answer.
+/// The Raft protocol joined with the state machine and the pending requests. Unlike a [`Node`](crate::Node) it does no I/O, and
+/// unlike a [`Service`](crate::Service) it knows nothing of the clients' protocol.
+///
+/// `W` is what the driver needs to deliver an answer.
 #[derive(Debug)]
 pub struct Replica<M: StateMachine, W> {
     shared: Shared,
