@@ -122,8 +122,12 @@ pub(crate) async fn roles(call: Call, _: Empty) -> Result<AuthRolesResponse, Sta
 
 pub(crate) async fn role(call: Call, request: RoleName) -> Result<AuthRoleGetResponse, Status> {
     let perm = match directory(&call).await?.roles.into_iter().find(|role| role.name == request.role) {
-        Some(role) => role.permissions.iter().map(|(keys, permission)| auth::granted(keys, *permission)).collect(),
-        None if request.role == ROOT => vec![auth::granted(&Keys::Prefix("".into()), Permission::ReadWrite)],
+        Some(role) => role
+            .permissions
+            .iter()
+            .map(|(keys, permission)| auth::granted(keys, *permission))
+            .collect::<Result<_, _>>()?,
+        None if request.role == ROOT => vec![auth::granted(&Keys::Prefix("".into()), Permission::ReadWrite)?],
         None => return Err(errors::ROLE_NOT_FOUND),
     };
     Ok(AuthRoleGetResponse { header: call.present_header().await?, perm })

@@ -5,7 +5,6 @@ use etcd_api::{
     RangeRequest, RangeResponse, RequestOp, ResponseOp, Status, TxnRequest, TxnResponse,
 };
 use kv_client::{Client, Consistency, Op, OpResponse, OpResult, Put, PutLease, Range, Revision};
-use kv_store::MAX_VALUE_BYTES;
 
 use super::Call;
 use crate::memory::Charge;
@@ -26,8 +25,8 @@ pub(crate) async fn put(call: Call, request: PutRequest) -> Result<PutResponse, 
     }
     let (put, client) = (txn::put(&request)?, call.client().await?);
     let revision = match put {
-        // Most puts are plain ones, and the command of the first release needs no draft and no results.
-        Put { key, value: Some(value), lease: PutLease::None } if value.len() <= MAX_VALUE_BYTES => {
+        // Most puts are plain ones, for which `set` uses the cheaper command of the first release if the value fits.
+        Put { key, value: Some(value), lease: PutLease::None } => {
             client.set(key, value).await.map(|written| written.revision)
         }
         put => client.execute(Op::Put(put)).await.map(|written| written.revision),
@@ -99,9 +98,10 @@ async fn complete(
                 after = rest.revision;
                 Done::Deleted(first + rest.result)
             }
-            (_, OpResult::Deleted { keys, .. }) => Done::Deleted(keys),
-            (_, OpResult::Txn { succeeded }) => Done::Txn { succeeded },
-            (_, _) => Done::Put,
+            (Op::Delete(_), OpResult::Deleted { keys, .. }) => Done::Deleted(keys),
+            (Op::Txn(_), OpResult::Txn { succeeded }) => Done::Txn { succeeded },
+            (Op::Put(_), OpResult::Put) => Done::Put,
+            (_, _) => return Err(errors::FOREIGN_RESULTS),
         });
     }
     Ok((done, after))

@@ -37,16 +37,17 @@ pub(crate) fn permission(perm_type: i32) -> Result<Permission, Status> {
     }
 }
 
-pub(crate) fn granted(keys: &Keys, permission: Permission) -> etcd_api::Permission {
+pub(crate) fn granted(keys: &Keys, permission: Permission) -> Result<etcd_api::Permission, Status> {
     let zero = || Bytes::from_static(&[0]);
     let perm_type = match permission {
         Permission::Read => permission_type::READ,
         Permission::Write => permission_type::WRITE,
-        Permission::ReadWrite | _ => permission_type::READWRITE,
+        Permission::ReadWrite => permission_type::READWRITE,
+        _ => return Err(Status::new(Code::Unimplemented, "the role has a permission that etcd's API cannot express")),
     };
     let key = if keys.start().is_empty() { zero() } else { keys.start().clone() };
     let range_end = if matches!(keys, Keys::Key(_)) { Bytes::new() } else { keys.end().unwrap_or_else(zero) };
-    etcd_api::Permission { perm_type, key, range_end }
+    Ok(etcd_api::Permission { perm_type, key, range_end })
 }
 
 #[cfg(test)]
@@ -61,7 +62,7 @@ mod tests {
                 key: key.into(),
                 range_end: range_end.into(),
             };
-            assert_eq!(granted(&super::super::keys(&sent.key, &sent.range_end), Permission::Write), sent);
+            assert_eq!(granted(&super::super::keys(&sent.key, &sent.range_end), Permission::Write), Ok(sent));
         }
     }
 }

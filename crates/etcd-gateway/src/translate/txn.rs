@@ -3,6 +3,7 @@
 //! The previous values of `prev_kv` are read by an operation before the write. A read of a past revision is not part of
 //! the native transaction, as the past never changes.
 
+use bytes::Bytes;
 use etcd_api::{
     Code, DeleteRangeRequest, DeleteRangeResponse, PutRequest, PutResponse, RangeRequest, RequestOp, ResponseHeader,
     ResponseOp, Status, TxnRequest, TxnResponse, compare_result, compare_target,
@@ -167,12 +168,14 @@ fn writes(op: &Op) -> Result<Vec<(Keys, bool)>, Status> {
     Ok(all)
 }
 
-#[expect(clippy::wildcard_enum_match_arm, reason = "a plan has no other writes")]
+/// Returns the keys that an operation may write by itself, and whether it puts them.
 fn written(op: &Op) -> Option<(Keys, bool)> {
     match op {
-        Op::Put(put) => Some((Keys::Key(put.key.clone()), true)),
+        Op::Get(_) | Op::Txn(_) => None,
+        Op::Put(Put { key, .. }) | Op::Increment { key, .. } => Some((Keys::Key(key.clone()), true)),
         Op::Delete(keys) => Some((keys.clone(), false)),
-        _ => None,
+        // An unknown operation may write any key, so a transaction fails instead of missing a conflict.
+        _ => Some((Keys::Prefix(Bytes::new()), true)),
     }
 }
 
@@ -195,9 +198,11 @@ pub(crate) fn executed(op: &Op, results: Vec<OpResult>) -> Vec<(&Op, OpResult)> 
     results.into_iter().map_while(pair).collect()
 }
 
-/// Whether one of these operations has changed a key.
+/// Whether one of these operations has changed a key. Every result counts as a change unless it is known not to be one.
 pub(crate) fn has_changed(executed: &[(&Op, OpResult)]) -> bool {
-    executed.iter().any(|(_, result)| matches!(result, OpResult::Put | OpResult::Deleted { keys: 1.., .. }))
+    !executed.iter().all(|(_, result)| {
+        matches!(result, OpResult::Got(_) | OpResult::Txn { .. } | OpResult::Deleted { keys: 0, .. })
+    })
 }
 
 /// The revision that shows `keys` as the operation at `place` saw them, in a transaction that ended `at` a revision.
