@@ -16,35 +16,33 @@ pub struct Programs {
     pub raftctl: PathBuf,
 }
 
-struct Built {
-    programs: Programs,
-    xtask: PathBuf,
-}
-
 /// The programs of this tree, built by cargo on the first call in the profile of the tests.
 ///
 /// # Panics
 /// If the build fails.
 pub fn programs() -> &'static Programs {
-    &built().programs
+    static PROGRAMS: OnceLock<Programs> = OnceLock::new();
+    PROGRAMS.get_or_init(|| {
+        let [raftd, raftctl] = build(["raftd", "raftctl"]);
+        Programs { raftd, raftctl }
+    })
 }
 
-/// The program that `cargo xtask` runs, built as [`programs`] are.
+/// The program that `cargo xtask` runs, built as [`programs`] are. `cargo test` has not compiled it, so only slow tests use it.
 ///
 /// # Panics
 /// If the build fails.
 pub fn xtask() -> &'static Path {
-    &built().xtask
+    static XTASK: OnceLock<PathBuf> = OnceLock::new();
+    XTASK.get_or_init(|| {
+        let [xtask] = build(["xtask"]);
+        xtask
+    })
 }
 
-fn built() -> &'static Built {
-    static BUILT: OnceLock<Built> = OnceLock::new();
-    BUILT.get_or_init(|| {
-        let built = build_programs(&["raftd", "raftctl", "xtask"], !cfg!(debug_assertions));
-        let built = built.expect("the programs under test build");
-        let find = |name| built.find(name).expect("cargo was asked to build it");
-        Built { programs: Programs { raftd: find("raftd"), raftctl: find("raftctl") }, xtask: find("xtask") }
-    })
+fn build<const N: usize>(names: [&str; N]) -> [PathBuf; N] {
+    let built = build_programs(&names, !cfg!(debug_assertions)).expect("the programs under test build");
+    names.map(|name| built.find(name).expect("cargo was asked to build it"))
 }
 
 /// Creates a temporary folder on the disk of the build: `/tmp` may be in memory, where an fdatasync proves nothing.

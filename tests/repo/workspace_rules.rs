@@ -1,10 +1,8 @@
 //! The rules of the workspace (docs/internals/architecture.md): allowed dependencies, and banned constructs.
 
 use std::collections::BTreeMap;
-use std::process::Command;
 
 use raftd_local::cargo::workspace_root;
-use raftd_tests::programs::xtask;
 use raftd_tests::workspace::{Package, built_with, packages, sources};
 
 /// Packages that may depend on every other.
@@ -178,16 +176,5 @@ fn the_documentation_of_every_crate_starts_with_an_example() {
         let library = std::fs::read_to_string(folder.join("src/lib.rs")).unwrap();
         let front_page = library.lines().take_while(|line| line.starts_with("//!"));
         assert!(front_page.take(12).any(|line| line.starts_with("//! ```")), "{} has no example", folder.display());
-    }
-}
-
-/// Packages need versions beside paths, licences, and free names.
-#[test]
-fn the_crates_can_be_packaged() {
-    let packaged = Command::new(xtask()).args(["package", "--only", "crates"]).output().unwrap();
-    let log = String::from_utf8_lossy(&packaged.stderr);
-    assert!(packaged.status.success(), "{log}");
-    for name in ["raftd-core", "raftd-client", "raftctl"] {
-        assert!(log.contains(&format!("Packaging {name} v")), "{log}");
     }
 }

@@ -5,7 +5,6 @@ mod documented_sessions;
 mod error_messages;
 pub(crate) mod exit_codes;
 mod help_texts;
-mod import;
 mod invalid_input;
 mod repl;
 mod status;

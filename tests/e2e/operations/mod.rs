@@ -1,11 +1,8 @@
-//! Running servers: installation, monitoring, backups, and the tools of an operator.
+//! Running servers: configuration, monitoring, backups, and the tools of an operator.
 
 mod backups;
 mod configuration_file;
-mod installation;
 mod live_view;
-mod local_cluster;
-mod local_cluster_controls;
 mod log_output;
 mod monitoring;
 mod offline_tools;

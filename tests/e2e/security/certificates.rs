@@ -1,17 +1,12 @@
 //! Certificates in real programs: renewals, warnings, expiry, and the names in them. `raft-tls` tests which are trusted.
 
 use std::fs;
-use std::process::{Command, Stdio};
 
 use raft_net::{Encryption, Stream};
 use raft_tls::Purpose;
 use raftd_local::certificates::{self, Authority};
-use raftd_local::ports::Ports;
-use raftd_local::process::Process;
-use raftd_tests::Cluster;
 use raftd_tests::http::scrape;
 use raftd_tests::node::raftd;
-use raftd_tests::patience::until;
 use rcgen::ExtendedKeyUsagePurpose::{ClientAuth, ServerAuth};
 use rcgen::{CertificateParams, SanType, date_time_ymd};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -155,22 +150,4 @@ async fn http_over_tls_may_use_any_name_in_the_certificate_and_another_name_is_l
     }
     secured.cluster.node(1).wait_for_log("rejected an HTTP request from 127.0.0.1:");
     secured.cluster.node(1).wait_for_log("unknown host name other.test; use the server's address, or add the name");
-}
-
-#[test]
-fn an_import_trusts_the_certificate_that_etcd_has_made_for_itself() {
-    if !raftd_local::skips::has_or_skips("etcd") {
-        return;
-    }
-    let (cluster, ports) = (Cluster::start(1), Ports::reserve().unwrap());
-    let (url, peer) = (format!("https://{}", ports.address(1)), format!("http://{}", ports.address(2)));
-    let mut command = Command::new("etcd");
-    command.args(["--auto-tls", "--data-dir=etcd", "--listen-client-urls", &url, "--advertise-client-urls", &url]);
-    command.args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer]);
-    command.args(["--initial-cluster", &format!("default={peer}")]).current_dir(cluster.folder());
-    let _etcd = Process::start(command.stdout(Stdio::null()).stderr(Stdio::null())).unwrap();
-    let certificate = cluster.folder().join("etcd/fixtures/client/cert.pem");
-    let import = ["import", "etcd", &url, "--once", "--etcd-cacert", certificate.to_str().unwrap()];
-    // It fails until etcd has written the file and listens.
-    until(|| cluster.ctl().run(&import), |answer| answer.code == 0).done();
 }

@@ -1,11 +1,12 @@
 //! Keys and leases: what is too large for one native request, and what happens when the leader is killed.
 
+use bytes::Bytes;
 use etcd_api::*;
 use kv_client::{ClientConfig, Consistency};
 use raftd_tests::Cluster;
 use raftd_tests::etcd::connect;
-
-use super::*;
+use raftd_tests::etcd_calls::*;
+use tokio::sync::mpsc;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn each_put_through_a_follower_succeeds_once_while_the_leader_is_killed() {

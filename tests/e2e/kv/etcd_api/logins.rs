@@ -3,8 +3,8 @@
 use etcd_api::*;
 use raftd_tests::Cluster;
 use raftd_tests::etcd::connect;
-
-use super::*;
+use raftd_tests::etcd_calls::*;
+use tokio::sync::mpsc;
 
 const INVALID_TOKEN: &str = "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token";
 

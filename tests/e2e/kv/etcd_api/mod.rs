@@ -1,6 +1,5 @@
-//! The etcd API of real servers. `tests/etcd` has real programs as its clients.
+//! The etcd API of real servers. `tests/etcd` has real programs as its clients, and `tests/e2e/slow` compares it with etcd.
 
-mod differential;
 mod keys;
 mod locks;
 mod logins;
@@ -8,84 +7,3 @@ mod requests;
 mod watches;
 mod websocket;
 mod wire;
-
-use bytes::Bytes;
-use etcd_api::{
-    Client, Event, LeaseGrantRequest, LeaseResponse, Method, PutRequest, PutResponse, RangeRequest, RangeResponse,
-    RequestOp, Responses, TxnRequest, TxnResponse, WatchCreateRequest, WatchRequest, WatchResponse,
-};
-use tokio::sync::mpsc;
-
-/// The key and the end of a range that has all keys.
-const ALL: Bytes = Bytes::from_static(&[0]);
-
-fn put_of(key: impl Into<Bytes>, value: impl Into<Bytes>) -> PutRequest {
-    PutRequest { key: key.into(), value: value.into(), ..PutRequest::default() }
-}
-
-/// Returns the revision.
-async fn put(client: &Client, key: impl Into<Bytes>, value: impl Into<Bytes>) -> i64 {
-    client.call::<PutResponse>(Method::Put, &put_of(key, value)).await.unwrap().header.unwrap().revision
-}
-
-/// Writes the keys `00000` and so on, a hundred in each revision.
-async fn fill(client: &Client, keys: usize) {
-    let op =
-        |number| RequestOp { request_put: Some(Box::new(put_of(format!("{number:05}"), "v"))), ..RequestOp::default() };
-    for first in (0..keys).step_by(100) {
-        let txn = TxnRequest { success: (first..keys.min(first + 100)).map(op).collect(), ..TxnRequest::default() };
-        client.call::<TxnResponse>(Method::Txn, &txn).await.unwrap();
-    }
-}
-
-fn of_key(key: impl Into<Bytes>) -> WatchCreateRequest {
-    WatchCreateRequest { key: key.into(), ..WatchCreateRequest::default() }
-}
-
-/// Grants a lease that outlasts the test.
-async fn grant(client: &Client, id: i64) {
-    client.call::<LeaseResponse>(Method::LeaseGrant, &LeaseGrantRequest { ttl: 3_600, id }).await.unwrap();
-}
-
-fn all_keys() -> RangeRequest {
-    RangeRequest { key: ALL, range_end: ALL, ..RangeRequest::default() }
-}
-
-async fn range(client: &Client, request: RangeRequest) -> RangeResponse {
-    client.call(Method::Range, &request).await.unwrap()
-}
-
-/// A stream of watches.
-struct Watcher {
-    requests: mpsc::Sender<WatchRequest>,
-    responses: Responses<WatchResponse>,
-}
-
-impl Watcher {
-    /// Opens it with these watches, and reads no response yet.
-    async fn open(client: &Client, watches: impl IntoIterator<Item = WatchCreateRequest>) -> Self {
-        let (requests, receiver) = mpsc::channel(1 << 14);
-        for create in watches {
-            requests.try_send(WatchRequest { create_request: Some(create), ..WatchRequest::default() }).unwrap();
-        }
-        Self { requests, responses: client.stream(Method::Watch, receiver).await.unwrap() }
-    }
-
-    async fn next(&mut self) -> WatchResponse {
-        let next = tokio::time::timeout(std::time::Duration::from_secs(60), self.responses.next()).await;
-        next.expect("a response comes").unwrap().expect("the stream continues")
-    }
-
-    /// The events up to the first response that reaches `revision`.
-    async fn events_until(&mut self, revision: i64) -> Vec<Event> {
-        let mut events = Vec::new();
-        while events.last().is_none_or(|last| revision_of(last) < revision) {
-            events.extend(self.next().await.events);
-        }
-        events
-    }
-}
-
-fn revision_of(event: &Event) -> i64 {
-    event.kv.as_ref().unwrap().mod_revision
-}

@@ -3,10 +3,10 @@
 use etcd_api::*;
 use raftd_tests::Cluster;
 use raftd_tests::etcd::connect;
+use raftd_tests::etcd_calls::*;
 use raftd_tests::http::{get, post};
 use raftd_tests::patience::until;
 
-use super::*;
 use crate::security::users::{SECRET, secured, user};
 
 #[test]

@@ -7,10 +7,11 @@ use etcd_api::*;
 use flate2::read::GzEncoder;
 use raftd_tests::Cluster;
 use raftd_tests::etcd::connect;
+use raftd_tests::etcd_calls::*;
 use raftd_tests::http::post;
 use raftd_tests::patience::PATIENCE;
+use tokio::sync::mpsc;
 
-use super::*;
 use crate::security::users::{SECRET, secured};
 
 /// Makes one call with these headers beside the usual ones, and returns its response.

@@ -8,7 +8,7 @@ use raftd_local::ports::Ports;
 use raftd_local::process::Process;
 use raftd_local::skips::has_or_skips;
 use raftd_tests::Cluster;
-use raftd_tests::patience::PATIENCE;
+use raftd_tests::patience::{PATIENCE, until};
 use raftd_tests::programs::{folder, programs};
 use raftd_tests::shorthand::{done, ended, text};
 use rustix::process::Signal;
@@ -259,4 +259,22 @@ fn an_import_reaches_etcd_with_tls_and_a_password() {
     etcd.ctl("put p/2 2 --user=app:secret");
     import.interrupt();
     assert_eq!(text(&cluster.ctl(), "scan"), "p/1\t1\np/2\t2\n");
+}
+
+#[test]
+fn an_import_trusts_the_certificate_that_etcd_has_made_for_itself() {
+    if !has_or_skips("etcd") {
+        return;
+    }
+    let (cluster, ports) = (Cluster::start(1), Ports::reserve().unwrap());
+    let (url, peer) = (format!("https://{}", ports.address(1)), format!("http://{}", ports.address(2)));
+    let mut command = Command::new("etcd");
+    command.args(["--auto-tls", "--data-dir=etcd", "--listen-client-urls", &url, "--advertise-client-urls", &url]);
+    command.args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer]);
+    command.args(["--initial-cluster", &format!("default={peer}")]).current_dir(cluster.folder());
+    let _etcd = Process::start(command.stdout(Stdio::null()).stderr(Stdio::null())).unwrap();
+    let certificate = cluster.folder().join("etcd/fixtures/client/cert.pem");
+    let import = ["import", "etcd", &url, "--once", "--etcd-cacert", certificate.to_str().unwrap()];
+    // It fails until etcd has written the file and listens.
+    until(|| cluster.ctl().run(&import), |answer| answer.code == 0).done();
 }

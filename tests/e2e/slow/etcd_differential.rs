@@ -3,18 +3,18 @@
 //!
 //! Where the versions of etcd differ, raftd follows 3.5. [`Version::reconcile`] has those differences.
 //!
-//! `ETCD_ROUNDS=1000 cargo test --workspace --test e2e differential` is the long run. The requests avoid what
+//! `ETCD_ROUNDS=1000 cargo test --workspace --test slow differential` is the long run. The requests avoid what
 //! `docs/guide/etcd.md` lists as different.
 
+use bytes::Bytes;
 use etcd_api::*;
 use raftd_tests::Cluster;
 use raftd_tests::etcd::{Etcd, connect};
+use raftd_tests::etcd_calls::*;
 use raftd_tests::http::post;
 use rand_core::Rng;
 use rand_pcg::Pcg64;
 use serde_json::Value;
-
-use super::*;
 
 const REQUESTS_PER_ROUND: usize = 100;
 const KEYS: [&[u8]; 9] = [b"\0", b"a", b"a\0", b"a/1", b"a/2", b"a0", b"b", b"c\xff", b"\xff"];

@@ -10,7 +10,7 @@ use raftd_tests::Ctl;
 use rustix::process::{Signal, kill_process};
 use serde_json::{Value, json};
 
-use crate::operations::local_cluster::{Local, parent_of, servers};
+use crate::local_cluster::{Local, parent_of, servers};
 
 /// Only to fail instead of hanging: how often a condition is checked, which takes some milliseconds.
 const CHECKS: usize = 5_000;

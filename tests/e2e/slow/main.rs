@@ -1,0 +1,17 @@
+//! The end-to-end tests that take long: they write or watch at scale, build packages, mount file systems, or start other servers.
+//!
+//! `cargo test --workspace` leaves them out. `cargo test-slow` runs them, and so does the gate.
+#![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test fails by panicking")]
+
+mod crate_packages;
+mod durability;
+mod etcd_differential;
+mod etcd_locks_under_faults;
+mod etcd_watches_at_scale;
+mod failing_disks;
+mod import;
+mod installation;
+mod local_cluster;
+mod local_cluster_controls;
+mod prometheus;
+mod snapshots;
