@@ -228,20 +228,27 @@ struct RunResult {
     acknowledged: usize,
     snapshots_taken: usize,
     snapshots_installed: usize,
-    /// All messages, to compare runs.
-    trace: Vec<String>,
 }
 
-/// Runs one seed.
-fn run_seed(seed: u64) -> RunResult {
+/// Runs one seed, and checks the run.
+fn play(seed: u64) -> Run {
     let mut run = Run::new(seed);
     for _ in 0..1_500 {
         run.step();
     }
     run.heal();
     run.check();
+    run
+}
+
+/// Returns all messages of a run, to compare it with another.
+fn trace_of(run: &Run) -> Vec<String> {
+    run.cluster.sent.iter().map(|(from, to, message)| format!("{from} → {to} {message}")).collect()
+}
+
+/// Counts what happened in a run.
+fn result_of(run: &Run) -> RunResult {
     let acknowledged = run.cluster.outcomes.values().filter(|outcome| !matches!(outcome.answer, Answer::Failed(_)));
-    let trace = run.cluster.sent.iter().map(|(from, to, message)| format!("{from} → {to} {message}")).collect();
     let events = || run.cluster.servers.values().flat_map(|server| &server.events);
     let is_taken = |event: &&NodeEvent| matches!(event, NodeEvent::SnapshotTaken { .. });
     let is_installed =
@@ -253,29 +260,38 @@ fn run_seed(seed: u64) -> RunResult {
         acknowledged: acknowledged.count(),
         snapshots_taken: events().filter(is_taken).count(),
         snapshots_installed: events().filter(is_installed).count(),
-        trace,
     }
 }
 
 #[test]
 fn acknowledged_commands_survive_random_faults() {
-    let mut total = RunResult::default();
-    for seed in 0..400 {
-        let outcome = std::panic::catch_unwind(|| run_seed(seed));
-        let result = outcome.unwrap_or_else(|cause| {
+    const SEEDS: usize = 400;
+    const THREADS: usize = 4;
+    let run_seed = |seed: usize| {
+        std::panic::catch_unwind(|| result_of(&play(seed as u64))).unwrap_or_else(|cause| {
             eprintln!("seed {seed} failed");
             std::panic::resume_unwind(cause)
-        });
+        })
+    };
+    // This is the crate's longest test by far, so it shares its seeds among threads.
+    let results: Vec<RunResult> = std::thread::scope(|scope| {
+        let share = |first| scope.spawn(move || (first..SEEDS).step_by(THREADS).map(run_seed).collect::<Vec<_>>());
+        let threads: Vec<_> = (0..THREADS).map(share).collect();
+        threads.into_iter().flat_map(|thread| thread.join().unwrap()).collect()
+    });
+    let mut total = RunResult::default();
+    for result in results {
         total.acknowledged += result.acknowledged;
         total.snapshots_taken += result.snapshots_taken;
         total.snapshots_installed += result.snapshots_installed;
     }
-    assert!(total.acknowledged > 400 * 10, "the runs do something: {total:?}");
-    assert!(total.snapshots_taken > 400 && total.snapshots_installed > 40, "{total:?}");
+    assert!(total.acknowledged > SEEDS * 10, "the runs do something: {total:?}");
+    assert!(total.snapshots_taken > SEEDS && total.snapshots_installed > SEEDS / 10, "{total:?}");
 }
 
 #[test]
 fn same_seed_repeats_the_run() {
-    assert_eq!(run_seed(11), run_seed(11));
-    assert_ne!(run_seed(11).trace, run_seed(12).trace);
+    let [once, again, other] = [11, 11, 12].map(play);
+    assert_eq!((result_of(&once), trace_of(&once)), (result_of(&again), trace_of(&again)));
+    assert_ne!(trace_of(&once), trace_of(&other));
 }
