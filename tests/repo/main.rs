@@ -4,4 +4,5 @@
 mod documentation;
 mod import_direction;
 mod shell_scripts;
+mod slow_tests;
 mod workspace_rules;

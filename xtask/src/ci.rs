@@ -101,7 +101,8 @@ const STEPS: &[Step] = &[
     },
     Step { name: "simulations, begun", runs: Runs::Background(BUILD_SIMULATIONS), environment: &[] },
     Step::cargo("tests", &["test", "--workspace"]),
-    // With the programs that the tests have built.
+    Step::cargo("slow tests", &["test-slow"]),
+    // With the programs that the slow tests have built.
     Step::npm("tests of the page", &["test"]),
     // Waits for the build that was begun, and reports its errors.
     Step::cargo("simulations", BUILD_SIMULATIONS),

@@ -1,4 +1,4 @@
-//! The scripts that every `cargo test` plays.
+//! The scripts that `cargo test-slow` plays.
 
 use crate::script::make_up;
 

@@ -1,4 +1,4 @@
-//! A few seeds within `cargo test`, and determinism.
+//! A few seeds within `cargo test-slow`, and determinism.
 
 use crate::run::play;
 use crate::scenario::Scenario;
