@@ -7,10 +7,8 @@
 
 use std::collections::VecDeque;
 
-use crate::command::ClusterCommand;
-use crate::limits::HISTORY_KEPT_NS;
+use crate::model::{ClusterCommand, HISTORY_KEPT_NS, Revision, Stamp};
 use crate::store::Store;
-use crate::types::{Revision, Stamp};
 
 /// The shortest time between two marks, in nanoseconds of cluster time.
 const MARK_INTERVAL_NS: u64 = 1_000_000_000;

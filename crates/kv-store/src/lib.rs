@@ -63,59 +63,39 @@
 
 pub mod api;
 pub mod auth;
-mod builders;
-mod changes;
-mod command;
 mod compaction;
-mod denial;
-mod details;
-mod envelope;
-mod event;
+mod compat;
 mod execute;
-mod expected;
-mod former_names;
-mod hash;
-mod history;
-mod key;
-mod keys;
-mod lease;
-mod limits;
 mod machine;
-mod only_key;
+mod model;
 pub mod ops;
-mod past;
-mod query;
-mod reader;
+mod protocol;
 mod session;
 mod snapshot;
-mod statistics;
 mod store;
-mod transaction;
-mod txn_builders;
-mod types;
-mod version;
+mod v1;
 
-pub use command::{ClusterCommand, Command, Effect, LeaseChoice, Limit, NotAnInteger, Outcome, Part, Refusal};
-pub use details::{Details, Expiry, LevelBlocker, LevelStatus, MemberAddresses, ReadOptions};
-pub use envelope::{ENVELOPE_VERSION, Entry, Envelope, EnvelopeError, MAX_ENVELOPE_BYTES, Principal, SessionHeader};
-pub use event::Event;
-pub use keys::Keys;
-pub use limits::{
-    COMPACTED_KEYS_PER_COMMAND, DEFAULT_HISTORY_BYTES, DEFAULT_QUOTA_BYTES, EXPIRED_KEYS_PER_COMMAND,
-    EXPIRIES_PER_COMMAND, HISTORY_KEPT_NS, KEPT_HASHES, Limits, MAX_AHEAD_NS, MAX_ANSWER_BYTES, MAX_KEPT_BYTES,
-    MAX_KEY_BYTES, MAX_KEYS_LOOKED_AT, MAX_KEYS_PER_COMMAND, MAX_LEASES, MAX_PRINCIPAL_BYTES,
-    MAX_TRANSACTION_OPERATIONS, MAX_TTL_MS, MAX_VALUE_BYTES, NEW_HISTORY_DISTANCE, ONLY_REQUEST_WINDOW_NS, Policy,
-    SESSION_WINDOW_NS, VERSION_OVERHEAD_BYTES,
-};
 pub use machine::{FEATURE_LEVEL, KvStore};
-pub use query::{Answer, Found, Item, LeaseInfo, Query, RevisionError};
-pub use session::Reply;
+pub use model::{
+    COMPACTED_KEYS_PER_COMMAND, ClientId, ClusterCommand, DEFAULT_HISTORY_BYTES, DEFAULT_QUOTA_BYTES,
+    EXPIRED_KEYS_PER_COMMAND, EXPIRIES_PER_COMMAND, HISTORY_KEPT_NS, KEPT_HASHES, Keys, LeaseId, LeaseInfo, Limit,
+    Limits, MAX_AHEAD_NS, MAX_ANSWER_BYTES, MAX_KEPT_BYTES, MAX_KEY_BYTES, MAX_KEYS_LOOKED_AT, MAX_KEYS_PER_COMMAND,
+    MAX_LEASES, MAX_PRINCIPAL_BYTES, MAX_TRANSACTION_OPERATIONS, MAX_TTL_MS, MAX_VALUE_BYTES, NEW_HISTORY_DISTANCE,
+    NotAnInteger, ONLY_REQUEST_WINDOW_NS, Part, Policy, Refusal, Relation, Revision, SESSION_WINDOW_NS, Stamp,
+    StateHash, Test, VERSION_OVERHEAD_BYTES,
+};
+pub use protocol::{
+    Details, ENVELOPE_VERSION, Entry, Envelope, EnvelopeError, Expiry, LevelBlocker, LevelStatus, MAX_ENVELOPE_BYTES,
+    MemberAddresses, NodeStatistics, Principal, ReadOptions, Reply, SessionHeader,
+};
 pub use snapshot::{
     Damage, RestoringStore, SNAPSHOT_VERSION, SnapshotCheck, SnapshotCursor, SnapshotError, SnapshotSummary,
 };
-pub use statistics::NodeStatistics;
-pub use transaction::{Comparison, Operation, OperationResult, Relation, Test, Transaction};
-pub use types::{ClientId, LeaseId, Revision, Stamp, StateHash};
+pub use store::Event;
+pub use v1::{
+    Answer, Command, Comparison, Effect, Found, Item, LeaseChoice, Operation, OperationResult, Outcome, Query,
+    RevisionError, Transaction,
+};
 
 /// The README's example is compiled and run as a test.
 #[cfg(doctest)]

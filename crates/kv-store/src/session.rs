@@ -34,54 +34,11 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::num::NonZeroU64;
 
-use bytes::Bytes;
-
-use crate::command::{Limit, Outcome, Refusal};
-use crate::denial::Denial;
-use crate::envelope::SessionHeader;
-use crate::limits::{
-    EXPIRIES_PER_COMMAND, Limits, MAX_AHEAD_NS, MAX_KEPT_BYTES, ONLY_REQUEST_WINDOW_NS, SESSION_WINDOW_NS,
+use crate::model::{
+    ClientId, Denial, EXPIRIES_PER_COMMAND, Limit, Limits, MAX_AHEAD_NS, MAX_KEPT_BYTES, ONLY_REQUEST_WINDOW_NS,
+    Refusal, SESSION_WINDOW_NS, Stamp,
 };
-use crate::types::{ClientId, Stamp};
-
-/// The reply to a command, the same for every retry.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Reply {
-    /// What the command did, or why it was refused.
-    pub outcome: Result<Outcome, Refusal>,
-    /// The results of an operation ([`crate::ops::OpResult::from_payload`]); empty for other commands.
-    pub results: Bytes,
-}
-
-impl From<Result<Outcome, Refusal>> for Reply {
-    fn from(outcome: Result<Outcome, Refusal>) -> Self {
-        Self { outcome, results: Bytes::new() }
-    }
-}
-
-impl Reply {
-    /// Its encoded size, which is the same on every replica, unlike its size in memory.
-    pub fn size_bytes(&self) -> usize {
-        let outcome = postcard::serialize_with_flavor(&self.outcome, postcard::ser_flavors::Size::default());
-        outcome.expect("counting cannot fail") + self.results.len()
-    }
-
-    /// Adds its bytes: the outcome in postcard, then the results.
-    pub fn encode(&self, out: &mut Vec<u8>) {
-        *out = postcard::to_extend(&self.outcome, std::mem::take(out)).expect("only memory is written to");
-        out.extend_from_slice(&self.results);
-    }
-
-    /// Reads its bytes.
-    ///
-    /// # Errors
-    /// If they are truncated, or of a later version.
-    pub fn decode(bytes: &[u8]) -> Result<Self, postcard::Error> {
-        let (outcome, results) = postcard::take_from_bytes(bytes)?;
-        Ok(Self { outcome, results: Bytes::copy_from_slice(results) })
-    }
-}
+use crate::protocol::{Reply, SessionHeader};
 
 /// What to do with a command that is not refused.
 #[derive(Clone, Debug, PartialEq, Eq)]

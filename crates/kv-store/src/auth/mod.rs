@@ -11,29 +11,23 @@
 //! | `entry` | the entries of the log that name their sender |
 //! | `messages` | the requests of clients, and their responses |
 
-mod change;
-mod entry;
-mod messages;
-mod password;
 mod rights;
 mod spans;
 mod tables;
 
 use xxhash_rust::xxh3::xxh3_128;
 
-pub use self::change::{Change, Permission};
-pub use self::entry::{Action, Attributed, Identity};
-pub use self::messages::{AuthRequest, AuthResponse, AuthStatus, Directory, RoleInfo, Token, UserInfo};
-pub use self::password::{Password, PasswordError, PasswordHash};
 use self::rights::Index;
 pub use self::rights::Right;
 use self::tables::Tables;
-use crate::command::Command;
-pub use crate::denial::{ChangeError, Denial};
-pub use crate::keys::Keys;
-use crate::lease::Leases;
-pub use crate::limits::{MAX_AUTH_BYTES, MAX_PASSWORD_BYTES, MAX_ROLES, MAX_ROLES_PER_USER, MAX_USERS};
-use crate::ops::Write;
+use crate::model::Write;
+pub use crate::model::{
+    Change, ChangeError, Denial, Directory, Identity, Keys, MAX_AUTH_BYTES, MAX_PASSWORD_BYTES, MAX_ROLES,
+    MAX_ROLES_PER_USER, MAX_USERS, Password, PasswordError, PasswordHash, Permission, RoleInfo, UserInfo,
+};
+pub use crate::protocol::{Action, Attributed, AuthRequest, AuthResponse, AuthStatus, Token};
+use crate::store::Leases;
+use crate::v1::Command;
 
 /// The feature level that brings users.
 pub const AUTH_LEVEL: u32 = 2;

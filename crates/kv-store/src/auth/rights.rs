@@ -8,19 +8,11 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use super::ROOT;
-use super::change::{Change, Permission};
-use super::entry::Identity;
 use super::spans::{End, Spans};
 use super::tables::{Role, Tables, User};
-use crate::api::WatchTarget;
-use crate::command::{Command, LeaseChoice};
-use crate::denial::Denial;
-use crate::keys::Keys;
-use crate::lease::Leases;
-use crate::ops::{Get, Op, Put, PutLease, Read, Write};
-use crate::query::Query;
-use crate::transaction::{Operation, Transaction};
-use crate::types::LeaseId;
+use crate::model::{Change, Denial, Get, Identity, Keys, LeaseId, Op, Permission, Put, PutLease, Read, Write};
+use crate::store::Leases;
+use crate::v1::{Command, LeaseChoice, Operation, Query, Transaction, WatchTarget};
 
 /// What a request needs while users are enabled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

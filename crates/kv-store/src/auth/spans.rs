@@ -1,6 +1,6 @@
 //! Sets of keys as ranges in key order, so that a permission is found by a binary search.
 
-use crate::keys::Keys;
+use crate::model::Keys;
 
 /// The end of a range, exclusive.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

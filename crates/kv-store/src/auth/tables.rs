@@ -5,12 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::ROOT;
-use super::change::{Change, Permission, validate_name};
-use super::messages::{Directory, RoleInfo, UserInfo};
-use super::password::PasswordHash;
-use crate::denial::ChangeError;
-use crate::keys::Keys;
-use crate::limits::{MAX_ROLES, MAX_ROLES_PER_USER, MAX_USERS};
+use crate::model::{
+    Change, ChangeError, Directory, Keys, MAX_ROLES, MAX_ROLES_PER_USER, MAX_USERS, PasswordHash, Permission, RoleInfo,
+    UserInfo, validate_name,
+};
 
 pub(super) type Role = BTreeMap<Keys, Permission>;
 

@@ -1,12 +1,8 @@
 //! The comparisons of a transaction.
 
 use super::page::Budget;
-use crate::command::Refusal;
-use crate::ops::{Compare, Condition};
-use crate::store::Store;
-use crate::transaction::{Relation, Test};
-use crate::types::Revision;
-use crate::version::Present;
+use crate::model::{Compare, Condition, Refusal, Relation, Revision, Test};
+use crate::store::{Present, Store};
 
 /// Whether all of them hold.
 pub(super) fn holds(compares: &[Compare], store: &Store, budget: &mut Budget) -> Result<bool, Refusal> {

@@ -10,14 +10,8 @@ use bytes::Bytes;
 use super::compare::holds;
 use super::page::{Budget, Listed, Visit};
 use super::rules::{check_lease_count, check_quota, incremented, ttl_ns};
-use crate::command::Refusal;
-use crate::keys::Keys;
-use crate::lease::Lease;
-use crate::limits::MAX_OP_TTL_MS;
-use crate::ops::{KeyValue, Op, OpResult, Put, PutLease, Txn};
-use crate::store::Store;
-use crate::types::{LeaseId, Stamp};
-use crate::version::Present;
+use crate::model::{KeyValue, Keys, LeaseId, MAX_OP_TTL_MS, Op, OpResult, Put, PutLease, Refusal, Stamp, Txn};
+use crate::store::{Lease, Present, Store};
 
 /// The store with the writes of the operations so far.
 pub(super) struct Draft<'a> {

@@ -7,12 +7,12 @@ use bytes::Bytes;
 use super::draft::Draft;
 use super::page::{Budget, Listed};
 use super::rules::{NS_PER_MS, check_lease_count, ttl_ns};
-use crate::command::{Effect, Outcome, Part, Refusal};
-use crate::limits::{MAX_OP_TTL_MS, MAX_RESULT_BYTES, MAX_WRITTEN_BYTES};
-use crate::ops::{Get, LeasePage, Op, OpResult, Read, Write, check_size};
-use crate::query::LeaseInfo;
+use crate::model::{
+    Get, LeaseId, LeaseInfo, LeasePage, MAX_OP_TTL_MS, MAX_RESULT_BYTES, MAX_WRITTEN_BYTES, Op, OpResult, Part, Read,
+    Refusal, Revision, Stamp, Write, check_size,
+};
 use crate::store::Store;
-use crate::types::{LeaseId, Revision, Stamp};
+use crate::v1::{Effect, Outcome};
 
 /// Applies a write as one revision, or refuses it and changes no key. Returns its encoded results with the outcome.
 pub(crate) fn write(store: &mut Store, write: &Write, now: Stamp) -> Result<(Outcome, Bytes), Refusal> {

@@ -2,11 +2,10 @@
 
 use bytes::Bytes;
 
-use crate::keys::Keys;
-use crate::limits::{MAX_ANSWER_BYTES, MAX_KEY_BYTES, MAX_KEYS_LOOKED_AT, MAX_KEYS_PER_COMMAND, MAX_PUT_BYTES};
-use crate::ops::{Get, KeyValue, Page};
-use crate::store::key_value;
-use crate::version::Present;
+use crate::model::{
+    Get, KeyValue, Keys, MAX_ANSWER_BYTES, MAX_KEY_BYTES, MAX_KEYS_LOOKED_AT, MAX_KEYS_PER_COMMAND, MAX_PUT_BYTES, Page,
+};
+use crate::store::{Present, key_value};
 
 /// What a request may still do.
 #[derive(Clone, Copy)]

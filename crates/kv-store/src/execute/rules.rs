@@ -1,8 +1,6 @@
 //! What commands and operations have in common: the quota, the limits of leases, and the arithmetic.
 
-use crate::command::{Limit, NotAnInteger, Part, Refusal};
-use crate::limits::{MAX_LEASES, MAX_VALUE_BYTES};
-use crate::ops::check_size;
+use crate::model::{Limit, MAX_LEASES, MAX_VALUE_BYTES, NotAnInteger, Part, Refusal, check_size};
 use crate::store::Store;
 
 pub(super) const NS_PER_MS: u64 = 1_000_000;

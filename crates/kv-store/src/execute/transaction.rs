@@ -3,13 +3,9 @@
 use super::draft::Draft;
 use super::page::Budget;
 use super::rules::check_value;
-use crate::command::{Effect, Refusal};
-use crate::limits::MAX_TRANSACTION_OPERATIONS;
-use crate::ops::{Op, OpResult, Page, check_key};
-use crate::query::Item;
+use crate::model::{MAX_TRANSACTION_OPERATIONS, Op, OpResult, Page, Refusal, Stamp, check_key};
 use crate::store::Store;
-use crate::transaction::{Operation, OperationResult, Transaction};
-use crate::types::Stamp;
+use crate::v1::{Effect, Item, Operation, OperationResult, Transaction};
 
 impl Transaction {
     /// Whether each part is within the store's limits.

@@ -9,17 +9,15 @@ use std::num::NonZeroU64;
 use bytes::BufMut;
 
 use super::{AUTH_VERSION, Damage, FIRST_VERSION, IDLE_VERSION, SNAPSHOT_VERSION, SnapshotError};
-use crate::auth::{Auth, MAX_AUTH_BYTES};
+use crate::auth::Auth;
 use crate::compaction::{MAX_MARKS, Timeline};
-use crate::hash::RecentHashes;
-use crate::lease::Lease;
-use crate::limits::{KEPT_HASHES, Limits, MAX_KEY_BYTES, MAX_PUT_BYTES, MAX_REPLY_BYTES, MAX_VALUE_BYTES};
-use crate::ops::LeaseEnd;
-use crate::reader::Reader;
-use crate::session::{CachedReply, Reply, Session};
-use crate::store::LeaseEnds;
-use crate::types::{ClientId, LeaseId, Revision, Stamp, StateHash};
-use crate::version::{Value, Version, VersionRef};
+use crate::model::{
+    ClientId, KEPT_HASHES, LeaseEnd, LeaseId, Limits, MAX_AUTH_BYTES, MAX_KEY_BYTES, MAX_PUT_BYTES, MAX_REPLY_BYTES,
+    MAX_VALUE_BYTES, Revision, Stamp, StateHash,
+};
+use crate::protocol::{Reader, Reply};
+use crate::session::{CachedReply, Session};
+use crate::store::{Lease, LeaseEnds, RecentHashes, Value, Version, VersionRef};
 
 /// The size of a key's item without the key.
 pub(super) const KEY_OVERHEAD_BYTES: usize = 10;

@@ -31,8 +31,7 @@ mod layout;
 mod restore;
 mod take;
 
-use crate::limits::Limits;
-use crate::types::{LeaseId, StateHash};
+use crate::model::{LeaseId, Limits, StateHash};
 
 pub use restore::{RestoringStore, SnapshotCheck, SnapshotSummary};
 pub use take::SnapshotCursor;

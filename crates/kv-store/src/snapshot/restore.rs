@@ -8,16 +8,11 @@ use super::layout::{Head, KeyItem, LeaseItem, ReplyItem, SessionItem, Stop, deco
 use super::{Damage, SnapshotError};
 use crate::auth::Auth;
 use crate::compaction::Timeline;
-use crate::history::Current;
-use crate::key::Key;
-use crate::lease::Leases;
-use crate::limits::{Limits, MAX_LEASES};
 use crate::machine::{KvStore, Restored};
-use crate::reader::Reader;
+use crate::model::{ClientId, Limits, MAX_LEASES, Revision, Stamp, StateHash};
+use crate::protocol::Reader;
 use crate::session::{Session, Sessions};
-use crate::store::{RestoredKeys, Store};
-use crate::types::{ClientId, Revision, Stamp, StateHash};
-use crate::version::Version;
+use crate::store::{Current, Key, Leases, RestoredKeys, Store, Version};
 
 /// The state in a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

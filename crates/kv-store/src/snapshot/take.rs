@@ -8,12 +8,10 @@ use xxhash_rust::xxh3::Xxh3;
 use super::layout::{Head, KEY_OVERHEAD_BYTES, KeyItem, encode_lease, encode_reply, encode_session, encode_version};
 use crate::auth::Auth;
 use crate::compaction::Timeline;
-use crate::history::Versions;
-use crate::key::Key;
 use crate::machine::KvStore;
+use crate::model::{Revision, Stamp};
 use crate::session::Sessions;
-use crate::store::{Store, View};
-use crate::types::{Revision, Stamp};
+use crate::store::{Key, Store, Versions, View};
 
 /// How many keys are loaded ahead, and for how many bytes of a piece one of their versions is.
 const KEYS_AHEAD: usize = 16;

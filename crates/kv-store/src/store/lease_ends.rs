@@ -3,9 +3,8 @@
 use std::collections::VecDeque;
 
 use super::Store;
-use crate::ops::LeaseEnd;
-use crate::past::give_back_room;
-use crate::types::Revision;
+use super::past::give_back_room;
+use crate::model::{LeaseEnd, Revision};
 
 /// In the order of their revisions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -6,13 +6,10 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use super::Store;
-use crate::key::Key;
-use crate::keys::Keys;
-use crate::limits::{MAX_ANSWER_BYTES, MAX_KEYS_LOOKED_AT, MAX_KEYS_PER_COMMAND};
-use crate::ops::KeyValue;
-use crate::query::{Found, Item};
-use crate::types::{LeaseId, Revision};
-use crate::version::{Present, Value};
+use super::key::Key;
+use super::version::{Present, Value};
+use crate::model::{KeyValue, Keys, LeaseId, MAX_ANSWER_BYTES, MAX_KEYS_LOOKED_AT, MAX_KEYS_PER_COMMAND, Revision};
+use crate::v1::{Found, Item};
 
 impl Store {
     /// How many keys there are.

@@ -3,14 +3,14 @@
 //! Owns: what can only be built once all keys are there: the queue of earlier versions, and the changes of each revision. Does
 //! not own: reading and validating the stream (`snapshot`).
 
-use super::keys::Keys;
+use super::change_log::Changes;
+use super::history::{Current, Record, Tombstone};
+use super::key::Key;
+use super::past::Chain;
+use super::table::KeyTable;
+use super::version::Version;
 use super::{Store, cost};
-use crate::changes::Changes;
-use crate::history::{Current, Record, Tombstone};
-use crate::key::Key;
-use crate::past::Chain;
-use crate::types::Revision;
-use crate::version::Version;
+use crate::model::Revision;
 
 /// The complete keys so far, in order.
 #[derive(Debug)]
@@ -89,7 +89,7 @@ impl Store {
         let costs = changed.iter().map(|(_, key)| cost(key.bytes(), 0));
         self.history_bytes = costs.sum::<u64>() + self.past.value_bytes() as u64;
         self.deleted_readable = removed.len();
-        (self.present, self.removed) = (Keys::from_sorted(present), removed.into_iter().collect());
+        (self.present, self.removed) = (KeyTable::from_sorted(present), removed.into_iter().collect());
         let changes = Changes::restored(self.changes.first(), self.revision, changed);
         changes.map(|changes| self.changes = changes).is_some()
     }

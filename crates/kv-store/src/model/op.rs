@@ -1,0 +1,237 @@
+//! Operations, and their limits.
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+use super::{Keys, LeaseId, MAX_KEY_BYTES, MAX_OP_DEPTH, MAX_OP_PARTS, MAX_PUT_BYTES, Part, Refusal, Revision};
+
+/// One operation. All its changes are one revision.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub enum Op {
+    /// Reads keys.
+    Get(Get),
+    /// Writes a key.
+    Put(Put),
+    /// Deletes keys, in order, at most [`crate::MAX_KEYS_PER_COMMAND`] of them.
+    Delete(Keys),
+    /// Adds to a decimal integer, as [`crate::Command::Increment`] does.
+    Increment {
+        /// The key.
+        key: Bytes,
+        /// What to add, negative to subtract.
+        by: i64,
+    },
+    /// Compares keys, then runs one of two lists of operations.
+    Txn(Txn),
+}
+
+/// A read of keys, in order.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Get {
+    /// The keys.
+    pub keys: Keys,
+    /// The most keys to return.
+    pub limit: u64,
+    /// Omit the values.
+    pub keys_only: bool,
+    /// Count the keys beyond the limit: [`Page::counted`](super::Page::counted).
+    pub count: bool,
+}
+
+/// A write of one key.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Put {
+    /// The key.
+    pub key: Bytes,
+    /// Its new value, of at most [`MAX_PUT_BYTES`]. `None` keeps the value of the key, which must exist.
+    /// All values of one operation, kept ones included, may have 16 MiB.
+    pub value: Option<Bytes>,
+    /// Its new lease.
+    pub lease: PutLease,
+}
+
+/// The lease of a key after a [`Put`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum PutLease {
+    /// None, even if it had one.
+    None,
+    /// The one it has, if any. The key must exist.
+    Keep,
+    /// A granted one.
+    Granted(LeaseId),
+    /// Its own.
+    Own {
+        /// The TTL in milliseconds.
+        ttl_ms: u64,
+    },
+}
+
+/// If all `compares` hold, `then` runs, else `otherwise`.
+///
+/// Operations see the effects of those before them. Comparisons do not: also nested ones see the store as it was before
+/// the outermost transaction.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct Txn {
+    /// The conditions. An empty list holds.
+    pub compares: Vec<Compare>,
+    /// The operations if they hold, in order.
+    pub then: Vec<Op>,
+    /// The operations if they do not, in order.
+    pub otherwise: Vec<Op>,
+}
+
+/// A condition on each existing one of some keys. If none exists, it is that on an absent key.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Compare {
+    /// The keys; at most [`crate::MAX_KEYS_LOOKED_AT`] of them may exist, fewer if a value over 4 KiB is compared.
+    pub keys: Keys,
+    /// The condition.
+    pub condition: Condition,
+}
+
+/// A condition on a key.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Condition {
+    /// On its existence, value, version or revisions.
+    Test(Test),
+    /// On its lease. No lease is below every other.
+    Lease(Relation, Option<LeaseId>),
+}
+
+/// A condition on a key. The version and the revisions of an absent key are 0. It has no value, thus none that is equal to,
+/// below or above another one; so its value is unequal to every other.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Test {
+    /// Its value, compared byte by byte.
+    Value(Relation, Bytes),
+    /// How often it was written since it was created.
+    Version(Relation, u64),
+    /// The revision that created it.
+    CreateRevision(Relation, Revision),
+    /// The revision that last changed it.
+    ModRevision(Relation, Revision),
+    /// The key exists.
+    Present,
+    /// The key does not exist.
+    Absent,
+}
+
+/// A relation between the key's side and the given one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Relation {
+    /// `==`
+    Equal,
+    /// `!=`
+    NotEqual,
+    /// `<`
+    Less,
+    /// `<=`
+    LessOrEqual,
+    /// `>`
+    Greater,
+    /// `>=`
+    GreaterOrEqual,
+}
+
+impl Get {
+    /// Reads all of `keys`, with their values.
+    pub const fn all(keys: Keys) -> Self {
+        Self { keys, limit: u64::MAX, keys_only: false, count: false }
+    }
+}
+
+impl Put {
+    /// Sets `key` to `value`, without a lease.
+    pub fn new(key: impl Into<Bytes>, value: impl Into<Bytes>) -> Self {
+        Self { key: key.into(), value: Some(value.into()), lease: PutLease::None }
+    }
+}
+
+impl Compare {
+    /// `test` holds of `keys`.
+    pub const fn new(keys: Keys, test: Test) -> Self {
+        Self { keys, condition: Condition::Test(test) }
+    }
+}
+
+impl Op {
+    /// Itself and all operations in it, of both branches, in order.
+    pub fn parts(&self) -> impl Iterator<Item = &Self> {
+        let (mut first, mut rest) = (Some(self), Vec::new());
+        std::iter::from_fn(move || {
+            let op = first.take().or_else(|| rest.pop())?;
+            if let Self::Txn(Txn { then, otherwise, .. }) = op {
+                rest.extend(then.iter().chain(otherwise).rev());
+            }
+            Some(op)
+        })
+    }
+
+    /// Its own comparisons, without those of the operations in it.
+    pub fn compares(&self) -> &[Compare] {
+        if let Self::Txn(txn) = self { &txn.compares } else { &[] }
+    }
+
+    /// What [`MAX_OP_PARTS`] limits: its operations and comparisons, nested ones included.
+    pub fn part_count(&self) -> usize {
+        self.parts().map(|op| 1 + op.compares().len()).sum()
+    }
+
+    /// Whether it changes nothing, whatever is in the store.
+    pub fn only_reads(&self) -> bool {
+        self.parts().all(|op| matches!(op, Self::Get(_) | Self::Txn(_)))
+    }
+
+    /// Whether its results may be large, as they return what is in the store.
+    pub(crate) fn reads(&self) -> bool {
+        self.parts().any(|op| matches!(op, Self::Get(_)))
+    }
+
+    /// Checks its limits.
+    ///
+    /// # Errors
+    /// If every store would refuse it.
+    pub fn validate(&self) -> Result<(), Refusal> {
+        if self.part_count() > MAX_OP_PARTS {
+            return Err(Refusal::TooManyParts);
+        }
+        self.validate_within(MAX_OP_DEPTH)
+    }
+
+    fn validate_within(&self, depth: usize) -> Result<(), Refusal> {
+        match self {
+            Self::Get(Get { keys, .. }) | Self::Delete(keys) => check_keys(keys),
+            Self::Put(Put { key, value, .. }) => {
+                check_key(key)?;
+                check_size(Part::Value, value.as_ref().map_or(0, Bytes::len), MAX_PUT_BYTES)
+            }
+            Self::Increment { key, .. } => check_key(key),
+            Self::Txn(Txn { compares, then, otherwise }) => {
+                let depth = depth.checked_sub(1).ok_or(Refusal::TooManyParts)?;
+                compares.iter().try_for_each(|compare| check_keys(&compare.keys))?;
+                then.iter().chain(otherwise).try_for_each(|op| op.validate_within(depth))
+            }
+        }
+    }
+}
+
+/// Any prefix or range is valid, though it may have no key.
+fn check_keys(keys: &Keys) -> Result<(), Refusal> {
+    if let Keys::Key(key) = keys { check_key(key) } else { Ok(()) }
+}
+
+pub(crate) fn check_key(key: &[u8]) -> Result<(), Refusal> {
+    if key.is_empty() {
+        return Err(Refusal::EmptyKey);
+    }
+    check_size(Part::Key, key.len(), MAX_KEY_BYTES)
+}
+
+pub(crate) fn check_size(what: Part, size_bytes: usize, limit_bytes: usize) -> Result<(), Refusal> {
+    if size_bytes > limit_bytes {
+        return Err(Refusal::TooLarge { what, size_bytes: size_bytes as u64, limit_bytes: limit_bytes as u64 });
+    }
+    Ok(())
+}

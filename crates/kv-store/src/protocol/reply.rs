@@ -1,0 +1,45 @@
+//! The reply to an entry, as sessions keep it and as the leader sends it to the node that forwarded the entry.
+
+use bytes::Bytes;
+
+use crate::model::Refusal;
+use crate::v1::Outcome;
+
+/// The reply to a command, the same for every retry.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Reply {
+    /// What the command did, or why it was refused.
+    pub outcome: Result<Outcome, Refusal>,
+    /// The results of an operation ([`crate::ops::OpResult::from_payload`]); empty for other commands.
+    pub results: Bytes,
+}
+
+impl From<Result<Outcome, Refusal>> for Reply {
+    fn from(outcome: Result<Outcome, Refusal>) -> Self {
+        Self { outcome, results: Bytes::new() }
+    }
+}
+
+impl Reply {
+    /// Its encoded size, which is the same on every replica, unlike its size in memory.
+    pub fn size_bytes(&self) -> usize {
+        let outcome = postcard::serialize_with_flavor(&self.outcome, postcard::ser_flavors::Size::default());
+        outcome.expect("counting cannot fail") + self.results.len()
+    }
+
+    /// Adds its bytes: the outcome in postcard, then the results.
+    pub fn encode(&self, out: &mut Vec<u8>) {
+        *out = postcard::to_extend(&self.outcome, std::mem::take(out)).expect("only memory is written to");
+        out.extend_from_slice(&self.results);
+    }
+
+    /// Reads its bytes.
+    ///
+    /// # Errors
+    /// If they are truncated, or of a later version.
+    pub fn decode(bytes: &[u8]) -> Result<Self, postcard::Error> {
+        let (outcome, results) = postcard::take_from_bytes(bytes)?;
+        Ok(Self { outcome, results: Bytes::copy_from_slice(results) })
+    }
+}
