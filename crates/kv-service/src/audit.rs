@@ -13,8 +13,8 @@ use std::panic::RefUnwindSafe;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use bytes::Bytes;
-use kv_store::api::{Backup, RequestBody, RequestError, RequestErrorKind, ResponseBody};
+use kv_store::api::{Backup, RequestError, RequestErrorKind, ResponseBody};
+use kv_store::protocol::ApiCall;
 use kv_store::{Effect, LeaseId, Outcome};
 
 use self::description::Description;
@@ -62,11 +62,10 @@ impl Audit {
         log: &'static dyn AuditLog,
         user: Option<&str>,
         address: Option<SocketAddr>,
-        body: &RequestBody,
-        payload: &Bytes,
+        call: &ApiCall,
     ) -> Self {
         let record = |request| Record { log, user: user.map(str::to_owned), address, request, is_logged: false.into() };
-        Self(Description::of(body, payload).map(record).map(Arc::new))
+        Self(Description::of(call).map(record).map(Arc::new))
     }
 
     /// Rejects a write to the store while the reader of the log is far behind.

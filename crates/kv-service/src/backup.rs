@@ -7,14 +7,14 @@ use raft_storage::SnapshotPlace;
 
 use crate::context::Context;
 use crate::reads::request_read;
-use crate::request::{ClientRequest, Read, Waiting};
+use crate::request::{ClientRequest, PendingRead, Waiting};
 
 /// Asks the node for a piece.
 pub(crate) fn request_part(mut request: ClientRequest, part: BackupPart, context: &mut Context<'_, '_>) {
     let Context { now, node, .. } = context;
     match part {
         BackupPart::Begin { consistency } => {
-            request.read = Some(Read::Backup);
+            request.read = Some(PendingRead::Backup);
             request_read(request, consistency, node);
         }
         BackupPart::First { covers } => node.copy_state(*now, Waiting::Client(request), Some(LogIndex(covers))),

@@ -3,9 +3,8 @@
 //! A latency is the difference of two times that the node passes to the service anyway, so it costs no clock read.
 
 use kv_store::Refusal;
-use kv_store::api::{Consistency, RequestBody, RequestError, RequestErrorKind, ResponseBody};
-use kv_store::auth::AuthRequest;
-use kv_store::ops::OpRequest;
+use kv_store::api::{Consistency, RequestError, RequestErrorKind, ResponseBody};
+use kv_store::protocol::ApiCall;
 use raft_core::Instant;
 use raft_node::metrics::Histogram;
 
@@ -28,25 +27,22 @@ impl Operation {
     const ALL: [Self; 7] =
         [Self::Write, Self::Read, Self::LeaseRead, Self::LocalRead, Self::Backup, Self::Auth, Self::Other];
 
-    /// `op` is the payload, if that is a read or a watch.
-    pub(crate) fn of(body: &RequestBody, payload: &[u8], op: Option<&OpRequest>) -> Self {
-        match body {
-            RequestBody::Write => match op {
-                Some(OpRequest::Read(_, consistency)) => Self::of_read(*consistency),
-                Some(_) => Self::Other,
-                None if AuthRequest::from_payload(payload).is_some() => Self::Auth,
-                None => Self::Write,
-            },
-            RequestBody::Read { consistency, .. } => Self::of_read(*consistency),
-            RequestBody::ReadAt { .. } => Self::LocalRead,
-            RequestBody::Backup { .. } => Self::Backup,
-            RequestBody::NodeStatus
-            | RequestBody::StateHash { .. }
-            | RequestBody::TransferLeadership { .. }
-            | RequestBody::Members
-            | RequestBody::ChangeMembers { .. }
-            | RequestBody::Watch { .. }
-            | RequestBody::Unwatch { .. } => Self::Other,
+    pub(crate) const fn of(call: &ApiCall) -> Self {
+        match call {
+            ApiCall::Write { .. } => Self::Write,
+            ApiCall::Read(_, consistency) => Self::of_read(*consistency),
+            ApiCall::ReadAt(..) => Self::LocalRead,
+            ApiCall::Backup(_) => Self::Backup,
+            ApiCall::Users(_) => Self::Auth,
+            ApiCall::Watch { .. }
+            | ApiCall::Unwatch(_)
+            | ApiCall::Progress
+            | ApiCall::Status(_)
+            | ApiCall::Events(_)
+            | ApiCall::StateHash(_)
+            | ApiCall::Members(_)
+            | ApiCall::ChangeMembers(..)
+            | ApiCall::TransferLeadership(_) => Self::Other,
         }
     }
 

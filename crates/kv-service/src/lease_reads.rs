@@ -6,12 +6,13 @@
 //! one, as do those beyond the iteration's budget.
 
 use kv_store::api::Consistency;
+use kv_store::protocol::ReadResponse;
 use raft_core::Term;
 
 use crate::context::Context;
 use crate::latencies::Latencies;
-use crate::reads::{ReadResult, request_read};
-use crate::request::{ClientRequest, Read};
+use crate::reads::request_read;
+use crate::request::{ClientRequest, PendingRead};
 
 /// The number of keys that lease reads examine in one iteration. An iteration has at most a thousand requests, so this
 /// never affects reads of single keys.
@@ -28,7 +29,7 @@ pub(crate) struct LeaseReads {
 #[derive(Debug)]
 struct LeaseRead {
     request: ClientRequest,
-    result: ReadResult,
+    result: ReadResponse,
     term: Term,
 }
 
@@ -37,13 +38,12 @@ impl LeaseReads {
     pub(crate) fn read(&mut self, request: ClientRequest, context: &mut Context<'_, '_>) {
         let term = context.node.use_lease(context.now).filter(|_| self.examined < MAX_KEYS_EXAMINED);
         // Taking the lease applies entries, which may revoke the right.
-        let is_allowed = |read: &&Read| context.store().auth().check(request.identity, read.right()).is_ok();
-        let (term, (result, examined)) = match (term, request.read.as_ref().filter(is_allowed)) {
-            (Some(term), Some(Read::Query(query))) => (term, ReadResult::of(query, request.options, context.store())),
-            (Some(term), Some(Read::Op(read))) => (term, ReadResult::of_op(read, context)),
-            _ => return request_read(request, Consistency::Lease, context.node),
+        let is_allowed = |read: &&PendingRead| context.store().auth().check(request.identity, read.right()).is_ok();
+        let (Some(term), Some(PendingRead::Store(read))) = (term, request.read.as_ref().filter(is_allowed)) else {
+            return request_read(request, Consistency::Lease, context.node);
         };
-        self.examined += examined;
+        let result = context.store().respond(read, context.cluster_time());
+        self.examined += result.visited;
         self.unconfirmed.push(LeaseRead { request, result, term });
     }
 
@@ -58,7 +58,7 @@ impl LeaseReads {
         let mut has_requested = false;
         for LeaseRead { request, result, term } in std::mem::take(&mut self.unconfirmed) {
             if holds == Some(term) {
-                result.reply(request.id, context);
+                context.reply_with(request.id, result.body, result.payload);
                 context.record_response(request.receipt, latencies);
             } else {
                 request_read(request, Consistency::Lease, context.node);

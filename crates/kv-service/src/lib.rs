@@ -32,8 +32,6 @@
 
 mod audit;
 mod backup;
-mod command_summary;
-mod command_text;
 mod context;
 mod errors;
 #[doc(hidden)]
@@ -44,9 +42,7 @@ mod limits;
 mod machine;
 mod maintenance;
 mod members;
-mod op_text;
 mod passwords;
-mod quoted;
 mod reads;
 mod recording;
 mod request;
@@ -60,13 +56,11 @@ mod watch_requests;
 #[doc(hidden)]
 pub use audit::AuditLog;
 #[doc(hidden)]
-pub use command_text::CommandText;
+pub use kv_store::protocol::{EntryText as CommandText, Quoted, Shortened};
 pub use limits::ServiceLimits;
 pub use machine::{KvMachine, Reply};
 #[doc(hidden)]
 pub use passwords::{DerivedKey, PasswordJob, hash_password};
-#[doc(hidden)]
-pub use quoted::{Quoted, Shortened};
 pub use request::{ClientRequest, Waiting};
 #[doc(hidden)]
 pub use sender_network::network_of;

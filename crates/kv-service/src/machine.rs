@@ -1,6 +1,7 @@
 //! The key-value store as the state machine of a node. `kv-store` and `raft-node` do not know each other.
 
 use bytes::Bytes;
+use kv_store::protocol::{LogEntry, Summary};
 use kv_store::{FEATURE_LEVEL, KvStore, Limits, RestoringStore, SnapshotCheck, SnapshotCursor, SnapshotError, Stamp};
 use raft_core::{ClusterTime, LogIndex};
 use raft_node::{FeatureLevels, RestoreError, StateMachine};
@@ -101,7 +102,11 @@ impl StateMachine for KvMachine {
     }
 
     fn describe_command(command: &Bytes) -> raft_view::Command {
-        crate::command_summary::of(command)
+        let Ok(entry) = LogEntry::decode(command) else { return raft_view::Command::new("unreadable") };
+        let Summary { name, key, value } = entry.summary();
+        let named = raft_view::Command::new(name);
+        let with_key = key.into_iter().fold(named, raft_view::Command::with_key);
+        value.into_iter().fold(with_key, raft_view::Command::with_value)
     }
 
     fn feature_levels(&self) -> FeatureLevels {

@@ -4,13 +4,13 @@ use bytes::Bytes;
 use kv_store::api::{
     LeaderChange, MemberAddress, MemberChange, Members, NodeStatus, RequestError, RequestErrorKind, ResponseBody,
 };
-use kv_store::{Details, LevelBlocker, LevelStatus, MemberAddresses, NodeStatistics};
+use kv_store::{Details, LevelBlocker, LevelStatus, MemberAddresses, NodeStatistics, ReadOptions};
 use raft_core::{Configuration, NodeId, RoleName};
 use raft_node::{LevelBlocked, MemberRequest, MemberRole, Status};
 
 use crate::context::{Context, Node};
 use crate::errors::rejection;
-use crate::request::ClientRequest;
+use crate::request::{ClientRequest, RequestId};
 
 /// Replies with the members' addresses and feature levels if the client asked for details.
 pub(crate) fn reply(request: &ClientRequest, body: ResponseBody, context: &mut Context<'_, '_>) {
@@ -20,20 +20,17 @@ pub(crate) fn reply(request: &ClientRequest, body: ResponseBody, context: &mut C
 
 /// Replies with this node's status. Its details also have the `statistics`.
 pub(crate) fn reply_status(
-    request: &ClientRequest,
-    statistics: Option<Box<NodeStatistics>>,
+    id: RequestId,
+    options: ReadOptions,
+    statistics: Option<&NodeStatistics>,
     context: &mut Context<'_, '_>,
 ) {
-    let details = request.options.details.then(|| {
+    let details = options.details.then(|| {
         let mut details = details(context.node);
-        details.statistics = statistics;
+        details.statistics = statistics.cloned().map(Box::new);
         details.to_payload()
     });
-    context.reply_with(
-        request.id,
-        Ok(ResponseBody::NodeStatus(node_status(context.node))),
-        details.unwrap_or_default(),
-    );
+    context.reply_with(id, Ok(ResponseBody::NodeStatus(node_status(context.node))), details.unwrap_or_default());
 }
 
 fn details(node: &Node<'_>) -> Details {

@@ -1,14 +1,12 @@
 //! Reads of the store.
 
-use bytes::Bytes;
-use kv_store::api::{Consistency, RequestError, RequestErrorKind, ResponseBody};
-use kv_store::{KvStore, Query, ReadOptions, Revision, ops};
+use kv_store::api::{Consistency, RequestError, RequestErrorKind};
+use kv_store::{KvStore, Revision};
 use raft_core::LogIndex;
 
-use crate::context::{Context, Node};
+use crate::context::Node;
 use crate::errors::rejection;
-use crate::request::{ClientRequest, RequestId, Waiting};
-use crate::response::unchanged;
+use crate::request::{ClientRequest, Waiting};
 
 /// Whether this node has a state that local reads may see. A stale one will do, but not an empty store that only waits for
 /// its log: that would call every key absent.
@@ -67,41 +65,4 @@ pub(crate) fn behind(seen: Revision, store: &KvStore) -> RequestError {
         store.revision()
     );
     RequestError { kind: RequestErrorKind::Timeout, message, maybe_applied: false }
-}
-
-/// The response to a read of the current state.
-#[derive(Debug)]
-pub(crate) struct ReadResult {
-    body: ResponseBody,
-    /// The details, if the client asked for them; or the results of an operation.
-    payload: Bytes,
-}
-
-impl ReadResult {
-    /// Queries the store. Also returns how many keys were examined.
-    pub(crate) fn of(query: &Query, options: ReadOptions, store: &KvStore) -> (Self, usize) {
-        let (answer, mut examined) = store.query_counted(query);
-        let mut payload = Bytes::new();
-        if options.details {
-            let found = store.details(&answer.found);
-            examined += found.expiries.len() + found.lease_keys.iter().map(Vec::len).sum::<usize>();
-            payload = found.to_payload();
-        }
-        (Self { body: ResponseBody::Answer(answer), payload }, examined)
-    }
-
-    /// The same for an operation.
-    pub(crate) fn of_op(read: &ops::Read, context: &Context<'_, '_>) -> (Self, usize) {
-        let store = context.store();
-        let (results, examined) = store.read(read, context.cluster_time());
-        let (body, payload) = match results {
-            Ok(payload) => (unchanged(store.revision()), payload),
-            Err(refusal) => (ResponseBody::Written(Err(refusal)), Bytes::new()),
-        };
-        (Self { body, payload }, examined)
-    }
-
-    pub(crate) fn reply(self, id: RequestId, context: &mut Context<'_, '_>) {
-        context.reply_with(id, Ok(self.body), self.payload);
-    }
 }

@@ -8,11 +8,20 @@ use raft_view::{Detail, Event, Kind, Request};
 
 use crate::context::Context;
 use crate::members::node_status;
-use crate::request::ClientRequest;
+use crate::request::{ClientRequest, PendingRead, Waiting};
 use crate::users::Users;
 
 /// What header and status cost, in events.
 const BASE_EFFORT: usize = 20;
+
+/// Takes a request for events. One that this version cannot read gets the bare status, as from a server that records none.
+pub(crate) fn request(mut request: ClientRequest, encoded: &[u8], context: &mut Context<'_, '_>) {
+    let Some(wanted) = Request::from_payload(encoded) else {
+        return context.reply(request.id, Ok(ResponseBody::NodeStatus(node_status(context.node))));
+    };
+    request.read = Some(PendingRead::Events(wanted));
+    context.node.defer(Waiting::Client(request));
+}
 
 /// Replies with the events. Returns the effort.
 pub(crate) fn reply(
@@ -36,4 +45,20 @@ pub(crate) fn reply(
     let status = ResponseBody::NodeStatus(node_status(context.node));
     context.reply_with(request.id, Ok(status), raft_view::to_lines(&events).into());
     Ok(BASE_EFFORT + events.len())
+}
+
+#[cfg(test)]
+mod tests {
+    use bytes::Bytes;
+    use kv_store::api::RequestBody;
+    use kv_store::protocol::ApiCall;
+
+    use super::*;
+
+    /// The two crates do not know each other, so each has the mark.
+    #[test]
+    fn the_store_recognizes_a_request_of_the_view() {
+        let payload = Bytes::from(Request::new(None, Detail::Protocol).to_payload());
+        assert_eq!(ApiCall::decode(RequestBody::NodeStatus, payload.clone()), Ok(ApiCall::Events(payload)));
+    }
 }

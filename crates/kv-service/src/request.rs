@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use kv_store::api::RequestBody;
-use kv_store::auth::{AuthRequest, Identity, Right};
-use kv_store::{Query, ReadOptions, Revision, ops};
+use kv_store::auth::{Identity, Right};
+use kv_store::protocol::{AnyRead, ApiCall, UserCall};
+use kv_store::{ReadOptions, Revision};
 use raft_core::Instant;
 use raft_node::ConnectionId;
 
@@ -37,9 +37,10 @@ pub struct ClientRequest {
     /// Before the deadline, so that the client still receives the reason of a timeout.
     pub(crate) early_deadline: Instant,
     /// `None` if the request is not a read.
-    pub(crate) read: Option<Read>,
+    pub(crate) read: Option<PendingRead>,
     /// For a local read, the revision that the client has seen.
     pub(crate) seen: Option<Revision>,
+    /// What a request about members wants beside its result.
     pub(crate) options: ReadOptions,
     /// The sender. It stays known if the client closes its half of the connection.
     pub(crate) identity: Identity,
@@ -47,7 +48,7 @@ pub struct ClientRequest {
 }
 
 impl ClientRequest {
-    pub(crate) fn new(receipt: Receipt, id: RequestId, timeout: Duration, options: ReadOptions) -> Self {
+    pub(crate) fn new(receipt: Receipt, id: RequestId, timeout: Duration) -> Self {
         let (deadline, early_deadline) = (receipt.at.after(timeout), receipt.at.after(timeout * 9 / 10));
         Self {
             id,
@@ -56,7 +57,7 @@ impl ClientRequest {
             early_deadline,
             read: None,
             seen: None,
-            options,
+            options: ReadOptions::default(),
             identity: Identity::ANONYMOUS,
             audit: Audit::default(),
         }
@@ -65,30 +66,39 @@ impl ClientRequest {
 
 /// What is read once the node has confirmed that its state is recent enough.
 #[derive(Debug)]
-pub(crate) enum Read {
-    Query(Query),
-    QueryAt(Query, Revision),
-    Op(Box<ops::Read>),
+pub(crate) enum PendingRead {
+    Store(AnyRead),
     Members,
     /// The revision at which a watch starts.
     Watch,
     Backup,
     Events(raft_view::Request),
-    /// The rights for this request.
-    Rights(Box<RequestBody>),
-    /// The users and roles, for this request.
-    Users(Box<AuthRequest>),
+    /// The rights for this call, which is served after that.
+    Rights(Box<ApiCall>),
+    /// The users and roles, for this call.
+    Users(Box<UserCall>),
 }
 
-impl Read {
-    /// The right to read it. The kinds that need none here have checks of their own.
+impl PendingRead {
+    /// The right to read it.
     pub(crate) fn right(&self) -> Right<'_> {
         match self {
-            Self::Query(query) | Self::QueryAt(query, _) => Right::to_read(query),
-            Self::Op(read) => Right::for_read(read),
+            Self::Store(read) => read.right(),
+            Self::Rights(call) => call.right(),
+            Self::Users(call) => call.right(),
             Self::Events(_) => Right::User,
             Self::Members | Self::Backup => Right::Root,
-            Self::Watch | Self::Rights(_) | Self::Users(_) => Right::None,
+            // Its keys are with the pending watch, which checks them.
+            Self::Watch => Right::None,
+        }
+    }
+
+    /// Whether it takes little time, whatever is in the store.
+    pub(crate) fn is_short(&self) -> bool {
+        match self {
+            Self::Store(read) => read.is_short(),
+            Self::Events(_) => false,
+            Self::Members | Self::Watch | Self::Backup | Self::Rights(_) | Self::Users(_) => true,
         }
     }
 }

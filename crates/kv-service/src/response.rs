@@ -2,7 +2,6 @@
 
 use bytes::Bytes;
 use kv_store::api::{NodeAddress, RequestError, Response, ResponseBody};
-use kv_store::{Effect, Outcome, Revision};
 use raft_net::{Frame, FrameKind};
 use raft_node::ConnectionId;
 
@@ -20,9 +19,4 @@ pub(crate) fn response(
     };
     let response = Response { id: id.number, leader, body };
     (id.connection, Frame::new(FrameKind::Response, &response, details))
-}
-
-/// The response to a request that travels as a write and changes nothing.
-pub(crate) const fn unchanged(revision: Revision) -> ResponseBody {
-    ResponseBody::Written(Ok(Outcome { revision, effect: Effect::Kept }))
 }

@@ -1,39 +1,35 @@
 //! The client service: turns the frames of clients into requests to the node, and the node's answers into frames.
 //!
-//! Code without I/O, so that the simulator runs what the server runs. Between a request and its answer it keeps nothing
-//! but what travels with the request, the watches, and the user of each connection.
+//! A request is decoded here, begins in `serve` and ends in `complete`. In between, the service keeps nothing but what travels
+//! with the request, the watches, and the user of each connection.
 
+mod complete;
 mod metrics;
+mod serve;
 
 use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
-use bytes::Bytes;
-use kv_store::api::{
-    BackupPart, Consistency, Leadership, Request, RequestBody, RequestError, RequestErrorKind, ResponseBody,
-};
-use kv_store::auth::{AuthRequest, PasswordHash, Right};
-use kv_store::ops::{self, Get, OPS_LEVEL, Op, OpRequest};
-use kv_store::{Keys, NodeStatistics, Query, ReadOptions, Refusal, Reply, RevisionError};
-use raft_core::{Instant, NodeId};
+use kv_store::NodeStatistics;
+use kv_store::api::Request;
+use kv_store::auth::PasswordHash;
+use kv_store::protocol::ApiCall;
+use raft_core::Instant;
 use raft_net::{Frame, FrameKind};
 use raft_node::{Answer, Caller, ConnectionId, Failure, Replies, Service};
 
 use crate::audit::{Audit, AuditLog};
 use crate::context::{Context, Node};
-use crate::errors::{rejection, request_error};
 use crate::latencies::{Latencies, Operation, Receipt};
 use crate::lease_reads::LeaseReads;
 use crate::limits::ServiceLimits;
 use crate::machine::KvMachine;
 use crate::maintenance::Maintenance;
 use crate::passwords::{DerivedKey, PasswordJob};
-use crate::reads::{OwnState, ReadResult, behind, request_read};
-use crate::request::{ClientRequest, Read, RequestId, Waiting};
-use crate::users::{Rights, Users};
-use crate::watch::{Filter, Form};
+use crate::reads::OwnState;
+use crate::request::{ClientRequest, PendingRead, RequestId, Waiting};
+use crate::users::Users;
 use crate::watch_requests::WatchRequests;
-use crate::{backup, level, limits, members, recording, users};
 
 /// The maximum time for a request, whatever the client asks for.
 const MAX_TIMEOUT: Duration = Duration::from_secs(30);
@@ -92,247 +88,6 @@ impl ClientService {
     pub fn handle_derived(&mut self, derived: Result<DerivedKey, String>) {
         self.users.derived = Some(derived);
     }
-
-    /// Checks a request, and serves it once its rights are known.
-    fn handle_request(
-        &mut self,
-        mut request: ClientRequest,
-        body: RequestBody,
-        payload: Bytes,
-        context: &mut Context<'_, '_>,
-    ) -> Result<(), RequestError> {
-        if matches!(body, RequestBody::Write)
-            && let Some(wanted) = AuthRequest::from_payload(&payload)
-        {
-            let wanted = wanted.map_err(limits::malformed)?;
-            return self.users.handle_request(request, wanted, payload.len(), context);
-        }
-        self.limits.check_keys(&body)?;
-        let rights = self.users.admit(&request, &body, context)?;
-        // A watch waits among the pending ones, where its client can end it.
-        if rights == Rights::Current || matches!(body, RequestBody::Watch { .. }) {
-            return self.serve(request, body, payload, rights, context);
-        }
-        let deadline = request.early_deadline;
-        request.read = Some(Read::Rights(Box::new(body)));
-        context.node.read(Waiting::Client(request), deadline);
-        Ok(())
-    }
-
-    /// Checks a read or a watch of [`kv_store::ops`], and passes it on.
-    fn handle_op_request(
-        &mut self,
-        mut request: ClientRequest,
-        wanted: OpRequest,
-        context: &mut Context<'_, '_>,
-    ) -> Result<(), RequestError> {
-        self.limits.check_op_request(&wanted)?;
-        let rights = self.users.admit_op(&request, &wanted, context)?;
-        match wanted {
-            OpRequest::Read(read, consistency) => {
-                request.read = Some(Read::Op(Box::new(read)));
-                let consistency = if rights == Rights::Current { consistency } else { Consistency::Linearizable };
-                self.read(request, consistency, context)?;
-            }
-            OpRequest::Watch { keys, from, previous } => {
-                let filter = Filter { keys, previous, form: Form::Op };
-                self.watches.start(request, filter, from, rights, &self.users.callers, context)?;
-            }
-            OpRequest::Progress | _ => self.watches.request_progress(request.id),
-        }
-        Ok(())
-    }
-
-    fn read(
-        &mut self,
-        request: ClientRequest,
-        consistency: Consistency,
-        context: &mut Context<'_, '_>,
-    ) -> Result<(), RequestError> {
-        self.own_state.check(consistency, context.node)?;
-        if consistency == Consistency::Lease {
-            self.lease_reads.read(request, context);
-        } else {
-            request_read(request, consistency, context.node);
-        }
-        Ok(())
-    }
-
-    /// Answers a request at once, or passes it to the node.
-    fn serve(
-        &mut self,
-        mut request: ClientRequest,
-        body: RequestBody,
-        payload: Bytes,
-        rights: Rights,
-        context: &mut Context<'_, '_>,
-    ) -> Result<(), RequestError> {
-        let ClientRequest { id, deadline, early_deadline, .. } = request;
-        let now = context.now;
-        match body {
-            RequestBody::Write => {
-                let (principal, is_op) = self.limits.check_envelope(&payload)?;
-                if is_op {
-                    level::check_level(OPS_LEVEL, "operations and etcd clients", context.node)?;
-                }
-                let entry = self.users.attribute(&request, &principal, payload, context)?;
-                self.limits.check_entry(&entry)?;
-                request.audit.check_room()?;
-                context.node.propose(Waiting::Client(request), entry, deadline);
-            }
-            RequestBody::Read { query, consistency } => {
-                request.read = Some(Read::Query(query));
-                self.read(request, consistency, context)?;
-            }
-            RequestBody::ReadAt { query, revision } => {
-                request.read = Some(Read::QueryAt(query, revision));
-                // The past is the same on every node, so the leader is not asked.
-                if revision <= context.store().revision() {
-                    context.node.read_local(Waiting::Client(request), revision.0, deadline);
-                } else {
-                    context.node.read(Waiting::Client(request), deadline);
-                }
-            }
-            RequestBody::NodeStatus => match raft_view::Request::from_payload(&payload) {
-                Some(wanted) => {
-                    request.read = Some(Read::Events(wanted));
-                    context.node.defer(Waiting::Client(request));
-                }
-                None => members::reply_status(&request, self.statistics.clone(), context),
-            },
-            RequestBody::TransferLeadership { to } => {
-                let to = to.map(|id| NodeId::new(id).ok_or_else(|| request_error(Failure::NotAVoter))).transpose()?;
-                context.node.transfer(now, Waiting::Client(request), to, deadline);
-            }
-            RequestBody::Members => {
-                request.read = Some(Read::Members);
-                context.node.read(Waiting::Client(request), deadline);
-            }
-            RequestBody::Watch { target, from, previous } => {
-                let filter = Filter { keys: target.into(), previous, form: Form::Released };
-                self.watches.start(request, filter, from, rights, &self.users.callers, context)?;
-            }
-            RequestBody::Unwatch { id } => self.watches.end(&request, id, context),
-            RequestBody::Backup { part } => {
-                if let BackupPart::Begin { consistency } = part {
-                    self.own_state.check(consistency, context.node)?;
-                }
-                backup::request_part(request, part, context);
-            }
-            RequestBody::ChangeMembers { change } => {
-                let change = members::change(change)?;
-                context.node.change_membership(now, Waiting::Client(request), change, early_deadline);
-            }
-            RequestBody::StateHash { revision } => {
-                let revision = revision.unwrap_or_else(|| context.store().revision());
-                let hash = context.store().hash_at(revision);
-                context.reply(id, Ok(ResponseBody::StateHash { revision, hash }));
-            }
-        }
-        Ok(())
-    }
-
-    /// Replies to a client, now that the node has done its part.
-    fn complete(
-        &mut self,
-        request: ClientRequest,
-        answer: Answer,
-        context: &mut Context<'_, '_>,
-    ) -> Result<(), RequestError> {
-        let (id, mut payload) = (request.id, Bytes::new());
-        let body = match answer {
-            Answer::ReadReady => return self.complete_read(request, context),
-            Answer::Applied(result) => {
-                let Reply { outcome, results, .. } = Reply::decode(&result).map_err(|_| unknown_version())?;
-                if let Err(Refusal::Denied(denial)) = outcome {
-                    return Err(users::refused(denial));
-                }
-                payload = results;
-                ResponseBody::Written(outcome)
-            }
-            Answer::Transferred(raft_node::Leadership { leader, term }) => {
-                ResponseBody::Leadership(Leadership { leader: leader.as_u64(), term: term.0 })
-            }
-            Answer::Members(members) => {
-                let body = ResponseBody::Members(members::body(members, context.node));
-                request.audit.log(Ok(&body));
-                members::reply(&request, body, context);
-                return Ok(());
-            }
-            Answer::State(copy) => {
-                self.users.callers.check(&request, Right::Root, context.store().auth())?;
-                ResponseBody::Backup(backup::body(copy))
-            }
-            Answer::Failed(failure) => return self.handle_failure(request, failure, context),
-        };
-        request.audit.log(Ok(&body));
-        context.reply_with(id, Ok(body), payload);
-        Ok(())
-    }
-
-    fn handle_failure(
-        &mut self,
-        mut request: ClientRequest,
-        failure: Failure,
-        context: &mut Context<'_, '_>,
-    ) -> Result<(), RequestError> {
-        let seen = request.seen.filter(|seen| *seen > context.store().revision());
-        if let (Failure::Timeout, Some(seen)) = (&failure, seen) {
-            return Err(behind(seen, context.store()));
-        }
-        let unconfirmed = || RequestError { maybe_applied: false, ..request_error(failure) };
-        match request.read.take() {
-            Some(Read::Users(wanted)) => {
-                return self.users.handle_confirmed(request, *wanted, Err(unconfirmed()), context);
-            }
-            Some(Read::Rights(_)) => return Err(unconfirmed()),
-            Some(Read::Watch) => self.watches.cancel_pending(request.id),
-            Some(Read::Query(_) | Read::QueryAt(..) | Read::Op(_) | Read::Members | Read::Backup | Read::Events(_))
-            | None => {}
-        }
-        Err(request_error(failure))
-    }
-
-    /// Rights are checked again, in the state that is read.
-    fn complete_read(&mut self, mut request: ClientRequest, context: &mut Context<'_, '_>) -> Result<(), RequestError> {
-        let (id, read, auth) = (request.id, request.read.take(), context.store().auth());
-        request.identity = self.users.callers.identity(id.connection, auth).unwrap_or(request.identity);
-        self.users.callers.check(&request, read.as_ref().map_or(Right::None, Read::right), auth)?;
-        match read {
-            Some(Read::Rights(body)) => {
-                self.users.admit_confirmed(&request, &body, context)?;
-                self.serve(request, *body, Bytes::new(), Rights::Current, context)?;
-            }
-            Some(Read::Users(wanted)) => self.users.handle_confirmed(request, *wanted, Ok(()), context)?,
-            Some(Read::Query(query)) => {
-                let (result, examined) = ReadResult::of(&query, request.options, context.store());
-                self.last_effort = examined;
-                result.reply(id, context);
-            }
-            Some(Read::Op(read)) => {
-                let (result, examined) = ReadResult::of_op(&read, context);
-                self.last_effort = examined;
-                result.reply(id, context);
-            }
-            Some(Read::QueryAt(query, revision)) => {
-                let result = context.store().query_at_counted(&query, revision);
-                let (answer, examined) = result.map_err(|error| revision_error(&error))?;
-                self.last_effort = examined;
-                context.reply(id, Ok(ResponseBody::Answer(answer)));
-            }
-            Some(Read::Members) => {
-                let body = ResponseBody::Members(members::body(context.node.members(), context.node));
-                members::reply(&request, body, context);
-            }
-            Some(Read::Events(wanted)) => {
-                self.last_effort = recording::reply(&request, wanted, &mut self.users, context)?
-            }
-            Some(Read::Watch) => self.watches.start_pending(&request, &self.users.callers, context)?,
-            Some(Read::Backup) => context.node.copy_state(context.now, Waiting::Client(request), None),
-            None => unreachable!("only reads wait for this answer"),
-        }
-        Ok(())
-    }
 }
 
 impl Service<KvMachine> for ClientService {
@@ -363,23 +118,19 @@ impl Service<KvMachine> for ClientService {
         };
         let id = RequestId { connection, number: id };
         let timeout = Duration::from_millis(timeout_ms.into()).min(MAX_TIMEOUT);
-        let is_write = matches!(body, RequestBody::Write);
-        let options = if is_write { ReadOptions::default() } else { ReadOptions::from_payload(&frame.payload) };
-        let op = if is_write { OpRequest::from_payload(&frame.payload) } else { None };
-        let receipt = Receipt { operation: Operation::of(&body, &frame.payload, op.iter().flatten().next()), at: now };
-        let mut request = ClientRequest::new(receipt, id, timeout, options);
+        let payload_bytes = frame.payload.len();
+        let call = ApiCall::decode(body, frame.payload);
+        // Only what travels as a write can be malformed.
+        let receipt = Receipt { operation: call.as_ref().map_or(Operation::Write, Operation::of), at: now };
+        let mut request = ClientRequest::new(receipt, id, timeout);
         let mut context = Context::new(now, node, replies);
         let callers = &mut self.users.callers;
         request.identity = callers.sender(connection, context.store().auth(), context.cluster_time());
-        if let Some(log) = self.audit_log {
-            request.audit =
-                Audit::of(log, callers.name(connection), callers.address(connection), &body, &frame.payload);
+        if let (Some(log), Ok(call)) = (self.audit_log, &call) {
+            request.audit = Audit::of(log, callers.name(connection), callers.address(connection), call);
         }
         let audit = request.audit.clone();
-        let handled = match op {
-            Some(op) => op.map_err(limits::malformed).and_then(|op| self.handle_op_request(request, op, &mut context)),
-            None => self.handle_request(request, body, frame.payload, &mut context),
-        };
+        let handled = call.and_then(|call| self.handle_call(request, call, payload_bytes, &mut context));
         if let Err(error) = handled {
             audit.log(Err(&error));
             context.reply(id, Err(error));
@@ -418,13 +169,7 @@ impl Service<KvMachine> for ClientService {
 
     fn is_short(&self, waiter: &Waiting) -> bool {
         let Waiting::Client(request) = waiter else { return true };
-        if let Some(Read::Op(read)) = &request.read {
-            return matches!(**read, ops::Read::Op(Op::Get(Get { keys: Keys::Key(_), .. })));
-        }
-        !matches!(
-            request.read,
-            Some(Read::Query(Query::Scan { .. } | Query::Leases { .. }) | Read::QueryAt(..) | Read::Events(_))
-        )
+        request.read.as_ref().is_none_or(PendingRead::is_short)
     }
 
     fn handle_left(&mut self, connection: ConnectionId, replies: &mut Replies) {
@@ -460,17 +205,4 @@ impl Service<KvMachine> for ClientService {
             .chain(self.users.next_wakeup())
             .min()
     }
-}
-
-fn unknown_version() -> RequestError {
-    let message = "the leader's response has an unknown version; upgrade this node".to_owned();
-    RequestError { kind: RequestErrorKind::Invalid, message, maybe_applied: true }
-}
-
-fn revision_error(error: &RevisionError) -> RequestError {
-    let kind = match *error {
-        RevisionError::NotReached { .. } => RequestErrorKind::Invalid,
-        RevisionError::Compacted { oldest, .. } => RequestErrorKind::Compacted { oldest },
-    };
-    rejection(kind, error.to_string())
 }

@@ -6,7 +6,7 @@
 //! | file | decides |
 //! |---|---|
 //! | `callers` | who is on a connection |
-//! | `admission` | which right a request needs, and whether this node's users are recent enough to say |
+//! | `admission` | whether a request has its right, and whether this node's users are recent enough to say |
 //! | `login`, `queue` | how passwords and tokens are verified, and in which order |
 //! | `tokens` | how long a token in use stays valid |
 //! | `changes` | when users and roles may be changed; the initial password of root |
@@ -25,7 +25,7 @@ use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 
 use kv_store::SessionHeader;
 use kv_store::api::{RequestError, RequestErrorKind};
-use kv_store::auth::{AuthRequest, AuthResponse, AuthStatus, Change, Password, PasswordHash, Right};
+use kv_store::auth::{AuthResponse, AuthStatus, Change, Password, PasswordHash};
 use raft_core::Instant;
 use raft_node::metrics::Limit;
 
@@ -38,11 +38,8 @@ use crate::context::Context;
 use crate::errors::rejection;
 use crate::latencies::Latencies;
 use crate::passwords::{self, DerivedKey, PasswordJob};
-use crate::request::{ClientRequest, Read, Waiting};
-use crate::response::unchanged;
-
-/// The largest request about users: a permission with two keys, and room to spare.
-const MAX_REQUEST_BYTES: usize = 16 << 10;
+use crate::request::{ClientRequest, PendingRead, Waiting};
+use kv_store::protocol::{UserCall, not_a_write};
 
 /// The users of one node's clients.
 #[derive(Debug, Default)]
@@ -89,28 +86,27 @@ impl Users {
     pub(crate) fn handle_request(
         &mut self,
         mut request: ClientRequest,
-        wanted: AuthRequest,
-        size_bytes: usize,
+        wanted: UserCall,
         context: &mut Context<'_, '_>,
     ) -> Result<(), RequestError> {
-        crate::limits::check_size("the request", size_bytes, MAX_REQUEST_BYTES as u64)?;
         self.check_initialized(context)?;
-        let is_login = matches!(wanted, AuthRequest::Password { .. } | AuthRequest::Token { .. });
-        if is_login || matches!(&wanted, AuthRequest::Change { change, .. } if change.password().is_some()) {
+        let is_login = matches!(wanted, UserCall::Password(..) | UserCall::Token(..));
+        if is_login || matches!(&wanted, UserCall::Change(_, change) if change.password().is_some()) {
             self.callers.check_confidential(request.id.connection)?;
         }
         let deadline =
             if is_login { login::confirmation_deadline(&request, context.now) } else { request.early_deadline };
-        request.read = Some(Read::Users(Box::new(wanted)));
+        request.read = Some(PendingRead::Users(Box::new(wanted)));
         context.node.read(Waiting::Client(request), deadline);
         Ok(())
     }
 
     /// Continues a request about users, now that this node has all acknowledged changes, or has failed to confirm that.
+    /// In the first case the sender is known to have the right for it.
     pub(crate) fn handle_confirmed(
         &mut self,
         request: ClientRequest,
-        wanted: AuthRequest,
+        wanted: UserCall,
         confirmed: Result<(), RequestError>,
         context: &mut Context<'_, '_>,
     ) -> Result<(), RequestError> {
@@ -118,26 +114,20 @@ impl Users {
         let auth = context.store().auth();
         let response = match (wanted, confirmed) {
             // Local reads need no leader, so neither does a login. An outdated password gives an outdated identity.
-            (AuthRequest::Password { user, password }, _) => {
+            (UserCall::Password(user, password), _) => {
                 return self.log_in(request, user, password, rights, context);
             }
-            (AuthRequest::Token { user, token }, _) => self.verify_token(&request, user, token, rights, context)?,
+            (UserCall::Token(user, token), _) => self.verify_token(&request, user, token, rights, context)?,
             (_, Err(error)) => return Err(error),
-            (AuthRequest::Change { session, change }, Ok(())) => return self.change(request, session, change, context),
-            (AuthRequest::List, Ok(())) => {
-                self.callers.check(&request, Right::Root, auth)?;
-                AuthResponse::Directory(auth.directory())
-            }
-            (AuthRequest::Status, Ok(())) => {
+            (UserCall::Change(session, change), Ok(())) => return self.change(request, session, change, context),
+            (UserCall::List, Ok(())) => AuthResponse::Directory(auth.directory()),
+            (UserCall::Status, Ok(())) => {
                 let mut status = AuthStatus::default();
                 status.is_enabled = auth.is_enabled();
                 if auth.is_enabled() && self.callers.is_user(&request, auth)? {
                     status.user = self.callers.name(request.id.connection).map(str::to_owned);
                 }
                 AuthResponse::Status(status)
-            }
-            (_, Ok(())) => {
-                return Err(rejection(RequestErrorKind::Invalid, "unknown request; upgrade this node".to_owned()));
             }
         };
         respond(&request, &response, context);
@@ -217,7 +207,7 @@ impl Users {
 }
 
 fn respond(request: &ClientRequest, response: &AuthResponse, context: &mut Context<'_, '_>) {
-    let body = unchanged(context.store().revision());
+    let body = not_a_write(context.store().revision());
     if *response != AuthResponse::NotEnabled {
         request.audit.log(Ok(&body));
     }

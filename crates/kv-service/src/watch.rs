@@ -19,8 +19,9 @@ use std::ops::{Bound, RangeInclusive};
 use std::time::Duration;
 
 use bytes::Bytes;
-use kv_store::api::{Push, PushBody, RequestError, RequestErrorKind, ResponseBody};
-use kv_store::ops::{KeyChange, WatchPush};
+use kv_store::api::{Push, PushBody, RequestError, RequestErrorKind};
+use kv_store::ops::KeyChange;
+use kv_store::protocol::{WatchMessage, not_a_write};
 use kv_store::{Keys, KvStore, Revision};
 use raft_core::Instant;
 use raft_net::{Frame, FrameKind};
@@ -28,12 +29,12 @@ use raft_node::metrics::Limit;
 use raft_node::{ConnectionId, IMMEDIATELY, Replies};
 
 use self::backlog::Backlogs;
-use self::events::{FRAME_BYTES, encode, encode_frames, event_bytes};
-pub(crate) use self::events::{Filter, Form};
+pub(crate) use self::events::Filter;
+use self::events::{FRAME_BYTES, encode_frames, event_bytes};
 use self::synced::SyncedWatches;
 use crate::errors::rejection;
 use crate::request::RequestId;
-use crate::response::{response, unchanged};
+use crate::response::response;
 
 /// The maximum number of watches of one node.
 const MAX_WATCHES: usize = 100_000;
@@ -209,16 +210,13 @@ impl Watches {
     ) {
         let cursor = Some(Cursor { revision: from, delivered: 0 });
         let progress_due = now.after(PROGRESS_INTERVAL);
-        let (form, revision) = (filter.form, store.revision());
+        let (format, revision) = (filter.format, store.revision());
         self.ranges += usize::from(is_range(&filter));
         self.watches.insert(id, Watch { filter, cursor, is_active: true, progress_due });
         self.unsynced.insert(id);
         self.can_serve = true;
         self.progress.insert((progress_due, id));
-        match form {
-            Form::Released => self.push(id, PushBody::Watching { revision }, Bytes::new(), replies),
-            Form::Op => replies.frames.push(response(id, None, Ok(unchanged(revision)), Bytes::new())),
-        }
+        self.send(id, format.started(revision), replies);
     }
 
     /// Ends a watch, pending or not: at its client's request, or for a reason that is sent to it.
@@ -231,12 +229,15 @@ impl Watches {
             None => self.synced.remove(&watch.filter, id),
             Some(_) => _ = self.unsynced.remove(&id),
         }
-        match (watch.filter.form, reason) {
-            (Form::Released, reason) => {
-                replies.frames.push(response(id, None, reason.map_or(Ok(ResponseBody::Unwatched), Err), Bytes::new()));
-            }
-            (Form::Op, Some(reason)) => self.push(id, PushBody::Events, encode(&WatchPush::Ended(reason)), replies),
-            (Form::Op, None) => {}
+        if let Some(message) = watch.filter.format.ended(reason) {
+            self.send(id, message, replies);
+        }
+    }
+
+    fn send(&mut self, id: RequestId, message: WatchMessage, replies: &mut Replies) {
+        match message {
+            WatchMessage::Push(body, payload) => self.push(id, body, payload, replies),
+            WatchMessage::Response(body) => replies.frames.push(response(id, None, body, Bytes::new())),
         }
     }
 
@@ -283,7 +284,7 @@ impl Watches {
         self.serve_unsynced(store, replies);
         self.notify_progress(now, replies);
         let is_synced = |id: &RequestId| self.unsynced.range(all_of(id.connection)).next().is_none();
-        let answer = |id| response(id, None, Ok(unchanged(self.synced_revision)), Bytes::new());
+        let answer = |id| response(id, None, Ok(not_a_write(self.synced_revision)), Bytes::new());
         replies.frames.extend(self.progress_requests.extract_if(.., is_synced).map(answer));
     }
 
@@ -301,7 +302,7 @@ impl Watches {
         }
         for (filter, EventBatch { first, events }) in self.new_events(store, first, current) {
             let size_bytes: usize = events.iter().map(event_bytes).sum();
-            let frames = if size_bytes > MAX_BATCH_BYTES { Vec::new() } else { encode_frames(events, filter.form) };
+            let frames = if size_bytes > MAX_BATCH_BYTES { Vec::new() } else { encode_frames(events, filter.format) };
             for id in self.synced.with_filter(&filter) {
                 if frames.is_empty() || !self.backlogs.has_room(id.connection) {
                     self.mark_unsynced(id, first);
@@ -402,7 +403,7 @@ impl Watches {
         check_retained(cursor.revision, store)?;
         let events = read_history(cursor, &watch.filter, self.synced_revision, store, changes_left);
         let is_synced = cursor.revision > self.synced_revision;
-        for events in encode_frames(events, watch.filter.form) {
+        for events in encode_frames(events, watch.filter.format) {
             self.push(id, PushBody::Events, events, replies);
         }
         if is_synced {

@@ -11,7 +11,7 @@ use raft_node::{ConnectionId, Replies};
 
 use crate::context::Context;
 use crate::errors::{denied, rejection};
-use crate::request::{ClientRequest, Read, RequestId, Waiting};
+use crate::request::{ClientRequest, PendingRead, RequestId, Waiting};
 use crate::users::{Callers, Rights};
 use crate::watch::{Filter, Watches, check_retained};
 
@@ -68,7 +68,7 @@ impl WatchRequests {
             }
             _ => {
                 self.watches.add_pending(id, filter, from);
-                request.read = Some(Read::Watch);
+                request.read = Some(PendingRead::Watch);
                 node.read(Waiting::Client(request), deadline);
             }
         }

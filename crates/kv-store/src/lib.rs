@@ -17,15 +17,19 @@
 //! is no other input: no clock, no randomness, no order of a hash map. Two stores that applied the same entries are equal,
 //! and a store that replays its log is the same again.
 //!
+//! # Two kinds of request
+//! [`ops`] is the model: operations on keys, prefixes and ranges, with transactions that nest. [`Command`] and [`Query`] are the
+//! requests of the first release. They can express less, but every server understands them, so clients use them where they can.
+//!
 //! # The way of an entry
-//! 1. **Envelope** (`envelope`, rule 7). The entry's bytes are read without copying. Other bytes are refused, never a panic: all
+//! 1. **Decoding** (`protocol`, rule 7). The entry's bytes are read without copying. Other bytes are refused, never a panic: all
 //!    replicas have them, and must get past them.
 //! 2. **Session** (`session`, rule 8, §6.3). If the request was applied before, its reply is returned again. If it may not be
 //!    applied any more, it is refused, and the refusal says what that means for the client.
-//! 3. **Command** (`execute`, `lease`), if its sender has the rights ([`auth`]). All its changes are one [`Revision`]; without a change the revision stays.
-//! 4. **Store** (`store`, `key`, `history`, `changes`). Each key has a chain of versions, so that the past can be read, and
-//!    each revision the keys it changed, so that it can be watched. Key and value are copied here, once.
-//! 5. **Hash** (`hash`, rule 10). Each change updates the state hash, by which replicas are compared.
+//! 3. **Rights** ([`auth`]). The sender must be allowed all that the request may touch.
+//! 4. **Execution** (`execute`, or `v1` for a command). All its changes are one [`Revision`]; without a change the revision stays.
+//! 5. **Store** (`store`). Each key has a chain of versions, so that the past can be read, and each revision the keys it changed,
+//!    so that it can be watched. Key and value are copied here, once. Each change updates the state hash (rule 10).
 //! 6. **Reply** (`session` again). It is kept until the client says that it has received it.
 //!
 //! # Time
@@ -34,7 +38,7 @@
 //!
 //! # Maintenance
 //! The leader proposes commands that no client sends ([`ClusterCommand`]), when [`KvStore::due_maintenance`] returns one. They
-//! compact the history (`compaction`), expire leases (`lease`), and set the quota; all replicas do so at the same entry.
+//! compact the history (`compaction`), expire leases, and set the quota; all replicas do so at the same entry.
 //!
 //! # Snapshots
 //! [`KvStore::begin_snapshot`] fixes the present state; [`KvStore::snapshot_chunk`] returns it in pieces while entries are
@@ -51,7 +55,7 @@
 //! | 3 | operations ([`ops`]): ranges, nested transactions, leases in transactions, values of 1.5 MiB |
 //!
 //! # Limits
-//! `limits` has each with its reason and what happens there.
+//! `model/limits.rs` has each with its reason and what happens there.
 //!
 //! # Formats
 //! Commands, replies and [`api`] are postcard; envelope and snapshot have their own layouts. Variants are only ever appended (rule 11);
@@ -65,24 +69,26 @@ pub mod api;
 pub mod auth;
 mod compaction;
 mod compat;
+mod encoding;
 mod execute;
 mod machine;
 mod model;
 pub mod ops;
-mod protocol;
+#[doc(hidden)]
+pub mod protocol;
 mod session;
 mod snapshot;
 mod store;
 mod v1;
 
-pub use machine::{FEATURE_LEVEL, KvStore};
+pub use machine::KvStore;
 pub use model::{
     COMPACTED_KEYS_PER_COMMAND, ClientId, ClusterCommand, DEFAULT_HISTORY_BYTES, DEFAULT_QUOTA_BYTES,
-    EXPIRED_KEYS_PER_COMMAND, EXPIRIES_PER_COMMAND, HISTORY_KEPT_NS, KEPT_HASHES, Keys, LeaseId, LeaseInfo, Limit,
-    Limits, MAX_AHEAD_NS, MAX_ANSWER_BYTES, MAX_KEPT_BYTES, MAX_KEY_BYTES, MAX_KEYS_LOOKED_AT, MAX_KEYS_PER_COMMAND,
-    MAX_LEASES, MAX_PRINCIPAL_BYTES, MAX_TRANSACTION_OPERATIONS, MAX_TTL_MS, MAX_VALUE_BYTES, NEW_HISTORY_DISTANCE,
-    NotAnInteger, ONLY_REQUEST_WINDOW_NS, Part, Policy, Refusal, Relation, Revision, SESSION_WINDOW_NS, Stamp,
-    StateHash, Test, VERSION_OVERHEAD_BYTES,
+    EXPIRED_KEYS_PER_COMMAND, EXPIRIES_PER_COMMAND, FEATURE_LEVEL, HISTORY_KEPT_NS, KEPT_HASHES, Keys, LeaseId,
+    LeaseInfo, Limit, Limits, MAX_AHEAD_NS, MAX_ANSWER_BYTES, MAX_KEPT_BYTES, MAX_KEY_BYTES, MAX_KEYS_LOOKED_AT,
+    MAX_KEYS_PER_COMMAND, MAX_LEASES, MAX_PRINCIPAL_BYTES, MAX_TRANSACTION_OPERATIONS, MAX_TTL_MS, MAX_VALUE_BYTES,
+    NEW_HISTORY_DISTANCE, NotAnInteger, ONLY_REQUEST_WINDOW_NS, Part, Policy, Refusal, Relation, Revision,
+    SESSION_WINDOW_NS, Stamp, StateHash, Test, VERSION_OVERHEAD_BYTES,
 };
 pub use protocol::{
     Details, ENVELOPE_VERSION, Entry, Envelope, EnvelopeError, Expiry, LevelBlocker, LevelStatus, MAX_ENVELOPE_BYTES,

@@ -17,13 +17,6 @@
 //! assert_eq!(take.validate(), Ok(()));
 //! ```
 //!
-//! | file | content |
-//! |---|---|
-//! | `op`, `result` | what can be done, and what comes of it |
-//! | `messages` | writes, reads and watches as they travel |
-//! | `decode` | reading nested operations within limits |
-//! | `released` | the types of the first release as operations |
-//!
 //! All are wire and disk formats (rule 11): variants are only ever appended.
 //!
 //! # The first write
@@ -32,9 +25,6 @@
 
 pub use crate::model::{
     Compare, Condition, Get, KeyChange, KeyValue, LeaseEnd, LeasePage, MAX_OP_DEPTH, MAX_OP_PARTS, MAX_OP_TTL_MS,
-    MAX_PUT_BYTES, Op, OpResult, Page, Put, PutLease, Read, Txn, Write,
+    MAX_PUT_BYTES, OPS_LEVEL, Op, OpResult, Page, Put, PutLease, Read, Txn, Write,
 };
 pub use crate::protocol::{OpEnvelope, OpRequest, WatchPush};
-
-/// The feature level that brings operations.
-pub const OPS_LEVEL: u32 = 3;

@@ -55,8 +55,9 @@ impl Write for Bounded {
 
 #[cfg(test)]
 mod tests {
+    use kv_store::protocol::Quoted;
+
     use super::*;
-    use crate::quoted::Quoted;
 
     #[test]
     fn no_key_is_split_whatever_it_contains() {

@@ -1,4 +1,4 @@
-//! Which right a request needs, and whether this node's users are recent enough to say.
+//! Whether a request has its right, and whether this node's users are recent enough to say.
 //!
 //! A follower may lag, and a restarted node begins with its snapshot. So a request waits for a read index (§6.4) if
 //! outdated users could let it pass, or deny what was just granted. Only reads that ask for this node's own state go by
@@ -7,9 +7,9 @@
 
 use bytes::Bytes;
 use kv_store::Principal;
-use kv_store::api::{BackupPart, Consistency, RequestBody, RequestError, RequestErrorKind};
-use kv_store::auth::{AUTH_LEVEL, Attributed, Denial, Identity, Right};
-use kv_store::ops::OpRequest;
+use kv_store::api::{BackupPart, Consistency, RequestError, RequestErrorKind};
+use kv_store::auth::{AUTH_LEVEL, Denial, Identity};
+use kv_store::protocol::{ApiCall, LogEntry};
 use raft_core::{LogIndex, LogPosition, Payload};
 
 use super::Users;
@@ -44,31 +44,24 @@ enum Route {
 }
 
 impl Route {
-    const fn of_read(consistency: Consistency) -> Self {
-        match consistency {
-            Consistency::Linearizable | Consistency::Lease => Self::Linearizable,
-            Consistency::Local | Consistency::LocalFrom { .. } => Self::Local,
-        }
-    }
-}
-
-/// What each request needs.
-fn needs(body: &RequestBody) -> (Right<'_>, Route) {
-    use Consistency::{Lease, Linearizable};
-    match body {
-        RequestBody::Write => (Right::User, Route::Log),
-        RequestBody::Read { query, consistency } => (Right::to_read(query), Route::of_read(*consistency)),
-        RequestBody::ReadAt { query, .. } => (Right::to_read(query), Route::History),
-        RequestBody::Watch { target, .. } => (Right::to_watch(target), Route::History),
-        RequestBody::NodeStatus | RequestBody::Unwatch { .. } => (Right::None, Route::Local),
-        RequestBody::StateHash { .. } => (Right::Root, Route::Local),
-        RequestBody::Members
-        | RequestBody::Backup { part: BackupPart::Begin { consistency: Linearizable | Lease } } => {
-            (Right::Root, Route::Linearizable)
-        }
-        RequestBody::Backup { .. } => (Right::Root, Route::Snapshot),
-        RequestBody::ChangeMembers { .. } => (Right::Root, Route::Leader),
-        RequestBody::TransferLeadership { .. } => (Right::Root, Route::Forwarded),
+    /// `None` for a call that is not checked on arrival.
+    const fn of(call: &ApiCall) -> Option<Self> {
+        use Consistency::{Lease, Linearizable, Local, LocalFrom};
+        Some(match call {
+            ApiCall::Write { .. } => Self::Log,
+            ApiCall::Read(_, Linearizable | Lease)
+            | ApiCall::Members(_)
+            | ApiCall::Backup(BackupPart::Begin { consistency: Linearizable | Lease }) => Self::Linearizable,
+            ApiCall::Read(_, Local | LocalFrom { .. }) | ApiCall::StateHash(_) => Self::Local,
+            ApiCall::ReadAt(..) | ApiCall::Watch { .. } => Self::History,
+            ApiCall::Backup(_) => Self::Snapshot,
+            ApiCall::ChangeMembers(..) => Self::Leader,
+            ApiCall::TransferLeadership(_) => Self::Forwarded,
+            // They need no right.
+            ApiCall::Unwatch(_) | ApiCall::Progress | ApiCall::Status(_) => return None,
+            // They are checked when they are read.
+            ApiCall::Users(_) | ApiCall::Events(_) => return None,
+        })
     }
 }
 
@@ -77,43 +70,16 @@ impl Users {
     pub(crate) fn admit(
         &mut self,
         request: &ClientRequest,
-        body: &RequestBody,
+        call: &ApiCall,
         context: &Context<'_, '_>,
     ) -> Result<Rights, RequestError> {
-        if matches!(body, RequestBody::NodeStatus | RequestBody::Unwatch { .. }) {
-            return Ok(Rights::Current);
-        }
-        self.admit_by(request, needs(body), context)
-    }
-
-    /// The same for a read or a watch of [`kv_store::ops`].
-    pub(crate) fn admit_op(
-        &mut self,
-        request: &ClientRequest,
-        wanted: &OpRequest,
-        context: &Context<'_, '_>,
-    ) -> Result<Rights, RequestError> {
-        let needs = match wanted {
-            OpRequest::Read(read, consistency) => (Right::for_read(read), Route::of_read(*consistency)),
-            OpRequest::Watch { keys, .. } => (Right::ReadKeys(keys), Route::History),
-            // Like the status, it reveals only the revision.
-            OpRequest::Progress | _ => return Ok(Rights::Current),
-        };
-        self.admit_by(request, needs, context)
-    }
-
-    fn admit_by(
-        &mut self,
-        request: &ClientRequest,
-        (right, route): (Right<'_>, Route),
-        context: &Context<'_, '_>,
-    ) -> Result<Rights, RequestError> {
+        let Some(route) = Route::of(call) else { return Ok(Rights::Current) };
         if request.identity == Identity::OWNER {
             return Ok(Rights::Current);
         }
         self.check_initialized(context)?;
         let (node, auth) = (&*context.node, context.store().auth());
-        let verdict = self.callers.check(request, right, auth);
+        let verdict = self.callers.check(request, call.right(), auth);
         let mut is_behind = || self.unapplied.exist(node);
         let is_named = || self.callers.name(request.id.connection).is_some();
         let is_follower = || node.replica.leader() != Some(node.replica.id());
@@ -137,16 +103,6 @@ impl Users {
     pub(crate) fn check_applied(&mut self, context: &Context<'_, '_>) -> Result<(), RequestError> {
         self.check_initialized(context)?;
         if self.unapplied.exist(context.node) || is_restoring(context.node) { Err(behind()) } else { Ok(()) }
-    }
-
-    /// Decides about a request after its read index.
-    pub(crate) fn admit_confirmed(
-        &self,
-        request: &ClientRequest,
-        body: &RequestBody,
-        context: &Context<'_, '_>,
-    ) -> Result<(), RequestError> {
-        self.callers.check(request, needs(body).0, context.store().auth())
     }
 
     /// Returns the entry for a client's envelope, as it was sent.
@@ -205,7 +161,7 @@ impl UnappliedChanges {
             *self = Self::default();
         }
         for entry in log.range(self.examined.index.max(applied).next(), log.last_index()) {
-            if matches!(&entry.payload, Payload::Command(command) if Attributed::may_change_auth(command)) {
+            if matches!(&entry.payload, Payload::Command(command) if LogEntry::may_change_users(command)) {
                 self.last_change = entry.position.index;
             }
         }

@@ -5,8 +5,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use kv_store::SessionHeader;
 use kv_store::api::{RequestError, RequestErrorKind};
-use kv_store::auth::{AUTH_LEVEL, Action, Attributed, Change, Identity, PasswordHash, Right};
-use kv_store::ops::OPS_LEVEL;
+use kv_store::auth::{AUTH_LEVEL, Change, Identity, PasswordHash};
+use kv_store::protocol::LogEntry;
 use raft_core::Instant;
 
 use super::{Purpose, Users, Work};
@@ -40,15 +40,11 @@ impl Users {
         change: Change,
         context: &mut Context<'_, '_>,
     ) -> Result<(), RequestError> {
-        // The store decides. But a password is hashed only for a sender that may set it.
-        let password = change.password().cloned();
-        let right = if password.is_some() { Right::to_change(&change) } else { Right::User };
-        self.callers.check(&request, right, context.store().auth())?;
-        check_level(if change == Change::EnableExisting { OPS_LEVEL } else { AUTH_LEVEL }, "users", context.node)?;
+        check_level(change.level(), "users", context.node)?;
         if matches!(change, Change::Enable { .. } | Change::EnableExisting) {
             check_peers(context.node)?;
         }
-        match password {
+        match change.password().cloned() {
             Some(password) => {
                 return self.enqueue(None, Work { request, password, purpose: Purpose::Change(session, change) });
             }
@@ -78,7 +74,7 @@ impl Users {
         }
         let Err(error) = check_level(AUTH_LEVEL, "users", context.node).and_then(|()| check_peers(context.node)) else {
             "it is being committed".clone_into(&mut initial.obstacle);
-            return Some(Attributed::new(Identity::OWNER, Action::Initialize(initial.hash.clone())).encode());
+            return Some(LogEntry::InitialRoot { sender: Identity::OWNER, hash: initial.hash.clone() }.encode());
         };
         if error.kind == RequestErrorKind::NotReady && error.message != initial.obstacle {
             tracing::warn!(target: "raftd::service::users", "cannot set the initial root password yet, and serves no clients until then: {error}");
@@ -94,7 +90,7 @@ pub(super) fn propose(
     change: Change<PasswordHash>,
     context: &mut Context<'_, '_>,
 ) {
-    let entry = Attributed::new(request.identity, Action::Change(session, Box::new(change))).encode();
+    let entry = LogEntry::ChangeUsers { sender: request.identity, session, change: Box::new(change) }.encode();
     let deadline = request.deadline;
     context.node.propose(Waiting::Client(request), entry, deadline);
 }

@@ -8,7 +8,7 @@ use kv_store::api::RequestErrorKind::{Denied, Invalid, NoLeader, NotReady, Unaut
 use kv_store::api::{
     BackupPart, BackupPlace, Consistency, MemberChange, Request, RequestBody, Response, ResponseBody, WatchTarget,
 };
-use kv_store::auth::{AUTH_LEVEL, Identity, Keys, Permission};
+use kv_store::auth::{AUTH_LEVEL, AuthRequest, Identity, Keys, Permission};
 use kv_store::{ClientId, Command, Principal, Query, Revision, Stamp};
 use raft_core::{ClusterId, Configuration, Member, NodeId};
 use raft_net::{Frame, FrameKind};

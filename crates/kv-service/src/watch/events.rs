@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 use kv_store::Keys;
-use kv_store::api::WatchEvent;
-use kv_store::ops::{KeyChange, KeyValue, WatchPush};
+use kv_store::ops::{KeyChange, KeyValue};
+use kv_store::protocol::WatchFormat;
 
 /// The approximate size of one frame of events.
 pub(super) const FRAME_BYTES: usize = 64 << 10;
@@ -14,16 +14,7 @@ pub(crate) struct Filter {
     pub(crate) keys: Keys,
     /// Whether events include the previous value.
     pub(crate) previous: bool,
-    pub(crate) form: Form,
-}
-
-/// How a watch was requested.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Form {
-    /// It begins with a push, and its response ends it.
-    Released,
-    /// It begins with its response, and a push ends it: [`kv_store::ops::OpRequest::Watch`].
-    Op,
+    pub(crate) format: WatchFormat,
 }
 
 /// The approximate size of an event in a frame.
@@ -33,21 +24,14 @@ pub(super) fn event_bytes(event: &KeyChange) -> usize {
 }
 
 /// Encodes events as payloads of about [`FRAME_BYTES`].
-pub(super) fn encode_frames(events: Vec<KeyChange>, form: Form) -> Vec<Bytes> {
+pub(super) fn encode_frames(events: Vec<KeyChange>, format: WatchFormat) -> Vec<Bytes> {
     let (mut frames, mut events) = (Vec::new(), events.into_iter().peekable());
     while events.peek().is_some() {
         let mut size_bytes = 0;
         let frame = std::iter::from_fn(|| {
             events.next_if(|_| size_bytes < FRAME_BYTES).inspect(|event| size_bytes += event_bytes(event))
         });
-        frames.push(match form {
-            Form::Released => encode(&frame.map(WatchEvent::from).collect::<Vec<_>>()),
-            Form::Op => encode(&WatchPush::Changes(frame.collect())),
-        });
+        frames.push(format.encode(frame));
     }
     frames
-}
-
-pub(super) fn encode(payload: &impl serde::Serialize) -> Bytes {
-    postcard::to_allocvec(payload).expect("encoding into a growing buffer cannot fail").into()
 }

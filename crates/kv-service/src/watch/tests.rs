@@ -1,6 +1,8 @@
 //! Watches on a store. The simulator (`tests/sim`, `watcher`) tests them on whole clusters with faults.
 
 use kv_store::api::{Response, WatchEvent};
+use kv_store::api::ResponseBody;
+use kv_store::protocol::WatchFormat;
 use kv_store::{ClientId, ClusterCommand, Command, Envelope, Principal, SessionHeader, Stamp};
 
 use super::backlog::MAX_UNWRITTEN_FRAMES;
@@ -68,7 +70,7 @@ impl Stage {
 }
 
 fn all() -> Filter {
-    Filter { keys: Keys::Prefix(Bytes::new()), previous: false, form: Form::Released }
+    Filter { keys: Keys::Prefix(Bytes::new()), previous: false, format: WatchFormat::V1 }
 }
 
 const fn id(connection: u64) -> RequestId {
@@ -238,7 +240,7 @@ fn requested_progress_waits_for_the_watches_of_its_own_connection() {
     let requests = [1, 2].map(|connection| RequestId { number: 8, ..id(connection) });
     requests.into_iter().for_each(|request| stage.watches.request_progress(request));
     stage.advance();
-    let complete = Ok(unchanged(stage.store.revision()));
+    let complete = Ok(not_a_write(stage.store.revision()));
     assert_eq!(stage.responses(), [(requests[1], complete.clone())]);
     stage.watches.note_written(ConnectionId(1), MAX_UNWRITTEN_FRAMES, 1 << 20);
     stage.advance();

@@ -2,14 +2,6 @@
 //!
 //! Owns: who exists, and who may do what. Does not own: who sent a request. A server finds that out once per connection,
 //! and puts the [`Identity`] before each command that it proposes. No password is hashed or verified here.
-//!
-//! | file | content |
-//! |---|---|
-//! | `change`, `password` | what can be changed |
-//! | `tables` | users and roles, and the effect of each change |
-//! | `spans`, `rights` | which keys a role covers, and what each command needs |
-//! | `entry` | the entries of the log that name their sender |
-//! | `messages` | the requests of clients, and their responses |
 
 mod rights;
 mod spans;
@@ -18,19 +10,14 @@ mod tables;
 use xxhash_rust::xxh3::xxh3_128;
 
 use self::rights::Index;
-pub use self::rights::Right;
 use self::tables::Tables;
-use crate::model::Write;
+use crate::model::Accesses;
 pub use crate::model::{
-    Change, ChangeError, Denial, Directory, Identity, Keys, MAX_AUTH_BYTES, MAX_PASSWORD_BYTES, MAX_ROLES,
-    MAX_ROLES_PER_USER, MAX_USERS, Password, PasswordError, PasswordHash, Permission, RoleInfo, UserInfo,
+    AUTH_LEVEL, Change, ChangeError, Denial, Directory, Identity, Keys, MAX_AUTH_BYTES, MAX_PASSWORD_BYTES, MAX_ROLES,
+    MAX_ROLES_PER_USER, MAX_USERS, Password, PasswordError, PasswordHash, Permission, Right, RoleInfo, UserInfo,
 };
 pub use crate::protocol::{Action, Attributed, AuthRequest, AuthResponse, AuthStatus, Token};
 use crate::store::Leases;
-use crate::v1::Command;
-
-/// The feature level that brings users.
-pub const AUTH_LEVEL: u32 = 2;
 
 /// The name of the first user, and of the built-in role that has all rights.
 pub const ROOT: &str = "root";
@@ -115,14 +102,9 @@ impl Auth {
         self.index.check(identity, right)
     }
 
-    /// The same for all that a command may read or write.
-    pub(crate) fn check_command(&self, identity: Identity, command: &Command, leases: &Leases) -> Result<(), Denial> {
-        if self.is_enabled() { self.index.check_command(identity, command, leases) } else { Ok(()) }
-    }
-
-    /// The same for an operation.
-    pub(crate) fn check_write(&self, identity: Identity, write: &Write, leases: &Leases) -> Result<(), Denial> {
-        if self.is_enabled() { self.index.check_write(identity, write, leases) } else { Ok(()) }
+    /// The same for all that a write may touch.
+    pub(crate) fn check_write(&self, sender: Identity, write: &impl Accesses, leases: &Leases) -> Result<(), Denial> {
+        if self.is_enabled() { self.index.check_write(sender, write, leases) } else { Ok(()) }
     }
 
     /// Applies a change, or refuses it and changes nothing.

@@ -1,5 +1,4 @@
-//! What each command and read needs, and whether a user has it. The check of one key looks up no name and allocates
-//! nothing.
+//! Whether a user has a right. The check of one key looks up no name and allocates nothing.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -10,76 +9,8 @@ use bytes::Bytes;
 use super::ROOT;
 use super::spans::{End, Spans};
 use super::tables::{Role, Tables, User};
-use crate::model::{Change, Denial, Get, Identity, Keys, LeaseId, Op, Permission, Put, PutLease, Read, Write};
+use crate::model::{Access, Accesses, Denial, Identity, Keys, KeysRef, LeaseId, Permission, Right};
 use crate::store::Leases;
-use crate::v1::{Command, LeaseChoice, Operation, Query, Transaction, WatchTarget};
-
-/// What a request needs while users are enabled.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Right<'a> {
-    /// Nothing.
-    None,
-    /// Any user.
-    User,
-    /// This user, or the role `root`.
-    Account(&'a str),
-    /// The role `root`.
-    Root,
-    /// The permission to read a key.
-    ReadKey(&'a [u8]),
-    /// The permission to read every possible key with a prefix.
-    ReadPrefix {
-        /// The prefix.
-        prefix: &'a [u8],
-        /// Keys below this one are not read.
-        from: &'a [u8],
-    },
-    /// The permission to write some key.
-    WriteAny,
-    /// The permission to read every possible one of these keys.
-    ReadKeys(&'a Keys),
-    /// The permission to read all that an operation compares and gets.
-    ReadOp(&'a Op),
-}
-
-impl<'a> Right<'a> {
-    /// What a read needs, at any revision.
-    pub fn to_read(query: &'a Query) -> Self {
-        match query {
-            Query::Get { key } => Self::ReadKey(key),
-            // No key can match: health probes read this.
-            Query::Scan { prefix, from: Some(from), .. } if from > prefix && !from.starts_with(prefix) => Self::None,
-            Query::Scan { prefix, from, .. } => Self::ReadPrefix { prefix, from: from.as_ref().unwrap_or(prefix) },
-            // The details name the keys of all users.
-            Query::Leases { .. } => Self::Root,
-        }
-    }
-
-    /// What a read of [`crate::ops`] needs.
-    pub const fn for_read(read: &'a Read) -> Self {
-        match read {
-            Read::Op(op) => Self::ReadOp(op),
-            Read::Past(get, _) => Self::ReadKeys(&get.keys),
-            Read::Lease { keys_from: None, .. } => Self::User,
-            // They may be those of any user.
-            Read::Lease { keys_from: Some(_), .. } => Self::Root,
-        }
-    }
-
-    /// What a watch needs.
-    pub fn to_watch(target: &'a WatchTarget) -> Self {
-        match target {
-            WatchTarget::Key(key) => Self::ReadKey(key),
-            WatchTarget::Prefix(prefix) => Self::ReadPrefix { prefix, from: prefix },
-        }
-    }
-
-    /// What a change of users or roles needs.
-    pub fn to_change<P>(change: &'a Change<P>) -> Self {
-        if let Change::SetPassword { user, .. } = change { Self::Account(user) } else { Self::Root }
-    }
-}
 
 /// The rights of each user, by ID.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -143,53 +74,21 @@ impl Index {
             Right::ReadKey(key) => read.key(key),
             Right::ReadPrefix { prefix, from } => read.prefix(prefix, from),
             Right::WriteAny => write.roles.iter().any(|spans| !spans.is_empty()).then_some(()).ok_or(Denial::Write),
-            Right::ReadKeys(keys) => read.keys(keys),
-            Right::ReadOp(op) => read.read_by(op),
+            Right::ReadKeys(keys) => read.keys(keys.borrowed()),
+            Right::ReadOp(op) => op.keys_read().try_for_each(|keys| read.keys(keys)),
         }
     }
 
-    pub(super) fn check_write(&self, identity: Identity, wanted: &Write, leases: &Leases) -> Result<(), Denial> {
-        let Some(Rights { read, write, .. }) = self.limited(identity)? else { return Ok(()) };
-        let op = match wanted {
-            Write::Op(op) => op,
-            Write::GrantLease { .. } => return Ok(()),
-            Write::Compact(_) => return Err(Denial::Root),
-        };
-        op.parts().try_for_each(|op| match op {
-            Op::Put(Put { key, lease: PutLease::Granted(id), .. }) => write.key(key).and(write.lease(*id, leases)),
-            Op::Put(Put { key, .. }) => write.key(key),
-            Op::Delete(keys) => write.keys(keys),
-            Op::Increment { key, .. } => write.key(key).and(read.key(key)),
-            Op::Get(_) | Op::Txn(_) => Ok(()),
-        })?;
-        read.read_by(op)
-    }
-
-    pub(super) fn check_command(&self, identity: Identity, command: &Command, leases: &Leases) -> Result<(), Denial> {
-        let Some(Rights { read, write, .. }) = self.limited(identity)? else { return Ok(()) };
-        match command {
-            Command::Set { key, .. }
-            | Command::Delete { key }
-            | Command::SetLeased { key, lease: LeaseChoice::Own { .. }, .. } => write.key(key),
-            Command::DeletePrefix { prefix } => write.prefix(prefix, prefix),
-            // Their results reveal the value.
-            Command::CompareAndSwap { key, .. } | Command::Increment { key, .. } => write.key(key).and(read.key(key)),
-            // A foreign key would keep the lease's holder from renewing and revoking it.
-            Command::SetLeased { key, lease: LeaseChoice::Granted(id), .. } => {
-                write.key(key).and(write.lease(*id, leases))
-            }
-            Command::GrantLease { .. } => Ok(()),
-            Command::KeepAlive { id } | Command::RevokeLease { id } => write.lease(*id, leases),
-            Command::Transact(Transaction { comparisons, then, otherwise }) => {
-                comparisons.iter().try_for_each(|comparison| read.key(&comparison.key))?;
-                then.iter().chain(otherwise).try_for_each(|operation| match operation {
-                    Operation::Get { key } => read.key(key),
-                    Operation::Scan { prefix, .. } => read.prefix(prefix, prefix),
-                    Operation::Set { key, .. } | Operation::Delete { key } => write.key(key),
-                    Operation::DeletePrefix { prefix } => write.prefix(prefix, prefix),
-                })
-            }
-        }
+    pub(super) fn check_write(&self, sender: Identity, wanted: &impl Accesses, leases: &Leases) -> Result<(), Denial> {
+        let Some(Rights { read, write, .. }) = self.limited(sender)? else { return Ok(()) };
+        wanted.check_each(&mut |access| match access {
+            Access::Read(keys) => read.keys(keys),
+            Access::Write(keys) => write.keys(keys),
+            Access::Value(_) => Ok(()),
+            // Also to attach a key: a foreign one would keep the lease's holder from renewing and revoking it.
+            Access::Lease(id) => write.lease(id, leases),
+            Access::History => Err(Denial::Root),
+        })
     }
 }
 
@@ -203,20 +102,16 @@ impl Granted {
         self.reach(key).map(drop)
     }
 
-    fn keys(&self, keys: &Keys) -> Result<(), Denial> {
-        if let Keys::Key(key) = keys { self.key(key) } else { self.range(keys.start(), &End::of(keys)) }
+    fn keys(&self, keys: KeysRef<'_>) -> Result<(), Denial> {
+        match keys {
+            KeysRef::Key(key) => self.key(key),
+            KeysRef::Prefix(prefix) => self.prefix(prefix, prefix),
+            KeysRef::Range { from, to } => self.range(from, &to.map_or(End::Open, |to| End::Before(to.to_vec()))),
+        }
     }
 
     fn prefix(&self, prefix: &[u8], from: &[u8]) -> Result<(), Denial> {
         self.range(prefix.max(from), &End::of(&Keys::Prefix(Bytes::copy_from_slice(prefix))))
-    }
-
-    /// All that an operation compares and gets, in both branches.
-    fn read_by(&self, op: &Op) -> Result<(), Denial> {
-        op.parts().try_for_each(|op| {
-            op.compares().iter().try_for_each(|compare| self.keys(&compare.keys))?;
-            if let Op::Get(Get { keys, .. }) = op { self.keys(keys) } else { Ok(()) }
-        })
     }
 
     /// Ranges of several roles may cover a range together.
@@ -239,3 +134,6 @@ impl Granted {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -14,16 +14,16 @@ use crate::model::{KeyValue, Keys, LeaseId, MAX_OP_TTL_MS, Op, OpResult, Put, Pu
 use crate::store::{Lease, Present, Store};
 
 /// The store with the writes of the operations so far.
-pub(super) struct Draft<'a> {
+pub(crate) struct Draft<'a> {
     store: &'a Store,
     now: Stamp,
-    pub(super) budget: Budget,
+    pub(crate) budget: Budget,
     writes: Writes,
 }
 
 /// What a draft changes.
 #[derive(Default)]
-pub(super) struct Writes {
+pub(crate) struct Writes {
     /// In key order, as a change requires. `None`: deleted.
     keys: BTreeMap<Bytes, Option<KeyValue>>,
     /// The TTLs of the leases that keys get for themselves, in nanoseconds.
@@ -33,16 +33,16 @@ pub(super) struct Writes {
 }
 
 impl<'a> Draft<'a> {
-    pub(super) fn new(store: &'a Store, now: Stamp, budget: Budget) -> Self {
+    pub(crate) fn new(store: &'a Store, now: Stamp, budget: Budget) -> Self {
         Self { store, now, budget, writes: Writes::default() }
     }
 
-    pub(super) fn into_writes(self) -> Writes {
+    pub(crate) fn into_writes(self) -> Writes {
         self.writes
     }
 
     /// Runs an operation, and adds its results.
-    pub(super) fn run(&mut self, op: &Op, results: &mut Vec<OpResult>) -> Result<(), Refusal> {
+    pub(crate) fn run(&mut self, op: &Op, results: &mut Vec<OpResult>) -> Result<(), Refusal> {
         let result = match op {
             Op::Get(get) => OpResult::Got(self.budget.page(get, self.writes.visit(self.store, &get.keys))),
             Op::Put(put) => self.put(put).map(|()| OpResult::Put)?,
@@ -145,7 +145,7 @@ impl Writes {
     }
 
     /// Makes them the next revision, if there is room.
-    pub(super) fn commit(self, store: &mut Store, now: Stamp) -> Result<(), Refusal> {
+    pub(crate) fn commit(self, store: &mut Store, now: Stamp) -> Result<(), Refusal> {
         let growth = |(key, written): (&Bytes, &Option<KeyValue>)| match written {
             Some(written) => store.growth(key, written.value.len()),
             None => store.shrinkage(key),

@@ -3,19 +3,20 @@
 use bytes::Bytes;
 
 use crate::model::{
-    Get, KeyValue, Keys, MAX_ANSWER_BYTES, MAX_KEY_BYTES, MAX_KEYS_LOOKED_AT, MAX_KEYS_PER_COMMAND, MAX_PUT_BYTES, Page,
+    Get, KeyValue, Keys, MAX_ANSWER_BYTES, MAX_KEY_BYTES, MAX_KEYS_LOOKED_AT, MAX_KEYS_PER_COMMAND, MAX_PUT_BYTES,
+    MAX_RESULT_BYTES, OpResult, Page, Refusal,
 };
 use crate::store::{Present, key_value};
 
 /// What a request may still do.
 #[derive(Clone, Copy)]
-pub(super) struct Budget {
+pub(crate) struct Budget {
     /// The keys of prefixes and ranges that it may return or delete.
     pub(super) keys: usize,
     /// The bytes of keys and values that it may return.
     bytes: usize,
     /// How many keys, or versions of keys, it has visited to list some.
-    pub(super) visited: usize,
+    pub(crate) visited: usize,
     max_visited: usize,
 }
 
@@ -57,7 +58,7 @@ impl Budget {
     };
 
     /// That of a transaction of the first release.
-    pub(super) const RELEASED: Self = Self { bytes: MAX_ANSWER_BYTES, max_visited: usize::MAX, ..Self::OF_OP };
+    pub(crate) const OF_V1_TRANSACTION: Self = Self { bytes: MAX_ANSWER_BYTES, max_visited: usize::MAX, ..Self::OF_OP };
 
     /// Counts a visit. `false` if the request may make no more.
     pub(super) const fn visit(&mut self, cost: usize) -> bool {
@@ -101,4 +102,11 @@ impl Budget {
         }
         page
     }
+}
+
+/// The budget does not count where each page continues, and a transaction can have a thousand pages.
+pub(super) fn encode_results(results: &[OpResult]) -> Result<Bytes, Refusal> {
+    Some(OpResult::to_payload(results))
+        .filter(|payload| payload.len() <= MAX_RESULT_BYTES)
+        .ok_or(Refusal::AnswerTooLarge)
 }

@@ -1,12 +1,10 @@
-//! What commands and operations have in common: the quota, the limits of leases, and the arithmetic.
+//! Rules that several requests share: the quota, the limits of leases and of the history, and the arithmetic.
 
-use crate::model::{Limit, MAX_LEASES, MAX_VALUE_BYTES, NotAnInteger, Part, Refusal, check_size};
-use crate::store::Store;
-
-pub(super) const NS_PER_MS: u64 = 1_000_000;
+use crate::model::{Limit, MAX_LEASES, NotAnInteger, Refusal, Revision};
+use crate::store::{NS_PER_MS, Store};
 
 /// Whether the keys may cost so much more. They may always cost less.
-pub(super) fn check_quota(store: &Store, growth: i64) -> Result<(), Refusal> {
+pub(crate) fn check_quota(store: &Store, growth: i64) -> Result<(), Refusal> {
     let live_bytes = store.live_bytes().saturating_add_signed(growth);
     match store.quota_bytes() {
         Some(quota_bytes) if growth > 0 && live_bytes > quota_bytes => {
@@ -16,21 +14,26 @@ pub(super) fn check_quota(store: &Store, growth: i64) -> Result<(), Refusal> {
     }
 }
 
-pub(super) fn check_value(value: &[u8]) -> Result<(), Refusal> {
-    check_size(Part::Value, value.len(), MAX_VALUE_BYTES)
-}
-
 /// Whether there is room for one more lease.
-pub(super) const fn check_lease_count(leases: usize) -> Result<(), Refusal> {
+pub(crate) const fn check_lease_count(leases: usize) -> Result<(), Refusal> {
     if leases >= MAX_LEASES { Err(Refusal::Overloaded { what: Limit::Leases }) } else { Ok(()) }
 }
 
-pub(super) const fn ttl_ns(ttl_ms: u64, max_ms: u64) -> Result<u64, Refusal> {
+pub(crate) const fn ttl_ns(ttl_ms: u64, max_ms: u64) -> Result<u64, Refusal> {
     if ttl_ms == 0 || ttl_ms > max_ms { Err(Refusal::TtlOutOfRange) } else { Ok(ttl_ms * NS_PER_MS) }
 }
 
+/// Whether the history has this revision.
+pub(super) fn check_revision(store: &Store, revision: Revision) -> Result<(), Refusal> {
+    let (oldest, current) = (store.oldest(), store.revision());
+    if revision < oldest {
+        return Err(Refusal::Compacted { oldest });
+    }
+    if revision > current { Err(Refusal::FutureRevision { current }) } else { Ok(()) }
+}
+
 /// The sum of a stored value and `by`. A missing key counts as 0.
-pub(super) fn incremented(value: Option<&[u8]>, by: i64) -> Result<i64, Refusal> {
+pub(crate) fn incremented(value: Option<&[u8]>, by: i64) -> Result<i64, Refusal> {
     let old = value.map_or(Some(0), parse_integer).ok_or(Refusal::WrongType(NotAnInteger::Value))?;
     old.checked_add(by).ok_or(Refusal::WrongType(NotAnInteger::Overflow))
 }

@@ -32,7 +32,7 @@ impl KvStore {
     fn expiry(&self, key: &[u8]) -> Option<Expiry> {
         let id = self.store().lease_of(key)?;
         let lease = self.store().leases().get(id)?;
-        Some(Expiry { left_ms: self.left_ms(lease), lease: (!lease.is_of_key).then_some(id) })
+        Some(Expiry { left_ms: lease.info(id, self.latest_stamp).left_ms, lease: (!lease.is_of_key).then_some(id) })
     }
 
     fn named_keys(&self, id: LeaseId, budget_bytes: &mut usize) -> Vec<Bytes> {

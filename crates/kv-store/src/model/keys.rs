@@ -22,7 +22,23 @@ pub enum Keys {
     },
 }
 
+/// [`Keys`] over borrowed bytes.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum KeysRef<'a> {
+    Key(&'a [u8]),
+    Prefix(&'a [u8]),
+    Range { from: &'a [u8], to: Option<&'a [u8]> },
+}
+
 impl Keys {
+    pub(crate) fn borrowed(&self) -> KeysRef<'_> {
+        match self {
+            Self::Key(key) => KeysRef::Key(key),
+            Self::Prefix(prefix) => KeysRef::Prefix(prefix),
+            Self::Range { from, to } => KeysRef::Range { from, to: to.as_deref() },
+        }
+    }
+
     /// The range `[from, to)`; as a prefix if it is one.
     pub fn range(from: Bytes, to: Option<Bytes>) -> Self {
         if prefix_end(&from) == to { Self::Prefix(from) } else { Self::Range { from, to } }

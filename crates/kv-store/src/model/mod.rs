@@ -1,21 +1,44 @@
-//! What can be asked of the store, and what comes of it.
+//! The model: what can be asked of the store, and what comes of it. It knows neither the store nor any envelope.
+//!
+//! All that must be decided for an operation is a `match` without a catch-all arm, so the compiler lists what a new one lacks.
+//!
+//! | file | content |
+//! |---|---|
+//! | `request`, `op`, `keys` | writes and reads, the operations in them, and the keys that those work on |
+//! | `result`, `refusal` | what comes of them |
+//! | `access`, `right`, `denial` | what each one touches, and so which rights it needs |
+//! | `limits`, `sizes`, `level` | the fixed limits of the store; the settings of one node; feature levels |
+//! | `describe`, `quoted` | their words in logs and in the live view |
+//! | `maintenance` | what the leader proposes |
+//! | `user_change`, `users`, `password` | changes of users and roles, and what clients see of them |
+//! | `numbers` | revisions, stamps and IDs |
 
+mod access;
 mod builders;
 mod denial;
+mod describe;
 mod keys;
+mod level;
 mod limits;
 mod maintenance;
 mod numbers;
 mod op;
 mod password;
+mod quoted;
 mod refusal;
 mod request;
 mod result;
+mod right;
+mod sizes;
 mod user_change;
 mod users;
 
+pub(crate) use self::access::{Access, Accesses};
 pub use self::denial::{ChangeError, Denial};
+pub use self::describe::Summary;
 pub use self::keys::Keys;
+pub(crate) use self::keys::KeysRef;
+pub use self::level::{AUTH_LEVEL, FEATURE_LEVEL, OPS_LEVEL};
 pub use self::limits::{
     COMPACTED_KEYS_PER_COMMAND, DEFAULT_HISTORY_BYTES, DEFAULT_QUOTA_BYTES, EXPIRED_KEYS_PER_COMMAND,
     EXPIRIES_PER_COMMAND, HISTORY_KEPT_NS, KEPT_HASHES, Limits, MAX_AHEAD_NS, MAX_ANSWER_BYTES, MAX_AUTH_BYTES,
@@ -30,9 +53,13 @@ pub use self::numbers::{ClientId, LeaseId, Revision, Stamp, StateHash};
 pub use self::op::{Compare, Condition, Get, Op, Put, PutLease, Relation, Test, Txn};
 pub(crate) use self::op::{check_key, check_size};
 pub use self::password::{Password, PasswordError, PasswordHash};
+pub use self::quoted::{Quoted, Shortened};
 pub use self::refusal::{Limit, NotAnInteger, Part, Refusal};
 pub use self::request::{Read, Write};
 pub use self::result::{KeyChange, KeyValue, LeaseEnd, LeaseInfo, LeasePage, OpResult, Page};
+pub use self::right::Right;
+pub(crate) use self::sizes::SizeError;
+pub use self::sizes::SizeLimits;
 pub(crate) use self::user_change::validate_name;
 pub use self::user_change::{Change, Permission};
 pub use self::users::{Directory, Identity, RoleInfo, UserInfo};

@@ -3,7 +3,9 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use super::{Keys, LeaseId, MAX_KEY_BYTES, MAX_OP_DEPTH, MAX_OP_PARTS, MAX_PUT_BYTES, Part, Refusal, Revision};
+use super::{
+    Keys, LeaseId, MAX_KEY_BYTES, MAX_OP_DEPTH, MAX_OP_PARTS, MAX_PUT_BYTES, OPS_LEVEL, Part, Refusal, Revision,
+};
 
 /// One operation. All its changes are one revision.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -181,15 +183,29 @@ impl Op {
 
     /// Whether it changes nothing, whatever is in the store.
     pub fn only_reads(&self) -> bool {
-        self.parts().all(|op| matches!(op, Self::Get(_) | Self::Txn(_)))
+        self.parts().all(|op| match op {
+            Self::Get(_) | Self::Txn(_) => true,
+            Self::Put(_) | Self::Delete(_) | Self::Increment { .. } => false,
+        })
     }
 
     /// Whether its results may be large, as they return what is in the store.
-    pub(crate) fn reads(&self) -> bool {
-        self.parts().any(|op| matches!(op, Self::Get(_)))
+    pub(crate) fn returns_keys(&self) -> bool {
+        self.parts().any(|op| match op {
+            Self::Get(_) => true,
+            Self::Put(_) | Self::Delete(_) | Self::Increment { .. } | Self::Txn(_) => false,
+        })
     }
 
-    /// Checks its limits.
+    /// The feature level from which it can be applied.
+    pub(crate) fn level(&self) -> u32 {
+        let own = |op: &Self| match op {
+            Self::Get(_) | Self::Put(_) | Self::Delete(_) | Self::Increment { .. } | Self::Txn(_) => OPS_LEVEL,
+        };
+        self.parts().map(own).fold(0, u32::max)
+    }
+
+    /// Checks the limits that hold in every store.
     ///
     /// # Errors
     /// If every store would refuse it.

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use serde::Serialize;
 
-use super::{Get, LeaseId, Op, Revision};
+use super::{Get, Keys, LeaseId, OPS_LEVEL, Op, Revision};
 
 /// A change of the store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -38,4 +38,31 @@ pub enum Read {
         /// Also its keys, from this one on.
         keys_from: Option<Bytes>,
     },
+}
+impl Write {
+    /// The feature level from which it can be applied.
+    pub(crate) fn level(&self) -> u32 {
+        match self {
+            Self::Op(op) => op.level(),
+            Self::GrantLease { .. } | Self::Compact(_) => OPS_LEVEL,
+        }
+    }
+
+    /// Whether its results may be large, as they return what is in the store.
+    pub(crate) fn returns_keys(&self) -> bool {
+        match self {
+            Self::Op(op) => op.returns_keys(),
+            Self::GrantLease { .. } | Self::Compact(_) => false,
+        }
+    }
+}
+
+impl Read {
+    /// Whether it visits one key at most, whatever is in the store.
+    pub(crate) const fn is_short(&self) -> bool {
+        match self {
+            Self::Op(op) => matches!(op, Op::Get(Get { keys: Keys::Key(_), .. })),
+            Self::Past(..) | Self::Lease { .. } => false,
+        }
+    }
 }

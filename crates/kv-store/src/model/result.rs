@@ -4,6 +4,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::{LeaseId, Revision};
+use crate::encoding::encoded;
 
 /// The result of one operation. Results are listed in the order in which the operations ran.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -108,4 +109,16 @@ pub enum LeaseEnd {
     Expired,
     /// A client revoked it.
     Revoked,
+}
+
+impl OpResult {
+    /// The payload of a response with these results.
+    pub fn to_payload(results: &[Self]) -> Bytes {
+        encoded(results)
+    }
+
+    /// Reads the payload of a response; `None` if it has no results of this version.
+    pub fn from_payload(payload: &[u8]) -> Option<Vec<Self>> {
+        postcard::from_bytes(payload).ok()
+    }
 }

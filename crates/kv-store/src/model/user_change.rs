@@ -5,7 +5,7 @@ use std::fmt;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use super::{ChangeError, Keys, MAX_KEY_BYTES, MAX_PRINCIPAL_BYTES, Password};
+use super::{AUTH_LEVEL, ChangeError, Keys, MAX_KEY_BYTES, MAX_PRINCIPAL_BYTES, OPS_LEVEL, Password};
 
 /// A change of users or roles. A client sends it with a [`Password`]; the log has its hash.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -101,6 +101,25 @@ impl<P> Change<P> {
             password.as_ref()
         } else {
             None
+        }
+    }
+
+    /// The feature level from which it can be applied.
+    #[doc(hidden)]
+    pub const fn level(&self) -> u32 {
+        match self {
+            Self::Enable { .. }
+            | Self::Disable
+            | Self::AddUser { .. }
+            | Self::DeleteUser { .. }
+            | Self::SetPassword { .. }
+            | Self::GrantRole { .. }
+            | Self::RevokeRole { .. }
+            | Self::AddRole { .. }
+            | Self::DeleteRole { .. }
+            | Self::GrantPermission { .. }
+            | Self::RevokePermission { .. } => AUTH_LEVEL,
+            Self::EnableExisting => OPS_LEVEL,
         }
     }
 

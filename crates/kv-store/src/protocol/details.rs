@@ -7,7 +7,8 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use super::{NodeStatistics, encoded};
+use super::NodeStatistics;
+use crate::encoding::encoded;
 use crate::model::LeaseId;
 
 /// What a request wants beside its result.

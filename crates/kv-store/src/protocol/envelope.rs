@@ -1,11 +1,11 @@
-//! The envelope of a command (rule 7): what a client sends for a write, what the log holds and the store applies. The
+//! The envelope of a write (rule 7): what a client sends for a write, what the log holds and the store applies. The
 //! bytes are the same everywhere; nothing in between decodes them.
 //!
 //! The fields that decide about a retry are readable without knowing the command:
 //!
 //! | offset | bytes | field |
 //! |---|---|---|
-//! | 0 | 1 | format version, 1 |
+//! | 0 | 1 | format version: 1 for a [`Command`], 4 for a [`Write`] |
 //! | 1 | 8 | client ID |
 //! | 9 | 8 | creation time of the session, cluster time in ns |
 //! | 17 | v | sequence |
@@ -13,36 +13,26 @@
 //! | | v | deadline, in ns after the creation time |
 //! | | v | n, the length of the principal, at most 256 |
 //! | | n | principal |
-//! | | rest | command, in postcard; trailing bytes are an error |
+//! | | rest | the command or write, in postcard; trailing bytes are an error |
 //!
 //! Numbers of 8 bytes are little-endian, and `v` is a varint as in postcard: those numbers are small, and are in each entry of
 //! each log. The two differences wrap around, so that any header can be encoded.
-//!
-//! Maintenance commands have no session and no principal, and are never retried:
-//!
-//! | offset | bytes | field |
-//! |---|---|---|
-//! | 0 | 1 | format version, 2 |
-//! | 1 | rest | [`ClusterCommand`], in postcard; trailing bytes are an error |
-//!
-//! Version 3 adds the authenticated sender: [`crate::auth::Attributed`]. Version 4 is version 1 with an operation in place of the
-//! command: [`crate::ops::OpEnvelope`].
 
 use bytes::{BufMut, Bytes};
 use postcard::ser_flavors::Size;
 use serde::{Deserialize, Serialize};
 
-use super::Reader;
-use crate::model::{
-    ClientId, ClusterCommand, MAX_AHEAD_NS, MAX_KEY_BYTES, MAX_PRINCIPAL_BYTES, MAX_VALUE_BYTES, Stamp,
-};
+use super::AnyWrite;
+use super::op_decoder::Decoder;
+use crate::encoding::Reader;
+use crate::model::{ClientId, MAX_AHEAD_NS, MAX_KEY_BYTES, MAX_PRINCIPAL_BYTES, MAX_VALUE_BYTES, Stamp, Write};
 use crate::v1::{BorrowedCommand, Command};
 
-/// The version of a client's envelope that this crate writes, and the only one it reads.
+/// The version of an envelope that holds a [`Command`].
 pub const ENVELOPE_VERSION: u8 = 1;
 
-/// The version of a maintenance command.
-const CLUSTER_VERSION: u8 = 2;
+/// The version of an envelope that holds a [`Write`].
+pub(super) const WRITE_VERSION: u8 = 4;
 
 /// Version, client ID and creation time.
 const FIXED_BYTES: usize = 17;
@@ -57,15 +47,49 @@ const COMMAND_OVERHEAD_BYTES: usize = 9;
 pub const MAX_ENVELOPE_BYTES: usize =
     MAX_HEADER_BYTES + MAX_PRINCIPAL_BYTES + MAX_KEY_BYTES + 2 * MAX_VALUE_BYTES + COMMAND_OVERHEAD_BYTES;
 
-/// A command with its session (rule 8) and its principal.
+/// A write of either version, with its session (rule 8) and its principal.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Envelope {
+pub struct AnyEnvelope {
     /// The session, and which request of it this is.
     pub session: SessionHeader,
     /// The client's name.
     pub principal: Principal,
-    /// The command.
-    pub command: Command,
+    /// The write.
+    pub write: AnyWrite,
+}
+
+impl AnyEnvelope {
+    pub(super) fn encode(&self) -> Bytes {
+        match &self.write {
+            AnyWrite::Model(write) => write.seal(&self.session, &self.principal),
+            AnyWrite::V1(command) => self.session.seal(&self.principal, command),
+        }
+    }
+
+    /// Reads the envelope in `part`, which is the end of `bytes`. Keys, values and principal share the memory of `bytes`.
+    #[inline]
+    pub(super) fn decode(bytes: &Bytes, part: &[u8]) -> Result<Self, EnvelopeError> {
+        match *part {
+            [ENVELOPE_VERSION, ref rest @ ..] => {
+                let (session, principal, rest) = decode_header(bytes, rest)?;
+                let command = decode_whole::<BorrowedCommand<'_>>(rest)?.within(bytes);
+                Ok(Self { session, principal, write: AnyWrite::V1(command) })
+            }
+            [WRITE_VERSION, ref rest @ ..] => {
+                let (session, principal, rest) = decode_header(bytes, rest)?;
+                Ok(Self { session, principal, write: AnyWrite::Model(Decoder::whole(bytes, rest, Decoder::write)?) })
+            }
+            [found, ..] => Err(EnvelopeError::UnknownVersion { found }),
+            [] => Err(EnvelopeError::Truncated { size_bytes: bytes.len() }),
+        }
+    }
+}
+
+impl Write {
+    /// The bytes of its [`OpEnvelope`](crate::ops::OpEnvelope).
+    pub fn seal(&self, session: &SessionHeader, principal: &Principal) -> Bytes {
+        session.seal_as(WRITE_VERSION, principal, self)
+    }
 }
 
 /// The session of an envelope, and which request of it this is. All attempts of one request carry the same bytes.
@@ -99,12 +123,12 @@ impl SessionHeader {
         Self { client, birth, sequence, lowest_unanswered: sequence, deadline }
     }
 
-    /// The bytes of the [`Envelope`] with this header, a principal and a command.
+    /// The bytes of the [`Envelope`](crate::Envelope) with this header, a principal and a command.
     pub fn seal(&self, principal: &Principal, command: &Command) -> Bytes {
         self.seal_as(ENVELOPE_VERSION, principal, command)
     }
 
-    pub(crate) fn seal_as(&self, version: u8, principal: &Principal, command: &impl Serialize) -> Bytes {
+    fn seal_as(&self, version: u8, principal: &Principal, command: &impl Serialize) -> Bytes {
         let answered = self.sequence.wrapping_sub(self.lowest_unanswered);
         let time_ns = self.deadline.0.wrapping_sub(self.birth.0);
         let rest = (self.sequence, answered, time_ns, principal.as_bytes(), command);
@@ -181,80 +205,18 @@ pub enum EnvelopeError {
     },
 }
 
-impl Envelope {
-    /// The bytes of the envelope, on the wire and in the log.
-    pub fn encode(&self) -> Bytes {
-        self.session.seal(&self.principal, &self.command)
+/// Reads postcard. Trailing bytes are an error.
+#[inline]
+pub(super) fn decode_whole<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, EnvelopeError> {
+    match postcard::take_from_bytes(bytes).map_err(EnvelopeError::Command)? {
+        (fields, []) => Ok(fields),
+        (_, rest) => Err(EnvelopeError::TrailingBytes { size_bytes: rest.len() }),
     }
-
-    /// Reads an envelope. Nothing is copied: key, value and principal share the memory of `bytes`.
-    ///
-    /// # Errors
-    /// Whatever the bytes, an [`EnvelopeError`] and never a panic.
-    pub fn decode(bytes: &Bytes) -> Result<Self, EnvelopeError> {
-        Self::decode_part(bytes, bytes)
-    }
-
-    /// The same for the envelope in `part`, which is the end of `bytes`.
-    pub(crate) fn decode_part(bytes: &Bytes, part: &[u8]) -> Result<Self, EnvelopeError> {
-        let (session, principal, rest) = match *part {
-            [ENVELOPE_VERSION, ref rest @ ..] => decode_header(bytes, rest)?,
-            [found, ..] => return Err(EnvelopeError::UnknownVersion { found }),
-            [] => return Err(EnvelopeError::Truncated { size_bytes: bytes.len() }),
-        };
-        let (command, rest) = postcard::take_from_bytes::<BorrowedCommand<'_>>(rest).map_err(EnvelopeError::Command)?;
-        if !rest.is_empty() {
-            return Err(EnvelopeError::TrailingBytes { size_bytes: rest.len() });
-        }
-        Ok(Self { session, principal, command: command.within(bytes) })
-    }
-}
-
-/// A decoded command entry.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Entry {
-    /// Of a client.
-    Client(Envelope),
-    /// Of the leader.
-    Cluster(ClusterCommand),
-}
-
-impl Entry {
-    /// Reads an entry, as [`Envelope::decode`] does.
-    ///
-    /// # Errors
-    /// Whatever the bytes, an [`EnvelopeError`] and never a panic.
-    pub fn decode(bytes: &Bytes) -> Result<Self, EnvelopeError> {
-        let Some((&CLUSTER_VERSION, rest)) = bytes.split_first() else {
-            return Envelope::decode(bytes).map(Self::Client);
-        };
-        let (command, rest) = postcard::take_from_bytes(rest).map_err(EnvelopeError::Command)?;
-        if !rest.is_empty() {
-            return Err(EnvelopeError::TrailingBytes { size_bytes: rest.len() });
-        }
-        Ok(Self::Cluster(command))
-    }
-}
-
-impl ClusterCommand {
-    /// The bytes of its entry.
-    pub fn encode(&self) -> Bytes {
-        postcard::to_extend(self, vec![CLUSTER_VERSION]).expect("only memory is written to").into()
-    }
-}
-
-/// `fields` in postcard, allocated once.
-pub(crate) fn encoded(fields: &(impl Serialize + ?Sized)) -> Bytes {
-    let size_bytes = postcard::serialize_with_flavor(fields, Size::default()).expect("counting cannot fail");
-    postcard::to_extend(fields, Vec::with_capacity(size_bytes)).expect("only memory is written to").into()
 }
 
 /// Reads session and principal from `part`, which is the end of `bytes` after the version. Returns them and the rest.
 #[inline]
-pub(crate) fn decode_header<'a>(
-    bytes: &Bytes,
-    part: &'a [u8],
-) -> Result<(SessionHeader, Principal, &'a [u8]), EnvelopeError> {
+fn decode_header<'a>(bytes: &Bytes, part: &'a [u8]) -> Result<(SessionHeader, Principal, &'a [u8]), EnvelopeError> {
     let truncated = || EnvelopeError::Truncated { size_bytes: bytes.len() };
     let mut reader = Reader { rest: part };
     let session = session(&mut reader).ok_or_else(truncated)?;
@@ -266,8 +228,8 @@ pub(crate) fn decode_header<'a>(
     Ok((session, principal, reader.rest))
 }
 
-/// The bytes of the command in an [`Envelope`]; `None` if it is none.
-pub(crate) fn command_of(envelope: &[u8]) -> Option<&[u8]> {
+/// The bytes of the [`Command`] in an envelope; `None` if it holds none.
+pub(super) fn command_of(envelope: &[u8]) -> Option<&[u8]> {
     let mut reader = Reader { rest: envelope.strip_prefix(&[ENVELOPE_VERSION])? };
     session(&mut reader)?;
     let principal_bytes = usize::try_from(reader.varint()?).ok()?;

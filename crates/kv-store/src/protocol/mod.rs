@@ -1,32 +1,50 @@
-//! Requests and log entries as bytes.
+//! Requests, responses and log entries as bytes. Only this module knows that there are versions, and what travels in disguise.
+//!
+//! It is public for the other crates of this workspace, whose `match` over a request then needs no catch-all arm. What is public
+//! only here may change in any release.
+//!
+//! | file | content |
+//! |---|---|
+//! | `call` | [`ApiCall`], a decoded request, with its right and its size limits |
+//! | `entry`, `entry_text`, `only_key` | [`LogEntry`], a decoded entry; its words; its key without the rest |
+//! | `any` | [`AnyWrite`] and [`AnyRead`], which are in those |
+//! | `response`, `reply` | responses and watch messages in each version; the store's reply to an entry |
+//! | `wire`, `envelope`, `op_request`, `auth_request`, `details`, `statistics` | the formats (rule 11) |
+//! | `op_decoder` | reading nested operations within limits |
+//! | `compat` | the released types for decoded entries |
 
-mod attributed;
+mod any;
+mod auth_request;
+mod call;
+mod compat;
 mod details;
+mod entry;
+mod entry_text;
 mod envelope;
 mod only_key;
 mod op_decoder;
-mod ops;
-mod reader;
+mod op_request;
 mod reply;
+mod response;
 mod statistics;
-mod users;
 mod wire;
 
-pub(crate) use self::attributed::decoded;
-pub use self::attributed::{Action, Attributed};
+pub use self::any::{AnyRead, AnyWrite};
+pub use self::auth_request::{AuthRequest, AuthResponse, AuthStatus, Token};
+pub use self::call::{ApiCall, UserCall};
+pub use self::compat::{Action, Attributed, Entry, Envelope, OpEnvelope};
 pub use self::details::{Details, Expiry, LevelBlocker, LevelStatus, MemberAddresses, ReadOptions};
-pub use self::envelope::{
-    ENVELOPE_VERSION, Entry, Envelope, EnvelopeError, MAX_ENVELOPE_BYTES, Principal, SessionHeader,
-};
-pub(crate) use self::envelope::{command_of, decode_header, encoded};
+pub use self::entry::LogEntry;
+pub use self::entry_text::EntryText;
+pub use self::envelope::{AnyEnvelope, ENVELOPE_VERSION, EnvelopeError, MAX_ENVELOPE_BYTES, Principal, SessionHeader};
 pub(crate) use self::only_key::only_key;
-pub use self::ops::{OpEnvelope, OpRequest, WatchPush};
-pub(crate) use self::reader::Reader;
+pub use self::op_request::{OpRequest, WatchPush};
 pub use self::reply::Reply;
+pub use self::response::{ReadResponse, WatchFormat, WatchMessage, not_a_write};
 pub use self::statistics::NodeStatistics;
-pub use self::users::{AuthRequest, AuthResponse, AuthStatus, Token};
 pub use self::wire::{
     Backup, BackupPart, BackupPlace, Consistency, LeaderChange, Leadership, MemberAddress, MemberChange, Members,
     NodeAddress, NodeStatus, Push, PushBody, Request, RequestBody, RequestError, RequestErrorKind, Response,
     ResponseBody,
 };
+pub use crate::model::{Quoted, Shortened, SizeLimits, Summary};

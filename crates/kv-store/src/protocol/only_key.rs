@@ -2,7 +2,8 @@
 
 use serde::Deserialize;
 
-use super::{Attributed, command_of};
+use super::entry::split_sender;
+use super::envelope::command_of;
 
 /// The beginning of a [`Command`](crate::Command), with the same numbers of variants.
 #[derive(Deserialize)]
@@ -18,7 +19,8 @@ enum Beginning<'a> {
 
 /// The key of the command in `entry`; `None` for any other entry than a command on one key.
 pub(crate) fn only_key(entry: &[u8]) -> Option<&[u8]> {
-    match postcard::from_bytes(command_of(Attributed::action_of(entry).unwrap_or(entry))?).ok()? {
+    let envelope = split_sender(entry).map_or(entry, |(_, action)| action);
+    match postcard::from_bytes(command_of(envelope)?).ok()? {
         Beginning::Set(key)
         | Beginning::Delete(key)
         | Beginning::CompareAndSwap(key)

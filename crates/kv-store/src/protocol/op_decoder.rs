@@ -4,7 +4,7 @@ use bytes::Bytes;
 use serde::Deserialize;
 
 use super::EnvelopeError;
-use crate::model::{MAX_OP_DEPTH, MAX_OP_PARTS, Op, Put, Txn};
+use crate::model::{MAX_OP_DEPTH, MAX_OP_PARTS, Op, Put, Read, Txn, Write};
 
 const OVER_THE_LIMIT: postcard::Error = postcard::Error::DeserializeBadEncoding;
 
@@ -36,7 +36,25 @@ impl<'a> Decoder<'a> {
         Ok(value)
     }
 
-    pub(super) fn op(&mut self) -> postcard::Result<Op> {
+    pub(super) fn write(&mut self) -> postcard::Result<Write> {
+        Ok(match self.value::<u8>()? {
+            0 => Write::Op(self.op()?),
+            1 => Write::GrantLease { id: self.value()?, ttl_ms: self.value()? },
+            2 => Write::Compact(self.value()?),
+            _ => return Err(postcard::Error::DeserializeBadEnum),
+        })
+    }
+
+    pub(super) fn read(&mut self) -> postcard::Result<Read> {
+        Ok(match self.value::<u8>()? {
+            0 => Read::Op(self.op()?),
+            1 => Read::Past(self.value()?, self.value()?),
+            2 => Read::Lease { id: self.value()?, keys_from: self.value()? },
+            _ => return Err(postcard::Error::DeserializeBadEnum),
+        })
+    }
+
+    fn op(&mut self) -> postcard::Result<Op> {
         Ok(match self.value::<u8>()? {
             0 => Op::Get(self.value()?),
             1 => {
@@ -64,5 +82,37 @@ impl<'a> Decoder<'a> {
         let length = self.value()?;
         self.parts_left = self.parts_left.checked_sub(length).ok_or(OVER_THE_LIMIT)?;
         (0..length).map(|_| read(self)).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::encoding::encoded;
+    use crate::model::{Get, Keys, Revision};
+
+    /// The decoder matches on numbers. This matches on variants, so that the compiler asks for an example of a new one.
+    fn next_example(write: &Write) -> Option<Write> {
+        let keys = Keys::Prefix("a".into());
+        Some(match write {
+            Write::Op(Op::Get(_)) => Write::Op(Op::Put(Put::new("a", "1"))),
+            Write::Op(Op::Put(_)) => Write::Op(Op::Delete(keys)),
+            Write::Op(Op::Delete(_)) => Write::Op(Op::Increment { key: "a".into(), by: -1 }),
+            Write::Op(op @ Op::Increment { .. }) => {
+                Write::Op(Op::Txn(Txn { then: vec![op.clone()], ..Txn::default() }))
+            }
+            Write::Op(Op::Txn(_)) => Write::GrantLease { id: None, ttl_ms: 1 },
+            Write::GrantLease { .. } => Write::Compact(Revision(1)),
+            Write::Compact(_) => return None,
+        })
+    }
+
+    #[test]
+    fn every_variant_is_decoded() {
+        let first = Write::Op(Op::Get(Get::all(Keys::Key("a".into()))));
+        for write in std::iter::successors(Some(first), next_example) {
+            let bytes = encoded(&write);
+            assert_eq!(Decoder::whole(&bytes, &bytes, Decoder::write), Ok(write));
+        }
     }
 }

@@ -2,8 +2,9 @@
 
 use bytes::Bytes;
 
-use crate::model::Refusal;
-use crate::v1::Outcome;
+use crate::execute::Written;
+use crate::model::{Refusal, Revision};
+use crate::v1::{Effect, Outcome};
 
 /// The reply to a command, the same for every retry.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,6 +23,23 @@ impl From<Result<Outcome, Refusal>> for Reply {
 }
 
 impl Reply {
+    /// The reply to a write of the model. Released programs match [`Effect`] exhaustively, so it has no variants for these:
+    /// an operation counts as a transaction whose results are apart, and a compaction as a deletion of revisions.
+    pub(crate) fn of_model(written: Result<Written, Refusal>, revision: Revision) -> Self {
+        let (effect, results) = match written {
+            Ok(Written::Ran { succeeded, results }) => (Effect::Transacted { succeeded, results: Vec::new() }, results),
+            Ok(Written::Granted { id, ttl_ms }) => (Effect::Leased { id, ttl_ms }, Bytes::new()),
+            Ok(Written::Compacted { revisions, more }) => (Effect::Deleted { keys: revisions, more }, Bytes::new()),
+            Err(refusal) => return Err(refusal).into(),
+        };
+        Self { outcome: Ok(Outcome { revision, effect }), results }
+    }
+
+    /// The reply to an entry that is not a client's write.
+    pub(crate) fn done(revision: Revision) -> Self {
+        Ok(Outcome { revision, effect: Effect::Kept }).into()
+    }
+
     /// Its encoded size, which is the same on every replica, unlike its size in memory.
     pub fn size_bytes(&self) -> usize {
         let outcome = postcard::serialize_with_flavor(&self.outcome, postcard::ser_flavors::Size::default());

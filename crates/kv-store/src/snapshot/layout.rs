@@ -11,11 +11,12 @@ use bytes::BufMut;
 use super::{AUTH_VERSION, Damage, FIRST_VERSION, IDLE_VERSION, SNAPSHOT_VERSION, SnapshotError};
 use crate::auth::Auth;
 use crate::compaction::{MAX_MARKS, Timeline};
+use crate::encoding::Reader;
 use crate::model::{
     ClientId, KEPT_HASHES, LeaseEnd, LeaseId, Limits, MAX_AUTH_BYTES, MAX_KEY_BYTES, MAX_PUT_BYTES, MAX_REPLY_BYTES,
     MAX_VALUE_BYTES, Revision, Stamp, StateHash,
 };
-use crate::protocol::{Reader, Reply};
+use crate::protocol::Reply;
 use crate::session::{CachedReply, Session};
 use crate::store::{Lease, LeaseEnds, RecentHashes, Value, Version, VersionRef};
 

@@ -8,9 +8,9 @@ use super::layout::{Head, KeyItem, LeaseItem, ReplyItem, SessionItem, Stop, deco
 use super::{Damage, SnapshotError};
 use crate::auth::Auth;
 use crate::compaction::Timeline;
+use crate::encoding::Reader;
 use crate::machine::{KvStore, Restored};
 use crate::model::{ClientId, Limits, MAX_LEASES, Revision, Stamp, StateHash};
-use crate::protocol::Reader;
 use crate::session::{Session, Sessions};
 use crate::store::{Current, Key, Leases, RestoredKeys, Store, Version};
 

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU64;
 
 use super::key::Key;
-use crate::model::{LeaseId, Stamp};
+use crate::model::{LeaseId, LeaseInfo, Stamp};
 
 /// All leases.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -30,6 +30,16 @@ pub(crate) struct Lease {
     /// Created for one key, it ends with that.
     pub(crate) is_of_key: bool,
     pub(crate) keys: BTreeSet<Key>,
+}
+
+pub(crate) const NS_PER_MS: u64 = 1_000_000;
+
+impl Lease {
+    /// What clients see of it at cluster time `now`.
+    pub(crate) fn info(&self, id: LeaseId, now: Stamp) -> LeaseInfo {
+        let (ttl_ms, left_ms) = (self.ttl_ns / NS_PER_MS, self.ends.0.saturating_sub(now.0) / NS_PER_MS);
+        LeaseInfo { id, ttl_ms, left_ms, keys: self.keys.len() as u64 }
+    }
 }
 
 impl Leases {

@@ -37,7 +37,7 @@ pub(crate) use self::hash::RecentHashes;
 pub(crate) use self::history::{Current, Versions};
 use self::history::{KeyHistory, Tombstone};
 pub(crate) use self::key::Key;
-pub(crate) use self::lease::{Lease, Leases};
+pub(crate) use self::lease::{Lease, Leases, NS_PER_MS};
 pub(crate) use self::lease_ends::LeaseEnds;
 use self::past::SupersededVersions;
 pub(crate) use self::reading::{key_value, share};
@@ -267,7 +267,7 @@ impl Store {
         keys.iter().map(|key| (key, self.history(key.bytes()).expect("a key that was changed has a history")))
     }
 
-    fn history(&self, key: &[u8]) -> Option<KeyHistory<'_>> {
+    pub(crate) fn history(&self, key: &[u8]) -> Option<KeyHistory<'_>> {
         let present = self.present.get(key).map(|record| record.history(&self.past));
         present.or_else(|| Some(self.removed.get(key)?.history(&self.past)))
     }

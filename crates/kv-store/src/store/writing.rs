@@ -5,7 +5,7 @@ use super::history::{Current, Record, Tombstone};
 use super::key::Key;
 use super::version::{Value, Version};
 use super::{Store, cost, live_bytes};
-use crate::model::{LeaseId, Revision};
+use crate::model::{LeaseEnd, LeaseId, Revision};
 
 /// The changes of one revision, created by [`Store::change`] alone.
 pub(crate) struct Change<'a> {
@@ -16,6 +16,19 @@ pub(crate) struct Change<'a> {
 }
 
 impl Store {
+    /// Deletes keys, which are in order, in one revision.
+    pub(crate) fn remove(&mut self, keys: &[Key]) {
+        self.change(|change| keys.iter().for_each(|key| _ = change.remove(key.bytes())));
+    }
+
+    /// The same for the keys of leases that end.
+    pub(crate) fn remove_with_lease(&mut self, keys: &[Key], end: LeaseEnd) {
+        self.remove(keys);
+        if !keys.is_empty() {
+            self.note_lease_end(end);
+        }
+    }
+
     /// Runs `work`; all its changes are one revision. Without a change the revision stays.
     pub(crate) fn change<T>(&mut self, work: impl FnOnce(&mut Change<'_>) -> T) -> T {
         let revision = self.revision.next();

@@ -84,7 +84,7 @@ impl Command {
     }
 
     /// Whether its reply may be large, as it returns what is in the store.
-    pub(crate) fn reads(&self) -> bool {
+    pub(crate) fn returns_keys(&self) -> bool {
         matches!(self, Self::Transact(transaction) if transaction.reads())
     }
 }

@@ -1,8 +1,24 @@
-//! The requests of the first release.
+//! The requests of the first release: [`Command`] for writes and [`Query`] for reads. Nothing is added here.
+//!
+//! They stay because logs hold them and programs name them, and clients still prefer them: every server understands them. They
+//! are also the only way to renew, revoke and list leases. The rest of the server does not know them; a test of the workspace
+//! lists the files that may.
+//!
+//! | file | content |
+//! |---|---|
+//! | `command`, `transaction`, `query`, `watch`, `outcome`, `builders` | the types |
+//! | `execute`, `execute_transaction`, `execute_query` | what they do; this is where `set` is executed |
+//! | `access`, `conversions` | their view as the model, from which rights and limits follow |
+//! | `describe` | their words in logs |
 
+mod access;
 mod builders;
 mod command;
 mod conversions;
+mod describe;
+mod execute;
+mod execute_query;
+mod execute_transaction;
 mod outcome;
 mod query;
 mod transaction;
@@ -10,6 +26,8 @@ mod watch;
 
 pub(crate) use self::command::BorrowedCommand;
 pub use self::command::{Command, LeaseChoice};
+pub(crate) use self::execute::execute;
+pub(crate) use self::execute_query::{item_at, query, query_at};
 pub use self::outcome::{Effect, OperationResult, Outcome};
 pub use self::query::{Answer, Found, Item, Query, RevisionError};
 pub use self::transaction::{Comparison, Operation, Transaction};

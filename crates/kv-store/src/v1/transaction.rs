@@ -1,6 +1,4 @@
-//! Transactions: comparisons, then one of two lists of operations, all at one revision. `execute` runs them.
-//!
-//! They are wire and disk formats (rule 11): variants are only ever appended.
+//! The transactions of the first release. A wire and disk format (rule 11).
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -68,6 +66,11 @@ pub enum Operation {
 }
 
 impl Transaction {
+    /// The length of the longest of its three lists.
+    pub(super) fn longest_list(&self) -> usize {
+        self.comparisons.len().max(self.then.len()).max(self.otherwise.len())
+    }
+
     /// Whether it changes nothing, whatever is in the store.
     pub(crate) fn only_reads(&self) -> bool {
         self.then.iter().chain(&self.otherwise).all(Operation::reads)

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
 
 mod auth;
+mod calls;
 mod commands;
 mod envelope;
 mod exactly_once;

@@ -1,17 +1,16 @@
 //! Transactions of the first release: they run as operations, within the limits of that release.
 
-use super::draft::Draft;
-use super::page::Budget;
-use super::rules::check_value;
+use super::execute::check_value;
+use super::{Effect, Item, Operation, OperationResult, Transaction};
+use crate::execute::{Budget, Draft};
 use crate::model::{MAX_TRANSACTION_OPERATIONS, Op, OpResult, Page, Refusal, Stamp, check_key};
 use crate::store::Store;
-use crate::v1::{Effect, Item, Operation, OperationResult, Transaction};
 
 impl Transaction {
     /// Whether each part is within the store's limits.
     pub(super) fn check(&self) -> Result<(), Refusal> {
         let Self { comparisons, then, otherwise } = self;
-        let longest = comparisons.len().max(then.len()).max(otherwise.len());
+        let longest = self.longest_list();
         if longest > MAX_TRANSACTION_OPERATIONS {
             return Err(Refusal::TooManyOperations { operations: longest as u64 });
         }
@@ -21,7 +20,7 @@ impl Transaction {
 
     /// Runs one of the two lists.
     pub(super) fn perform(&self, store: &mut Store, now: Stamp) -> Result<Effect, Refusal> {
-        let (mut draft, mut results) = (Draft::new(store, now, Budget::RELEASED), Vec::new());
+        let (mut draft, mut results) = (Draft::new(store, now, Budget::OF_V1_TRANSACTION), Vec::new());
         draft.run(&Op::Txn(self.clone().into()), &mut results)?;
         let (visited, writes) = (draft.budget.visited, draft.into_writes());
         store.charge(visited);
@@ -55,7 +54,10 @@ impl Operation {
                 OperationResult::Scanned { items: items.into_iter().map(Item::from).collect(), next }
             }
             (_, OpResult::Deleted { keys, more }) => OperationResult::Deleted { keys, more },
-            (_, _) => OperationResult::Set,
+            (_, OpResult::Put) => OperationResult::Set,
+            (_, OpResult::Incremented(_) | OpResult::Txn { .. } | OpResult::Lease(_)) => {
+                unreachable!("no operation of the first release has such a result")
+            }
         })
     }
 }

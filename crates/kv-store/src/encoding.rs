@@ -1,4 +1,14 @@
-//! Reading binary layouts.
+//! Writing postcard, and reading binary layouts.
+
+use bytes::Bytes;
+use postcard::ser_flavors::Size;
+use serde::Serialize;
+
+/// `fields` in postcard, allocated once.
+pub(crate) fn encoded(fields: &(impl Serialize + ?Sized)) -> Bytes {
+    let size_bytes = postcard::serialize_with_flavor(fields, Size::default()).expect("counting cannot fail");
+    postcard::to_extend(fields, Vec::with_capacity(size_bytes)).expect("only memory is written to").into()
+}
 
 /// The bytes left to read. `None` means that there are not enough.
 pub(crate) struct Reader<'a> {

@@ -1,19 +1,17 @@
 //! Requests about users, and their responses. A wire format (rule 11): variants are only ever appended.
-//!
-//! A request is the payload of [`RequestBody::Write`](crate::api::RequestBody::Write), in place of an envelope. Servers
-//! without users reject it as an envelope of an unknown version, and keep the connection; they would close it at an
-//! unknown request. The response is that of a write, with an [`AuthResponse`] as its payload.
 
 use std::fmt;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use super::{EnvelopeError, SessionHeader, decoded, encoded};
+use super::envelope::decode_whole;
+use super::{EnvelopeError, SessionHeader};
+use crate::encoding::encoded;
 use crate::model::{Change, Directory, Password, Stamp};
 
 /// The first byte of a request. No envelope has this version.
-const MARK: u8 = 0x80;
+pub(super) const MARK: u8 = 0x80;
 
 /// A request about users.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -54,7 +52,7 @@ impl AuthRequest {
 
     /// Reads the payload of a write; `None` if it is not marked as such a request.
     pub fn from_payload(payload: &[u8]) -> Option<Result<Self, EnvelopeError>> {
-        payload.strip_prefix(&[MARK]).map(decoded)
+        payload.strip_prefix(&[MARK]).map(decode_whole)
     }
 }
 

@@ -1,0 +1,110 @@
+//! The second half of a request: the node has done its part, and the client gets its response.
+
+use bytes::Bytes;
+use kv_store::api::{Leadership, RequestError, RequestErrorKind, ResponseBody};
+use kv_store::auth::Right;
+use kv_store::{Refusal, Reply};
+use raft_node::{Answer, Failure};
+
+use super::ClientService;
+use crate::context::Context;
+use crate::errors::request_error;
+use crate::reads::behind;
+use crate::request::{ClientRequest, PendingRead, Waiting};
+use crate::users::{self, Rights};
+use crate::{backup, members, recording};
+
+impl ClientService {
+    /// Replies to a client, now that the node has done its part.
+    pub(super) fn complete(
+        &mut self,
+        request: ClientRequest,
+        answer: Answer,
+        context: &mut Context<'_, '_>,
+    ) -> Result<(), RequestError> {
+        let (id, mut payload) = (request.id, Bytes::new());
+        let body = match answer {
+            Answer::ReadReady => return self.complete_read(request, context),
+            Answer::Applied(result) => {
+                let Reply { outcome, results, .. } = Reply::decode(&result).map_err(|_| unknown_version())?;
+                if let Err(Refusal::Denied(denial)) = outcome {
+                    return Err(users::refused(denial));
+                }
+                payload = results;
+                ResponseBody::Written(outcome)
+            }
+            Answer::Transferred(raft_node::Leadership { leader, term }) => {
+                ResponseBody::Leadership(Leadership { leader: leader.as_u64(), term: term.0 })
+            }
+            Answer::Members(members) => {
+                let body = ResponseBody::Members(members::body(members, context.node));
+                request.audit.log(Ok(&body));
+                members::reply(&request, body, context);
+                return Ok(());
+            }
+            Answer::State(copy) => {
+                self.users.callers.check(&request, Right::Root, context.store().auth())?;
+                ResponseBody::Backup(backup::body(copy))
+            }
+            Answer::Failed(failure) => return self.handle_failure(request, failure, context),
+        };
+        request.audit.log(Ok(&body));
+        context.reply_with(id, Ok(body), payload);
+        Ok(())
+    }
+
+    fn handle_failure(
+        &mut self,
+        mut request: ClientRequest,
+        failure: Failure,
+        context: &mut Context<'_, '_>,
+    ) -> Result<(), RequestError> {
+        let seen = request.seen.filter(|seen| *seen > context.store().revision());
+        if let (Failure::Timeout, Some(seen)) = (&failure, seen) {
+            return Err(behind(seen, context.store()));
+        }
+        let unconfirmed = || RequestError { maybe_applied: false, ..request_error(failure) };
+        match request.read.take() {
+            Some(PendingRead::Users(wanted)) => {
+                return self.users.handle_confirmed(request, *wanted, Err(unconfirmed()), context);
+            }
+            Some(PendingRead::Rights(_)) => return Err(unconfirmed()),
+            Some(PendingRead::Watch) => self.watches.cancel_pending(request.id),
+            Some(PendingRead::Store(_) | PendingRead::Members | PendingRead::Backup | PendingRead::Events(_))
+            | None => {}
+        }
+        Err(request_error(failure))
+    }
+
+    /// Rights are checked again, in the state that is read.
+    fn complete_read(&mut self, mut request: ClientRequest, context: &mut Context<'_, '_>) -> Result<(), RequestError> {
+        let (id, auth) = (request.id, context.store().auth());
+        let read = request.read.take().expect("only reads wait for this answer");
+        request.identity = self.users.callers.identity(id.connection, auth).unwrap_or(request.identity);
+        self.users.callers.check(&request, read.right(), auth)?;
+        match read {
+            PendingRead::Store(read) => {
+                let response = context.store().respond(&read, context.cluster_time());
+                self.last_effort = response.visited;
+                context.reply_with(id, response.body, response.payload);
+            }
+            PendingRead::Rights(call) => self.serve(request, *call, Rights::Current, context)?,
+            PendingRead::Users(call) => self.users.handle_confirmed(request, *call, Ok(()), context)?,
+            PendingRead::Members => {
+                let body = ResponseBody::Members(members::body(context.node.members(), context.node));
+                members::reply(&request, body, context);
+            }
+            PendingRead::Events(wanted) => {
+                self.last_effort = recording::reply(&request, wanted, &mut self.users, context)?;
+            }
+            PendingRead::Watch => self.watches.start_pending(&request, &self.users.callers, context)?,
+            PendingRead::Backup => context.node.copy_state(context.now, Waiting::Client(request), None),
+        }
+        Ok(())
+    }
+}
+
+fn unknown_version() -> RequestError {
+    let message = "the leader's response has an unknown version; upgrade this node".to_owned();
+    RequestError { kind: RequestErrorKind::Invalid, message, maybe_applied: true }
+}

@@ -1,0 +1,109 @@
+//! The first half of a request: it is checked, and then answered at once or passed to the node.
+
+use kv_store::api::{BackupPart, Consistency, RequestError, ResponseBody};
+use kv_store::protocol::ApiCall;
+use raft_core::NodeId;
+use raft_node::Failure;
+
+use super::ClientService;
+use crate::context::Context;
+use crate::errors::request_error;
+use crate::reads::request_read;
+use crate::request::{ClientRequest, PendingRead, Waiting};
+use crate::users::Rights;
+use crate::watch::Filter;
+use crate::{backup, level, members, recording};
+
+impl ClientService {
+    /// Checks a request, and serves it once its rights are known.
+    pub(super) fn handle_call(
+        &mut self,
+        mut request: ClientRequest,
+        call: ApiCall,
+        payload_bytes: usize,
+        context: &mut Context<'_, '_>,
+    ) -> Result<(), RequestError> {
+        call.check_sizes(payload_bytes, &self.limits.sizes())?;
+        let rights = self.users.admit(&request, &call, context)?;
+        // A watch waits among the pending ones, where its client can end it.
+        if rights == Rights::Current || matches!(call, ApiCall::Watch { .. }) {
+            return self.serve(request, call, rights, context);
+        }
+        let deadline = request.early_deadline;
+        request.read = Some(PendingRead::Rights(Box::new(call)));
+        context.node.read(Waiting::Client(request), deadline);
+        Ok(())
+    }
+
+    /// Answers a request at once, or passes it to the node.
+    pub(super) fn serve(
+        &mut self,
+        mut request: ClientRequest,
+        call: ApiCall,
+        rights: Rights,
+        context: &mut Context<'_, '_>,
+    ) -> Result<(), RequestError> {
+        let ClientRequest { id, deadline, early_deadline, .. } = request;
+        let now = context.now;
+        match call {
+            ApiCall::Write { envelope, encoded } => {
+                level::check_level(envelope.write.level(), "operations and etcd clients", context.node)?;
+                let entry = self.users.attribute(&request, &envelope.principal, encoded, context)?;
+                self.limits.sizes().check_entry(entry.len())?;
+                request.audit.check_room()?;
+                context.node.propose(Waiting::Client(request), entry, deadline);
+            }
+            ApiCall::Read(read, consistency) => {
+                self.own_state.check(consistency, context.node)?;
+                request.read = Some(PendingRead::Store(read));
+                if consistency == Consistency::Lease {
+                    self.lease_reads.read(request, context);
+                } else {
+                    request_read(request, consistency, context.node);
+                }
+            }
+            ApiCall::ReadAt(read, revision) => {
+                request.read = Some(PendingRead::Store(read));
+                // The past is the same on every node, so the leader is not asked.
+                if revision <= context.store().revision() {
+                    context.node.read_local(Waiting::Client(request), revision.0, deadline);
+                } else {
+                    context.node.read(Waiting::Client(request), deadline);
+                }
+            }
+            ApiCall::Watch { keys, from, previous, format } => {
+                let filter = Filter { keys, previous, format };
+                self.watches.start(request, filter, from, rights, &self.users.callers, context)?;
+            }
+            ApiCall::Unwatch(number) => self.watches.end(&request, number, context),
+            ApiCall::Progress => self.watches.request_progress(id),
+            ApiCall::Users(call) => self.users.handle_request(request, call, context)?,
+            ApiCall::Status(options) => members::reply_status(id, options, self.statistics.as_deref(), context),
+            ApiCall::Events(wanted) => recording::request(request, &wanted, context),
+            ApiCall::StateHash(revision) => {
+                let revision = revision.unwrap_or_else(|| context.store().revision());
+                let hash = context.store().hash_at(revision);
+                context.reply(id, Ok(ResponseBody::StateHash { revision, hash }));
+            }
+            ApiCall::Members(options) => {
+                (request.read, request.options) = (Some(PendingRead::Members), options);
+                context.node.read(Waiting::Client(request), deadline);
+            }
+            ApiCall::ChangeMembers(change, options) => {
+                request.options = options;
+                context.node.change_membership(now, Waiting::Client(request), members::change(change)?, early_deadline);
+            }
+            ApiCall::TransferLeadership(to) => {
+                let to = to.map(|id| NodeId::new(id).ok_or_else(|| request_error(Failure::NotAVoter))).transpose()?;
+                context.node.transfer(now, Waiting::Client(request), to, deadline);
+            }
+            ApiCall::Backup(part) => {
+                if let BackupPart::Begin { consistency } = part {
+                    self.own_state.check(consistency, context.node)?;
+                }
+                backup::request_part(request, part, context);
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,70 @@
+//! Reads of the state machine.
+
+use bytes::Bytes;
+
+use super::KvStore;
+use crate::model::{Read, Refusal, Revision, Stamp};
+use crate::protocol::{AnyRead, ReadResponse};
+use crate::v1::{Answer, Item, Query, RevisionError};
+use crate::{execute, v1};
+
+impl KvStore {
+    /// The response to a client's read at cluster time `now`.
+    #[doc(hidden)]
+    pub fn respond(&self, read: &AnyRead, now: Stamp) -> ReadResponse {
+        match read {
+            AnyRead::Model(read) => {
+                let (results, visited) = self.read(read, now);
+                ReadResponse::of_model(results, self.revision(), visited)
+            }
+            AnyRead::V1 { query, details: false } => ReadResponse::of_v1(Ok(self.query_counted(query))),
+            AnyRead::V1 { query, details: true } => {
+                let (answer, visited) = self.query_counted(query);
+                let details = self.details(&answer.found);
+                let listed = details.expiries.len() + details.lease_keys.iter().map(Vec::len).sum::<usize>();
+                ReadResponse { payload: details.to_payload(), ..ReadResponse::of_v1(Ok((answer, visited + listed))) }
+            }
+            AnyRead::V1At(query, revision) => ReadResponse::of_v1(self.query_at_counted(query, *revision)),
+        }
+    }
+
+    /// Serves a read of [`crate::ops`] at cluster time `now`. Returns its results
+    /// ([`OpResult::from_payload`](crate::ops::OpResult::from_payload)), and how many keys it visited.
+    pub fn read(&self, read: &Read, now: Stamp) -> (Result<Bytes, Refusal>, usize) {
+        execute::read(&self.store, read, now.max(self.latest_stamp))
+    }
+
+    /// Reads the present state.
+    pub fn query(&self, query: &Query) -> Answer {
+        self.query_counted(query).0
+    }
+
+    /// The same, and how many keys it visited: its time grows with them.
+    pub fn query_counted(&self, query: &Query) -> (Answer, usize) {
+        v1::query(&self.store, query, self.latest_stamp)
+    }
+
+    /// Reads the state at `revision`. The result never changes: pages of one revision show one state.
+    ///
+    /// A page may have fewer keys than `limit`, even none, and still name the start of the next one
+    /// ([`crate::MAX_KEYS_LOOKED_AT`]).
+    ///
+    /// # Errors
+    /// For a future revision, and for a compacted one.
+    pub fn query_at(&self, query: &Query, revision: Revision) -> Result<Answer, RevisionError> {
+        self.query_at_counted(query, revision).map(|(answer, _)| answer)
+    }
+
+    /// The same, and how many versions of keys it visited: its time grows with them.
+    ///
+    /// # Errors
+    /// As [`Self::query_at`].
+    pub fn query_at_counted(&self, query: &Query, revision: Revision) -> Result<(Answer, usize), RevisionError> {
+        v1::query_at(&self.store, query, revision, self.latest_stamp)
+    }
+
+    /// One key at `revision`, or now for a future revision. `None` also if the revision is compacted.
+    pub fn get_at(&self, key: &[u8], revision: Revision) -> Option<Item> {
+        (revision >= self.store.oldest()).then(|| v1::item_at(&self.store, key, revision).0)?
+    }
+}

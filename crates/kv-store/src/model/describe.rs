@@ -1,0 +1,123 @@
+//! Writes in words, for three readers: the audit log, `raftd log` and the live view.
+
+use std::fmt;
+
+use super::{ClusterCommand, Op, Put, PutLease, Quoted, Shortened, Txn, Write};
+
+/// What the live view shows of an entry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Summary<'a> {
+    /// What it does, in one word.
+    pub name: &'static str,
+    /// Its key, or the first of its keys.
+    pub key: Option<&'a [u8]>,
+    /// The value that it writes.
+    pub value: Option<&'a [u8]>,
+}
+
+impl<'a> Summary<'a> {
+    pub(crate) const fn named(name: &'static str) -> Self {
+        Self { name, key: None, value: None }
+    }
+
+    pub(crate) const fn of_key(name: &'static str, key: &'a [u8]) -> Self {
+        Self { name, key: Some(key), value: None }
+    }
+
+    pub(crate) const fn of_value(name: &'static str, key: &'a [u8], value: &'a [u8]) -> Self {
+        Self { name, key: Some(key), value: Some(value) }
+    }
+}
+
+impl Write {
+    /// Its words in the audit log: every key that it may write, and no value.
+    pub(crate) fn fmt_audit(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Op(op) => write!(f, "op=").and_then(|()| fmt_op(f, op)),
+            Self::GrantLease { id, ttl_ms } => {
+                write!(f, "op=lease_grant ttl_ms={ttl_ms}")?;
+                id.map_or(Ok(()), |id| write!(f, " lease={id}"))
+            }
+            Self::Compact(revision) => write!(f, "op=compact revision={revision}"),
+        }
+    }
+
+    /// Its words in `raftd log`, which also show the value of a put.
+    pub(crate) fn fmt_log(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.fmt_audit(f)?;
+        if let Self::Op(Op::Put(Put { value: Some(bytes), .. })) = self {
+            write!(f, " {}", Shortened { name: "value", bytes })?;
+        }
+        Ok(())
+    }
+
+    pub(crate) fn summary(&self) -> Summary<'_> {
+        match self {
+            Self::Op(Op::Put(put)) => Summary::of_value("set", &put.key, put.value.as_deref().unwrap_or_default()),
+            Self::Op(Op::Delete(keys)) => Summary::of_key("del", keys.start()),
+            Self::Op(Op::Increment { key, .. }) => Summary::of_key("incr", key),
+            Self::Op(Op::Get(_) | Op::Txn(_)) => Summary::named("txn"),
+            Self::GrantLease { .. } => Summary::named("grant"),
+            Self::Compact(_) => Summary::named("compact"),
+        }
+    }
+}
+
+fn fmt_op(f: &mut fmt::Formatter<'_>, op: &Op) -> fmt::Result {
+    match op {
+        Op::Get(get) => write!(f, "get {}", get.keys),
+        Op::Put(Put { key, lease, .. }) => {
+            write!(f, "set key={}", Quoted(key))?;
+            match lease {
+                PutLease::None => Ok(()),
+                PutLease::Keep => f.write_str(" lease=keep"),
+                PutLease::Granted(id) => write!(f, " lease={id}"),
+                PutLease::Own { ttl_ms } => write!(f, " ttl_ms={ttl_ms}"),
+            }
+        }
+        Op::Delete(keys) => write!(f, "del {keys}"),
+        Op::Increment { key, by } => write!(f, "incr key={} by={by}", Quoted(key)),
+        Op::Txn(Txn { compares, then, otherwise }) => {
+            write!(f, "txn comparisons={}", compares.len())?;
+            for (branch, ops) in [("then", then), ("else", otherwise)] {
+                ops.iter().try_for_each(|op| write!(f, " {branch}=(").and(fmt_op(f, op)).and(f.write_str(")")))?;
+            }
+            Ok(())
+        }
+    }
+}
+
+impl ClusterCommand {
+    pub(crate) fn fmt_log(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Compact { aged, history_bytes } => write!(f, "op=compact aged={aged} history_bytes={history_bytes}"),
+            Self::Expire => f.write_str("op=expire"),
+            Self::SetQuota { quota_bytes: Some(quota_bytes) } => write!(f, "op=set_quota quota_bytes={quota_bytes}"),
+            Self::SetQuota { quota_bytes: None } => f.write_str("op=set_quota quota_bytes=none"),
+        }
+    }
+
+    pub(crate) const fn summary(&self) -> Summary<'static> {
+        Summary::named(match self {
+            Self::Compact { .. } => "compact",
+            Self::Expire => "expire",
+            Self::SetQuota { .. } => "quota",
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::Keys;
+
+    #[test]
+    fn a_transaction_names_its_keys_and_no_value() {
+        let put = Op::Put(Put { lease: PutLease::Keep, ..Put::new("a\n", "secret") });
+        let inner =
+            Op::Txn(Txn { then: vec![Op::Delete(Keys::range("a".into(), Some("c".into())))], ..Txn::default() });
+        let write = Write::Op(Op::Txn(Txn { compares: Vec::new(), then: vec![put], otherwise: vec![inner] }));
+        let expected = r#"op=txn comparisons=0 then=(set key="a\n" lease=keep) else=(txn comparisons=0 then=(del from="a" to="c"))"#;
+        assert_eq!(fmt::from_fn(|f| write.fmt_audit(f)).to_string(), expected);
+    }
+}

@@ -1,0 +1,10 @@
+//! Feature levels (rule 14): nothing is proposed until every member can apply it.
+
+/// The feature level that brings users.
+pub const AUTH_LEVEL: u32 = 2;
+
+/// The feature level that brings operations.
+pub const OPS_LEVEL: u32 = 3;
+
+/// The highest [feature level](crate#feature-levels) that this crate knows.
+pub const FEATURE_LEVEL: u32 = 3;

@@ -1,0 +1,126 @@
+//! A write or a read in either version. Only these two types have an arm for each; a server calls their methods.
+
+use std::fmt;
+
+use crate::model::{Access, Accesses, Read, Revision, Right, SizeError, SizeLimits, Summary, Write};
+use crate::v1::{Command, Query};
+
+/// A write of either version.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum AnyWrite {
+    /// Of the model.
+    Model(Write),
+    /// Of the first release.
+    V1(Command),
+}
+
+impl AnyWrite {
+    /// The feature level from which it can be applied.
+    pub fn level(&self) -> u32 {
+        match self {
+            Self::Model(write) => write.level(),
+            Self::V1(_) => 0,
+        }
+    }
+
+    /// Whether it only renews a lease.
+    pub const fn is_renewal(&self) -> bool {
+        matches!(self, Self::V1(Command::KeepAlive { .. }))
+    }
+
+    /// Its words in the audit log: every key that it may write, and no value.
+    pub fn audit_words(&self) -> impl fmt::Display {
+        fmt::from_fn(|f| match self {
+            Self::Model(write) => write.fmt_audit(f),
+            Self::V1(command) => command.fmt_audit(f),
+        })
+    }
+
+    /// Whether its reply may be large, as it returns what is in the store.
+    pub(crate) fn returns_keys(&self) -> bool {
+        match self {
+            Self::Model(write) => write.returns_keys(),
+            Self::V1(command) => command.returns_keys(),
+        }
+    }
+
+    /// Whether its session keeps the reply for a retry. A command that only reads may run again instead.
+    pub(crate) fn is_remembered(&self) -> bool {
+        match self {
+            Self::Model(_) => true,
+            Self::V1(command) => !command.only_reads(),
+        }
+    }
+
+    pub(super) fn check_sizes(&self, limits: &SizeLimits) -> Result<(), SizeError> {
+        match self {
+            Self::Model(write) => write.check_sizes(limits),
+            Self::V1(command) => command.check_sizes(limits),
+        }
+    }
+
+    pub(super) fn fmt_log(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Model(write) => write.fmt_log(f),
+            Self::V1(command) => command.fmt_log(f),
+        }
+    }
+
+    pub(super) fn summary(&self) -> Summary<'_> {
+        match self {
+            Self::Model(write) => write.summary(),
+            Self::V1(command) => command.summary(),
+        }
+    }
+}
+
+impl Accesses for AnyWrite {
+    fn check_each<E>(&self, check: &mut impl FnMut(Access<'_>) -> Result<(), E>) -> Result<(), E> {
+        match self {
+            Self::Model(write) => write.check_each(check),
+            Self::V1(command) => command.check_each(check),
+        }
+    }
+}
+
+/// A read of either version.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum AnyRead {
+    /// Of the model. It is boxed because every request in flight has room for a read.
+    Model(Box<Read>),
+    /// Of the first release.
+    V1 {
+        /// What to read.
+        query: Query,
+        /// Whether the client wants [`Details`](super::Details).
+        details: bool,
+    },
+    /// Of the first release, at a past revision.
+    V1At(Query, Revision),
+}
+
+impl AnyRead {
+    /// The right that it needs.
+    pub fn right(&self) -> Right<'_> {
+        match self {
+            Self::Model(read) => Right::for_read(read),
+            Self::V1 { query, .. } | Self::V1At(query, _) => Right::to_read(query),
+        }
+    }
+
+    /// Whether it visits one version of one key at most, whatever is in the store.
+    pub fn is_short(&self) -> bool {
+        match self {
+            Self::Model(read) => read.is_short(),
+            Self::V1 { query, .. } => query.is_short(),
+            Self::V1At(..) => false,
+        }
+    }
+
+    pub(super) fn check_sizes(&self, limits: &SizeLimits) -> Result<(), SizeError> {
+        match self {
+            Self::Model(read) => read.check_sizes(limits),
+            Self::V1 { query, .. } | Self::V1At(query, _) => query.check_sizes(limits),
+        }
+    }
+}

@@ -1,0 +1,71 @@
+//! The reads and watches of the model as they travel: in the payload of a write. A wire format (rule 11).
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+use super::op_decoder::Decoder;
+use super::{Consistency, EnvelopeError, RequestError};
+use crate::encoding::encoded;
+use crate::model::{KeyChange, Keys, Read, Revision};
+
+/// The first byte of an [`OpRequest`]. No envelope has this version.
+pub(super) const MARK: u8 = 0x81;
+
+/// A request that changes nothing. It needs no feature level, as the node that receives it serves it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub enum OpRequest {
+    /// Reads the store.
+    Read(Read, Consistency),
+    /// Starts a watch. The response has the store's revision then. [`WatchPush`]es and progress notifications follow it,
+    /// until one ends the watch or [`Unwatch`](crate::api::RequestBody::Unwatch) does. So a watch is no request in flight,
+    /// and a connection can have any number.
+    Watch {
+        /// Whose changes.
+        keys: Keys,
+        /// The first revision to deliver, at most the next one; `None`: the one after every write acknowledged before.
+        from: Option<Revision>,
+        /// Include what each key was before.
+        previous: bool,
+    },
+    /// Returns a revision up to which all watches of the connection have received everything, and beyond which nothing.
+    Progress,
+}
+
+impl OpRequest {
+    /// The payload of the request.
+    pub fn to_payload(&self) -> Bytes {
+        encoded(&(MARK, self))
+    }
+
+    /// Reads the payload of a write; `None` if it is not marked as such a request.
+    pub fn from_payload(payload: &Bytes) -> Option<Result<Self, EnvelopeError>> {
+        payload.strip_prefix(&[MARK]).map(|rest| Self::decode(payload, rest))
+    }
+
+    /// Reads `rest`, which follows the mark in `payload`.
+    pub(super) fn decode(payload: &Bytes, rest: &[u8]) -> Result<Self, EnvelopeError> {
+        Decoder::whole(payload, rest, Decoder::request)
+    }
+}
+
+/// The payload of [`PushBody::Events`](crate::api::PushBody::Events) for an [`OpRequest::Watch`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum WatchPush {
+    /// Changes, in order.
+    Changes(Vec<KeyChange>),
+    /// The server has ended the watch.
+    Ended(RequestError),
+}
+
+impl Decoder<'_> {
+    fn request(&mut self) -> postcard::Result<OpRequest> {
+        Ok(match self.value::<u8>()? {
+            0 => OpRequest::Read(self.read()?, self.value()?),
+            1 => OpRequest::Watch { keys: self.value()?, from: self.value()?, previous: self.value()? },
+            2 => OpRequest::Progress,
+            _ => return Err(postcard::Error::DeserializeBadEnum),
+        })
+    }
+}

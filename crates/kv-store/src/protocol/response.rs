@@ -1,0 +1,92 @@
+//! Responses and the messages of watches, in the form that the version of their request expects.
+
+use bytes::Bytes;
+
+use super::call::rejection;
+use super::{PushBody, RequestError, RequestErrorKind, ResponseBody, WatchPush};
+use crate::encoding::encoded;
+use crate::model::{KeyChange, Refusal, Revision};
+use crate::v1::{Answer, Effect, Outcome, RevisionError, WatchEvent};
+
+/// The header of the response to a request that travelled as a write and is none. The result, if any, is the payload.
+pub const fn not_a_write(revision: Revision) -> ResponseBody {
+    ResponseBody::Written(Ok(Outcome { revision, effect: Effect::Kept }))
+}
+
+/// The response to a read.
+#[derive(Debug)]
+pub struct ReadResponse {
+    /// Its header.
+    pub body: Result<ResponseBody, RequestError>,
+    /// Its payload.
+    pub payload: Bytes,
+    /// How many keys the read has visited: its time grows with them.
+    pub visited: usize,
+}
+
+impl ReadResponse {
+    pub(crate) fn of_model(results: Result<Bytes, Refusal>, revision: Revision, visited: usize) -> Self {
+        let (body, payload) = match results {
+            Ok(results) => (not_a_write(revision), results),
+            Err(refusal) => (ResponseBody::Written(Err(refusal)), Bytes::new()),
+        };
+        Self { body: Ok(body), payload, visited }
+    }
+
+    pub(crate) fn of_v1(answer: Result<(Answer, usize), RevisionError>) -> Self {
+        let (body, visited) = match answer {
+            Ok((answer, visited)) => (Ok(ResponseBody::Answer(answer)), visited),
+            Err(error @ RevisionError::NotReached { .. }) => (Err(rejection(RequestErrorKind::Invalid, &error)), 1),
+            Err(error @ RevisionError::Compacted { oldest, .. }) => {
+                (Err(rejection(RequestErrorKind::Compacted { oldest }, &error)), 1)
+            }
+        };
+        Self { body, payload: Bytes::new(), visited }
+    }
+}
+
+/// The messages that the client of a watch expects.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum WatchFormat {
+    /// The watch begins with a push, and its response ends it.
+    V1,
+    /// The watch begins with its response, and a push ends it. So it is no request in flight.
+    Model,
+}
+
+/// A message to the client of a watch.
+#[derive(Debug)]
+pub enum WatchMessage {
+    /// The header and the payload of a push.
+    Push(PushBody, Bytes),
+    /// The response to the request that started it.
+    Response(Result<ResponseBody, RequestError>),
+}
+
+impl WatchFormat {
+    /// Says that the watch has begun, when the node was at this revision.
+    pub const fn started(self, revision: Revision) -> WatchMessage {
+        match self {
+            Self::V1 => WatchMessage::Push(PushBody::Watching { revision }, Bytes::new()),
+            Self::Model => WatchMessage::Response(Ok(not_a_write(revision))),
+        }
+    }
+
+    /// The payload of [`PushBody::Events`].
+    pub fn encode(self, changes: impl Iterator<Item = KeyChange>) -> Bytes {
+        match self {
+            Self::V1 => encoded(&changes.map(WatchEvent::from).collect::<Vec<_>>()),
+            Self::Model => encoded(&WatchPush::Changes(changes.collect())),
+        }
+    }
+
+    /// Says that the watch has ended: for this reason, or because its client asked.
+    pub fn ended(self, reason: Option<RequestError>) -> Option<WatchMessage> {
+        match self {
+            Self::V1 => Some(WatchMessage::Response(reason.map_or(Ok(ResponseBody::Unwatched), Err))),
+            Self::Model => {
+                reason.map(|reason| WatchMessage::Push(PushBody::Events, encoded(&WatchPush::Ended(reason))))
+            }
+        }
+    }
+}
