@@ -41,7 +41,6 @@
 //! | `builder`, `client` | creating a client; driving its calls over sockets |
 //! | `net/` | connections, TLS and logins |
 //! | `call/` | retries, sessions and routing, without I/O or a clock, so that the simulator runs the same code |
-//! | `disguise` | the requests that travel under the name of another request |
 //! | `config`, `error` | timeouts and limits; errors |
 
 mod api;
@@ -50,7 +49,6 @@ mod call;
 mod client;
 mod compat;
 mod config;
-mod disguise;
 mod error;
 mod net;
 mod watch;

@@ -49,16 +49,14 @@ pub(crate) fn reply(
 
 #[cfg(test)]
 mod tests {
-    use bytes::Bytes;
-    use kv_store::api::RequestBody;
-    use kv_store::protocol::ApiCall;
+    use kv_store::protocol::{ApiCall, disguise};
 
     use super::*;
 
     /// The two crates do not know each other, so each has the mark.
     #[test]
     fn the_store_recognizes_a_request_of_the_view() {
-        let payload = Bytes::from(Request::new(None, Detail::Protocol).to_payload());
-        assert_eq!(ApiCall::decode(RequestBody::NodeStatus, payload.clone()), Ok(ApiCall::Events(payload)));
+        let (body, payload) = disguise::events_request(Request::new(None, Detail::Protocol).to_payload());
+        assert_eq!(ApiCall::decode(body, payload.clone()), Ok(ApiCall::Events(payload)));
     }
 }

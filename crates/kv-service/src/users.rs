@@ -39,7 +39,7 @@ use crate::errors::rejection;
 use crate::latencies::Latencies;
 use crate::passwords::{self, DerivedKey, PasswordJob};
 use crate::request::{ClientRequest, PendingRead, Waiting};
-use kv_store::protocol::{UserCall, not_a_write};
+use kv_store::protocol::{UserCall, disguise};
 
 /// The users of one node's clients.
 #[derive(Debug, Default)]
@@ -207,7 +207,7 @@ impl Users {
 }
 
 fn respond(request: &ClientRequest, response: &AuthResponse, context: &mut Context<'_, '_>) {
-    let body = not_a_write(context.store().revision());
+    let body = disguise::acknowledgement(context.store().revision());
     if *response != AuthResponse::NotEnabled {
         request.audit.log(Ok(&body));
     }

@@ -21,7 +21,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use kv_store::api::{Push, PushBody, RequestError, RequestErrorKind};
 use kv_store::ops::KeyChange;
-use kv_store::protocol::{WatchMessage, not_a_write};
+use kv_store::protocol::{WatchMessage, disguise};
 use kv_store::{Keys, KvStore, Revision};
 use raft_core::Instant;
 use raft_net::{Frame, FrameKind};
@@ -284,7 +284,7 @@ impl Watches {
         self.serve_unsynced(store, replies);
         self.notify_progress(now, replies);
         let is_synced = |id: &RequestId| self.unsynced.range(all_of(id.connection)).next().is_none();
-        let answer = |id| response(id, None, Ok(not_a_write(self.synced_revision)), Bytes::new());
+        let answer = |id| response(id, None, Ok(disguise::acknowledgement(self.synced_revision)), Bytes::new());
         replies.frames.extend(self.progress_requests.extract_if(.., is_synced).map(answer));
     }
 

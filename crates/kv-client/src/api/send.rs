@@ -5,13 +5,13 @@ use std::time::Instant;
 use bytes::Bytes;
 use kv_store::api::{Consistency, ResponseBody};
 use kv_store::ops::{OpResult, Read, Write};
+use kv_store::protocol::disguise;
 use kv_store::{Answer, Command, Details, Effect, Outcome, Query, ReadOptions};
 
 use super::WriteResponse;
 use super::txn::OpResponse;
 use crate::call::request::{CallRequest, When};
 use crate::client::{Client, unexpected};
-use crate::disguise;
 use crate::error::Error;
 
 /// The form of the first release.

@@ -1,11 +1,11 @@
 //! Users and roles.
 
 use kv_store::Revision;
-use kv_store::auth::{AuthRequest, AuthResponse, AuthStatus, Change, Directory, ROOT};
+use kv_store::auth::{AuthRequest, AuthResponse, AuthStatus, Change, Directory};
+use kv_store::protocol::disguise;
 
 use crate::call::request::CallRequest;
 use crate::client::{Client, unexpected};
-use crate::disguise;
 use crate::error::{Error, ErrorKind};
 
 /// # Users and roles
@@ -17,10 +17,10 @@ impl Client {
         change.validate().map_err(|error| Error::new(ErrorKind::Invalid, error.to_string()))?;
         let (response, _) = self.call(CallRequest::change_auth(change.clone()), self.deadline()).await?;
         let revision = disguise::acknowledged_at(&response).ok_or_else(|| unexpected(&response).in_doubt(true))?;
-        match (&self.shared.credentials, change) {
-            (Some(own), Change::SetPassword { user, password: Some(new) }) => own.note_password(&user, new),
-            (Some(own), Change::Enable { password: Some(new) }) => own.note_password(ROOT, new),
-            (_, _) => {}
+        if let (Some(own), Some(user), Some(new)) =
+            (&self.shared.credentials, change.replaces_password_of(), change.password())
+        {
+            own.note_password(user, new.clone());
         }
         Ok(revision)
     }

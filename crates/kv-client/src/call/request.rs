@@ -6,12 +6,12 @@ use bytes::Bytes;
 use kv_store::api::{Consistency, MemberChange, RequestBody};
 use kv_store::auth::{AuthRequest, Change};
 use kv_store::ops::{self, OpRequest};
+use kv_store::protocol::disguise;
 use kv_store::{Command, MAX_ENVELOPE_BYTES, Query, ReadOptions, Revision};
 
 use crate::call::handshake::later;
 use crate::call::session::Ticket;
 use crate::call::state::ClientState;
-use crate::disguise;
 use crate::error::{Error, ErrorKind};
 
 /// What a call requests. Each attempt encodes it as a [`kv_store::api::Request`] for the wire.

@@ -7,9 +7,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use bytes::Bytes;
 use kv_store::api::{RequestBody, RequestError, RequestErrorKind, Response};
 use kv_store::auth::{AuthRequest, AuthResponse, Password, Token};
+use kv_store::protocol::disguise;
 use tokio::time::{Instant, timeout_at};
 
-use crate::disguise;
 use crate::error::ConnectionError;
 use crate::net::connection::Connection;
 

@@ -8,12 +8,12 @@ use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use kv_store::api::{Push, Request, RequestBody, Response};
+use kv_store::protocol::disguise;
 use raft_net::{Frame, FrameKind};
 use tokio::sync::{Notify, oneshot};
 use tokio::time::{Instant, timeout_at};
 
 use crate::config::MAX_FRAME_BYTES;
-use crate::disguise;
 use crate::error::ConnectionError;
 use crate::net::feed::{FeedSender, WatchMessage};
 

@@ -11,6 +11,7 @@ use bytes::Bytes;
 use kv_store::Revision;
 use kv_store::api::{Push, PushBody, RequestBody, Response};
 use kv_store::ops::{KeyChange, OpRequest};
+use kv_store::protocol::disguise;
 use raft_net::{Frame, FrameKind};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
@@ -19,7 +20,6 @@ use super::failure::{StartFailure, watch_error};
 use super::keys_watch::KeysWatchRequest;
 use super::transport::{General, Pushed, Transport};
 use crate::client::{Client, unexpected};
-use crate::disguise;
 use crate::error::{Error, ErrorKind};
 use crate::net::connection::Connection;
 

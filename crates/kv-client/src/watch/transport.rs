@@ -6,9 +6,8 @@ use std::fmt::Debug;
 use bytes::Bytes;
 use kv_store::api::{RequestBody, RequestError, WatchEvent, WatchTarget};
 use kv_store::ops::{KeyChange, OpRequest, WatchPush};
+use kv_store::protocol::disguise;
 use kv_store::{Keys, Revision};
-
-use crate::disguise;
 
 /// How a watch is requested, and how its events are read.
 pub(crate) trait Transport {

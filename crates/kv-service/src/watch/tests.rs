@@ -1,7 +1,6 @@
 //! Watches on a store. The simulator (`tests/sim`, `watcher`) tests them on whole clusters with faults.
 
-use kv_store::api::{Response, WatchEvent};
-use kv_store::api::ResponseBody;
+use kv_store::api::{Response, ResponseBody, WatchEvent};
 use kv_store::protocol::WatchFormat;
 use kv_store::{ClientId, ClusterCommand, Command, Envelope, Principal, SessionHeader, Stamp};
 
@@ -240,7 +239,7 @@ fn requested_progress_waits_for_the_watches_of_its_own_connection() {
     let requests = [1, 2].map(|connection| RequestId { number: 8, ..id(connection) });
     requests.into_iter().for_each(|request| stage.watches.request_progress(request));
     stage.advance();
-    let complete = Ok(not_a_write(stage.store.revision()));
+    let complete = Ok(disguise::acknowledgement(stage.store.revision()));
     assert_eq!(stage.responses(), [(requests[1], complete.clone())]);
     stage.watches.note_written(ConnectionId(1), MAX_UNWRITTEN_FRAMES, 1 << 20);
     stage.advance();

@@ -14,13 +14,10 @@ use self::tables::Tables;
 use crate::model::Accesses;
 pub use crate::model::{
     AUTH_LEVEL, Change, ChangeError, Denial, Directory, Identity, Keys, MAX_AUTH_BYTES, MAX_PASSWORD_BYTES, MAX_ROLES,
-    MAX_ROLES_PER_USER, MAX_USERS, Password, PasswordError, PasswordHash, Permission, Right, RoleInfo, UserInfo,
+    MAX_ROLES_PER_USER, MAX_USERS, Password, PasswordError, PasswordHash, Permission, ROOT, Right, RoleInfo, UserInfo,
 };
 pub use crate::protocol::{Action, Attributed, AuthRequest, AuthResponse, AuthStatus, Token};
 use crate::store::Leases;
-
-/// The name of the first user, and of the built-in role that has all rights.
-pub const ROOT: &str = "root";
 
 /// The users and roles of a store.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

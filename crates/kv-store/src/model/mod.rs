@@ -62,4 +62,4 @@ pub(crate) use self::sizes::SizeError;
 pub use self::sizes::SizeLimits;
 pub(crate) use self::user_change::validate_name;
 pub use self::user_change::{Change, Permission};
-pub use self::users::{Directory, Identity, RoleInfo, UserInfo};
+pub use self::users::{Directory, Identity, ROOT, RoleInfo, UserInfo};

@@ -5,7 +5,7 @@ use std::fmt;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use super::{AUTH_LEVEL, ChangeError, Keys, MAX_KEY_BYTES, MAX_PRINCIPAL_BYTES, OPS_LEVEL, Password};
+use super::{AUTH_LEVEL, ChangeError, Keys, MAX_KEY_BYTES, MAX_PRINCIPAL_BYTES, OPS_LEVEL, Password, ROOT};
 
 /// A change of users or roles. A client sends it with a [`Password`]; the log has its hash.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -97,10 +97,38 @@ pub enum Permission {
 impl<P> Change<P> {
     /// The password that it sets.
     pub const fn password(&self) -> Option<&P> {
-        if let Self::Enable { password } | Self::AddUser { password, .. } | Self::SetPassword { password, .. } = self {
-            password.as_ref()
-        } else {
-            None
+        match self {
+            Self::Enable { password } | Self::AddUser { password, .. } | Self::SetPassword { password, .. } => {
+                password.as_ref()
+            }
+            Self::EnableExisting
+            | Self::Disable
+            | Self::DeleteUser { .. }
+            | Self::GrantRole { .. }
+            | Self::RevokeRole { .. }
+            | Self::AddRole { .. }
+            | Self::DeleteRole { .. }
+            | Self::GrantPermission { .. }
+            | Self::RevokePermission { .. } => None,
+        }
+    }
+
+    /// The user whose password it may replace. A user that it adds has had none.
+    #[doc(hidden)]
+    pub fn replaces_password_of(&self) -> Option<&str> {
+        match self {
+            Self::Enable { .. } => Some(ROOT),
+            Self::SetPassword { user, .. } => Some(user),
+            Self::EnableExisting
+            | Self::Disable
+            | Self::AddUser { .. }
+            | Self::DeleteUser { .. }
+            | Self::GrantRole { .. }
+            | Self::RevokeRole { .. }
+            | Self::AddRole { .. }
+            | Self::DeleteRole { .. }
+            | Self::GrantPermission { .. }
+            | Self::RevokePermission { .. } => None,
         }
     }
 

@@ -6,6 +6,9 @@ use serde::{Deserialize, Serialize};
 
 use super::{Keys, Permission};
 
+/// The name of the first user, and of the built-in role that has all rights.
+pub const ROOT: &str = "root";
+
 /// The sender of a request, as a server has authenticated it. A user that is deleted and created again has another one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Identity {

@@ -1,14 +1,4 @@
 //! What a client's request really asks for. [`ApiCall::decode`] is the only decoder of requests.
-//!
-//! A server of the first release closes the connection at a [`RequestBody`] that it does not know. So later requests travel in
-//! the payload of an old one, which such a server rejects or ignores:
-//!
-//! | header | the payload begins with | the call |
-//! |---|---|---|
-//! | `Write` | 0x80 | about users: an [`AuthRequest`] |
-//! | `Write` | 0x81 | a read or a watch of the model: an [`OpRequest`] |
-//! | `Write` | anything else | a write: an envelope |
-//! | `NodeStatus` | `\0events` | the protocol events for the live view |
 
 use bytes::Bytes;
 

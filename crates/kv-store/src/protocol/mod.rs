@@ -8,6 +8,7 @@
 //! | `call` | [`ApiCall`], a decoded request, with its right and its size limits |
 //! | `entry`, `entry_text`, `only_key` | [`LogEntry`], a decoded entry; its words; its key without the rest |
 //! | `any` | [`AnyWrite`] and [`AnyRead`], which are in those |
+//! | [`disguise`] | the requests that travel under the name of another one |
 //! | `response`, `reply` | responses and watch messages in each version; the store's reply to an entry |
 //! | `wire`, `envelope`, `op_request`, `auth_request`, `details`, `statistics` | the formats (rule 11) |
 //! | `op_decoder` | reading nested operations within limits |
@@ -18,6 +19,7 @@ mod auth_request;
 mod call;
 mod compat;
 mod details;
+pub mod disguise;
 mod entry;
 mod entry_text;
 mod envelope;
@@ -40,7 +42,7 @@ pub use self::envelope::{AnyEnvelope, ENVELOPE_VERSION, EnvelopeError, MAX_ENVEL
 pub(crate) use self::only_key::only_key;
 pub use self::op_request::{OpRequest, WatchPush};
 pub use self::reply::Reply;
-pub use self::response::{ReadResponse, WatchFormat, WatchMessage, not_a_write};
+pub use self::response::{ReadResponse, WatchFormat, WatchMessage};
 pub use self::statistics::NodeStatistics;
 pub use self::wire::{
     Backup, BackupPart, BackupPlace, Consistency, LeaderChange, Leadership, MemberAddress, MemberChange, Members,

@@ -3,15 +3,11 @@
 use bytes::Bytes;
 
 use super::call::rejection;
+use super::disguise::acknowledgement;
 use super::{PushBody, RequestError, RequestErrorKind, ResponseBody, WatchPush};
 use crate::encoding::encoded;
 use crate::model::{KeyChange, Refusal, Revision};
-use crate::v1::{Answer, Effect, Outcome, RevisionError, WatchEvent};
-
-/// The header of the response to a request that travelled as a write and is none. The result, if any, is the payload.
-pub const fn not_a_write(revision: Revision) -> ResponseBody {
-    ResponseBody::Written(Ok(Outcome { revision, effect: Effect::Kept }))
-}
+use crate::v1::{Answer, RevisionError, WatchEvent};
 
 /// The response to a read.
 #[derive(Debug)]
@@ -27,7 +23,7 @@ pub struct ReadResponse {
 impl ReadResponse {
     pub(crate) fn of_model(results: Result<Bytes, Refusal>, revision: Revision, visited: usize) -> Self {
         let (body, payload) = match results {
-            Ok(results) => (not_a_write(revision), results),
+            Ok(results) => (acknowledgement(revision), results),
             Err(refusal) => (ResponseBody::Written(Err(refusal)), Bytes::new()),
         };
         Self { body: Ok(body), payload, visited }
@@ -68,7 +64,7 @@ impl WatchFormat {
     pub const fn started(self, revision: Revision) -> WatchMessage {
         match self {
             Self::V1 => WatchMessage::Push(PushBody::Watching { revision }, Bytes::new()),
-            Self::Model => WatchMessage::Response(Ok(not_a_write(revision))),
+            Self::Model => WatchMessage::Response(Ok(acknowledgement(revision))),
         }
     }
 

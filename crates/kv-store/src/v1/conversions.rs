@@ -5,9 +5,12 @@ use crate::model::{Compare, Get, KeyChange, KeyValue, Keys, Op, Put, Txn};
 
 impl From<Transaction> for Txn {
     fn from(Transaction { comparisons, then, otherwise }: Transaction) -> Self {
-        let compare = |Comparison { key, test }| Compare::new(Keys::Key(key), test);
         let ops = |operations: Vec<Operation>| operations.into_iter().map(Op::from).collect();
-        Self { compares: comparisons.into_iter().map(compare).collect(), then: ops(then), otherwise: ops(otherwise) }
+        Self {
+            compares: comparisons.into_iter().map(Compare::from).collect(),
+            then: ops(then),
+            otherwise: ops(otherwise),
+        }
     }
 }
 

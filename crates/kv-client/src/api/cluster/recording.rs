@@ -2,10 +2,10 @@
 
 use bytes::Bytes;
 use kv_store::api::RequestErrorKind;
+use kv_store::protocol::disguise;
 use tokio::time::Instant;
 
 use crate::client::Client;
-use crate::disguise;
 use crate::error::{Error, ErrorKind};
 
 impl Client {
@@ -19,7 +19,7 @@ impl Client {
         let unavailable = |why: String| Error::new(ErrorKind::Unavailable, why);
         let until = Instant::from_std(self.deadline());
         let opened = self.shared.pool.connection(address, until - Instant::now()).await.map_err(unavailable)?;
-        let (body, payload) = disguise::viewer_request(&request);
+        let (body, payload) = disguise::events_request(request.to_payload());
         let sent = self.send(&opened.connection, &body, &payload, until, until).await;
         let (response, lines) = sent.map_err(|why| unavailable(format!("{address}: {why}")))?;
         match response.body {
