@@ -6,23 +6,31 @@
 //!
 //! | file | content |
 //! |---|---|
-//! | `setting` | the list of settings |
-//! | `flags`, `environment`, `file` | the sources |
-//! | `valid` | [`Config`]: what makes the settings valid, by themselves and together |
-//! | `network` | the same for TLS, HTTP and proxies |
-//! | `address`, `lists` | the syntax of addresses and of lists of them |
+//! | `table` | every setting, as one row with its name, help, type, range and default; start here |
+//! | `row`, `names` | what a row means, and the lookup of a row by its name |
+//! | `syntax`, `address`, `lists` | how values are written |
+//! | `flags`, `environment`, `file` | the sources, which `source` merges and `reader` parses |
+//! | `rules`, `warning` | what is invalid, or suspicious, about several settings together |
+//! | `valid`, `network` | the result, a [`Config`] |
+//! | `print`, `error` | the output of `--check-config`, and the errors |
+//! | `compat` | the released enum [`Setting`], as a view of the table |
 
 mod address;
+mod compat;
 mod environment;
 mod error;
 mod file;
 mod flags;
 mod lists;
+mod names;
 mod network;
 mod print;
 mod reader;
-mod setting;
+mod row;
+mod rules;
 mod source;
+mod syntax;
+mod table;
 #[cfg(test)]
 mod tests;
 mod valid;
@@ -33,30 +41,30 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 pub use address::{AddressError, HostPort};
+pub use compat::{Given, Setting};
 pub use error::{ConfigError, FileError, Problem};
 pub(crate) use flags::SettingFlags;
 pub(crate) use lists::parse_members;
 pub(crate) use network::{NetworkConfig, Protocols, TlsMode};
-pub use setting::Setting;
-pub use source::{Given, Origin};
+pub use source::Origin;
 pub use valid::{Config, Limits, Timers};
 pub use warning::Warning;
 
 use self::reader::Reader;
-use self::setting::{Key, Later};
 use self::source::Values;
+use self::table::{ROWS, TABLE};
 
 /// The settings that a running server applies on SIGHUP.
-const RELOADED: [Later; 2] = [Later::LogFilter, Later::PeerCertAllowedName];
+const RELOADED: [&str; 2] = [TABLE.log_filter.name, TABLE.peer_cert_allowed_name.name];
 
-/// A configuration with the sources of its values.
+/// A [`Config`] together with the source of each value, which `--check-config` prints.
 #[derive(Clone, Debug)]
 pub struct Loaded {
     /// The configuration.
     pub config: Config,
     values: Values,
     /// The values as `--check-config` prints them.
-    printed: BTreeMap<Key, String>,
+    printed: BTreeMap<&'static str, String>,
 }
 
 impl Loaded {
@@ -75,9 +83,9 @@ impl Loaded {
 
     /// The settings that differ in `later` and need a restart to apply.
     pub(crate) fn changed_in(&self, later: &Self) -> Vec<&'static str> {
-        let text = |loaded: &Self, key| loaded.values.get(&key).map(|value| value.text.clone());
-        let needs_restart = Key::all().filter(|key| !RELOADED.map(Key::Later).contains(key));
-        needs_restart.filter(|key| text(self, *key) != text(later, *key)).map(Key::name).collect()
+        let text = |loaded: &Self, name: &str| loaded.values.get(name).map(|value| value.text.clone());
+        let needs_restart = ROWS.iter().map(|row| row.name).filter(|name| !RELOADED.contains(name));
+        needs_restart.filter(|name| text(self, name) != text(later, name)).collect()
     }
 }
 

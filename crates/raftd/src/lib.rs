@@ -106,7 +106,7 @@ fn serve(inputs: Inputs) -> Result<(), RunError> {
     signals::ignore_meaningless();
     let loaded = inputs.load()?;
     let tls = Tls::load(&loaded.config)?;
-    logging::start_with(loaded.config.log_format(), loaded.config.log_filter());
+    logging::start_with(loaded.config.log_format(), &loaded.config.settings().log_filter);
     logging::report_panics();
     let config = loaded.config.clone();
     for warning in config.warnings() {

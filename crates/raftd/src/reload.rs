@@ -62,7 +62,7 @@ fn reload(inputs: &Inputs, current: &Loaded) -> Option<Loaded> {
             return None;
         }
     };
-    let filter = loaded.config.log_filter();
+    let filter = &loaded.config.settings().log_filter;
     logging::set_filter(filter);
     info!("SIGHUP: configuration reloaded; log filter {filter}");
     let changed = current.changed_in(&loaded);

@@ -118,7 +118,7 @@ async fn serve(
     let mut signals = Signals::install()?;
     allow_open_files();
     let node_config = node_config(config);
-    let audit_log = config.has_audit_log.then_some(&logging::Audit as _);
+    let audit_log = config.settings().audit_log.then_some(&logging::Audit as _);
     let service = ClientService::new(service_limits(config)).with_users(initial_root(config)?, audit_log);
     let machine = KvMachine::new().held_at(config.max_feature_level());
     tls.warnings().iter().for_each(|warning| warn!("{warning}"));
@@ -241,7 +241,7 @@ fn allow_open_files() {
 
 /// Reads and hashes the initial password of root, if there is one.
 pub(crate) fn initial_root(config: &Config) -> Result<Option<PasswordHash>, RunError> {
-    let Some(file) = &config.initial_root_password_file else { return Ok(None) };
+    let Some(file) = &config.settings().initial_root_password_file else { return Ok(None) };
     let read = std::fs::File::open(file).map_err(PasswordError::Unreadable).and_then(Password::read);
     let password =
         read.map_err(|error| RunError::Usage(format!("cannot use --initial-root-password-file: {error}")))?;

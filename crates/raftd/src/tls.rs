@@ -41,8 +41,9 @@ pub(crate) struct Tls {
 impl Tls {
     pub(crate) fn load(config: &Config) -> Result<Self, TlsError> {
         let [clients, peers] = load(config.network())?.map(|certificates| certificates.map(Context::new));
-        let listed = config.cluster().and_then(|members| members.get(&config.id()));
-        let for_peers = config.advertise_peer().or(listed).or(config.peer_listen()).unwrap_or(config.listen());
+        let settings = config.settings();
+        let for_peers =
+            config.advertise_peer().or(settings.own_cluster_address()).unwrap_or(settings.listen_for_peers());
         let host = |address: &HostPort| (!address.is_wildcard()).then(|| address.host());
         Ok(Self { clients, peers, hosts: [&config.client_address(0), for_peers].map(host) })
     }

@@ -5,8 +5,11 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 
 use super::error::ConfigError;
-use super::setting::{Key, Kind, Later, VARIABLE_PREFIX, nearest};
+use super::names::nearest;
+use super::row::{Row, VARIABLE_PREFIX};
 use super::source::{Origin, Value, Values};
+use super::syntax::Kind;
+use super::table::ROWS;
 use crate::units::shorten;
 
 /// The variable for `--config`.
@@ -21,8 +24,8 @@ pub(super) struct Environment {
 
 /// Reads the `RAFTD_*` variables and `RUST_LOG`. An empty variable counts as unset, as in compose files.
 pub(super) fn read(variables: impl IntoIterator<Item = (OsString, OsString)>) -> Result<Environment, ConfigError> {
-    let known: BTreeMap<String, Key> = Key::all().map(|key| (key.variable(), key)).collect();
-    // Sorted, so that of several errors always the same one is reported.
+    let known: BTreeMap<String, &Row> = ROWS.iter().map(|row| (row.variable(), row)).collect();
+    // The variables are sorted, so that the same error is reported each time if there are several.
     let ours: BTreeMap<String, OsString> = variables
         .into_iter()
         .filter_map(|(name, text)| Some((name.into_string().ok()?, text)))
@@ -32,11 +35,11 @@ pub(super) fn read(variables: impl IntoIterator<Item = (OsString, OsString)>) ->
     for (name, text) in ours {
         match known.get(&name) {
             _ if name == CONFIG_VARIABLE => environment.config_file = Some(text.into()),
-            Some(key) if text.to_str().is_some() || matches!(key.definition().kind, Kind::Directory | Kind::File) => {
-                environment.values.insert(*key, Value { text, origin: Origin::Environment });
+            Some(row) if text.to_str().is_some() || row.kind == Kind::Path => {
+                environment.values.insert(row.name, Value { text, origin: Origin::Environment });
             }
             // It may be meant for other programs.
-            Some(Key::Later(Later::LogFilter)) => {}
+            Some(row) if row.shared_variable.is_some() => {}
             Some(_) => return Err(ConfigError::VariableNotUnicode { name }),
             None if is_service_link(&name) => {}
             None => {
@@ -51,7 +54,7 @@ pub(super) fn read(variables: impl IntoIterator<Item = (OsString, OsString)>) ->
 /// Compares the names without their common prefix.
 fn nearest_variable(name: &str) -> Option<String> {
     let bare = |name: &str| name.strip_prefix(VARIABLE_PREFIX).map(str::to_owned);
-    let known = Key::all().map(Key::variable).chain([CONFIG_VARIABLE.to_owned()]).filter_map(|name| bare(&name));
+    let known = ROWS.iter().map(Row::variable).chain([CONFIG_VARIABLE.to_owned()]).filter_map(|name| bare(&name));
     nearest(&bare(name)?, known).map(|bare| format!("{VARIABLE_PREFIX}{bare}"))
 }
 

@@ -8,8 +8,9 @@ use std::time::Duration;
 use raft_core::NodeId;
 
 use super::address::AddressError;
-use super::setting::{Key, Setting};
-use super::source::{Given, Value, describe};
+use super::compat::{Given, Setting};
+use super::row::Row;
+use super::source::{Value, describe};
 use crate::log_options::UnknownLogFormat;
 use crate::units::{ByteSize, Period, UnitError};
 
@@ -70,14 +71,19 @@ pub enum ConfigError {
 }
 
 impl ConfigError {
-    pub(super) fn invalid(key: Key, Value { text, origin }: &Value, problem: impl Into<Problem>) -> Self {
-        let (text, problem) = (text.to_string_lossy(), problem.into());
-        match key {
-            Key::Setting(setting) => {
+    pub(super) fn missing<'a>(rows: impl IntoIterator<Item = &'a Row>) -> Self {
+        // Only settings of the first release are required, since a later one would break existing configurations.
+        Self::Missing { settings: rows.into_iter().filter_map(Setting::of).collect() }
+    }
+
+    pub(super) fn invalid(row: &Row, Value { text, origin }: &Value, problem: Problem) -> Self {
+        let text = text.to_string_lossy();
+        match Setting::of(row) {
+            Some(setting) => {
                 let given = Given { setting, text: text.into_owned(), origin: origin.clone() };
                 Self::Invalid { given: Box::new(given), problem }
             }
-            Key::Later(_) => Self::InvalidExtra { given: describe(key, &text, origin), problem },
+            None => Self::InvalidExtra { given: describe(row, &text, origin), problem },
         }
     }
 }
@@ -214,7 +220,7 @@ pub enum Problem {
         "peers cannot connect to a wildcard address; pass --advertise-peer HOST:PORT, the address that they can reach"
     )]
     AdvertisePeerMissing,
-    /// The value has not the form that this text describes.
+    /// The value does not have the form that this text describes.
     #[error("expected {0}")]
     Expected(&'static str),
     /// The setting has no effect without the one of this name.

@@ -1,5 +1,5 @@
-//! The configuration file: TOML, one key a setting, `_` and `-` alike. A byte order mark, CRLF line ends and an empty
-//! file are fine; an unknown key, a key given twice and a value of the wrong type are not.
+//! The configuration file: TOML with one key per setting, in which `_` and `-` are interchangeable. A byte order mark,
+//! CRLF line ends and an empty file are accepted; an unknown key, a repeated key and a value of the wrong type are not.
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -8,12 +8,15 @@ use std::path::Path;
 
 use toml::de::{DeInteger, DeTable, DeValue};
 
+use super::compat::Setting;
 use super::error::FileError;
-use super::setting::{Key, Kind, nearest};
+use super::names;
+use super::row::Row;
 use super::source::{Origin, Value, Values};
+use super::syntax::Kind;
 use crate::units::shorten;
 
-/// No configuration comes near it; the log of some other program might.
+/// No configuration comes near this size, but a file that was named by mistake might.
 const MAX_FILE_BYTES: u64 = 1 << 20;
 
 /// Reads the file at `path`.
@@ -68,37 +71,36 @@ impl Source<'_> {
         let mut values = Values::new();
         for (name, value) in items {
             let line = self.line_at(&name.span());
-            let key = Key::named(name.get_ref()).ok_or_else(|| self.unknown_key(name.get_ref(), line))?;
-            let text = value_text(key.definition().kind, value.get_ref())
-                .map_err(|wanted| self.wrong_type(key, line, wanted, value.get_ref()))?;
+            let row = names::find(name.get_ref()).ok_or_else(|| self.unknown_key(name.get_ref(), line))?;
+            let text = value_text(row.kind, value.get_ref())
+                .map_err(|wanted| self.wrong_type(row, line, wanted, value.get_ref()))?;
             let origin = Origin::File { path: self.path.to_owned(), line };
-            if values.insert(key, Value { text: text.into(), origin }).is_some() {
-                return Err(self.duplicate(key, line));
+            if values.insert(row.name, Value { text: text.into(), origin }).is_some() {
+                return Err(self.duplicate(row, line));
             }
         }
         Ok(values)
     }
 
     fn unknown_key(&self, name: &str, line: usize) -> FileError {
-        let known = Key::all().map(|key| key.name().to_owned());
-        let suggestion = nearest(&name.replace('_', "-").to_ascii_lowercase(), known);
+        let suggestion = names::suggest(name);
         FileError::UnknownKey { path: self.path.to_owned(), line, key: shorten(name), suggestion }
     }
 
-    fn wrong_type(&self, key: Key, line: usize, wanted: &'static str, found: &DeValue<'_>) -> FileError {
-        match key {
-            Key::Setting(setting) => {
+    fn wrong_type(&self, row: &Row, line: usize, wanted: &'static str, found: &DeValue<'_>) -> FileError {
+        match Setting::of(row) {
+            Some(setting) => {
                 let found = with_article(found.type_str());
                 FileError::WrongType { path: self.path.to_owned(), line, setting, wanted, found }
             }
-            Key::Later(_) => self.wrong(line, &format!("expected {wanted}")),
+            None => self.wrong(line, &format!("expected {wanted}")),
         }
     }
 
-    fn duplicate(&self, key: Key, line: usize) -> FileError {
-        match key {
-            Key::Setting(setting) => FileError::Duplicate { path: self.path.to_owned(), line, setting },
-            Key::Later(_) => self.wrong(line, "duplicate key"),
+    fn duplicate(&self, row: &Row, line: usize) -> FileError {
+        match Setting::of(row) {
+            Some(setting) => FileError::Duplicate { path: self.path.to_owned(), line, setting },
+            None => self.wrong(line, "duplicate key"),
         }
     }
 
@@ -117,7 +119,7 @@ impl Source<'_> {
     }
 }
 
-/// The value as it would stand on the command line; else what is wanted.
+/// Returns the value as it would be written on the command line, or else the type that was expected.
 fn value_text(kind: Kind, value: &DeValue<'_>) -> Result<String, &'static str> {
     let string = || value.as_str().map(str::to_owned);
     let integer = || value.as_integer().and_then(decimal);
@@ -126,22 +128,14 @@ fn value_text(kind: Kind, value: &DeValue<'_>) -> Result<String, &'static str> {
         Kind::Size => (integer().or_else(string), "an integer or a string such as \"64MiB\""),
         Kind::Duration => (string(), "a string such as \"30ms\""),
         Kind::Switch => (value.as_bool().map(|is_on| is_on.to_string()), "true or false"),
-        Kind::AddressList | Kind::MemberList | Kind::NameList | Kind::NetworkList => {
-            (string().or_else(|| joined(value)), "a string or an array of strings")
-        }
-        Kind::DurationRange
-        | Kind::Address
-        | Kind::Directory
-        | Kind::File
-        | Kind::Choice(_)
-        | Kind::LogFormat
-        | Kind::LogFilter => (string(), "a string"),
+        Kind::List | Kind::RepeatableList => (string().or_else(|| joined(value)), "a string or an array of strings"),
+        Kind::DurationRange | Kind::Path | Kind::Text => (string(), "a string"),
     };
     text.ok_or(wanted)
 }
 
-/// An integer of any base and of 64 bits or a sign, in decimal digits. What does not fit is left as it is, for the
-/// reader of numbers to refuse.
+/// Converts an integer of any base to decimal digits. One that is too large is left as it is, and the parser of numbers
+/// rejects it.
 fn decimal(integer: &DeInteger<'_>) -> Option<String> {
     match i128::from_str_radix(integer.as_str(), integer.radix()) {
         Ok(number) => Some(number.to_string()),

@@ -1,7 +1,6 @@
-//! Lists of addresses: `HOST:PORT,..` and `ID=HOST:PORT,..`.
+//! Lists whose items are separated by commas: of names, of addresses (`HOST:PORT`) and of nodes (`ID=HOST:PORT`).
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 use raft_core::NodeId;
 
@@ -9,32 +8,24 @@ use super::address::HostPort;
 use super::error::Problem;
 use crate::units::{parse_number, shorten};
 
-/// The maximum length of a list. A larger cluster would only be slower.
+/// The maximum length of a list of addresses or nodes. A larger cluster would only be slower.
 const MAX_MEMBERS: usize = 64;
 
-/// Nodes and their addresses.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct MemberList(pub(crate) BTreeMap<NodeId, HostPort>);
-
-impl fmt::Display for MemberList {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let items: Vec<String> = self.0.iter().map(|(id, address)| format!("{}={address}", id.as_u64())).collect();
-        f.write_str(&items.join(","))
-    }
+/// Parses a list of any length with `parse_item`.
+pub(super) fn parse_list<T>(text: &str, parse_item: fn(&str) -> Result<T, Problem>) -> Result<Vec<T>, Problem> {
+    let item = |text: &str| if text.is_empty() { Err(Problem::EmptyItem) } else { parse_item(text) };
+    text.split(',').map(str::trim).map(item).collect()
 }
 
-/// Items in the order given.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct List<T>(pub(crate) Vec<T>);
-
-impl<T: fmt::Display> fmt::Display for List<T> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let items: Vec<String> = self.0.iter().map(T::to_string).collect();
-        f.write_str(&items.join(","))
-    }
+pub(super) fn print_list(items: &[impl ToString]) -> String {
+    items.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")
 }
 
-fn parse_id(text: &str) -> Result<NodeId, Problem> {
+pub(super) fn print_nodes(nodes: &BTreeMap<NodeId, HostPort>) -> String {
+    nodes.iter().map(|(id, address)| format!("{}={address}", id.as_u64())).collect::<Vec<_>>().join(",")
+}
+
+pub(super) fn parse_id(text: &str) -> Result<NodeId, Problem> {
     NodeId::new(parse_number(text)?).ok_or(Problem::IdZero)
 }
 
@@ -45,12 +36,12 @@ pub(super) fn parse_destination(text: &str) -> Result<HostPort, Problem> {
 }
 
 /// Parses `HOST:PORT,HOST:PORT`.
-pub(super) fn parse_addresses(text: &str) -> Result<List<HostPort>, Problem> {
-    items(text)?.into_iter().map(parse_destination).collect::<Result<_, _>>().map(List)
+pub(super) fn parse_destinations(text: &str) -> Result<Vec<HostPort>, Problem> {
+    items(text)?.into_iter().map(parse_destination).collect()
 }
 
 /// Parses `1=HOST:PORT,2=HOST:PORT`, in which each ID is listed once.
-pub(super) fn parse_nodes(text: &str) -> Result<MemberList, Problem> {
+pub(super) fn parse_nodes(text: &str) -> Result<BTreeMap<NodeId, HostPort>, Problem> {
     let mut nodes = BTreeMap::new();
     for item in items(text)? {
         let (id, address) = parse_node(item)?;
@@ -58,14 +49,14 @@ pub(super) fn parse_nodes(text: &str) -> Result<MemberList, Problem> {
             return Err(Problem::IdTwice { id });
         }
     }
-    Ok(MemberList(nodes))
+    Ok(nodes)
 }
 
 /// Parses `1=HOST:PORT,2=HOST:PORT`, in which each ID and each address is listed once.
-pub(crate) fn parse_members(text: &str) -> Result<MemberList, Problem> {
+pub(crate) fn parse_members(text: &str) -> Result<BTreeMap<NodeId, HostPort>, Problem> {
     let members = parse_nodes(text)?;
     let mut owners = BTreeMap::new();
-    for (id, address) in &members.0 {
+    for (id, address) in &members {
         if let Some(first) = owners.insert(address, *id) {
             return Err(Problem::AddressTwice { address: address.to_string(), first, second: *id });
         }

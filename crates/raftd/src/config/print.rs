@@ -6,8 +6,10 @@ use std::fmt::Write;
 use toml::Value;
 
 use super::Loaded;
-use super::setting::{Key, Kind};
+use super::row::Row;
 use super::source::Origin;
+use super::syntax::Kind;
+use super::table::ROWS;
 use crate::units::shorten;
 
 impl Loaded {
@@ -16,11 +18,11 @@ impl Loaded {
     pub fn to_toml(&self) -> String {
         let mut text =
             String::from("# The merged configuration: flags, then RAFTD_* variables, then the file, then defaults.\n");
-        for key in Key::all() {
-            let (name, source) = (key.name(), self.values.get(&key).map(|value| source(key, &value.origin)));
+        for row in ROWS {
+            let (name, source) = (row.name, self.values.get(row.name).map(|value| source(row, &value.origin)));
             // Writing to a String cannot fail.
-            let _ = match (source, self.printed.get(&key)) {
-                (Some(source), Some(value)) => writeln!(text, "{name} = {}  # {source}", toml_value(key, value)),
+            let _ = match (source, self.printed.get(row.name)) {
+                (Some(source), Some(value)) => writeln!(text, "{name} = {}  # {source}", toml_value(row, value)),
                 (Some(source), None) => {
                     writeln!(text, "# {name} is not valid UTF-8, so a file cannot contain it; pass it as {source}")
                 }
@@ -34,18 +36,14 @@ impl Loaded {
     }
 }
 
-fn toml_value(key: Key, value: &str) -> String {
-    if matches!(key.definition().kind, Kind::Number | Kind::Switch) {
-        value.to_owned()
-    } else {
-        Value::from(value).to_string()
-    }
+fn toml_value(row: &Row, value: &str) -> String {
+    if matches!(row.kind, Kind::Number | Kind::Switch) { value.to_owned() } else { Value::from(value).to_string() }
 }
 
-fn source(key: Key, origin: &Origin) -> String {
+fn source(row: &Row, origin: &Origin) -> String {
     match origin {
-        Origin::Flag => format!("--{}", key.name()),
-        Origin::Environment => key.variable(),
+        Origin::Flag => format!("--{}", row.name),
+        Origin::Environment => row.variable(),
         Origin::File { path, line } => format!("{}:{line}", shorten(&path.display().to_string())),
         Origin::Default => "default".to_owned(),
     }

@@ -10,7 +10,7 @@ use std::time::Duration;
 use proptest::prelude::*;
 use raft_core::NodeId;
 
-use super::setting::Definition;
+use super::row::Presence;
 use super::*;
 use crate::cli::{self, Invocation, ServerFlags};
 use crate::exit::error_line;
@@ -95,7 +95,7 @@ fn the_defaults_are_the_contract() {
     assert_eq!(config.timers().heartbeat_interval, Duration::from_millis(30));
     assert_eq!((config.segment_size_bytes(), config.snapshot_threshold_bytes()), (64 << 20, 64 << 20));
     assert_eq!(config.policy(), kv_store::Policy::default());
-    assert_eq!((config.log_format(), config.log_filter()), (LogFormat::Pretty, &LogFilter::default()));
+    assert_eq!((config.log_format(), &config.settings().log_filter), (LogFormat::Pretty, &LogFilter::default()));
     let limits = Limits {
         key_bytes: 4 << 10,
         value_bytes: 1 << 20,
@@ -375,7 +375,7 @@ fn the_precedence_is_flags_variables_file_defaults() {
     let file = b"log-filter = \"debug\"\nmax_feature_level = 1";
     let extras = |flags: &str, variables: &[(&str, &str)]| {
         let loaded = Start { flags: &with_flags(flags), variables, file: Some(file) }.load().unwrap();
-        (loaded.config.log_filter().to_string(), loaded.config.max_feature_level())
+        (loaded.config.settings().log_filter.to_string(), loaded.config.max_feature_level())
     };
     let variables = [("RUST_LOG", "trace"), ("RAFTD_MAX_FEATURE_LEVEL", "2")];
     assert_eq!(extras("", &[]), ("debug".to_owned(), Some(1)));
@@ -509,10 +509,10 @@ proptest! {
 #[test]
 fn every_setting_is_a_flag_whose_help_states_the_default() {
     let Invocation::Show(help) = cli::parse(["raftd".into(), "--help".into()]).unwrap() else { panic!() };
-    for key in Key::all().filter(|key| key.has_flag()) {
-        let Definition { name, default, .. } = key.definition();
+    for row in ROWS.iter().filter(|row| row.has_flag()) {
+        let (name, default) = (row.name, row.default());
         let request = server_request(["raftd".into(), format!("--{name}").into(), "x".into()]);
-        assert_eq!(request.settings.0.into_keys().collect::<Vec<_>>(), [key]);
+        assert_eq!(request.settings.0.into_keys().collect::<Vec<_>>(), [name]);
         let entry = help.split(&format!("--{name} ")).nth(1).unwrap();
         let entry = entry.split("\n      --").next().unwrap();
         assert!(default.is_none_or(|default| entry.contains(&format!("[default: {default}]"))), "{name}: {entry}");
@@ -520,13 +520,32 @@ fn every_setting_is_a_flag_whose_help_states_the_default() {
 }
 
 #[test]
-fn the_operators_table_has_every_setting_with_its_default() {
+fn the_manual_lists_exactly_the_settings_of_the_table_with_their_defaults() {
     let manual = include_str!("../../../../docs/operate/settings.md");
-    for Definition { name, default, .. } in Key::all().map(Key::definition) {
-        let start = match default {
-            Some(default) => format!("| `{name}` | `{default}` |"),
-            None => format!("| `{name}` | "),
+    let lines: Vec<&str> = manual.lines().filter(|line| line.starts_with("| `")).collect();
+    for row in ROWS {
+        let start = match row.presence {
+            Presence::Required => format!("| `{}` | required |", row.name),
+            Presence::Optional => format!("| `{}` | ", row.name),
+            Presence::Default(default) => format!("| `{}` | `{default}` |", row.name),
         };
-        assert_eq!(manual.lines().filter(|line| line.starts_with(&start)).count(), 1, "{start}");
+        assert_eq!(lines.iter().filter(|line| line.starts_with(&start)).count(), 1, "{start}");
+    }
+    assert_eq!(lines.len(), ROWS.len(), "the manual lists a setting that does not exist");
+}
+
+#[test]
+fn rows_need_only_settings_that_exist_and_no_new_one_is_required() {
+    for row in ROWS {
+        assert!(row.needs.iter().all(|needed| ROWS.iter().any(|other| other.name == *needed)), "{}", row.name);
+        assert!(row.presence != Presence::Required || Setting::of(row).is_some(), "{}", row.name);
+    }
+}
+
+#[test]
+fn the_released_enum_is_a_view_of_the_first_rows() {
+    for (setting, row) in Setting::ALL.into_iter().zip(ROWS) {
+        assert_eq!(format!("{setting:?}").to_ascii_lowercase(), row.name.replace('-', ""));
+        assert_eq!((setting.name(), setting.default(), setting.variable()), (row.name, row.default(), row.variable()));
     }
 }

@@ -6,6 +6,8 @@ use std::time::Duration;
 use raft_core::NodeId;
 
 use super::address::HostPort;
+use super::network::{NetworkConfig, TlsMode};
+use super::table::Settings;
 use crate::units::Period;
 
 /// Something an operator should know, and may have intended.
@@ -90,4 +92,48 @@ impl fmt::Display for Warning {
             ),
         }
     }
+}
+
+/// Returns the warnings about a configuration.
+pub(super) fn all(settings: &Settings, network: &NetworkConfig) -> Vec<Warning> {
+    let mut warnings = exposure(settings, network);
+    if let Some(cluster) = &settings.cluster {
+        if cluster.len().is_multiple_of(2) {
+            warnings.push(Warning::EvenCluster { members: cluster.len() });
+        }
+        // Once every peer has its address, further ones are not typos: they are for nodes that join later.
+        let may_be_typo = cluster.keys().any(|id| *id != settings.id && !settings.dial.contains_key(id));
+        let non_members = settings.dial.keys().filter(|id| may_be_typo && !cluster.contains_key(id));
+        warnings.extend(non_members.map(|id| Warning::DialsStranger { id: *id }));
+    }
+    warnings.extend(peer_port_differs(settings));
+    // Other nodes wait a quarter longer than the lease (`raft_core`, `lease`).
+    let harmless = settings.election_timeout.min * 4 / 5;
+    if settings.read_lease > harmless {
+        warnings.push(Warning::LongReadLease { lease: settings.read_lease, harmless });
+    }
+    warnings
+}
+
+/// Warns if the data can be reached without a certificate.
+fn exposure(settings: &Settings, network: &NetworkConfig) -> Vec<Warning> {
+    let (listen, for_peers) = (settings.listen.clone(), settings.listen_for_peers());
+    let peers = (network.peer_tls < TlsMode::Require).then(|| Warning::OpenToPeers { listen: for_peers.clone() });
+    if network.client_tls >= TlsMode::Require {
+        peers.into_iter().collect()
+    } else if settings.initial_root_password_file.is_some() {
+        // Users trust the peers on a loopback address, as they trust passwords there.
+        [Warning::Unencrypted { listen }].into_iter().chain(peers.filter(|_| !for_peers.is_loopback())).collect()
+    } else {
+        vec![Warning::OpenWire { listen }]
+    }
+}
+
+/// A sole member gets no warning because no peer dials it, and `--advertise-peer` shows that a difference is intended.
+fn peer_port_differs(settings: &Settings) -> Option<Warning> {
+    let cluster = settings.cluster.as_ref().filter(|cluster| cluster.len() > 1)?;
+    let address = cluster.get(&settings.id).filter(|_| settings.advertise_peer.is_none())?;
+    let listen = settings.listen_for_peers();
+    (address.port() != listen.port())
+        .then(|| Warning::PeerPortDiffers { address: address.clone(), listen: listen.clone() })
 }

@@ -120,7 +120,7 @@ impl<'a> Route<'a> {
 impl Routes {
     pub(crate) fn new(config: &Config, monitor: Arc<Monitor>, gateway: Gateway, tls: Option<Context>) -> Self {
         let (advertised, network) = (config.client_address(0), config.network());
-        let listed = config.cluster().and_then(|members| members.get(&config.id()));
+        let listed = config.settings().own_cluster_address();
         let own =
             [Some(&advertised), Some(config.listen()), network.http_listen.as_ref(), config.advertise_peer(), listed];
         let hosts = own.into_iter().flatten().map(ToString::to_string).chain(network.allowed_hosts.clone()).collect();

@@ -41,7 +41,7 @@ impl FirstNode {
         let id = NodeId::new(id).ok_or_else(|| RunError::Usage("--id 0: node IDs start at 1".to_owned()))?;
         let members =
             parse_members(cluster).map_err(|problem| RunError::Usage(format!("--cluster {cluster}: {problem}")))?;
-        let address = members.0.get(&id).filter(|_| members.0.len() == 1).ok_or_else(|| {
+        let address = members.get(&id).filter(|_| members.len() == 1).ok_or_else(|| {
             let id = id.as_u64();
             RunError::Usage(format!(
                 "--cluster {cluster}: node {id} is the only member at first; pass {id}=HOST:PORT, and add the others once it runs, \

@@ -1,0 +1,214 @@
+//! The syntaxes that a row of the table can choose from. Each parses a value and prints it back.
+
+use std::collections::BTreeMap;
+use std::ffi::OsStr;
+use std::net::IpAddr;
+use std::ops::RangeInclusive;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use ipnet::IpNet;
+use raft_core::NodeId;
+
+use super::address::HostPort;
+use super::error::Problem;
+use super::lists::{
+    parse_destination, parse_destinations, parse_id, parse_list, parse_members, parse_nodes, print_list, print_nodes,
+};
+use super::network::TlsMode;
+use crate::log_options::{LogFilter, LogFormat};
+use crate::units::{ByteSize, Period, UnitError, parse_bytes, parse_duration, parse_number};
+
+/// The range of any timer. An hour is long enough for any network, and far from overflowing in sums.
+pub(super) const TIMER_RANGE: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_secs(3_600);
+
+/// Decides how a flag takes a value, and which type the value has in the TOML file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Kind {
+    Number,
+    Size,
+    Duration,
+    DurationRange,
+    /// A flag without a value, or `true` or `false`.
+    Switch,
+    /// The only kind whose value need not be UTF-8.
+    Path,
+    /// Items that are separated by commas.
+    List,
+    /// A list whose flag may also be repeated.
+    RepeatableList,
+    Text,
+}
+
+/// How values of type `T` are written.
+pub(super) struct Syntax<T> {
+    pub(super) kind: Kind,
+    /// What stands for the value in `--help`.
+    pub(super) placeholder: &'static str,
+    parser: Parser<T>,
+    /// Prints a value in its canonical form, which parses to the same value.
+    pub(super) print: fn(&T) -> String,
+}
+
+enum Parser<T> {
+    Text(fn(&str) -> Result<T, Problem>),
+    Bytes(fn(&OsStr) -> Result<T, Problem>),
+}
+
+impl<T> Syntax<T> {
+    const fn new(
+        kind: Kind,
+        placeholder: &'static str,
+        parse: fn(&str) -> Result<T, Problem>,
+        print: fn(&T) -> String,
+    ) -> Self {
+        Self { kind, placeholder, parser: Parser::Text(parse), print }
+    }
+
+    pub(super) fn parse(&self, text: &OsStr) -> Result<T, Problem> {
+        match self.parser {
+            Parser::Text(parse) => parse(&text.to_string_lossy()),
+            Parser::Bytes(parse) => parse(text),
+        }
+    }
+}
+
+impl<T: PartialOrd> Syntax<T> {
+    pub(super) fn check_range(&self, value: &T, range: &RangeInclusive<T>) -> Result<(), Problem> {
+        if range.contains(value) {
+            return Ok(());
+        }
+        Err(Problem::OutOfRange { least: (self.print)(range.start()), most: (self.print)(range.end()) })
+    }
+}
+
+// --- numbers and times -------------------------------------------------------------------------------------------
+
+pub(super) const NUMBER: Syntax<u64> = Syntax::new(Kind::Number, "N", |text| Ok(parse_number(text)?), u64::to_string);
+
+pub(super) const NODE_ID: Syntax<NodeId> = Syntax::new(Kind::Number, "N", parse_id, |id| id.as_u64().to_string());
+
+pub(super) const FEATURE_LEVEL: Syntax<u32> = Syntax::new(Kind::Number, "N", parse_level, u32::to_string);
+
+pub(super) const SIZE: Syntax<u64> =
+    Syntax::new(Kind::Size, "BYTES", |text| Ok(parse_bytes(text)?), |bytes| ByteSize(*bytes).to_string());
+
+pub(super) const DURATION: Syntax<Duration> =
+    Syntax::new(Kind::Duration, "DURATION", |text| Ok(parse_duration(text)?), |time| Period(*time).to_string());
+
+pub(super) const TIMEOUT_RANGE: Syntax<TimeoutRange> =
+    Syntax::new(Kind::DurationRange, "MIN..MAX", parse_timeout_range, print_timeout_range);
+
+/// The range from which random timeouts are drawn. Its maximum is at least twice its minimum.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct TimeoutRange {
+    pub(crate) min: Duration,
+    pub(crate) max: Duration,
+}
+
+fn parse_level(text: &str) -> Result<u32, Problem> {
+    u32::try_from(parse_number(text)?).map_err(|_| UnitError::TooLarge.into())
+}
+
+fn parse_timeout_range(text: &str) -> Result<TimeoutRange, Problem> {
+    let (min, max) = text.split_once("..").ok_or(Problem::NotARange)?;
+    let (min, max) = (parse_duration(min)?, parse_duration(max)?);
+    for timeout in [min, max] {
+        DURATION.check_range(&timeout, &TIMER_RANGE)?;
+    }
+    if max < min * 2 { Err(Problem::RangeTooNarrow { min }) } else { Ok(TimeoutRange { min, max }) }
+}
+
+fn print_timeout_range(range: &TimeoutRange) -> String {
+    format!("{}..{}", Period(range.min), Period(range.max))
+}
+
+// --- paths -------------------------------------------------------------------------------------------------------
+
+pub(super) const DIRECTORY: Syntax<PathBuf> = path("DIR", |text| parse_path(text).ok_or(Problem::NoDirectory));
+
+pub(super) const FILE: Syntax<PathBuf> =
+    path("FILE", |text| parse_path(text).ok_or(Problem::Expected("the name of a file")));
+
+const fn path(placeholder: &'static str, parse: fn(&OsStr) -> Result<PathBuf, Problem>) -> Syntax<PathBuf> {
+    Syntax { kind: Kind::Path, placeholder, parser: Parser::Bytes(parse), print: |path| path.display().to_string() }
+}
+
+fn parse_path(text: &OsStr) -> Option<PathBuf> {
+    (!text.is_empty()).then(|| text.into())
+}
+
+// --- addresses and names -----------------------------------------------------------------------------------------
+
+/// An address to listen on, which may be a wildcard and may have port 0.
+pub(super) const LISTEN_ADDRESS: Syntax<HostPort> = address(|text| Ok(text.parse()?));
+
+/// An address to listen on whose port is reported nowhere, and therefore must not be 0.
+pub(super) const FIXED_LISTEN_ADDRESS: Syntax<HostPort> = address(|text| Ok(text.parse::<HostPort>()?.dialable()?));
+
+/// An address that others connect to.
+pub(super) const DESTINATION: Syntax<HostPort> = address(parse_destination);
+
+pub(super) const DESTINATIONS: Syntax<Vec<HostPort>> =
+    Syntax::new(Kind::List, "HOST:PORT,..", parse_destinations, |addresses| print_list(addresses));
+
+/// Nodes, each with an address of its own.
+pub(super) const MEMBERS: Syntax<BTreeMap<NodeId, HostPort>> =
+    Syntax::new(Kind::List, "ID=HOST:PORT,..", parse_members, print_nodes);
+
+/// Nodes with addresses that they may share.
+pub(super) const NODE_ADDRESSES: Syntax<BTreeMap<NodeId, HostPort>> =
+    Syntax::new(Kind::RepeatableList, "ID=HOST:PORT,..", parse_nodes, print_nodes);
+
+pub(super) const NAMES: Syntax<Vec<String>> = list("NAME,..", |text| parse_list(text, |name| Ok(name.to_owned())));
+
+/// Host names, which are converted to lower case, or `*`.
+pub(super) const HOST_NAMES: Syntax<Vec<String>> = list("NAME,..", |text| parse_list(text, parse_host_name));
+
+pub(super) const NETWORKS: Syntax<Vec<IpNet>> = list("CIDR,..", |text| parse_list(text, parse_network));
+
+const fn address(parse: fn(&str) -> Result<HostPort, Problem>) -> Syntax<HostPort> {
+    Syntax::new(Kind::Text, "HOST:PORT", parse, HostPort::to_string)
+}
+
+const fn list<T: ToString>(placeholder: &'static str, parse: fn(&str) -> Result<Vec<T>, Problem>) -> Syntax<Vec<T>> {
+    Syntax::new(Kind::RepeatableList, placeholder, parse, |items| print_list(items))
+}
+
+fn parse_host_name(text: &str) -> Result<String, Problem> {
+    let is_host = text == "*" || text.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_.".contains(letter));
+    is_host.then(|| text.to_ascii_lowercase()).ok_or(Problem::Expected("host names without scheme and port, or *"))
+}
+
+fn parse_network(text: &str) -> Result<IpNet, Problem> {
+    let network = text.parse().or_else(|_| text.parse::<IpAddr>().map(IpNet::from));
+    network.map_err(|_| Problem::Expected("IP addresses or networks, such as 10.0.0.9,10.1.0.0/16"))
+}
+
+// --- choices -----------------------------------------------------------------------------------------------------
+
+pub(super) const SWITCH: Syntax<bool> =
+    Syntax::new(Kind::Switch, "true|false", |text| one_of([true, false], text, "true or false"), bool::to_string);
+
+pub(super) const CLIENT_TLS_MODE: Syntax<TlsMode> =
+    word("accept|require", |text| one_of([TlsMode::Accept, TlsMode::Require], text, "accept or require"));
+
+pub(super) const PEER_TLS_MODE: Syntax<TlsMode> = word("accept|dial|require", |text| {
+    one_of([TlsMode::Accept, TlsMode::Dial, TlsMode::Require], text, "accept, dial or require")
+});
+
+pub(super) const PROTOCOLS: Syntax<Vec<&'static str>> =
+    list("NAME,..", |text| parse_list(text, |name| one_of(["view", "etcd", "none"], name, "view, etcd or none")));
+
+pub(super) const LOG_FORMAT: Syntax<LogFormat> = word("pretty|json", |text| Ok(text.parse()?));
+
+pub(super) const LOG_FILTER: Syntax<LogFilter> = word("FILTER", |text| text.parse().map_err(|_| Problem::LogFilter));
+
+const fn word<T: ToString>(placeholder: &'static str, parse: fn(&str) -> Result<T, Problem>) -> Syntax<T> {
+    Syntax::new(Kind::Text, placeholder, parse, T::to_string)
+}
+
+/// Returns the choice that prints as `text`.
+fn one_of<T: ToString>(choices: impl IntoIterator<Item = T>, text: &str, expected: &'static str) -> Result<T, Problem> {
+    choices.into_iter().find(|choice| choice.to_string() == text).ok_or(Problem::Expected(expected))
+}

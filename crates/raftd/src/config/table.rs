@@ -1,0 +1,135 @@
+//! The table of settings. A setting is one row, from which its flag, its variable, its key in the file, its validation,
+//! and its lines in `--help` and `--check-config` all follow:
+//!
+//! ```text
+//! /// The help text
+//! field: Type = "name", SYNTAX [in RANGE], Required | Optional | Default("value") [, needs ["other", ..]] [, variable "NAME"];
+//! ```
+//!
+//! To add a setting, append a row, use its field of [`Settings`], and describe it in `docs/operate/settings.md`. The
+//! order of the rows is that of `--help` and `--check-config`. `syntax.rs` defines the syntaxes, and `rules.rs` has the
+//! rules that involve the values of several settings.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use ipnet::IpNet;
+use kv_store::{MAX_KEY_BYTES, MAX_TRANSACTION_OPERATIONS, MAX_VALUE_BYTES};
+use raft_core::NodeId;
+use raft_storage::MAX_ENTRY_BYTES;
+
+use super::address::HostPort;
+use super::error::ConfigError;
+use super::network::TlsMode;
+use super::reader::Reader;
+use super::row::{Presence, Row, settings};
+use super::syntax::{self, TIMER_RANGE, TimeoutRange};
+use crate::log_options::{LogFilter, LogFormat};
+
+const KIB: u64 = 1 << 10;
+const GIB: u64 = 1 << 30;
+const PIB: u64 = 1 << 50;
+
+settings! {
+    /// Node ID, starting at 1
+    id: NodeId = "id", NODE_ID, Required;
+    /// Directory for the log and the hard state; created if missing
+    data_dir: PathBuf = "data-dir", DIRECTORY, Required;
+    /// Address to listen on for clients and peers; port 0 picks a free one
+    listen: HostPort = "listen", LISTEN_ADDRESS, Required;
+    /// Separate address to listen on for peers
+    peer_listen: Option<HostPort> = "peer-listen", LISTEN_ADDRESS, Optional;
+    /// Address advertised to clients, by default the listen address
+    advertise: Option<HostPort> = "advertise", DESTINATION, Optional;
+    /// Address advertised to peers, by default the one in --cluster
+    advertise_peer: Option<HostPort> = "advertise-peer", DESTINATION, Optional;
+    /// Members of a new cluster and their peer addresses, the same on each node
+    cluster: Option<BTreeMap<NodeId, HostPort>> = "cluster", MEMBERS, Optional;
+    /// Peer addresses of an existing cluster to join; see also raftctl member add
+    join: Vec<HostPort> = "join", DESTINATIONS, Optional;
+    /// Address to dial for a peer, if not its advertised one (NAT, proxies); repeatable
+    dial: BTreeMap<NodeId, HostPort> = "dial", NODE_ADDRESSES, Optional;
+
+    /// Range of election timeouts
+    // The default is the dissertation's range for a local network (§9.3).
+    election_timeout: TimeoutRange = "election-timeout", TIMEOUT_RANGE, Default("150ms..300ms");
+    /// Heartbeat interval, less than half the minimum election timeout
+    // By default, five heartbeats fit into the shortest election timeout.
+    heartbeat_interval: Duration = "heartbeat-interval", DURATION in TIMER_RANGE, Default("30ms");
+    /// Duration of read leases while this node is the leader; 0ms turns them off
+    // Leases are off by default because nothing else trusts clocks. A new leader may have to wait for a whole lease.
+    read_lease: Duration = "read-lease", DURATION in Duration::ZERO..=Duration::from_secs(10), Default("0ms");
+
+    /// Log growth that triggers a snapshot and log compaction
+    // A log of the default size is replayed in a second or less.
+    snapshot_threshold: u64 = "snapshot-threshold", SIZE in 1..=PIB, Default("64MiB");
+    /// Size of new log files
+    // The maximum is low because writes wait while a new segment is allocated.
+    segment_size: u64 = "segment-size", SIZE in 4 * KIB..=GIB, Default("64MiB");
+    /// Maximum size of the change history; the leader's value applies
+    history_bytes: u64 = "history-bytes", SIZE in 0..=PIB, Default("256MiB");
+    /// Maximum size of keys and values, 0 for unlimited; the leader's value applies
+    quota_bytes: u64 = "quota-bytes", SIZE in 0..=PIB, Default("4GiB");
+
+    /// Format of log lines on standard error
+    log_format: LogFormat = "log-format", LOG_FORMAT, Default("pretty");
+
+    /// Largest key
+    max_key_bytes: u64 = "max-key-bytes", SIZE in 1..=MAX_KEY_BYTES as u64, Default("4KiB");
+    /// Largest value
+    max_value_bytes: u64 = "max-value-bytes", SIZE in 1..=MAX_VALUE_BYTES as u64, Default("1MiB");
+    /// Largest client request
+    // A request becomes one entry of the log.
+    max_request_bytes: u64 = "max-request-bytes", SIZE in KIB..=MAX_ENTRY_BYTES as u64, Default("2MiB");
+    /// Maximum operations in one list of a transaction
+    max_transaction_operations: u64 =
+        "max-transaction-operations", NUMBER in 1..=MAX_TRANSACTION_OPERATIONS as u64, Default("128");
+    /// Maximum client connections
+    max_connections: u64 = "max-connections", NUMBER in 1..=1_000_000, Default("8192");
+    /// Maximum in-flight requests per connection
+    max_requests_in_flight: u64 = "max-requests-in-flight", NUMBER in 1..=1_000_000, Default("1024");
+    /// Handshake timeout
+    handshake_timeout: Duration = "handshake-timeout", DURATION in TIMER_RANGE, Default("5s");
+
+    /// Which events are logged
+    log_filter: LogFilter = "log-filter", LOG_FILTER, Default("info"), variable "RUST_LOG";
+    /// Highest feature level allowed for the cluster, to keep a downgrade possible
+    max_feature_level: Option<u32> = "max-feature-level", FEATURE_LEVEL, Optional;
+
+    /// Enable users when the cluster forms, with this password for root
+    initial_root_password_file: Option<PathBuf> = "initial-root-password-file", FILE, Optional;
+    /// Log who changes what, and each login
+    audit_log: bool = "audit-log", SWITCH, Optional;
+
+    /// Certificate presented to clients (PEM); turns TLS on for them
+    cert_file: Option<PathBuf> = "cert-file", FILE, Optional, needs ["key-file"];
+    /// Private key of --cert-file
+    key_file: Option<PathBuf> = "key-file", FILE, Optional, needs ["cert-file"];
+    /// CAs that issue the certificates of clients
+    trusted_ca_file: Option<PathBuf> = "trusted-ca-file", FILE, Optional, needs ["cert-file"];
+    /// Require a certificate of each client; the default with --trusted-ca-file
+    client_cert_auth: Option<bool> = "client-cert-auth", SWITCH, Optional;
+    /// While migrating: accept TLS beside plaintext; by default it is required
+    client_tls: Option<TlsMode> = "client-tls", CLIENT_TLS_MODE, Optional, needs ["cert-file"];
+
+    /// Certificate presented to peers (PEM); turns mutual TLS on between servers
+    peer_cert_file: Option<PathBuf> = "peer-cert-file", FILE, Optional, needs ["peer-key-file", "peer-trusted-ca-file"];
+    /// Private key of --peer-cert-file
+    peer_key_file: Option<PathBuf> = "peer-key-file", FILE, Optional, needs ["peer-cert-file"];
+    /// CAs that issue the certificates of peers
+    peer_trusted_ca_file: Option<PathBuf> = "peer-trusted-ca-file", FILE, Optional, needs ["peer-cert-file"];
+    /// Names of which a peer's certificate needs one; required if clients share the CA
+    peer_cert_allowed_name: Vec<String> = "peer-cert-allowed-name", NAMES, Optional, needs ["peer-cert-file"];
+    /// While migrating: accept TLS beside plaintext, or also dial with it; by default it is required
+    peer_tls: Option<TlsMode> = "peer-tls", PEER_TLS_MODE, Optional, needs ["peer-cert-file"];
+
+    /// Further address for probes and metrics, on which TLS is optional
+    http_listen: Option<HostPort> = "http-listen", FIXED_LISTEN_ADDRESS, Optional;
+    /// What the port serves besides native clients, probes and metrics: view, etcd, or none
+    protocols: Option<Vec<&'static str>> = "protocols", PROTOCOLS, Optional;
+    /// Host names that HTTP requests may use besides the advertised ones; * for any
+    allowed_hosts: Vec<String> = "allowed-hosts", HOST_NAMES, Optional;
+    /// Addresses or networks of load balancers that send the PROXY protocol
+    trusted_proxies: Vec<IpNet> = "trusted-proxies", NETWORKS, Optional;
+}
