@@ -2,8 +2,7 @@
 
 use std::error::Error;
 
-use kv_client::{Client, ClientConfig};
-use raftd::{NodeConfig, ServiceLimits};
+use raftd::Server;
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
@@ -13,9 +12,9 @@ async fn main() -> Result<(), Box<dyn Error>> {
 
 /// Increments a number that survives restarts of the program.
 pub async fn count_starts(folder: &str) -> Result<i64, Box<dyn Error>> {
-    let node = raftd::start(NodeConfig::alone(folder), ServiceLimits::default())?;
-    let client = Client::connect(ClientConfig::new([node.address().to_string()]))?;
+    let server = Server::single_node(folder).start().await?;
+    let client = server.client()?; // reaches the server through memory
     let starts = client.increment("starts", 1).await?;
-    node.shutdown().await?;
+    server.shutdown().await?;
     Ok(starts.result) // acknowledged, so it is on disk
 }

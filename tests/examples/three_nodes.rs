@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::error::Error;
 
 use kv_client::{Client, ClientConfig, Consistency};
-use raftd::{NodeConfig, NodeId, ServiceLimits};
+use raftd::Server;
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
@@ -13,25 +13,27 @@ async fn main() -> Result<(), Box<dyn Error>> {
 
 /// Writes a value, stops the leader, and reads the value.
 pub async fn lose_the_leader(folder: &str, addresses: [&str; 3]) -> Result<(), Box<dyn Error>> {
-    let members: BTreeMap<_, _> = (1..).filter_map(NodeId::new).zip(addresses.map(str::to_owned)).collect();
-    let mut nodes = BTreeMap::new();
-    for (&id, address) in &members {
-        let mut config = NodeConfig::new(id, format!("{folder}/{id}"), address);
-        config.cluster = members.clone();
-        nodes.insert(id, raftd::start(config, ServiceLimits::default())?);
+    let cluster = format!("1={},2={},3={}", addresses[0], addresses[1], addresses[2]);
+    let mut servers = BTreeMap::new();
+    for (id, address) in (1..).zip(addresses) {
+        let builder = Server::builder().set("id", id).set("listen", address).set("cluster", &cluster);
+        servers.insert(id, builder.set("data-dir", format!("{folder}/{id}")).start().await?);
     }
     let client = Client::connect(ClientConfig::new(addresses))?;
     let written = client.set("color", "green").await?;
 
-    let node = nodes.values().next().ok_or("there are three")?;
-    let leader = node.handle().wait_for_leader().await.ok_or("it runs")?;
-    nodes.remove(&leader).ok_or("one of the three leads")?.shutdown().await?;
+    let leader = loop {
+        if let Some(leader) = client.status().await?.leader {
+            break leader;
+        }
+    };
+    servers.remove(&leader).ok_or("the leader is one of the three")?.shutdown().await?;
 
     let read = client.get("color", Consistency::Linearizable).await?; // the other two elect a leader
     assert_eq!(read.item.map(|item| item.value), Some("green".into()));
     assert_eq!(read.revision, written.revision);
-    for node in nodes.into_values() {
-        node.shutdown().await?; // works without a majority, too
+    for server in servers.into_values() {
+        server.shutdown().await?; // works without a majority, too
     }
     Ok(())
 }

@@ -191,7 +191,7 @@ impl Users {
         if self.jobs.as_ref().is_some_and(|jobs| jobs.try_send(job).is_ok()) {
             self.running = Some((claim, work));
         } else {
-            let message = "this node cannot hash passwords; its program must start it with `raftd::start`";
+            let message = "this node cannot hash passwords; its program must start it as a `raftd::Server`";
             fail(&work.request, rejection(RequestErrorKind::NotReady, message.to_owned()), context);
             context.record_response(work.request.receipt, latencies);
         }

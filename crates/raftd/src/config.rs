@@ -9,7 +9,7 @@
 //! | `table` | every setting, as one row with its name, help, type, range and default; start here |
 //! | `row`, `names` | what a row means, and the lookup of a row by its name |
 //! | `syntax`, `address`, `lists` | how values are written |
-//! | `flags`, `environment`, `file` | the sources, which `source` merges and `reader` parses |
+//! | `flags`, `environment`, `file`, `embedded` | the sources, which `source` merges and `reader` parses |
 //! | `rules`, `warning` | what is invalid, or suspicious, about several settings together |
 //! | `valid`, `network` | the result, a [`Config`] |
 //! | `print`, `error` | the output of `--check-config`, and the errors |
@@ -17,6 +17,7 @@
 
 mod address;
 mod compat;
+mod embedded;
 mod environment;
 mod error;
 mod file;
@@ -42,6 +43,7 @@ use std::path::{Path, PathBuf};
 
 pub use address::{AddressError, HostPort};
 pub use compat::{Given, Setting};
+pub(crate) use embedded::EmbeddedInputs;
 pub use error::{ConfigError, FileError, Problem};
 pub(crate) use flags::SettingFlags;
 pub(crate) use lists::parse_members;
@@ -89,7 +91,7 @@ impl Loaded {
     }
 }
 
-/// Where the configuration comes from, at startup and at each reload.
+/// Where the configuration of the binary comes from, at startup and at each reload.
 #[derive(Clone, Debug)]
 pub(crate) struct Inputs {
     flags: Values,

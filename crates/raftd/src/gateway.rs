@@ -94,6 +94,14 @@ impl Gateway {
         etcd_gateway::Gateway::with_stream_slots(Box::new(connect), Arc::clone(&self.stream_slots))
     }
 
+    /// A client for the program that embeds the server. The node treats it like a native client from the network.
+    pub(crate) fn for_program(&self, config: ClientConfig, mut options: Options) -> Result<Client, kv_client::Error> {
+        let node = self.node.clone();
+        options.in_process = Some(InProcess::new(move |stream| drop(node.try_send((stream, Caller::default())))));
+        let address = self.address.read().unwrap_or_else(PoisonError::into_inner).clone();
+        Client::with_options(ClientConfig { endpoints: vec![address], ..config }, options)
+    }
+
     fn full(&self) -> GatewayError {
         GatewayError::Full(max_viewers(self.max_connections))
     }

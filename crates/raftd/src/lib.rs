@@ -1,11 +1,15 @@
-//! The `raftd` server as a library. The binary only calls [`main_with`]. A program that embeds the database calls
-//! [`start`]:
+//! The `raftd` server as a library. The binary only calls [`main_with`]. A program that embeds the database starts a
+//! [`Server`]:
 //!
-//! ```no_run
-//! # async fn example() -> Result<(), Box<dyn std::error::Error>> {
-//! let node = raftd::start(raftd::NodeConfig::alone("data"), raftd::ServiceLimits::default())?;
-//! println!("clients of `kv-client` connect to {}", node.address());
-//! node.shutdown().await?;
+//! ```
+//! # #[tokio::main]
+//! # async fn main() -> Result<(), Box<dyn std::error::Error>> {
+//! # let data_dir = tempfile::tempdir()?;
+//! let server = raftd::Server::single_node(data_dir.path()).set("quota-bytes", "1GiB").start().await?;
+//! let client = server.client()?; // reaches the server through memory
+//! client.set("color", "green").await?;
+//! println!("raftctl, etcdctl and Prometheus connect to {}", server.address());
+//! server.shutdown().await?;
 //! # Ok(())
 //! # }
 //! ```
@@ -21,7 +25,9 @@
 //! | `offline` | the tools for stopped nodes: `raftd log`, `replay`, `verify`, `restore`, `recover` |
 
 pub mod cli;
+mod compat;
 pub mod config;
+mod daemon;
 pub mod exit;
 #[doc(hidden)]
 pub mod fuzzing;
@@ -34,7 +40,6 @@ mod memory;
 mod metrics;
 mod offline;
 mod output;
-mod password_thread;
 mod reload;
 mod root_socket;
 pub mod server;
@@ -46,11 +51,12 @@ pub mod units;
 use std::ffi::OsString;
 
 use cli::{Invocation, ServerFlags};
+pub use compat::{start, start_on};
 use config::{Inputs, Loaded};
 use exit::{ExitStatus, RunError, report};
 pub use kv_service::ServiceLimits;
 pub use raft_node::{Listeners, NodeConfig, NodeId, StartError};
-pub use server::{Database, start, start_on};
+pub use server::{Database, Server, ServerBuilder};
 use tls::Tls;
 
 /// The store as a state machine, from the crate `kv-service`.
@@ -87,7 +93,7 @@ fn run(
     match cli::parse(arguments)? {
         Invocation::Server(ServerFlags { settings, config, check_config }) => {
             let inputs = Inputs::new(settings, config, variables);
-            if check_config { check(&inputs) } else { serve(inputs) }
+            if check_config { check(&inputs) } else { daemon::run(inputs) }
         }
         Invocation::Offline(command) => offline::run(&command),
         Invocation::Show(text) => print(&text),
@@ -100,24 +106,6 @@ fn check(inputs: &Inputs) -> Result<(), RunError> {
     let mut text = loaded.to_toml();
     text.extend(Tls::load(&loaded.config)?.warnings().iter().map(|warning| format!("# warning: {warning}\n")));
     print(&text)
-}
-
-fn serve(inputs: Inputs) -> Result<(), RunError> {
-    signals::ignore_meaningless();
-    let loaded = inputs.load()?;
-    let tls = Tls::load(&loaded.config)?;
-    logging::start_with(loaded.config.log_format(), &loaded.config.settings().log_filter);
-    logging::report_panics();
-    let config = loaded.config.clone();
-    for warning in config.warnings() {
-        tracing::warn!(node = config.id().as_u64(), "{warning}");
-    }
-    let no_thread = |error| RunError::failed_at("cannot start the thread that reloads the configuration", error);
-    let reload = reload::start(inputs, loaded, tls.clone()).map_err(no_thread)?;
-    server::run_reloading(&config, tls, |reloading| {
-        // If a request is waiting already, it will read the latest file.
-        let _ = reload.try_send(reloading);
-    })
 }
 
 fn print(text: &str) -> Result<(), RunError> {

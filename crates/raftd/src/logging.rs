@@ -25,6 +25,9 @@ use crate::log_options::LogFilter;
 pub use crate::log_options::{LogFormat, UnknownLogFormat};
 use crate::units::shorten;
 
+/// The target of the lines about reloads, which no filter hides.
+pub(crate) const RELOAD_TARGET: &str = "raftd::reload";
+
 /// The log of this process, once it is started.
 static LOG: OnceLock<Log> = OnceLock::new();
 

@@ -2,6 +2,7 @@
 
 mod backups;
 mod configuration_file;
+mod embedded_server;
 mod live_view;
 mod log_output;
 mod monitoring;

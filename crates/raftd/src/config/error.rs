@@ -68,6 +68,14 @@ pub enum ConfigError {
         /// What is wrong with it.
         source: tracing_subscriber::filter::ParseError,
     },
+    /// The name given to [`ServerBuilder::set`](crate::ServerBuilder::set) is not that of a setting.
+    #[error("unknown setting \"{name}\"{}", did_you_mean(.suggestion))]
+    UnknownSetting {
+        /// The name.
+        name: String,
+        /// What was probably meant.
+        suggestion: Option<String>,
+    },
 }
 
 impl ConfigError {

@@ -8,11 +8,11 @@ use kv_store::Policy;
 use raft_core::NodeId;
 
 use super::address::HostPort;
-use super::error::ConfigError;
+use super::error::{ConfigError, Problem};
 use super::network::NetworkConfig;
 use super::reader::Reader;
 use super::rules;
-use super::table::Settings;
+use super::table::{Settings, TABLE};
 use super::warning::{self, Warning};
 use crate::log_options::LogFormat;
 
@@ -64,6 +64,20 @@ impl Config {
         rules::check_values(&settings, reader)?;
         let network = NetworkConfig::of(&settings);
         Ok(Self { warnings: warning::all(&settings, &network), settings, network })
+    }
+
+    /// Makes this node the only member of a new cluster, unless `cluster` or `join` is set. In contrast to `--cluster`,
+    /// this allows port 0, which the node replaces once it listens.
+    pub(super) fn or_cluster_of_one(mut self, reader: &Reader<'_>) -> Result<Self, ConfigError> {
+        let settings = &mut self.settings;
+        if settings.cluster.is_none() && settings.join.is_empty() {
+            let of_shared_socket = settings.advertise.as_ref().filter(|_| settings.peer_listen.is_none());
+            let candidates = [settings.advertise_peer.as_ref(), Some(settings.listen_for_peers()), of_shared_socket];
+            let address = candidates.into_iter().flatten().find(|address| !address.is_wildcard());
+            let address = address.ok_or_else(|| reader.invalid(&TABLE.peer_listen, Problem::AdvertisePeerMissing))?;
+            settings.cluster = Some([(settings.id, address.clone())].into());
+        }
+        Ok(self)
     }
 
     /// The value of every setting. The public methods are views of some of them, and a new setting needs none.

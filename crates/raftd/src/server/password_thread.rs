@@ -6,7 +6,7 @@ use std::sync::mpsc::Receiver;
 use kv_service::{DerivedKey, PasswordJob};
 
 /// Starts the thread that runs `jobs`. It ends with their sender.
-pub(crate) fn start(
+pub(super) fn start(
     jobs: Receiver<PasswordJob>,
     report: impl AsyncFn(Result<DerivedKey, String>) + Send + 'static,
 ) -> io::Result<()> {

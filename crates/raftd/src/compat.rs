@@ -1,0 +1,49 @@
+//! The released ways to start a server, which came before [`Server`](crate::Server).
+
+use kv_service::{ClientService, KvMachine, ServiceLimits};
+use raft_node::{Listeners, Node, NodeConfig, StartError};
+
+use crate::config::Config;
+use crate::daemon;
+use crate::exit::RunError;
+use crate::server::{Database, block_on, start_node};
+use crate::tls::Tls;
+
+/// Starts only the node of a server in this process. It serves peers and `kv-client` over plain TCP, and has no TLS,
+/// HTTP or etcd API. This blocks until the node has recovered and listens.
+///
+/// Prefer [`Server`](crate::Server), which serves everything that the binary does.
+///
+/// # Errors
+/// If the data directory, an address or a setting cannot be used.
+pub fn start(config: NodeConfig, limits: ServiceLimits) -> Result<Database, StartError> {
+    start_node(config, ClientService::new(limits), |config, service| {
+        Node::start_with_service(config, KvMachine::new(), service)
+    })
+}
+
+/// Like [`start`], on sockets that are bound already, so that all addresses of a cluster are known before its first node
+/// starts.
+///
+/// Prefer [`Server`](crate::Server), which serves everything that the binary does.
+///
+/// # Errors
+/// As [`start`].
+pub fn start_on(
+    listeners: impl Into<Listeners>,
+    config: NodeConfig,
+    limits: ServiceLimits,
+) -> Result<Database, StartError> {
+    start_node(config, ClientService::new(limits), |config, service| {
+        Node::start_with_service_on(listeners, config, KvMachine::new(), service)
+    })
+}
+
+/// Serves like the binary until SIGTERM or SIGINT, but starts no log and reloads nothing. It takes over the signals and the
+/// standard output of the process; to run a server beside other work, use [`Server`](crate::Server).
+///
+/// # Errors
+/// If the server cannot start, or fails.
+pub fn run(config: &Config) -> Result<(), RunError> {
+    block_on(daemon::serve(config, Tls::load(config)?, drop))
+}

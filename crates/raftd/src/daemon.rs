@@ -1,0 +1,103 @@
+//! The server as a process of its own. This adds to `server` everything that affects the whole process: signals, the
+//! log, the `ready` line, systemd, the limit of open files, and returning memory to the system.
+
+use std::pin::pin;
+use std::time::Duration;
+
+use raft_core::NodeId;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use tracing::{info, warn};
+
+use crate::config::{Config, HostPort, Inputs};
+use crate::exit::RunError;
+use crate::server::{Startup, block_on, on_a_thread, start_reloading};
+use crate::signals::{self, Asked, Signals};
+use crate::systemd::{Reloading, ServiceManager};
+use crate::tls::Tls;
+use crate::{logging, memory, reload};
+
+/// The time for a graceful shutdown. Everything acknowledged is durable, so ending the process earlier loses nothing.
+const SHUTDOWN_LIMIT: Duration = Duration::from_secs(5);
+
+/// Loads the configuration, starts the log, and serves until SIGTERM or SIGINT.
+pub(crate) fn run(inputs: Inputs) -> Result<(), RunError> {
+    signals::ignore_meaningless();
+    let loaded = inputs.load()?;
+    let config = loaded.config.clone();
+    let tls = Tls::load(&config)?;
+    logging::start_with(config.log_format(), &config.settings().log_filter);
+    logging::report_panics();
+    let reloads = start_reloading(&config, tls.clone(), move || reload::reload_config(&inputs, &loaded))?;
+    // If a request is waiting already, it will read the latest file.
+    block_on(serve(&config, tls, |reloading| drop(reloads.try_send(reloading))))
+}
+
+/// Serves until SIGTERM or SIGINT; a second signal ends the process at once. SIGHUP calls `reload`, which must not block,
+/// and which drops its argument when the reload is done.
+pub(crate) async fn serve(config: &Config, tls: Tls, reload: impl Fn(Option<Reloading>)) -> Result<(), RunError> {
+    // The handlers come first, so that no signal meets the default handler while a file is open.
+    let mut signals = Signals::install()?;
+    raise_open_file_limit();
+    let startup = Startup::prepare(config, tls)?;
+    let manager = ServiceManager::connect(startup.liveness())
+        .map_err(|error| RunError::failed_at("cannot start the thread for systemd", error))?;
+
+    // Recovery can be interrupted at any point.
+    let mut recovery = pin!(startup.recover());
+    let mut server = loop {
+        tokio::select! {
+            recovered = &mut recovery => break recovered?,
+            asked = signals.next() => match asked {
+                Asked::Stop(name) => {
+                    info!("{name} during startup: stopping at once");
+                    return Ok(());
+                }
+                Asked::Reload => reload(None),
+            }
+        }
+    };
+    print_ready(config.id(), config.listen().with_port(server.node().address().port()))?;
+    manager.report_ready();
+
+    let trimming = tokio::spawn(memory::trim_when_idle(server.node().handle()));
+    loop {
+        tokio::select! {
+            ended = server.serve() => return ended,
+            asked = signals.next() => match asked {
+                Asked::Stop(name) => break info!("{name}: stopping"),
+                Asked::Reload => reload(Some(manager.report_reloading())),
+            }
+        }
+    }
+    trimming.abort();
+
+    manager.report_stopping();
+    tokio::select! {
+        ended = server.stop() => ended,
+        () = tokio::time::sleep(SHUTDOWN_LIMIT) => {
+            warn!("not stopped after {SHUTDOWN_LIMIT:?}, perhaps because the disk is stalled: stopping at once");
+            Ok(())
+        }
+        name = signals.stop() => {
+            warn!("{name} again: stopping at once");
+            Ok(())
+        }
+    }
+}
+
+/// Prints the `ready` line on a thread, so that a stalled reader or a full disk does not keep the server from serving.
+fn print_ready(id: NodeId, address: HostPort) -> Result<(), RunError> {
+    on_a_thread("raftd-ready", move || {
+        if let Err(error) = logging::print_ready(id, address) {
+            warn!("cannot write the ready line to standard output: {error}; serving without it");
+        }
+    })
+    .map(drop)
+}
+
+/// Raises the limit of open files to the hard limit.
+fn raise_open_file_limit() {
+    let Rlimit { maximum, .. } = getrlimit(Resource::Nofile);
+    // If this fails, fewer clients can connect, and the node logs a warning.
+    let _ = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum });
+}

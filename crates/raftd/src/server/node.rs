@@ -1,0 +1,112 @@
+//! The node of a server: how the settings configure it, and how it starts.
+
+use std::collections::BTreeMap;
+
+use kv_service::{ClientService, KvMachine, ServiceLimits};
+use kv_store::auth::{Password, PasswordError, PasswordHash};
+use raft_core::NodeId;
+use raft_node::{Limits, Node, NodeConfig, StartError};
+
+use super::password_thread;
+use crate::config::{Config, HostPort, Problem};
+use crate::exit::RunError;
+
+/// More than any header of a request.
+const MAX_HEADER_BYTES: usize = 64 << 10;
+
+/// A Raft node with the key-value store and its service for native clients, as [`start`](crate::start) returns it. It is
+/// only the core of a [`Server`](crate::Server), which adds TLS, HTTP and the etcd API.
+pub type Database = Node<KvMachine, ClientService>;
+
+/// Starts a node with `start`, and the thread that hashes the passwords of its service.
+pub(crate) fn start_node(
+    mut config: NodeConfig,
+    mut service: ClientService,
+    start: impl FnOnce(NodeConfig, ClientService) -> Result<Database, StartError>,
+) -> Result<Database, StartError> {
+    // Requests above the limit are still read, so that the response can name the limit.
+    let largest_frame = kv_store::MAX_ENVELOPE_BYTES + MAX_HEADER_BYTES;
+    config.limits.max_client_frame_bytes = config.limits.max_client_frame_bytes.max(largest_frame);
+    let jobs = service.password_jobs();
+    let node = start(config, service)?;
+    let handle = node.handle();
+    let report = async move |derived| _ = handle.with_service(|service, _| service.handle_derived(derived)).await;
+    password_thread::start(jobs, report)
+        .map_err(|source| StartError::System { what: "the thread that hashes passwords", source })?;
+    Ok(node)
+}
+
+/// Reads and hashes the initial password of root, if there is one.
+pub(crate) fn initial_root(config: &Config) -> Result<Option<PasswordHash>, RunError> {
+    let Some(file) = &config.settings().initial_root_password_file else { return Ok(None) };
+    let read = std::fs::File::open(file).map_err(PasswordError::Unreadable).and_then(Password::read);
+    let password =
+        read.map_err(|error| RunError::Usage(format!("cannot use --initial-root-password-file: {error}")))?;
+    Ok(Some(kv_service::hash_password(password).map_err(RunError::failed)?))
+}
+
+pub(super) fn service_limits(config: &Config) -> ServiceLimits {
+    let limits = config.limits();
+    ServiceLimits {
+        key_bytes: limits.key_bytes,
+        value_bytes: limits.value_bytes,
+        request_bytes: limits.request_bytes,
+        transaction_operations: usize::try_from(limits.transaction_operations).unwrap_or(usize::MAX),
+        policy: config.policy(),
+        ..ServiceLimits::default()
+    }
+}
+
+pub(super) fn node_config(config: &Config) -> NodeConfig {
+    let limits = config.limits();
+    let timers = config.timers();
+    let to_usize = |limit: u64| usize::try_from(limit).unwrap_or(usize::MAX);
+    let mut node = NodeConfig::new(config.id(), config.data_dir(), config.listen().to_string());
+    node.peer_listen = config.peer_listen().map(ToString::to_string);
+    // The node replaces port 0 with the port of the socket.
+    node.advertise = Some(config.client_address(0).to_string());
+    node.advertise_peer = config.advertise_peer().map(ToString::to_string);
+    node.join = config.join().iter().map(ToString::to_string).collect();
+    node.cluster = config.cluster().map(addresses).unwrap_or_default();
+    node.dial = addresses(config.dial());
+    node.election_timeout_min = timers.election_timeout_min;
+    node.election_timeout_max = timers.election_timeout_max;
+    node.heartbeat_interval = timers.heartbeat_interval;
+    node.read_lease = config.read_lease();
+    node.segment_size_bytes = config.segment_size_bytes();
+    node.snapshot_threshold_bytes = config.snapshot_threshold_bytes();
+    // With a tail as long as the threshold there would be nothing to compact.
+    node.log_tail_bytes = node.log_tail_bytes.min(to_usize(config.snapshot_threshold_bytes() / 2));
+    node.limits = Limits {
+        max_clients: to_usize(limits.connections),
+        max_requests_in_flight: to_usize(limits.requests_in_flight),
+        handshake_timeout: limits.handshake,
+        ..Limits::default()
+    };
+    node
+}
+
+fn addresses(members: &BTreeMap<NodeId, HostPort>) -> BTreeMap<NodeId, String> {
+    members.iter().map(|(&id, address)| (id, address.to_string())).collect()
+}
+
+/// Gives an error its exit status, and the advice that fits the flags of the binary.
+pub(super) fn start_error(error: StartError) -> RunError {
+    match error {
+        StartError::Storage(error) => error.into(),
+        StartError::NoCluster => RunError::Usage(
+            "the data directory is empty and no cluster is configured; pass --cluster ID=HOST:PORT,.. to form one, or \
+             --join HOST:PORT to join one"
+                .to_owned(),
+        ),
+        StartError::NotInCluster { id } => {
+            let id = NodeId::new(id).expect("it is the ID of this node");
+            RunError::Usage(format!("--cluster: {}", Problem::SelfNotInCluster { id }))
+        }
+        StartError::PortUnknown { .. } => RunError::Usage(error.to_string()),
+        StartError::Protocol(_) | StartError::Listen { .. } | StartError::System { .. } => RunError::failed(error),
+        StartError::FeatureLevel { .. } => RunError::directory_refused(error),
+        StartError::FormationLost | StartError::Restore(_) => RunError::damaged(error),
+        other => RunError::failed(other),
+    }
+}

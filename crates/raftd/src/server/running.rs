@@ -1,0 +1,50 @@
+//! A server from the end of its recovery until it has stopped.
+
+use tokio_util::sync::DropGuard;
+
+use super::node::Database;
+use crate::exit::RunError;
+use crate::gateway::{Arrivals, Gateway};
+use crate::listener::Gateways;
+use crate::root_socket::RootSocket;
+
+/// A server that has recovered and listens. Dropping it stops the server without waiting.
+pub(crate) struct Running {
+    /// Comes before the node, so that its file is removed while the directory is still locked.
+    pub(super) root_socket: RootSocket,
+    pub(super) node: Database,
+    pub(super) gateway: Gateway,
+    pub(super) arrivals: Arrivals,
+    pub(super) gateways: Gateways,
+    pub(super) gateways_guard: DropGuard,
+}
+
+impl Running {
+    pub(crate) const fn node(&self) -> &Database {
+        &self.node
+    }
+
+    /// Passes the connections that do not come from the network to the node. Returns only if the node ends by itself,
+    /// for example because its disk has failed. The future may be dropped at any time without losing a connection.
+    pub(crate) async fn serve(&mut self) -> Result<(), RunError> {
+        let handle = self.node.handle();
+        loop {
+            tokio::select! {
+                ended = self.node.ended() => return ended.map_err(RunError::failed),
+                Some((stream, caller)) = self.arrivals.recv() => self.node.serve_client(stream, caller),
+                (stream, root) = self.root_socket.accept(&handle) => self.node.serve_client(stream, root),
+            }
+        }
+    }
+
+    /// Shuts the server down gracefully. When this returns, its ports and its data directory are free.
+    pub(crate) async fn stop(self) -> Result<(), RunError> {
+        drop(self.root_socket);
+        drop(self.arrivals);
+        self.gateways.stopping.cancel();
+        let ended = self.node.shutdown().await;
+        self.gateways.drain().await;
+        drop(self.gateways_guard);
+        ended.map_err(RunError::failed)
+    }
+}

@@ -1,0 +1,88 @@
+//! Starts a server: connects its parts, and recovers its node.
+
+use std::sync::Arc;
+
+use kv_service::{ClientService, KvMachine};
+use raft_node::Node;
+use tokio_util::sync::DropGuard;
+use tracing::{info, warn};
+
+use super::node::{initial_root, node_config, service_limits, start_error, start_node};
+use super::running::Running;
+use super::threads::on_a_thread;
+use crate::config::Config;
+use crate::exit::RunError;
+use crate::gateway::{Arrivals, Gateway};
+use crate::http::{self, Routes};
+use crate::listener::{Gateways, Listener, ServeHttp, Statistics};
+use crate::logging;
+use crate::metrics::Monitor;
+use crate::root_socket::RootSocket;
+use crate::tls::Tls;
+
+/// A server whose parts are connected, but which has opened neither its data directory nor a socket.
+pub(crate) struct Startup<'a> {
+    config: &'a Config,
+    service: ClientService,
+    listener: Listener,
+    monitor: Arc<Monitor>,
+    gateway: Gateway,
+    arrivals: Arrivals,
+    gateways: Gateways,
+    gateways_guard: DropGuard,
+}
+
+impl<'a> Startup<'a> {
+    /// Connects the parts of a server. The current runtime samples its metrics, and must last as long as the server.
+    pub(crate) fn prepare(config: &'a Config, tls: Tls) -> Result<Self, RunError> {
+        for warning in config.warnings() {
+            warn!(node = config.id().as_u64(), "{warning}");
+        }
+        let (gateways_guard, gateways) =
+            Gateways::start().map_err(|error| RunError::failed_at("cannot start the threads for HTTP", error))?;
+        let audit_log = config.settings().audit_log.then_some(&logging::Audit as _);
+        let service = ClientService::new(service_limits(config)).with_users(initial_root(config)?, audit_log);
+        tls.warnings().iter().for_each(|warning| warn!("{warning}"));
+
+        // A client rejects port 0, so port 1 stands in for it until the node has bound a real one.
+        let address = config.client_address(config.listen().port().max(1));
+        let max_connections = usize::try_from(config.limits().connections).unwrap_or(usize::MAX);
+        let (gateway, arrivals) = Gateway::new(address.to_string(), max_connections);
+
+        let (statistics, limited) = (Arc::new(Statistics::default()), gateway.clone());
+        let limits = move || http::limits().into_iter().chain(limited.limits()).collect();
+        let monitor = Monitor::start(config.data_dir(), Arc::clone(&statistics), tls.clone(), limits)
+            .map_err(|error| RunError::failed_at("cannot start the thread that measures disk space", error))?;
+
+        let routes = Arc::new(Routes::new(config, Arc::clone(&monitor), gateway.clone(), tls.clients.clone()));
+        let serve_http: ServeHttp = Box::new(move |connection| Box::pin(http::serve(Arc::clone(&routes), connection)));
+        let listener = Listener::new(config.network().clone(), tls, statistics, gateways.clone(), serve_http);
+        Ok(Self { config, service, listener, monitor, gateway, arrivals, gateways, gateways_guard })
+    }
+
+    /// Returns a probe that reports whether the server is live, from now on.
+    pub(crate) fn liveness(&self) -> impl Fn() -> bool + Send + use<> {
+        let monitor = Arc::clone(&self.monitor);
+        move || monitor.is_live()
+    }
+
+    /// Opens the sockets and recovers the node from its data directory, which may take minutes. Probes are answered
+    /// meanwhile. If the future is dropped, the node stops as soon as it has recovered.
+    pub(crate) async fn recover(self) -> Result<Running, RunError> {
+        let Self { config, service, listener, monitor, gateway, arrivals, gateways, gateways_guard } = self;
+        let (node_config, machine) = (node_config(config), KvMachine::new().held_at(config.max_feature_level()));
+        let recovery = on_a_thread("raftd-start", move || {
+            let network = listener.into_network()?;
+            start_node(node_config, service, |config, service| Node::start_behind(network, config, machine, service))
+        })?;
+        let node = recovery.await.map_err(RunError::failed)?.map_err(start_error)?;
+
+        let port = node.address().port();
+        gateway.set_address(config.client_address(port).to_string());
+        monitor.attach(node.handle()).await;
+        let listen = config.listen().with_port(port);
+        info!(node = config.id().as_u64(), %listen, data_dir = %config.data_dir().display(), "ready");
+        let root_socket = RootSocket::new(config.data_dir());
+        Ok(Running { root_socket, node, gateway, arrivals, gateways, gateways_guard })
+    }
+}
