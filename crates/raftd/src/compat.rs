@@ -4,10 +4,10 @@ use kv_service::{ClientService, KvMachine, ServiceLimits};
 use raft_node::{Listeners, Node, NodeConfig, StartError};
 
 use crate::config::Config;
-use crate::daemon;
 use crate::exit::RunError;
+use crate::net::Tls;
+use crate::process::daemon;
 use crate::server::{Database, block_on, start_node};
-use crate::tls::Tls;
 
 /// Starts only the node of a server in this process. It serves peers and `kv-client` over plain TCP, and has no TLS,
 /// HTTP or etcd API. This blocks until the node has recovered and listens.

@@ -8,7 +8,7 @@
 //! |---|---|
 //! | `table` | every setting, as one row with its name, help, type, range and default; start here |
 //! | `row`, `names` | what a row means, and the lookup of a row by its name |
-//! | `syntax`, `address`, `lists` | how values are written |
+//! | `syntax`, `address`, `lists`, `log` | how values are written |
 //! | `flags`, `environment`, `file`, `embedded` | the sources, which `source` merges and `reader` parses |
 //! | `rules`, `warning` | what is invalid, or suspicious, about several settings together |
 //! | `valid`, `network` | the result, a [`Config`] |
@@ -23,6 +23,7 @@ mod error;
 mod file;
 mod flags;
 mod lists;
+pub(crate) mod log;
 mod names;
 mod network;
 mod print;

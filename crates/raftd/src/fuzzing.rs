@@ -11,10 +11,8 @@ use tokio::io::AsyncReadExt;
 use tokio_util::sync::CancellationToken;
 
 use crate::http::{self, Routes};
-use crate::listener::HttpConnection;
-use crate::listener::protocol::{Protocol, read_proxy_header};
 use crate::metrics::Monitor;
-use crate::tls::Tls;
+use crate::net::{HttpConnection, Protocol, Tls, read_proxy_header};
 
 static ROUTES: LazyLock<Arc<Routes>> = LazyLock::new(|| {
     let monitor = Monitor::start(Path::new(""), Arc::default(), Tls::default(), http::limits);

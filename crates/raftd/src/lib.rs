@@ -16,48 +16,39 @@
 //!
 //! | module | content |
 //! |---|---|
-//! | [`cli`], [`config`], [`exit`] | flags, the configuration, the exit status |
-//! | [`server`] | the running server: starts the node, handles signals |
-//! | `listener`, `tls` | one port for every protocol; the certificates |
-//! | `http`, `metrics` | `/metrics`, the probes and the live view; the samples of the node behind them |
-//! | `gateway` | native clients on behalf of other protocols |
-//! | [`logging`] | the log, which never blocks the server |
+//! | `process` | the binary: its command line ([`cli`]), signals, systemd and reloads |
+//! | [`server`] | how one server starts, serves and stops, in the binary or embedded |
+//! | [`config`], [`units`] | the table of settings, their sources and their validation |
+//! | `net` | one port for every protocol, TLS, and the clients in this process |
+//! | `http` | `/metrics`, the probes, the live view and the way to the etcd API |
+//! | `metrics` | the samples of the node behind metrics and probes |
 //! | `offline` | the tools for stopped nodes: `raftd log`, `replay`, `verify`, `restore`, `recover` |
+//! | [`logging`], [`exit`] | the log, which never blocks the server; errors and their exit statuses |
+//! | `compat` | [`start`] and the other released ways to start a server |
+//!
+//! What the server does with a request is decided in the crate `kv-service`.
 
-pub mod cli;
 mod compat;
 pub mod config;
-mod daemon;
 pub mod exit;
 #[doc(hidden)]
 pub mod fuzzing;
-mod gateway;
 mod http;
-mod listener;
-mod log_options;
 pub mod logging;
-mod memory;
 mod metrics;
+mod net;
 mod offline;
-mod output;
-mod reload;
-mod root_socket;
+mod process;
 pub mod server;
-mod signals;
-mod systemd;
-mod tls;
 pub mod units;
 
-use std::ffi::OsString;
-
-use cli::{Invocation, ServerFlags};
 pub use compat::{start, start_on};
-use config::{Inputs, Loaded};
-use exit::{ExitStatus, RunError, report};
 pub use kv_service::ServiceLimits;
+#[doc(hidden)]
+pub use process::load_text;
+pub use process::{cli, main_with};
 pub use raft_node::{Listeners, NodeConfig, NodeId, StartError};
 pub use server::{Database, Server, ServerBuilder};
-use tls::Tls;
 
 /// The store as a state machine, from the crate `kv-service`.
 pub mod machine {
@@ -67,59 +58,4 @@ pub mod machine {
 /// The service for clients, from the crate `kv-service`.
 pub mod service {
     pub use kv_service::{ClientRequest, ClientService, ServiceLimits, Waiting};
-}
-
-/// Runs the command line `arguments`, which begins with the program's name, and returns how the process ends. An error
-/// is one line on standard error.
-pub fn main_with(
-    arguments: impl IntoIterator<Item = OsString>,
-    variables: impl IntoIterator<Item = (OsString, OsString)>,
-) -> ExitStatus {
-    let status = match run(arguments, variables) {
-        Ok(()) => ExitStatus::Done,
-        Err(error) => {
-            report(&error);
-            error.status()
-        }
-    };
-    logging::flush();
-    status
-}
-
-fn run(
-    arguments: impl IntoIterator<Item = OsString>,
-    variables: impl IntoIterator<Item = (OsString, OsString)>,
-) -> Result<(), RunError> {
-    match cli::parse(arguments)? {
-        Invocation::Server(ServerFlags { settings, config, check_config }) => {
-            let inputs = Inputs::new(settings, config, variables);
-            if check_config { check(&inputs) } else { daemon::run(inputs) }
-        }
-        Invocation::Offline(command) => offline::run(&command),
-        Invocation::Show(text) => print(&text),
-    }
-}
-
-fn check(inputs: &Inputs) -> Result<(), RunError> {
-    let loaded = inputs.load()?;
-    server::initial_root(&loaded.config)?;
-    let mut text = loaded.to_toml();
-    text.extend(Tls::load(&loaded.config)?.warnings().iter().map(|warning| format!("# warning: {warning}\n")));
-    print(&text)
-}
-
-fn print(text: &str) -> Result<(), RunError> {
-    output::to_stdout(|output| output.write_all(text.as_bytes()))
-}
-
-/// Loads a configuration from a command line and the text of a file: for tests that try any input.
-///
-/// # Errors
-/// Those of `raftd` with this input.
-#[doc(hidden)]
-pub fn load_text(arguments: impl IntoIterator<Item = OsString>, text: &[u8]) -> Result<Loaded, RunError> {
-    let Invocation::Server(flags) = cli::parse(arguments)? else {
-        return Err(RunError::Usage("these arguments start no server".to_owned()));
-    };
-    Ok(Loaded::from_text(flags.settings, text)?)
 }

@@ -21,8 +21,8 @@ use tracing_subscriber::{EnvFilter, Registry, reload};
 
 use self::queue::{LogQueue, MAX_AUDIT_BYTES};
 use crate::config::ConfigError;
-use crate::log_options::LogFilter;
-pub use crate::log_options::{LogFormat, UnknownLogFormat};
+use crate::config::log::LogFilter;
+pub use crate::config::log::{LogFormat, UnknownLogFormat};
 use crate::units::shorten;
 
 /// The target of the lines about reloads, which no filter hides.

@@ -9,15 +9,15 @@
 //! | `node`, `system` | what is read from the node, and from the operating system |
 //! | `readiness` | whether the node is ready |
 //! | `catalog`, `families` | the names of the metrics, and their text |
-//! | `statistics` | what `raftctl top` receives |
+//! | `top` | what `raftctl top` receives |
 
 mod catalog;
 mod families;
 mod node;
 mod readiness;
 mod sampler;
-mod statistics;
 mod system;
+mod top;
 
 use std::io;
 use std::path::Path;
@@ -31,8 +31,7 @@ use self::node::{NodeHandle, NodeSample};
 pub(crate) use self::readiness::{Check, Effect, Failure};
 use self::sampler::{Missing, Sampler};
 use self::system::System;
-use crate::listener::Statistics;
-use crate::tls::Tls;
+use crate::net::{Statistics, Tls};
 
 /// The version of this program.
 pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -144,7 +143,7 @@ impl Monitor {
     async fn sample_node(&self) -> Result<NodeSample, Missing> {
         let node = self.node.get().ok_or(Missing::Recovering)?;
         let sample = NodeSample::take(node).await.ok_or(Missing::Stopped)?;
-        let statistics = statistics::of(&sample, &self.system);
+        let statistics = top::statistics(&sample, &self.system);
         node.with_service(|service, _| service.set_statistics(statistics)).await.ok_or(Missing::Stopped)?;
         Ok(sample)
     }

@@ -1,8 +1,10 @@
 //! The tools for stopped nodes: `raftd log`, `replay`, `verify`, `restore` and `recover`. None changes an existing data
 //! directory.
 
+pub(crate) mod flags;
 mod log;
 mod new_cluster;
+mod output;
 mod recover;
 mod replay;
 mod restore;
@@ -15,9 +17,10 @@ use raft_core::{Entry, LogIndex, Payload};
 use raft_node::SnapshotWorker;
 use raft_storage::{Contents, FsDisk, read_log};
 
-use crate::cli::Command;
+use self::flags::Command;
+use self::output::note;
+pub(crate) use self::output::to_stdout;
 use crate::exit::RunError;
-use crate::output::note;
 
 /// Runs an offline tool.
 pub(crate) fn run(command: &Command) -> Result<(), RunError> {

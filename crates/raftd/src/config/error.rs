@@ -9,9 +9,9 @@ use raft_core::NodeId;
 
 use super::address::AddressError;
 use super::compat::{Given, Setting};
+use super::log::UnknownLogFormat;
 use super::row::Row;
 use super::source::{Value, describe};
-use crate::log_options::UnknownLogFormat;
 use crate::units::{ByteSize, Period, UnitError};
 
 /// Why a configuration is rejected.

@@ -15,8 +15,8 @@ use super::error::Problem;
 use super::lists::{
     parse_destination, parse_destinations, parse_id, parse_list, parse_members, parse_nodes, print_list, print_nodes,
 };
+use super::log::{LogFilter, LogFormat};
 use super::network::TlsMode;
-use crate::log_options::{LogFilter, LogFormat};
 use crate::units::{ByteSize, Period, UnitError, parse_bytes, parse_duration, parse_number};
 
 /// The range of any timer. An hour is long enough for any network, and far from overflowing in sums.

@@ -21,11 +21,11 @@ use raft_storage::MAX_ENTRY_BYTES;
 
 use super::address::HostPort;
 use super::error::ConfigError;
+use super::log::{LogFilter, LogFormat};
 use super::network::TlsMode;
 use super::reader::Reader;
 use super::row::{Presence, Row, settings};
 use super::syntax::{self, TIMER_RANGE, TimeoutRange};
-use crate::log_options::{LogFilter, LogFormat};
 
 const KIB: u64 = 1 << 10;
 const GIB: u64 = 1 << 30;

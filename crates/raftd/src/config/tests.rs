@@ -10,11 +10,11 @@ use std::time::Duration;
 use proptest::prelude::*;
 use raft_core::NodeId;
 
+use super::log::{LogFilter, LogFormat};
 use super::row::Presence;
 use super::*;
-use crate::cli::{self, Invocation, ServerFlags};
 use crate::exit::error_line;
-use crate::log_options::{LogFilter, LogFormat};
+use crate::process::cli::{self, Invocation, ServerFlags};
 
 /// What a server was started with.
 #[derive(Clone, Copy, Default)]

@@ -9,12 +9,12 @@ use raft_core::NodeId;
 
 use super::address::HostPort;
 use super::error::{ConfigError, Problem};
+use super::log::LogFormat;
 use super::network::NetworkConfig;
 use super::reader::Reader;
 use super::rules;
 use super::table::{Settings, TABLE};
 use super::warning::{self, Warning};
-use crate::log_options::LogFormat;
 
 /// The settings of one server, which are valid together. It covers the whole server, whereas
 /// [`NodeConfig`](raft_node::NodeConfig) covers only the Raft node in it.

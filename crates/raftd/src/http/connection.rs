@@ -25,7 +25,7 @@ use super::http2;
 use super::request::RequestBody;
 use super::routes::{Body, Client, Routes};
 use super::view::{MAX_BODY_BYTES, Viewer};
-use crate::listener::HttpConnection;
+use crate::net::HttpConnection;
 
 /// The maximum size of a request's line and headers. Beyond it the response is 431.
 const MAX_HEADER_BYTES: u32 = 16 << 10;

@@ -20,9 +20,8 @@ use super::request::RequestBody;
 use super::response::{json, response, text};
 use super::view::{self, Call, Viewer};
 use crate::config::{Config, Protocols};
-use crate::gateway::Gateway;
-use crate::listener::Restriction;
 use crate::metrics::{Check, Effect, Format, Monitor, VERSION};
+use crate::net::{Gateway, Restriction};
 
 const INDEX: &str = "\
 raftd, a replicated key-value database. Read and write it with raftctl.

@@ -13,9 +13,8 @@ use tokio_util::sync::CancellationToken;
 
 use super::connection::{AGE_LIMIT, DRAIN_LIMIT, FIRST_REQUEST_LIMIT, IDLE_LIMIT};
 use super::*;
-use crate::listener::{HttpConnection, Restriction};
 use crate::metrics::Monitor;
-use crate::tls::Tls;
+use crate::net::{HttpConnection, Restriction, Tls};
 
 /// The preface, empty settings, and `GET /` on stream 1.
 const HTTP2_REQUEST: &[u8] =

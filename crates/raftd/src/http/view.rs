@@ -16,7 +16,7 @@ use serde_json::json;
 
 use super::request::RequestBody;
 use super::response::{json, response, text};
-use crate::gateway::{Gateway, GatewayError};
+use crate::net::{Gateway, GatewayError};
 
 /// The maximum size of a request's body.
 pub(super) const MAX_BODY_BYTES: usize = 4 << 10;

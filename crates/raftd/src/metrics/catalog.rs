@@ -12,8 +12,7 @@ use super::node::NodeSample;
 use super::sampler::Missing;
 use super::system::{self, System};
 use super::{VERSION, readiness};
-use crate::listener::{MAX_HANDSHAKES_PER_SECOND, Statistics, max_foreign_connections};
-use crate::tls::Tls;
+use crate::net::{MAX_HANDSHAKES_PER_SECOND, Statistics, Tls, max_foreign_connections};
 
 /// Without a sample of the node its metrics are absent: old values would hide the fault.
 pub(super) fn all(

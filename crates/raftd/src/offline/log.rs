@@ -14,9 +14,9 @@ use kv_service::CommandText;
 use raft_core::{Configuration, Entry, LogIndex, Payload};
 
 use super::Stopped;
-use crate::cli::LogFlags;
+use super::flags::LogFlags;
+use super::output::{note, to_stdout};
 use crate::exit::RunError;
-use crate::output::{note, to_stdout};
 
 /// Runs `raftd log`.
 pub(super) fn run(flags: &LogFlags) -> Result<(), RunError> {

@@ -18,9 +18,9 @@ use raft_core::{
 };
 use raft_storage::{Formation, FsDisk, OpenError, Options, SnapshotError, Snapshots, Storage, WriteError};
 
+use super::output::Progress;
 use crate::config::parse_members;
 use crate::exit::RunError;
-use crate::output::Progress;
 
 /// The size of one write of the state.
 const CHUNK_BYTES: usize = 1 << 20;

@@ -21,10 +21,10 @@ use raft_storage::{FsDisk, Snapshots, Survey, survey};
 
 use self::merge::{Base, MergedLog, merge};
 use super::apply_entry;
+use super::flags::RecoverRequest;
 use super::new_cluster::{FirstNode, summary};
-use crate::cli::RecoverRequest;
+use super::output::{Progress, note, to_stdout};
 use crate::exit::RunError;
-use crate::output::{Progress, note, to_stdout};
 
 /// Runs `raftd recover`.
 pub(super) fn run(request: &RecoverRequest) -> Result<(), RunError> {

@@ -24,10 +24,10 @@ use kv_store::{Found, Item, KvStore, MAX_KEYS_PER_COMMAND, Query};
 use raft_core::{LogIndex, LogPosition};
 use raft_storage::Contents;
 
+use super::flags::{ReplayFlags, Show};
+use super::output::{note, to_stdout};
 use super::{Stopped, apply_entry};
-use crate::cli::{ReplayFlags, Show};
 use crate::exit::RunError;
-use crate::output::{note, to_stdout};
 
 /// Runs `raftd replay`.
 pub(super) fn run(flags: &ReplayFlags) -> Result<(), RunError> {

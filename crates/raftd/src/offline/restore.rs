@@ -7,10 +7,10 @@ use std::path::Path;
 use kv_store::{KvStore, Limits, RestoringStore};
 use raft_core::LogIndex;
 
+use super::flags::RestoreFlags;
 use super::new_cluster::{FirstNode, summary};
-use crate::cli::RestoreFlags;
+use super::output::{Progress, to_stdout};
 use crate::exit::RunError;
-use crate::output::{Progress, to_stdout};
 
 const READ_BYTES: usize = 1 << 20;
 

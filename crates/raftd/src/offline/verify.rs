@@ -17,9 +17,9 @@ use raft_core::{LogIndex, LogPosition};
 use raft_node::check_covered;
 use raft_storage::{Corruption, FsDisk, OpenError, SnapshotError, Snapshots, Verified, VerifiedLog, verify};
 
-use crate::cli::VerifyFlags;
+use super::flags::VerifyFlags;
+use super::output::{Progress, note, to_stdout};
 use crate::exit::RunError;
-use crate::output::{Progress, note, to_stdout};
 
 /// Runs `raftd verify`.
 pub(super) fn run(flags: &VerifyFlags) -> Result<(), RunError> {

@@ -14,8 +14,7 @@ use super::startup::Startup;
 use super::threads::{block_on, on_a_thread};
 use crate::config::EmbeddedInputs;
 use crate::exit::RunError;
-use crate::gateway::Gateway;
-use crate::tls::Tls;
+use crate::net::{Gateway, Tls};
 
 /// A raftd server in this process. It has the settings of the `raftd` binary and serves the same protocols.
 ///
@@ -139,7 +138,7 @@ impl ServerBuilder {
     }
 }
 
-/// The life of an embedded server. Its counterpart for the binary is in `daemon.rs`.
+/// The life of an embedded server. Its counterpart for the binary is in `process/daemon.rs`.
 async fn serve(
     inputs: &EmbeddedInputs,
     started: oneshot::Sender<(SocketAddr, Gateway)>,

@@ -8,7 +8,7 @@ use tracing::warn;
 use crate::config::{Config, NetworkConfig};
 use crate::exit::RunError;
 use crate::logging::RELOAD_TARGET;
-use crate::tls::Tls;
+use crate::net::Tls;
 
 /// How often the certificates are read. Kubernetes replaces them without a signal.
 const CERTIFICATE_INTERVAL: Duration = Duration::from_secs(10);

@@ -4,9 +4,7 @@ use tokio_util::sync::DropGuard;
 
 use super::node::Database;
 use crate::exit::RunError;
-use crate::gateway::{Arrivals, Gateway};
-use crate::listener::Gateways;
-use crate::root_socket::RootSocket;
+use crate::net::{Arrivals, Gateway, Gateways, RootSocket};
 
 /// A server that has recovered and listens. Dropping it stops the server without waiting.
 pub(crate) struct Running {

@@ -12,13 +12,10 @@ use super::running::Running;
 use super::threads::on_a_thread;
 use crate::config::Config;
 use crate::exit::RunError;
-use crate::gateway::{Arrivals, Gateway};
 use crate::http::{self, Routes};
-use crate::listener::{Gateways, Listener, ServeHttp, Statistics};
 use crate::logging;
 use crate::metrics::Monitor;
-use crate::root_socket::RootSocket;
-use crate::tls::Tls;
+use crate::net::{Arrivals, Gateway, Gateways, Listener, RootSocket, ServeHttp, Statistics, Tls};
 
 /// A server whose parts are connected, but which has opened neither its data directory nor a socket.
 pub(crate) struct Startup<'a> {

@@ -8,7 +8,7 @@ use raft_core::{ClusterId, Configuration, Entry, LogIndex};
 use raft_storage::Survey;
 
 use super::{Recovered, State, Surveyed, disks_of};
-use crate::cli::{RecoverFlags, RecoverRequest};
+use crate::offline::flags::{RecoverFlags, RecoverRequest};
 use crate::offline::log::print_entries;
 use crate::offline::new_cluster::summary;
 

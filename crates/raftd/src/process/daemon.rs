@@ -8,19 +8,20 @@ use raft_core::NodeId;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tracing::{info, warn};
 
+use super::signals::{self, Asked, Signals};
+use super::systemd::{Reloading, ServiceManager};
+use super::{memory, reload};
 use crate::config::{Config, HostPort, Inputs};
 use crate::exit::RunError;
+use crate::logging;
+use crate::net::Tls;
 use crate::server::{Startup, block_on, on_a_thread, start_reloading};
-use crate::signals::{self, Asked, Signals};
-use crate::systemd::{Reloading, ServiceManager};
-use crate::tls::Tls;
-use crate::{logging, memory, reload};
 
 /// The time for a graceful shutdown. Everything acknowledged is durable, so ending the process earlier loses nothing.
 const SHUTDOWN_LIMIT: Duration = Duration::from_secs(5);
 
 /// Loads the configuration, starts the log, and serves until SIGTERM or SIGINT.
-pub(crate) fn run(inputs: Inputs) -> Result<(), RunError> {
+pub(super) fn run(inputs: Inputs) -> Result<(), RunError> {
     signals::ignore_meaningless();
     let loaded = inputs.load()?;
     let config = loaded.config.clone();

@@ -10,7 +10,7 @@ use raft_node::Caller;
 use raft_node::metrics::Limit;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
-use crate::listener::max_foreign_connections;
+use super::router::max_foreign_connections;
 
 /// The most clients of viewers at a time. Further requests are rejected.
 const MAX_VIEWERS: usize = 64;

@@ -10,7 +10,7 @@ use super::node::NodeSample;
 use super::readiness;
 use super::system::{self, System};
 
-pub(super) fn of(node: &NodeSample, system: &System) -> NodeStatistics {
+pub(super) fn statistics(node: &NodeSample, system: &System) -> NodeStatistics {
     let (succeeded, failed): (Vec<_>, Vec<_>) =
         node.latencies.iter().partition(|(_, outcome, _)| *outcome == Outcome::Ok);
     let latencies = |wanted: &[Operation]| {

@@ -7,12 +7,6 @@
 //!
 //! Everything left of the fork runs on the thread that accepts connections.
 
-mod gateways;
-mod pace;
-mod policy;
-pub(crate) mod protocol;
-mod statistics;
-
 use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
@@ -26,15 +20,13 @@ use tokio::io::AsyncWriteExt;
 use tokio_util::task::AbortOnDropHandle;
 use tracing::debug;
 
-pub(crate) use self::gateways::{Gateways, HttpConnection, ServeHttp};
-pub(crate) use self::pace::MAX_HANDSHAKES_PER_SECOND;
-use self::pace::Pacer;
-use self::policy::Proof;
-pub(crate) use self::policy::Restriction;
-use self::protocol::{Protocol, read_proxy_header};
-pub(crate) use self::statistics::Statistics;
+use super::connection_counts::Statistics;
+use super::http_threads::{Gateways, HttpConnection, ServeHttp};
+use super::pace::Pacer;
+use super::policy::{self, Proof, Restriction};
+use super::protocol::{Protocol, read_proxy_header};
+use super::tls::Tls;
 use crate::config::{NetworkConfig, TlsMode};
-use crate::tls::Tls;
 
 /// Routes the connections of one server.
 pub(crate) struct Listener {

@@ -1,0 +1,32 @@
+//! How a connection reaches the server: through the one port that serves every protocol, through memory, or through the
+//! socket in the data directory.
+//!
+//! | file | content |
+//! |---|---|
+//! | `router` | passes each connection on the port to the node or to HTTP; start here |
+//! | `protocol` | recognizes a protocol by its first bytes |
+//! | `tls`, `pace`, `policy` | the certificates, the rate of handshakes, and what a handshake entitles a connection to |
+//! | `http_threads` | the threads that serve HTTP connections |
+//! | `local_clients` | clients in this process: those of the etcd API, the live view and an embedding program |
+//! | `root_socket` | the socket whose clients are `root` |
+//! | `connection_counts` | what the metrics report about connections |
+
+mod connection_counts;
+mod http_threads;
+mod local_clients;
+mod pace;
+mod policy;
+mod protocol;
+mod root_socket;
+mod router;
+mod tls;
+
+pub(crate) use self::connection_counts::Statistics;
+pub(crate) use self::http_threads::{Gateways, HttpConnection, ServeHttp};
+pub(crate) use self::local_clients::{Arrivals, Gateway, GatewayError};
+pub(crate) use self::pace::MAX_HANDSHAKES_PER_SECOND;
+pub(crate) use self::policy::Restriction;
+pub(crate) use self::protocol::{Protocol, read_proxy_header};
+pub(crate) use self::root_socket::RootSocket;
+pub(crate) use self::router::{Listener, max_foreign_connections};
+pub(crate) use self::tls::Tls;

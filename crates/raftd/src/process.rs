@@ -1,0 +1,79 @@
+//! The `raftd` binary: everything that belongs to a whole process, and that an embedded server therefore leaves out.
+//!
+//! | file | content |
+//! |---|---|
+//! | `cli` | the command line |
+//! | `daemon` | the life of the server process, from its first signal handler to its exit |
+//! | `signals`, `systemd` | the requests that the process receives, and what it reports to its service manager |
+//! | `reload` | what SIGHUP changes |
+//! | `memory` | returning unused memory to the system |
+
+pub mod cli;
+pub(crate) mod daemon;
+mod memory;
+mod reload;
+mod signals;
+mod systemd;
+
+use std::ffi::OsString;
+
+use self::cli::{Invocation, ServerFlags};
+use crate::config::{Inputs, Loaded};
+use crate::exit::{ExitStatus, RunError, report};
+use crate::net::Tls;
+use crate::{logging, offline, server};
+
+/// Runs the command line `arguments`, which begins with the program's name, and returns how the process ends. An error
+/// is one line on standard error.
+pub fn main_with(
+    arguments: impl IntoIterator<Item = OsString>,
+    variables: impl IntoIterator<Item = (OsString, OsString)>,
+) -> ExitStatus {
+    let status = match run(arguments, variables) {
+        Ok(()) => ExitStatus::Done,
+        Err(error) => {
+            report(&error);
+            error.status()
+        }
+    };
+    logging::flush();
+    status
+}
+
+fn run(
+    arguments: impl IntoIterator<Item = OsString>,
+    variables: impl IntoIterator<Item = (OsString, OsString)>,
+) -> Result<(), RunError> {
+    match cli::parse(arguments)? {
+        Invocation::Server(ServerFlags { settings, config, check_config }) => {
+            let inputs = Inputs::new(settings, config, variables);
+            if check_config { check(&inputs) } else { daemon::run(inputs) }
+        }
+        Invocation::Offline(command) => offline::run(&command),
+        Invocation::Show(text) => print(&text),
+    }
+}
+
+fn check(inputs: &Inputs) -> Result<(), RunError> {
+    let loaded = inputs.load()?;
+    server::initial_root(&loaded.config)?;
+    let mut text = loaded.to_toml();
+    text.extend(Tls::load(&loaded.config)?.warnings().iter().map(|warning| format!("# warning: {warning}\n")));
+    print(&text)
+}
+
+fn print(text: &str) -> Result<(), RunError> {
+    offline::to_stdout(|output| output.write_all(text.as_bytes()))
+}
+
+/// Loads a configuration from a command line and the text of a file: for tests that try any input.
+///
+/// # Errors
+/// Those of `raftd` with this input.
+#[doc(hidden)]
+pub fn load_text(arguments: impl IntoIterator<Item = OsString>, text: &[u8]) -> Result<Loaded, RunError> {
+    let Invocation::Server(flags) = cli::parse(arguments)? else {
+        return Err(RunError::Usage("these arguments start no server".to_owned()));
+    };
+    Ok(Loaded::from_text(flags.settings, text)?)
+}
