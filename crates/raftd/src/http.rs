@@ -1,6 +1,6 @@
 //! HTTP/1 and HTTP/2: metrics, probes, the version, the live view, and the way to the etcd API (`etcd-gateway`).
 //!
-//! Runs on the listener's runtime, and reaches the node only through the samples of `metrics` and the clients of `gateway`.
+//! This runs on the HTTP threads, and reaches the node only through the samples of `metrics` and the local clients of `net`.
 //!
 //! | file | decides |
 //! |---|---|

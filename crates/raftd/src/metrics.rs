@@ -31,7 +31,7 @@ use self::node::{NodeHandle, NodeSample};
 pub(crate) use self::readiness::{Check, Effect, Failure};
 use self::sampler::{Missing, Sampler};
 use self::system::System;
-use crate::net::{Statistics, Tls};
+use crate::net::{ConnectionCounts, Tls};
 
 /// The version of this program.
 pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -41,9 +41,9 @@ pub(crate) struct Monitor {
     sampler: Sampler<Sample>,
     node: OnceLock<NodeHandle>,
     system: System,
-    listener: Arc<Statistics>,
+    connections: Arc<ConnectionCounts>,
     tls: Tls,
-    /// The limits that neither the node nor the listener knows.
+    /// The limits that neither the node nor the router knows.
     limits: Box<dyn Fn() -> Vec<Limit> + Send + Sync>,
 }
 
@@ -64,7 +64,7 @@ impl Monitor {
     /// Starts sampling, in a task of the current runtime.
     pub(crate) fn start(
         data_dir: &Path,
-        listener: Arc<Statistics>,
+        connections: Arc<ConnectionCounts>,
         tls: Tls,
         limits: impl Fn() -> Vec<Limit> + Send + Sync + 'static,
     ) -> io::Result<Arc<Self>> {
@@ -72,7 +72,7 @@ impl Monitor {
             sampler: Sampler::new(Sample::from(Err(Missing::Recovering))),
             node: OnceLock::new(),
             system: System::start(data_dir)?,
-            listener,
+            connections,
             tls,
             limits: Box::new(limits),
         });
@@ -112,7 +112,7 @@ impl Monitor {
                 sample.node.as_ref(),
                 self.is_live(),
                 &self.system,
-                &self.listener,
+                &self.connections,
                 &self.tls,
                 &(self.limits)(),
             )

@@ -21,12 +21,12 @@ mod root_socket;
 mod router;
 mod tls;
 
-pub(crate) use self::connection_counts::Statistics;
-pub(crate) use self::http_threads::{Gateways, HttpConnection, ServeHttp};
-pub(crate) use self::local_clients::{Arrivals, Gateway, GatewayError};
+pub(crate) use self::connection_counts::ConnectionCounts;
+pub(crate) use self::http_threads::{HttpConnection, HttpThreads, ServeHttp};
+pub(crate) use self::local_clients::{Arrivals, LocalClientError, LocalClients};
 pub(crate) use self::pace::MAX_HANDSHAKES_PER_SECOND;
 pub(crate) use self::policy::Restriction;
 pub(crate) use self::protocol::{Protocol, read_proxy_header};
 pub(crate) use self::root_socket::RootSocket;
-pub(crate) use self::router::{Listener, max_foreign_connections};
+pub(crate) use self::router::{ProtocolRouter, max_foreign_connections};
 pub(crate) use self::tls::Tls;

@@ -17,19 +17,19 @@ use raft_core::{Entry, LogIndex, Payload};
 use raft_node::SnapshotWorker;
 use raft_storage::{Contents, FsDisk, read_log};
 
-use self::flags::Command;
+use self::flags::Tool;
 use self::output::note;
 pub(crate) use self::output::to_stdout;
 use crate::exit::RunError;
 
 /// Runs an offline tool.
-pub(crate) fn run(command: &Command) -> Result<(), RunError> {
-    match command {
-        Command::Log(flags) => log::run(flags),
-        Command::Replay(flags) => replay::run(flags),
-        Command::Verify(flags) => verify::run(flags),
-        Command::Restore(flags) => restore::run(flags),
-        Command::Recover(request) => recover::run(request),
+pub(crate) fn run(tool: &Tool) -> Result<(), RunError> {
+    match tool {
+        Tool::Log(flags) => log::run(flags),
+        Tool::Replay(flags) => replay::run(flags),
+        Tool::Verify(flags) => verify::run(flags),
+        Tool::Restore(flags) => restore::run(flags),
+        Tool::Recover(flags) => recover::run(flags),
     }
 }
 
@@ -46,13 +46,13 @@ fn apply_entry(store: &mut KvStore, Entry { position, stamp, payload }: &Entry) 
 }
 
 /// The data directory of a stopped node.
-struct Stopped {
+struct StoppedNode {
     contents: Contents,
     /// Restores the state of its snapshot.
     snapshots: SnapshotWorker<FsDisk>,
 }
 
-impl Stopped {
+impl StoppedNode {
     /// Reads the directory. A torn write is reported on standard error.
     fn read(path: &Path) -> Result<Self, RunError> {
         let disk = FsDisk::open_read_only(path)?;

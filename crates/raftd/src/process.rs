@@ -49,7 +49,7 @@ fn run(
             let inputs = Inputs::new(settings, config, variables);
             if check_config { check(&inputs) } else { daemon::run(inputs) }
         }
-        Invocation::Offline(command) => offline::run(&command),
+        Invocation::Offline(tool) => offline::run(&tool),
         Invocation::Show(text) => print(&text),
     }
 }

@@ -23,7 +23,7 @@ use tracing::debug;
 
 use super::http2;
 use super::request::RequestBody;
-use super::routes::{Body, Client, Routes};
+use super::routes::{Body, ConnectionState, Routes};
 use super::view::{MAX_BODY_BYTES, Viewer};
 use crate::net::HttpConnection;
 
@@ -72,7 +72,7 @@ pub(crate) fn limits() -> Vec<Limit> {
 /// Serves the requests of a connection until it ends.
 pub(crate) async fn serve(routes: Arc<Routes>, connection: HttpConnection) {
     let HttpConnection { stream, is_http2, caller, probes_only, serves_clients, stopping } = connection;
-    let client = Arc::new(Client {
+    let state = Arc::new(ConnectionState {
         viewer: Viewer::new(caller.clone()),
         probes_only,
         serves_clients,
@@ -84,10 +84,10 @@ pub(crate) async fn serve(routes: Arc<Routes>, connection: HttpConnection) {
     let requested = Notify::new();
     let respond = |request: Parts, body: RequestBody| {
         requested.notify_one();
-        let (routes, client) = (Arc::clone(&routes), Arc::clone(&client));
-        async move { routes.respond(&request, body, &client).await }
+        let (routes, state) = (Arc::clone(&routes), Arc::clone(&state));
+        async move { routes.respond(&request, body, &state).await }
     };
-    let end = wait_for_end(&requested, &client, (!is_http2).then(|| stream.socket().clone()));
+    let end = wait_for_end(&requested, &state, (!is_http2).then(|| stream.socket().clone()));
     let served: Result<(), Box<dyn Error + Send + Sync>> = if is_http2 {
         serve_http2(stream, respond, end).await.map_err(Box::from)
     } else {
@@ -95,7 +95,7 @@ pub(crate) async fn serve(routes: Arc<Routes>, connection: HttpConnection) {
     };
     match served {
         // Here, and not in a task of its own, so that it keeps the connection's slot and a shutdown waits for it.
-        Ok(()) => routes.serve_websocket(&client).await,
+        Ok(()) => routes.serve_websocket(&state).await,
         Err(error) => debug!(from = ?caller.address, "an HTTP connection failed: {error}"),
     }
 }
@@ -165,9 +165,9 @@ pub(super) fn http2_settings() -> h2::server::Builder {
 }
 
 /// Returns when the connection has to be shut down.
-async fn wait_for_end(requested: &Notify, client: &Client, half_closable: Option<Socket>) {
+async fn wait_for_end(requested: &Notify, state: &ConnectionState, half_closable: Option<Socket>) {
     // Also a stopping server responds to the first request, so that a probe learns the reason.
-    if timeout(FIRST_REQUEST_LIMIT, requested.notified()).await.is_err() || client.probes_only.is_some() {
+    if timeout(FIRST_REQUEST_LIMIT, requested.notified()).await.is_err() || state.probes_only.is_some() {
         return;
     }
     let idle = async { while timeout(IDLE_LIMIT, requested.notified()).await.is_ok() {} };
@@ -177,20 +177,20 @@ async fn wait_for_end(requested: &Notify, client: &Client, half_closable: Option
             () = sleep(AGE_LIMIT) => {}
         }
         // Like a native one, the connection of an etcd client lasts: its watches may be silent for days.
-        if client.etcd.get().is_some() {
+        if state.etcd.get().is_some() {
             std::future::pending::<()>().await;
         }
     };
     // HTTP/1 reads nothing while it responds, so a silent watch would outlive its client.
     let abandoned = async {
         let Some(socket) = half_closable else { return std::future::pending().await };
-        while client.etcd.get().is_none() || !socket.has_peer_closed() {
+        while state.etcd.get().is_none() || !socket.has_peer_closed() {
             sleep(CLOSE_CHECK_INTERVAL).await;
         }
     };
     tokio::select! {
         () = limited => {}
         () = abandoned => {}
-        () = client.stopping.cancelled() => {}
+        () = state.stopping.cancelled() => {}
     }
 }

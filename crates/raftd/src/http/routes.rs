@@ -21,7 +21,7 @@ use super::response::{json, response, text};
 use super::view::{self, Call, Viewer};
 use crate::config::{Config, Protocols};
 use crate::metrics::{Check, Effect, Format, Monitor, VERSION};
-use crate::net::{Gateway, Restriction};
+use crate::net::{LocalClients, Restriction};
 
 const INDEX: &str = "\
 raftd, a replicated key-value database. Read and write it with raftctl.
@@ -49,14 +49,14 @@ pub(crate) struct Routes {
     /// The certificates for clients.
     tls: Option<Context>,
     rejections: RejectionLog,
-    gateway: Gateway,
+    local_clients: LocalClients,
     etcd: etcd_gateway::Gateway,
     /// `None`: all of them while users are enabled.
     protocols: Option<Protocols>,
 }
 
-/// The connection of a request.
-pub(super) struct Client {
+/// What the requests of one connection share.
+pub(super) struct ConnectionState {
     pub(super) viewer: Viewer,
     pub(super) serves_clients: bool,
     pub(super) probes_only: Option<Restriction>,
@@ -117,7 +117,12 @@ impl<'a> Route<'a> {
 }
 
 impl Routes {
-    pub(crate) fn new(config: &Config, monitor: Arc<Monitor>, gateway: Gateway, tls: Option<Context>) -> Self {
+    pub(crate) fn new(
+        config: &Config,
+        monitor: Arc<Monitor>,
+        local_clients: LocalClients,
+        tls: Option<Context>,
+    ) -> Self {
         let (advertised, network) = (config.client_address(0), config.network());
         let listed = config.settings().own_cluster_address();
         let own =
@@ -125,23 +130,25 @@ impl Routes {
         let hosts = own.into_iter().flatten().map(ToString::to_string).chain(network.allowed_hosts.clone()).collect();
         let is_local = config.listen().is_loopback() && network.trusted_proxies.is_empty();
         let protocols = network.protocols.or(is_local.then_some(Protocols::ALL));
-        Self { monitor, hosts, tls, rejections: RejectionLog::default(), etcd: gateway.etcd(), gateway, protocols }
+        let etcd = local_clients.etcd_gateway();
+        Self { monitor, hosts, tls, rejections: RejectionLog::default(), local_clients, etcd, protocols }
     }
 
     /// The routes of a server whose node never starts, for tests.
     pub(crate) fn without_node(monitor: Arc<Monitor>) -> Self {
-        let (gateway, _) = Gateway::new("localhost:1".to_owned(), usize::MAX);
+        let (local_clients, _) = LocalClients::new("localhost:1".to_owned(), usize::MAX);
         let (rejections, protocols) = (RejectionLog::default(), Some(Protocols::ALL));
-        Self { monitor, hosts: Vec::new(), tls: None, rejections, etcd: gateway.etcd(), gateway, protocols }
+        let etcd = local_clients.etcd_gateway();
+        Self { monitor, hosts: Vec::new(), tls: None, rejections, local_clients, etcd, protocols }
     }
 
-    pub(super) async fn respond(&self, request: &Parts, body: RequestBody, client: &Client) -> Response<Body> {
+    pub(super) async fn respond(&self, request: &Parts, body: RequestBody, state: &ConnectionState) -> Response<Body> {
         let mut response = if etcd_gateway::is_call(request) && request.method != Method::OPTIONS {
-            match self.admit_etcd(request, client) {
+            match self.admit_etcd(request, state) {
                 Ok(_) if websocket::is_requested(request) => {
                     let response = websocket::accept(request);
                     if response.status() == StatusCode::SWITCHING_PROTOCOLS {
-                        client.websocket.get_or_init(|| Box::new(request.clone()));
+                        state.websocket.get_or_init(|| Box::new(request.clone()));
                     }
                     response
                 }
@@ -151,7 +158,7 @@ impl Routes {
             .map(Either::Right)
         } else {
             // Boxed, so that the future of each call of gRPC stays small.
-            Box::pin(self.respond_whole(request, body, client)).await.map(Either::Left)
+            Box::pin(self.respond_whole(request, body, state)).await.map(Either::Left)
         };
         if !etcd_gateway::is_grpc(request) {
             for (name, value) in HEADERS {
@@ -162,16 +169,20 @@ impl Routes {
     }
 
     /// Serves the WebSocket that a connection has become, if any.
-    pub(super) async fn serve_websocket(&self, client: &Client) {
-        if let Some((request, connection)) = client.websocket.get().zip(client.etcd.get()) {
+    pub(super) async fn serve_websocket(&self, state: &ConnectionState) {
+        if let Some((request, connection)) = state.websocket.get().zip(state.etcd.get()) {
             // Boxed, so that the future of every connection stays small.
             Box::pin(websocket::serve(&self.etcd, request, connection)).await;
         }
     }
 
-    fn admit_etcd<'c>(&self, request: &Parts, client: &'c Client) -> Result<&'c etcd_gateway::Connection, Status> {
+    fn admit_etcd<'c>(
+        &self,
+        request: &Parts,
+        state: &'c ConnectionState,
+    ) -> Result<&'c etcd_gateway::Connection, Status> {
         let denied = |reason: String| Status::new(Code::PermissionDenied, reason);
-        match client.probes_only {
+        match state.probes_only {
             Some(full @ Restriction::TooManyConnections) => {
                 return Err(Status::new(Code::Unavailable, full.to_string()));
             }
@@ -180,18 +191,23 @@ impl Routes {
         }
         // A page cannot reach this server in HTTP/2 by a name of its own, which needs a certificate; and it sends an origin.
         if !etcd_gateway::is_grpc(request) || request.headers.contains_key(header::ORIGIN) {
-            self.validate(request, client).map_err(|why| denied(why.to_string()))?;
+            self.validate(request, state).map_err(|why| denied(why.to_string()))?;
         }
-        self.check_etcd(client).map_err(denied)?;
-        let raft_node::Caller { address, is_encrypted, user, .. } = &client.viewer.caller;
+        self.check_etcd(state).map_err(denied)?;
+        let raft_node::Caller { address, is_encrypted, user, .. } = &state.viewer.caller;
         let caller = || etcd_gateway::Caller { address: *address, is_encrypted: *is_encrypted, user: user.clone() };
-        Ok(client.etcd.get_or_init(|| self.etcd.connection(caller(), client.stopping.clone())))
+        Ok(state.etcd.get_or_init(|| self.etcd.connection(caller(), state.stopping.clone())))
     }
 
-    async fn respond_whole(&self, request: &Parts, body: RequestBody, client: &Client) -> Response<Full<Bytes>> {
-        let permit = Arc::clone(&client.responses).try_acquire_owned().ok();
+    async fn respond_whole(
+        &self,
+        request: &Parts,
+        body: RequestBody,
+        state: &ConnectionState,
+    ) -> Response<Full<Bytes>> {
+        let permit = Arc::clone(&state.responses).try_acquire_owned().ok();
         let response = match permit {
-            Some(_) => self.guard(request, body, client).await,
+            Some(_) => self.guard(request, body, state).await,
             None => {
                 text(StatusCode::TOO_MANY_REQUESTS, "too many requests on this connection; read some responses first")
             }
@@ -202,7 +218,7 @@ impl Routes {
         Response::from_parts(head, Full::new(Bytes::from_owner(Counted { body, _permit: permit })))
     }
 
-    async fn guard(&self, request: &Parts, body: RequestBody, client: &Client) -> Response<Bytes> {
+    async fn guard(&self, request: &Parts, body: RequestBody, state: &ConnectionState) -> Response<Bytes> {
         let route = Route::of(request.uri.path());
         // An orchestrator has no certificate, and may send any `Host`.
         if request.method == Method::OPTIONS && !matches!(route, Some(Route::View(_))) {
@@ -210,18 +226,18 @@ impl Routes {
             return text(StatusCode::OK, "ok");
         }
         if let Some(Route::Livez(_) | Route::Readyz(_) | Route::Health) = route {
-            return self.route(route, request, body, client).await;
+            return self.route(route, request, body, state).await;
         }
-        if let Some(restriction) = client.probes_only {
+        if let Some(restriction) = state.probes_only {
             let status = match restriction {
                 Restriction::Plaintext | Restriction::NoCertificate => StatusCode::FORBIDDEN,
                 Restriction::TooManyConnections => StatusCode::SERVICE_UNAVAILABLE,
             };
             return text(status, &restriction.to_string());
         }
-        match self.validate(request, client) {
+        match self.validate(request, state) {
             Ok(origin) => {
-                let mut response = self.route(route, request, body, client).await;
+                let mut response = self.route(route, request, body, state).await;
                 if let Some(origin) = origin {
                     let headers = response.headers_mut();
                     headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, origin.clone());
@@ -236,8 +252,8 @@ impl Routes {
         }
     }
 
-    fn validate<'r>(&self, request: &'r Parts, client: &Client) -> Result<Option<&'r HeaderValue>, Rejection> {
-        let (caller, members) = (&client.viewer.caller, self.monitor.member_addresses());
+    fn validate<'r>(&self, request: &'r Parts, state: &ConnectionState) -> Result<Option<&'r HeaderValue>, Rejection> {
+        let (caller, members) = (&state.viewer.caller, self.monitor.member_addresses());
         let certificates = self.tls.as_ref().filter(|_| caller.is_encrypted).map(Context::certificates);
         let known = Known { hosts: &self.hosts, members: &members, certificates: certificates.as_deref() };
         guards::validate(request, caller.is_encrypted, &known)
@@ -249,7 +265,7 @@ impl Routes {
         route: Option<Route<'_>>,
         request: &Parts,
         body: RequestBody,
-        client: &Client,
+        state: &ConnectionState,
     ) -> Response<Bytes> {
         let Some(route) = route else {
             return text(StatusCode::NOT_FOUND, "not found; this server has /metrics, /livez, /readyz and /version");
@@ -264,13 +280,13 @@ impl Routes {
         }
         let query = Query(request.uri.query().unwrap_or_default());
         match route {
-            Route::Index => match self.check_view(client) {
+            Route::Index => match self.check_view(state) {
                 Ok(()) => view::page(),
                 Err(reason) => text(StatusCode::OK, &format!("{INDEX}\n\n{reason}")),
             },
             Route::View(_) if request.method == Method::OPTIONS => view::preflight(),
-            Route::View(call) => match self.check_view(client) {
-                Ok(()) => client.viewer.respond(&self.gateway, call, &request.headers, body).await,
+            Route::View(call) => match self.check_view(state) {
+                Ok(()) => state.viewer.respond(&self.local_clients, call, &request.headers, body).await,
                 Err(reason) => text(StatusCode::FORBIDDEN, &reason),
             },
             Route::Metrics => {
@@ -279,26 +295,26 @@ impl Routes {
             }
             Route::Livez(single) => probes::livez(self.monitor.is_live(), single, &query),
             Route::Readyz(single) => {
-                probes::readyz(self.readiness(client).await, self.monitor.is_learner(), single, &query)
+                probes::readyz(self.readiness(state).await, self.monitor.is_learner(), single, &query)
             }
-            Route::Health => probes::health(self.readiness(client).await, &query),
-            Route::Version => self.version(client),
+            Route::Health => probes::health(self.readiness(state).await, &query),
+            Route::Version => self.version(state),
         }
     }
 
-    async fn readiness(&self, client: &Client) -> Vec<Check> {
-        let mut checks = client.stopping.run_until_cancelled(self.monitor.readiness()).await.unwrap_or_default();
-        let failure = client.stopping.is_cancelled().then(|| Effect::Down.because("the server is shutting down"));
+    async fn readiness(&self, state: &ConnectionState) -> Vec<Check> {
+        let mut checks = state.stopping.run_until_cancelled(self.monitor.readiness()).await.unwrap_or_default();
+        let failure = state.stopping.is_cancelled().then(|| Effect::Down.because("the server is shutting down"));
         checks.push(Check { name: "shutdown", failure });
         checks
     }
 
-    fn check_view(&self, client: &Client) -> Result<(), String> {
-        self.check_protocol(("the live view", "view"), self.protocols.map(|protocols| protocols.view), client)
+    fn check_view(&self, state: &ConnectionState) -> Result<(), String> {
+        self.check_protocol(("the live view", "view"), self.protocols.map(|protocols| protocols.view), state)
     }
 
-    fn check_etcd(&self, client: &Client) -> Result<(), String> {
-        self.check_protocol(("the etcd API", "etcd"), self.protocols.map(|protocols| protocols.etcd), client)
+    fn check_etcd(&self, state: &ConnectionState) -> Result<(), String> {
+        self.check_protocol(("the etcd API", "etcd"), self.protocols.map(|protocols| protocols.etcd), state)
     }
 
     /// An upgrade must not open a cluster to browsers and scanners, and `--http-listen` asks for no certificate.
@@ -306,10 +322,10 @@ impl Routes {
         &self,
         (what, name): (&str, &str),
         is_listed: Option<bool>,
-        client: &Client,
+        state: &ConnectionState,
     ) -> Result<(), String> {
         match is_listed {
-            _ if !client.serves_clients => Err(format!("{what} is served on the address for clients only")),
+            _ if !state.serves_clients => Err(format!("{what} is served on the address for clients only")),
             Some(false) => Err(format!("{what} is not among this node's --protocols")),
             None if !self.monitor.has_users() => {
                 Err(format!("{what} needs a loopback address without a proxy, users, or --protocols {name}"))
@@ -318,12 +334,12 @@ impl Routes {
         }
     }
 
-    fn version(&self, client: &Client) -> Response<Bytes> {
+    fn version(&self, state: &ConnectionState) -> Response<Bytes> {
         let level = self.monitor.feature_level().map_or_else(|| "null".to_owned(), |level| level.to_string());
         let supported = kv_store::FEATURE_LEVEL;
         let own = format!(r#""version":"{VERSION}","feature_level":{level},"supported_feature_level":{supported}"#);
         let etcd = format!(r#","etcdserver":"{ETCD_VERSION}","etcdcluster":"{ETCD_CLUSTER_VERSION}""#);
-        json(StatusCode::OK, format!("{{{own}{}}}", if self.check_etcd(client).is_ok() { &etcd } else { "" }))
+        json(StatusCode::OK, format!("{{{own}{}}}", if self.check_etcd(state).is_ok() { &etcd } else { "" }))
     }
 }
 

@@ -16,7 +16,7 @@ use serde_json::json;
 
 use super::request::RequestBody;
 use super::response::{json, response, text};
-use crate::net::{Gateway, GatewayError};
+use crate::net::{LocalClientError, LocalClients};
 
 /// The maximum size of a request's body.
 pub(super) const MAX_BODY_BYTES: usize = 4 << 10;
@@ -69,27 +69,28 @@ impl Viewer {
 
     pub(super) async fn respond(
         &self,
-        gateway: &Gateway,
+        local_clients: &LocalClients,
         call: Call,
         headers: &HeaderMap,
         body: RequestBody,
     ) -> Response<Bytes> {
-        self.call(gateway, call, headers, body).await.unwrap_or_else(|Failure { status, message, maybe_applied }| {
+        let result = self.call(local_clients, call, headers, body).await;
+        result.unwrap_or_else(|Failure { status, message, maybe_applied }| {
             json(status, json!({ "error": message, "maybe_applied": maybe_applied }))
         })
     }
 
     async fn call(
         &self,
-        gateway: &Gateway,
+        local_clients: &LocalClients,
         call: Call,
         headers: &HeaderMap,
         body: RequestBody,
     ) -> Result<Response<Bytes>, Failure> {
         let body = receive(body).await?;
-        let login = self.login(gateway, headers.get(header::AUTHORIZATION))?;
+        let login = self.login(local_clients, headers.get(header::AUTHORIZATION))?;
         let client_for = |timeout_ms: Option<u64>| {
-            gateway.client(
+            local_clients.for_viewer(
                 &self.caller,
                 login.credentials.clone(),
                 timeout_ms.map_or(TIMEOUT, Duration::from_millis).min(MAX_TIMEOUT),
@@ -98,7 +99,7 @@ impl Viewer {
         match call {
             Call::Events => match login.client.protocol_events(&login.client.address(), parse(&body)?).await {
                 Ok(lines) => {
-                    // Only now: a stranger must not keep one of the gateway's clients.
+                    // The login is kept only now, so that an unauthenticated caller cannot hold a viewer's slot.
                     *self.login.lock().unwrap_or_else(PoisonError::into_inner) = Some(login);
                     Ok(response(StatusCode::OK, "application/x-ndjson", lines))
                 }
@@ -123,7 +124,7 @@ impl Viewer {
         }
     }
 
-    fn login(&self, gateway: &Gateway, authorization: Option<&HeaderValue>) -> Result<Login, Failure> {
+    fn login(&self, local_clients: &LocalClients, authorization: Option<&HeaderValue>) -> Result<Login, Failure> {
         let last = self.login.lock().unwrap_or_else(PoisonError::into_inner).clone();
         if let Some(login) = last.filter(|login| login.authorization.as_ref() == authorization) {
             return Ok(login);
@@ -131,7 +132,7 @@ impl Viewer {
         let invalid =
             || Failure::new(StatusCode::UNAUTHORIZED, "invalid Authorization; expected Basic, with user and password");
         let credentials = authorization.map(|header| basic_credentials(header).ok_or_else(invalid)).transpose()?;
-        let client = gateway.client(&self.caller, credentials.clone(), TIMEOUT)?;
+        let client = local_clients.for_viewer(&self.caller, credentials.clone(), TIMEOUT)?;
         Ok(Login { authorization: authorization.cloned(), credentials, client })
     }
 }
@@ -209,11 +210,11 @@ impl From<kv_client::Error> for Failure {
     }
 }
 
-impl From<GatewayError> for Failure {
-    fn from(error: GatewayError) -> Self {
+impl From<LocalClientError> for Failure {
+    fn from(error: LocalClientError) -> Self {
         match error {
-            GatewayError::Full(_) => Self::new(StatusCode::SERVICE_UNAVAILABLE, error),
-            GatewayError::Client(error) => error.into(),
+            LocalClientError::Full(_) => Self::new(StatusCode::SERVICE_UNAVAILABLE, error),
+            LocalClientError::Client(error) => error.into(),
         }
     }
 }

@@ -12,14 +12,14 @@ use super::node::NodeSample;
 use super::sampler::Missing;
 use super::system::{self, System};
 use super::{VERSION, readiness};
-use crate::net::{MAX_HANDSHAKES_PER_SECOND, Statistics, Tls, max_foreign_connections};
+use crate::net::{ConnectionCounts, MAX_HANDSHAKES_PER_SECOND, Tls, max_foreign_connections};
 
 /// Without a sample of the node its metrics are absent: old values would hide the fault.
 pub(super) fn all(
     node: Result<&NodeSample, &Missing>,
     is_live: bool,
     system: &System,
-    listener: &Statistics,
+    counts: &ConnectionCounts,
     tls: &Tls,
     other_limits: &[Limit],
 ) -> Families {
@@ -36,12 +36,11 @@ pub(super) fn all(
         peers(&mut all, node);
         limits.extend(&node.metrics.limits);
         let max_http = max_foreign_connections(node.limit("clients").bound as usize);
-        limits.push(
-            Limit::new("http_connections", max_http).with_use(listener.http.plaintext() + listener.http.encrypted()),
-        );
+        limits
+            .push(Limit::new("http_connections", max_http).with_use(counts.http.plaintext() + counts.http.encrypted()));
     }
     limits.push(Limit::new("tls_handshakes_per_second", MAX_HANDSHAKES_PER_SECOND));
-    connections(&mut all, listener, tls);
+    connections(&mut all, counts, tls);
     process(&mut all, &mut limits, system);
     all.gauge("raftd_limit", "The bound of each limit.")
         .by("limit", limits.iter().map(|limit| (limit.name, limit.bound)));
@@ -137,15 +136,14 @@ fn peers(all: &mut Families, node: &NodeSample) {
         .by("To", peers().filter_map(|(id, peer)| Some((id, peer.lag_entries?))));
 }
 
-fn connections(all: &mut Families, listener: &Statistics, tls: &Tls) {
+fn connections(all: &mut Families, counts: &ConnectionCounts, tls: &Tls) {
     let open = all.gauge("raftd_network_connections", "Open incoming connections.");
-    for (protocol, connections) in [("client", &listener.clients), ("peer", &listener.peers), ("http", &listener.http)]
-    {
+    for (protocol, connections) in [("client", &counts.clients), ("peer", &counts.peers), ("http", &counts.http)] {
         open.add(&[("protocol", protocol), ("transport", "plaintext")], connections.plaintext());
         open.add(&[("protocol", protocol), ("transport", "tls")], connections.encrypted());
     }
     all.counter("raftd_tls_handshake_failures_total", "Incoming TLS handshakes that failed.")
-        .set(listener.failed_tls_handshakes.load(Ordering::Relaxed));
+        .set(counts.failed_tls_handshakes.load(Ordering::Relaxed));
     let contexts = [("client", &tls.clients), ("peer", &tls.peers)].into_iter();
     let sets: Vec<_> = contexts.filter_map(|(name, context)| Some((name, context.as_ref()?.certificates()))).collect();
     all.gauge(

@@ -3,25 +3,25 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
-/// What the listener counts.
+/// What the router counts.
 #[derive(Debug, Default)]
-pub(crate) struct Statistics {
-    pub(crate) clients: Connections,
+pub(crate) struct ConnectionCounts {
+    pub(crate) clients: OpenConnections,
     /// The links that peers have opened.
-    pub(crate) peers: Connections,
+    pub(crate) peers: OpenConnections,
     /// Without those that are served nothing but probes.
-    pub(crate) http: Connections,
+    pub(crate) http: OpenConnections,
     pub(crate) failed_tls_handshakes: AtomicU64,
 }
 
 /// The open connections of one kind.
 #[derive(Debug, Default)]
-pub(crate) struct Connections {
+pub(crate) struct OpenConnections {
     plaintext: Arc<AtomicUsize>,
     encrypted: Arc<AtomicUsize>,
 }
 
-impl Connections {
+impl OpenConnections {
     pub(crate) fn plaintext(&self) -> usize {
         self.plaintext.load(Ordering::Relaxed)
     }

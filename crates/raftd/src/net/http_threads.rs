@@ -1,4 +1,4 @@
-//! The threads that serve protocols other than the native one. They leave a core to the node, and never preempt it.
+//! The threads that serve HTTP, and with it the etcd API. They leave a core to the node, and never preempt it.
 //!
 //! Each has a runtime of its own, and connections are dealt out in turn. Such a runtime runs tasks in the order in which they
 //! woke, so requests that arrive together reach the node together. One that steals work runs the task that woke last, and
@@ -40,7 +40,7 @@ pub(crate) type ServeHttp = Box<dyn Fn(HttpConnection) -> Pin<Box<dyn Future<Out
 
 /// A handle to the threads.
 #[derive(Clone)]
-pub(crate) struct Gateways {
+pub(crate) struct HttpThreads {
     runtimes: Arc<[Handle]>,
     /// How many connections were dealt out.
     dealt: Arc<AtomicUsize>,
@@ -48,8 +48,8 @@ pub(crate) struct Gateways {
     pub(crate) stopping: CancellationToken,
 }
 
-impl Gateways {
-    /// Starts one thread less than the process may keep busy, at least one. They end when the returned guard is dropped.
+impl HttpThreads {
+    /// Starts one thread fewer than there are cores, but at least one. They end when the returned guard is dropped.
     pub(crate) fn start() -> io::Result<(DropGuard, Self)> {
         let threads = std::thread::available_parallelism().map_or(1, |cores| (cores.get() - 1).max(1));
         let ending = CancellationToken::new();
@@ -97,9 +97,9 @@ mod tests {
 
     #[test]
     fn one_core_is_left_to_the_node_if_there_are_several() {
-        let (_threads, gateways) = Gateways::start().unwrap();
+        let (_threads, http_threads) = HttpThreads::start().unwrap();
         let cores = std::thread::available_parallelism().unwrap().get();
-        assert_eq!(gateways.runtimes.len() + 1, cores.max(2));
+        assert_eq!(http_threads.runtimes.len() + 1, cores.max(2));
     }
 
     /// The nice value and the scheduling policy of this thread: fields 19 and 41 in proc_pid_stat(5).
@@ -112,8 +112,9 @@ mod tests {
     #[test]
     fn the_threads_preempt_no_other_and_keep_their_share_of_the_cpu() {
         let [nice, policy] = scheduling();
-        let ((_threads, gateways), (sender, theirs)) = (Gateways::start().unwrap(), std::sync::mpsc::sync_channel(1));
-        gateways.spawn(async move { sender.send(scheduling()).unwrap() });
+        let ((_threads, http_threads), (sender, theirs)) =
+            (HttpThreads::start().unwrap(), std::sync::mpsc::sync_channel(1));
+        http_threads.spawn(async move { sender.send(scheduling()).unwrap() });
         assert_eq!((theirs.recv().unwrap(), scheduling()), ([nice, libc::SCHED_BATCH], [nice, policy]));
     }
 }

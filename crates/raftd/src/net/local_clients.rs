@@ -1,5 +1,6 @@
-//! Native clients on behalf of other protocols' connections. They reach this node through memory, as the caller of that
-//! connection, so that users, limits, the audit log and exactly-once retries work as for any client.
+//! Native clients that reach this node through memory: for the live view, for the etcd API, and for a program that embeds
+//! the server. One that acts for a connection of another protocol is that connection's caller, so users, limits, the audit
+//! log and exactly-once retries work as for any client.
 
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
@@ -20,9 +21,9 @@ const ETCD_TIMEOUT: Duration = Duration::from_secs(7);
 /// The connections that the node has to serve.
 pub(crate) type Arrivals = mpsc::Receiver<(Stream, Caller)>;
 
-/// Creates the clients.
+/// Creates the clients in this process.
 #[derive(Clone)]
-pub(crate) struct Gateway {
+pub(crate) struct LocalClients {
     address: Arc<RwLock<String>>,
     node: mpsc::Sender<(Stream, Caller)>,
     max_connections: usize,
@@ -33,14 +34,14 @@ pub(crate) struct Gateway {
 
 /// Why there is no client.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum GatewayError {
+pub(crate) enum LocalClientError {
     #[error("this node serves {0} connections of viewers, its limit; close some pages")]
     Full(usize),
     #[error(transparent)]
     Client(#[from] kv_client::Error),
 }
 
-impl Gateway {
+impl LocalClients {
     /// `address` names the node in errors. There may be as many clients as connections, and a stream for each connection
     /// that other protocols may have.
     pub(crate) fn new(address: String, max_connections: usize) -> (Self, Arrivals) {
@@ -68,21 +69,21 @@ impl Gateway {
         ]
     }
 
-    /// A client for the live view.
-    pub(crate) fn client(
+    /// Creates a client for the live view.
+    pub(crate) fn for_viewer(
         &self,
         caller: &Caller,
         credentials: Option<Credentials>,
         timeout: Duration,
-    ) -> Result<Client, GatewayError> {
+    ) -> Result<Client, LocalClientError> {
         let slot = Arc::clone(&self.viewer_slots).try_acquire_owned().map_err(|_| self.full())?;
         let mut options = Options::default();
         (options.credentials, options.is_one_shot) = (credentials, true);
         self.connect(caller.clone(), options, timeout, Some(slot))
     }
 
-    /// The gateway of etcd's clients.
-    pub(crate) fn etcd(&self) -> etcd_gateway::Gateway {
+    /// Creates the gateway of the etcd API, which gets its clients from here.
+    pub(crate) fn etcd_gateway(&self) -> etcd_gateway::Gateway {
         let this = self.clone();
         let connect = move |theirs: &etcd_gateway::Caller, credentials| {
             let (mut caller, mut options) = (Caller::default(), Options::default());
@@ -94,7 +95,7 @@ impl Gateway {
         etcd_gateway::Gateway::with_stream_slots(Box::new(connect), Arc::clone(&self.stream_slots))
     }
 
-    /// A client for the program that embeds the server. The node treats it like a native client from the network.
+    /// Creates a client for the program that embeds the server. The node treats it like a native client from the network.
     pub(crate) fn for_program(&self, config: ClientConfig, mut options: Options) -> Result<Client, kv_client::Error> {
         let node = self.node.clone();
         options.in_process = Some(InProcess::new(move |stream| drop(node.try_send((stream, Caller::default())))));
@@ -102,8 +103,8 @@ impl Gateway {
         Client::with_options(ClientConfig { endpoints: vec![address], ..config }, options)
     }
 
-    fn full(&self) -> GatewayError {
-        GatewayError::Full(max_viewers(self.max_connections))
+    fn full(&self) -> LocalClientError {
+        LocalClientError::Full(max_viewers(self.max_connections))
     }
 
     fn connect(
@@ -112,7 +113,7 @@ impl Gateway {
         mut options: Options,
         timeout: Duration,
         slot_of_its_kind: Option<OwnedSemaphorePermit>,
-    ) -> Result<Client, GatewayError> {
+    ) -> Result<Client, LocalClientError> {
         let slot = Arc::clone(&self.slots).try_acquire_owned().map_err(|_| self.full())?;
         let node = self.node.clone();
         caller.is_relayed = true;

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! accepted ─▶ [PROXY header] ─▶ [TLS] ─┬─ native ─▶ the node's event loop
-//!                                      └─ HTTP ───▶ the gateways' threads
+//!                                      └─ HTTP ───▶ the HTTP threads
 //! ```
 //!
 //! Everything left of the fork runs on the thread that accepts connections.
@@ -20,8 +20,8 @@ use tokio::io::AsyncWriteExt;
 use tokio_util::task::AbortOnDropHandle;
 use tracing::debug;
 
-use super::connection_counts::Statistics;
-use super::http_threads::{Gateways, HttpConnection, ServeHttp};
+use super::connection_counts::ConnectionCounts;
+use super::http_threads::{HttpConnection, HttpThreads, ServeHttp};
 use super::pace::Pacer;
 use super::policy::{self, Proof, Restriction};
 use super::protocol::{Protocol, read_proxy_header};
@@ -29,14 +29,14 @@ use super::tls::Tls;
 use crate::config::{NetworkConfig, TlsMode};
 
 /// Routes the connections of one server.
-pub(crate) struct Listener {
+pub(crate) struct ProtocolRouter {
     config: NetworkConfig,
     tls: Tls,
     client_handshakes: Pacer,
-    /// Apart from those of clients, so that peers never wait for them.
+    /// Paced separately, so that peers never wait for the handshakes of clients.
     peer_handshakes: Pacer,
-    statistics: Arc<Statistics>,
-    gateways: Gateways,
+    counts: Arc<ConnectionCounts>,
+    http_threads: HttpThreads,
     serve_http: ServeHttp,
 }
 
@@ -45,12 +45,12 @@ pub(crate) const fn max_foreign_connections(max_clients: usize) -> usize {
     max_clients * 3 / 4
 }
 
-impl Listener {
+impl ProtocolRouter {
     pub(crate) fn new(
         config: NetworkConfig,
         tls: Tls,
-        statistics: Arc<Statistics>,
-        gateways: Gateways,
+        counts: Arc<ConnectionCounts>,
+        http_threads: HttpThreads,
         serve_http: ServeHttp,
     ) -> Self {
         Self {
@@ -58,13 +58,13 @@ impl Listener {
             tls,
             client_handshakes: Pacer::new(),
             peer_handshakes: Pacer::new(),
-            statistics,
-            gateways,
+            counts,
+            http_threads,
             serve_http,
         }
     }
 
-    /// Returns the network of a node behind this listener. May block on a name server.
+    /// Returns the network of a node behind this router. May block on a name server.
     pub(crate) fn into_network(self) -> Result<Network, StartError> {
         let mut network = Network::default();
         if let Some(address) = self.config.http_listen.as_ref().map(ToString::to_string) {
@@ -90,7 +90,7 @@ impl Listener {
         let (mut caller, mut proof) = (Caller::at(from), Proof::Plaintext);
         if Protocol::detect(&mut stream).await? == Protocol::Tls {
             let (accepted, proven) = self.accept_tls(stream, from).await.map_err(|error| {
-                self.statistics.failed_tls_handshakes.fetch_add(1, Ordering::Relaxed);
+                self.counts.failed_tls_handshakes.fetch_add(1, Ordering::Relaxed);
                 io::Error::new(error.kind(), format!("TLS handshake failed: {error}"))
             })?;
             caller.is_encrypted = true;
@@ -102,10 +102,10 @@ impl Listener {
             protocol @ (Protocol::Http1 | Protocol::Http2) => {
                 let is_http_listen = serves == Serves { clients: false, peers: false };
                 let probes_only = policy::restriction(&self.config, proof).filter(|_| !is_http_listen);
-                let (is_http2, stopping) = (protocol == Protocol::Http2, self.gateways.stopping.clone());
+                let (is_http2, stopping) = (protocol == Protocol::Http2, self.http_threads.stopping.clone());
                 let connection =
                     HttpConnection { stream, is_http2, caller, probes_only, serves_clients: serves.clients, stopping };
-                self.pass_to_gateway(connection, &slots).await;
+                self.pass_to_http_thread(connection, &slots).await;
                 Ok(Routed::Done)
             }
             Protocol::Redis => {
@@ -141,14 +141,14 @@ impl Listener {
         let mut counted = None;
         Box::new(move |role| {
             policy::admit(&self.config, proof, role)?;
-            let connections = if *role == Role::Client { &self.statistics.clients } else { &self.statistics.peers };
+            let connections = if *role == Role::Client { &self.counts.clients } else { &self.counts.peers };
             counted.replace(connections.count(caller.is_encrypted));
             Ok(caller.clone())
         })
     }
 
-    async fn pass_to_gateway(&self, mut connection: HttpConnection, slots: &ClientSlots) {
-        let http = &self.statistics.http;
+    async fn pass_to_http_thread(&self, mut connection: HttpConnection, slots: &ClientSlots) {
+        let http = &self.counts.http;
         let has_room = http.plaintext() + http.encrypted() < max_foreign_connections(slots.limit());
         let slot = if has_room && connection.probes_only.is_none() { slots.take() } else { None };
         let slot = slot.map(|slot| (slot, http.count(connection.caller.is_encrypted)));
@@ -158,7 +158,7 @@ impl Listener {
         }
         let socket = connection.stream.socket().clone();
         let serving = (self.serve_http)(connection);
-        let task = self.gateways.spawn(async move {
+        let task = self.http_threads.spawn(async move {
             if socket.move_to_current_runtime().is_ok() {
                 serving.await;
             }
@@ -171,7 +171,7 @@ impl Listener {
     }
 }
 
-impl Router for Listener {
+impl Router for ProtocolRouter {
     fn route(self: Arc<Self>, incoming: Incoming) -> Pin<Box<dyn Future<Output = Routed> + Send>> {
         Box::pin(async {
             let mut from = incoming.from;

@@ -8,7 +8,7 @@ use raft_core::{LogIndex, LogPosition, Term};
 
 /// A subcommand: an offline tool.
 #[derive(Debug, Subcommand)]
-pub(crate) enum Command {
+pub(crate) enum Tool {
     /// Print the log of a stopped node, one entry per line
     ///
     /// The log does not record which of its last entries are committed; a leader may still replace them.
@@ -33,7 +33,7 @@ pub(crate) enum Command {
     /// Needed only if at least half of the nodes have lost the same entries; otherwise the nodes repair themselves.
     /// Reads the data directories of all stopped nodes and changes nothing in them. Without --yes it only reports what
     /// they hold and what could be lost.
-    Recover(RecoverRequest),
+    Recover(AllRecoverFlags),
 }
 
 /// The flags of `raftd log`.
@@ -95,9 +95,9 @@ pub struct RecoverFlags {
     pub cluster: Option<String>,
 }
 
-/// What is asked of `raftd recover`.
+/// The flags of `raftd recover`, including those that the released [`RecoverFlags`] has no field for.
 #[derive(Debug, Args)]
-pub(crate) struct RecoverRequest {
+pub(crate) struct AllRecoverFlags {
     #[command(flatten)]
     pub(crate) flags: RecoverFlags,
     /// Branch to use if the nodes hold several, named by its last entry; without --yes, print the writes in it

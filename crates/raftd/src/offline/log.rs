@@ -13,7 +13,7 @@ use std::io::{self, Write};
 use kv_service::CommandText;
 use raft_core::{Configuration, Entry, LogIndex, Payload};
 
-use super::Stopped;
+use super::StoppedNode;
 use super::flags::LogFlags;
 use super::output::{note, to_stdout};
 use crate::exit::RunError;
@@ -23,7 +23,7 @@ pub(super) fn run(flags: &LogFlags) -> Result<(), RunError> {
     if let Some(to) = flags.to.filter(|to| *to < flags.from) {
         return Err(RunError::Usage(format!("--to {to} is before --from {}", flags.from)));
     }
-    let stopped = Stopped::read(&flags.data_dir)?;
+    let stopped = StoppedNode::read(&flags.data_dir)?;
     let (last, contents) = (stopped.last_index(), stopped.contents);
     if let Some(snapshot) = contents.snapshot.filter(|_| flags.from <= contents.base.index.0) {
         let (base, covered) = (contents.base.index, snapshot.last.index);

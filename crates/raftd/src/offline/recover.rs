@@ -21,14 +21,14 @@ use raft_storage::{FsDisk, Snapshots, Survey, survey};
 
 use self::merge::{Base, MergedLog, merge};
 use super::apply_entry;
-use super::flags::RecoverRequest;
+use super::flags::AllRecoverFlags;
 use super::new_cluster::{FirstNode, summary};
 use super::output::{Progress, note, to_stdout};
 use crate::exit::RunError;
 
 /// Runs `raftd recover`.
-pub(super) fn run(request: &RecoverRequest) -> Result<(), RunError> {
-    let RecoverRequest { flags, branch } = request;
+pub(super) fn run(request: &AllRecoverFlags) -> Result<(), RunError> {
+    let AllRecoverFlags { flags, branch } = request;
     let node = match (&flags.into, flags.id, &flags.cluster) {
         (Some(into), Some(id), Some(cluster)) if flags.yes => Some(FirstNode::new(into, id, cluster)?),
         _ => None,

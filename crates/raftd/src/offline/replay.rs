@@ -26,15 +26,15 @@ use raft_storage::Contents;
 
 use super::flags::{ReplayFlags, Show};
 use super::output::{note, to_stdout};
-use super::{Stopped, apply_entry};
+use super::{StoppedNode, apply_entry};
 use crate::exit::RunError;
 
 /// Runs `raftd replay`.
 pub(super) fn run(flags: &ReplayFlags) -> Result<(), RunError> {
-    let stopped = Stopped::read(&flags.data_dir)?;
+    let stopped = StoppedNode::read(&flags.data_dir)?;
     match &flags.diff {
         Some(other) => {
-            let other_stopped = Stopped::read(other)?;
+            let other_stopped = StoppedNode::read(other)?;
             let common = stopped.last_index().min(other_stopped.last_index());
             let to = chosen_index(flags.to, common);
             let ours = State::at(&flags.data_dir, stopped, to)?;
@@ -76,7 +76,7 @@ struct State<'a> {
 
 impl<'a> State<'a> {
     /// Replays the log up to `to`, from its beginning or from the snapshot.
-    fn at(directory: &'a Path, mut stopped: Stopped, to: LogIndex) -> Result<Self, RunError> {
+    fn at(directory: &'a Path, mut stopped: StoppedNode, to: LogIndex) -> Result<Self, RunError> {
         let last = stopped.last_index();
         if to > last {
             let directory = directory.display();
@@ -95,7 +95,7 @@ impl<'a> State<'a> {
     }
 
     /// Returns the state at which the replay starts.
-    fn beginning(directory: &'a Path, stopped: &mut Stopped, to: LogIndex) -> Result<Self, RunError> {
+    fn beginning(directory: &'a Path, stopped: &mut StoppedNode, to: LogIndex) -> Result<Self, RunError> {
         let Contents { snapshot, base, .. } = &stopped.contents;
         match snapshot.as_ref().map(|snapshot| (snapshot.last, snapshot.configuration.feature_level())) {
             Some((last, level)) if to >= last.index => {

@@ -9,7 +9,7 @@ use clap::{Args, CommandFactory, Parser};
 
 use crate::config::SettingFlags;
 use crate::exit::RunError;
-use crate::offline::flags::Command;
+use crate::offline::flags::Tool;
 pub use crate::offline::flags::{LogFlags, RecoverFlags, ReplayFlags, RestoreFlags, Show, VerifyFlags};
 
 /// The server of an in-memory key-value database, replicated with Raft and persisted to disk.
@@ -19,7 +19,7 @@ struct Cli {
     #[command(flatten)]
     server: ServerFlags,
     #[command(subcommand)]
-    command: Option<Command>,
+    command: Option<Tool>,
 }
 
 const AFTER_HELP: &str = "\
@@ -49,7 +49,7 @@ pub struct ServerFlags {
 #[derive(Debug)]
 pub(crate) enum Invocation {
     Server(ServerFlags),
-    Offline(Command),
+    Offline(Tool),
     /// `--help` or `--version`, with the text to print.
     Show(String),
 }
@@ -91,7 +91,7 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Inv
     };
     match cli.command {
         None => Ok(Invocation::Server(cli.server)),
-        Some(Command::Replay(flags)) if flags.diff.is_some() && flags.show.is_some() => {
+        Some(Tool::Replay(flags)) if flags.diff.is_some() && flags.show.is_some() => {
             Err(UsageError { message: "--diff compares whole states; omit get and scan".to_owned() })
         }
         Some(command) => Ok(Invocation::Offline(command)),
@@ -161,18 +161,18 @@ mod tests {
     #[test]
     fn subcommands_are_read() {
         let replay = parse_words(&["replay", "--data-dir", "d", "--to", "7", "get", "k"]).unwrap();
-        let Invocation::Offline(Command::Replay(ReplayFlags { to: Some(7), show, diff: None, .. })) = replay else {
+        let Invocation::Offline(Tool::Replay(ReplayFlags { to: Some(7), show, diff: None, .. })) = replay else {
             panic!("{replay:?}");
         };
         let Some(Show::Get { key }) = show else { panic!("{show:?}") };
         assert_eq!(key, "k");
         assert!(matches!(
             parse_words(&["replay", "--data-dir", "d", "--diff", "e"]),
-            Ok(Invocation::Offline(Command::Replay(_)))
+            Ok(Invocation::Offline(Tool::Replay(_)))
         ));
         assert!(matches!(
             parse_words(&["log", "--data-dir", "d", "--to", "3"]),
-            Ok(Invocation::Offline(Command::Log(LogFlags { from: 1, to: Some(3), .. })))
+            Ok(Invocation::Offline(Tool::Log(LogFlags { from: 1, to: Some(3), .. })))
         ));
         assert!(matches!(parse_words(&["--version"]), Ok(Invocation::Show(_))));
     }

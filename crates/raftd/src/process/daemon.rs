@@ -8,7 +8,7 @@ use raft_core::NodeId;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tracing::{info, warn};
 
-use super::signals::{self, Asked, Signals};
+use super::signals::{self, SignalRequest, Signals};
 use super::systemd::{Reloading, ServiceManager};
 use super::{memory, reload};
 use crate::config::{Config, HostPort, Inputs};
@@ -48,12 +48,12 @@ pub(crate) async fn serve(config: &Config, tls: Tls, reload: impl Fn(Option<Relo
     let mut server = loop {
         tokio::select! {
             recovered = &mut recovery => break recovered?,
-            asked = signals.next() => match asked {
-                Asked::Stop(name) => {
+            request = signals.next() => match request {
+                SignalRequest::Stop(name) => {
                     info!("{name} during startup: stopping at once");
                     return Ok(());
                 }
-                Asked::Reload => reload(None),
+                SignalRequest::Reload => reload(None),
             }
         }
     };
@@ -64,9 +64,9 @@ pub(crate) async fn serve(config: &Config, tls: Tls, reload: impl Fn(Option<Relo
     loop {
         tokio::select! {
             ended = server.serve() => return ended,
-            asked = signals.next() => match asked {
-                Asked::Stop(name) => break info!("{name}: stopping"),
-                Asked::Reload => reload(Some(manager.report_reloading())),
+            request = signals.next() => match request {
+                SignalRequest::Stop(name) => break info!("{name}: stopping"),
+                SignalRequest::Reload => reload(Some(manager.report_reloading())),
             }
         }
     }

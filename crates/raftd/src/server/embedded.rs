@@ -14,7 +14,7 @@ use super::startup::Startup;
 use super::threads::{block_on, on_a_thread};
 use crate::config::EmbeddedInputs;
 use crate::exit::RunError;
-use crate::net::{Gateway, Tls};
+use crate::net::{LocalClients, Tls};
 
 /// A raftd server in this process. It has the settings of the `raftd` binary and serves the same protocols.
 ///
@@ -24,7 +24,7 @@ use crate::net::{Gateway, Tls};
 /// Dropping it stops the server like [`Server::shutdown`], but without waiting.
 pub struct Server {
     address: SocketAddr,
-    gateway: Gateway,
+    local_clients: LocalClients,
     stop_on_drop: DropGuard,
     /// Receives the result of the server's thread. It is `None` once that has been returned.
     ended: Option<oneshot::Receiver<Result<(), RunError>>>,
@@ -71,7 +71,7 @@ impl Server {
     /// # Errors
     /// As [`Client::with_options`].
     pub fn client_with(&self, config: ClientConfig, options: Options) -> Result<Client, kv_client::Error> {
-        self.gateway.for_program(config, options)
+        self.local_clients.for_program(config, options)
     }
 
     /// Waits until the server has stopped by itself, as it does when its disk fails.
@@ -132,7 +132,7 @@ impl ServerBuilder {
         let (started, has_started) = oneshot::channel();
         let mut ended = Some(on_a_thread("raftd-server", move || block_on(serve(&self.0, started, &stop)))?);
         match has_started.await {
-            Ok((address, gateway)) => Ok(Server { address, gateway, stop_on_drop, ended }),
+            Ok((address, local_clients)) => Ok(Server { address, local_clients, stop_on_drop, ended }),
             Err(_) => Err(wait_for_end(&mut ended).await.expect_err("a server that does not start has failed")),
         }
     }
@@ -141,7 +141,7 @@ impl ServerBuilder {
 /// The life of an embedded server. Its counterpart for the binary is in `process/daemon.rs`.
 async fn serve(
     inputs: &EmbeddedInputs,
-    started: oneshot::Sender<(SocketAddr, Gateway)>,
+    started: oneshot::Sender<(SocketAddr, LocalClients)>,
     stop: &CancellationToken,
 ) -> Result<(), RunError> {
     let config = inputs.load()?;
@@ -150,7 +150,7 @@ async fn serve(
     let _reloading = start_reloading::<()>(&config, tls.clone(), || None)?;
     let mut server = Startup::prepare(&config, tls)?.recover().await?;
     // If the program no longer waits for the start, it has cancelled `stop` as well.
-    let _ = started.send((server.node.address(), server.gateway.clone()));
+    let _ = started.send((server.node.address(), server.local_clients.clone()));
     match stop.run_until_cancelled(server.serve()).await {
         Some(ended) => ended,
         None => server.stop().await,

@@ -4,17 +4,17 @@ use tokio_util::sync::DropGuard;
 
 use super::node::Database;
 use crate::exit::RunError;
-use crate::net::{Arrivals, Gateway, Gateways, RootSocket};
+use crate::net::{Arrivals, HttpThreads, LocalClients, RootSocket};
 
 /// A server that has recovered and listens. Dropping it stops the server without waiting.
 pub(crate) struct Running {
     /// Comes before the node, so that its file is removed while the directory is still locked.
     pub(super) root_socket: RootSocket,
     pub(super) node: Database,
-    pub(super) gateway: Gateway,
+    pub(super) local_clients: LocalClients,
     pub(super) arrivals: Arrivals,
-    pub(super) gateways: Gateways,
-    pub(super) gateways_guard: DropGuard,
+    pub(super) http_threads: HttpThreads,
+    pub(super) http_threads_guard: DropGuard,
 }
 
 impl Running {
@@ -39,10 +39,10 @@ impl Running {
     pub(crate) async fn stop(self) -> Result<(), RunError> {
         drop(self.root_socket);
         drop(self.arrivals);
-        self.gateways.stopping.cancel();
+        self.http_threads.stopping.cancel();
         let ended = self.node.shutdown().await;
-        self.gateways.drain().await;
-        drop(self.gateways_guard);
+        self.http_threads.drain().await;
+        drop(self.http_threads_guard);
         ended.map_err(RunError::failed)
     }
 }

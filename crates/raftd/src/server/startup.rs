@@ -15,18 +15,18 @@ use crate::exit::RunError;
 use crate::http::{self, Routes};
 use crate::logging;
 use crate::metrics::Monitor;
-use crate::net::{Arrivals, Gateway, Gateways, Listener, RootSocket, ServeHttp, Statistics, Tls};
+use crate::net::{Arrivals, ConnectionCounts, HttpThreads, LocalClients, ProtocolRouter, RootSocket, ServeHttp, Tls};
 
 /// A server whose parts are connected, but which has opened neither its data directory nor a socket.
 pub(crate) struct Startup<'a> {
     config: &'a Config,
     service: ClientService,
-    listener: Listener,
+    router: ProtocolRouter,
     monitor: Arc<Monitor>,
-    gateway: Gateway,
+    local_clients: LocalClients,
     arrivals: Arrivals,
-    gateways: Gateways,
-    gateways_guard: DropGuard,
+    http_threads: HttpThreads,
+    http_threads_guard: DropGuard,
 }
 
 impl<'a> Startup<'a> {
@@ -35,8 +35,8 @@ impl<'a> Startup<'a> {
         for warning in config.warnings() {
             warn!(node = config.id().as_u64(), "{warning}");
         }
-        let (gateways_guard, gateways) =
-            Gateways::start().map_err(|error| RunError::failed_at("cannot start the threads for HTTP", error))?;
+        let (http_threads_guard, http_threads) =
+            HttpThreads::start().map_err(|error| RunError::failed_at("cannot start the threads for HTTP", error))?;
         let audit_log = config.settings().audit_log.then_some(&logging::Audit as _);
         let service = ClientService::new(service_limits(config)).with_users(initial_root(config)?, audit_log);
         tls.warnings().iter().for_each(|warning| warn!("{warning}"));
@@ -44,17 +44,17 @@ impl<'a> Startup<'a> {
         // A client rejects port 0, so port 1 stands in for it until the node has bound a real one.
         let address = config.client_address(config.listen().port().max(1));
         let max_connections = usize::try_from(config.limits().connections).unwrap_or(usize::MAX);
-        let (gateway, arrivals) = Gateway::new(address.to_string(), max_connections);
+        let (local_clients, arrivals) = LocalClients::new(address.to_string(), max_connections);
 
-        let (statistics, limited) = (Arc::new(Statistics::default()), gateway.clone());
+        let (counts, limited) = (Arc::new(ConnectionCounts::default()), local_clients.clone());
         let limits = move || http::limits().into_iter().chain(limited.limits()).collect();
-        let monitor = Monitor::start(config.data_dir(), Arc::clone(&statistics), tls.clone(), limits)
+        let monitor = Monitor::start(config.data_dir(), Arc::clone(&counts), tls.clone(), limits)
             .map_err(|error| RunError::failed_at("cannot start the thread that measures disk space", error))?;
 
-        let routes = Arc::new(Routes::new(config, Arc::clone(&monitor), gateway.clone(), tls.clients.clone()));
+        let routes = Arc::new(Routes::new(config, Arc::clone(&monitor), local_clients.clone(), tls.clients.clone()));
         let serve_http: ServeHttp = Box::new(move |connection| Box::pin(http::serve(Arc::clone(&routes), connection)));
-        let listener = Listener::new(config.network().clone(), tls, statistics, gateways.clone(), serve_http);
-        Ok(Self { config, service, listener, monitor, gateway, arrivals, gateways, gateways_guard })
+        let router = ProtocolRouter::new(config.network().clone(), tls, counts, http_threads.clone(), serve_http);
+        Ok(Self { config, service, router, monitor, local_clients, arrivals, http_threads, http_threads_guard })
     }
 
     /// Returns a probe that reports whether the server is live, from now on.
@@ -66,20 +66,20 @@ impl<'a> Startup<'a> {
     /// Opens the sockets and recovers the node from its data directory, which may take minutes. Probes are answered
     /// meanwhile. If the future is dropped, the node stops as soon as it has recovered.
     pub(crate) async fn recover(self) -> Result<Running, RunError> {
-        let Self { config, service, listener, monitor, gateway, arrivals, gateways, gateways_guard } = self;
+        let Self { config, service, router, monitor, local_clients, arrivals, http_threads, http_threads_guard } = self;
         let (node_config, machine) = (node_config(config), KvMachine::new().held_at(config.max_feature_level()));
         let recovery = on_a_thread("raftd-start", move || {
-            let network = listener.into_network()?;
+            let network = router.into_network()?;
             start_node(node_config, service, |config, service| Node::start_behind(network, config, machine, service))
         })?;
         let node = recovery.await.map_err(RunError::failed)?.map_err(start_error)?;
 
         let port = node.address().port();
-        gateway.set_address(config.client_address(port).to_string());
+        local_clients.set_address(config.client_address(port).to_string());
         monitor.attach(node.handle()).await;
         let listen = config.listen().with_port(port);
         info!(node = config.id().as_u64(), %listen, data_dir = %config.data_dir().display(), "ready");
         let root_socket = RootSocket::new(config.data_dir());
-        Ok(Running { root_socket, node, gateway, arrivals, gateways, gateways_guard })
+        Ok(Running { root_socket, node, local_clients, arrivals, http_threads, http_threads_guard })
     }
 }

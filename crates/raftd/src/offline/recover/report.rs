@@ -8,7 +8,7 @@ use raft_core::{ClusterId, Configuration, Entry, LogIndex};
 use raft_storage::Survey;
 
 use super::{Recovered, State, Surveyed, disks_of};
-use crate::offline::flags::{RecoverFlags, RecoverRequest};
+use crate::offline::flags::{AllRecoverFlags, RecoverFlags};
 use crate::offline::log::print_entries;
 use crate::offline::new_cluster::summary;
 
@@ -171,7 +171,7 @@ pub(super) fn write_next_steps_for_branches(output: &mut dyn io::Write, flags: &
 /// Prints the writes of the chosen branch, if there are several, and the command that creates a cluster from the state.
 pub(super) fn write_next_steps(
     output: &mut dyn io::Write,
-    RecoverRequest { flags, branch }: &RecoverRequest,
+    AllRecoverFlags { flags, branch }: &AllRecoverFlags,
     found: &Recovered<'_>,
     best: &State,
 ) -> io::Result<()> {
