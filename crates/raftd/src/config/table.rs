@@ -99,7 +99,7 @@ settings! {
 
     /// Enable users when the cluster forms, with this password for root
     initial_root_password_file: Option<PathBuf> = "initial-root-password-file", FILE, Optional;
-    /// Log who changes what, and each login
+    /// Log every change and login with its user
     audit_log: bool = "audit-log", SWITCH, Optional;
 
     /// Certificate presented to clients (PEM); turns TLS on for them
@@ -108,9 +108,9 @@ settings! {
     key_file: Option<PathBuf> = "key-file", FILE, Optional, needs ["cert-file"];
     /// CAs that issue the certificates of clients
     trusted_ca_file: Option<PathBuf> = "trusted-ca-file", FILE, Optional, needs ["cert-file"];
-    /// Require a certificate of each client; the default with --trusted-ca-file
+    /// Require a certificate from each client; the default with --trusted-ca-file
     client_cert_auth: Option<bool> = "client-cert-auth", SWITCH, Optional;
-    /// While migrating: accept TLS beside plaintext; by default it is required
+    /// For a migration: accept both TLS and plaintext; by default TLS is required
     client_tls: Option<TlsMode> = "client-tls", CLIENT_TLS_MODE, Optional, needs ["cert-file"];
 
     /// Certificate presented to peers (PEM); turns mutual TLS on between servers
@@ -119,12 +119,12 @@ settings! {
     peer_key_file: Option<PathBuf> = "peer-key-file", FILE, Optional, needs ["peer-cert-file"];
     /// CAs that issue the certificates of peers
     peer_trusted_ca_file: Option<PathBuf> = "peer-trusted-ca-file", FILE, Optional, needs ["peer-cert-file"];
-    /// Names of which a peer's certificate needs one; required if clients share the CA
+    /// A peer's certificate must carry one of these names; required if clients share the CA
     peer_cert_allowed_name: Vec<String> = "peer-cert-allowed-name", NAMES, Optional, needs ["peer-cert-file"];
-    /// While migrating: accept TLS beside plaintext, or also dial with it; by default it is required
+    /// For a migration: accept both TLS and plaintext, or also dial with TLS; by default TLS is required
     peer_tls: Option<TlsMode> = "peer-tls", PEER_TLS_MODE, Optional, needs ["peer-cert-file"];
 
-    /// Further address for probes and metrics, on which TLS is optional
+    /// Additional address for probes and metrics, on which TLS is optional
     http_listen: Option<HostPort> = "http-listen", FIXED_LISTEN_ADDRESS, Optional;
     /// What the port serves besides native clients, probes and metrics: view, etcd, or none
     protocols: Option<Vec<&'static str>> = "protocols", PROTOCOLS, Optional;
