@@ -50,6 +50,25 @@ fn write_log(path: &Path, payloads: Vec<Payload>) {
 }
 
 #[test]
+fn a_directory_with_a_log_but_no_formation_file_is_not_called_empty() {
+    let directory = tempfile::tempdir().unwrap();
+    let start = |more: &[&str]| {
+        let data_dir = directory.path().to_str().unwrap();
+        let output = raftd(&[&["--id", "1", "--data-dir", data_dir, "--listen", "127.0.0.1:0"], more].concat());
+        (output.status.code().unwrap(), text(&output.stderr).to_owned())
+    };
+    drop(open(directory.path()));
+    let (code, error) = start(&[]);
+    assert!(code == 2 && error.contains("the data directory is empty"), "{error}");
+
+    write_log(directory.path(), vec![Payload::Noop]);
+    for flags in [&[][..], &["--cluster", "2=127.0.0.1:7002"]] {
+        let (code, error) = start(flags);
+        assert!(code == 4 && error.contains("holds a log, but its file `formation` is missing"), "{error}");
+    }
+}
+
+#[test]
 fn wrong_usage_ends_with_2() {
     assert_eq!(
         refusal(&["--idd", "1"]),

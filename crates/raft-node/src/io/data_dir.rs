@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
+use raft_core::HardState;
 use raft_storage::{Corruption, Disk, Options, RandomSource, Recovered, SnapshotError, Storage};
 
 use crate::config::NodeConfig;
@@ -39,7 +40,8 @@ pub(crate) fn open<D: Disk + Clone, M: StateMachine>(
         return Err(StartError::FeatureLevel { found, supported });
     }
     if !raft_storage::is_formed(disk.clone())? {
-        check_cluster(config)?;
+        // A former member must not be advised to form or join a cluster: it has to get its formation record back.
+        check_cluster(config).map_err(|error| if was_member(disk) { StartError::FormationLost } else { error })?;
     }
     let (mut suspected, mut damage) = (None, None);
     loop {
@@ -65,6 +67,15 @@ pub(crate) fn open<D: Disk + Clone, M: StateMachine>(
         recovered.damage = damage;
         return Ok(Opened { storage, recovered, snapshots, machine });
     }
+}
+
+/// Whether the directory holds a term, an entry or a snapshot, which only a member of a formed cluster writes.
+fn was_member<D: Disk + Clone>(disk: &D) -> bool {
+    raft_storage::survey(disk.clone()).is_ok_and(|found| {
+        found.hard_state.is_some_and(|hard_state| hard_state != HardState::default())
+            || found.stretches.iter().any(|stretch| !stretch.entries.is_empty())
+            || !found.snapshots.is_empty()
+    })
 }
 
 fn check_cluster(config: &NodeConfig) -> Result<(), StartError> {
