@@ -72,9 +72,10 @@ pub(crate) async fn serve(config: &Config, tls: Tls, reload: impl Fn(Option<Relo
     }
     trimming.abort();
 
-    manager.report_stopping();
+    let reported = manager.report_stopping();
+    let stopped = async { tokio::join!(server.stop(), reported).0 };
     tokio::select! {
-        ended = server.stop() => ended,
+        ended = stopped => ended,
         () = tokio::time::sleep(SHUTDOWN_LIMIT) => {
             warn!("not stopped after {SHUTDOWN_LIMIT:?}, perhaps because the disk is stalled: stopping at once");
             Ok(())

@@ -9,13 +9,20 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
 use std::time::Duration;
 
 use rustix::time::{ClockId, clock_gettime};
+use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
 /// More reports wait only if the manager does not read them; further ones are dropped.
 const MAX_QUEUED_REPORTS: usize = 16;
+/// How long the process waits at its end for a manager that does not read its reports.
+const DELIVERY_LIMIT: Duration = Duration::from_secs(1);
 
 /// The service manager. Without one, reports are dropped.
-pub(crate) struct ServiceManager(SyncSender<Report>);
+pub(crate) struct ServiceManager {
+    reports: SyncSender<Report>,
+    /// Cancelled once no thread is sending reports any more.
+    finished: CancellationToken,
+}
 
 /// A reload in progress. Dropping it reports that the server is ready again.
 pub(crate) struct Reloading(SyncSender<Report>);
@@ -33,12 +40,15 @@ impl ServiceManager {
     /// `is_live` holds.
     pub(crate) fn connect(is_live: impl Fn() -> bool + Send + 'static) -> io::Result<Self> {
         let (reports, queued) = sync_channel(MAX_QUEUED_REPORTS);
+        let manager = Self { reports, finished: CancellationToken::new() };
+        let finish_on_drop = manager.finished.clone().drop_guard();
         let Some(socket) = std::env::var_os("NOTIFY_SOCKET").filter(|socket| !socket.is_empty()) else {
-            return Ok(Self(reports));
+            return Ok(manager);
         };
         let [timeout_us, pid] = ["WATCHDOG_USEC", "WATCHDOG_PID"].map(|name| std::env::var(name).ok());
         let interval = watchdog_interval(timeout_us.as_deref(), pid.as_deref()).unwrap_or(Duration::MAX);
         let body = move || {
+            let _finish_on_drop = finish_on_drop;
             let mut has_failed = false;
             while let Some(report) = next_report(&queued, interval, &is_live) {
                 if let Err(error) = send(&socket, &report)
@@ -52,20 +62,22 @@ impl ServiceManager {
                 }
             }
         };
-        std::thread::Builder::new().name("raftd-systemd".to_owned()).spawn(body).map(|_| Self(reports))
+        std::thread::Builder::new().name("raftd-systemd".to_owned()).spawn(body).map(|_| manager)
     }
 
     pub(crate) fn report_ready(&self) {
-        let _ = self.0.try_send(Report::Ready);
+        let _ = self.reports.try_send(Report::Ready);
     }
 
     pub(crate) fn report_reloading(&self) -> Reloading {
-        let _ = self.0.try_send(Report::Reloading);
-        Reloading(self.0.clone())
+        let _ = self.reports.try_send(Report::Reloading);
+        Reloading(self.reports.clone())
     }
 
-    pub(crate) fn report_stopping(&self) {
-        let _ = self.0.try_send(Report::Stopping);
+    /// Reports that the server stops. The future ends once the report is sent, so that a quick exit does not lose it.
+    pub(crate) fn report_stopping(&self) -> impl Future<Output = ()> {
+        let _ = self.reports.try_send(Report::Stopping);
+        async { _ = tokio::time::timeout(DELIVERY_LIMIT, self.finished.cancelled()).await }
     }
 }
 
