@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::error::Error;
 
-use kv_client::{Client, ClientConfig, Consistency};
+use kv_client::{Client, Consistency};
 use raftd::Server;
 
 #[tokio::main]
@@ -19,7 +19,7 @@ pub async fn lose_the_leader(folder: &str, addresses: [&str; 3]) -> Result<(), B
         let builder = Server::builder().set("id", id).set("listen", address).set("cluster", &cluster);
         servers.insert(id, builder.set("data-dir", format!("{folder}/{id}")).start().await?);
     }
-    let client = Client::connect(ClientConfig::new(addresses))?;
+    let client = Client::builder(addresses).build()?;
     let written = client.set("color", "green").await?;
 
     let leader = loop {

@@ -79,6 +79,14 @@ impl ClientBuilder {
         self
     }
 
+    /// Reaches the first endpoint through memory, and stays with it. This is for `raftd`, and is not covered by the promise of
+    /// compatibility; programs get such a builder from `raftd::Server::client_builder`.
+    #[doc(hidden)]
+    pub fn in_process(mut self, server: raft_net::InProcess) -> Self {
+        self.in_process = Some(server);
+        self
+    }
+
     /// Creates the client. It does not connect until its first operation.
     ///
     /// # Errors

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use kv_client::{Client, ClientConfig, Consistency, Credentials, Notice, Options, Tls, WatchRequest};
+use kv_client::{Client, Consistency, Credentials, KeysNotice, KeysWatchRequest, Tls};
 use kv_store::auth::Password;
 use raftd::exit::ExitStatus;
 use raftd::{Server, ServerBuilder};
@@ -14,10 +14,8 @@ use raftd_tests::programs::folder;
 const SECRET: &str = "a password for root";
 
 /// An in-process client that waits long enough for a busy machine.
-fn client_of(server: &Server, credentials: Option<Credentials>) -> Client {
-    let mut options = Options::default();
-    options.credentials = credentials;
-    server.client_with(ClientConfig { timeout: PATIENCE, ..ClientConfig::default() }, options).unwrap()
+fn client_of(server: &Server) -> Client {
+    server.client_builder().timeout(PATIENCE).build().unwrap()
 }
 
 async fn value(client: &Client, key: &'static str) -> String {
@@ -34,8 +32,8 @@ fn with_flags(builder: ServerBuilder, flags: &[String]) -> ServerBuilder {
 async fn the_in_process_client_shares_its_keys_with_the_etcd_api_on_the_port() {
     let folder = folder();
     let server = Server::single_node(folder.path()).start().await.unwrap();
-    let (client, address) = (client_of(&server, None), server.address().to_string());
-    let mut watch = client.watch(WatchRequest::prefix("")).await.unwrap();
+    let (client, address) = (client_of(&server), server.address().to_string());
+    let mut watch = client.watch_keys(KeysWatchRequest::prefix("")).await.unwrap();
     client.set("a", "1").await.unwrap();
     assert_eq!(value(&client, "a").await, "1");
 
@@ -49,8 +47,8 @@ async fn the_in_process_client_shares_its_keys_with_the_etcd_api_on_the_port() {
     assert_eq!(value(&client, "b").await, "2");
     let mut changed = Vec::new();
     while changed.len() < 2 {
-        if let Notice::Event(event) = watch.next().await.unwrap() {
-            changed.push(event.key);
+        if let KeysNotice::Change(change) = watch.next().await.unwrap() {
+            changed.push(change.key);
         }
     }
     assert_eq!(changed, ["a", "b"]);
@@ -63,7 +61,7 @@ async fn after_a_shutdown_the_same_port_and_directory_can_be_used_at_once() {
     let builder = Server::single_node(folder.path()).set("listen", ports.address(1));
     for start in 1..=3 {
         let server = builder.clone().start().await.unwrap();
-        assert_eq!(client_of(&server, None).increment("starts", 1).await.unwrap().result, start);
+        assert_eq!(client_of(&server).increment("starts", 1).await.unwrap().result, start);
         let second = Server::single_node(folder.path()).start().await.unwrap_err();
         assert_eq!(second.status(), ExitStatus::DirectoryRefused, "{second}");
         server.shutdown().await.unwrap();
@@ -74,7 +72,7 @@ async fn after_a_shutdown_the_same_port_and_directory_can_be_used_at_once() {
 async fn dropping_the_server_stops_it_although_a_client_remains() {
     let (folder, ports) = (folder(), Ports::reserve().unwrap());
     let server = Server::single_node(folder.path()).set("listen", ports.address(1)).start().await.unwrap();
-    let client = client_of(&server, None);
+    let client = client_of(&server);
     client.set("a", "1").await.unwrap();
     drop(server);
     until(|| http::get(&ports.address(1), "/livez").ok(), Option::is_none);
@@ -91,16 +89,16 @@ async fn tls_and_users_apply_as_for_the_binary_but_the_in_process_client_needs_n
     let address = server.address().to_string();
 
     // The port accepts no plaintext, so this client cannot be using it.
-    let root = client_of(&server, Some(Credentials::new("root", Password::new(SECRET).unwrap())));
+    let credentials = Credentials::new("root", Password::new(SECRET).unwrap());
+    let root = server.client_builder().timeout(PATIENCE).credentials(credentials).build().unwrap();
     root.set("a", "1").await.unwrap();
-    assert!(client_of(&server, None).set("a", "2").await.unwrap_err().is_denied());
+    assert!(client_of(&server).set("a", "2").await.unwrap_err().is_denied());
     let (status, body) = http::get(&address, "/metrics").unwrap();
     assert_eq!((status, body.trim()), (403, "TLS is required; use https://"));
 
-    let mut options = Options::default();
-    options.tls = Some(Tls::from_files(&file("ca.pem"), Some((&file("root.pem"), &file("root-key.pem")))).unwrap());
-    let remote = Client::with_options(ClientConfig { timeout: PATIENCE, ..ClientConfig::new([address]) }, options);
-    assert_eq!(value(&remote.unwrap(), "a").await, "1");
+    let tls = Tls::from_files(&file("ca.pem"), Some((&file("root.pem"), &file("root-key.pem")))).unwrap();
+    let remote = Client::builder([address]).timeout(PATIENCE).tls(tls).build().unwrap();
+    assert_eq!(value(&remote, "a").await, "1");
     server.shutdown().await.unwrap();
 }
 
@@ -116,7 +114,7 @@ async fn the_in_process_client_of_every_member_writes_whichever_is_the_leader() 
         servers.push(builder.set("data-dir", folder.path().join(id.to_string()).display()).start().await.unwrap());
     }
     for (count, server) in (1..).zip(&servers) {
-        assert_eq!(client_of(server, None).increment("n", 1).await.unwrap().result, count);
+        assert_eq!(client_of(server).increment("n", 1).await.unwrap().result, count);
     }
     for server in servers {
         server.shutdown().await.unwrap();

@@ -5,7 +5,7 @@
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
-use kv_client::{Client, ClientConfig, Credentials, Options};
+use kv_client::{Client, ClientBuilder, Credentials};
 use raft_net::{InProcess, Stream};
 use raft_node::Caller;
 use raft_node::metrics::Limit;
@@ -77,53 +77,57 @@ impl LocalClients {
         timeout: Duration,
     ) -> Result<Client, LocalClientError> {
         let slot = Arc::clone(&self.viewer_slots).try_acquire_owned().map_err(|_| self.full())?;
-        let mut options = Options::default();
-        (options.credentials, options.is_one_shot) = (credentials, true);
-        self.connect(caller.clone(), options, timeout, Some(slot))
+        let builder = self.relaying(caller.clone(), credentials, Some(slot))?;
+        Ok(builder.timeout(timeout).one_shot().build()?)
     }
 
     /// Creates the gateway of the etcd API, which gets its clients from here.
     pub(crate) fn etcd_gateway(&self) -> etcd_gateway::Gateway {
         let this = self.clone();
         let connect = move |theirs: &etcd_gateway::Caller, credentials| {
-            let (mut caller, mut options) = (Caller::default(), Options::default());
+            let mut caller = Caller::default();
             (caller.address, caller.is_encrypted, caller.user) =
                 (theirs.address, theirs.is_encrypted, theirs.user.clone());
-            (options.credentials, options.is_one_shot) = (credentials, caller.address.is_some());
-            this.connect(caller, options, ETCD_TIMEOUT, None).ok()
+            let builder = this.relaying(caller, credentials, None).ok()?.timeout(ETCD_TIMEOUT);
+            if theirs.address.is_some() { builder.one_shot() } else { builder }.build().ok()
         };
         etcd_gateway::Gateway::with_stream_slots(Box::new(connect), Arc::clone(&self.stream_slots))
     }
 
-    /// Creates a client for the program that embeds the server. The node treats it like a native client from the network.
-    pub(crate) fn for_program(&self, config: ClientConfig, mut options: Options) -> Result<Client, kv_client::Error> {
-        let node = self.node.clone();
-        options.in_process = Some(InProcess::new(move |stream| drop(node.try_send((stream, Caller::default())))));
-        let address = self.address.read().unwrap_or_else(PoisonError::into_inner).clone();
-        Client::with_options(ClientConfig { endpoints: vec![address], ..config }, options)
+    /// Configures a client for the program that embeds the server. The node treats it like a native client from the network.
+    pub(crate) fn for_program(&self) -> ClientBuilder {
+        self.builder(Caller::default(), Vec::new())
     }
 
     fn full(&self) -> LocalClientError {
         LocalClientError::Full(max_viewers(self.max_connections))
     }
 
-    fn connect(
+    /// Configures a client that acts for a connection of another protocol.
+    fn relaying(
         &self,
         mut caller: Caller,
-        mut options: Options,
-        timeout: Duration,
+        credentials: Option<Credentials>,
         slot_of_its_kind: Option<OwnedSemaphorePermit>,
-    ) -> Result<Client, LocalClientError> {
+    ) -> Result<ClientBuilder, LocalClientError> {
         let slot = Arc::clone(&self.slots).try_acquire_owned().map_err(|_| self.full())?;
-        let node = self.node.clone();
         caller.is_relayed = true;
-        options.in_process = Some(InProcess::new(move |stream| {
-            let _held_by_the_client = (&slot, &slot_of_its_kind);
+        let builder = self.builder(caller, slot_of_its_kind.into_iter().chain([slot]).collect());
+        Ok(match credentials {
+            Some(credentials) => builder.credentials(credentials),
+            None => builder,
+        })
+    }
+
+    fn builder(&self, caller: Caller, slots: Vec<OwnedSemaphorePermit>) -> ClientBuilder {
+        let node = self.node.clone();
+        let server = InProcess::new(move |stream| {
+            let _held_by_the_client = &slots;
             // The queue is full only while the node recovers or stops.
             let _ = node.try_send((stream, caller.clone()));
-        }));
+        });
         let address = self.address.read().unwrap_or_else(PoisonError::into_inner).clone();
-        Ok(Client::with_options(ClientConfig { timeout, ..ClientConfig::new([address]) }, options)?)
+        Client::builder([address]).in_process(server)
     }
 }
 

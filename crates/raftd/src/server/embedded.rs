@@ -5,7 +5,7 @@ use std::fmt;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use kv_client::{Client, ClientConfig, Options};
+use kv_client::{Client, ClientBuilder};
 use tokio::sync::oneshot;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
@@ -58,20 +58,17 @@ impl Server {
     /// Creates a client that reaches this server through memory, so it needs neither a socket nor a certificate.
     ///
     /// It has the guarantees and limits of any other client. It stays with this server, which forwards writes to the
-    /// leader. If users are enabled, it needs credentials: see [`Server::client_with`].
+    /// leader. If users are enabled, it needs credentials: see [`Server::client_builder`].
     ///
     /// # Errors
     /// If the operating system provides no random numbers.
     pub fn client(&self) -> Result<Client, kv_client::Error> {
-        self.client_with(ClientConfig::default(), Options::default())
+        self.client_builder().build()
     }
 
-    /// Like [`Server::client`], with a timeout or credentials.
-    ///
-    /// # Errors
-    /// As [`Client::with_options`].
-    pub fn client_with(&self, config: ClientConfig, options: Options) -> Result<Client, kv_client::Error> {
-        self.local_clients.for_program(config, options)
+    /// Starts to configure a client like that of [`Server::client`], for example with a timeout or credentials.
+    pub fn client_builder(&self) -> ClientBuilder {
+        self.local_clients.for_program()
     }
 
     /// Waits until the server has stopped by itself, as it does when its disk fails.
