@@ -1,5 +1,7 @@
 //! The global flags, and their environment variables.
 
+pub(crate) mod security;
+
 use std::ffi::OsString;
 use std::time::Duration;
 

@@ -275,5 +275,5 @@ serialize! {
 }
 
 #[cfg(test)]
-#[path = "json_tests.rs"]
+#[path = "compat/json_tests.rs"]
 mod tests;

@@ -12,44 +12,36 @@
 //! The fields of JSON answers and their order, the kinds of failures and the exit codes are a contract with programs. The tests
 //! state them literally.
 
-pub mod answer;
 mod arguments;
-mod backup;
-pub mod bench;
 mod build;
-mod caution;
-pub mod command;
-pub mod completions;
-mod escape;
+mod commands;
+mod compat;
+pub mod error;
 pub mod execute;
-pub mod failure;
 mod feed;
 pub mod flags;
-pub mod help;
-mod import;
 mod json;
 mod ops;
 pub mod output;
-pub mod parse;
 mod part_file;
 mod password;
-mod progress;
-mod record;
-pub mod repl;
 mod reply;
 mod request;
 mod run;
-pub mod script;
-mod security;
+mod shell;
 pub mod table;
 pub mod text;
-mod top;
-pub mod txn;
-mod units;
-mod users;
 pub mod words;
 
+use commands::{backup, import, record, top, user as users};
+pub use commands::{bench, completions, help, txn::syntax as txn};
+pub use compat::{answer, command};
+pub use error as failure;
+use flags::security;
+use output::{escape, progress, units};
 pub use run::run;
+use shell::caution;
+pub use shell::{parser as parse, repl, script};
 
 /// The README's examples are compiled as tests.
 #[cfg(doctest)]

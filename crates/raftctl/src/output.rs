@@ -1,5 +1,9 @@
 //! Writes answers as text or JSON, and flushes each one, so that readers see it at once.
 
+pub(crate) mod escape;
+pub(crate) mod progress;
+pub(crate) mod units;
+
 use std::io::{self, Write};
 
 use crate::answer::Answer;

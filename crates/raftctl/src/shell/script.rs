@@ -168,5 +168,5 @@ fn next_line(input: &mut impl BufRead) -> io::Result<Option<Line>> {
 }
 
 #[cfg(test)]
-#[path = "script_tests.rs"]
+#[path = "../compat/script_tests.rs"]
 mod tests;

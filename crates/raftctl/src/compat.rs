@@ -1,0 +1,4 @@
+//! The released types.
+
+pub mod answer;
+pub mod command;
