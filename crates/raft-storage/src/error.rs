@@ -21,8 +21,8 @@ pub enum OpenError {
         pid: Option<u32>,
     },
     /// The directory belongs to another member, whose votes this server must not use.
-    #[error("{path} belongs to node {found}{}, not to node {wanted}; start it as node {}, or choose another data directory",
-            of_cluster(*.cluster), .found.as_u64())]
+    #[error("{path} belongs to node {}{}, not to node {}; start it as node {}, or choose another data directory",
+            .found.as_u64(), of_cluster(*.cluster), .wanted.as_u64(), .found.as_u64())]
     Foreign {
         /// The directory.
         path: String,

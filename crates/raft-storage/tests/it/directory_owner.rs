@@ -60,7 +60,7 @@ fn the_directory_of_another_node_is_refused_with_its_cluster() {
     let error = Storage::open(disk.clone(), Options { node: node(2), ..options(2) }).unwrap_err();
     assert_eq!(
         error.to_string(),
-        "memory belongs to node n1 of cluster 00000000000000000000000000000abc, not to node n2; start it as node 1, \
+        "memory belongs to node 1 of cluster 00000000000000000000000000000abc, not to node 2; start it as node 1, \
          or choose another data directory"
     );
     assert_eq!(disk.calls(), calls);
