@@ -21,6 +21,15 @@ fn modules_import_each_other_in_one_direction() {
     }
 }
 
+/// `imports` leaves out the crate's root, which exports the released types.
+#[test]
+fn only_the_root_of_raftctl_imports_its_released_types() {
+    let imports = imports(&workspace_root().join("crates/raftctl/src"));
+    assert!(imports["compat"].contains("commands"), "the released types are conversions of the commands");
+    let importers: Vec<_> = imports.keys().filter(|module| imports[*module].contains("compat")).collect();
+    assert!(importers.is_empty(), "{importers:?} must use the types in commands/ instead");
+}
+
 #[test]
 fn a_circle_is_found() {
     let imports = |edges: &[(&str, &str)]| {

@@ -1,11 +1,14 @@
 //! The arguments of a command, and the forms of their values.
 
 use std::collections::BTreeMap;
+use std::ffi::OsStr;
 use std::num::NonZeroU64;
+use std::os::unix::ffi::OsStrExt;
+use std::path::PathBuf;
+use std::str::FromStr;
 use std::time::Duration;
 
-use bytes::Bytes;
-use kv_client::{Keys, LeaseId};
+use kv_client::LeaseId;
 use kv_store::MAX_TTL_MS;
 
 use crate::words::printable;
@@ -49,11 +52,43 @@ impl Arguments {
     /// # Errors
     /// Names the valid range.
     pub fn number(&self, name: &str, default: u64, least: u64, most: u64) -> Result<u64, String> {
-        let Some(value) = self.value(name) else { return Ok(default) };
-        let number = std::str::from_utf8(value).ok().and_then(|text| text.parse().ok());
-        number
-            .filter(|number| (least..=most).contains(number))
-            .ok_or_else(|| format!("invalid {name} {}: expected a number from {least} to {most}", printable(value)))
+        Ok(self.optional_number(name, least, most)?.unwrap_or(default))
+    }
+
+    /// As [`Self::number`], for a flag without a default.
+    pub(crate) fn optional_number(&self, name: &str, least: u64, most: u64) -> Result<Option<u64>, String> {
+        let Some(value) = self.value(name) else { return Ok(None) };
+        let invalid = || format!("invalid {name} {}: expected a number from {least} to {most}", printable(value));
+        number(value).filter(|number| (least..=most).contains(number)).map(Some).ok_or_else(invalid)
+    }
+
+    /// The value of the flag `name` as a path.
+    pub(crate) fn path(&self, name: &str) -> Option<PathBuf> {
+        self.value(name).map(|path| OsStr::from_bytes(path).into())
+    }
+
+    /// All positional arguments, in a form that slice patterns can match.
+    pub(crate) fn positional(&self) -> Vec<&[u8]> {
+        self.words.iter().map(Vec::as_slice).collect()
+    }
+
+    /// A positional argument that the command's row requires, so that the parser has already checked for it.
+    pub(crate) fn required(&self, place: usize) -> &[u8] {
+        self.word(place).unwrap_or_default()
+    }
+
+    /// Whether the positional argument at `place` is a `-` that stands for standard input or output.
+    pub(crate) fn is_dash(&self, place: usize) -> bool {
+        self.word(place) == Some(b"-") && !self.is_literal(place)
+    }
+
+    /// The file to create, which is the first positional argument.
+    pub(crate) fn new_file(&self) -> Result<PathBuf, String> {
+        let file = PathBuf::from(OsStr::from_bytes(self.required(0)));
+        if file.file_name().is_none() {
+            return Err("invalid FILE: expected the name of a file that does not exist".to_owned());
+        }
+        Ok(file)
     }
 
     /// Checks flags that exclude each other.
@@ -67,15 +102,19 @@ impl Arguments {
 
     /// The key, which is the first positional argument.
     pub(crate) fn key(&self) -> Result<Vec<u8>, String> {
-        let key = self.word(0).unwrap_or_default();
+        let key = self.required(0);
         if key.is_empty() { Err("the key is empty".to_owned()) } else { Ok(key.to_vec()) }
     }
 
     /// The value of `--rev`.
     pub(crate) fn revision(&self) -> Result<Option<u64>, String> {
-        let revision = self.number("--rev", 0, 0, u64::MAX)?;
-        Ok(self.has("--rev").then_some(revision))
+        self.optional_number("--rev", 0, u64::MAX)
     }
+}
+
+/// Parses a decimal number.
+pub(crate) fn number<T: FromStr>(text: &[u8]) -> Option<T> {
+    str::from_utf8(text).ok()?.parse().ok()
 }
 
 /// Parses a TTL, in milliseconds.
@@ -92,16 +131,6 @@ pub(crate) fn lease_id(text: &[u8]) -> Result<LeaseId, String> {
     let id = std::str::from_utf8(text).ok().and_then(|text| u64::from_str_radix(text, 16).ok());
     let id = id.and_then(NonZeroU64::new).map(LeaseId);
     id.ok_or_else(|| format!("invalid lease ID {}: expected one that `lease grant` printed", printable(text)))
-}
-
-/// The keys with `prefix` from `from` on, and before `to`.
-pub(crate) fn keys_within(prefix: &[u8], from: Option<&[u8]>, to: Option<&[u8]>) -> Result<Keys, String> {
-    let from = from.unwrap_or_default();
-    if let Some(to) = to.filter(|to| *to <= from) {
-        return Err(format!("the range is empty: --to {} must sort after its start", printable(to)));
-    }
-    let ends = [Keys::Prefix(Bytes::copy_from_slice(prefix)).end(), to.map(Bytes::copy_from_slice)];
-    Ok(Keys::range(Bytes::copy_from_slice(from.max(prefix)), ends.into_iter().flatten().min()))
 }
 
 /// Parses a time such as `500ms`, `10s`, `5m` or `1h`.

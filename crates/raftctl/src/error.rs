@@ -1,4 +1,4 @@
-//! Failures of commands, and the exit codes.
+//! The errors of commands, and the exit codes.
 
 /// The exit code of a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -92,77 +92,68 @@ impl FailureKind {
     }
 }
 
-/// A failed command.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}: {message}", kind.name())]
-pub struct Failure {
-    /// The name of the command, as typed.
-    pub op: String,
-    /// The kind.
-    pub kind: FailureKind,
+/// Why a command failed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct CommandError {
+    /// The name of the command. The shell fills this and `writes` in from the command's row.
+    pub(crate) op: String,
+    /// Whether the command may write. Only then is `maybe_applied` shown.
+    pub(crate) writes: bool,
+    pub(crate) kind: FailureKind,
+    /// Overrides `kind`, which cannot get a variant for this because programs match it exhaustively.
+    pub(crate) is_denied: bool,
     /// What happened and what to do.
-    pub message: String,
-    /// For writes: `false` guarantees that nothing was or will be applied. `None` for reads.
-    pub maybe_applied: Option<bool>,
+    pub(crate) message: String,
+    /// `false` guarantees that nothing was or will be applied.
+    pub(crate) maybe_applied: bool,
     /// The oldest retained revision, if the requested one is compacted.
-    pub oldest: Option<u64>,
-    /// The revision at which a failed watch can resume.
-    pub resume: Option<u64>,
+    pub(crate) oldest: Option<u64>,
+    /// The revision at which a watch or an import can resume.
+    pub(crate) resume: Option<u64>,
 }
 
-impl Failure {
-    /// The failure of a command that was not sent. `writes` says whether `op` is a write.
-    #[must_use]
-    pub fn unsent(op: &str, writes: bool, kind: FailureKind, message: impl Into<String>) -> Self {
-        let (op, message) = (op.to_owned(), message.into());
-        Self { op, kind, message, maybe_applied: writes.then_some(false), oldest: None, resume: None }
-    }
-
-    /// The failure of the command `op` because of a client error.
-    #[must_use]
-    pub fn from_client(op: &str, writes: bool, error: &kv_client::Error) -> Self {
+impl CommandError {
+    /// Creates the error of a command that has not changed anything.
+    pub(crate) fn new(kind: FailureKind, message: impl Into<String>) -> Self {
         Self {
-            op: op.to_owned(),
-            kind: kind_of(error.kind()),
-            message: error.to_string(),
-            maybe_applied: writes.then_some(error.maybe_applied()),
-            oldest: error.oldest().map(|oldest| oldest.0),
+            op: String::new(),
+            writes: false,
+            kind,
+            is_denied: false,
+            message: message.into(),
+            maybe_applied: false,
+            oldest: None,
             resume: None,
         }
     }
-}
 
-/// The failure of any request. Programs match [`FailureKind`] exhaustively, so the kind `denied` is added here.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Failed {
-    pub(crate) failure: Failure,
-    is_denied: bool,
-}
-
-impl Failed {
-    /// As [`Failure::from_client`].
-    pub(crate) fn from_client(op: &str, writes: bool, error: &kv_client::Error) -> Self {
-        Self { failure: Failure::from_client(op, writes, error), is_denied: error.is_denied() }
+    pub(crate) fn usage(message: impl Into<String>) -> Self {
+        Self::new(FailureKind::Usage, message)
     }
 
-    /// The same failure with the kind `denied`.
-    pub(crate) fn denied(failure: Failure) -> Self {
-        Self { failure, is_denied: true }
+    /// Creates the error for a standard output that cannot be written.
+    pub(crate) fn unwritable(error: &std::io::Error) -> Self {
+        Self::new(FailureKind::Server, format!("cannot write the result: {error}"))
     }
 
-    /// The name of its kind.
+    /// The `"error"` of its JSON form, and the first word of its text form.
     pub(crate) const fn name(&self) -> &'static str {
-        if self.is_denied { "denied" } else { self.failure.kind.name() }
+        if self.is_denied { "denied" } else { self.kind.name() }
     }
 
     pub(crate) const fn exit(&self) -> Exit {
-        if self.is_denied { Exit::DENIED } else { self.failure.kind.exit() }
+        if self.is_denied { Exit::DENIED } else { self.kind.exit() }
     }
 }
 
-impl From<Failure> for Failed {
-    fn from(failure: Failure) -> Self {
-        Self { failure, is_denied: false }
+impl From<kv_client::Error> for CommandError {
+    fn from(error: kv_client::Error) -> Self {
+        Self {
+            is_denied: error.is_denied(),
+            maybe_applied: error.maybe_applied(),
+            oldest: error.oldest().map(|oldest| oldest.0),
+            ..Self::new(kind_of(error.kind()), error.to_string())
+        }
     }
 }
 
@@ -182,34 +173,5 @@ const fn kind_of(kind: kv_client::ErrorKind) -> FailureKind {
         ErrorKind::Compacted => FailureKind::Compacted,
         ErrorKind::NoSuchLease => FailureKind::NoSuchLease,
         ErrorKind::Server => FailureKind::Server,
-    }
-}
-
-/// Why a command failed, before it is known which command it was.
-pub(crate) enum CommandError {
-    /// The cluster did not execute it.
-    Client(kv_client::Error),
-    /// An input, or a file of this machine, is invalid.
-    Input(FailureKind, String),
-    /// It failed after it had written.
-    Applied(FailureKind, String),
-}
-
-impl From<kv_client::Error> for CommandError {
-    fn from(error: kv_client::Error) -> Self {
-        Self::Client(error)
-    }
-}
-
-impl CommandError {
-    /// The failure of the command `op`; `writes` says whether it is a write.
-    pub(crate) fn into_failure(self, op: &str, writes: bool) -> Failed {
-        match self {
-            Self::Client(error) => Failed::from_client(op, writes, &error),
-            Self::Input(kind, message) => Failure::unsent(op, writes, kind, message).into(),
-            Self::Applied(kind, message) => {
-                Failure { maybe_applied: Some(true), ..Failure::unsent(op, writes, kind, message) }.into()
-            }
-        }
     }
 }

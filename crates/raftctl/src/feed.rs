@@ -10,7 +10,7 @@ use kv_client::{Client, ClusterStatus};
 use raft_view::{Cursor, Detail, Event, Kind, Request};
 use tokio::task::JoinSet;
 
-use crate::failure::{CommandError, FailureKind};
+use crate::error::{CommandError, FailureKind};
 
 /// The pause between two polls of a node. Its buffer holds several seconds.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
@@ -93,7 +93,7 @@ impl Feed {
 async fn read(client: &Client, address: &str, request: Request) -> Result<Vec<Event>, CommandError> {
     let unreadable = |error: io::Error| {
         let message = format!("cannot read the events of {address}: {error}; use the raftctl of its release");
-        CommandError::Input(FailureKind::Server, message)
+        CommandError::new(FailureKind::Server, message)
     };
     raft_view::from_lines(&client.protocol_events(address, request).await?).map_err(unreadable)
 }

@@ -5,14 +5,12 @@ pub(crate) mod security;
 use std::ffi::OsString;
 use std::time::Duration;
 
-use clap::builder::Resettable;
-use clap::{Arg, Args, CommandFactory, FromArgMatches, Parser};
+use clap::{Args, CommandFactory, Parser};
 use kv_client::{ClientConfig, Consistency};
 
+use self::security::Security;
 use crate::arguments::duration;
-use crate::help;
 use crate::output::Form;
-use crate::security::Security;
 use crate::words::printable;
 
 /// The addresses of `cargo xtask cluster`.
@@ -21,19 +19,11 @@ pub const DEFAULT_ENDPOINTS: &str = "127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:700
 /// The longest timeout.
 const MAX_TIMEOUT: Duration = Duration::from_secs(86_400);
 
-const AFTER_HELP: &str = "\
-Without a command raftctl starts a REPL on a terminal. Otherwise it runs a script: it reads one command per line from
-standard input and prints one result for each. A script stops at its first failure (\"ok\":false) unless --keep-going is set, and
-exits with the code of that failure.
-
-Exit codes of a command: 0 success; 1 negative result (absent key, value not swapped, nothing deleted, states not equal) or value
-of the wrong type; 2 invalid usage, too large; 3 no node reachable; 4 timeout, no leader; 5 denied; 6 rejected by the servers.";
-
 /// The client of raftd, a replicated key-value database.
 #[derive(Debug, Parser)]
 #[command(name = "raftctl", version, disable_help_subcommand = true)]
 pub struct Flags {
-    /// Nodes to connect to, any of the cluster; `--read local` reads from the first one.
+    /// Any nodes of the cluster; `--read local` reads from the first one.
     #[arg(long, env = "RAFTCTL_ENDPOINTS", default_value = DEFAULT_ENDPOINTS, value_name = "HOST:PORT,..")]
     pub endpoints: String,
     /// Time limit of a command, such as 500ms, 5s or 1m.
@@ -42,7 +32,7 @@ pub struct Flags {
     /// Output format.
     #[arg(long, env = "RAFTCTL_OUTPUT", default_value = "text", value_name = "FORMAT")]
     pub output: Form,
-    /// Consistency of `get` and `scan`.
+    /// Consistency of reads.
     #[arg(long, env = "RAFTCTL_READ", default_value = "linearizable", value_name = "CONSISTENCY")]
     pub read: Read,
     /// In a script: continue after a failure.
@@ -65,32 +55,18 @@ pub enum Read {
 }
 
 impl Flags {
-    /// Reads the process's arguments, the first of which is its name.
-    ///
-    /// # Errors
-    /// For unknown flags and values; also for `--help` and `--version`, whose text is then the error.
-    pub fn read(arguments: impl IntoIterator<Item = OsString>) -> Result<Self, clap::Error> {
-        Self::parse_with(Self::command(), arguments).and_then(|matches| Self::from_arg_matches(&matches))
-    }
-
-    /// The same with the flags that this type has no fields for.
-    pub(crate) fn read_all(arguments: impl IntoIterator<Item = OsString>) -> Result<(Self, Security), clap::Error> {
-        let matches = Self::parse_with(Self::all(), arguments)?;
-        Ok((Self::from_arg_matches(&matches)?, Security::from_arg_matches(&matches)?))
-    }
-
     /// All global flags.
     pub(crate) fn all() -> clap::Command {
         Security::augment_args(Self::command())
     }
 
-    fn parse_with(
-        command: clap::Command,
-        arguments: impl IntoIterator<Item = OsString>,
-    ) -> Result<clap::ArgMatches, clap::Error> {
-        let command = command.mut_args(without_empty_variable);
-        let command = command.after_help(format!("Commands:\n{}\n{AFTER_HELP}", help::overview()));
-        command.try_get_matches_from(arguments)
+    /// Whether the global flag `name` takes a value; `None` if there is no such flag.
+    pub(crate) fn takes_value(name: &str) -> Option<bool> {
+        let long = name.strip_prefix("--")?;
+        Self::all()
+            .get_arguments()
+            .find(|flag| flag.get_long() == Some(long))
+            .map(|flag| flag.get_action().takes_values())
     }
 
     /// The configuration of the client.
@@ -111,12 +87,6 @@ impl Flags {
             Read::Local => Consistency::Local,
         }
     }
-}
-
-/// An empty variable counts as unset: that is how compose files leave one out.
-fn without_empty_variable(flag: Arg) -> Arg {
-    let is_empty = flag.get_env().and_then(std::env::var_os).is_some_and(|value| value.is_empty());
-    if is_empty { flag.env(Resettable::Reset) } else { flag }
 }
 
 /// Parses `HOST:PORT,..` or `unix:PATH`, and drops duplicates.
@@ -149,26 +119,6 @@ fn timeout(text: &str) -> Result<Duration, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn read(line: &[&str]) -> Flags {
-        let words = std::iter::once("raftctl").chain(line.iter().copied()).map(OsString::from);
-        Flags::read(words).unwrap_or_else(|error| panic!("{line:?}: {error}"))
-    }
-
-    fn command(line: &[&str]) -> Vec<String> {
-        read(line).command.into_iter().map(|word| word.into_string().unwrap()).collect()
-    }
-
-    #[test]
-    fn flags_end_where_the_command_begins() {
-        assert_eq!(command(&["--timeout", "1s", "set", "k", "--if-absent", "v"]), ["set", "k", "--if-absent", "v"]);
-        assert_eq!(command(&["incr", "n", "--", "-5"]), ["incr", "n", "--", "-5"]);
-        assert_eq!(command(&["set", "k", "-"]), ["set", "k", "-"]);
-        assert_eq!(command(&["scan", "--limit", "3"]), ["scan", "--limit", "3"]);
-        assert_eq!(command(&["get", "k", "--help"]), ["get", "k", "--help"]);
-        assert!(command(&[]).is_empty());
-        assert!(Flags::read(["raftctl", "--frob", "get", "k"].map(OsString::from)).is_err());
-    }
 
     #[test]
     fn endpoints_are_host_and_port() {

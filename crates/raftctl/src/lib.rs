@@ -2,46 +2,42 @@
 //!
 //! ```sh
 //! raftctl set config/color green
-//! raftctl --output json get config/color
+//! raftctl get config/color --output json
 //! ```
 //!
-//! A command passes through these modules: words ([`words`]) → a typed command ([`parse`], [`command`], by the [`table`] of all
-//! commands) → the cluster ([`execute`]) → a typed answer ([`answer`]) or failure ([`failure`]) → text or JSON ([`output`]). The
-//! words come from the arguments of the process, a script ([`script`]) or the REPL ([`repl`]).
+//! The library exists for [`run`]. Programs that talk to a cluster should use `kv-client`.
 //!
-//! The fields of JSON answers and their order, the kinds of failures and the exit codes are a contract with programs. The tests
-//! state them literally.
+//! # How a command runs
+//!
+//! 1. `shell/` reads a line from the process's arguments, a script or the REPL, and splits it into [`words`].
+//! 2. `shell/parser.rs` looks the first word up in the table of commands, and separates flags from positional arguments.
+//! 3. The command's file in `commands/` turns these arguments into a value, runs it against the cluster, and returns a report.
+//! 4. [`output`] writes the report, or the error, as text or JSON.
+//!
+//! `spec.rs` defines what a command must provide, and `commands.rs` explains how to add one. `compat/` holds the types that
+//! earlier releases made public. Nothing but this file imports it.
+//!
+//! The JSON fields and their order, the kinds of errors and the exit codes are a contract with programs. The tests state them
+//! literally.
 
 mod arguments;
-mod build;
 mod commands;
 mod compat;
-pub mod error;
-pub mod execute;
+mod error;
 mod feed;
 pub mod flags;
-mod json;
-mod ops;
 pub mod output;
 mod part_file;
 mod password;
-mod reply;
-mod request;
 mod run;
+mod session;
 mod shell;
-pub mod table;
-pub mod text;
+mod spec;
 pub mod words;
 
-use commands::{backup, import, record, top, user as users};
-pub use commands::{bench, completions, help, txn::syntax as txn};
-pub use compat::{answer, command};
-pub use error as failure;
-use flags::security;
-use output::{escape, progress, units};
+#[doc(hidden)]
+pub use compat::{answer, bench, command, completions, execute, failure, help, parse, repl, script, table, text, txn};
 pub use run::run;
-use shell::caution;
-pub use shell::{parser as parse, repl, script};
 
 /// The README's examples are compiled as tests.
 #[cfg(doctest)]

@@ -1,17 +1,18 @@
-//! Writes answers as text or JSON, and flushes each one, so that readers see it at once.
+//! Writes the results of commands as text or JSON, and flushes each one, so that readers see it at once.
 
 pub(crate) mod escape;
+pub(crate) mod json;
 pub(crate) mod progress;
+pub(crate) mod text;
 pub(crate) mod units;
 
+use std::any::Any;
 use std::io::{self, Write};
 
-use crate::answer::Answer;
-use crate::escape::{harmless, harmless_json};
-use crate::failure::{Exit, Failed, Failure};
-use crate::json;
-use crate::reply::Reply;
-use crate::text;
+use self::escape::{harmless, harmless_json};
+use self::json::Json;
+use self::text::Text;
+use crate::error::{CommandError, Exit};
 
 /// The output format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -36,7 +37,90 @@ pub(crate) fn wants_colour() -> bool {
     std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
 }
 
-/// Writes answers.
+/// The result of a command, which can be written in both formats.
+pub(crate) trait Report: Any + Send {
+    /// The text form. If `is_terminal`, keys and values must be escaped.
+    fn text(&self, is_terminal: bool) -> Text;
+
+    /// The JSON form. Its fields and their order are a contract with the programs that read them.
+    fn json(&self) -> Json;
+
+    /// Whether the command ran and the answer was no, which is exit code 1.
+    fn is_negative(&self) -> bool {
+        false
+    }
+
+    /// Whether the text form is written even with `--output json`.
+    fn is_always_text(&self) -> bool {
+        false
+    }
+}
+
+impl dyn Report {
+    /// Returns the report if it is an `R`.
+    pub(crate) fn downcast<R: Report>(&self) -> Option<&R> {
+        (self as &dyn Any).downcast_ref()
+    }
+}
+
+/// The final report of a command that has nothing more to say. It prints nothing in either format.
+pub(crate) struct Finished;
+
+impl Report for Finished {
+    fn text(&self, _: bool) -> Text {
+        Text::default()
+    }
+
+    fn json(&self) -> Json {
+        Json::Null
+    }
+
+    fn is_always_text(&self) -> bool {
+        true
+    }
+}
+
+/// How a command ended.
+pub(crate) type Outcome = Result<Box<dyn Report>, CommandError>;
+
+/// Receives the reports that a command makes while it runs, such as the events of a watch.
+pub(crate) trait Sink: Send {
+    fn form(&self) -> Form;
+
+    /// Passes a report on, and returns whether reports are still being read.
+    fn send(&mut self, report: &dyn Report) -> bool;
+}
+
+/// A sink that writes to an [`Output`], and keeps the error if it cannot.
+pub(crate) struct OutputSink<'a, Out, Notes> {
+    output: &'a mut Output<Out, Notes>,
+    written: io::Result<()>,
+}
+
+impl<'a, Out, Notes> OutputSink<'a, Out, Notes> {
+    pub(crate) const fn new(output: &'a mut Output<Out, Notes>) -> Self {
+        Self { output, written: Ok(()) }
+    }
+
+    pub(crate) fn finish(self) -> io::Result<()> {
+        self.written
+    }
+}
+
+impl<Out: Write + Send, Notes: Write + Send> Sink for OutputSink<'_, Out, Notes> {
+    fn form(&self) -> Form {
+        self.output.form
+    }
+
+    fn send(&mut self, report: &dyn Report) -> bool {
+        if self.written.is_ok() {
+            self.written = self.output.write_report(report).map(drop);
+        }
+        self.written.is_ok()
+    }
+}
+
+/// Writes results and errors.
 pub struct Output<Out, Notes> {
     form: Form,
     terminal: Terminal,
@@ -44,88 +128,81 @@ pub struct Output<Out, Notes> {
     notes: Notes,
 }
 
+/// Each method that writes returns the exit code for what it wrote. It fails with [`io::ErrorKind::BrokenPipe`] if the reader
+/// is gone.
 impl<Out: Write, Notes: Write> Output<Out, Notes> {
-    /// Answers go to `out`. In text form, notes and failures go to `notes`.
+    /// Results go to `out`. In text form, notes and errors go to `notes`.
     pub const fn new(form: Form, terminal: Terminal, out: Out, notes: Notes) -> Self {
         Self { form, terminal, out, notes }
     }
 
-    /// Writes and flushes one answer, and returns its exit code.
-    ///
-    /// # Errors
-    /// If it cannot be written; [`io::ErrorKind::BrokenPipe`] if the reader is gone.
-    pub fn write(&mut self, result: &Result<Answer, Failure>) -> io::Result<Exit> {
-        self.write_reply(&result.clone().map(Reply::from).map_err(Failed::from))
-    }
-
-    /// Writes the answer to any request.
-    ///
-    /// # Errors
-    /// As [`Output::write`].
-    pub(crate) fn write_reply(&mut self, result: &Result<Reply, Failed>) -> io::Result<Exit> {
-        match (self.form, result) {
-            // `--raw` prints the value's bytes in either form, but failures in the requested one.
-            (Form::Text, Ok(reply)) | (Form::Json, Ok(reply @ Reply::Answer(Answer::Get { raw: true, .. }, _))) => {
-                self.write_text(reply)?;
-            }
-            // All its answers are written already.
-            (Form::Json, Ok(Reply::Answer(Answer::Told, _))) => {}
-            (Form::Text, Err(failure)) => self.write_failure(failure)?,
-            (Form::Json, Ok(_) | Err(_)) => {
-                let line = json::object_of(result).to_string();
-                writeln!(self.out, "{}", if self.terminal.out { harmless_json(&line) } else { line })?;
-            }
+    pub(crate) fn write_outcome(&mut self, outcome: &Outcome) -> io::Result<Exit> {
+        match outcome {
+            Ok(report) => self.write_report(&**report),
+            Err(error) => self.write_error(error),
         }
-        self.out.flush()?;
-        Ok(match result {
-            Ok(reply) => reply.exit(),
-            Err(failure) => failure.exit(),
-        })
     }
 
-    fn write_text(&mut self, reply: &Reply) -> io::Result<()> {
-        let text = text::render_reply(reply, self.terminal.out);
+    fn write_report(&mut self, report: &dyn Report) -> io::Result<Exit> {
+        if self.form == Form::Text || report.is_always_text() {
+            self.write_text(&report.text(self.terminal.out))?;
+        } else {
+            self.write_json(&report.json())?;
+        }
+        Ok(if report.is_negative() { Exit::NEGATIVE } else { Exit::DONE })
+    }
+
+    pub(crate) fn write_error(&mut self, error: &CommandError) -> io::Result<Exit> {
+        match self.form {
+            Form::Text => self.write_text(&Text::note(error_text(error, self.terminal.colour)))?,
+            Form::Json => self.write_json(&json::error(error))?,
+        }
+        Ok(error.exit())
+    }
+
+    fn write_text(&mut self, text: &Text) -> io::Result<()> {
         self.out.write_all(&text.out)?;
+        // On a terminal the note must follow the result.
+        self.out.flush()?;
         if !text.note.is_empty() {
-            // On a terminal the note must follow the answer.
-            self.out.flush()?;
             writeln!(self.notes, "{}", text.note)?;
         }
         self.notes.flush()
     }
 
-    fn write_failure(&mut self, failed: &Failed) -> io::Result<()> {
-        let failure = &failed.failure;
-        self.out.flush()?;
-        let (red, plain) = if self.terminal.colour { ("\u{1b}[31m", "\u{1b}[0m") } else { ("", "") };
-        let doubt = if failure.maybe_applied == Some(true) { " (may have been applied)" } else { "" };
-        let message = harmless(&failure.message);
-        writeln!(self.notes, "{red}{}:{plain} {message}{doubt}", failed.name())?;
-        match (failure.resume, failure.oldest) {
-            (Some(resume), None) => writeln!(self.notes, "resume the watch with --from {resume}")?,
-            (Some(_), Some(oldest)) => {
-                writeln!(self.notes, "the watch can only resume after a gap, with --from {oldest}")?;
-            }
-            (None, _) => {}
-        }
-        self.notes.flush()
+    fn write_json(&mut self, object: &Json) -> io::Result<()> {
+        let line = object.to_string();
+        writeln!(self.out, "{}", if self.terminal.out { harmless_json(&line) } else { line })?;
+        self.out.flush()
     }
+}
+
+fn error_text(error: &CommandError, has_colour: bool) -> String {
+    let (red, plain) = if has_colour { ("\u{1b}[31m", "\u{1b}[0m") } else { ("", "") };
+    let doubt = if error.writes && error.maybe_applied { " (may have been applied)" } else { "" };
+    let advice = match (error.resume, error.oldest) {
+        (Some(resume), None) => format!("\nresume the watch with --from {resume}"),
+        (Some(_), Some(oldest)) => format!("\nthe watch can only resume after a gap, with --from {oldest}"),
+        (None, _) => String::new(),
+    };
+    format!("{red}{}:{plain} {}{doubt}{advice}", error.name(), harmless(&error.message))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::failure::FailureKind;
+    use crate::commands::kv::Swapped;
+    use crate::error::FailureKind;
 
-    fn written(form: Form, terminal: Terminal, result: &Result<Answer, Failure>) -> (String, String, Exit) {
+    fn written(form: Form, terminal: Terminal, outcome: &Outcome) -> (String, String, Exit) {
         let (mut out, mut notes) = (Vec::new(), Vec::new());
-        let exit = Output::new(form, terminal, &mut out, &mut notes).write(result).unwrap();
+        let exit = Output::new(form, terminal, &mut out, &mut notes).write_outcome(outcome).unwrap();
         (String::from_utf8(out).unwrap(), String::from_utf8(notes).unwrap(), exit)
     }
 
-    fn failure() -> Result<Answer, Failure> {
-        let message = r"no \' answer".to_owned() + "\u{1b}";
-        Err(Failure { maybe_applied: Some(true), ..Failure::unsent("set", true, FailureKind::Timeout, message) })
+    fn failure() -> Outcome {
+        let timeout = CommandError::new(FailureKind::Timeout, r"no \' answer".to_owned() + "\u{1b}");
+        Err(CommandError { op: "set".to_owned(), writes: true, maybe_applied: true, ..timeout })
     }
 
     #[test]
@@ -147,11 +224,11 @@ mod tests {
 
     #[test]
     fn a_watch_that_has_ended_says_where_it_can_resume() {
-        let ended = Failure { resume: Some(14), ..Failure::unsent("watch", false, FailureKind::NoLeader, "why") };
-        let notes = |failure| written(Form::Text, Terminal::default(), &Err(failure)).1;
+        let ended = CommandError { resume: Some(14), ..CommandError::new(FailureKind::NoLeader, "why") };
+        let notes = |error| written(Form::Text, Terminal::default(), &Err(error)).1;
         assert_eq!(notes(ended.clone()), "no_leader: why\nresume the watch with --from 14\n");
         assert_eq!(
-            notes(Failure { kind: FailureKind::Compacted, oldest: Some(20), ..ended }),
+            notes(CommandError { kind: FailureKind::Compacted, oldest: Some(20), ..ended }),
             "compacted: why\nthe watch can only resume after a gap, with --from 20\n"
         );
     }
@@ -159,7 +236,7 @@ mod tests {
     #[test]
     fn answers_in_text_leave_standard_error_empty() {
         let (out, notes, exit) =
-            written(Form::Text, Terminal::default(), &Ok(Answer::Swapped { swapped: false, revision: 3 }));
+            written(Form::Text, Terminal::default(), &Ok(Box::new(Swapped { swapped: false, revision: 3 })));
         assert_eq!((out.as_str(), notes.as_str()), ("not swapped: the value differs; revision 3\n", ""));
         assert_eq!(exit, Exit::NEGATIVE);
     }

@@ -6,7 +6,7 @@ use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
-use crate::failure::{CommandError, FailureKind};
+use crate::error::{CommandError, FailureKind};
 
 /// The partial file `FILE.part`, removed on drop unless finished.
 pub(crate) struct PartFile {
@@ -34,7 +34,7 @@ impl PartFile {
             Err(TryLockError::WouldBlock) => {
                 let message =
                     format!("another {what} is writing {}; wait for it, or choose another file", path.display());
-                return Err(CommandError::Input(FailureKind::Usage, message));
+                return Err(CommandError::usage(message));
             }
             Err(TryLockError::Error(error)) => return Err(unwritable(&path, what, &error)),
         }
@@ -73,7 +73,7 @@ fn not_synced(file: &Path, error: &io::Error) -> Result<(), CommandError> {
         "{} is complete and verified, but its directory cannot be synced: {error}; a power failure may remove the file",
         file.display()
     );
-    Err(CommandError::Input(FailureKind::Usage, message))
+    Err(CommandError::usage(message))
 }
 
 impl Drop for PartFile {
@@ -87,13 +87,13 @@ impl Drop for PartFile {
 
 fn exists(file: &Path) -> CommandError {
     let message = format!("{} already exists; choose another file, or remove it", file.display());
-    CommandError::Input(FailureKind::Usage, message)
+    CommandError::usage(message)
 }
 
 pub(crate) fn unwritable(path: &Path, what: &str, error: &io::Error) -> CommandError {
     let message = format!("cannot write {}: {error}; no {what} was created", path.display());
     let is_full = matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded);
-    CommandError::Input(if is_full { FailureKind::NoSpace } else { FailureKind::Usage }, message)
+    CommandError::new(if is_full { FailureKind::NoSpace } else { FailureKind::Usage }, message)
 }
 
 #[cfg(test)]
@@ -104,7 +104,7 @@ mod tests {
     fn a_directory_that_cannot_be_synced_does_not_void_the_backup() {
         let file = Path::new("monday.raftd");
         assert!(not_synced(file, &io::Error::from_raw_os_error(22)).is_ok(), "EINVAL: there is nothing to sync");
-        let Err(CommandError::Input(_, message)) = not_synced(file, &io::Error::from_raw_os_error(5)) else {
+        let Err(CommandError { message, .. }) = not_synced(file, &io::Error::from_raw_os_error(5)) else {
             panic!("EIO: it may be gone after a power cut");
         };
         assert!(message.starts_with("monday.raftd is complete and verified"), "{message}");

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use kv_client::{Password, PasswordError};
 
-use crate::escape::harmless;
+use crate::output::escape::harmless;
 
 /// Returns the password of `user`, to authenticate with.
 pub(crate) fn current(user: &str, file: Option<&Path>) -> Result<Password, String> {

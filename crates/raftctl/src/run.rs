@@ -2,26 +2,24 @@
 
 use std::ffi::OsString;
 use std::io::{self, IsTerminal, Write};
-use std::os::unix::ffi::OsStringExt;
 use std::process::ExitCode;
 
 use kv_client::Options;
 
-use crate::answer::Answer;
-use crate::command::Command;
-use crate::execute::{Session, reply_to_output};
-use crate::failure::{Exit, Failure, FailureKind};
-use crate::flags::Flags;
-use crate::output::{Form, Output, Terminal};
-use crate::request::Request;
-use crate::security::Security;
-use crate::{caution, output, parse, repl, script, table, top};
+use crate::commands;
+use crate::error::{CommandError, Exit};
+use crate::output::{self, Form, Output, Terminal};
+use crate::session::Session;
+use crate::shell::command_line::CommandLine;
+use crate::shell::parser::{self, Origin};
+use crate::shell::{caution, repl, script};
+use crate::spec::{Invocation, Mode};
 
 /// Runs `raftctl`; the first argument is its name.
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     let arguments: Vec<OsString> = arguments.into_iter().collect();
-    let ended = match Flags::read_all(arguments.clone()) {
-        Ok((flags, security)) => run_with(flags, &security),
+    let ended = match CommandLine::read(&arguments) {
+        Ok(line) => run_line(&line),
         // `--help` and `--version`.
         Err(text) if text.exit_code() == 0 => print(&text.render().to_string()),
         Err(error) => refuse_flags(&arguments, &error),
@@ -30,66 +28,57 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     ExitCode::from(exit.0)
 }
 
-fn run_with(flags: Flags, security: &Security) -> io::Result<Exit> {
-    let words: Vec<Vec<u8>> = flags.command.iter().cloned().map(OsString::into_vec).collect();
-    let mut output = standard_output(flags.output);
-    match words.is_empty() {
-        true => execute(flags, security, None, &mut output),
-        false => match parse::request(&words) {
-            // Standard output carries the backup.
-            Ok(request @ Request::BackupToOutput) => {
-                let mut notes = Output::new(flags.output, terminal(&io::stderr()), io::stderr(), io::stderr());
-                execute(flags, security, Some(request), &mut notes)
-            }
-            Ok(request) => execute(flags, security, Some(request), &mut output),
-            Err(failure) => output.write(&Err(failure)),
-        },
+fn run_line(line: &CommandLine) -> io::Result<Exit> {
+    let mut output = standard_output(line.flags.output);
+    if line.words.is_empty() {
+        return execute(line, None, &mut output);
+    }
+    match parser::parse(&line.words, Origin::CommandLine) {
+        Ok(invocation) if matches!(invocation.mode(), Mode::WritesData(_)) => {
+            let mut notes = Output::new(line.flags.output, terminal(&io::stderr()), io::stderr(), io::stderr());
+            execute(line, Some(invocation), &mut notes)
+        }
+        Ok(invocation) => execute(line, Some(invocation), &mut output),
+        Err(error) => output.write_error(&error),
     }
 }
 
-/// Executes `request`; without one, runs the REPL or a script.
+/// Runs `invocation`, or without one, the REPL or a script.
 fn execute<Out: Write + Send, Notes: Write + Send>(
-    flags: Flags,
-    security: &Security,
-    request: Option<Request>,
+    line: &CommandLine,
+    invocation: Option<Invocation>,
     output: &mut Output<Out, Notes>,
 ) -> io::Result<Exit> {
-    let session = match session(&flags, security, request.as_ref()) {
+    let session = match open_session(line, invocation.as_ref()) {
         Ok(session) => session,
-        Err(message) => {
-            let (op, writes) = request.as_ref().map_or(("", false), |request| (request.op(), request.writes()));
-            return output.write(&Err(Failure::unsent(op, writes, FailureKind::Usage, message)));
-        }
+        Err(message) => return output.write_error(&parser::usage(invocation.map(|one| one.spec), message)),
     };
-    if request.is_none() && io::stdin().is_terminal() {
+    if invocation.is_none() && io::stdin().is_terminal() {
         // Watches and the observer run while the editor blocks this thread.
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
-        let ended = repl::run(&runtime, session, output, &flags);
+        let ended = repl::run(&runtime, session, output, &line.flags);
         runtime.shutdown_background();
         return ended;
     }
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let run = |request, output: &mut Output<Out, Notes>| match caution::check(&request, caution::ask) {
-        Ok(()) => runtime.block_on(reply_to_output(&session, request, output)),
-        Err(unwanted) => Ok(Err(unwanted.into())),
+    let run = |invocation, output: &mut Output<Out, Notes>| match caution::check(&invocation, caution::ask) {
+        Ok(()) => runtime.block_on(invocation.run(&session, output)),
+        Err(declined) => Ok(Err(declined)),
     };
-    let ended = match request {
-        Some(Request::Top { interval, count }) => runtime
-            .block_on(top::run(session.client(), interval, count, flags.output))
-            .and_then(|shown| output.write(&shown.map(|()| Answer::Told))),
-        Some(request) => run(request, output).and_then(|result| output.write_reply(&result)),
-        None => script::run_requests(io::stdin().lock(), flags.keep_going, output, run),
+    let ended = match invocation {
+        Some(invocation) => run(invocation, output).and_then(|outcome| output.write_outcome(&outcome)),
+        None => script::run(io::stdin().lock(), line.flags.keep_going, output, run),
     };
     // A pending name lookup cannot be cancelled, and may take long.
     runtime.shutdown_background();
     ended
 }
 
-fn session(flags: &Flags, security: &Security, request: Option<&Request>) -> Result<Session, String> {
-    let config = flags.client_config()?;
-    let is_offline = matches!(request, Some(Request::Command(Command::Help { .. } | Command::Completions { .. })));
-    let options = if is_offline { Options::default() } else { security.options()? };
-    Session::open(config, options, flags.consistency(), request.is_some()).map_err(|error| error.to_string())
+fn open_session(line: &CommandLine, invocation: Option<&Invocation>) -> Result<Session, String> {
+    let config = line.flags.client_config()?;
+    let is_offline = invocation.is_some_and(|invocation| invocation.mode() == Mode::Offline);
+    let options = if is_offline { Options::default() } else { line.security.options()? };
+    Session::open(config, options, line.flags.consistency(), invocation.is_some()).map_err(|error| error.to_string())
 }
 
 fn standard_output(form: Form) -> Output<io::BufWriter<io::Stdout>, io::Stderr> {
@@ -108,12 +97,9 @@ fn refuse_flags(arguments: &[OsString], error: &clap::Error) -> io::Result<Exit>
         eprint!("{text}");
         return Ok(Exit::USAGE);
     }
-    let spec = arguments.iter().skip(1).find_map(|word| table::find(word.to_str()?));
+    let spec = arguments.iter().skip(1).find_map(|word| commands::find(word.to_str()?));
     let first_line = text.lines().next().unwrap_or_default().trim_start_matches("error: ");
-    let message = format!("{first_line}; see raftctl --help");
-    let (op, writes) = spec.map_or(("", false), |spec| (spec.name, spec.writes));
-    let failure: Result<Answer, Failure> = Err(Failure::unsent(op, writes, FailureKind::Usage, message));
-    standard_output(Form::Json).write(&failure)
+    standard_output(Form::Json).write_error(&parser::usage(spec, format!("{first_line}; see raftctl --help")))
 }
 
 fn wants_json(arguments: &[OsString]) -> bool {
@@ -128,14 +114,15 @@ fn print(text: &str) -> io::Result<Exit> {
     Ok(Exit::DONE)
 }
 
-/// Returns the exit code if an answer cannot be written. If the reader is gone, as in `raftctl scan | head`, that is no error.
+/// Returns the exit code if a result cannot be written. If the reader is gone, as in `raftctl scan | head`, that is no error.
 fn unwritable(error: &io::Error) -> Exit {
     if error.kind() == io::ErrorKind::BrokenPipe {
         return Exit::DONE;
     }
+    let error = CommandError::unwritable(error);
     // If standard error is gone too, only the exit code is left.
-    let _ = writeln!(io::stderr(), "server: cannot write the result: {error}");
-    Exit::REFUSED
+    let _ = writeln!(io::stderr(), "{}: {}", error.name(), error.message);
+    error.exit()
 }
 
 #[cfg(test)]

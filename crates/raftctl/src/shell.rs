@@ -1,6 +1,7 @@
-//! Where commands come from.
+//! Where commands come from: the process's arguments, a script or the REPL. All three use the same parser.
 
 pub(crate) mod caution;
-pub mod parser;
-pub mod repl;
-pub mod script;
+pub(crate) mod command_line;
+pub(crate) mod parser;
+pub(crate) mod repl;
+pub(crate) mod script;

@@ -12,7 +12,7 @@
 //! There are no variables, no globs, no `;`, `|` or `>`, and no comments in the middle of a line. Words are bytes, so keys and
 //! values need not be UTF-8.
 
-use crate::escape::controls_terminal;
+use crate::output::escape::controls_terminal;
 
 /// Why a line cannot be split. Columns count bytes from 1.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -60,6 +60,14 @@ fn an_unreachable_cluster_is_exit_code_3_in_text_and_json() {
 }
 
 #[test]
+fn global_flags_may_follow_the_command() {
+    let address = nobody();
+    let (code, out, _) = ended(&["get", "--endpoints", &address, "k", "--timeout=100ms", "--output", "json"]);
+    assert_eq!(code, 3, "{out}");
+    assert!(out.starts_with(r#"{"ok":false,"op":"get","error":"unavailable""#) && out.contains(&address), "{out}");
+}
+
+#[test]
 fn silent_endpoints_time_out() {
     // Nobody accepts, and the kernel completes the connection all the same.
     let mute = TcpListener::bind("127.0.0.1:0").unwrap();

@@ -4,8 +4,7 @@
 
 use std::fmt::Write;
 
-use raftctl::help;
-use raftctl::table::COMMANDS;
+use raftctl::{completions, help};
 use raftd_local::cargo::workspace_root;
 
 const PAGE: &str = "docs/guide/commands.md";
@@ -17,12 +16,13 @@ const MARKER: &str = "<!-- The rest of this page is generated: \
 /// An index of the commands, followed by the help text of each.
 fn reference() -> String {
     let mut text = "\n| command | purpose |\n|---|---|\n".to_owned();
-    for command in COMMANDS {
-        writeln!(text, "| [`{name}`](#{name}) | {} |", command.summary, name = command.name).unwrap();
+    let raftctl = completions::command_line();
+    for command in raftctl.get_subcommands() {
+        writeln!(text, "| [`{name}`](#{name}) | {} |", command.get_about().unwrap(), name = command.get_name())
+            .unwrap();
     }
-    for command in COMMANDS {
-        let help = help::text(Some(command.name));
-        writeln!(text, "\n### {}\n\n```text\n{}\n```", command.name, help.trim_end()).unwrap();
+    for name in raftctl.get_subcommands().map(|command| command.get_name()) {
+        writeln!(text, "\n### {name}\n\n```text\n{}\n```", help::text(Some(name)).trim_end()).unwrap();
     }
     text
 }

@@ -6,7 +6,7 @@ use raftd_tests::shorthand::{done, ended};
 use serde_json::json;
 
 #[test]
-fn a_large_value_needs_its_flag_and_is_read_like_any_other() {
+fn a_large_value_from_standard_input_needs_its_flag_and_is_read_like_any_other() {
     let cluster = Cluster::start(1);
     let (ctl, value) = (cluster.ctl(), vec![b'x'; (3 << 19) + 1]);
     assert!(ctl.run_with_input(&["set", "k", "-"], &value[1..]).text().contains("--large"));
@@ -18,6 +18,45 @@ fn a_large_value_needs_its_flag_and_is_read_like_any_other() {
     assert_eq!(done(&ctl, "scan --to z")["next"], "l");
     let twice = ctl.run(&["txn", "then get k; get k; incr n"]).done();
     assert_eq!(twice["results"][1], json!({"op": "get", "key": "k", "more": true}));
+}
+
+/// One line for each command that can write `value`.
+fn writes_of(value: &str) -> [String; 3] {
+    [format!("set a {value} --ttl 1h"), format!("cas b old {value}"), format!("txn 'then set c {value}'")]
+}
+
+#[test]
+fn a_script_writes_large_values_without_a_flag() {
+    let cluster = Cluster::start(1);
+    let (mut script, value) = (cluster.ctl().with_switch("--keep-going").script(), "x".repeat(3 << 19));
+    script.ask("set b old --ttl 1h");
+    for line in writes_of(&format!("{value}x")) {
+        assert_eq!(script.ask(&line)["error"], "too_large");
+    }
+    for line in writes_of(&value) {
+        assert_eq!(script.ask(&line)["ok"], true);
+    }
+    assert_eq!(script.ask(&format!("set c y{} --if-absent", &value[1..]))["set"], false);
+    assert_eq!(script.ask(&format!("cas c old y{}", &value[1..]))["swapped"], false);
+    for (key, expires) in [("a", true), ("b", true), ("c", false)] {
+        let got = script.ask(&format!("get {key}"));
+        assert!(got["value"] == value && got["expires_in_ms"].is_u64() == expires, "{key}");
+    }
+}
+
+#[test]
+fn only_values_over_1_mib_need_feature_level_3() {
+    let cluster = Cluster::start_with(1, &["--max-feature-level", "0"]);
+    let (mut script, value) = (cluster.ctl().with_switch("--keep-going").script(), "x".repeat(1 << 20));
+    for line in writes_of(&value) {
+        assert_eq!(script.ask(&line)["ok"], true);
+    }
+    for line in writes_of(&format!("{value}x")) {
+        let message = script.ask(&line)["message"].to_string();
+        for part in ["values over 1 MiB", "feature level 3", "node 1 (held)", "raftctl status"] {
+            assert!(message.contains(part), "{message}");
+        }
+    }
 }
 
 #[test]

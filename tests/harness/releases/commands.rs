@@ -112,6 +112,7 @@ const COMMANDS: &str = r#"
     while raftctl get a --rev 1 > /dev/null; do raftctl set filler $(printf '%05000d' 0) > /dev/null; done; raftctl get a --rev 1 | shape; raftctl get a --rev 1 > /dev/null
     shaped raftctl watch a --from 1
     printf 'set r/1 x --large\ntouch r/1 --ttl 240h\nset r/1 y --keep-lease\ntouch r/1 --no-lease\ntouch absent\nscan --from r --to s\ncount r/\n' | raftctl | shape
+    shaped raftctl count --prefix r/ --from-key r --to-key s --read lease
     shaped raftctl txn 'if lease(--prefix r/) == none then incr r/2; (if absent(--from r --to s) then else touch r/1); count r/'
     R=$(raftctl set r/3 x | sed 's/.*"revision"://; s/}//'); raftctl watch --from-key r --to s --from $R --count 1 --full | shape
     printf 'lease grant 240h --id 7f\nlease show 7f --keys\nlease revoke 7f\ndel --from r --to s\n' | raftctl | shape

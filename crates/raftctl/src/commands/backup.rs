@@ -2,33 +2,102 @@
 //! only the exit code tells whether it is complete.
 
 use std::io::{self, IsTerminal, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
 use kv_client::{Client, Consistency};
 use kv_store::{Limits, SnapshotCheck, SnapshotSummary};
 
-use crate::answer::Answer;
-use crate::failure::{CommandError, FailureKind};
+use crate::arguments::Arguments;
+use crate::error::{CommandError, FailureKind};
+use crate::output::json::{Json, json};
+use crate::output::progress::Progress;
+use crate::output::text::Text;
+use crate::output::{Report, Sink};
 use crate::part_file::{PartFile, unwritable};
-use crate::progress::Progress;
+use crate::session::Session;
+use crate::spec::{Command, Mode, Parsed, Spec};
+use crate::words::quote;
+
+pub(super) const COMMANDS: &[Spec] = &[Spec {
+    name: "backup",
+    usage: "FILE | -",
+    summary: "back up the running cluster to FILE, or to standard output",
+    words: (1, 1),
+    notes: "The backup has every write acknowledged before the command, and is read from a\n\
+                follower if there is one. With --read local it is the state of the first endpoint,\n\
+                and needs no leader. FILE must not exist; it is created once the backup is complete,\n\
+                verified and synced. `raftd restore --from FILE` starts a new cluster from it.\n\
+                `raftctl backup - | gzip > monday.raftd.gz` writes it to standard output, and the\n\
+                result to standard error; it is complete only if the exit code is 0.",
+    examples: &["backup monday.raftd"],
+    parse: Backup::parse,
+    ..Spec::DEFAULT
+}];
+
+#[derive(Debug)]
+pub(crate) struct Backup {
+    /// `None` stands for standard output.
+    pub(crate) file: Option<PathBuf>,
+}
+
+impl Backup {
+    fn parse(arguments: &Arguments) -> Parsed {
+        Ok(Box::new(Self { file: if arguments.is_dash(0) { None } else { Some(arguments.new_file()?) } }))
+    }
+}
+
+impl Command for Backup {
+    type Report = BackedUp;
+
+    async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<BackedUp, CommandError> {
+        match &self.file {
+            Some(file) => to_file(session.client(), session.reads(), file).await,
+            None => to_output(session.client(), session.reads()).await,
+        }
+    }
+
+    fn mode(&self) -> Mode {
+        let reason =
+            "`backup -` writes to standard output, which carries the results here; run `raftctl backup -` on its own";
+        if self.file.is_some() { Mode::Ordinary } else { Mode::WritesData(reason) }
+    }
+}
+
+pub(crate) struct BackedUp {
+    pub(crate) file: String,
+    /// The revision of the state in the backup.
+    pub(crate) revision: u64,
+    pub(crate) bytes: u64,
+}
+
+impl Report for BackedUp {
+    fn text(&self, _: bool) -> Text {
+        let Self { file, revision, bytes } = self;
+        Text::line(format!("backed up to {}: revision {revision}, {bytes} bytes", quote(file.as_bytes())))
+    }
+
+    fn json(&self) -> Json {
+        json!({"ok": true, "op": "backup", "file": self.file, "revision": self.revision, "bytes": self.bytes})
+    }
+}
 
 /// Writes a backup to `file`.
-pub(crate) async fn to_file(client: &Client, reads: Consistency, file: &Path) -> Result<Answer, CommandError> {
+async fn to_file(client: &Client, reads: Consistency, file: &Path) -> Result<BackedUp, CommandError> {
     let mut part = PartFile::create(file, "backup")?;
     let (summary, bytes) = copy_unless_interrupted(client, reads, Target::File(&mut part)).await?;
     part.finish()?;
-    Ok(Answer::BackedUp { file: file.to_string_lossy().into_owned(), revision: summary.revision.0, bytes })
+    Ok(BackedUp { file: file.to_string_lossy().into_owned(), revision: summary.revision.0, bytes })
 }
 
 /// Writes a backup to standard output.
-pub(crate) async fn to_output(client: &Client, reads: Consistency) -> Result<Answer, CommandError> {
+async fn to_output(client: &Client, reads: Consistency) -> Result<BackedUp, CommandError> {
     if io::stdout().is_terminal() {
         let message = "a terminal cannot show a backup; name a file, or pipe it: raftctl backup - | gzip > monday.gz";
-        return Err(CommandError::Input(FailureKind::Usage, message.to_owned()));
+        return Err(CommandError::usage(message));
     }
     let (summary, bytes) = copy_unless_interrupted(client, reads, Target::StandardOutput).await?;
-    Ok(Answer::BackedUp { file: "-".to_owned(), revision: summary.revision.0, bytes })
+    Ok(BackedUp { file: "-".to_owned(), revision: summary.revision.0, bytes })
 }
 
 /// The destination of a backup.
@@ -61,7 +130,7 @@ async fn copy_unless_interrupted(
         copied = copy(client, reads, target) => copied,
         // Returning removes the partial file. If signals cannot be received, this branch is disabled.
         Ok(()) = tokio::signal::ctrl_c() => {
-            Err(CommandError::Input(FailureKind::Timeout, "interrupted; no backup was created".to_owned()))
+            Err(CommandError::new(FailureKind::Timeout, "interrupted; no backup was created".to_owned()))
         }
     }
 }
@@ -81,7 +150,7 @@ async fn copy(
     let corrupt = |error: kv_store::SnapshotError| {
         let message =
             format!("the backup from {address} is corrupt: {error}; retry, and compare the nodes with `raftctl hash`");
-        CommandError::Input(FailureKind::Server, message)
+        CommandError::new(FailureKind::Server, message)
     };
     while let Some(chunk) = backup.next().await? {
         check.push(&chunk.data).map_err(&corrupt)?;

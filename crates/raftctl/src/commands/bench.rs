@@ -11,8 +11,37 @@ use rand_core::{Rng, SeedableRng};
 use rand_pcg::Pcg64Mcg;
 use tokio::task::JoinSet;
 
-use crate::answer::Measured;
+use crate::arguments::Arguments;
+use crate::error::CommandError;
+use crate::output::escape::harmless;
+use crate::output::json::{Json, json};
+use crate::output::text::{Text, counted};
+use crate::output::{Report, Sink};
+use crate::session::Session;
+use crate::spec::{Command, FlagSpec, Parsed, Spec};
 use crate::words::printable;
+
+pub(super) const COMMANDS: &[Spec] = &[Spec {
+    name: "bench",
+    usage: "[--clients C] [--connections N] [--ops N] [--key-size B] [--value-size B] [--mix set=10,get=90]",
+    summary: "measure throughput and latency",
+    flags: &[
+        FlagSpec::valued("--clients", "C", "clients, each with one request in flight (default 1)"),
+        FlagSpec::valued("--connections", "N", "connections that the clients share (default 1)"),
+        FlagSpec::valued("--ops", "N", "total number of operations (default 10,000)"),
+        FlagSpec::valued("--key-size", "B", "bytes per key, 7 to 4,096 (default 16)"),
+        FlagSpec::valued("--value-size", "B", "bytes per value, up to 1,048,576 (default 128)"),
+        FlagSpec::valued("--mix", "MIX", "ratio of set and get, such as set=10,get=90 (default set=100)"),
+    ],
+    notes: "The keys begin with `bench/` and stay: `del --prefix bench/` deletes them.\n\
+                --read applies to `get`. The percentiles are those of successful operations.",
+    examples: &["bench", "bench --clients 64 --ops 100000 --mix set=10,get=90"],
+    parse: Plan::parse,
+    ..Spec::DEFAULT
+}];
+
+/// What a write waits for before it is acknowledged.
+const DURABILITY: &str = "fdatasync on a majority";
 
 /// The prefix of all keys, so that they can be deleted.
 const PREFIX: &str = "bench/";
@@ -37,6 +66,73 @@ pub struct Plan {
     pub mix: Mix,
 }
 
+impl Plan {
+    fn parse(arguments: &Arguments) -> Parsed {
+        // All maximum values fit into 32 bits.
+        let size = |name, default, least, most| arguments.number(name, default, least, most).map(|size| size as usize);
+        let clients = size("--clients", 1, 1, 10_000)?;
+        Ok(Box::new(Self {
+            clients,
+            connections: size("--connections", 1, 1, 1_000)?.min(clients),
+            operations: arguments.number("--ops", 10_000, 1, 1_000_000_000)?,
+            key_bytes: size("--key-size", 16, 7, 4_096)?,
+            value_bytes: size("--value-size", 128, 0, 1 << 20)?,
+            mix: arguments.value("--mix").map_or(Ok(Mix::default()), Mix::parse)?,
+        }))
+    }
+}
+
+impl Command for Plan {
+    type Report = Measured;
+
+    async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Measured, CommandError> {
+        Ok(measure(self, session.config(), session.options(), session.reads()).await?)
+    }
+}
+
+/// The answer of `bench`.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Measured {
+    /// Successful operations per second.
+    pub ops_per_s: f64,
+    /// The median latency, in microseconds.
+    pub p50_us: u64,
+    /// The 90th percentile.
+    pub p90_us: u64,
+    /// The 99th percentile.
+    pub p99_us: u64,
+    /// The 99.9th percentile.
+    pub p999_us: u64,
+    /// The maximum.
+    pub max_us: u64,
+    /// Failed operations.
+    pub errors: u64,
+    /// The first error. Not part of the JSON form.
+    pub first_error: Option<String>,
+}
+
+impl Report for Measured {
+    fn text(&self, _: bool) -> Text {
+        let Self { ops_per_s, p50_us, p90_us, p99_us, p999_us, max_us, errors, first_error } = self;
+        let errors = counted(*errors, "error");
+        let text = Text::line(format!(
+            "{ops_per_s} operations/s, {errors}\n\
+             latency in µs: p50 {p50_us}, p90 {p90_us}, p99 {p99_us}, p99.9 {p999_us}, max {max_us}\n\
+             writes are acknowledged after {DURABILITY}"
+        ));
+        let note = first_error.as_ref().map(|error| format!("first error: {}", harmless(error)));
+        Text { note: note.unwrap_or_default(), ..text }
+    }
+
+    fn json(&self) -> Json {
+        json!({
+            "ok": true, "op": "bench", "ops_per_s": self.ops_per_s,
+            "p50_us": self.p50_us, "p90_us": self.p90_us, "p99_us": self.p99_us, "p999_us": self.p999_us,
+            "max_us": self.max_us, "errors": self.errors, "durability": DURABILITY,
+        })
+    }
+}
+
 /// Shares of the operations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Mix {
@@ -53,7 +149,7 @@ impl Default for Mix {
 
 impl Mix {
     /// Parses `set=10,get=90`; an omitted operation has the share 0.
-    pub(crate) fn parse(text: &[u8]) -> Result<Self, String> {
+    fn parse(text: &[u8]) -> Result<Self, String> {
         let wrong = || format!("invalid --mix {}: expected shares such as set=10,get=90", printable(text));
         let mut mix = Self { set: 0, get: 0 };
         for part in std::str::from_utf8(text).map_err(|_| wrong())?.split(',') {
@@ -96,12 +192,7 @@ impl Tally {
 ///
 /// # Errors
 /// If the cluster does not answer the first request of each connection.
-pub async fn run(plan: &Plan, config: &ClientConfig, reads: Consistency) -> Result<Measured, Error> {
-    run_with(plan, config, &Options::default(), reads).await
-}
-
-/// The same with certificates and credentials.
-pub(crate) async fn run_with(
+pub(crate) async fn measure(
     plan: &Plan,
     config: &ClientConfig,
     options: &Options,

@@ -1,15 +1,80 @@
-//! The text of `help`, rendered from the table of commands.
+//! `help`, whose text is rendered from the table of commands.
 
 use std::fmt::Write as _;
 
-use clap::{Arg, ArgAction, Command, ValueHint};
+use clap::{Arg, ArgAction, ValueHint};
 
-use crate::table::{self, COMMANDS, CommandSpec, FlagSpec};
+use crate::arguments::Arguments;
+use crate::error::CommandError;
+use crate::output::json::{Json, json};
+use crate::output::text::Text;
+use crate::output::{Report, Sink};
+use crate::session::Session;
+use crate::spec::{Command, FlagSpec, Invocation, Mode, Parsed, Spec};
+use crate::words::printable;
+
+pub(super) const COMMANDS: &[Spec] = &[HELP];
+
+const HELP: Spec = Spec {
+    name: "help",
+    usage: "[COMMAND]",
+    summary: "list the commands, or explain one",
+    words: (0, 1),
+    examples: &["help", "help scan"],
+    parse: Help::parse,
+    ..Spec::DEFAULT
+};
+
+#[derive(Debug)]
+pub(crate) struct Help {
+    /// The command to explain, or `None` to list them all.
+    pub(crate) topic: Option<String>,
+}
+
+impl Help {
+    fn parse(arguments: &Arguments) -> Parsed {
+        match arguments.word(0).map(|topic| String::from_utf8_lossy(topic).into_owned()) {
+            Some(topic) if super::find(&topic).is_none() => {
+                Err(format!("unknown command {}; `help` lists them", printable(topic.as_bytes())))
+            }
+            topic => Ok(Box::new(Self { topic })),
+        }
+    }
+}
+
+/// Returns the command that `COMMAND --help` stands for.
+pub(crate) fn about(spec: &Spec) -> Invocation {
+    Invocation { spec: &HELP, command: Box::new(Help { topic: Some(spec.name.to_owned()) }) }
+}
+
+impl Command for Help {
+    type Report = HelpText;
+
+    async fn run(&self, _: &Session, _: &mut dyn Sink) -> Result<HelpText, CommandError> {
+        Ok(HelpText(text(self.topic.as_deref())))
+    }
+
+    fn mode(&self) -> Mode {
+        Mode::Offline
+    }
+}
+
+pub(crate) struct HelpText(pub(crate) String);
+
+impl Report for HelpText {
+    fn text(&self, _: bool) -> Text {
+        Text::out(self.0.clone())
+    }
+
+    fn json(&self) -> Json {
+        json!({"ok": true, "op": "help", "text": self.0})
+    }
+}
 
 /// Explains `topic`, or lists all commands.
 #[must_use]
 pub fn text(topic: Option<&str>) -> String {
-    match topic.and_then(table::find) {
+    match topic.and_then(super::find) {
         Some(spec) => clap_command(spec).render_help().to_string(),
         None => overview(),
     }
@@ -19,7 +84,7 @@ pub fn text(topic: Option<&str>) -> String {
 #[must_use]
 pub fn overview() -> String {
     let mut text = String::new();
-    for spec in COMMANDS {
+    for spec in super::all() {
         // Writing to a string cannot fail.
         let _ = writeln!(text, "  {:11} {}", spec.name, spec.summary);
     }
@@ -31,7 +96,7 @@ pub fn overview() -> String {
 }
 
 /// Converts a row of the table to its `clap` form, which renders help, completion scripts and man pages.
-pub(crate) fn clap_command(spec: &CommandSpec) -> Command {
+pub(super) fn clap_command(spec: &Spec) -> clap::Command {
     let mut details = String::new();
     if !spec.aliases.is_empty() {
         let _ = writeln!(details, "Alias: {}\n", spec.aliases.join(", "));
@@ -40,7 +105,7 @@ pub(crate) fn clap_command(spec: &CommandSpec) -> Command {
         let _ = writeln!(details, "{}\n", spec.notes);
     }
     let _ = write!(details, "Examples:\n  {}", spec.examples.join("\n  "));
-    Command::new(spec.name)
+    clap::Command::new(spec.name)
         .visible_aliases(spec.aliases)
         .about(spec.summary)
         .override_usage(spec.usage_line())
@@ -65,7 +130,7 @@ mod tests {
     #[test]
     fn every_command_is_listed_and_explained() {
         let overview = overview();
-        for spec in COMMANDS {
+        for spec in crate::commands::all() {
             assert!(overview.contains(spec.name), "{}", spec.name);
             let explained = text(Some(spec.name));
             assert!(explained.contains(&spec.usage_line()) && explained.contains(spec.summary), "{explained}");

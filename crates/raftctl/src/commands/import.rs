@@ -16,27 +16,102 @@ use kv_client::{Client, Keys};
 use tokio::sync::Notify;
 
 use self::error::ImportError;
-pub(crate) use self::plan::Plan;
-use self::plan::Start;
+use self::plan::{Plan, Start};
 use self::source::{Goal, Source};
-pub(crate) use self::tally::Imported;
-use self::tally::{Phase, SharedTally};
+use self::tally::{Imported, Phase, SharedTally};
 use self::target::{Change, Target};
-use crate::failure::Failed;
-use crate::progress::Progress;
+use crate::error::CommandError;
+use crate::output::json::{Json, json};
+use crate::output::progress::Progress;
+use crate::output::text::{Text, counted};
+use crate::output::units;
+use crate::output::{Report, Sink};
+use crate::session::Session;
+use crate::spec::{Command, FlagSpec, Mode, Spec};
+
+pub(super) const COMMANDS: &[Spec] = &[Spec {
+    name: "import",
+    usage: "etcd ENDPOINT [--prefix P] [--once] [--replace] [--merge] [--from REV]",
+    summary: "copy the keys of a running etcd, then follow its changes",
+    words: (2, 2),
+    flags: &[
+        FlagSpec::valued("--prefix", "P", "only the keys that begin with P"),
+        FlagSpec::switch("--once", "stop after the copy; with --from, after catching up"),
+        FlagSpec::switch("--replace", "first delete the keys here that begin with P, or all keys"),
+        FlagSpec::switch("--merge", "keep the keys here, unless etcd has the same ones"),
+        FlagSpec::valued("--from", "REV", "resume an import: skip the copy, and follow from etcd's revision REV"),
+        FlagSpec::valued("--etcd-user", "NAME", "authenticate to etcd as this user"),
+        FlagSpec::valued("--etcd-password-file", "FILE", "its password; else RAFTCTL_ETCD_PASSWORD, else a prompt"),
+        FlagSpec::valued("--etcd-cacert", "FILE", "use TLS, and verify etcd with this CA certificate (PEM)"),
+        FlagSpec::valued("--etcd-cert", "FILE", "client certificate for etcd (PEM)"),
+        FlagSpec::valued("--etcd-key", "FILE", "private key of that certificate (PEM)"),
+    ],
+    notes: "ENDPOINT is HOST:PORT or a URL; separate several members by commas.\n\
+                To switch over, stop the clients of etcd and press Ctrl-C: the import catches up\n\
+                and prints etcd's last revision. A second Ctrl-C aborts it.\n\
+                Keys with a lease are skipped. Revisions, versions, history and users are not copied.\n\
+                Each revision of etcd is applied atomically, up to 1,023 keys and 2 MiB.\n\
+                Without --replace, --merge or --from, no key here may begin with P.",
+    examples: &[
+        "import etcd 127.0.0.1:2379",
+        "import etcd https://etcd-1:2379,https://etcd-2:2379 --etcd-cacert ca.pem --prefix app/ --once",
+    ],
+    writes: true,
+    parse: |arguments| Ok(Box::new(Plan::parse(arguments)?)),
+    ..Spec::DEFAULT
+}];
 
 /// The size of a page that the number of its keys aims at. etcd limits only that number.
 const PAGE_BYTES: usize = 8 << 20;
 /// The fewest and most keys of a page. etcd walks all further keys for each page, so small pages are slow.
 const PAGE_KEYS: (usize, usize) = (16, 10_000);
 
+impl Command for Plan {
+    type Report = Imported;
+
+    async fn run(&self, session: &Session, sink: &mut dyn Sink) -> Result<Imported, CommandError> {
+        import(session.client(), self, session.config().timeout, |copied| _ = sink.send(&copied)).await
+    }
+
+    fn mode(&self) -> Mode {
+        Mode::Alone("`import` takes over Ctrl-C; run `raftctl import` on its own")
+    }
+}
+
+impl Report for Imported {
+    fn text(&self, _: bool) -> Text {
+        let Self { is_following, keys, size_bytes, leased, changes, split_revisions, etcd_revision, .. } = *self;
+        let copied = format!("copied {} ({})", counted(keys, "key"), units::size(size_bytes));
+        if is_following {
+            return Text::note(format!(
+                "{copied}, skipped {leased} with a lease; following etcd after its revision {etcd_revision}\n\
+                 to switch over, stop the clients of etcd, then press Ctrl-C"
+            ));
+        }
+        let changes = counted(changes, "change");
+        let text =
+            Text::line(format!("{copied} and {changes}, skipped {leased} with a lease; etcd revision {etcd_revision}"));
+        let split = format!("revisions of etcd that were too large to apply atomically: {split_revisions}");
+        Text { note: if split_revisions > 0 { split } else { String::new() }, ..text }
+    }
+
+    fn json(&self) -> Json {
+        json!({
+            "ok": true, "op": "import", "following": self.is_following,
+            "keys": self.keys, "bytes": self.size_bytes, "leased": self.leased,
+            "changes": self.changes, "split_revisions": self.split_revisions,
+            "etcd_revision": self.etcd_revision, "revision": self.revision,
+        })
+    }
+}
+
 /// Runs an import. `timeout` is that of a request to etcd; `copied` is called when following begins.
-pub(crate) async fn run(
+async fn import(
     client: &Client,
     plan: &Plan,
     timeout: Duration,
     copied: impl FnOnce(Imported),
-) -> Result<Imported, Failed> {
+) -> Result<Imported, CommandError> {
     let (tally, stop) = (SharedTally::default(), Notify::new());
     let result = async {
         // Before Ctrl-C is caught, as it may prompt for a password.
@@ -52,7 +127,7 @@ pub(crate) async fn run(
     };
     match result.await {
         Ok(()) => Ok(Imported { is_following: false, ..tally.read().imported }),
-        Err(error) => Err(error.into_failed(&tally.read())),
+        Err(error) => Err(error.into_command_error(&tally.read())),
     }
 }
 

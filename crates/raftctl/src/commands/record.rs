@@ -5,50 +5,102 @@ use std::path::PathBuf;
 use std::pin::pin;
 use std::time::{Duration, Instant};
 
-use kv_client::Client;
 use raft_view::{Detail, Event, Kind};
 
-use crate::failure::{CommandError, FailureKind};
+use crate::arguments::Arguments;
+use crate::error::{CommandError, FailureKind};
 use crate::feed::{Feed, Polled};
+use crate::output::json::{Json, json};
+use crate::output::progress::Progress;
+use crate::output::text::{Text, counted};
+use crate::output::{Report, Sink};
 use crate::part_file::PartFile;
-use crate::progress::Progress;
+use crate::session::Session;
+use crate::spec::{Command, FlagSpec, Parsed, Spec};
+use crate::words::quote;
+
+pub(super) const COMMANDS: &[Spec] = &[Spec {
+    name: "record",
+    usage: "FILE.html [--seconds N] [--values]",
+    summary: "record the protocol, to replay it in a browser in slow motion",
+    words: (1, 1),
+    flags: &[
+        FlagSpec::valued("--seconds", "N", "how long to record, 1 to 600 (default 10)"),
+        FlagSpec::switch("--values", "include the beginning of each value"),
+    ],
+    notes: "It needs no leader. Ctrl-C ends the recording early and saves it. FILE must not exist.\n\
+                It contains the beginning of each written key; with users, only if root records.",
+    examples: &["record election.html", "record writes.html --seconds 3 --values"],
+    parse: Record::parse,
+    ..Spec::DEFAULT
+}];
 
 /// Some 50 MB, which a browser still opens. The recording ends there.
 const MAX_EVENTS: usize = 400_000;
 
-/// What to record.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Plan {
-    pub(crate) file: PathBuf,
-    pub(crate) length: Duration,
-    pub(crate) detail: Detail,
+#[derive(Debug)]
+struct Record {
+    file: PathBuf,
+    length: Duration,
+    detail: Detail,
+}
+
+impl Record {
+    fn parse(arguments: &Arguments) -> Parsed {
+        if arguments.is_dash(0) {
+            return Err("a recording is not written to standard output; name a file, such as election.html".to_owned());
+        }
+        let length = Duration::from_secs(arguments.number("--seconds", 10, 1, 600)?);
+        let detail = if arguments.has("--values") { Detail::Values } else { Detail::Keys };
+        Ok(Box::new(Self { file: arguments.new_file()?, length, detail }))
+    }
+}
+
+impl Command for Record {
+    type Report = Recorded;
+
+    async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Recorded, CommandError> {
+        let client = session.client();
+        let mut part = PartFile::create(&self.file, "recording")?;
+        let mut feed = Feed::start(client, &client.status().await?, self.detail);
+        let began = Instant::now();
+        let mut events = collect(&mut feed, self.length).await?;
+        let length = began.elapsed().min(self.length);
+        // The sort is stable, and the events of each node are in order.
+        events.sort_by_key(|event| event.t);
+        let title = self.file.file_stem().unwrap_or_default().to_string_lossy();
+        part.write(raft_view::recording_page(&title, &events).as_bytes())?;
+        part.finish()?;
+        let (nodes, missing) = feed.nodes().partition(|node| events.iter().any(|event| event.node == *node));
+        Ok(Recorded { file: self.file.to_string_lossy().into_owned(), length, events: events.len(), nodes, missing })
+    }
 }
 
 /// What was recorded.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Recorded {
-    pub(crate) file: String,
+struct Recorded {
+    file: String,
     /// Less than planned after Ctrl-C, or at the limit of events.
-    pub(crate) length: Duration,
-    pub(crate) events: usize,
-    pub(crate) nodes: Vec<u64>,
+    length: Duration,
+    events: usize,
+    nodes: Vec<u64>,
     /// The members that have sent no events.
-    pub(crate) missing: Vec<u64>,
+    missing: Vec<u64>,
 }
 
-pub(crate) async fn run(client: &Client, plan: Plan) -> Result<Recorded, CommandError> {
-    let mut part = PartFile::create(&plan.file, "recording")?;
-    let mut feed = Feed::start(client, &client.status().await?, plan.detail);
-    let began = Instant::now();
-    let mut events = collect(&mut feed, plan.length).await?;
-    let length = began.elapsed().min(plan.length);
-    // The sort is stable, and the events of each node are in order.
-    events.sort_by_key(|event| event.t);
-    let title = plan.file.file_stem().unwrap_or_default().to_string_lossy();
-    part.write(raft_view::recording_page(&title, &events).as_bytes())?;
-    part.finish()?;
-    let (nodes, missing) = feed.nodes().partition(|node| events.iter().any(|event| event.node == *node));
-    Ok(Recorded { file: plan.file.to_string_lossy().into_owned(), length, events: events.len(), nodes, missing })
+impl Report for Recorded {
+    fn text(&self, _: bool) -> Text {
+        let missing: String = self.missing.iter().map(|id| format!("; node {id} has sent none")).collect();
+        let events = counted(self.events as u64, "event");
+        let (seconds, file) = (self.length.as_secs_f64(), quote(self.file.as_bytes()));
+        Text::line(format!("recorded {events} in {seconds:.1} s{missing}; open {file} in a browser"))
+    }
+
+    fn json(&self) -> Json {
+        json!({
+            "ok": true, "op": "record", "file": self.file, "ms": self.length.as_millis(),
+            "events": self.events, "nodes": self.nodes, "missing": self.missing,
+        })
+    }
 }
 
 /// Returns the events of `length`, or until Ctrl-C. If there are none, fails with the last error of a node.
@@ -80,7 +132,7 @@ async fn collect(feed: &mut Feed, length: Duration) -> Result<Vec<Event>, Comman
         return Ok(events);
     }
     let message = "no member has sent events; check `raftctl status`, or record for longer";
-    Err(error.unwrap_or_else(|| CommandError::Input(FailureKind::Unavailable, message.to_owned())))
+    Err(error.unwrap_or_else(|| CommandError::new(FailureKind::Unavailable, message.to_owned())))
 }
 
 async fn interrupted() {

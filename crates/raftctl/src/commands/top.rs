@@ -17,7 +17,7 @@ mod screen;
 #[cfg(test)]
 mod tests;
 
-use std::io::{self, IsTerminal, Write};
+use std::io::{self, IsTerminal};
 use std::pin::pin;
 use std::time::{Duration, Instant};
 
@@ -30,50 +30,84 @@ use tokio::sync::mpsc;
 use tokio::time::{Interval, MissedTickBehavior};
 
 use self::figures::Figures;
-use crate::escape::harmless_json;
-use crate::failure::Failure;
+use self::report::TopReport;
+use crate::arguments::{Arguments, duration};
+use crate::error::CommandError;
 use crate::feed::Feed;
-use crate::output::{Form, wants_colour};
+use crate::output::{Finished, Form, Sink, wants_colour};
+use crate::session::Session;
+use crate::spec::{Command, FlagSpec, Mode, Parsed, Spec};
+use crate::words::printable;
 
-/// Shows the figures of each `interval` on standard output: `count` reports, or without a count on a terminal until the user quits.
-///
-/// # Errors
-/// If standard output cannot be written. The inner one if no node is reachable.
-pub(crate) async fn run(
-    client: &Client,
+pub(super) const COMMANDS: &[Spec] = &[Spec {
+    name: "top",
+    usage: "[--interval TIME] [--count N]",
+    summary: "show the nodes' roles, logs, rates, latencies and sizes, live",
+    flags: &[
+        FlagSpec::valued("--interval", "TIME", "time between updates, 500ms to 1h (default 1s)"),
+        FlagSpec::valued("--count", "N", "print N reports instead of a live screen"),
+    ],
+    notes: "Press q to quit. Without a terminal, or with --output json, it prints one report.\n\
+                Rates and percentiles are those of the last interval, measured at the node that\n\
+                received the requests. W: writes, R: reads, FSYNC: p99, LAG: unapplied entries.",
+    examples: &["top", "top --interval 5s --count 12"],
+    parse: Top::parse,
+    ..Spec::DEFAULT
+}];
+
+#[derive(Debug)]
+pub(crate) struct Top {
     interval: Duration,
+    /// The number of reports. Without it, a terminal shows the live screen.
     count: Option<u64>,
-    form: Form,
-) -> io::Result<Result<(), Failure>> {
-    let mut ticks = tokio::time::interval(interval);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let mut figures = match survey(client, &mut ticks).await {
-        Ok(survey) => Figures::new(survey),
-        Err(failure) => return Ok(Err(failure)),
-    };
-    let mut feed = Feed::start(client, &figures.cluster, Detail::Protocol);
-    if form == Form::Text && count.is_none() && has_screen() {
-        let shown = show(&mut ratatui::try_init()?, client, ticks, feed, figures).await;
-        return shown.and(ratatui::try_restore()).map(Ok);
+}
+
+impl Top {
+    fn parse(arguments: &Arguments) -> Parsed {
+        let text = arguments.value("--interval").unwrap_or(b"1s");
+        // Nodes renew their statistics about four times per second.
+        let valid = Duration::from_millis(500)..=Duration::from_secs(3_600);
+        let interval = str::from_utf8(text).ok().and_then(duration).filter(|interval| valid.contains(interval));
+        let interval =
+            interval.ok_or_else(|| format!("invalid --interval {}: expected 500ms to 1h", printable(text)))?;
+        Ok(Box::new(Self { interval, count: arguments.optional_number("--count", 1, u64::MAX)? }))
     }
-    for number in 0..count.unwrap_or(1) {
-        let mut next = pin!(survey(client, &mut ticks));
-        let surveyed = loop {
-            tokio::select! {
-                surveyed = &mut next => break surveyed,
-                polled = feed.next() => figures.protocol.follow(polled, Instant::now()),
+}
+
+impl Command for Top {
+    type Report = Finished;
+
+    async fn run(&self, session: &Session, sink: &mut dyn Sink) -> Result<Finished, CommandError> {
+        let client = session.client();
+        let mut ticks = tokio::time::interval(self.interval);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut figures = Figures::new(survey(client, &mut ticks).await?);
+        let mut feed = Feed::start(client, &figures.cluster, Detail::Protocol);
+        if sink.form() == Form::Text && self.count.is_none() && has_screen() {
+            let unwritable = |error| CommandError::unwritable(&error);
+            let mut terminal = ratatui::try_init().map_err(unwritable)?;
+            let shown = show(&mut terminal, client, ticks, feed, figures).await;
+            return shown.and(ratatui::try_restore()).map(|()| Finished).map_err(unwritable);
+        }
+        for number in 0..self.count.unwrap_or(1) {
+            let mut next = pin!(survey(client, &mut ticks));
+            let surveyed = loop {
+                tokio::select! {
+                    surveyed = &mut next => break surveyed?,
+                    polled = feed.next() => figures.protocol.follow(polled, Instant::now()),
+                }
+            };
+            figures.update(surveyed);
+            if !sink.send(&TopReport::new(&figures, number == 0)) {
+                break;
             }
-        };
-        match surveyed {
-            Ok(survey) => figures.update(survey),
-            Err(failure) => return Ok(Err(failure)),
         }
-        match form {
-            Form::Text => writeln!(io::stdout(), "{}{}", if number > 0 { "\n" } else { "" }, report::text(&figures))?,
-            Form::Json => writeln!(io::stdout(), "{}", harmless_json(&report::json(&figures).to_string()))?,
-        }
+        Ok(Finished)
     }
-    Ok(Ok(()))
+
+    fn mode(&self) -> Mode {
+        Mode::Alone("`top` takes over the output; run `raftctl top` on its own")
+    }
 }
 
 fn has_screen() -> bool {
@@ -82,9 +116,9 @@ fn has_screen() -> bool {
         && std::env::var_os("TERM").is_none_or(|name| name != "dumb")
 }
 
-async fn survey(client: &Client, ticks: &mut Interval) -> Result<figures::Survey, Failure> {
+async fn survey(client: &Client, ticks: &mut Interval) -> Result<figures::Survey, CommandError> {
     ticks.tick().await;
-    client.status_with_statistics().await.map_err(|error| Failure::from_client("top", false, &error))
+    Ok(client.status_with_statistics().await?)
 }
 
 /// Draws the screen until the user quits. It outlasts an outage of all nodes.
@@ -112,7 +146,7 @@ async fn show(
         };
         match surveyed {
             Ok(survey) => figures.update(survey),
-            Err(failure) => figures.note_outage(failure.message),
+            Err(error) => figures.note_outage(error.message),
         }
     }
 }

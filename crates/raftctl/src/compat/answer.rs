@@ -1,9 +1,27 @@
-//! What a command answers. `json` and [`text`](crate::text) are its two forms.
+//! The released enum of results, and its conversion to the reports that render it.
 
-use kv_client::{LeaseId, LeaseInfo, Members};
+use std::io::{self, Write};
 
-use crate::failure::Exit;
-pub use crate::json::json_line;
+use kv_client::{Leadership, LeaseId, LeaseInfo, Members};
+use serde::{Serialize, Serializer};
+
+use super::failure::{Exit, Failure};
+use crate::commands::backup::BackedUp;
+pub use crate::commands::bench::Measured;
+use crate::commands::help::HelpText;
+pub use crate::commands::kv::Value;
+use crate::commands::kv::{Got, Incremented, Swapped, Written};
+use crate::commands::lease::LeaseReport;
+use crate::commands::member::Membership;
+use crate::commands::range::{Deleted, Scanned};
+pub use crate::commands::range::{Entry, Page};
+pub use crate::commands::status::{Hashes, Node, NodeState, Status};
+use crate::commands::status::{StatusReport, node_object};
+use crate::commands::txn::{self, Transacted};
+pub use crate::commands::watch::Event;
+use crate::commands::watch::Watching;
+use crate::output::json::{self, Json, json};
+use crate::output::{Finished, Outcome, Output, Report};
 
 /// The answer to a command.
 #[derive(Clone, Debug, PartialEq)]
@@ -120,19 +138,6 @@ pub enum Answer {
     Help(String),
 }
 
-/// A value and its metadata.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Value {
-    /// The bytes.
-    pub value: Vec<u8>,
-    /// The revision that created the key.
-    pub create_revision: u64,
-    /// The revision that last changed it.
-    pub mod_revision: u64,
-    /// The number of writes since it was created, that one included.
-    pub version: u64,
-}
-
 /// The result of one operation of a transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
@@ -161,119 +166,6 @@ pub enum Step {
     },
 }
 
-/// An event of `watch`: one changed key.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Event {
-    /// The key.
-    pub key: Vec<u8>,
-    /// The new value; `None` if the key was deleted.
-    pub value: Option<Vec<u8>>,
-    /// The previous value, if requested and there was one.
-    pub previous: Option<Vec<u8>>,
-    /// The revision.
-    pub revision: u64,
-    /// Whether it is the last event of its revision.
-    pub last: bool,
-}
-
-/// A page of `scan`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Page {
-    /// The keys, in order.
-    pub items: Vec<Entry>,
-    /// The first key of the next page, if any.
-    pub next: Option<Vec<u8>>,
-    /// The revision of the read.
-    pub revision: u64,
-}
-
-/// One key of a page.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Entry {
-    /// The key.
-    pub key: Vec<u8>,
-    /// Its value; `None` with `--keys`.
-    pub value: Option<Vec<u8>>,
-    /// The revision that last changed it.
-    pub mod_revision: u64,
-}
-
-/// The answer of `status`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Status {
-    /// The cluster ID, once the cluster is formed.
-    pub cluster: Option<String>,
-    /// The leader, if there is one.
-    pub leader: Option<u64>,
-    /// The highest term seen.
-    pub term: u64,
-    /// The last change of leader: the term, and the reason for the election.
-    pub last_change: Option<(u64, String)>,
-    /// Every member, by ID.
-    pub nodes: Vec<Node>,
-}
-
-/// One member in `status`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Node {
-    /// The node ID.
-    pub id: u64,
-    /// Its address for clients, if known.
-    pub address: Option<String>,
-    /// Its state; `None` if it is unreachable.
-    pub state: Option<NodeState>,
-}
-
-/// The state of a reachable member.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NodeState {
-    /// Its role.
-    pub role: String,
-    /// Its term.
-    pub term: u64,
-    /// Its commit index.
-    pub commit_index: u64,
-    /// The index of the last applied entry.
-    pub applied_index: u64,
-    /// The revision of its store.
-    pub revision: u64,
-}
-
-/// The answer of `hash`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Hashes {
-    /// The revision at which the hashes were computed.
-    pub revision: u64,
-    /// By node ID: 32 hexadecimal digits, or `None` if the member did not answer in time.
-    pub hashes: Vec<(u64, Option<String>)>,
-    /// Whether all members answered with the same hash.
-    pub equal: bool,
-}
-
-/// The answer of `bench`.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Measured {
-    /// Successful operations per second.
-    pub ops_per_s: f64,
-    /// The median latency, in microseconds.
-    pub p50_us: u64,
-    /// The 90th percentile.
-    pub p90_us: u64,
-    /// The 99th percentile.
-    pub p99_us: u64,
-    /// The 99.9th percentile.
-    pub p999_us: u64,
-    /// The maximum.
-    pub max_us: u64,
-    /// Failed operations.
-    pub errors: u64,
-    /// The first error. Not part of the JSON form.
-    pub first_error: Option<String>,
-}
-
-/// What a write of `bench` waits for until it is acknowledged.
-pub(crate) const DURABILITY: &str = "fdatasync on a majority";
-
 impl Answer {
     /// The exit code of a command that ends with this answer.
     #[must_use]
@@ -289,4 +181,91 @@ impl Answer {
         );
         if is_negative { Exit::NEGATIVE } else { Exit::DONE }
     }
+}
+
+impl Answer {
+    pub(super) fn into_report(self) -> Box<dyn Report> {
+        match self {
+            Self::Get { key, found, revision, raw } => Box::new(Got { key, found, expiry: None, revision, raw }),
+            Self::Set { set, revision } => Box::new(Written { op: "set", set, needs_key: false, revision }),
+            Self::Deleted { deleted, revision } => Box::new(Deleted { deleted, revision }),
+            Self::Swapped { swapped, revision } => Box::new(Swapped { swapped, revision }),
+            Self::Incremented { value, revision } => Box::new(Incremented { value, revision }),
+            Self::Scanned(page) => Box::new(Scanned { page, expiries: Vec::new() }),
+            Self::Transacted { succeeded, results, revision } => Box::new(Transacted {
+                succeeded,
+                results: results.into_iter().map(Step::into_step).collect(),
+                revision,
+            }),
+            Self::Watching { revision } => Box::new(Watching { revision }),
+            Self::Event(event) => Box::new(event),
+            Self::Told => Box::new(Finished),
+            Self::Leased { id, ttl_ms, revision } => Box::new(LeaseReport::Alive { id, ttl_ms, revision }),
+            Self::Revoked { id, deleted, revision } => Box::new(LeaseReport::Revoked { id, deleted, revision }),
+            Self::Leases { leases, revision } => Box::new(LeaseReport::Listed { leases, keys: Vec::new(), revision }),
+            Self::Status(status) => Box::new(StatusReport { status, level: None }),
+            Self::Leader { leader, term } => Box::new(Leadership { leader, term }),
+            Self::Members(members) => Box::new(Membership { members, addresses: Vec::new() }),
+            Self::Hashes(hashes) => Box::new(hashes),
+            Self::BackedUp { file, revision, bytes } => Box::new(BackedUp { file, revision, bytes }),
+            Self::Bench(measured) => Box::new(measured),
+            Self::Help(text) => Box::new(HelpText(text)),
+        }
+    }
+
+    fn json(&self) -> Json {
+        if *self == Self::Told { json!({"ok": true, "op": "watch"}) } else { self.clone().into_report().json() }
+    }
+}
+
+impl Step {
+    fn into_step(self) -> txn::Step {
+        match self {
+            Self::Get { key, found } => txn::Step::Get { key, found },
+            Self::Set => txn::Step::Set,
+            Self::Deleted { deleted, more } => txn::Step::Deleted { deleted, more },
+            Self::Scanned { items, next } => txn::Step::Scanned { items, next },
+        }
+    }
+}
+
+/// Returns the line of JSON for an answer or a failure, without its newline.
+#[must_use]
+pub fn json_line(result: &Result<Answer, Failure>) -> String {
+    match result {
+        Ok(answer) => answer.json().to_string(),
+        Err(failure) => json::error(&failure.clone().into_error()).to_string(),
+    }
+}
+
+pub(super) fn outcome(result: Result<Answer, Failure>) -> Outcome {
+    result.map(Answer::into_report).map_err(Failure::into_error)
+}
+
+#[doc(hidden)]
+impl<Out: Write, Notes: Write> Output<Out, Notes> {
+    /// Writes and flushes one answer, and returns its exit code.
+    ///
+    /// # Errors
+    /// If it cannot be written; [`io::ErrorKind::BrokenPipe`] if the reader is gone.
+    pub fn write(&mut self, result: &Result<Answer, Failure>) -> io::Result<Exit> {
+        self.write_outcome(&outcome(result.clone()))
+    }
+}
+
+macro_rules! serialize {
+    ($($type:ty => $object:expr;)*) => { $(
+        impl Serialize for $type {
+            fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+                $object(self).serialize(serializer)
+            }
+        }
+    )* };
+}
+
+serialize! {
+    Answer => Answer::json;
+    Node => node_object;
+    Step => |step: &Step| step.clone().into_step().json();
+    Entry => |entry: &Entry| entry.json(None);
 }

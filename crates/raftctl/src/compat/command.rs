@@ -1,15 +1,27 @@
-//! A parsed command, from the process's arguments, a script or the REPL.
+//! The released enum of commands, and its conversion from a parsed command.
 
 use std::path::PathBuf;
 use std::time::Duration;
 
-use kv_client::{LeaseChoice, LeaseId, MemberChange, Transaction, WatchRequest};
+use kv_client::{Keys, LeaseChoice, LeaseId, MemberChange, Transaction, WatchRequest};
 
-use crate::bench::Plan;
-
-/// Why `set KEY -` runs only as a single command.
-pub(crate) const READS_STANDARD_INPUT: &str =
-    "`set KEY -` reads standard input, which carries the commands here; run `raftctl set KEY -` on its own";
+use super::failure::{Failure, FailureKind};
+use crate::commands::backup::Backup;
+use crate::commands::bench::Plan;
+use crate::commands::completions::Completions;
+pub use crate::commands::completions::Shell;
+use crate::commands::help::Help;
+pub use crate::commands::kv::ValueSource;
+use crate::commands::kv::{CompareAndSwap, Get, Increment, RAW_RUNS_ALONE, STANDARD_INPUT_RUNS_ALONE, Set};
+use crate::commands::lease::Lease;
+use crate::commands::member::{Member, TransferLeadership};
+use crate::commands::range::{Delete, Scan};
+pub use crate::commands::repl::ShellCommand;
+use crate::commands::status::{CheckHealth, CompareHashes, ShowStatus};
+use crate::commands::top::Top;
+use crate::commands::txn::Transact;
+use crate::commands::watch::Watch;
+use crate::spec::{self, Invocation};
 
 /// A valid command.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -139,40 +151,6 @@ pub enum Command {
     Shell(ShellCommand),
 }
 
-/// A command that controls the REPL.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ShellCommand {
-    /// `exit`
-    Exit,
-    /// `timing on|off`
-    Timing {
-        /// Whether to print how long each command took.
-        on: bool,
-    },
-    /// `unwatch`
-    Unwatch,
-}
-
-/// The source of the value of a `set`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ValueSource {
-    /// The command line.
-    Given(Vec<u8>),
-    /// Standard input, to its end: `set KEY -`.
-    StandardInput,
-}
-
-/// A shell that can complete commands.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Shell {
-    /// GNU bash.
-    Bash,
-    /// zsh.
-    Zsh,
-    /// fish.
-    Fish,
-}
-
 impl Command {
     /// Its name: the `"op"` of its answer.
     #[must_use]
@@ -227,11 +205,81 @@ impl Command {
     #[must_use]
     pub const fn one_shot_only(&self) -> Option<&'static str> {
         if matches!(self, Self::Set { value: ValueSource::StandardInput, .. }) {
-            Some(READS_STANDARD_INPUT)
+            Some(STANDARD_INPUT_RUNS_ALONE)
         } else if matches!(self, Self::Get { raw: true, .. }) {
-            Some("--raw prints no newline before the next result; run `raftctl get KEY --raw` on its own")
+            Some(RAW_RUNS_ALONE)
         } else {
             None
         }
     }
+}
+
+impl Command {
+    /// Converts to the nearest released command, if there is one.
+    pub(super) fn of(invocation: &Invocation) -> Result<Self, Failure> {
+        Self::on_keys(invocation).or_else(|| Self::other(invocation)).ok_or_else(|| {
+            let message = "only `raftctl::run` executes this command; programs can use `kv_client::Client`";
+            Failure::unsent(invocation.spec.name, invocation.spec.writes, FailureKind::Usage, message)
+        })
+    }
+
+    fn on_keys(invocation: &Invocation) -> Option<Self> {
+        Some(if let Some(Get { key, revision, raw }) = cloned(invocation) {
+            Self::Get { key, revision, raw }
+        } else if let Some(Set { key, value, if_absent, lease, keeps_lease: false, .. }) = cloned(invocation) {
+            Self::Set { key, value, if_absent, lease }
+        } else if let Some(CompareAndSwap { key, expected, new }) = cloned(invocation) {
+            Self::CompareAndSwap { key, expected, new }
+        } else if let Some(Increment { key, by }) = cloned(invocation) {
+            Self::Increment { key, by }
+        } else if let Some(Delete { keys: Keys::Key(key), .. }) = cloned(invocation) {
+            Self::Delete { key: key.into() }
+        } else if let Some(Delete { keys: Keys::Prefix(prefix), .. }) = cloned(invocation) {
+            Self::DeletePrefix { prefix: prefix.into() }
+        } else if let Some(Scan { prefix, from, to: None, limit, keys_only, revision }) = cloned(invocation) {
+            Self::Scan { prefix, from, limit, keys_only, revision }
+        } else if let Some(transact) = invocation.downcast::<Transact>() {
+            Self::Transact(transact.first_form()?)
+        } else if let Some(watch) = invocation.downcast::<Watch>() {
+            Self::Watch { request: watch.first_form()?, count: watch.count }
+        } else {
+            match *invocation.downcast()? {
+                Lease::Grant { ttl, id: None } => Self::GrantLease { ttl },
+                Lease::KeepAlive(id) => Self::KeepAlive { id },
+                Lease::Revoke(id) => Self::RevokeLease { id },
+                Lease::List => Self::Leases,
+                Lease::Grant { id: Some(_), .. } | Lease::Show { .. } => return None,
+            }
+        })
+    }
+
+    fn other(invocation: &Invocation) -> Option<Self> {
+        Some(if invocation.downcast::<ShowStatus>().is_some() || invocation.downcast::<Top>().is_some() {
+            Self::Status
+        } else if let Some(CheckHealth) = invocation.downcast() {
+            Self::Scan { prefix: Vec::new(), from: None, limit: 1, keys_only: true, revision: None }
+        } else if let Some(&CompareHashes { revision }) = invocation.downcast() {
+            Self::Hash { revision }
+        } else if let Some(&TransferLeadership { to }) = invocation.downcast() {
+            Self::TransferLeadership { to }
+        } else if let Some(Member::List) = invocation.downcast() {
+            Self::Members
+        } else if let Some(Member::Change(change)) = invocation.downcast() {
+            Self::ChangeMembers { change: change.clone() }
+        } else if let Some(Backup { file }) = invocation.downcast() {
+            Self::Backup { file: file.clone().unwrap_or_else(|| "-".into()) }
+        } else if let Some(plan) = cloned(invocation) {
+            Self::Bench(plan)
+        } else if let Some(Help { topic }) = invocation.downcast() {
+            Self::Help { topic: topic.clone() }
+        } else if let Some(&Completions(shell)) = invocation.downcast() {
+            Self::Completions { shell }
+        } else {
+            Self::Shell(cloned(invocation)?)
+        })
+    }
+}
+
+fn cloned<C: spec::Command + Clone>(invocation: &Invocation) -> Option<C> {
+    invocation.downcast().cloned()
 }

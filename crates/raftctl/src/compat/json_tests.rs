@@ -1,17 +1,15 @@
-//! Every JSON shape of the contract, literally.
+//! The JSON of every released answer, literally. The commands' own reports render it.
 
-use bytes::Bytes;
-use kv_client::{LeaseId, LevelBlocker, LevelStatus};
+use kv_client::{LeaseId, LeaseInfo};
 
-use super::*;
-use crate::answer::{Hashes, Measured, NodeState};
-use crate::failure::{Exit, FailureKind};
+use super::answer::*;
+use super::failure::{Exit, Failure, FailureKind};
 
 #[track_caller]
-fn shape(reply: impl Into<Reply>, exit: u8, line: &str) {
-    let reply = reply.into();
-    assert_eq!(reply.exit(), Exit(exit), "{line}");
-    assert_eq!(object_of(&Ok(reply)).to_string(), line);
+fn shape(answer: Answer, exit: u8, line: &str) {
+    assert_eq!(answer.exit(), Exit(exit), "{line}");
+    assert_eq!(answer.clone().into_report().is_negative(), exit == 1, "{line}");
+    assert_eq!(json_line(&Ok(answer)), line);
 }
 
 fn value(value: &[u8]) -> Option<Value> {
@@ -120,48 +118,21 @@ fn status() {
     );
     let forming = Status { cluster: None, leader: None, term: 0, last_change: None, nodes: vec![] };
     shape(
-        Answer::Status(forming.clone()),
+        Answer::Status(forming),
         0,
         r#"{"ok":true,"op":"status","cluster":null,"leader":null,"term":0,"last_change":null,"nodes":[]}"#,
-    );
-    let level = LevelStatus::new(0, 1, vec![LevelBlocker::new(3, "held")]);
-    shape(
-        Reply::Answer(Answer::Status(forming), Details::default().with_feature_level(level)),
-        0,
-        concat!(
-            r#"{"ok":true,"op":"status","cluster":null,"leader":null,"term":0,"last_change":null,"nodes":[],"#,
-            r#""feature_level":{"level":0,"supported":1,"blocked_by":[{"id":3,"reason":"held"}]}}"#
-        ),
     );
 }
 
 #[test]
 fn member() {
     let members = kv_client::Members { voters: vec![1, 2, 3], learners: vec![4], revision: kv_store::Revision(12) };
-    shape(
-        Answer::Members(members.clone()),
-        0,
-        r#"{"ok":true,"op":"member","voters":[1,2,3],"learners":[4],"revision":12}"#,
-    );
-    let address = |id, clients: Option<&str>| MemberAddresses::new(id, format!("p:{id}"), clients.map(Into::into));
-    shape(
-        Reply::Answer(Answer::Members(members), Details::of_members(vec![address(1, Some("c:1")), address(2, None)])),
-        0,
-        concat!(
-            r#"{"ok":true,"op":"member","voters":[1,2,3],"learners":[4],"#,
-            r#""members":[{"id":1,"addr":"c:1","peer_addr":"p:1"},{"id":2,"addr":null,"peer_addr":"p:2"}],"revision":12}"#
-        ),
-    );
+    shape(Answer::Members(members), 0, r#"{"ok":true,"op":"member","voters":[1,2,3],"learners":[4],"revision":12}"#);
 }
 
 #[test]
 fn leader() {
     shape(Answer::Leader { leader: 3, term: 8 }, 0, r#"{"ok":true,"op":"leader","leader":3,"term":8}"#);
-}
-
-#[test]
-fn health() {
-    shape(Reply::Healthy { revision: 80 }, 0, r#"{"ok":true,"op":"health","revision":80}"#);
 }
 
 #[test]
@@ -282,37 +253,9 @@ fn lease() {
     );
     let leases = vec![LeaseInfo { id, ttl_ms: 10_000, left_ms: 300, keys: 2 }];
     shape(
-        Answer::Leases { leases: leases.clone(), revision: 13 },
+        Answer::Leases { leases, revision: 13 },
         0,
         r#"{"ok":true,"op":"lease","leases":[{"id":"000000000000007f","ttl_ms":10000,"left_ms":300,"keys":2}],"revision":13}"#,
-    );
-    let mut details = Details::default();
-    details.lease_keys = vec![vec!["a".into(), Bytes::from_static(b"\xff")]];
-    shape(
-        Reply::Answer(Answer::Leases { leases, revision: 13 }, details),
-        0,
-        r#"{"ok":true,"op":"lease","leases":[{"id":"000000000000007f","ttl_ms":10000,"left_ms":300,"keys":2,"attached":[{"key":"a"},{"key_b64":"/w=="}]}],"revision":13}"#,
-    );
-}
-
-#[test]
-fn expiries_follow_the_fields_of_the_first_release() {
-    let id = LeaseId(std::num::NonZeroU64::new(0x7f).unwrap());
-    let expiring = |answer, lease| {
-        let mut details = Details::default();
-        details.expiries = vec![Some(Expiry::new(9_200, lease))];
-        Reply::Answer(answer, details)
-    };
-    shape(
-        expiring(got(b"k", value(b"v")), Some(id)),
-        0,
-        r#"{"ok":true,"op":"get","found":true,"key":"k","value":"v","create_revision":3,"mod_revision":7,"version":2,"revision":11,"expires_in_ms":9200,"lease":"000000000000007f"}"#,
-    );
-    let item = Entry { key: b"a".into(), value: None, mod_revision: 3 };
-    shape(
-        expiring(Answer::Scanned(Page { items: vec![item], next: None, revision: 11 }), None),
-        0,
-        r#"{"ok":true,"op":"scan","items":[{"key":"a","mod_revision":3,"expires_in_ms":9200}],"more":false,"revision":11}"#,
     );
 }
 

@@ -1,12 +1,13 @@
 //! Scripts in, answers out, with a stand-in for the cluster.
 
 use std::collections::BTreeMap;
-use std::io::BufReader;
+use std::io::{self, BufReader, Write};
 
-use super::*;
-use crate::answer::Value;
-use crate::command::ValueSource;
-use crate::output::{Form, Terminal};
+use super::answer::{Answer, Value};
+use super::command::{Command, ValueSource};
+use super::failure::{Exit, Failure, FailureKind};
+use super::script::{MAX_LINE_BYTES, run};
+use crate::output::{Form, Output, Terminal};
 
 /// A stand-in that knows `get` and `set`, and fails where the key says so.
 #[derive(Default)]
@@ -163,14 +164,6 @@ fn lines_up_to_the_limit_are_accepted() {
         // The rest of the line is skipped, the next line is read.
         assert_eq!((lines.len(), exit), (2, Exit::USAGE));
     }
-}
-
-#[test]
-fn only_the_beginning_of_an_endless_line_is_kept() {
-    let mut endless = BufReader::new(io::Read::take(io::repeat(b'y'), 64 << 20));
-    let line = next_line(&mut endless).unwrap();
-    assert_eq!(line, Some(Line::TooLong { beginning: vec![b'y'; BEGINNING_BYTES] }));
-    assert_eq!(next_line(&mut endless).unwrap(), None);
 }
 
 #[test]

@@ -1,31 +1,24 @@
-//! `del --prefix "$APP"` deletes every key if the variable is empty. On a terminal raftctl asks first. Scripts may rely on it:
-//! they get a warning.
+//! Asks before a command that may be a mistake. Without a terminal, it prints a warning instead.
 
 use std::io::{self, IsTerminal, Write};
 
-use crate::failure::{Failure, FailureKind};
-use crate::request::Request;
+use crate::error::CommandError;
+use crate::spec::{Invocation, Mode};
 
-/// Checks whether `request` may be executed; `ask` puts a question to the user.
+/// Checks whether `invocation` may run; `ask` puts a question to the user.
 ///
 /// # Errors
 /// If the user says no.
-pub(crate) fn check(request: &Request, ask: impl FnOnce(&str) -> Option<String>) -> Result<(), Failure> {
-    if !request.may_delete_all_by_mistake() {
-        return Ok(());
-    }
+pub(crate) fn check(invocation: &Invocation, ask: impl FnOnce(&str) -> Option<String>) -> Result<(), CommandError> {
+    let Mode::Confirm(caution) = invocation.mode() else { return Ok(()) };
     if !(io::stdin().is_terminal() && io::stderr().is_terminal()) {
         // The command does not depend on its warning.
-        let _ = writeln!(
-            io::stderr(),
-            "warning: an empty prefix deletes every key; `del --all` does so without this warning"
-        );
+        let _ = writeln!(io::stderr(), "warning: {}", caution.warning);
         return Ok(());
     }
-    let answer = ask("An empty prefix matches every key. Delete all keys? [y/N] ").unwrap_or_default();
-    match answer.trim().to_lowercase().as_str() {
+    match ask(caution.question).unwrap_or_default().trim().to_lowercase().as_str() {
         "y" | "yes" => Ok(()),
-        _ => Err(Failure::unsent(request.op(), true, FailureKind::Usage, "nothing was deleted")),
+        _ => Err(invocation.spec.blame(CommandError::usage(caution.declined))),
     }
 }
 

@@ -17,6 +17,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use kv_client::Leadership;
 use rustyline::error::ReadlineError;
 use rustyline::history::FileHistory;
 use rustyline::{
@@ -27,22 +28,21 @@ use tokio::runtime::Runtime;
 use tokio::task::JoinSet;
 
 use self::above::Above;
-use self::helper::ShellHelper;
+use self::helper::EditorHooks;
 use self::interrupts::Interrupts;
 use self::keys::LiveKeys;
-#[doc(hidden)]
 pub use self::line::Typed;
 use self::observer::Observer;
-use crate::answer::Answer;
-use crate::command::{Command, ShellCommand};
-use crate::execute::{self, Session};
-use crate::failure::{Exit, Failed, Failure, FailureKind};
+use super::caution;
+use super::script::parse_line;
+use crate::commands::repl::ShellCommand;
+use crate::error::{CommandError, Exit, FailureKind};
 use crate::flags::Flags;
-use crate::output::{self, Output, Terminal};
-use crate::reply::Reply;
-use crate::request::Request;
-use crate::script::read_request;
-use crate::{caution, words};
+use crate::output::escape::harmless;
+use crate::output::{self, Finished, Outcome, Output, Terminal};
+use crate::session::Session;
+use crate::spec::{Invocation, Mode};
+use crate::words;
 
 /// The maximum number of lines in the history file.
 const HISTORY_LINES: usize = 1_000;
@@ -61,16 +61,16 @@ pub fn run<Out: Write + Send, Notes: Write + Send>(
     output: &mut Output<Out, Notes>,
     flags: &Flags,
 ) -> io::Result<Exit> {
-    let mut shell = Shell::open(runtime, session, flags)?;
+    let mut repl = Repl::open(runtime, session, flags)?;
     eprintln!("endpoints: {}", flags.endpoints);
     eprintln!("`help` lists the commands, Tab completes, Ctrl-D exits.");
     loop {
-        let prompt = shell.observer.prompt();
-        let line = match shell.read_line(&prompt) {
+        let prompt = repl.observer.prompt();
+        let line = match repl.read_line(&prompt) {
             Ok(line) => line,
             Err(ReadlineError::Interrupted) => {
-                if shell.was_empty.load(Ordering::Relaxed) {
-                    shell.end_watches();
+                if repl.was_empty.load(Ordering::Relaxed) {
+                    repl.end_watches();
                 }
                 continue;
             }
@@ -83,10 +83,10 @@ pub fn run<Out: Write + Send, Notes: Write + Send>(
             }
             Err(error) => return Err(io::Error::other(error)),
         };
-        shell.keep_history(&line);
+        repl.keep_history(&line);
         // Pasted text may have several lines.
         for command in words::commands(line.as_bytes()) {
-            if shell.run_command(command, output)?.is_break() {
+            if repl.run_command(command, output)?.is_break() {
                 return Ok(Exit::DONE);
             }
         }
@@ -95,10 +95,10 @@ pub fn run<Out: Write + Send, Notes: Write + Send>(
 }
 
 /// The state of the REPL.
-struct Shell<'a> {
+struct Repl<'a> {
     runtime: &'a Runtime,
     session: Arc<Session>,
-    editor: Editor<ShellHelper, FileHistory>,
+    editor: Editor<EditorHooks, FileHistory>,
     history: Option<PathBuf>,
     observer: Observer,
     interrupts: Interrupts,
@@ -121,14 +121,14 @@ impl ConditionalEventHandler for NoteEmptyLine {
     }
 }
 
-impl<'a> Shell<'a> {
+impl<'a> Repl<'a> {
     fn open(runtime: &'a Runtime, session: Session, flags: &Flags) -> io::Result<Self> {
         let interrupts = runtime.block_on(async { Interrupts::listen() })?;
         let history = history_file();
         let keys = LiveKeys::new(runtime.handle().clone(), session.config(), session.options());
         let observer = Observer::new(session.client().clone());
         let mut editor = Editor::with_config(editor_config()?).map_err(io::Error::other)?;
-        editor.set_helper(Some(ShellHelper::new(keys, observer.clone(), output::wants_colour())));
+        editor.set_helper(Some(EditorHooks::new(keys, observer.clone(), output::wants_colour())));
         // Stays true on a terminal that cannot edit lines.
         let was_empty = Arc::new(AtomicBool::new(true));
         let look = EventHandler::Conditional(Box::new(NoteEmptyLine(Arc::clone(&was_empty))));
@@ -180,22 +180,16 @@ impl<'a> Shell<'a> {
         command: &[u8],
         output: &mut Output<Out, Notes>,
     ) -> io::Result<ControlFlow<()>> {
-        match read_request(command) {
+        match parse_line(command) {
             Ok(None) => {}
-            Ok(Some(Request::Command(Command::Shell(ShellCommand::Exit)))) => return Ok(ControlFlow::Break(())),
-            Ok(Some(request)) => {
-                let (begun, is_timed) = (Instant::now(), !matches!(request, Request::Command(Command::Shell(_))));
-                let result = self.execute(request, command, output)?;
-                if let Ok(Reply::Answer(Answer::Leader { leader, term }, _)) = result {
-                    self.observer.note_leader(leader, term);
-                }
-                output.write_reply(&result)?;
-                if self.is_timing && is_timed {
-                    eprintln!("({:.1} ms)", begun.elapsed().as_secs_f64() * 1e3);
-                }
-            }
-            Err(failure) => {
-                output.write(&Err(failure))?;
+            Ok(Some(invocation)) => match invocation.downcast() {
+                Some(ShellCommand::Exit) => return Ok(ControlFlow::Break(())),
+                Some(ShellCommand::Timing { on }) => self.is_timing = *on,
+                Some(ShellCommand::Unwatch) => self.end_watches(),
+                None => self.execute(invocation, command, output)?,
+            },
+            Err(error) => {
+                output.write_error(&error)?;
             }
         }
         Ok(ControlFlow::Continue(()))
@@ -203,8 +197,7 @@ impl<'a> Shell<'a> {
 
     fn keep_history(&mut self, line: &str) {
         // `user add NAME PASSWORD` is rejected, but the password is in the line.
-        let may_have_password =
-            |command| read_request(command).is_err_and(|failure| matches!(&*failure.op, "user" | "auth"));
+        let may_have_password = |command| parse_line(command).is_err_and(|error| matches!(&*error.op, "user" | "auth"));
         if words::commands(line.as_bytes()).any(may_have_password) || self.editor.add_history_entry(line).is_err() {
             return;
         }
@@ -214,90 +207,80 @@ impl<'a> Shell<'a> {
         }
     }
 
+    /// Runs a command, or starts it in the background, and prints its result.
     fn execute<Out: Write + Send, Notes: Write + Send>(
         &mut self,
-        request: Request,
+        invocation: Invocation,
         typed: &[u8],
         output: &mut Output<Out, Notes>,
-    ) -> io::Result<Result<Reply, Failed>> {
-        match (request, &self.above) {
-            (Request::Command(Command::Shell(ShellCommand::Timing { on })), _) => {
-                self.is_timing = on;
-                Ok(Ok(Answer::Told.into()))
-            }
-            (Request::Command(Command::Shell(ShellCommand::Unwatch)), _) => {
-                self.end_watches();
-                Ok(Ok(Answer::Told.into()))
-            }
-            (request, Some(above)) if request.is_watch() => {
-                let above = above.clone();
-                Ok(self.start_watch(request, typed, above).map(Reply::from).map_err(Failed::from))
-            }
-            (request, _) => self.run_until_interrupted(request, output),
+    ) -> io::Result<()> {
+        let started = Instant::now();
+        let outcome = match self.above.clone() {
+            Some(above) if invocation.mode() == Mode::Stream => self.start_watch(invocation, typed, above),
+            Some(_) | None => self.run_until_interrupted(&invocation, output)?,
+        };
+        // The next prompt should show a new leader without waiting for the observer.
+        if let Some(Leadership { leader, term }) = outcome.as_ref().ok().and_then(|report| report.downcast()) {
+            self.observer.note_leader(*leader, *term);
         }
+        output.write_outcome(&outcome)?;
+        if self.is_timing {
+            eprintln!("({:.1} ms)", started.elapsed().as_secs_f64() * 1e3);
+        }
+        Ok(())
     }
 
-    /// Executes a request until it is done or Ctrl-C is pressed.
+    /// Runs a command until it is done or Ctrl-C is pressed.
     fn run_until_interrupted<Out: Write + Send, Notes: Write + Send>(
         &mut self,
-        request: Request,
+        invocation: &Invocation,
         output: &mut Output<Out, Notes>,
-    ) -> io::Result<Result<Reply, Failed>> {
-        if let Err(unwanted) = caution::check(&request, |question| self.read_line(question).ok()) {
-            return Ok(Err(unwanted.into()));
+    ) -> io::Result<Outcome> {
+        if let Err(declined) = caution::check(invocation, |question| self.read_line(question).ok()) {
+            return Ok(Err(declined));
         }
-        let (op, writes) = (request.op(), request.writes());
-        let is_watch = request.is_watch();
         self.runtime.block_on(async {
             tokio::select! {
-                result = execute::reply_to_output(&self.session, request, output) => result,
-                // Ctrl-C is the normal end of a watch.
-                () = self.interrupts.next() => Ok(if is_watch {
-                    Ok(Answer::Told.into())
-                } else {
-                    Err(Failed::from(Failure {
-                        maybe_applied: writes.then_some(true),
-                        ..Failure::unsent(op, writes, FailureKind::Timeout, "interrupted")
-                    }))
-                }),
+                outcome = invocation.run(&self.session, output) => outcome,
+                () = self.interrupts.next() => Ok(interrupted(invocation)),
             }
         })
     }
 
     /// Starts a watch in the background.
-    fn start_watch(&mut self, request: Request, typed: &[u8], above: Above) -> Result<Answer, Failure> {
+    fn start_watch(&mut self, invocation: Invocation, typed: &[u8], above: Above) -> Outcome {
         self.remove_finished_watches();
         if self.watches.len() >= MAX_WATCHES {
             let message = format!("{MAX_WATCHES} watches are already running; `unwatch` ends them");
-            return Err(Failure::unsent(request.op(), false, FailureKind::Overloaded, message));
+            return Err(invocation.spec.blame(CommandError::new(FailureKind::Overloaded, message)));
         }
         let terminal = Terminal { out: io::stdout().is_terminal(), colour: output::wants_colour() };
         // By the time it ends, other commands and watches have written to the terminal.
-        let (notes, name) = (above.clone(), crate::escape::harmless(String::from_utf8_lossy(typed).trim()).to_string());
+        let (notes, name) = (above.clone(), harmless(String::from_utf8_lossy(typed).trim()));
         let announce_end = move || notes.print_line(&format!("ended: {name}"));
         // Events go to standard output; on a terminal they appear above the line.
         if terminal.out {
-            self.follow(request, Output::new(self.form, terminal, above.clone(), above), announce_end);
+            self.follow(invocation, Output::new(self.form, terminal, above.clone(), above), announce_end);
         } else {
             let out = io::BufWriter::new(io::stdout());
-            self.follow(request, Output::new(self.form, terminal, out, above), announce_end);
+            self.follow(invocation, Output::new(self.form, terminal, out, above), announce_end);
         }
-        Ok(Answer::Told)
+        Ok(Box::new(Finished))
     }
 
     fn follow(
         &mut self,
-        request: Request,
+        invocation: Invocation,
         mut output: Output<impl Write + Send + 'static, impl Write + Send + 'static>,
         announce_end: impl FnOnce() + Send + 'static,
     ) {
         let session = Arc::clone(&self.session);
         let watch = async move {
             // An event that cannot be printed ends the watch.
-            let end = execute::reply_to_output(&session, request, &mut output).await;
+            let end = invocation.run(&session, &mut output).await;
             announce_end();
             if let Ok(end) = end {
-                let _ = output.write_reply(&end);
+                let _ = output.write_outcome(&end);
             }
         };
         self.watches.spawn_on(watch, self.runtime.handle());
@@ -316,6 +299,15 @@ impl<'a> Shell<'a> {
             eprintln!("{running} watch{plural} ended");
         }
     }
+}
+
+/// The outcome of a command after Ctrl-C, which is the normal end of a watch.
+fn interrupted(invocation: &Invocation) -> Outcome {
+    if invocation.mode() == Mode::Stream {
+        return Ok(Box::new(Finished));
+    }
+    let error = CommandError { maybe_applied: true, ..CommandError::new(FailureKind::Timeout, "interrupted") };
+    Err(invocation.spec.blame(error))
 }
 
 fn editor_config() -> io::Result<Config> {

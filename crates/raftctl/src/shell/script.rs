@@ -5,15 +5,13 @@
 
 use std::io::{self, BufRead, Read as _, Write};
 
-use crate::answer::Answer;
-use crate::command::Command;
-use crate::failure::{Exit, Failed, Failure, FailureKind};
-use crate::output::Output;
-use crate::reply::Reply;
-use crate::request::Request;
-use crate::{parse, table, words};
+use super::parser::{self, Origin};
+use crate::error::{CommandError, Exit, FailureKind};
+use crate::output::{Outcome, Output};
+use crate::spec::Invocation;
+use crate::{commands, words};
 
-/// The longest line, without its end: enough for a value of 1 MiB with quoting.
+/// The longest line, without its end: enough for the largest value with quoting.
 pub const MAX_LINE_BYTES: usize = 3 << 20;
 
 /// The bytes kept of a line that is too long.
@@ -33,27 +31,11 @@ enum Line {
 ///
 /// # Errors
 /// If answers cannot be written.
-pub fn run<Out: Write, Notes: Write>(
-    input: impl BufRead,
-    keep_going: bool,
-    output: &mut Output<Out, Notes>,
-    mut execute: impl FnMut(Command, &mut Output<Out, Notes>) -> io::Result<Result<Answer, Failure>>,
-) -> io::Result<Exit> {
-    run_requests(input, keep_going, output, |request, output| match request.into_released() {
-        Ok(command) => Ok(execute(command, output)?.map(Reply::from).map_err(Failed::from)),
-        Err(failure) => Ok(Err(failure.into())),
-    })
-}
-
-/// As [`run`], for any request.
-///
-/// # Errors
-/// As [`run`].
-pub(crate) fn run_requests<Out: Write, Notes: Write>(
+pub(crate) fn run<Out: Write, Notes: Write>(
     mut input: impl BufRead,
     keep_going: bool,
     output: &mut Output<Out, Notes>,
-    mut execute: impl FnMut(Request, &mut Output<Out, Notes>) -> io::Result<Result<Reply, Failed>>,
+    mut execute: impl FnMut(Invocation, &mut Output<Out, Notes>) -> io::Result<Outcome>,
 ) -> io::Result<Exit> {
     let mut first_failure = None;
     let mut is_first = true;
@@ -64,16 +46,16 @@ pub(crate) fn run_requests<Out: Write, Notes: Write>(
             Ok(None) => break,
             Ok(Some(line)) => match read(line) {
                 Ok(None) => continue,
-                Ok(Some(request)) => execute(request, output)?,
-                Err(failure) => Err(failure.into()),
+                Ok(Some(invocation)) => execute(invocation, output)?,
+                Err(error) => Err(error),
             },
             Err(error) => {
                 let message = format!("cannot read standard input: {error}");
-                let exit = output.write(&Err(Failure::unsent("", false, FailureKind::Usage, message)))?;
+                let exit = output.write_error(&CommandError::usage(message))?;
                 return Ok(first_failure.unwrap_or(exit));
             }
         };
-        let exit = output.write_reply(&result)?;
+        let exit = output.write_outcome(&result)?;
         if result.is_err() {
             first_failure.get_or_insert(exit);
             if !keep_going {
@@ -102,9 +84,9 @@ fn without_mark(line: Option<Line>) -> io::Result<Option<Line>> {
 }
 
 /// Parses a line of the script.
-fn read(line: Line) -> Result<Option<Request>, Failure> {
+fn read(line: Line) -> Result<Option<Invocation>, CommandError> {
     match line {
-        Line::Whole(line) => read_request(&line),
+        Line::Whole(line) => parse_line(&line),
         Line::TooLong { beginning } => {
             let message = format!("the line is longer than {MAX_LINE_BYTES} bytes");
             Err(refusal(&beginning, FailureKind::TooLarge, message))
@@ -116,33 +98,25 @@ fn read(line: Line) -> Result<Option<Request>, Failure> {
 ///
 /// # Errors
 /// If it is invalid, or only allowed as a single command.
-pub fn read_line(line: &[u8]) -> Result<Option<Command>, Failure> {
-    read_request(line)?.map(Request::into_released).transpose()
-}
-
-/// As [`read_line`], for any request.
-///
-/// # Errors
-/// As [`read_line`].
-pub(crate) fn read_request(line: &[u8]) -> Result<Option<Request>, Failure> {
+pub(crate) fn parse_line(line: &[u8]) -> Result<Option<Invocation>, CommandError> {
     let words = match words::split(line) {
         _ if line.trim_ascii_start().starts_with(b"#") => return Ok(None),
         Ok(words) if words.is_empty() => return Ok(None),
         Ok(words) => words,
         Err(error) => return Err(refusal(line, FailureKind::Usage, error.to_string())),
     };
-    let request = parse::request(&words)?;
-    match request.one_shot_only() {
-        Some(reason) => Err(Failure::unsent(request.op(), request.writes(), FailureKind::Usage, reason)),
-        None => Ok(Some(request)),
+    let invocation = parser::parse(&words, Origin::Session)?;
+    match invocation.mode().only_alone() {
+        Some(reason) => Err(invocation.spec.blame(CommandError::usage(reason))),
+        None => Ok(Some(invocation)),
     }
 }
 
-/// The failure of a line that cannot be split into words. Its first word names the command.
-fn refusal(line: &[u8], kind: FailureKind, message: String) -> Failure {
+/// The error of a line that cannot be split into words. Its first word names the command.
+fn refusal(line: &[u8], kind: FailureKind, message: String) -> CommandError {
     let name = line.trim_ascii_start().split(|byte| byte.is_ascii_whitespace()).next().unwrap_or_default();
-    let spec = std::str::from_utf8(name).ok().and_then(table::find);
-    Failure::unsent(spec.map_or("", |spec| spec.name), spec.is_some_and(|spec| spec.writes), kind, message)
+    let spec = std::str::from_utf8(name).ok().and_then(commands::find);
+    CommandError { kind, ..parser::usage(spec, message) }
 }
 
 /// Reads the next line without its end; `None` at the end of the input.
@@ -168,5 +142,16 @@ fn next_line(input: &mut impl BufRead) -> io::Result<Option<Line>> {
 }
 
 #[cfg(test)]
-#[path = "../compat/script_tests.rs"]
-mod tests;
+mod tests {
+    use std::io::BufReader;
+
+    use super::*;
+
+    #[test]
+    fn only_the_beginning_of_an_endless_line_is_kept() {
+        let mut endless = BufReader::new(io::Read::take(io::repeat(b'y'), 64 << 20));
+        let line = next_line(&mut endless).unwrap();
+        assert_eq!(line, Some(Line::TooLong { beginning: vec![b'y'; BEGINNING_BYTES] }));
+        assert_eq!(next_line(&mut endless).unwrap(), None);
+    }
+}

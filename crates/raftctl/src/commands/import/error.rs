@@ -3,7 +3,7 @@
 use etcd_api::{Code, Status};
 
 use super::tally::{Phase, Tally};
-use crate::failure::{Failed, Failure, FailureKind};
+use crate::error::{CommandError, FailureKind};
 
 #[derive(Debug, thiserror::Error)]
 pub(super) enum ImportError {
@@ -26,18 +26,18 @@ pub(super) enum ImportError {
 }
 
 impl ImportError {
-    pub(super) fn into_failed(self, tally: &Tally) -> Failed {
-        let of_kind = |kind| Failure::unsent("import", true, kind, "");
+    pub(super) fn into_command_error(self, tally: &Tally) -> CommandError {
+        let of_kind = |kind| CommandError::new(kind, "");
         let mut failed = match &self {
-            Self::Usage(_) => of_kind(FailureKind::Usage).into(),
-            Self::NotEmpty => of_kind(FailureKind::Conflict).into(),
-            Self::Etcd(status) if is_denial(status) => Failed::denied(of_kind(FailureKind::Usage)),
-            Self::Etcd(Status { code: Code::Unavailable, .. }) => of_kind(FailureKind::Unavailable).into(),
-            Self::Etcd(_) => of_kind(FailureKind::Server).into(),
-            Self::Compacted => of_kind(FailureKind::Compacted).into(),
-            Self::TooLarge { .. } => of_kind(FailureKind::TooLarge).into(),
-            Self::Cluster(error) => Failed::from_client("import", true, error),
-            Self::Interrupted => of_kind(FailureKind::Timeout).into(),
+            Self::Usage(_) => of_kind(FailureKind::Usage),
+            Self::NotEmpty => of_kind(FailureKind::Conflict),
+            Self::Etcd(status) if is_denial(status) => CommandError { is_denied: true, ..of_kind(FailureKind::Usage) },
+            Self::Etcd(Status { code: Code::Unavailable, .. }) => of_kind(FailureKind::Unavailable),
+            Self::Etcd(_) => of_kind(FailureKind::Server),
+            Self::Compacted => of_kind(FailureKind::Compacted),
+            Self::TooLarge { .. } => of_kind(FailureKind::TooLarge),
+            Self::Cluster(error) => error.clone().into(),
+            Self::Interrupted => of_kind(FailureKind::Timeout),
         };
         let next = tally.imported.etcd_revision + 1;
         let advice = match (&self, tally.phase) {
@@ -45,14 +45,14 @@ impl ImportError {
             // Resuming would meet the same key again.
             (Self::TooLarge { .. }, _) => "; shrink or delete it in etcd, and repeat with --replace".to_owned(),
             (_, Phase::Following | Phase::CatchingUp) => {
-                failed.failure.resume = Some(next.cast_unsigned());
+                failed.resume = Some(next.cast_unsigned());
                 format!("; resume with --from {next}")
             }
             _ if tally.has_written => "; the copy is incomplete, repeat it with --replace".to_owned(),
             (_, Phase::Connecting | Phase::Copying) => String::new(),
         };
-        failed.failure.message = format!("{self}{advice}");
-        failed.failure.maybe_applied = Some(tally.has_written);
+        failed.message = format!("{self}{advice}");
+        failed.maybe_applied = tally.has_written;
         failed
     }
 }

@@ -1,7 +1,5 @@
 //! The arguments of `import`.
 
-use std::ffi::OsStr;
-use std::os::unix::ffi::OsStrExt;
 use std::path::PathBuf;
 
 use bytes::Bytes;
@@ -53,7 +51,7 @@ impl Plan {
         if user.as_ref().is_some_and(|user| user.contains(':')) {
             return Err("--etcd-user takes only the name; pass the password by --etcd-password-file".to_owned());
         }
-        let file = |flag| arguments.value(flag).map(|name| PathBuf::from(OsStr::from_bytes(name)));
+        let file = |flag| arguments.path(flag);
         let endpoints = arguments.word(1).unwrap_or_default().split(|byte| *byte == b',');
         Ok(Self {
             endpoints: endpoints
@@ -105,20 +103,16 @@ fn endpoint(text: &[u8], has_ca: bool) -> Result<String, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::request::Request;
-    use crate::words::split;
+    use crate::shell::parser::tests::{assert_usage, parse};
 
-    fn plan(arguments: &str) -> Result<Plan, String> {
-        match crate::parse::request(&split(format!("import {arguments}").as_bytes()).unwrap()) {
-            Ok(Request::Import(plan)) => Ok(*plan),
-            other => Err(other.unwrap_err().message),
-        }
+    fn plan(arguments: &str) -> Plan {
+        parse(&format!("import {arguments}")).downcast::<Plan>().unwrap().clone()
     }
 
     #[test]
     fn endpoints_are_written_as_for_etcdctl() {
-        assert_eq!(plan("etcd http://a:1/,[::1]:2").unwrap().endpoints, ["a:1", "[::1]:2"]);
-        assert_eq!(plan("etcd https://a:1 --etcd-cacert ca.pem").unwrap().endpoints, ["a:1"]);
+        assert_eq!(plan("etcd http://a:1/,[::1]:2").endpoints, ["a:1", "[::1]:2"]);
+        assert_eq!(plan("etcd https://a:1 --etcd-cacert ca.pem").endpoints, ["a:1"]);
     }
 
     #[test]
@@ -135,8 +129,8 @@ mod tests {
             ("etcd a:1 --merge --from 7", "either --merge or --from"),
             ("etcd a:1 --replace --prefix ''", "deletes every key"),
         ] {
-            let message = plan(arguments).unwrap_err();
-            assert!(message.contains(wanted) && !message.contains("hunter2"), "{arguments}: {message}");
+            let message = assert_usage(&format!("import {arguments}"), wanted);
+            assert!(!message.contains("hunter2"), "{arguments}: {message}");
         }
     }
 }

@@ -19,7 +19,8 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 use super::error::ImportError;
 use super::plan::Plan;
 use super::tally::SharedTally;
-use crate::{password, security};
+use crate::flags::security;
+use crate::password;
 
 /// The pause before another attempt.
 const RETRY_PAUSE: Duration = Duration::from_millis(250);

@@ -8,8 +8,9 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep};
 
-use crate::progress::Progress;
-use crate::units;
+use crate::output::progress::Progress;
+use crate::output::text::counted;
+use crate::output::units;
 
 /// The time between two progress lines: on a terminal, and in a log.
 const PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(10));
@@ -77,7 +78,8 @@ impl Tally {
         let done = if self.phase == Phase::Copying { keys - before.keys } else { changes - before.changes };
         let (size, rate) = (units::size(size_bytes), units::count(done as f64 / elapsed.as_secs_f64().max(1e-3)));
         let lag = (self.busy_revision - etcd_revision).max(0);
-        let following = format!("{changes} changes, {rate}/s, etcd revision {etcd_revision}, lag {lag}");
+        let changes = counted(changes, "change");
+        let following = format!("{changes}, {rate}/s, etcd revision {etcd_revision}, lag {lag}");
         match (&self.outage, self.phase) {
             (Some(reason), _) => format!("retrying etcd: {}", reason.escape_debug()),
             (None, Phase::Connecting) => "connecting ..".to_owned(),

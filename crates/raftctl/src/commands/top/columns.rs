@@ -3,8 +3,8 @@
 use kv_client::NodeStatistics;
 
 use super::figures::{Figures, Node};
-use crate::escape::harmless;
-use crate::units::{count, latency, size, uptime};
+use crate::output::escape::harmless;
+use crate::output::units::{count, latency, size, uptime};
 
 /// The space between two columns.
 const GAP: &str = "  ";

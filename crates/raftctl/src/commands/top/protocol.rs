@@ -5,9 +5,9 @@ use std::time::{Duration, Instant};
 
 use raft_view::{Event, Kind, State};
 
-use crate::escape::harmless;
 use crate::feed::Polled;
-use crate::units::uptime;
+use crate::output::escape::harmless;
+use crate::output::units::uptime;
 
 /// How many role changes are kept: about one election.
 const MAX_CHANGES: usize = 5;

@@ -6,6 +6,30 @@ use serde_json::{Value, json};
 
 use super::columns;
 use super::figures::{Activity, Figures, Node, Rates};
+use crate::output::Report;
+use crate::output::text::Text;
+
+pub(crate) struct TopReport {
+    text: String,
+    json: Value,
+}
+
+impl TopReport {
+    pub(super) fn new(figures: &Figures, is_first: bool) -> Self {
+        let separator = if is_first { "" } else { "\n" };
+        Self { text: format!("{separator}{}", text(figures)), json: json(figures) }
+    }
+}
+
+impl Report for TopReport {
+    fn text(&self, _: bool) -> Text {
+        Text::line(self.text.clone())
+    }
+
+    fn json(&self) -> Value {
+        self.json.clone()
+    }
+}
 
 pub(super) fn text(figures: &Figures) -> String {
     let mut lines = vec![columns::summary(figures)];

@@ -12,8 +12,8 @@ use ratatui::widgets::{Block, BorderType, LineGauge, RenderDirection, Sparkline,
 use super::columns;
 use super::figures::{Activity, Figures, Node};
 use super::protocol::Piece;
-use crate::escape::harmless;
-use crate::units;
+use crate::output::escape::harmless;
+use crate::output::units;
 
 /// The least size of a chart, with its border.
 const CHART_HEIGHT: u16 = 4;

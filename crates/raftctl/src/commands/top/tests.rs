@@ -6,7 +6,7 @@ use ratatui::style::Color;
 use super::figures::{MAX_TREND, Survey};
 use super::*;
 use crate::feed::Polled;
-use crate::units;
+use crate::output::units;
 
 /// Node 1 leads and serves 1,000 writes a second, node 2 is of an earlier release, node 3 is down.
 fn survey_at(seconds: u64, change: impl Fn(&mut NodeStatistics)) -> Survey {

@@ -4,30 +4,35 @@
 //! transaction = [ "if" condition { "&&" condition } ] "then" operations [ "else" operations ]
 //! condition   = ( "value" | "version" | "create" | "mod" | "lease" ) "(" keys ")" relation word
 //!             | ( "exists" | "absent" ) "(" keys ")"
-//! keys        = word | "--prefix" word | "--from" word [ "--to" word ]
+//! keys        = word | "--prefix" word | "--from-key" word [ "--to-key" word ]
 //! relation    = "==" | "!=" | "<" | "<=" | ">" | ">="
 //! operations  = [ operation { ";" operation } [ ";" ] ]
 //! operation   = "get" word | "del" keys | "incr" word [ number ] | "(" transaction ")"
-//!             | "set" word word { lease | "--keep-lease" | "--large" } | "touch" word [ lease | "--no-lease" ]
-//!             | "scan" [ word ] { bound | "--limit" number | "--keys" } | "count" [ word ] { bound }
+//!             | "set" word word [ lease | "--keep-lease" ] | "touch" word [ lease | "--no-lease" ]
+//!             | "scan" [ prefix ] { bound | "--limit" number | "--keys" } | "count" [ prefix ] { bound }
+//! prefix      = [ "--prefix" ] word
 //! lease       = "--ttl" word | "--lease" word
-//! bound       = "--from" word | "--to" word
+//! bound       = "--from-key" word | "--to-key" word
 //! ```
 //!
 //! Words are separated by blanks and quoted as in [`crate::words`]; unquoted they have none of `( ) ; & = ! < > ' "`. A quoted
 //! `"then"` is an ordinary word. Errors name the column, counted in bytes from 1.
-
-mod released;
+//!
+//! `--from` and `--to` are accepted as short spellings of the bounds, and `--large` is accepted after the value of a `set`.
 
 use bytes::Bytes;
-use kv_client::{Compare, Condition, Get, Keys, Op, Put, PutLease, Relation, Revision, Test, Transaction, Txn};
+use kv_client::{Compare, Condition, Get, Keys, Op, Put, PutLease, Relation, Revision, Test, Txn};
 use kv_store::ops::MAX_OP_DEPTH;
 
-use crate::arguments::{keys_within, lease_id, time_to_live};
+use super::Transact;
+use crate::arguments::{lease_id, number, time_to_live};
+use crate::commands::range::{DEFAULT_SCAN_LIMIT, keys_within};
 use crate::words;
 
-/// The default `--limit` of a `scan`.
-pub(crate) const DEFAULT_SCAN_LIMIT: u32 = 1_000;
+/// The spellings of each flag that selects keys.
+const PREFIX: &[&str] = &["--prefix"];
+const FROM_KEY: &[&str] = &["--from-key", "--from"];
+const TO_KEY: &[&str] = &["--to-key", "--to"];
 
 /// The kind of a token.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -52,31 +57,15 @@ struct Token {
 
 const SIGNS: [&str; 10] = ["(", ")", ";", "&&", "==", "!=", "<=", ">=", "<", ">"];
 
-/// A transaction, in the oldest form that can express it: that one works with every server.
-#[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Parsed {
-    Released(Transaction),
-    General(Txn),
-}
-
-/// Parses a transaction that a [`Transaction`] can express.
+/// Parses a transaction.
 ///
 /// # Errors
 /// Names the column, and what was expected there.
-pub fn parse(text: &[u8]) -> Result<Transaction, String> {
-    match parse_any(text)? {
-        Parsed::Released(transaction) => Ok(transaction),
-        Parsed::General(_) => Err("a `Transaction` cannot express this; programs can use `kv_client::Txn`".to_owned()),
-    }
-}
-
-/// Parses any transaction.
-pub(crate) fn parse_any(text: &[u8]) -> Result<Parsed, String> {
-    let mut parser = Parser { tokens: tokens(text)?, at: 0, is_large: false };
+pub(crate) fn parse(text: &[u8]) -> Result<Transact, String> {
+    let mut parser = Parser { tokens: tokens(text)?, at: 0, says_large: false };
     let txn = parser.transaction(1)?;
     parser.expect_end()?;
-    let released = released::transaction(&txn).filter(|_| !parser.is_large);
-    Ok(released.map_or(Parsed::General(txn), Parsed::Released))
+    Ok(Transact { txn, says_large: parser.says_large })
 }
 
 fn tokens(text: &[u8]) -> Result<Vec<Token>, String> {
@@ -111,7 +100,7 @@ struct Parser {
     tokens: Vec<Token>,
     at: usize,
     /// Whether a `set` has `--large`.
-    is_large: bool,
+    says_large: bool,
 }
 
 impl Parser {
@@ -181,12 +170,12 @@ impl Parser {
         })
     }
 
-    /// Whether `flag` is next, with a value. Without one it is a key, as in the first release.
-    fn is_flag(&self, flag: &str) -> bool {
-        self.is_keyword(flag) && self.is_argument(1)
+    /// Whether a spelling of `flag` is next, with a value. Without a value it is a key, as in the first release.
+    fn is_flag(&self, flag: &[&str]) -> bool {
+        flag.iter().any(|spelling| self.is_keyword(spelling)) && self.is_argument(1)
     }
 
-    fn take_flag(&mut self, flag: &str) -> Option<Bytes> {
+    fn take_flag(&mut self, flag: &[&str]) -> Option<Bytes> {
         self.is_flag(flag).then(|| {
             self.at += 1;
             self.next().word.into()
@@ -200,8 +189,7 @@ impl Parser {
     }
 
     fn number<T: std::str::FromStr>(&mut self, what: &str) -> Result<T, String> {
-        let number = std::str::from_utf8(&self.peek().word).ok().and_then(|word| word.parse().ok());
-        match number {
+        match number(&self.peek().word) {
             Some(number) => {
                 self.at += 1;
                 Ok(number)
@@ -212,11 +200,11 @@ impl Parser {
 
     fn keys(&mut self) -> Result<Keys, String> {
         let column = self.peek().column;
-        if let Some(prefix) = self.take_flag("--prefix") {
+        if let Some(prefix) = self.take_flag(PREFIX) {
             return Ok(Keys::Prefix(prefix));
         }
-        let Some(from) = self.take_flag("--from") else { return self.key().map(Keys::Key) };
-        keys_within(b"", Some(&from), self.take_flag("--to").as_deref())
+        let Some(from) = self.take_flag(FROM_KEY) else { return self.key().map(Keys::Key) };
+        keys_within(b"", Some(&from), self.take_flag(TO_KEY).as_deref())
             .map_err(|error| format!("column {column}: {error}"))
     }
 
@@ -324,9 +312,9 @@ impl Parser {
 
     fn set(&mut self) -> Result<Put, String> {
         let (key, value) = (self.key()?, Some(self.word("a value")?));
-        self.is_large |= self.take_keyword("--large");
+        self.says_large |= self.take_keyword("--large");
         let lease = if self.take_keyword("--keep-lease") { Some(PutLease::Keep) } else { self.lease()? };
-        self.is_large |= self.take_keyword("--large");
+        self.says_large |= self.take_keyword("--large");
         Ok(Put { key, value, lease: lease.unwrap_or(PutLease::None) })
     }
 
@@ -343,14 +331,21 @@ impl Parser {
     /// Reads the arguments of `scan`, or of `count`.
     fn listing(&mut self, count: bool) -> Result<Get, String> {
         let column = self.peek().column;
-        let has_prefix = self.is_argument(0) && !self.is_flag("--from") && !self.is_flag("--to");
-        let prefix = if has_prefix { self.word("a prefix")? } else { Bytes::new() };
+        // In `scan --prefix --to b`, the first word is itself the prefix, because a bound follows it.
+        let is_bound = |parser: &Self| parser.is_flag(FROM_KEY) || parser.is_flag(TO_KEY);
+        let prefix = if self.is_argument(0) && !is_bound(self) {
+            let is_flag = self.is_flag(PREFIX);
+            let word = self.word("a prefix")?;
+            if is_flag && !is_bound(self) { self.word("a prefix")? } else { word }
+        } else {
+            Bytes::new()
+        };
         let (mut from, mut to, mut keys_only) = (None, None, count);
         let mut limit = if count { 0 } else { DEFAULT_SCAN_LIMIT.into() };
         loop {
-            if self.take_keyword("--from") {
+            if FROM_KEY.iter().any(|spelling| self.take_keyword(spelling)) {
                 from = Some(self.word("a key")?);
-            } else if self.take_keyword("--to") {
+            } else if TO_KEY.iter().any(|spelling| self.take_keyword(spelling)) {
                 to = Some(self.word("a key")?);
             } else if !count && self.take_keyword("--limit") {
                 limit = self.number("a number of keys")?;

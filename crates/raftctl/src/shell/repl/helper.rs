@@ -15,13 +15,13 @@ use crate::words;
 
 /// Completes, hints, colours and validates the line.
 #[derive(Helper)]
-pub(super) struct ShellHelper {
+pub(super) struct EditorHooks {
     keys: LiveKeys,
     observer: Observer,
     has_colour: bool,
 }
 
-impl ShellHelper {
+impl EditorHooks {
     pub(super) const fn new(keys: LiveKeys, observer: Observer, has_colour: bool) -> Self {
         Self { keys, observer, has_colour }
     }
@@ -38,7 +38,7 @@ fn coloured(text: &str, part: Part) -> String {
     format!("\u{1b}[{code}m{text}\u{1b}[0m")
 }
 
-impl Completer for ShellHelper {
+impl Completer for EditorHooks {
     type Candidate = Pair;
 
     fn complete(&self, line: &str, position: usize, _: &Context<'_>) -> rustyline::Result<(usize, Vec<Pair>)> {
@@ -53,7 +53,7 @@ impl Completer for ShellHelper {
     }
 }
 
-impl Hinter for ShellHelper {
+impl Hinter for EditorHooks {
     type Hint = String;
 
     fn hint(&self, line: &str, position: usize, _: &Context<'_>) -> Option<String> {
@@ -62,7 +62,7 @@ impl Hinter for ShellHelper {
     }
 }
 
-impl Highlighter for ShellHelper {
+impl Highlighter for EditorHooks {
     fn highlight<'l>(&self, line: &'l str, _: usize) -> Cow<'l, str> {
         if !self.has_colour {
             return Cow::Borrowed(line);
@@ -88,7 +88,7 @@ impl Highlighter for ShellHelper {
     }
 }
 
-impl Validator for ShellHelper {
+impl Validator for EditorHooks {
     fn validate(&self, context: &mut ValidationContext<'_>) -> rustyline::Result<ValidationResult> {
         let is_unfinished = line::is_unfinished(context.input());
         Ok(if is_unfinished { ValidationResult::Incomplete } else { ValidationResult::Valid(None) })

@@ -1,6 +1,7 @@
 //! Analysis of a partially typed line: completions, hints and colours, all from the table of commands.
 
-use crate::table::{self, COMMANDS, CommandSpec, FlagSpec};
+use crate::commands;
+use crate::spec::{FlagSpec, Spec};
 use crate::words::{self, SplitError};
 
 /// The kind of a part of the line, for its colour.
@@ -82,11 +83,11 @@ pub(super) fn expected(line: &str) -> (usize, Expected) {
     let begins =
         |names: Vec<&'static str>| Expected::Words(names.into_iter().filter(|name| name.starts_with(word)).collect());
     let Some((&command, arguments)) = earlier.split_first() else {
-        return (start, begins(COMMANDS.iter().map(|spec| spec.name).collect()));
+        return (start, begins(commands::all().map(|spec| spec.name).collect()));
     };
-    let Some(spec) = table::find(command) else { return (start, Expected::Anything) };
+    let Some(spec) = commands::find(command) else { return (start, Expected::Anything) };
     if spec.name == "help" && arguments.is_empty() {
-        return (start, begins(COMMANDS.iter().map(|spec| spec.name).collect()));
+        return (start, begins(commands::all().map(|spec| spec.name).collect()));
     }
     let place = Place::after(spec, arguments);
     let expected = match place {
@@ -106,13 +107,13 @@ pub(super) fn hint(line: &str) -> Option<String> {
     let (&(begin, end), rest) = spans.split_first()?;
     let name = line.get(begin..end)?;
     if !ends_blank(line) && rest.is_empty() {
-        let mut longer = COMMANDS.iter().map(|spec| spec.name).filter(|known| known.starts_with(name));
+        let mut longer = commands::all().map(|spec| spec.name).filter(|known| known.starts_with(name));
         return match (longer.next(), longer.next()) {
             (Some(only), None) if only != name => only.get(name.len()..).map(str::to_owned),
             _ => None,
         };
     }
-    let spec = table::find(name)?;
+    let spec = commands::find(name)?;
     let arguments: Vec<&str> = rest.iter().filter_map(|&(a, b)| line.get(a..b)).collect();
     if !ends_blank(line) || spec.usage.contains(" | ") && !arguments.is_empty() {
         return None;
@@ -124,7 +125,7 @@ pub(super) fn hint(line: &str) -> Option<String> {
         .filter(|part| {
             let flag = part.trim_start_matches('[').split([' ', ']']).next().unwrap_or_default();
             if flag.starts_with("--") {
-                return !arguments.contains(&flag);
+                return !arguments.iter().any(|given| spec.flag(given).is_some_and(|given| given.name == flag));
             }
             let is_given = words > 0;
             words = words.saturating_sub(1);
@@ -143,7 +144,7 @@ pub(super) fn parts(line: &str) -> Vec<(&str, Part)> {
         parts.extend(line.get(at..begin).filter(|gap| !gap.is_empty()).map(|gap| (gap, Part::Plain)));
         let word = line.get(begin..end).unwrap_or_default();
         if place == 0 {
-            spec = table::find(word);
+            spec = commands::find(word);
         }
         let is_whole = end < line.len();
         parts.push((word, part_of(word, place, spec, is_whole)));
@@ -153,14 +154,14 @@ pub(super) fn parts(line: &str) -> Vec<(&str, Part)> {
     parts
 }
 
-fn part_of(word: &str, place: usize, spec: Option<&CommandSpec>, is_whole: bool) -> Part {
+fn part_of(word: &str, place: usize, spec: Option<&Spec>, is_whole: bool) -> Part {
     match spec {
         Some(_) if place == 0 => Part::Command,
         // Still being typed, it may become a command.
         None if place == 0 && is_whole => Part::Unknown,
         Some(spec) if word.starts_with("--") && word.len() > 2 => {
             let name = word.split('=').next().unwrap_or_default();
-            match spec.flags.iter().any(|flag| flag.name == name) {
+            match spec.flag(name).is_some() {
                 true => Part::Flag,
                 false if is_whole => Part::Unknown,
                 false => Part::Plain,
@@ -180,11 +181,11 @@ enum Place {
 }
 
 impl Place {
-    fn after(spec: &'static CommandSpec, arguments: &[&str]) -> Self {
+    fn after(spec: &'static Spec, arguments: &[&str]) -> Self {
         let mut words = 0;
         let mut arguments = arguments.iter();
         while let Some(argument) = arguments.next() {
-            let flag = spec.flags.iter().find(|flag| flag.name == *argument);
+            let flag = spec.flag(argument);
             match flag.filter(|flag| flag.value.is_some()) {
                 Some(flag) => {
                     if arguments.next().is_none() {
@@ -212,7 +213,7 @@ fn usage_parts(usage: &str) -> Vec<&str> {
     parts
 }
 
-fn first_word(spec: &CommandSpec) -> &'static str {
+fn first_word(spec: &Spec) -> &'static str {
     usage_parts(spec.usage).first().map_or("", |part| part.trim_matches(['[', ']']))
 }
 
@@ -260,9 +261,9 @@ mod tests {
 
     #[test]
     fn later_words_are_flags_subcommands_or_topics_of_help() {
-        assert_eq!(words("scan p --"), (7, vec!["--limit", "--from", "--to", "--keys", "--rev"]));
-        assert_eq!(words("set k v --"), (8, vec!["--if-absent", "--ttl", "--lease", "--keep-lease", "--large"]));
-        assert_eq!(words("put k v --"), (8, vec!["--if-absent", "--ttl", "--lease", "--keep-lease", "--large"]));
+        assert_eq!(words("scan p --"), (7, vec!["--prefix", "--from-key", "--to-key", "--limit", "--keys", "--rev"]));
+        assert_eq!(words("set k v --"), (8, vec!["--if-absent", "--ttl", "--lease", "--keep-lease"]));
+        assert_eq!(words("put k v --"), (8, vec!["--if-absent", "--ttl", "--lease", "--keep-lease"]));
         assert_eq!(words("help st"), (5, vec!["status"]));
         assert_eq!(words("leader t"), (7, vec!["transfer"]));
         assert_eq!(words("member p"), (7, vec!["promote"]));
@@ -293,19 +294,13 @@ mod tests {
     fn the_rest_of_the_usage_is_hinted() {
         assert_eq!(hint("sta").as_deref(), Some("tus"));
         assert_eq!(hint("s"), None, "it may be several");
-        assert_eq!(
-            hint("set "),
-            Some("KEY VALUE [--if-absent] [--ttl TIME] [--lease ID] [--keep-lease] [--large]".to_owned())
-        );
-        assert_eq!(
-            hint("set k "),
-            Some("VALUE [--if-absent] [--ttl TIME] [--lease ID] [--keep-lease] [--large]".to_owned())
-        );
-        assert_eq!(hint("set k v --ttl 10s "), Some("[--if-absent] [--lease ID] [--keep-lease] [--large]".to_owned()));
+        assert_eq!(hint("set "), Some("KEY VALUE [--if-absent] [--ttl TIME] [--lease ID] [--keep-lease]".to_owned()));
+        assert_eq!(hint("set k "), Some("VALUE [--if-absent] [--ttl TIME] [--lease ID] [--keep-lease]".to_owned()));
+        assert_eq!(hint("set k v --ttl 10s "), Some("[--if-absent] [--lease ID] [--keep-lease]".to_owned()));
         assert_eq!(hint("set k v --ttl "), None);
         assert_eq!(hint("cas k 'a b' "), Some("NEW".to_owned()));
         assert_eq!(hint("cas k a b "), None);
-        assert_eq!(hint("del "), Some("KEY | --prefix P | --all | --from KEY [--to END]".to_owned()));
+        assert_eq!(hint("del "), Some("KEY | --prefix P | --from-key KEY [--to-key END] | --all".to_owned()));
         assert_eq!(hint("del k "), None);
         for nothing in ["", "status ", "nonsense ", "get k"] {
             assert_eq!(hint(nothing), None, "{nothing}");

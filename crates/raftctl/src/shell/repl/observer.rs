@@ -7,7 +7,7 @@ use std::time::Duration;
 use kv_client::{Client, ClientConfig, ClusterStatus, NodeReport, Options};
 
 use super::above::Above;
-use crate::escape::harmless;
+use crate::output::escape::harmless;
 
 /// The interval between status requests.
 const INTERVAL: Duration = Duration::from_secs(1);

@@ -1,6 +1,11 @@
-use kv_client::{Comparison, Operation};
+use kv_client::{Comparison, Operation, Transaction};
 
 use super::*;
+
+/// Parses a text that the first release's form can express.
+fn parse(text: &[u8]) -> Result<Transaction, String> {
+    Ok(super::parse(text)?.first_form().expect("it has the first form"))
+}
 
 fn set(key: &str, value: &str) -> Operation {
     Operation::Set { key: key.to_owned().into(), value: value.to_owned().into() }
@@ -89,7 +94,7 @@ const REFUSED: &[(&str, &str)] = &[
     ("then incr a x", "column 13: expected a 64-bit integer, found `x`"),
     ("then set a 1 --ttl", "column 19: expected a TTL, found the end of the text"),
     ("then touch a --no-lease --ttl 1s", "column 25: expected `;`, `else` or the end of the text, found `--ttl`"),
-    ("then del --from b --to a", "column 10: the range is empty: --to a must sort after its start"),
+    ("then del --from b --to a", "column 10: the range is empty: its end a must sort after its start"),
     ("if lease(a) == 0 then", "column 16: invalid lease ID 0: expected one that `lease grant` printed"),
     ("then ;", "column 6: expected get, set, touch, del, incr, scan, count or `(`, found `;`"),
 ];
@@ -135,10 +140,9 @@ fn no_input_panics() {
 }
 
 fn general(text: &str) -> Txn {
-    match parse_any(text.as_bytes()) {
-        Ok(Parsed::General(txn)) => txn,
-        other => panic!("{text}: {other:?}"),
-    }
+    let transact = super::parse(text.as_bytes()).unwrap();
+    assert_eq!(transact.first_form(), None, "{text}");
+    transact.txn
 }
 
 #[test]
@@ -181,11 +185,14 @@ fn newer_flags_are_still_words_where_the_first_release_took_them_as_such() {
     let scan = |prefix: &'static str, keys_only| Operation::Scan { prefix: prefix.into(), limit: 1_000, keys_only };
     let delete = Operation::Delete { key: "--from".into() };
     assert_eq!(transaction.then, [set("k", "--ttl"), scan("--to", true), scan("--from", false), delete]);
+    let then = parse(b"then scan --prefix --keys; scan --from-key").unwrap().then;
+    assert_eq!(then, [scan("--prefix", true), scan("--from-key", false)]);
+    assert_eq!(general("then scan --prefix --to --prefix5"), general("then scan '--prefix' --to-key --prefix5"));
 }
 
 #[test]
 fn nesting_has_the_limit_of_the_store() {
     let nested = |depth: usize| format!("{}then{}", "then (".repeat(depth - 1), ")".repeat(depth - 1));
     assert_eq!(Op::Txn(general(&nested(MAX_OP_DEPTH))).validate(), Ok(()));
-    assert!(parse_any(nested(100_000).as_bytes()).unwrap_err().ends_with("transactions nest at most 16 deep"));
+    assert!(parse(nested(100_000).as_bytes()).unwrap_err().ends_with("transactions nest at most 16 deep"));
 }

@@ -1,0 +1,57 @@
+//! Building blocks for the text form of reports.
+
+use super::escape::escape;
+
+/// The text form of a result: the result itself, and a note that explains it.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct Text {
+    /// For standard output.
+    pub out: Vec<u8>,
+    /// For standard error; may be empty.
+    pub note: String,
+}
+
+impl Text {
+    pub(crate) fn out(out: impl Into<Vec<u8>>) -> Self {
+        Self { out: out.into(), note: String::new() }
+    }
+
+    pub(crate) fn line(text: String) -> Self {
+        Self::out(text + "\n")
+    }
+
+    pub(crate) fn note(note: impl Into<String>) -> Self {
+        Self { out: Vec::new(), note: note.into() }
+    }
+}
+
+/// Joins keys and values to one line, separated by tabs. On a terminal they are escaped, so that stored bytes cannot control
+/// it. A pipe gets them unchanged.
+pub(crate) fn tabbed<'a>(fields: impl IntoIterator<Item = &'a [u8]>, is_terminal: bool) -> Vec<u8> {
+    let shown = |bytes: &[u8]| if is_terminal { escape(bytes).into_bytes() } else { bytes.to_vec() };
+    let mut line = fields.into_iter().map(shown).collect::<Vec<_>>().join(&b'\t');
+    line.push(b'\n');
+    line
+}
+
+/// Returns `1 key` or `2 keys`.
+pub(crate) fn counted(count: u64, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
+/// Aligns rows in columns.
+pub(crate) fn table<const COLUMNS: usize>(rows: &[[String; COLUMNS]]) -> String {
+    let mut widths = [0; COLUMNS];
+    for row in rows {
+        for (width, cell) in widths.iter_mut().zip(row) {
+            *width = (*width).max(cell.chars().count());
+        }
+    }
+    let mut text = String::new();
+    for row in rows {
+        let cells: Vec<String> = row.iter().zip(widths).map(|(cell, width)| format!("{cell:width$}")).collect();
+        text.push_str(cells.join("  ").trim_end());
+        text.push('\n');
+    }
+    text
+}

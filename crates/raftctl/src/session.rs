@@ -1,0 +1,46 @@
+//! The connection to the cluster, which all commands of a script or the REPL share.
+
+use kv_client::{Client, ClientConfig, Consistency, Error, Options};
+
+/// A client and its configuration.
+#[derive(Debug)]
+pub struct Session {
+    client: Client,
+    config: ClientConfig,
+    options: Options,
+    reads: Consistency,
+}
+
+impl Session {
+    /// Creates a session. If `is_one_shot`, the cluster does not keep it after its only command.
+    pub(crate) fn open(
+        config: ClientConfig,
+        options: Options,
+        reads: Consistency,
+        is_one_shot: bool,
+    ) -> Result<Self, Error> {
+        let mut own = options.clone();
+        own.is_one_shot = is_one_shot;
+        Ok(Self { client: Client::with_options(config.clone(), own)?, config, options, reads })
+    }
+
+    /// The client.
+    pub const fn client(&self) -> &Client {
+        &self.client
+    }
+
+    /// The configuration of the client.
+    pub const fn config(&self) -> &ClientConfig {
+        &self.config
+    }
+
+    /// The certificates and credentials for further clients.
+    pub(crate) const fn options(&self) -> &Options {
+        &self.options
+    }
+
+    /// The consistency that `--read` has chosen.
+    pub(crate) const fn reads(&self) -> Consistency {
+        self.reads
+    }
+}
