@@ -4,8 +4,7 @@ use std::io::Read as _;
 
 use bytes::Bytes;
 use kv_client::{
-    Compare, Expiry, Item, Keys, LeaseChoice, Op, OpResult, Put, PutLease, Refusal, Relation, Revision, SetOptions,
-    Test, Txn,
+    Compare, Expiry, Item, Keys, LeaseChoice, Op, Put, PutLease, Refusal, Revision, SetOptions, Test, Txn,
 };
 use kv_store::MAX_VALUE_BYTES;
 use kv_store::ops::MAX_PUT_BYTES;
@@ -256,14 +255,13 @@ impl Command for Set {
             ValueSource::Given(value) => Bytes::from(value.clone()),
             ValueSource::StandardInput => read_standard_input(self.max_input_bytes)?,
         };
-        let (set, revision) = if keeps_lease || is_large(&value) {
-            let test = keeps_lease.then_some(Test::Present).or(if_absent.then_some(Test::Absent));
-            put_if(session, test, Put { key, value: Some(value), lease: put_lease(lease, keeps_lease) }).await?
-        } else {
-            let written = session.client().set_with(key, value, SetOptions { if_absent, lease }).await?;
-            (written.result, written.revision.0)
-        };
-        Ok(Written { op: "set", set, needs_key: keeps_lease, revision })
+        if keeps_lease {
+            return put_existing("set", session, Put { key, value: Some(value), lease: PutLease::Keep }).await;
+        }
+        let has_large_value = is_large(&value);
+        let written = session.client().set_with(key, value, SetOptions { if_absent, lease }).await;
+        let written = written.map_err(|error| write_error(error, has_large_value))?;
+        Ok(Written { op: "set", set: written.result, needs_key: false, revision: written.revision.0 })
     }
 
     fn mode(&self) -> Mode {
@@ -282,7 +280,12 @@ struct Touch {
 
 impl Touch {
     fn parse(arguments: &Arguments) -> Parsed {
-        let lease = put_lease(new_lease(arguments)?, !arguments.has("--no-lease"));
+        let lease = match new_lease(arguments)? {
+            Some(LeaseChoice::Own { ttl_ms }) => PutLease::Own { ttl_ms },
+            Some(LeaseChoice::Granted(id)) => PutLease::Granted(id),
+            None if arguments.has("--no-lease") => PutLease::None,
+            None => PutLease::Keep,
+        };
         Ok(Box::new(Self { key: arguments.key()?.into(), lease }))
     }
 }
@@ -291,9 +294,7 @@ impl Command for Touch {
     type Report = Written;
 
     async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Written, CommandError> {
-        let put = Put { key: self.key.clone(), value: None, lease: self.lease };
-        let (set, revision) = put_if(session, Some(Test::Present), put).await?;
-        Ok(Written { op: "touch", set, needs_key: true, revision })
+        put_existing("touch", session, Put { key: self.key.clone(), value: None, lease: self.lease }).await
     }
 }
 
@@ -305,15 +306,6 @@ fn new_lease(arguments: &Arguments) -> Result<Option<LeaseChoice>, String> {
         (None, Some(id)) => Some(LeaseChoice::Granted(lease_id(id)?)),
         (None, None) => None,
     })
-}
-
-const fn put_lease(new: Option<LeaseChoice>, otherwise_keeps: bool) -> PutLease {
-    match new {
-        Some(LeaseChoice::Own { ttl_ms }) => PutLease::Own { ttl_ms },
-        Some(LeaseChoice::Granted(id)) => PutLease::Granted(id),
-        None if otherwise_keeps => PutLease::Keep,
-        None => PutLease::None,
-    }
 }
 
 fn read_standard_input(max_bytes: usize) -> Result<Bytes, CommandError> {
@@ -328,14 +320,12 @@ fn read_standard_input(max_bytes: usize) -> Result<Bytes, CommandError> {
     Ok(value.into())
 }
 
-/// Writes if the key passes `test`, and returns whether it did, and the revision. A test for presence turns the store's refusal
-/// to keep parts of an absent key into a negative result.
-async fn put_if(session: &Session, test: Option<Test>, put: Put) -> Result<(bool, u64), CommandError> {
-    let has_large_value = put.value.as_deref().is_some_and(is_large);
-    let compares = test.into_iter().map(|test| Compare::new(Keys::Key(put.key.clone()), test)).collect();
-    let done = session.client().execute(Op::Txn(Txn { compares, then: vec![Op::Put(put)], ..Txn::default() })).await;
-    let done = done.map_err(|error| write_error(error, has_large_value))?;
-    Ok((done.results.contains(&OpResult::Put), done.revision.0))
+/// Writes a key that keeps its value or its lease. The store would refuse that for an absent key; the condition makes it a
+/// negative result instead.
+async fn put_existing(op: &'static str, session: &Session, put: Put) -> Result<Written, CommandError> {
+    let compares = vec![Compare::new(Keys::Key(put.key.clone()), Test::Present)];
+    let done = session.client().txn(Txn { compares, then: vec![Op::Put(put)], ..Txn::default() }).await?;
+    Ok(Written { op, set: done.succeeded, needs_key: true, revision: done.revision.0 })
 }
 
 /// Whether `value` is too large for the first release's requests.
@@ -402,15 +392,10 @@ impl Command for CompareAndSwap {
     type Report = Swapped;
 
     async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Swapped, CommandError> {
-        let [key, expected, new] = [&self.key, &self.expected, &self.new].map(|bytes| Bytes::copy_from_slice(bytes));
-        let (swapped, revision) = if is_large(&new) {
-            let put = Put { key, value: Some(new), lease: PutLease::Keep };
-            put_if(session, Some(Test::Value(Relation::Equal, expected)), put).await?
-        } else {
-            let written = session.client().compare_and_swap(key, expected, new).await?;
-            (written.result, written.revision.0)
-        };
-        Ok(Swapped { swapped, revision })
+        let Self { key, expected, new } = self.clone();
+        let written = session.client().compare_and_swap(key, expected, new).await;
+        let written = written.map_err(|error| write_error(error, is_large(&self.expected) || is_large(&self.new)))?;
+        Ok(Swapped { swapped: written.result, revision: written.revision.0 })
     }
 }
 

@@ -115,7 +115,8 @@ fn read_step(get: &Get, OpPage { mut items, counted, next }: OpPage) -> Step {
 // --- the first release's form, which every server executes -----------------------------------------------------------
 
 impl Transact {
-    /// Returns the transaction in the first release's form, if that can express it.
+    /// Returns the transaction in the first release's form, if that can express it. Unlike `Client::txn`, this includes
+    /// transactions that read keys, so that they keep working with old servers.
     pub(crate) fn first_form(&self) -> Option<Transaction> {
         let Self { txn, says_large: false } = self else { return None };
         Some(Transaction {
