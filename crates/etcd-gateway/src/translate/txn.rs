@@ -149,7 +149,7 @@ fn add_compare(compare: &etcd_api::Compare, compares: &mut Vec<Compare>) -> Resu
 /// The keys that an operation may write, and whether by a put. No key may be put and written again; two branches of one
 /// transaction never both run.
 fn writes(op: &Op) -> Result<Vec<(Keys, bool)>, Status> {
-    let Op::Txn(Txn { then, otherwise, .. }) = op else { return Ok(written(op).into_iter().collect()) };
+    let Op::Txn(Txn { then, otherwise, .. }) = op else { return Ok(op.keys_written().into_iter().collect()) };
     let mut all = Vec::new();
     for branch in [then, otherwise] {
         let mut earlier: Vec<(Keys, bool)> = Vec::new();
@@ -166,17 +166,6 @@ fn writes(op: &Op) -> Result<Vec<(Keys, bool)>, Status> {
         all.extend(earlier);
     }
     Ok(all)
-}
-
-/// Returns the keys that an operation may write by itself, and whether it puts them.
-fn written(op: &Op) -> Option<(Keys, bool)> {
-    match op {
-        Op::Get(_) | Op::Txn(_) => None,
-        Op::Put(Put { key, .. }) | Op::Increment { key, .. } => Some((Keys::Key(key.clone()), true)),
-        Op::Delete(keys) => Some((keys.clone(), false)),
-        // An unknown operation may write any key, so a transaction fails instead of missing a conflict.
-        _ => Some((Keys::Prefix(Bytes::new()), true)),
-    }
 }
 
 /// Whether a transaction has reads, and all of them allow a stale state.
@@ -208,8 +197,9 @@ pub(crate) fn has_changed(executed: &[(&Op, OpResult)]) -> bool {
 /// The revision that shows `keys` as the operation at `place` saw them, in a transaction that ended `at` a revision.
 /// `None` if the transaction wrote some before that operation and some after it.
 pub(crate) fn seen_at(executed: &[(&Op, OpResult)], place: usize, keys: &Keys, at: Revision) -> Option<Revision> {
-    let writes =
-        |ops: &[(&Op, OpResult)]| ops.iter().filter_map(|(op, _)| written(op)).any(|(other, _)| keys.overlaps(&other));
+    let writes = |ops: &[(&Op, OpResult)]| {
+        ops.iter().filter_map(|(op, _)| op.keys_written()).any(|(other, _)| keys.overlaps(&other))
+    };
     let (before, after) = executed.split_at(place);
     match (writes(before), writes(after)) {
         _ if !has_changed(executed) => Some(at),

@@ -7,7 +7,7 @@
 //! |---|---|
 //! | `kv` | get, set, delete, compare-and-swap, increment |
 //! | `range` | reading many keys page by page; compacting the history |
-//! | `txn`, `v1_form` | transactions and single operations; which transactions have the first release's form |
+//! | `txn` | transactions and single operations |
 //! | `lease`, `lock` | leases; locks and elections, which are built on leases and watches |
 //! | `cluster/` | members, leadership, status and state hashes |
 //! | `users`, `backup` | users and roles; backups |
@@ -22,7 +22,6 @@ pub(crate) mod range;
 mod send;
 pub(crate) mod txn;
 mod users;
-mod v1_form;
 
 use kv_store::{Details, Revision};
 

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use kv_store::api::{Consistency, ResponseBody};
 use kv_store::ops::{OpResult, Read, Write};
 use kv_store::protocol::disguise;
-use kv_store::{Answer, Command, Details, Effect, Outcome, Query, ReadOptions};
+use kv_store::{Answer, Command, Details, Effect, OperationResult, Outcome, Query, ReadOptions, Transaction};
 
 use super::WriteResponse;
 use super::txn::OpResponse;
@@ -33,6 +33,17 @@ impl Client {
         // The effect belongs to another command only if client and server do not understand each other.
         let result = result(outcome.effect).map_err(|other| unexpected(&other).in_doubt(true))?;
         Ok(WriteResponse { result, revision: outcome.revision })
+    }
+
+    /// Runs a transaction in the first release's form. Returns whether its comparisons held, and its results.
+    pub(crate) async fn send_v1_txn(
+        &self,
+        transaction: Transaction,
+    ) -> Result<WriteResponse<(bool, Vec<OperationResult>)>, Error> {
+        self.write_for(Command::Transact(transaction), |effect| {
+            if let Effect::Transacted { succeeded, results } = effect { Ok((succeeded, results)) } else { Err(effect) }
+        })
+        .await
     }
 
     /// Repeats a command that deletes a bounded number of keys until none are left. All batches share one timeout.

@@ -1,11 +1,11 @@
 //! Transactions, and the single operations of which they consist.
 
-use kv_store::Revision;
 use kv_store::api::Consistency;
 use kv_store::ops::{Op, OpResult, Read, Txn, Write};
+use kv_store::{OperationResult, Revision};
 
+use super::WriteResponse;
 use super::send::op_response;
-use super::{WriteResponse, v1_form};
 use crate::call::request::CallRequest;
 use crate::client::{Client, unexpected};
 use crate::error::{Error, ErrorKind};
@@ -57,9 +57,9 @@ impl Client {
     /// [`ErrorKind::TooLarge`] if the transaction exceeds a limit. If the store refuses one operation, none is applied, and
     /// [`Error::refusal`] has the reason.
     pub async fn txn(&self, txn: Txn) -> Result<TxnResponse, Error> {
-        if let Some(transaction) = v1_form::transaction(&txn) {
+        if let Some(transaction) = txn.to_v1() {
             let WriteResponse { result: (succeeded, results), revision } = self.send_v1_txn(transaction).await?;
-            let converted = results.iter().map(v1_form::op_result).collect::<Option<_>>();
+            let converted = results.iter().map(OperationResult::to_model).collect::<Option<_>>();
             let results = converted.ok_or_else(|| unexpected(&results).in_doubt(true))?;
             return Ok(TxnResponse { succeeded, results, revision });
         }

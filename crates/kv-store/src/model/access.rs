@@ -1,7 +1,7 @@
 //! What a write touches. Permissions and a node's size limits are both checked against this, so each is written once, for all
 //! operations and for the commands of the first release.
 
-use super::{Get, KeysRef, LeaseId, Op, Put, PutLease, Write};
+use super::{Get, Keys, KeysRef, LeaseId, Op, Put, PutLease, Write};
 
 /// One thing that a write may do, whichever branch of a transaction it is in.
 #[derive(Clone, Copy, Debug)]
@@ -57,6 +57,16 @@ impl Accesses for Op {
 }
 
 impl Op {
+    /// The keys that it may write, without those of the operations in it, and whether it sets them rather than deletes them.
+    #[doc(hidden)]
+    pub fn keys_written(&self) -> Option<(Keys, bool)> {
+        match self {
+            Self::Get(_) | Self::Txn(_) => None,
+            Self::Put(Put { key, .. }) | Self::Increment { key, .. } => Some((Keys::Key(key.clone()), true)),
+            Self::Delete(keys) => Some((keys.clone(), false)),
+        }
+    }
+
     /// The keys that it compares and gets, in both branches.
     pub(crate) fn keys_read(&self) -> impl Iterator<Item = KeysRef<'_>> {
         self.parts().flat_map(|op| {

@@ -1,5 +1,5 @@
-//! The envelope of a write (rule 7): what a client sends for a write, what the log holds and the store applies. The
-//! bytes are the same everywhere; nothing in between decodes them.
+//! The envelope of a write (rule 7): what a client sends, what the log holds and the store applies. The bytes are the same
+//! everywhere; nothing in between encodes them again.
 //!
 //! The fields that decide about a retry are readable without knowing the command:
 //!

@@ -1,7 +1,10 @@
 //! The types of the first release, to and from those of operations.
 
-use super::{Comparison, Item, Operation, Transaction, WatchEvent, WatchTarget};
-use crate::model::{Compare, Get, KeyChange, KeyValue, Keys, Op, Put, Txn};
+use super::{Comparison, Item, Operation, OperationResult, Transaction, WatchEvent, WatchTarget};
+use crate::model::{
+    Compare, Condition, Get, KeyChange, KeyValue, Keys, MAX_TRANSACTION_OPERATIONS, MAX_VALUE_BYTES, Op, OpResult, Put,
+    PutLease, Txn,
+};
 
 impl From<Transaction> for Txn {
     fn from(Transaction { comparisons, then, otherwise }: Transaction) -> Self {
@@ -53,5 +56,50 @@ impl From<KeyChange> for WatchEvent {
     fn from(KeyChange { key, revision, current, previous, lease_end: _, last }: KeyChange) -> Self {
         let value = |item: KeyValue| item.value;
         Self { key, revision, value: current.map(value), previous: previous.map(value), last }
+    }
+}
+
+impl Txn {
+    /// Its form in the first release, which every server executes, if it has one with the same result. A transaction that reads
+    /// keys has none: the first release's results do not name a key's lease, and end at 1 MiB instead of 1.5 MiB.
+    #[doc(hidden)]
+    pub fn to_v1(&self) -> Option<Transaction> {
+        Some(Transaction {
+            comparisons: list(&self.compares, comparison)?,
+            then: list(&self.then, operation)?,
+            otherwise: list(&self.otherwise, operation)?,
+        })
+    }
+}
+
+impl OperationResult {
+    /// The result of an operation of [`Txn::to_v1`]; `None` for that of a read, which it cannot have.
+    #[doc(hidden)]
+    pub const fn to_model(&self) -> Option<OpResult> {
+        match *self {
+            Self::Set => Some(OpResult::Put),
+            Self::Deleted { keys, more } => Some(OpResult::Deleted { keys, more }),
+            Self::Got(_) | Self::Scanned { .. } => None,
+        }
+    }
+}
+
+fn list<T, V>(parts: &[T], convert: fn(&T) -> Option<V>) -> Option<Vec<V>> {
+    if parts.len() > MAX_TRANSACTION_OPERATIONS { None } else { parts.iter().map(convert).collect() }
+}
+
+fn comparison(compare: &Compare) -> Option<Comparison> {
+    let Compare { keys: Keys::Key(key), condition: Condition::Test(test) } = compare else { return None };
+    Some(Comparison { key: key.clone(), test: test.clone() })
+}
+
+fn operation(op: &Op) -> Option<Operation> {
+    match op {
+        Op::Put(Put { key, value: Some(value), lease: PutLease::None }) if value.len() <= MAX_VALUE_BYTES => {
+            Some(Operation::Set { key: key.clone(), value: value.clone() })
+        }
+        Op::Delete(Keys::Key(key)) => Some(Operation::Delete { key: key.clone() }),
+        Op::Delete(Keys::Prefix(prefix)) => Some(Operation::DeletePrefix { prefix: prefix.clone() }),
+        Op::Get(_) | Op::Put(_) | Op::Delete(_) | Op::Increment { .. } | Op::Txn(_) => None,
     }
 }
