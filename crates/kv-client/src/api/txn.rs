@@ -57,7 +57,7 @@ impl Client {
     /// [`ErrorKind::TooLarge`] if the transaction exceeds a limit. If the store refuses one operation, none is applied, and
     /// [`Error::refusal`] has the reason.
     pub async fn txn(&self, txn: Txn) -> Result<TxnResponse, Error> {
-        if let Some(transaction) = txn.to_v1() {
+        if let Some(transaction) = txn.to_equivalent_v1() {
             let WriteResponse { result: (succeeded, results), revision } = self.send_v1_txn(transaction).await?;
             let converted = results.iter().map(OperationResult::to_model).collect::<Option<_>>();
             let results = converted.ok_or_else(|| unexpected(&results).in_doubt(true))?;

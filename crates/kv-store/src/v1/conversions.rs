@@ -3,7 +3,7 @@
 use super::{Comparison, Item, Operation, OperationResult, Transaction, WatchEvent, WatchTarget};
 use crate::model::{
     Compare, Condition, Get, KeyChange, KeyValue, Keys, MAX_TRANSACTION_OPERATIONS, MAX_VALUE_BYTES, Op, OpResult, Put,
-    PutLease, Txn,
+    PutLease, Test, Txn,
 };
 
 impl From<Transaction> for Txn {
@@ -60,20 +60,26 @@ impl From<KeyChange> for WatchEvent {
 }
 
 impl Txn {
-    /// Its form in the first release, which every server executes, if it has one with the same result. A transaction that reads
-    /// keys has none: the first release's results do not name a key's lease, and end at 1 MiB instead of 1.5 MiB.
+    /// Its form in the first release, which every server executes, if that can express it.
     #[doc(hidden)]
     pub fn to_v1(&self) -> Option<Transaction> {
         Some(Transaction {
-            comparisons: list(&self.compares, comparison)?,
-            then: list(&self.then, operation)?,
-            otherwise: list(&self.otherwise, operation)?,
+            comparisons: self.compares.iter().map(comparison).collect::<Option<_>>()?,
+            then: self.then.iter().map(operation).collect::<Option<_>>()?,
+            otherwise: self.otherwise.iter().map(operation).collect::<Option<_>>()?,
         })
+    }
+
+    /// The same, only if the result is also the same. It is not for a transaction that reads keys: the first release's results do
+    /// not name a key's lease, and end at 1 MiB instead of 1.5 MiB.
+    #[doc(hidden)]
+    pub fn to_equivalent_v1(&self) -> Option<Transaction> {
+        self.to_v1().filter(|form| !form.reads() && form.longest_list() <= MAX_TRANSACTION_OPERATIONS)
     }
 }
 
 impl OperationResult {
-    /// The result of an operation of [`Txn::to_v1`]; `None` for that of a read, which it cannot have.
+    /// The result of an operation of [`Txn::to_equivalent_v1`]; `None` for that of a read, which it cannot have.
     #[doc(hidden)]
     pub const fn to_model(&self) -> Option<OpResult> {
         match *self {
@@ -84,17 +90,21 @@ impl OperationResult {
     }
 }
 
-fn list<T, V>(parts: &[T], convert: fn(&T) -> Option<V>) -> Option<Vec<V>> {
-    if parts.len() > MAX_TRANSACTION_OPERATIONS { None } else { parts.iter().map(convert).collect() }
-}
-
 fn comparison(compare: &Compare) -> Option<Comparison> {
     let Compare { keys: Keys::Key(key), condition: Condition::Test(test) } = compare else { return None };
-    Some(Comparison { key: key.clone(), test: test.clone() })
+    let is_large = matches!(test, Test::Value(_, value) if value.len() > MAX_VALUE_BYTES);
+    (!is_large).then(|| Comparison { key: key.clone(), test: test.clone() })
 }
 
 fn operation(op: &Op) -> Option<Operation> {
     match op {
+        Op::Get(Get { keys: Keys::Key(key), limit: 1.., keys_only: false, count: false }) => {
+            Some(Operation::Get { key: key.clone() })
+        }
+        Op::Get(Get { keys: Keys::Prefix(prefix), limit, keys_only, count: false }) => {
+            let limit = u32::try_from(*limit).unwrap_or(u32::MAX);
+            Some(Operation::Scan { prefix: prefix.clone(), limit, keys_only: *keys_only })
+        }
         Op::Put(Put { key, value: Some(value), lease: PutLease::None }) if value.len() <= MAX_VALUE_BYTES => {
             Some(Operation::Set { key: key.clone(), value: value.clone() })
         }

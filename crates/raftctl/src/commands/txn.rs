@@ -2,10 +2,7 @@
 
 pub(crate) mod syntax;
 
-use kv_client::{
-    Compare, Comparison, Condition, Get, Keys, Op, OpPage, OpResult, Operation, OperationResult, Put, PutLease, Test,
-    Transaction, Txn,
-};
+use kv_client::{Get, Keys, Op, OpPage, OpResult, Operation, OperationResult, Put, Transaction, Txn};
 
 use super::kv::{Value, found_fields, increment_fields, is_large, write_error};
 use super::range::{Entry, page_fields};
@@ -118,34 +115,8 @@ impl Transact {
     /// Returns the transaction in the first release's form, if that can express it. Unlike `Client::txn`, this includes
     /// transactions that read keys, so that they keep working with old servers.
     pub(crate) fn first_form(&self) -> Option<Transaction> {
-        let Self { txn, says_large: false } = self else { return None };
-        Some(Transaction {
-            comparisons: txn.compares.iter().map(comparison).collect::<Option<_>>()?,
-            then: txn.then.iter().map(operation).collect::<Option<_>>()?,
-            otherwise: txn.otherwise.iter().map(operation).collect::<Option<_>>()?,
-        })
+        self.txn.to_v1().filter(|_| !self.says_large)
     }
-}
-
-fn comparison(compare: &Compare) -> Option<Comparison> {
-    let Compare { keys: Keys::Key(key), condition: Condition::Test(test) } = compare.clone() else { return None };
-    (!matches!(&test, Test::Value(_, value) if is_large(value))).then_some(Comparison { key, test })
-}
-
-fn operation(op: &Op) -> Option<Operation> {
-    Some(match op.clone() {
-        Op::Get(Get { keys: Keys::Key(key), .. }) => Operation::Get { key },
-        Op::Get(Get { keys: Keys::Prefix(prefix), limit, keys_only, count: false }) => {
-            Operation::Scan { prefix, limit: u32::try_from(limit).unwrap_or(u32::MAX), keys_only }
-        }
-        Op::Put(Put { key, value: Some(value), lease: PutLease::None }) if !is_large(&value) => {
-            Operation::Set { key, value }
-        }
-        Op::Delete(Keys::Key(key)) => Operation::Delete { key },
-        Op::Delete(Keys::Prefix(prefix)) => Operation::DeletePrefix { prefix },
-        // The first form is frozen, so it cannot express any operation that is added later.
-        Op::Get(_) | Op::Put(_) | Op::Delete(_) | Op::Increment { .. } | Op::Txn(_) | _ => return None,
-    })
 }
 
 async fn run_first_form(session: &Session, transaction: Transaction) -> Result<Transacted, CommandError> {
