@@ -6,12 +6,13 @@ use raftd_tests::shorthand::{done, ended};
 use serde_json::json;
 
 #[test]
-fn a_large_value_from_standard_input_needs_its_flag_and_is_read_like_any_other() {
+fn a_large_value_from_standard_input_is_written_and_read_like_any_other() {
     let cluster = Cluster::start(1);
     let (ctl, value) = (cluster.ctl(), vec![b'x'; (3 << 19) + 1]);
-    assert!(ctl.run_with_input(&["set", "k", "-"], &value[1..]).text().contains("--large"));
-    assert_eq!(ctl.run_with_input(&["set", "k", "-", "--large"], &value).json()["error"], "too_large");
-    ctl.run_with_input(&["set", "k", "-", "--large"], &value[1..]).done();
+    for set in [&["set", "k", "-"][..], &["set", "k", "-", "--large"]] {
+        assert_eq!(ctl.run_with_input(set, &value).json()["error"], "too_large");
+        ctl.run_with_input(set, &value[1..]).done();
+    }
     assert!(ctl.run(&["get", "k", "--raw"]).stdout == value[1..]);
     assert_eq!(ended(&ctl, "set k v --large --if-absent", 1)["set"], false);
     done(&ctl, "set l v");

@@ -64,7 +64,7 @@ const COMMANDS: &str = r#"
     raftctl del b
     raftctl rm b
     raftctl del --prefix short
-    head -c 1048577 /dev/zero | tr '\0' x | raftctl set large -
+    head -c 1572865 /dev/zero | tr '\0' x | raftctl set large -
     until S=$(raftctl status); echo "$S" | grep -q 'applied_index.*applied_index.*applied_index'; do :; done; echo "$S" | shape
     until S=$(raftctl hash); echo "$S" | grep -q '"equal":true'; do :; done; echo "$S" | shape
     raftctl --timeout 200ms hash --rev 99999; true

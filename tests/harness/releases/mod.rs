@@ -43,6 +43,13 @@ pub fn situations() -> Vec<PathBuf> {
     situations
 }
 
+/// Commands that were one byte over a limit which has been raised since, and the same at today's limit. The recorded error must
+/// still come there.
+const RAISED_LIMITS: [(&str, &str); 1] = [(
+    r"head -c 1048577 /dev/zero | tr '\0' x | raftctl set large -",
+    r"head -c 1572865 /dev/zero | tr '\0' x | raftctl set large -",
+)];
+
 /// Runs the recorded commands of `situation` with `programs`.
 ///
 /// # Panics
@@ -53,6 +60,7 @@ pub fn check(programs: &Programs, situation: &Path) {
     let mut session = Session::of_copy(programs, situation);
     // It stops at the first difference: most of the later ones follow from it, and without a server every command times out.
     for (command, recorded) in Transcript::parse(&text).0 {
+        let command = RAISED_LIMITS.iter().fold(command, |command, (then, now)| command.replace(then, now));
         if let Some(difference) = recorded.broken_by(&session.output_of(&command)) {
             panic!("{}: this answer has changed:\n$ {command}\n{difference}", situation.display());
         }

@@ -223,8 +223,6 @@ pub(crate) struct Set {
     pub(crate) if_absent: bool,
     pub(crate) lease: Option<LeaseChoice>,
     pub(crate) keeps_lease: bool,
-    /// Scripts written for earlier releases may rely on `too_large` for more than 1 MiB of standard input.
-    pub(crate) max_input_bytes: usize,
 }
 
 impl Set {
@@ -240,7 +238,6 @@ impl Set {
             if_absent: arguments.has("--if-absent"),
             lease: new_lease(arguments)?,
             keeps_lease: arguments.has("--keep-lease"),
-            max_input_bytes: if arguments.has("--large") { MAX_PUT_BYTES } else { MAX_VALUE_BYTES },
         }))
     }
 }
@@ -253,7 +250,7 @@ impl Command for Set {
         let key = Bytes::from(self.key.clone());
         let value = match &self.value {
             ValueSource::Given(value) => Bytes::from(value.clone()),
-            ValueSource::StandardInput => read_standard_input(self.max_input_bytes)?,
+            ValueSource::StandardInput => read_standard_input()?,
         };
         if keeps_lease {
             return put_existing("set", session, Put { key, value: Some(value), lease: PutLease::Keep }).await;
@@ -308,13 +305,12 @@ fn new_lease(arguments: &Arguments) -> Result<Option<LeaseChoice>, String> {
     })
 }
 
-fn read_standard_input(max_bytes: usize) -> Result<Bytes, CommandError> {
+fn read_standard_input() -> Result<Bytes, CommandError> {
     let mut value = Vec::new();
-    let read = std::io::stdin().lock().take(max_bytes as u64 + 1).read_to_end(&mut value);
+    let read = std::io::stdin().lock().take(MAX_PUT_BYTES as u64 + 1).read_to_end(&mut value);
     read.map_err(|error| CommandError::usage(format!("cannot read standard input: {error}")))?;
-    if value.len() > max_bytes {
-        let hint = if max_bytes < MAX_PUT_BYTES { "; --large allows 1.5 MiB" } else { "" };
-        let message = format!("standard input is longer than the limit of {max_bytes} bytes{hint}");
+    if value.len() > MAX_PUT_BYTES {
+        let message = format!("standard input is longer than the limit of {MAX_PUT_BYTES} bytes");
         return Err(CommandError::new(FailureKind::TooLarge, message));
     }
     Ok(value.into())

@@ -97,7 +97,7 @@ async fn run(command: Command, session: &Session, sink: &mut dyn Sink) -> Result
             Answer::Get { key, found, revision, raw }
         }
         Command::Set { key, value, if_absent, lease } => {
-            let set = Set { key, value, if_absent, lease, keeps_lease: false, max_input_bytes: MAX_VALUE_BYTES };
+            let set = Set { key, value, if_absent, lease, keeps_lease: false };
             let Written { set, revision, .. } = set.run(session, sink).await?;
             Answer::Set { set, revision }
         }
