@@ -10,7 +10,7 @@ use raft_node::metrics::Histogram;
 
 /// The kind of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Operation {
+pub enum CallKind {
     Write,
     Read,
     LeaseRead,
@@ -23,7 +23,7 @@ pub enum Operation {
     Other,
 }
 
-impl Operation {
+impl CallKind {
     const ALL: [Self; 7] =
         [Self::Write, Self::Read, Self::LeaseRead, Self::LocalRead, Self::Backup, Self::Auth, Self::Other];
 
@@ -117,13 +117,13 @@ impl Outcome {
 /// What a request is, and when it was received.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Receipt {
-    pub(crate) operation: Operation,
+    pub(crate) operation: CallKind,
     pub(crate) at: Instant,
 }
 
 /// One histogram for each operation and outcome.
 #[derive(Clone, Debug, Default)]
-pub struct Latencies(Box<[[Histogram; Outcome::ALL.len()]; Operation::ALL.len()]>);
+pub struct Latencies(Box<[[Histogram; Outcome::ALL.len()]; CallKind::ALL.len()]>);
 
 impl Latencies {
     pub(crate) fn record(&mut self, receipt: Receipt, outcome: Outcome, now: Instant) {
@@ -131,8 +131,8 @@ impl Latencies {
         histogram.expect("`ALL` lists every variant").record(now.since(receipt.at));
     }
 
-    pub fn iter(&self) -> impl Iterator<Item = (Operation, Outcome, &Histogram)> {
-        Operation::ALL.into_iter().zip(self.0.iter()).flat_map(|(operation, row)| {
+    pub fn iter(&self) -> impl Iterator<Item = (CallKind, Outcome, &Histogram)> {
+        CallKind::ALL.into_iter().zip(self.0.iter()).flat_map(|(operation, row)| {
             Outcome::ALL.into_iter().zip(row).map(move |(outcome, histogram)| (operation, outcome, histogram))
         })
     }

@@ -55,8 +55,6 @@ mod watch_requests;
 
 #[doc(hidden)]
 pub use audit::AuditLog;
-#[doc(hidden)]
-pub use kv_store::protocol::{EntryText as CommandText, Quoted, Shortened};
 pub use limits::ServiceLimits;
 pub use machine::{KvMachine, Reply};
 #[doc(hidden)]

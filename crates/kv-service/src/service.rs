@@ -20,7 +20,7 @@ use raft_node::{Answer, Caller, ConnectionId, Failure, Replies, Service};
 
 use crate::audit::{Audit, AuditLog};
 use crate::context::{Context, Node};
-use crate::latencies::{Latencies, Operation, Receipt};
+use crate::latencies::{CallKind, Latencies, Receipt};
 use crate::lease_reads::LeaseReads;
 use crate::limits::ServiceLimits;
 use crate::machine::KvMachine;
@@ -121,7 +121,7 @@ impl Service<KvMachine> for ClientService {
         let payload_bytes = frame.payload.len();
         let call = ApiCall::decode(body, frame.payload);
         // Only what travels as a write can be malformed.
-        let receipt = Receipt { operation: call.as_ref().map_or(Operation::Write, Operation::of), at: now };
+        let receipt = Receipt { operation: call.as_ref().map_or(CallKind::Write, CallKind::of), at: now };
         let mut request = ClientRequest::new(receipt, id, timeout);
         let mut context = Context::new(now, node, replies);
         let callers = &mut self.users.callers;

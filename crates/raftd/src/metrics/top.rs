@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use kv_service::latencies::{Operation, Outcome};
+use kv_service::latencies::{CallKind, Outcome};
 use kv_store::NodeStatistics;
 use raft_node::metrics::Histogram;
 
@@ -13,7 +13,7 @@ use super::system::{self, System};
 pub(super) fn statistics(node: &NodeSample, system: &System) -> NodeStatistics {
     let (succeeded, failed): (Vec<_>, Vec<_>) =
         node.latencies.iter().partition(|(_, outcome, _)| *outcome == Outcome::Ok);
-    let latencies = |wanted: &[Operation]| {
+    let latencies = |wanted: &[CallKind]| {
         buckets(succeeded.iter().filter(|(operation, ..)| wanted.contains(operation)).map(|(.., histogram)| *histogram))
     };
     let (disk, quota_bytes) = (system.disk(), node.limit("quota_bytes").bound);
@@ -21,8 +21,8 @@ pub(super) fn statistics(node: &NodeSample, system: &System) -> NodeStatistics {
     statistics.incarnation = node.incarnation;
     statistics.uptime_ms = system.started.elapsed().as_millis() as u64;
     statistics.not_ready = readiness::first_failure(Ok(node));
-    statistics.writes = latencies(&[Operation::Write]);
-    statistics.reads = latencies(&[Operation::Read, Operation::LeaseRead, Operation::LocalRead]);
+    statistics.writes = latencies(&[CallKind::Write]);
+    statistics.reads = latencies(&[CallKind::Read, CallKind::LeaseRead, CallKind::LocalRead]);
     statistics.fsyncs = buckets([&node.metrics.fsync]);
     statistics.failed_requests = failed.iter().map(|(.., histogram)| histogram.count()).sum();
     statistics.lag_entries = node.metrics.lag_entries;

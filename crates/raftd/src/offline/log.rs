@@ -10,7 +10,7 @@
 use std::fmt;
 use std::io::{self, Write};
 
-use kv_service::CommandText;
+use kv_store::protocol::EntryText;
 use raft_core::{Configuration, Entry, LogIndex, Payload};
 
 use super::StoppedNode;
@@ -45,21 +45,21 @@ pub(super) fn run(flags: &LogFlags) -> Result<(), RunError> {
 /// Writes entries, one per line.
 pub(crate) fn print_entries<'a>(output: &mut dyn Write, entries: impl Iterator<Item = &'a Entry>) -> io::Result<()> {
     for entry in entries {
-        writeln!(output, "{}", EntryText(entry))?;
+        writeln!(output, "{}", EntryLine(entry))?;
     }
     Ok(())
 }
 
 /// An entry as a line.
-struct EntryText<'a>(&'a Entry);
+struct EntryLine<'a>(&'a Entry);
 
-impl fmt::Display for EntryText<'_> {
+impl fmt::Display for EntryLine<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Entry { position, stamp, payload } = self.0;
         write!(f, "index={} term={} stamp={} kind=", position.index, position.term, stamp.0)?;
         match payload {
             Payload::Noop => f.write_str("noop"),
-            Payload::Command(bytes) => write!(f, "command {}", CommandText(bytes)),
+            Payload::Command(bytes) => write!(f, "command {}", EntryText(bytes)),
             Payload::Configuration(configuration) => {
                 write!(f, "configuration {configuration} {}", Members(configuration))
             }

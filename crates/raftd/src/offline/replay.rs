@@ -19,7 +19,8 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 
 use bytes::Bytes;
-use kv_service::{KvMachine, Quoted, Shortened};
+use kv_service::KvMachine;
+use kv_store::protocol::{Quoted, Shortened};
 use kv_store::{Found, Item, KvStore, MAX_KEYS_PER_COMMAND, Query};
 use raft_core::{LogIndex, LogPosition};
 use raft_storage::Contents;

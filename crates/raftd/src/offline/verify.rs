@@ -11,7 +11,7 @@
 use std::fmt;
 use std::io::{self, Write};
 
-use kv_service::Quoted;
+use kv_store::protocol::Quoted;
 use kv_store::{Limits, SnapshotCheck, SnapshotSummary};
 use raft_core::{LogIndex, LogPosition};
 use raft_node::check_covered;
