@@ -96,7 +96,7 @@ pub struct KeyChange {
     pub current: Option<KeyValue>,
     /// What it was; `None` if it did not exist, or this was not requested.
     pub previous: Option<KeyValue>,
-    /// Why it was deleted, if with its lease. Known for changes since [the store's first operation](super#the-first-write).
+    /// Why it was deleted, if with its lease. Known for changes since [the store's first operation](crate::ops#the-first-write).
     pub lease_end: Option<LeaseEnd>,
     /// Whether this is the last change of its revision for this watch.
     pub last: bool,

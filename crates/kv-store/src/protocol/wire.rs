@@ -150,7 +150,7 @@ pub enum PushBody {
         /// The revision of the latest change there.
         revision: Revision,
     },
-    /// The payload is a list of [`WatchEvent`]s, in order.
+    /// The payload is a list of [`WatchEvent`](crate::api::WatchEvent)s, in order.
     Events,
     /// The watch has every change up to this revision, and may resume after it, even if its keys have not changed for long.
     Progress {

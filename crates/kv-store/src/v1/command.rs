@@ -61,7 +61,7 @@ pub enum Command {
     },
     /// Grants a lease.
     GrantLease {
-        /// Its TTL in milliseconds, 1 to [`MAX_TTL_MS`].
+        /// Its TTL in milliseconds, 1 to [`crate::MAX_TTL_MS`].
         ttl_ms: u64,
     },
     /// Starts the TTL of a lease again.
@@ -94,7 +94,7 @@ impl Command {
 pub enum LeaseChoice {
     /// A granted one.
     Granted(LeaseId),
-    /// Its own, which expires after so many milliseconds; 1 to [`MAX_TTL_MS`].
+    /// Its own, which expires after so many milliseconds; 1 to [`crate::MAX_TTL_MS`].
     Own {
         /// The TTL.
         ttl_ms: u64,
