@@ -3,7 +3,6 @@
 //! The previous values of `prev_kv` are read by an operation before the write. A read of a past revision is not part of
 //! the native transaction, as the past never changes.
 
-use bytes::Bytes;
 use etcd_api::{
     Code, DeleteRangeRequest, DeleteRangeResponse, PutRequest, PutResponse, RangeRequest, RequestOp, ResponseHeader,
     ResponseOp, Status, TxnRequest, TxnResponse, compare_result, compare_target,

@@ -6,7 +6,6 @@ use kv_client::{
     ClientConfig, Compare, Consistency, Error, Keys, KeysWatchRequest, Leadership, Op, Operation, Options, Put,
     Transaction, Txn, WatchRequest, WatchTarget,
 };
-use kv_store::MAX_VALUE_BYTES;
 
 use super::answer::{Answer, Step};
 use super::command::Command;
