@@ -164,7 +164,7 @@ fn a_value_from_standard_input_has_the_limit_of_a_value() {
     let address = nobody();
     let flags = ["--endpoints", &address, "--timeout", "50ms", "--output", "json", "set", "k", "-"];
     let mut child = raftctl(&flags).stdin(Stdio::piped()).spawn().unwrap();
-    let _ = child.stdin.take().unwrap().write_all(&vec![b'x'; (1 << 20) + 1]);
+    let _ = child.stdin.take().unwrap().write_all(&vec![b'x'; (3 << 19) + 1]);
     let (code, out, _) = read(&child.wait_with_output().unwrap());
     assert_eq!(code, 2);
     assert!(out.starts_with(r#"{"ok":false,"op":"set","error":"too_large""#), "{out}");

@@ -139,9 +139,9 @@ pub(crate) fn find(folder: &Path, needle: &[u8]) -> Option<(PathBuf, usize)> {
 fn raftctl_codes_of_a_running_cluster() {
     let cluster = Cluster::start(1);
     let ctl = cluster.ctl();
-    let long_value = vec![b'x'; (1 << 20) + 1];
+    let long_value = vec![b'x'; (3 << 19) + 1];
     ctl.run(&["set", "text", "abc"]).done();
-    assert_eq!(ctl.run_with_input(&["set", "long", "-"], &long_value[1..]).code, 0, "1 MiB is within the limit");
+    assert_eq!(ctl.run_with_input(&["set", "long", "-"], &long_value[1..]).code, 0, "1.5 MiB is within the limit");
     let too_large = ctl.run_with_input(&["set", "long", "-"], &long_value);
     assert_eq!((too_large.code, &too_large.json()["error"]), (2, &json!("too_large")));
     assert_eq!(too_large.json()["maybe_applied"], json!(false));

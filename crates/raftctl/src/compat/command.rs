@@ -226,7 +226,7 @@ impl Command {
     fn on_keys(invocation: &Invocation) -> Option<Self> {
         Some(if let Some(Get { key, revision, raw }) = cloned(invocation) {
             Self::Get { key, revision, raw }
-        } else if let Some(Set { key, value, if_absent, lease, keeps_lease: false, .. }) = cloned(invocation) {
+        } else if let Some(Set { key, value, if_absent, lease, keeps_lease: false }) = cloned(invocation) {
             Self::Set { key, value, if_absent, lease }
         } else if let Some(CompareAndSwap { key, expected, new }) = cloned(invocation) {
             Self::CompareAndSwap { key, expected, new }
