@@ -77,7 +77,7 @@ impl Users {
             return Some(LogEntry::InitialRoot { sender: Identity::OWNER, hash: initial.hash.clone() }.encode());
         };
         if error.kind == RequestErrorKind::NotReady && error.message != initial.obstacle {
-            tracing::warn!(target: "raftd::service::users", "cannot set the initial root password yet, and serves no clients until then: {error}");
+            tracing::warn!(target: "raftd::service::users", "cannot set the initial root password yet; serving no clients until then: {error}");
         }
         initial.obstacle = error.message;
         None

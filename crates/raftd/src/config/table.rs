@@ -77,7 +77,7 @@ settings! {
 
     /// Largest key
     max_key_bytes: u64 = "max-key-bytes", SIZE in 1..=MAX_KEY_BYTES as u64, Default("4KiB");
-    /// Largest value
+    /// Largest value; the default also allows 1.5MiB from feature level 3 on
     max_value_bytes: u64 = "max-value-bytes", SIZE in 1..=MAX_VALUE_BYTES as u64, Default("1MiB");
     /// Largest client request
     // A request becomes one entry of the log.
