@@ -28,6 +28,8 @@ const IMPORTERS: &[&str] = &[
     "kv-store/src/v1/",
     "kv-store/src/lib.rs",
     "kv-store/src/api.rs",
+    "kv-store/src/ops.rs",
+    "kv-store/src/auth/mod.rs",
     "kv-store/src/protocol/",
     // The arms that hand them to their executor, and the public methods for queries.
     "kv-store/src/machine/apply.rs",
