@@ -1,5 +1,5 @@
 //! `backup`: copies the state of the cluster to a file, which appears only once it is complete, or to standard output, where
-//! only the exit code tells whether it is complete.
+//! only the exit code says whether it is complete.
 
 use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};

@@ -60,7 +60,7 @@ macro_rules! settings {
         $field:ident: $type:ty = $name:literal, $syntax:ident $(in $range:expr)?, $presence:ident $(($default:literal))?
             $(, needs [$($needed:literal),+])? $(, variable $variable:literal)?;
     )+) => {
-        /// The value of every setting, each valid by itself.
+        /// The value of every setting, each valid in isolation.
         #[derive(Clone, Debug, PartialEq, Eq)]
         pub(crate) struct Settings {
             $( $(#[doc = $help])+ pub(crate) $field: $type, )+

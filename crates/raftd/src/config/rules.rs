@@ -1,4 +1,4 @@
-//! The rules that involve several settings. What makes one setting valid by itself is in its row of the table.
+//! The rules that involve several settings. What makes one setting valid in isolation is in its row of the table.
 
 use super::error::{ConfigError, Problem};
 use super::reader::Reader;

@@ -71,7 +71,7 @@ impl Server {
         self.local_clients.for_program()
     }
 
-    /// Waits until the server has stopped by itself, as it does when its disk fails.
+    /// Waits until the server has stopped on its own, as it does when its disk fails.
     ///
     /// # Errors
     /// The failure that stopped the server. It is returned once; later calls return `Ok`.

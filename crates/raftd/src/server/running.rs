@@ -22,7 +22,7 @@ impl Running {
         &self.node
     }
 
-    /// Passes the connections that do not come from the network to the node. Returns only if the node ends by itself,
+    /// Passes the connections that do not come from the network to the node. Returns only if the node ends on its own,
     /// for example because its disk has failed. The future may be dropped at any time without losing a connection.
     pub(crate) async fn serve(&mut self) -> Result<(), RunError> {
         let handle = self.node.handle();
