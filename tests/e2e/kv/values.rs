@@ -14,6 +14,10 @@ fn a_large_value_from_standard_input_is_written_and_read_like_any_other() {
         ctl.run_with_input(set, &value[1..]).done();
     }
     assert!(ctl.run(&["get", "k", "--raw"]).stdout == value[1..]);
+    let once = ctl.run(&["txn", "then get k; set seen 1"]).done();
+    assert!(once["results"][0]["value"].as_str().unwrap().as_bytes() == &value[1..]);
+    assert_eq!(done(&ctl, "get seen")["version"], 1, "the refused attempt has written nothing");
+    assert_eq!(ctl.run(&["txn", "then get k; get k"]).json()["error"], "too_large");
     assert_eq!(ended(&ctl, "set k v --large --if-absent", 1)["set"], false);
     done(&ctl, "set l v");
     assert_eq!(done(&ctl, "scan --to z")["next"], "l");

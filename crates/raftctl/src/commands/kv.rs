@@ -329,13 +329,18 @@ pub(super) const fn is_large(value: &[u8]) -> bool {
     value.len() > MAX_VALUE_BYTES
 }
 
+/// Whether the cluster is too old for the request.
+pub(super) fn is_unsupported(error: &kv_client::Error) -> bool {
+    // A server reports a missing feature level only in its message.
+    error.refusal() == Some(&Refusal::Unreadable) || error.to_string().contains("feature level")
+}
+
 /// Explains the error of a cluster that is too old for a large value. The user has not asked for a new feature, so the server's
 /// message alone would be puzzling.
 pub(super) fn write_error(error: kv_client::Error, has_large_value: bool) -> CommandError {
-    let is_unreadable = error.refusal() == Some(&Refusal::Unreadable);
+    let is_too_old = has_large_value && is_unsupported(&error);
     let mut error = CommandError::from(error);
-    // A server reports a missing feature level only in its message.
-    if has_large_value && (is_unreadable || error.message.contains("feature level")) {
+    if is_too_old {
         error.message = format!("this cluster does not support values over 1 MiB yet: {}", error.message);
     }
     error

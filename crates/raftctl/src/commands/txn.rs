@@ -2,9 +2,9 @@
 
 pub(crate) mod syntax;
 
-use kv_client::{Get, Keys, Op, OpPage, OpResult, Operation, OperationResult, Put, Transaction, Txn};
+use kv_client::{Get, Keys, Op, OpPage, OpResult, Operation, OperationResult, Put, Refusal, Transaction, Txn};
 
-use super::kv::{Value, found_fields, increment_fields, is_large, write_error};
+use super::kv::{Value, found_fields, increment_fields, is_large, is_unsupported, write_error};
 use super::range::{Entry, page_fields};
 use crate::error::{CommandError, FailureKind};
 use crate::output::json::{Json, bytes_field, joined, json, optional};
@@ -60,18 +60,30 @@ impl Command for Transact {
     type Report = Transacted;
 
     async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Transacted, CommandError> {
-        if let Some(transaction) = self.first_form() {
-            return run_first_form(session, transaction).await;
-        }
+        let refused = match self.first_form() {
+            None => None,
+            Some(transaction) => match run_first_form(session, transaction).await {
+                // Nothing was applied. The general form has room for the largest value, so it can answer a single read.
+                Err(error) if error.refusal() == Some(&Refusal::AnswerTooLarge) && reads_once(&self.txn) => Some(error),
+                done => return Ok(done?),
+            },
+        };
         let op = Op::Txn(self.txn.clone());
-        let done = session.client().execute(op.clone()).await;
-        let done = done.map_err(|error| write_error(error, has_large_value(&op)))?;
+        let done = session.client().execute(op.clone()).await.map_err(|error| match refused {
+            Some(refused) if is_unsupported(&error) => refused.into(),
+            Some(_) | None => write_error(error, has_large_value(&op)),
+        })?;
         let Some(Step::Nested { succeeded, results }) = step(&op, &mut done.results.into_iter()) else {
             let message = "the transaction ran, but this raftctl cannot read its results; upgrade raftctl";
             return Err(CommandError { maybe_applied: true, ..CommandError::new(FailureKind::Server, message) });
         };
         Ok(Transacted { succeeded, results, revision: done.revision.0 })
     }
+}
+
+/// Whether each branch of a transaction without nested ones has one read at most.
+fn reads_once(txn: &Txn) -> bool {
+    [&txn.then, &txn.otherwise].iter().all(|branch| branch.iter().filter(|op| op.only_reads()).count() <= 1)
 }
 
 fn has_large_value(op: &Op) -> bool {
@@ -119,7 +131,7 @@ impl Transact {
     }
 }
 
-async fn run_first_form(session: &Session, transaction: Transaction) -> Result<Transacted, CommandError> {
+async fn run_first_form(session: &Session, transaction: Transaction) -> Result<Transacted, kv_client::Error> {
     let written = session.client().transact(transaction.clone()).await?;
     let succeeded = written.result.succeeded;
     let operations = if succeeded { &transaction.then } else { &transaction.otherwise };
