@@ -18,7 +18,7 @@
 //! |---|---|
 //! | `service` | what happens to each request; start here |
 //! | `machine` | how the node applies entries to the store, and takes and restores its snapshots |
-//! | `limits`, `level` | which requests this node's settings and the cluster's feature level allow |
+//! | `settings`, `level` | which requests this node's settings and the cluster's feature level allow |
 //! | `users`, `passwords` | who sends a request, and whether it is allowed |
 //! | `audit` | what is logged about a request |
 //! | `reads`, `lease_reads` | how recent the state must be that a read sees |
@@ -38,7 +38,6 @@ mod errors;
 pub mod latencies;
 mod lease_reads;
 mod level;
-mod limits;
 mod machine;
 mod maintenance;
 mod members;
@@ -49,13 +48,13 @@ mod request;
 mod response;
 mod sender_network;
 mod service;
+mod settings;
 mod users;
 mod watch;
 mod watch_requests;
 
 #[doc(hidden)]
 pub use audit::AuditLog;
-pub use limits::ServiceLimits;
 pub use machine::{KvMachine, Reply};
 #[doc(hidden)]
 pub use passwords::{DerivedKey, PasswordJob, hash_password};
@@ -63,6 +62,7 @@ pub use request::{ClientRequest, Waiting};
 #[doc(hidden)]
 pub use sender_network::network_of;
 pub use service::ClientService;
+pub use settings::ServiceLimits;
 
 /// The README's example is compiled as a test.
 #[cfg(doctest)]

@@ -22,12 +22,12 @@ use crate::audit::{Audit, AuditLog};
 use crate::context::{Context, Node};
 use crate::latencies::{CallKind, Latencies, Receipt};
 use crate::lease_reads::LeaseReads;
-use crate::limits::ServiceLimits;
 use crate::machine::KvMachine;
 use crate::maintenance::Maintenance;
 use crate::passwords::{DerivedKey, PasswordJob};
 use crate::reads::OwnState;
 use crate::request::{ClientRequest, PendingRead, RequestId, Waiting};
+use crate::settings::ServiceLimits;
 use crate::users::Users;
 use crate::watch_requests::WatchRequests;
 

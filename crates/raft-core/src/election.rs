@@ -21,8 +21,8 @@ use crate::reason::Reason;
 use crate::replication;
 use crate::role::{Candidate, CatchUp, Follower, FollowerReads, Leader, LeaderReads, Next, PreCandidate, Role};
 use crate::shared::Shared;
+use crate::tally::{VoteResult, Votes};
 use crate::types::{Instant, LogPosition, NodeId, Term};
-use crate::votes::{VoteResult, Votes};
 
 // --- role changes ----------------------------------------------------------------------------------------------------
 

@@ -36,7 +36,7 @@
 //! | § | topic | module |
 //! |---|---|---|
 //! | 3.3 | terms and roles | `raft::messages`, `role`, `shared::advance_term` |
-//! | 3.4, 3.6.1, 9.6 | elections, votes, PreVote | `election`, `votes` |
+//! | 3.4, 3.6.1, 9.6 | elections, votes, PreVote | `election`, `tally` |
 //! | 3.4, 6.2 | heartbeats, CheckQuorum | `heartbeat` |
 //! | 3.5, 10.2.1 | AppendEntries on both sides, pipelining | `replication`, `progress`, `log` |
 //! | 3.6.2 | only entries of the leader's own term are committed by counting | `commit` |
@@ -74,8 +74,8 @@ mod message;
 mod quorum;
 mod random;
 mod reason;
+mod tally;
 mod types;
-mod votes;
 mod write;
 
 // The state of a server.

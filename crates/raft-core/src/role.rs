@@ -11,8 +11,8 @@ use crate::progress::Progress;
 use crate::quorum;
 use crate::reason::{Reason, RoleName};
 use crate::shared::Shared;
+use crate::tally::Votes;
 use crate::types::{ClusterTime, Incarnation, Instant, LogIndex, NodeId};
-use crate::votes::Votes;
 
 /// The current role.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -4,7 +4,7 @@ use std::ops::Bound;
 
 use bytes::Bytes;
 
-use super::draft::Draft;
+use super::operations::Draft;
 use super::page::{Budget, Listed, encode_results};
 use super::rules::check_revision;
 use crate::model::{Get, LeaseId, LeasePage, OpResult, Read, Refusal, Revision, Stamp};

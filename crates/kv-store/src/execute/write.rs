@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use super::draft::Draft;
+use super::operations::Draft;
 use super::page::{Budget, encode_results};
 use super::rules::{check_lease_count, check_revision, ttl_ns};
 use crate::model::{

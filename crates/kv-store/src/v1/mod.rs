@@ -7,7 +7,7 @@
 //! | file | content |
 //! |---|---|
 //! | `command`, `transaction`, `query`, `watch`, `outcome`, `builders` | the types |
-//! | `execute`, `execute_transaction`, `execute_query` | what they do; this is where `set` is executed |
+//! | `execute_command`, `execute_transaction`, `execute_query` | what they do; this is where `set` is executed |
 //! | `access`, `conversions` | their view as the model, from which rights and limits follow |
 //! | `describe` | their words in logs |
 
@@ -16,7 +16,7 @@ mod builders;
 mod command;
 mod conversions;
 mod describe;
-mod execute;
+mod execute_command;
 mod execute_query;
 mod execute_transaction;
 mod outcome;
@@ -26,7 +26,7 @@ mod watch;
 
 pub(crate) use self::command::BorrowedCommand;
 pub use self::command::{Command, LeaseChoice};
-pub(crate) use self::execute::execute;
+pub(crate) use self::execute_command::execute;
 pub(crate) use self::execute_query::{item_at, query, query_at};
 pub use self::outcome::{Effect, OperationResult, Outcome};
 pub use self::query::{Answer, Found, Item, Query, RevisionError};

@@ -1,4 +1,4 @@
-//! `docs/internals/protocol.md` and `docs/internals/conformance.md` name only scripts and tests that exist, and the election in the former
+//! `docs/internals/protocol.md` and `docs/internals/ported-tests.md` name only scripts and tests that exist, and the election in the former
 //! is the recorded one. `docs/operate/troubleshooting.md` explains every reason for a change of leader.
 
 use std::collections::BTreeSet;
@@ -23,7 +23,7 @@ fn page(name: &str) -> String {
 
 #[test]
 fn every_named_script_exists() {
-    for name in ["internals/protocol.md", "internals/conformance.md"] {
+    for name in ["internals/protocol.md", "internals/ported-tests.md"] {
         let page = page(name);
         let named: BTreeSet<&str> = page
             .split('`')
@@ -38,12 +38,12 @@ fn every_named_script_exists() {
 
 #[test]
 fn every_named_test_exists() {
-    let page = page("internals/conformance.md");
+    let page = page("internals/ported-tests.md");
     let named: BTreeSet<(&str, &str)> = page.split('`').filter_map(|word| word.split_once("::")).collect();
     assert!(named.len() > 5, "{named:?}");
     for (file, test) in named {
         let source = std::fs::read_to_string(root().join(format!("tests/it/{file}.rs"))).unwrap();
-        assert!(source.contains(&format!("#[test]\nfn {test}(")), "conformance.md names {file}::{test}");
+        assert!(source.contains(&format!("#[test]\nfn {test}(")), "ported-tests.md names {file}::{test}");
     }
 }
 
