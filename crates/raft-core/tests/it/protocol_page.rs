@@ -23,15 +23,15 @@ fn page(name: &str) -> String {
 
 #[test]
 fn every_named_script_exists() {
-    for name in ["internals/protocol.md", "internals/ported-tests.md"] {
-        let page = page(name);
+    for names in [&["internals/protocol.md", "internals/deviations.md"][..], &["internals/ported-tests.md"]] {
+        let page: String = names.iter().map(|name| page(name)).collect();
         let named: BTreeSet<&str> = page
             .split('`')
             .filter(|word| word.split_once('/').is_some_and(|(folder, name)| is_folder(folder) && !name.is_empty()))
             .collect();
         assert!(named.len() > 40, "{named:?}");
         for script in named {
-            assert!(scripts_folder().join(format!("{script}.script")).is_file(), "{name} names {script}");
+            assert!(scripts_folder().join(format!("{script}.script")).is_file(), "one of {names:?} names {script}");
         }
     }
 }
