@@ -19,7 +19,7 @@
 //! | `service` | what happens to each request; start here |
 //! | `machine` | how the node applies entries to the store, and takes and restores its snapshots |
 //! | `settings`, `level` | which requests this node's settings and the cluster's feature level allow |
-//! | `users`, `passwords` | who sends a request, and whether it is allowed |
+//! | `users`, `passwords`, `sender_network` | who sends a request, and whether it is allowed |
 //! | `audit` | what is logged about a request |
 //! | `reads`, `lease_reads` | how recent the state must be that a read sees |
 //! | `watch_requests`, `watch` | which watches this node serves, and which events they receive |
@@ -27,6 +27,7 @@
 //! | `recording` | who sees how much of the protocol's events |
 //! | `maintenance` | when the leader proposes compactions, expiries and the quota |
 //! | `latencies` | what is measured |
+//! | `request`, `context`, `response`, `errors` | what all of them work with: a request in progress, the node, and the answers |
 //!
 //! Items that this documentation does not show are public only for `raftd` and the simulator, and may change in any release.
 

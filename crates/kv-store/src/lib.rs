@@ -55,7 +55,7 @@
 //! | 3 | operations ([`ops`]): ranges, nested transactions, leases in transactions, values of 1.5 MiB |
 //!
 //! # Limits
-//! `model/limits.rs` has each with its reason and what happens there.
+//! `model/limits.rs` has the limits of the store, each with its reason and what happens there.
 //!
 //! # Formats
 //! Commands, replies and [`api`] are postcard; envelope and snapshot have their own layouts. Variants are only ever appended (rule 11);

@@ -9,7 +9,7 @@
 //! | `range` | reading many keys page by page; compacting the history |
 //! | `txn` | transactions and single operations |
 //! | `lease`, `lock` | leases; locks and elections, which are built on leases and watches |
-//! | `cluster/` | members, leadership, status and state hashes |
+//! | `cluster/` | members, leadership, status, state hashes and protocol events |
 //! | `users`, `backup` | users and roles; backups |
 //! | `send` | sending a read or a write, for all of the above |
 

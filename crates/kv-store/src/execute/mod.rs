@@ -1,5 +1,7 @@
 //! What the requests of the model do to the store. Whether a write is a repeat (`session`) or allowed (`auth`) is decided before.
 //!
+//! A plain `set`, `get` or `del` does not come here: it travels as a request of the first release, and is executed in `v1`.
+//!
 //! | file | decides |
 //! |---|---|
 //! | `write`, `read` | what a write and a read do, as a whole |

@@ -1,4 +1,4 @@
-//! All limits (rule 13), with their reasons and what happens there.
+//! The limits of the store (rule 13), with their reasons and what happens there.
 
 /// The longest key. A longer one is refused ([`crate::Refusal::TooLarge`]): keys are names, and every replica has them
 /// all in memory, in an ordered map that compares them.

@@ -4,7 +4,7 @@
 //!
 //! | file | content |
 //! |---|---|
-//! | `request`, `op`, `keys` | writes and reads, the operations in them, and the keys that those work on |
+//! | `request`, `op`, `keys`, `builders` | writes and reads, the operations in them, their keys, and short ways to write them |
 //! | `result`, `refusal` | what comes of them |
 //! | `access`, `right`, `denial` | what each one touches, and so which rights it needs |
 //! | `limits`, `sizes`, `level` | the fixed limits of the store; the settings of one node; feature levels |

@@ -1,4 +1,4 @@
-//! A write or a read in either version. Only these two types have an arm for each; a server calls their methods.
+//! A write or a read in either version. Their methods have an arm for each, so that a server needs none.
 
 use std::fmt;
 
