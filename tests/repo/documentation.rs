@@ -252,10 +252,13 @@ fn the_tour_plants_a_mutant_of_the_catalogue() {
 #[test]
 fn the_tour_and_the_protocol_page_name_only_symbols_that_exist() {
     let mut unknown = Vec::new();
-    for (name, folder) in [(TOUR, CORE), ("docs/internals/protocol.md", "crates/raft-core")] {
+    let protocol = ("docs/internals/protocol.md", "crates/raft-core", 50);
+    for (name, folder, at_least) in
+        [(TOUR, CORE, 50), protocol, ("docs/internals/deviations.md", "crates/raft-core", 5)]
+    {
         let (page, sources) = (Page::read(name), read_sources(folder));
         let symbols: BTreeSet<&str> = page.code_spans().filter(|span| is_symbol(span)).collect();
-        assert!(symbols.len() > 50, "{name} names {symbols:?}");
+        assert!(symbols.len() > at_least, "{name} names {symbols:?}");
         let missing = symbols.into_iter().filter(|symbol| !has_symbol(&sources, symbol));
         unknown.extend(missing.map(|symbol| format!("{name}: {symbol}")));
     }
