@@ -206,6 +206,11 @@ impl Subscription {
         self.messages.next().await
     }
 
+    /// Allows so many bytes beyond the usual limit to be buffered.
+    pub(crate) fn set_extra_room(&self, extra_bytes: usize) {
+        self.messages.set_extra_room(extra_bytes);
+    }
+
     /// The connection that it shares.
     pub(crate) const fn connection(&self) -> &Arc<Connection> {
         &self.connection

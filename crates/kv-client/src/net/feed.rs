@@ -41,45 +41,56 @@ impl WatchMessage {
     }
 }
 
+/// What both ends know of the messages between them.
+#[derive(Debug, Default)]
+struct Buffer {
+    size_bytes: AtomicUsize,
+    /// The room beyond [`MAX_BUFFERED_BYTES`].
+    extra_bytes: AtomicUsize,
+}
+
 /// The connection's end.
 #[derive(Debug)]
 pub(crate) struct FeedSender {
     messages: mpsc::Sender<(WatchMessage, usize)>,
-    buffered_bytes: Arc<AtomicUsize>,
+    buffer: Arc<Buffer>,
 }
 
 /// The watch's end.
 #[derive(Debug)]
 pub(crate) struct FeedReceiver {
     messages: mpsc::Receiver<(WatchMessage, usize)>,
-    buffered_bytes: Arc<AtomicUsize>,
+    buffer: Arc<Buffer>,
 }
 
 /// Both ends of a new feed.
 pub(crate) fn feed() -> (FeedSender, FeedReceiver) {
     let (sender, receiver) = mpsc::channel(MAX_BUFFERED_FRAMES);
-    let buffered_bytes = Arc::new(AtomicUsize::new(0));
-    (
-        FeedSender { messages: sender, buffered_bytes: Arc::clone(&buffered_bytes) },
-        FeedReceiver { messages: receiver, buffered_bytes },
-    )
+    let buffer = Arc::new(Buffer::default());
+    (FeedSender { messages: sender, buffer: Arc::clone(&buffer) }, FeedReceiver { messages: receiver, buffer })
 }
 
 impl FeedSender {
     /// Buffers a message that took `size_bytes` on the wire. `false`: the watch is too slow or gone, and must get no more, as
     /// this one is missing.
     pub(crate) fn try_send(&self, message: WatchMessage, size_bytes: usize) -> bool {
-        let buffered_bytes = self.buffered_bytes.fetch_add(size_bytes, Ordering::Relaxed);
-        buffered_bytes <= MAX_BUFFERED_BYTES && self.messages.try_send((message, size_bytes)).is_ok()
+        let buffered_bytes = self.buffer.size_bytes.fetch_add(size_bytes, Ordering::Relaxed);
+        let room_bytes = MAX_BUFFERED_BYTES + self.buffer.extra_bytes.load(Ordering::Relaxed);
+        buffered_bytes <= room_bytes && self.messages.try_send((message, size_bytes)).is_ok()
     }
 }
 
 impl FeedReceiver {
+    /// Allows so many bytes beyond the usual limit to be buffered.
+    pub(crate) fn set_extra_room(&self, extra_bytes: usize) {
+        self.buffer.extra_bytes.store(extra_bytes, Ordering::Relaxed);
+    }
+
     /// The next message; `None` once all are taken that came before the watch was ended, or its connection broke.
     /// Loses nothing when it is dropped.
     pub(crate) async fn next(&mut self) -> Option<WatchMessage> {
         let (message, size_bytes) = self.messages.recv().await?;
-        self.buffered_bytes.fetch_sub(size_bytes, Ordering::Relaxed);
+        self.buffer.size_bytes.fetch_sub(size_bytes, Ordering::Relaxed);
         Some(message)
     }
 }

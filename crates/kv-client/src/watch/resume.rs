@@ -3,6 +3,9 @@
 //! Watches share connections, up to 256 on each, and a slow reader does not delay the others. Once more than 1 MiB is buffered
 //! for a watch, the client cancels it at the server, and resumes it from the history when the reader has caught up. It resumes
 //! in the same way when the connection breaks, or when the node stops or loses its leader.
+//!
+//! A server resumes at the beginning of a revision. With a fixed buffer, a slow reader would therefore download a large revision
+//! once for each MiB of it. So the buffer grows with each attempt at the same revision, until that revision is delivered.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -36,6 +39,8 @@ pub(crate) struct ResumingWatch<T: Transport> {
     subscription: Option<Subscription>,
     /// Events that have arrived and were not delivered yet.
     ready: VecDeque<T::Event>,
+    /// The bytes that the latest subscription has received since a revision was last completed.
+    unfinished_bytes: usize,
 }
 
 /// What [`ResumingWatch::next`] returns.
@@ -48,10 +53,10 @@ pub(crate) enum Delivery<E> {
 impl<T: Transport> ResumingWatch<T> {
     /// Starts a watch at the revision `from`, or else after every acknowledged write.
     pub(crate) async fn start(client: &Client, transport: T, from: Option<Revision>) -> Result<Self, Error> {
-        let (subscription, began_at) = start_at_any_node(client, transport.request(from)).await?;
+        let (subscription, began_at) = start_at_any_node(client, transport.request(from), 0).await?;
         let cursor = Cursor::new(from.unwrap_or_else(|| began_at.next()));
         let (client, subscription) = (client.clone(), Some(subscription));
-        Ok(Self { client, transport, began_at, cursor, subscription, ready: VecDeque::new() })
+        Ok(Self { client, transport, began_at, cursor, subscription, ready: VecDeque::new(), unfinished_bytes: 0 })
     }
 
     /// Returns the store's revision when the watch started.
@@ -70,12 +75,17 @@ impl<T: Transport> ResumingWatch<T> {
             while let Some(event) = self.ready.pop_front() {
                 let (revision, is_last) = T::position(&event);
                 if self.cursor.pass(revision, is_last) {
+                    if is_last {
+                        self.unfinished_bytes = 0;
+                        self.subscription.iter().for_each(|subscription| subscription.set_extra_room(0));
+                    }
                     return Ok(Delivery::Event(event));
                 }
             }
             let Some(subscription) = &mut self.subscription else {
                 let request = self.transport.request(Some(self.cursor.revision()));
-                self.subscription = Some(start_at_any_node(&self.client, request).await?.0);
+                self.subscription = Some(start_at_any_node(&self.client, request, 2 * self.unfinished_bytes).await?.0);
+                self.unfinished_bytes = 0;
                 self.cursor.resume();
                 continue;
             };
@@ -92,6 +102,7 @@ impl<T: Transport> ResumingWatch<T> {
     }
 
     fn handle_push(&mut self, payload: &[u8]) -> Result<(), Error> {
+        self.unfinished_bytes += payload.len();
         match T::decode(payload) {
             Some(Pushed::Events(events)) => self.ready.extend(events),
             Some(Pushed::Ended(reason)) => self.handle_end(reason)?,
@@ -116,7 +127,11 @@ impl<T: Transport> ResumingWatch<T> {
 }
 
 /// Tries the endpoints in turn until one starts the watch, or the client's timeout elapses. Returns the store's revision too.
-async fn start_at_any_node(client: &Client, request: (RequestBody, Bytes)) -> Result<(Subscription, Revision), Error> {
+async fn start_at_any_node(
+    client: &Client,
+    request: (RequestBody, Bytes),
+    extra_room_bytes: usize,
+) -> Result<(Subscription, Revision), Error> {
     let (state, pool) = (&client.shared.state, &client.shared.pool);
     let deadline = Instant::from_std(client.deadline());
     let (mut pause, mut attempts) = (FIRST_PAUSE, 0);
@@ -124,6 +139,7 @@ async fn start_at_any_node(client: &Client, request: (RequestBody, Bytes)) -> Re
         let limit = deadline.saturating_duration_since(Instant::now()).min(state.config.connect_limit(attempts));
         let started = match pool.subscription(address, limit).await {
             Ok(subscription) => {
+                subscription.set_extra_room(extra_room_bytes);
                 let until = deadline.min(Instant::now() + state.config.response_limit(attempts));
                 start_on(subscription, client, request.clone(), until).await
             }

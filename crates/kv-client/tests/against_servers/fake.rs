@@ -320,14 +320,19 @@ impl Shared {
     }
 
     /// If `payload` requests a watch of the general form, returns its response and the changes so far. No later ones follow.
-    fn start_watch(&self, id: u64, payload: &Bytes) -> Option<[Frame; 2]> {
+    fn start_watch(&self, id: u64, payload: &Bytes) -> Option<Vec<Frame>> {
         let Ok(OpRequest::Watch { keys, from, previous }) = OpRequest::from_payload(payload)? else { return None };
         let store = &self.cluster.state().store;
         let revisions = from.unwrap_or(store.revision().next()).0..=store.revision().0;
         let events = revisions.flat_map(|revision| store.events(Revision(revision)));
-        let changes = events.filter(|event| keys.contains(event.key())).map(|event| event.to_change(previous));
+        let events = events.filter(|event| keys.contains(event.key()));
+        let mut changes: Vec<_> = events.map(|event| event.to_change(previous)).collect();
+        for next in 1..changes.len() {
+            changes[next - 1].last = changes[next - 1].revision != changes[next].revision;
+        }
         let started = Response { id, leader: None, body: Ok(unchanged(store.revision())) };
-        Some([frame_of(&started), push_of(id, &WatchPush::Changes(changes.collect()))])
+        let pushes = changes.into_iter().map(|change| push_of(id, &WatchPush::Changes(vec![change])));
+        Some([frame_of(&started)].into_iter().chain(pushes).collect())
     }
 
     fn respond(&self, request: Request, payload: &Bytes) -> Frame {

@@ -95,3 +95,28 @@ async fn watch_that_needs_a_user_is_not_retried() {
     let error = patient([server.address.as_str()]).watch_keys(KeysWatchRequest::key("k")).await.unwrap_err();
     assert!(error.is_unauthenticated(), "{error}");
 }
+
+#[tokio::test]
+async fn slow_reader_does_not_download_a_large_revision_over_and_over() {
+    let server = Cluster::new(1).server(1).await;
+    let client = patient([server.address.as_str()]);
+    let keys = (100..164).map(|number| number.to_string());
+    for key in keys.clone() {
+        client.set(key, vec![0; 256 << 10]).await.unwrap();
+    }
+    let deletion = client.delete_prefix("").await.unwrap().revision;
+    let mut watch =
+        client.watch_keys(KeysWatchRequest::prefix("").starting_at(deletion).with_previous()).await.unwrap();
+    for key in keys {
+        assert_eq!(next_key(&mut watch).await, key);
+        // Meanwhile the server sends on.
+        for _ in 0..20 {
+            tokio::task::yield_now().await;
+        }
+    }
+    let cancelled = server.bodies().iter().filter(|body| matches!(body, RequestBody::Unwatch { .. })).count();
+    assert!(
+        (1..=4).contains(&cancelled),
+        "room for 1, 3, 7, 15 and 31 MiB must do for 16: cancelled {cancelled} times"
+    );
+}
