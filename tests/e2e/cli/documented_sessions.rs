@@ -166,6 +166,10 @@ impl Stage {
             [unread, vec![UNWATCHED.to_owned()]].concat()
         } else if command.starts_with("raftctl watch ") && !command.contains(" --count ") {
             assert!(self.watch.is_none(), "{command}: another watch is running");
+            if command.contains(" --from ") {
+                // Any node serves the past and names its own revision, which has caught up by the time a reader has typed.
+                self.cluster.common_hash();
+            }
             self.watch = Some(Watch::start(command, &self.cluster));
             Vec::new()
         } else {
