@@ -18,13 +18,7 @@ pub(crate) fn execute(store: &mut Store, command: &Command, now: Stamp) -> Resul
         Command::KeepAlive { id } => keep_alive(store, *id, now)?,
         Command::RevokeLease { id } => revoke(store, *id)?,
         Command::SetLeased { key, value, if_absent, lease } => set_leased(store, key, value, *if_absent, *lease, now)?,
-        Command::Set { key, value, if_absent } => {
-            let set = !(*if_absent && store.value(key).is_some());
-            if set {
-                put(store, key, value, None)?;
-            }
-            Effect::Set { set }
-        }
+        Command::Set { key, value, if_absent } => set(store, key, value, *if_absent)?,
         Command::Delete { key } => {
             Effect::Deleted { keys: store.change(|change| change.remove(key)).into(), more: false }
         }
@@ -49,6 +43,15 @@ pub(crate) fn execute(store: &mut Store, command: &Command, now: Stamp) -> Resul
         Command::Transact(transaction) => transaction.perform(store, now)?,
     };
     Ok(Outcome { revision: store.revision(), effect })
+}
+
+/// The plain `set` of every client, and the plain `Put` of etcd's.
+fn set(store: &mut Store, key: &[u8], value: &[u8], if_absent: bool) -> Result<Effect, Refusal> {
+    let set = !(if_absent && store.value(key).is_some());
+    if set {
+        put(store, key, value, None)?;
+    }
+    Ok(Effect::Set { set })
 }
 
 /// Writes a value if there is room for it.
