@@ -274,12 +274,18 @@ fn install(shared: &mut Shared, role: &Role, snapshot: Snapshot) {
             shared.advance_commit(last.index);
         }
         Comparison::Conflict | Comparison::Missing => {
-            assert!(!matches!(role, Role::Leader(_)), "a leader's log misses committed {last} (Leader Completeness)");
+            crash_if_peer_contradicts_leader(role, last);
             shared.install(snapshot);
             shared.wanted_snapshot = None;
             shared.emit(Effect::SnapshotInstalled { last });
         }
     }
+}
+
+/// The only place where a peer can stop this server on purpose. A leader has every committed entry, so a verified snapshot that
+/// its log lacks means that a member has forged committed state, which Raft does not tolerate.
+fn crash_if_peer_contradicts_leader(role: &Role, last: LogPosition) {
+    assert!(!matches!(role, Role::Leader(_)), "a leader's log misses committed {last} (Leader Completeness)");
 }
 
 /// A snapshot whose last included entry is in the log is installed only if the state is lost.
