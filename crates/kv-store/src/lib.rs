@@ -27,7 +27,7 @@
 //! 2. **Session** (`session`, rule 8, §6.3). If the request was applied before, its reply is returned again. If it may not be
 //!    applied any more, it is refused, and the refusal says what that means for the client.
 //! 3. **Rights** ([`auth`]). The sender must be allowed all that the request may touch.
-//! 4. **Execution** (`execute`, or `v1` for a command). All its changes are one [`Revision`]; without a change the revision stays.
+//! 4. **Execution** (`execute`). All its changes are one [`Revision`]; without a change the revision stays.
 //! 5. **Store** (`store`). Each key has a chain of versions, so that the past can be read, and each revision the keys it changed,
 //!    so that it can be watched. Key and value are copied here, once. Each change updates the state hash (rule 10).
 //! 6. **Reply** (`session` again). It is kept until the client says that it has received it.
@@ -84,11 +84,11 @@ mod v1;
 pub use machine::KvStore;
 pub use model::{
     COMPACTED_KEYS_PER_COMMAND, ClientId, ClusterCommand, DEFAULT_HISTORY_BYTES, DEFAULT_QUOTA_BYTES,
-    EXPIRED_KEYS_PER_COMMAND, EXPIRIES_PER_COMMAND, FEATURE_LEVEL, HISTORY_KEPT_NS, KEPT_HASHES, Keys, LeaseId,
-    LeaseInfo, Limit, Limits, MAX_AHEAD_NS, MAX_ANSWER_BYTES, MAX_KEPT_BYTES, MAX_KEY_BYTES, MAX_KEYS_LOOKED_AT,
-    MAX_KEYS_PER_COMMAND, MAX_LEASES, MAX_PRINCIPAL_BYTES, MAX_TRANSACTION_OPERATIONS, MAX_TTL_MS, MAX_VALUE_BYTES,
-    NEW_HISTORY_DISTANCE, NotAnInteger, ONLY_REQUEST_WINDOW_NS, Part, Policy, Refusal, Relation, Revision,
-    SESSION_WINDOW_NS, Stamp, StateHash, Test, VERSION_OVERHEAD_BYTES,
+    EXPIRED_KEYS_PER_COMMAND, EXPIRIES_PER_COMMAND, FEATURE_LEVEL, HISTORY_KEPT_NS, KEPT_HASHES, Keys, LeaseChoice,
+    LeaseId, LeaseInfo, Limit, Limits, MAX_AHEAD_NS, MAX_ANSWER_BYTES, MAX_KEPT_BYTES, MAX_KEY_BYTES,
+    MAX_KEYS_LOOKED_AT, MAX_KEYS_PER_COMMAND, MAX_LEASES, MAX_PRINCIPAL_BYTES, MAX_TRANSACTION_OPERATIONS, MAX_TTL_MS,
+    MAX_VALUE_BYTES, NEW_HISTORY_DISTANCE, NotAnInteger, ONLY_REQUEST_WINDOW_NS, Part, Policy, Refusal, Relation,
+    Revision, SESSION_WINDOW_NS, Stamp, StateHash, Test, VERSION_OVERHEAD_BYTES,
 };
 pub use protocol::{
     Details, ENVELOPE_VERSION, Entry, Envelope, EnvelopeError, Expiry, LevelBlocker, LevelStatus, MAX_ENVELOPE_BYTES,
@@ -99,8 +99,8 @@ pub use snapshot::{
 };
 pub use store::Event;
 pub use v1::{
-    Answer, Command, Comparison, Effect, Found, Item, LeaseChoice, Operation, OperationResult, Outcome, Query,
-    RevisionError, Transaction,
+    Answer, Command, Comparison, Effect, Found, Item, Operation, OperationResult, Outcome, Query, RevisionError,
+    Transaction,
 };
 
 /// The README's example is compiled and run as a test.

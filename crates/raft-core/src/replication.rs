@@ -10,7 +10,6 @@ use bytes::Bytes;
 use crate::chunks::RateLimiter;
 use crate::effect::Effect;
 use crate::entry::{Entry, Payload};
-use crate::flow;
 use crate::input::ProposalId;
 use crate::log::Comparison;
 use crate::message::{AppendResult, Body};
@@ -18,8 +17,8 @@ use crate::progress::{Progress, ProgressState};
 use crate::reason::{ProposalRefusal, ProtocolViolation};
 use crate::role::Leader;
 use crate::shared::Shared;
-use crate::snapshot;
 use crate::types::{LogIndex, LogPosition, NodeId};
+use crate::{flow, snapshot};
 
 // --- the leader ------------------------------------------------------------------------------------------------------
 
@@ -225,7 +224,7 @@ fn store(shared: &mut Shared, mut entries: Vec<Entry>) {
 
 /// Rejects entries that no correct leader sends, before anything changes.
 fn check_entries(shared: &Shared, prev: LogPosition, entries: &[Entry]) -> Result<(), ProtocolViolation> {
-    check_position(shared, prev)?;
+    reject_conflict_with_committed(shared, prev)?;
     let mut before = prev;
     for entry in entries {
         let position = entry.position;
@@ -233,14 +232,14 @@ fn check_entries(shared: &Shared, prev: LogPosition, entries: &[Entry]) -> Resul
         if !is_next || position.term < before.term || position.term > shared.current_term() {
             return Err(ProtocolViolation::MalformedEntries);
         }
-        check_position(shared, position)?;
+        reject_conflict_with_committed(shared, position)?;
         before = position;
     }
     Ok(())
 }
 
 /// Committed entries, and those this leader sent before, must match.
-fn check_position(shared: &Shared, position: LogPosition) -> Result<(), ProtocolViolation> {
+fn reject_conflict_with_committed(shared: &Shared, position: LogPosition) -> Result<(), ProtocolViolation> {
     let index = position.index;
     let is_settled = index <= shared.commit_index().max(shared.leader_match_index());
     if !is_settled || shared.log.compare(position) == Comparison::Held {

@@ -309,7 +309,7 @@ impl Shared {
     ///
     /// # Panics
     /// If the snapshot includes no more than what is committed here.
-    pub(crate) fn install(&mut self, snapshot: Snapshot) {
+    pub(crate) fn replace_log_with_snapshot(&mut self, snapshot: Snapshot) {
         let last = snapshot.last;
         assert!(last.index > self.commit_index, "a snapshot at {last} over committed {}", self.commit_index);
         self.log.restart_after(last, snapshot.stamp);

@@ -275,7 +275,7 @@ fn install(shared: &mut Shared, role: &Role, snapshot: Snapshot) {
         }
         Comparison::Conflict | Comparison::Missing => {
             crash_if_peer_contradicts_leader(role, last);
-            shared.install(snapshot);
+            shared.replace_log_with_snapshot(snapshot);
             shared.wanted_snapshot = None;
             shared.emit(Effect::SnapshotInstalled { last });
         }

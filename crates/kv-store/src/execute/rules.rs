@@ -4,7 +4,7 @@ use crate::model::{Limit, MAX_LEASES, NotAnInteger, Refusal, Revision};
 use crate::store::{NS_PER_MS, Store};
 
 /// Whether the keys may cost so much more. They may always cost less.
-pub(crate) fn check_quota(store: &Store, growth: i64) -> Result<(), Refusal> {
+pub(super) fn check_quota(store: &Store, growth: i64) -> Result<(), Refusal> {
     let live_bytes = store.live_bytes().saturating_add_signed(growth);
     match store.quota_bytes() {
         Some(quota_bytes) if growth > 0 && live_bytes > quota_bytes => {
@@ -15,11 +15,11 @@ pub(crate) fn check_quota(store: &Store, growth: i64) -> Result<(), Refusal> {
 }
 
 /// Whether there is room for one more lease.
-pub(crate) const fn check_lease_count(leases: usize) -> Result<(), Refusal> {
+pub(super) const fn check_lease_count(leases: usize) -> Result<(), Refusal> {
     if leases >= MAX_LEASES { Err(Refusal::Overloaded { what: Limit::Leases }) } else { Ok(()) }
 }
 
-pub(crate) const fn ttl_ns(ttl_ms: u64, max_ms: u64) -> Result<u64, Refusal> {
+pub(super) const fn ttl_ns(ttl_ms: u64, max_ms: u64) -> Result<u64, Refusal> {
     if ttl_ms == 0 || ttl_ms > max_ms { Err(Refusal::TtlOutOfRange) } else { Ok(ttl_ms * NS_PER_MS) }
 }
 
@@ -33,7 +33,7 @@ pub(super) fn check_revision(store: &Store, revision: Revision) -> Result<(), Re
 }
 
 /// The sum of a stored value and `by`. A missing key counts as 0.
-pub(crate) fn incremented(value: Option<&[u8]>, by: i64) -> Result<i64, Refusal> {
+pub(super) fn incremented(value: Option<&[u8]>, by: i64) -> Result<i64, Refusal> {
     let old = value.map_or(Some(0), parse_integer).ok_or(Refusal::WrongType(NotAnInteger::Value))?;
     old.checked_add(by).ok_or(Refusal::WrongType(NotAnInteger::Overflow))
 }

@@ -112,7 +112,7 @@ impl KvStore {
         let (store, now) = (&mut self.store, self.latest_stamp);
         match write {
             AnyWrite::Model(write) => Reply::of_model(execute::write(store, write, now), store.revision()),
-            AnyWrite::V1(command) => v1::execute(store, command, now).into(),
+            AnyWrite::V1(command) => v1::dispatch(store, command, now).into(),
         }
     }
 

@@ -50,7 +50,7 @@ pub use self::limits::{
 pub(crate) use self::limits::{MAX_REPLY_BYTES, MAX_RESULT_BYTES, MAX_WRITTEN_BYTES, SWEPT_KEYS_PER_COMMAND};
 pub use self::maintenance::ClusterCommand;
 pub use self::numbers::{ClientId, LeaseId, Revision, Stamp, StateHash};
-pub use self::op::{Compare, Condition, Get, Op, Put, PutLease, Relation, Test, Txn};
+pub use self::op::{Compare, Condition, Get, LeaseChoice, Op, Put, PutLease, Relation, Test, Txn};
 pub(crate) use self::op::{check_key, check_size};
 pub use self::password::{Password, PasswordError, PasswordHash};
 pub use self::quoted::{Quoted, Shortened};

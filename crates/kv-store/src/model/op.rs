@@ -69,6 +69,18 @@ pub enum PutLease {
     },
 }
 
+/// The lease that a key is attached to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum LeaseChoice {
+    /// A granted one.
+    Granted(LeaseId),
+    /// Its own, which expires after so many milliseconds; 1 to [`crate::MAX_TTL_MS`].
+    Own {
+        /// The TTL.
+        ttl_ms: u64,
+    },
+}
+
 /// If all `compares` hold, `then` runs, else `otherwise`.
 ///
 /// Operations see the effects of those before them. Comparisons do not: also nested ones see the store as it was before

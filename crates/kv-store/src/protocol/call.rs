@@ -5,7 +5,7 @@ use bytes::Bytes;
 use super::envelope::decode_whole;
 use super::{
     AnyEnvelope, AnyRead, AuthRequest, BackupPart, Consistency, EnvelopeError, MemberChange, OpRequest, ReadOptions,
-    RequestBody, RequestError, RequestErrorKind, SessionHeader, Token, WatchFormat, auth_request, op_request,
+    RequestBody, RequestError, RequestErrorKind, SessionHeader, Token, WatchFormat, auth_request, read_request,
 };
 use crate::model::{Change, Keys, Password, Revision, Right, SizeError, SizeLimits};
 
@@ -116,7 +116,7 @@ impl ApiCall {
                 AuthRequest::List => UserCall::List,
                 AuthRequest::Change { session, change } => UserCall::Change(session, change),
             }),
-            [op_request::MARK, ref rest @ ..] => match OpRequest::decode(&payload, rest)? {
+            [read_request::MARK, ref rest @ ..] => match OpRequest::decode(&payload, rest)? {
                 OpRequest::Read(read, consistency) => Self::Read(AnyRead::Model(Box::new(read)), consistency),
                 OpRequest::Watch { keys, from, previous } => {
                     Self::Watch { keys, from, previous, format: WatchFormat::Model }

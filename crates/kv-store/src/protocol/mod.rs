@@ -10,7 +10,7 @@
 //! | `any` | [`AnyWrite`] and [`AnyRead`], which are in those |
 //! | [`disguise`] | the requests that travel under the name of another one |
 //! | `response`, `reply` | responses and watch messages in each version; the store's reply to an entry |
-//! | `wire`, `envelope`, `op_request`, `auth_request`, `details`, `statistics` | the formats (rule 11) |
+//! | `wire`, `envelope`, `read_request`, `auth_request`, `details`, `statistics` | the formats (rule 11) |
 //! | `op_decoder` | reading nested operations within limits |
 //! | `compat` | the released types for decoded entries |
 
@@ -25,7 +25,7 @@ mod entry_text;
 mod envelope;
 mod only_key;
 mod op_decoder;
-mod op_request;
+mod read_request;
 mod reply;
 mod response;
 mod statistics;
@@ -40,7 +40,7 @@ pub use self::entry::LogEntry;
 pub use self::entry_text::EntryText;
 pub use self::envelope::{AnyEnvelope, ENVELOPE_VERSION, EnvelopeError, MAX_ENVELOPE_BYTES, Principal, SessionHeader};
 pub(crate) use self::only_key::only_key;
-pub use self::op_request::{OpRequest, WatchPush};
+pub use self::read_request::{OpRequest, WatchPush};
 pub use self::reply::Reply;
 pub use self::response::{ReadResponse, WatchFormat, WatchMessage};
 pub use self::statistics::NodeStatistics;

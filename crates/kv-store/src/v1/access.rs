@@ -1,7 +1,9 @@
 //! What the requests of the first release touch, in the terms of the model: their rights, sizes and costs follow from that.
 
-use super::{Command, LeaseChoice, Operation, Query, Transaction, WatchTarget};
-use crate::model::{Access, Accesses, Keys, KeysRef, MAX_KEYS_PER_COMMAND, Op, Right, SizeError, SizeLimits, Write};
+use super::{Command, Operation, Query, Transaction, WatchTarget};
+use crate::model::{
+    Access, Accesses, Keys, KeysRef, LeaseChoice, MAX_KEYS_PER_COMMAND, Op, Right, SizeError, SizeLimits, Write,
+};
 use crate::store::Store;
 
 impl Accesses for Command {

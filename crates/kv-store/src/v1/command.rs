@@ -4,7 +4,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::Transaction;
-use crate::model::LeaseId;
+use crate::model::{LeaseChoice, LeaseId};
 
 /// A change of the store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -87,18 +87,6 @@ impl Command {
     pub(crate) fn returns_keys(&self) -> bool {
         matches!(self, Self::Transact(transaction) if transaction.reads())
     }
-}
-
-/// The lease that a key is attached to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum LeaseChoice {
-    /// A granted one.
-    Granted(LeaseId),
-    /// Its own, which expires after so many milliseconds; 1 to [`crate::MAX_TTL_MS`].
-    Own {
-        /// The TTL.
-        ttl_ms: u64,
-    },
 }
 
 /// [`Command`] over borrowed bytes: the same variants in the same order, hence the same encoding. Decoding copies

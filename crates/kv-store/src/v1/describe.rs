@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use super::{Command, LeaseChoice, Operation, Transaction};
-use crate::model::{Quoted, Shortened, Summary};
+use super::{Command, Operation, Transaction};
+use crate::model::{LeaseChoice, Quoted, Shortened, Summary};
 
 impl Command {
     /// Its words in the audit log: every key that it may write, and no value.

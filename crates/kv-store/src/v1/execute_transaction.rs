@@ -1,6 +1,6 @@
 //! Transactions of the first release: they run as operations, within the limits of that release.
 
-use super::execute_command::check_value;
+use super::dispatch::check_value;
 use super::{Effect, Item, Operation, OperationResult, Transaction};
 use crate::execute::{Budget, Draft};
 use crate::model::{MAX_TRANSACTION_OPERATIONS, Op, OpResult, Page, Refusal, Stamp, check_key};

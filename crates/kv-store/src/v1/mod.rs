@@ -7,7 +7,7 @@
 //! | file | content |
 //! |---|---|
 //! | `command`, `transaction`, `query`, `watch`, `outcome`, `builders` | the types |
-//! | `execute_command`, `execute_transaction`, `execute_query` | what they do; this is where `set` is executed |
+//! | `dispatch`, `execute_transaction`, `execute_query` | what they do, mostly by the functions of `execute` |
 //! | `access`, `conversions` | their view as the model, from which rights and limits follow |
 //! | `describe` | their words in logs |
 
@@ -16,7 +16,7 @@ mod builders;
 mod command;
 mod conversions;
 mod describe;
-mod execute_command;
+mod dispatch;
 mod execute_query;
 mod execute_transaction;
 mod outcome;
@@ -25,8 +25,8 @@ mod transaction;
 mod watch;
 
 pub(crate) use self::command::BorrowedCommand;
-pub use self::command::{Command, LeaseChoice};
-pub(crate) use self::execute_command::execute;
+pub use self::command::Command;
+pub(crate) use self::dispatch::dispatch;
 pub(crate) use self::execute_query::{item_at, query, query_at};
 pub use self::outcome::{Effect, OperationResult, Outcome};
 pub use self::query::{Answer, Found, Item, Query, RevisionError};
