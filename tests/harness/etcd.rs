@@ -26,15 +26,15 @@ pub struct Etcd {
 impl Etcd {
     /// Starts `size` members of the `etcd` on the path, like [`Etcd::start_program`].
     pub fn start(size: u64) -> Option<Self> {
-        Self::start_program("etcd", size)
+        Self::start_program("etcd", size, &[])
     }
 
-    /// Starts `size` members, and waits until they serve. Returns `None`, and reports the test as skipped, if `program` is not
-    /// installed.
+    /// Starts `size` members with additional flags, and waits until they serve. Returns `None`, and reports the test as skipped,
+    /// if `program` is not installed.
     ///
     /// # Panics
     /// If it does not start.
-    pub fn start_program(program: &str, size: u64) -> Option<Self> {
+    pub fn start_program(program: &str, size: u64, flags: &[&str]) -> Option<Self> {
         has_or_skips(program).then_some(())?;
         let (ports, folder) = (Ports::reserve().expect("there are free ports"), crate::programs::folder());
         let url = |number| format!("http://{}", ports.address(number));
@@ -45,7 +45,7 @@ impl Etcd {
             command.args(["--listen-client-urls", &client, "--advertise-client-urls", &client]);
             command.args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer]);
             command.arg("--data-dir").arg(folder.path().join(format!("n{id}"))).stderr(Stdio::null());
-            Process::start(&mut command).expect("etcd starts")
+            Process::start(command.args(flags)).expect("etcd starts")
         };
         let (etcd, began) = (Self { members: (1..=size).map(start).collect(), ports, _folder: folder }, Instant::now());
         for address in etcd.endpoints() {

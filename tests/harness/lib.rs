@@ -10,6 +10,7 @@ pub mod counter;
 pub mod ctl;
 pub mod disks;
 pub mod etcd;
+pub mod etcd_bulk;
 pub mod etcd_calls;
 pub mod http;
 pub mod load;

@@ -192,10 +192,22 @@ impl Node {
     /// # Panics
     /// If it is not running.
     pub fn resident_bytes(&self) -> u64 {
+        self.memory_bytes("VmRSS:")
+    }
+
+    /// The most memory that the server has used since its start, in bytes (`VmHWM`).
+    ///
+    /// # Panics
+    /// If it is not running.
+    pub fn peak_resident_bytes(&self) -> u64 {
+        self.memory_bytes("VmHWM:")
+    }
+
+    fn memory_bytes(&self, label: &str) -> u64 {
         let status = std::fs::read_to_string(format!("/proc/{}/status", self.process().pid()));
         let status = status.expect("Linux has /proc");
-        let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).expect("a running process has a VmRSS");
-        let kib: u64 = line.trim().trim_end_matches("kB").trim().parse().expect("VmRSS is a number of kB");
+        let line = status.lines().find_map(|line| line.strip_prefix(label)).expect("a running process has memory");
+        let kib: u64 = line.trim().trim_end_matches("kB").trim().parse().expect("memory is a number of kB");
         kib * 1024
     }
 

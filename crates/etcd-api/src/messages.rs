@@ -76,6 +76,8 @@ messages! {
         more: bool [bool, tag = 3],
         count: i64 [int64, tag = 4],
     }
+    /// A part of a [`RangeResponse`]. Only the last part has the header, `more` and `count`.
+    RangeStreamResponse { range_response: Option<RangeResponse> [message, optional, tag = 1] }
     /// Writes a key.
     PutRequest {
         key: Bytes [bytes = "bytes", tag = 1],

@@ -18,7 +18,7 @@ macro_rules! methods {
                 match self { $(Self::$method => $grpc,)* }
             }
 
-            /// Its path in JSON, after `/v3/`.
+            /// Its path in JSON, after `/v3/`; empty if only gRPC has it.
             pub const fn json_path(self) -> &'static str {
                 match self { $(Self::$method => $json,)* }
             }
@@ -76,6 +76,7 @@ methods! {
     Resign "/v3electionpb.Election/Resign" "election/resign",
     HealthCheck "/grpc.health.v1.Health/Check" "health",
     HealthWatch "/grpc.health.v1.Health/Watch" "health/watch",
+    RangeStream "/etcdserverpb.KV/RangeStream" "",
 }
 
 impl Method {
@@ -88,6 +89,6 @@ impl Method {
     pub fn of_json(path: &str) -> Option<Self> {
         let path = ["/v3/", "/v3beta/", "/v3alpha/"].iter().find_map(|version| path.strip_prefix(version))?;
         let path = path.strip_prefix("kv/").filter(|rest| rest.starts_with("lease/")).unwrap_or(path);
-        Self::ALL.iter().copied().find(|method| method.json_path() == path)
+        Self::ALL.iter().copied().find(|method| method.json_path() == path && !path.is_empty())
     }
 }

@@ -17,7 +17,8 @@ use tokio_util::sync::CancellationToken;
 
 use crate::memory::Account;
 use crate::node::{Caller, Connect, Identity, LocalNode};
-use crate::serve::{Call, auth, cluster, election, health, kv, lease, watch};
+use crate::reading::long::WithReads;
+use crate::serve::{Answer, Call, auth, cluster, election, health, kv, lease, watch};
 use crate::translate::auth::names_a_user;
 use crate::translate::errors;
 use crate::transport::{Encoding, RequestBody, RequestStream, ResponseBody, Sink, is_grpc};
@@ -110,11 +111,11 @@ impl Gateway {
         }
         // The futures of the other methods are boxed, so that those of the most frequent ones stay small.
         if method == Method::Range {
-            exchange.unary(call, kv::range).await
+            exchange.unary_with_reads(call, kv::range).await
         } else if method == Method::Put {
-            exchange.unary(call, kv::put).await
+            exchange.unary_with_reads(call, kv::put).await
         } else if method == Method::Txn {
-            Box::pin(exchange.unary(call, kv::txn)).await
+            Box::pin(exchange.unary_with_reads(call, kv::txn)).await
         } else {
             Box::pin(dispatch(method, call, exchange)).await
         }
@@ -126,7 +127,8 @@ async fn dispatch(method: Method, call: Call, exchange: Exchange<'_>) -> Result<
         Status::new(Code::Unimplemented, format!("raftd does not serve this method; use `raftctl {command}`"))
     };
     match method {
-        Method::DeleteRange => exchange.unary(call, kv::delete_range).await,
+        Method::DeleteRange => exchange.unary_with_reads(call, kv::delete_range).await,
+        Method::RangeStream => Ok(exchange.stream(call, kv::range_stream)),
         Method::Compact => exchange.unary(call, kv::compact).await,
         Method::Watch => Ok(exchange.stream(call, watch::serve)),
         Method::LeaseGrant => exchange.unary(call, lease::grant).await,
@@ -217,6 +219,28 @@ impl Exchange<'_> {
     ) -> Result<Response<ResponseBody>, Status> {
         let response = handle(call, self.requests.only().await?).await?;
         self.encoding.success(&response, &self.connection.account)
+    }
+
+    /// The same for a response that may be too long to be in memory. Then a task of its own sends it.
+    async fn unary_with_reads<Q: Message, R: WithReads>(
+        mut self,
+        call: Call,
+        handle: impl AsyncFnOnce(&Call, Q) -> Result<Answer<R>, Status>,
+    ) -> Result<Response<ResponseBody>, Status> {
+        let Answer { message, long_reads, has_written } = handle(&call, self.requests.only().await?).await?;
+        if long_reads.iter().all(Option::is_none) {
+            return self.encoding.success(&message, &self.connection.account);
+        }
+        let message = message.encode_around(&mut long_reads.into_iter(), self.encoding);
+        message.check_size().map_err(|status| call.read_failure(status.into(), has_written))?;
+        let (end, result) = tokio::sync::oneshot::channel();
+        let (sink, response) = self.encoding.stream(result, &call.account);
+        tokio::spawn(async move {
+            let sent = message.send(sink, &call.account).await;
+            // The client may have left.
+            let _ = end.send(sent.map_err(|failure| call.read_failure(failure, has_written)));
+        });
+        Ok(response)
     }
 
     fn stream<F: Future<Output = Result<(), Status>> + Send + 'static>(

@@ -16,6 +16,7 @@
 //! |---|---|
 //! | `translate` | what a request means and what its response says; no I/O |
 //! | `serve` | which native requests a method makes |
+//! | `reading` | how the keys of a long read are selected, measured and sent, a page at a time |
 //! | `gateway` | which handler gets a call, and as which user |
 //! | `transport` | how messages travel in gRPC and in JSON |
 //! | `websocket` | how a call in JSON travels over a WebSocket |
@@ -25,6 +26,7 @@
 mod gateway;
 mod memory;
 mod node;
+mod reading;
 mod serve;
 pub mod translate;
 mod transport;
@@ -34,6 +36,8 @@ pub mod websocket;
 pub use gateway::{Connection, Gateway, is_call};
 pub use memory::{MAX_CONNECTION_BYTES, MAX_NODE_BYTES};
 pub use node::{Caller, Connect};
+#[doc(hidden)]
+pub use transport::pieces::MAX_RESPONSE_BYTES;
 pub use transport::{MAX_REQUEST_BYTES, ResponseBody, STREAM_WINDOW_BYTES, is_grpc, reject};
 
 /// The version of etcd that the gateway claims. Kubernetes asks for progress notifications only from 3.5.13 on.

@@ -5,10 +5,11 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use bytes::Bytes;
 use etcd_api::{Code, Status};
+use tokio::sync::OwnedSemaphorePermit;
 
 /// For all connections together.
 pub const MAX_NODE_BYTES: usize = 1 << 30;
-/// For one connection, so that a client that reads nothing leaves room for the others. Also the largest response.
+/// For one connection, so that a client that reads nothing leaves room for the others.
 pub const MAX_CONNECTION_BYTES: usize = 256 << 20;
 
 /// What one connection holds.
@@ -23,6 +24,8 @@ pub(crate) struct Account {
 pub(crate) struct Charge {
     account: Arc<Account>,
     size_bytes: usize,
+    /// Room that was waited for, and is given back with the bytes.
+    _room: Option<OwnedSemaphorePermit>,
 }
 
 impl Account {
@@ -32,7 +35,7 @@ impl Account {
 
     /// A charge of nothing yet.
     pub(crate) fn charge(self: &Arc<Self>) -> Charge {
-        Charge { account: Arc::clone(self), size_bytes: 0 }
+        Charge { account: Arc::clone(self), size_bytes: 0, _room: None }
     }
 
     /// The bytes of a response, which count until they are written.
@@ -50,11 +53,18 @@ impl Charge {
         let of_node = self.account.of_node.fetch_add(size_bytes, Ordering::Relaxed) + size_bytes;
         if own > MAX_CONNECTION_BYTES {
             let limit = MAX_CONNECTION_BYTES >> 20;
-            let message =
-                format!("the messages of this connection exceed {limit} MiB; read fewer keys at once, with a limit");
+            let message = format!(
+                "the messages of this connection exceed {limit} MiB; make fewer calls at once, and read their responses"
+            );
             return Err(Status::new(Code::ResourceExhausted, message));
         }
         if of_node > MAX_NODE_BYTES { Err(crate::translate::errors::TOO_MANY_REQUESTS) } else { Ok(()) }
+    }
+
+    /// Keeps `room` for as long as itself.
+    pub(crate) fn with_room(mut self, room: OwnedSemaphorePermit) -> Self {
+        self._room = Some(room);
+        self
     }
 
     /// Takes over another charge of the same account.

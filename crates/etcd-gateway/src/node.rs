@@ -12,6 +12,7 @@ use kv_store::auth::ROOT;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 use tokio::time::Instant;
 
+use crate::reading::remainders::Remainders;
 use crate::translate::{auth, errors, number};
 
 /// How long the status is used before the node is asked again.
@@ -26,6 +27,8 @@ const MAX_OPENING: usize = 64;
 const LEADER_CHECKS: (Duration, u32) = (Duration::from_secs(1), 3);
 /// How many leases all streams together renew at a time. It leaves most of a shared client's writes to other calls.
 const MAX_RENEWING: usize = 1_024;
+/// How many bytes of large revisions all watches in JSON together join into single chunks at a time.
+const MAX_JOINING_BYTES: usize = 48 << 20;
 
 /// Who is at the other end of a [`Connection`](crate::Connection), as far as its address and certificate show.
 #[derive(Clone, Debug, Default)]
@@ -78,11 +81,13 @@ pub(crate) struct LocalNode {
     stream_slots: Arc<Semaphore>,
     opening: Semaphore,
     renewal_slots: Arc<Semaphore>,
+    joining: Arc<Semaphore>,
     /// With the time of their last use. Each thread has its own, as a connection belongs to the runtime that opened it.
     shared: Mutex<HashMap<(ThreadId, Identity), (Client, Instant)>>,
     view: Mutex<Option<(NodeView, Instant)>>,
     /// Held while the node is asked, so that many calls share one request.
     asking: tokio::sync::Mutex<()>,
+    remainders: Mutex<Remainders>,
 }
 
 impl LocalNode {
@@ -92,10 +97,17 @@ impl LocalNode {
             stream_slots,
             opening: Semaphore::new(MAX_OPENING),
             renewal_slots: Arc::new(Semaphore::new(MAX_RENEWING)),
+            joining: Arc::new(Semaphore::new(MAX_JOINING_BYTES)),
             shared: Mutex::default(),
             view: Mutex::default(),
             asking: tokio::sync::Mutex::default(),
+            remainders: Mutex::default(),
         })
+    }
+
+    /// The counts that are known for the next pages of lists.
+    pub(crate) fn remainders(&self) -> MutexGuard<'_, Remainders> {
+        lock(&self.remainders)
     }
 
     /// The client that all calls of `identity` share.
@@ -146,6 +158,12 @@ impl LocalNode {
     /// Waits for room to renew a lease. Streams take turns, so busy ones are slowed down and starve no other.
     pub(crate) async fn renewal_slot(&self) -> OwnedSemaphorePermit {
         Arc::clone(&self.renewal_slots).acquire_owned().await.expect("the semaphore is never closed")
+    }
+
+    /// Waits for room to join a response of this size in memory.
+    pub(crate) async fn room_to_join(&self, size_bytes: usize) -> OwnedSemaphorePermit {
+        let permits = u32::try_from(size_bytes.min(MAX_JOINING_BYTES)).unwrap_or(u32::MAX);
+        Arc::clone(&self.joining).acquire_many_owned(permits).await.expect("the semaphore is never closed")
     }
 
     /// Closes the shared client of a token that is not valid.

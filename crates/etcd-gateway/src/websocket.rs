@@ -22,12 +22,15 @@ use tokio::sync::mpsc;
 use tokio_websockets::{Config, Limits, Message, ServerBuilder, WebSocketStream};
 
 use crate::gateway::{Connection, Gateway};
-use crate::transport::{Encoding, MAX_JSON_BYTES, MAX_STREAMED_JSON_BYTES, ResponseBody};
+use crate::memory::Charge;
+use crate::transport::{Encoding, MAX_JSON_BYTES, ResponseBody};
 
 /// What the RFC appends to the client's key.
 const KEY_SUFFIX: &[u8] = b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 const VERSION: &str = "13";
 const BEARER: &str = "Bearer";
+/// The largest message of a call that stays open. Room for it is set aside all that time. A request may span several messages.
+const STREAM_MESSAGE_BYTES: usize = 16 << 10;
 /// How long the client has to confirm the end.
 const CLOSE_LIMIT: Duration = Duration::from_secs(1);
 
@@ -67,15 +70,14 @@ pub async fn serve(gateway: &Gateway, request: &Parts, connection: &Connection) 
     let Some(upgrade) = request.extensions.get::<OnUpgrade>() else { return };
     let Ok(upgraded) = upgrade.clone().await else { return };
     let method = Method::of_json(request.uri.path());
-    let has_values = matches!(method, Some(Method::Put | Method::Txn | Method::Campaign | Method::Proclaim));
-    let limit_bytes = if has_values { MAX_JSON_BYTES } else { MAX_STREAMED_JSON_BYTES };
+    let is_stream = matches!(method, Some(Method::Watch | Method::LeaseKeepAlive));
+    let limit_bytes = if is_stream || method == Some(Method::Observe) { STREAM_MESSAGE_BYTES } else { MAX_JSON_BYTES };
     let messages = ServerBuilder::new()
         .limits(Limits::default().max_payload_len(Some(limit_bytes)))
         // Not every client joins the fragments of a message, and etcd sends none.
         .config(Config::default().frame_size(usize::MAX))
         .serve(TokioIo::new(upgraded));
     let (requests, mut received) = mpsc::channel(1);
-    let is_stream = matches!(method, Some(Method::Watch | Method::LeaseKeepAlive));
     let mut socket = Socket { messages, requests: Some(requests), is_stream };
 
     // The library collects each message before it can be counted, so the largest one counts from the start.
@@ -89,7 +91,7 @@ pub async fn serve(gateway: &Gateway, request: &Parts, connection: &Connection) 
             Err(status) => Encoding::Json.failure(&status),
         }
     };
-    socket.exchange(response).await;
+    socket.exchange(response, connection.account.charge()).await;
     // The client may be gone.
     let _ = tokio::time::timeout(CLOSE_LIMIT, socket.messages.close()).await;
 }
@@ -120,15 +122,32 @@ struct Socket {
 }
 
 impl Socket {
-    /// Sends the lines of the response. Returns `None` if the client leaves before the last.
-    async fn exchange(&mut self, response: impl Future<Output = Response<ResponseBody>>) -> Option<()> {
-        let mut body = self.receive_during(response).await?.into_body();
+    /// Sends the lines of the response. A long one comes in pieces, which count with `charge` until they are joined. Returns `None`
+    /// if the client leaves before the last.
+    async fn exchange(
+        &mut self,
+        response: impl Future<Output = Response<ResponseBody>>,
+        mut charge: Charge,
+    ) -> Option<()> {
+        let (mut body, mut line) = (self.receive_during(response).await?.into_body(), Vec::new());
         while let Some(Ok(frame)) = self.receive_during(body.frame()).await? {
-            let mut line = frame.into_data().ok()?;
-            line.truncate(line.trim_ascii_end().len());
-            self.messages.send(Message::text(line)).await.ok()?;
+            let piece = frame.into_data().ok()?;
+            if let Err(status) = charge.add(piece.len()) {
+                line = status.to_json_line().into_bytes();
+                break;
+            }
+            line.extend_from_slice(&piece);
+            if line.ends_with(b"\n") {
+                self.send_line(std::mem::take(&mut line)).await?;
+                charge.shrink_to(0);
+            }
         }
-        Some(())
+        if line.is_empty() { Some(()) } else { self.send_line(line).await }
+    }
+
+    async fn send_line(&mut self, mut line: Vec<u8>) -> Option<()> {
+        line.truncate(line.trim_ascii_end().len());
+        self.messages.send(Message::text(Bytes::from(line))).await.ok()
     }
 
     /// Passes on the client's messages until `work` is done. Returns `None` if the client leaves first.

@@ -7,8 +7,8 @@ use crate::error::{Error, ErrorKind};
 /// Requests in flight on one connection; more wait for a slot, within their deadline.
 pub const MAX_IN_FLIGHT: usize = 1_024;
 
-/// The largest frame a client accepts: a response of 1 MiB (rule 13), one item over that, and the metadata.
-pub(crate) const MAX_FRAME_BYTES: usize = 4 << 20;
+/// The largest frame a client accepts: an event that names the longest key three times, with two of the largest values.
+pub(crate) const MAX_FRAME_BYTES: usize = 8 << 20;
 
 /// The most endpoints of a client.
 const MAX_ENDPOINTS: usize = 64;

@@ -70,6 +70,17 @@ impl Error {
         Self { maybe_applied: self.maybe_applied || was_partly_applied, ..self }
     }
 
+    /// The same, of a read that belongs to a transaction which was applied.
+    pub(crate) fn after_write(self) -> Self {
+        let message = format!("the transaction was applied, but its results cannot be read: {}", self.message);
+        Self { message, maybe_applied: true, ..self }
+    }
+
+    /// Whether the server may not know the request at all, as opposed to denying or refusing it.
+    pub(crate) fn is_unknown_request(&self) -> bool {
+        self.kind == ErrorKind::Invalid && self.cause.is_none()
+    }
+
     pub(crate) fn compacted(message: impl Into<String>, oldest: Revision) -> Self {
         Self { oldest: Some(oldest), ..Self::new(ErrorKind::Compacted, message) }
     }

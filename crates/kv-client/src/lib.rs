@@ -92,6 +92,14 @@ pub use compat::{Notice, Options, TransactionResponse, Watch, WatchRequest};
 pub use kv_store::api::{WatchEvent, WatchTarget};
 pub use kv_store::{Comparison, Operation, OperationResult, Transaction};
 
+/// What a gateway needs to pass on results of any size. Not for other programs: it may change in any release.
+#[doc(hidden)]
+pub mod relay {
+    pub use crate::api::pages::Pages;
+    pub use crate::api::run::Ran;
+    pub use crate::watch::stream::Relayed;
+}
+
 /// What the simulator of whole clusters drives in place of [`Client`]. Not for other programs: it may change in any release.
 #[doc(hidden)]
 pub mod simulation {

@@ -1,21 +1,36 @@
 //! Nothing is proposed above the feature level that this node has applied (rule 14).
 
 use kv_store::api::{RequestError, RequestErrorKind};
+use kv_store::ops::OPS_LEVEL;
+use kv_store::protocol::AnyWrite;
 use raft_node::LevelBlockedReason;
 
 use crate::context::Node;
 use crate::errors::rejection;
+
+/// Checks that the cluster can apply `write`.
+pub(crate) fn check_write(write: &AnyWrite, node: &mut Node<'_>) -> Result<(), RequestError> {
+    let level = write.level();
+    check_level(level.min(OPS_LEVEL), "operations and etcd clients", node)?;
+    check_level(level, "transactions of this size or form", node).map_err(|error| match write.pin() {
+        // Its client has an older form of it, and sends that at once after this kind, as it does for a server that is older.
+        Some(_) => RequestError { kind: RequestErrorKind::Invalid, ..error },
+        None => error,
+    })
+}
 
 /// Checks that the cluster has reached `level`, which `features` need.
 pub(crate) fn check_level(level: u32, features: &str, node: &mut Node<'_>) -> Result<(), RequestError> {
     if node.machine().feature_level() >= level {
         return Ok(());
     }
-    let blocked = node.replica.level_blocked();
+    let is_lasting = |reason| matches!(reason, LevelBlockedReason::Unsupported | LevelBlockedReason::Held);
+    let mut blocked = node.replica.level_blocked();
+    // A member that only blocks a higher level is not in the way.
+    blocked.retain(|one| one.allows < level || !is_lasting(one.reason));
     let names: Vec<_> = blocked.iter().map(|one| format!("node {} ({})", one.by.as_u64(), one.reason.name())).collect();
     let names = if names.is_empty() { "the next comparison of states".to_owned() } else { names.join(", ") };
     let message = format!("{features} need feature level {level}, which waits for {names}; see `raftctl status`");
-    let is_lasting = |reason| matches!(reason, LevelBlockedReason::Unsupported | LevelBlockedReason::Held);
     // A node without a leader may be cut off or removed, and the others at the level by now: its client tries them.
     if node.replica.leader().is_some() && blocked.iter().any(|one| is_lasting(one.reason)) {
         return Err(rejection(RequestErrorKind::NotReady, message));

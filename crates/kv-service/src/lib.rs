@@ -22,6 +22,7 @@
 //! | `users`, `passwords`, `sender_network` | who sends a request, and whether it is allowed |
 //! | `audit` | what is logged about a request |
 //! | `reads`, `lease_reads` | how recent the state must be that a read sees |
+//! | `pins` | how long a compacted revision stays in memory for a reader or a watch |
 //! | `watch_requests`, `watch` | which watches this node serves, and which events they receive |
 //! | `members`, `backup` | the answers about members, and the pieces of a backup |
 //! | `recording` | who sees how much of the protocol's events |
@@ -43,6 +44,7 @@ mod machine;
 mod maintenance;
 mod members;
 mod passwords;
+mod pins;
 mod reads;
 mod recording;
 mod request;
@@ -63,7 +65,7 @@ pub use request::{ClientRequest, Waiting};
 #[doc(hidden)]
 pub use sender_network::network_of;
 pub use service::ClientService;
-pub use settings::ServiceLimits;
+pub use settings::{DEFAULT_HISTORY_AGE, ServiceLimits};
 
 /// The README's example is compiled as a test.
 #[cfg(doctest)]

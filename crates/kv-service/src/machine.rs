@@ -88,6 +88,10 @@ impl StateMachine for KvMachine {
         Reply(self.store.apply_with_results(index.0, Stamp(stamp.0), command))
     }
 
+    fn apply_slice(&mut self, index: LogIndex, stamp: ClusterTime, command: &Bytes, effort: usize) -> Option<Reply> {
+        self.store.apply_slice(index.0, Stamp(stamp.0), command, effort).map(Reply)
+    }
+
     fn prefetch<'a>(&self, commands: impl Iterator<Item = &'a Bytes>) {
         self.store.prefetch(commands);
     }

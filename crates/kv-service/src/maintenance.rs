@@ -1,6 +1,6 @@
 //! Maintenance of the store, proposed by the leader: compaction, expiry of leases, the quota.
 //!
-//! Owns when the store is checked. Does not own what is due ([`kv_store::KvStore::due_maintenance`]).
+//! Owns when the store is checked. Does not own what is due ([`kv_store::KvStore::due_maintenance_within`]).
 
 use std::time::Duration;
 
@@ -11,6 +11,7 @@ use raft_node::Answer;
 
 use crate::context::Node;
 use crate::request::Waiting;
+use crate::settings::DEFAULT_HISTORY_AGE;
 
 /// How often the store is checked. A lease expires late by at most this, and the time to commit that.
 const INTERVAL: Duration = Duration::from_millis(50);
@@ -24,11 +25,24 @@ const COMPACTION_BYTES: u64 = 128 << 10;
 const MAX_COMPACTIONS: u64 = 64;
 
 /// One round of commands at a time: a due one, and as many compactions as the history is too long for.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct Maintenance {
+    /// How old the history may get; `None` for no limit.
+    pub(crate) history_age: Option<Duration>,
     pending_commands: usize,
     next_check: Instant,
     is_leader: bool,
+}
+
+impl Default for Maintenance {
+    fn default() -> Self {
+        Self {
+            history_age: Some(DEFAULT_HISTORY_AGE),
+            pending_commands: 0,
+            next_check: Instant::default(),
+            is_leader: false,
+        }
+    }
 }
 
 impl Maintenance {
@@ -44,10 +58,11 @@ impl Maintenance {
             node.replica.compare_states_soon();
         }
         let store = node.machine().store();
-        let Some(first) = store.due_maintenance(Stamp(time.0), policy) else { return false };
+        let age_ns = self.history_age.and_then(|age| u64::try_from(age.as_nanos()).ok()).unwrap_or(u64::MAX);
+        let Some(first) = store.due_maintenance_within(Stamp(time.0), policy, age_ns) else { return false };
         let excess_bytes = store.history_bytes().saturating_sub(policy.history_bytes);
         let compactions = (excess_bytes / COMPACTION_BYTES).min(MAX_COMPACTIONS);
-        let compaction = store.compaction(Stamp(time.0), policy).filter(|_| compactions > 0);
+        let compaction = store.compaction_within(Stamp(time.0), policy, age_ns).filter(|_| compactions > 0);
         let more = compaction.iter().flat_map(|compaction| (0..compactions).map(move |_| compaction));
         let commands: Vec<_> = std::iter::once(&first).chain(more).map(ClusterCommand::encode).collect();
         commands.into_iter().for_each(|command| self.propose(now, command, node));

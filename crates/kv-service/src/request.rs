@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use kv_store::auth::{Identity, Right};
-use kv_store::protocol::{AnyRead, ApiCall, UserCall};
+use kv_store::protocol::{AnyRead, ApiCall, PinId, UserCall};
 use kv_store::{ReadOptions, Revision};
 use raft_core::Instant;
 use raft_node::ConnectionId;
@@ -40,6 +40,8 @@ pub struct ClientRequest {
     pub(crate) read: Option<PendingRead>,
     /// For a local read, the revision that the client has seen.
     pub(crate) seen: Option<Revision>,
+    /// For a write whose client may read the history afterwards.
+    pub(crate) pin: Option<PinId>,
     /// What a request about members wants beside its result.
     pub(crate) options: ReadOptions,
     /// The sender. It stays known if the client closes its half of the connection.
@@ -57,6 +59,7 @@ impl ClientRequest {
             early_deadline,
             read: None,
             seen: None,
+            pin: None,
             options: ReadOptions::default(),
             identity: Identity::ANONYMOUS,
             audit: Audit::default(),

@@ -1,7 +1,7 @@
 //! The client service: turns the frames of clients into requests to the node, and the node's answers into frames.
 //!
 //! A request is decoded here, begins in `serve` and ends in `complete`. In between, the service keeps nothing but what travels
-//! with the request, the watches, and the user of each connection.
+//! with the request, the watches, the pins, and the user of each connection.
 
 mod complete;
 mod metrics;
@@ -25,6 +25,7 @@ use crate::lease_reads::LeaseReads;
 use crate::machine::KvMachine;
 use crate::maintenance::Maintenance;
 use crate::passwords::{DerivedKey, PasswordJob};
+use crate::pins::Pins;
 use crate::reads::OwnState;
 use crate::request::{ClientRequest, PendingRead, RequestId, Waiting};
 use crate::settings::ServiceLimits;
@@ -34,6 +35,9 @@ use crate::watch_requests::WatchRequests;
 /// The maximum time for a request, whatever the client asks for.
 const MAX_TIMEOUT: Duration = Duration::from_secs(30);
 
+/// A reader may hold as much compacted history as the history has, and this much however small that is.
+const LEAST_PINNED_BYTES: u64 = 32 << 20;
+
 /// The service for the clients of one node.
 #[derive(Debug)]
 pub struct ClientService {
@@ -41,6 +45,7 @@ pub struct ClientService {
     users: Users,
     audit_log: Option<&'static dyn AuditLog>,
     watches: WatchRequests,
+    pins: Pins,
     lease_reads: LeaseReads,
     own_state: OwnState,
     maintenance: Maintenance,
@@ -60,6 +65,7 @@ impl ClientService {
             users: Users::default(),
             audit_log: None,
             watches: WatchRequests::new(limits.unwritten_bytes),
+            pins: Pins::new(limits.policy.history_bytes.max(LEAST_PINNED_BYTES)),
             lease_reads: LeaseReads::default(),
             own_state: OwnState::default(),
             maintenance: Maintenance::default(),
@@ -67,6 +73,21 @@ impl ClientService {
             statistics: None,
             last_effort: 1,
         }
+    }
+
+    /// Sets how old the history may get while this node is the leader; `None` for no limit. The default is
+    /// [`DEFAULT_HISTORY_AGE`](crate::DEFAULT_HISTORY_AGE).
+    #[must_use]
+    pub const fn with_history_age(mut self, age: Option<Duration>) -> Self {
+        self.maintenance.history_age = age;
+        self
+    }
+
+    /// Sets how much compacted history a reader may hold. For tests, which want to reach that with a few keys.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_pinned_bytes(self, max_bytes: u64) -> Self {
+        Self { pins: Pins::new(max_bytes), ..self }
     }
 
     /// Adds the daemon's settings about users.
@@ -185,6 +206,9 @@ impl Service<KvMachine> for ClientService {
         let mut context = Context::new(now, node, replies);
         self.watches.recheck(&mut self.users.callers, &mut context);
         self.watches.advance(&self.users.callers, &mut context);
+        if !self.pins.enforce(now, self.watches.oldest_needed(), context.store()) {
+            self.watches.give_up_before(context.store().oldest_revision());
+        }
         self.own_state.observe(context.node);
         let mut has_requested = self.lease_reads.confirm(&mut self.latencies, &mut context);
         // A new context, which has no outcome of a watch.

@@ -1,7 +1,12 @@
 //! What an operator sets for the service of one node.
 
+use std::time::Duration;
+
 use kv_store::protocol::SizeLimits;
 use kv_store::{MAX_KEY_BYTES, MAX_TRANSACTION_OPERATIONS, MAX_VALUE_BYTES, Policy};
+
+/// How old the history may get: long enough for clients that compact it to be first, and for a quiet watch to resume.
+pub const DEFAULT_HISTORY_AGE: Duration = Duration::from_secs(24 * 3_600);
 
 /// The limits of client requests.
 #[derive(Clone, Copy, Debug)]

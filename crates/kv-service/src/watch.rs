@@ -5,10 +5,14 @@
 //! There is no queue of events: the history of the store is the queue, and a watch is a cursor in it. Most watches are
 //! *synced*: they have received everything up to the present, and cost nothing until one of their keys changes. A watch
 //! that starts in the past, or whose client reads slowly, is *unsynced*: it reads the history frame by frame, as its
-//! connection drains. So a slow client costs a bounded number of bytes and delays nobody. It misses nothing as long as
-//! the history reaches back to its cursor; otherwise the watch is cancelled.
+//! connection drains. So a slow client costs a bounded number of bytes and delays nobody. The history stays in memory for it,
+//! within the limits of a pin; beyond them the watch is cancelled.
+//!
+//! A revision that needs several frames goes to one watch of a connection after the other, so that its client never has parts
+//! of it for several watches.
 
 mod backlog;
+mod cursor;
 mod events;
 mod synced;
 #[cfg(test)]
@@ -21,7 +25,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use kv_store::api::{Push, PushBody, RequestError, RequestErrorKind};
 use kv_store::ops::KeyChange;
-use kv_store::protocol::{WatchMessage, disguise};
+use kv_store::protocol::{WatchFormat, WatchMessage, disguise};
 use kv_store::{Keys, KvStore, Revision};
 use raft_core::Instant;
 use raft_net::{Frame, FrameKind};
@@ -29,8 +33,9 @@ use raft_node::metrics::Limit;
 use raft_node::{ConnectionId, IMMEDIATELY, Replies};
 
 use self::backlog::Backlogs;
+use self::cursor::{Cursor, Portion};
 pub(crate) use self::events::Filter;
-use self::events::{FRAME_BYTES, encode_frames, event_bytes};
+use self::events::{encode_frames, event_bytes};
 use self::synced::SyncedWatches;
 use crate::errors::rejection;
 use crate::request::RequestId;
@@ -45,21 +50,15 @@ const MAX_RANGE_WATCHES: usize = 4_096;
 const MAX_BATCH_BYTES: usize = 1 << 20;
 /// The same, for the new events of all watches together.
 const MAX_BATCHES_BYTES: usize = 16 << 20;
-/// Synced watches that are this many revisions behind, after a snapshot was installed, become unsynced.
-const MAX_NEW_REVISIONS: u64 = 16_384;
+/// Synced watches become unsynced if more changes than this are new, after a large revision or a snapshot. Each then looks up
+/// its own keys.
+const MAX_NEW_CHANGES: usize = 16_384;
 /// The number of changes that are read for unsynced watches in one iteration.
 const MAX_CHANGES_READ: usize = 4_096;
 /// A watch without events for this long receives a progress notification.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 /// The maximum number of progress notifications in one iteration.
 const MAX_PROGRESS_NOTIFICATIONS: usize = 256;
-
-/// A position in the history: the next revision, and how many of its matching events were delivered already.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Cursor {
-    revision: Revision,
-    delivered: usize,
-}
 
 #[derive(Debug)]
 struct Watch {
@@ -95,6 +94,10 @@ pub(crate) struct Watches {
     /// The last revision that synced watches have received.
     synced_revision: Revision,
     unsynced: BTreeSet<RequestId>,
+    /// The revision of the unsynced watch that is furthest behind, when they were last served.
+    furthest_behind: Option<Revision>,
+    /// Watches that have not reached this revision are cancelled at their next turn.
+    given_up_before: Revision,
     /// The unsynced watch that was served last, so that all take turns.
     last_served: Option<RequestId>,
     /// Whether an unsynced watch may receive events at once.
@@ -116,6 +119,8 @@ impl Watches {
             synced: SyncedWatches::default(),
             synced_revision: Revision(0),
             unsynced: BTreeSet::new(),
+            furthest_behind: None,
+            given_up_before: Revision(0),
             last_served: None,
             can_serve: false,
             backlogs: Backlogs::new(max_unwritten_bytes),
@@ -208,7 +213,7 @@ impl Watches {
         store: &KvStore,
         replies: &mut Replies,
     ) {
-        let cursor = Some(Cursor { revision: from, delivered: 0 });
+        let cursor = Some(Cursor::at(from));
         let progress_due = now.after(PROGRESS_INTERVAL);
         let (format, revision) = (filter.format, store.revision());
         self.ranges += usize::from(is_range(&filter));
@@ -225,10 +230,11 @@ impl Watches {
         let Some(watch) = self.watches.remove(&id) else { return };
         self.ranges -= usize::from(is_range(&watch.filter));
         self.progress.remove(&(watch.progress_due, id));
-        match watch.cursor {
+        match &watch.cursor {
             None => self.synced.remove(&watch.filter, id),
-            Some(_) => _ = self.unsynced.remove(&id),
+            Some(_) => self.can_serve |= self.unsynced.remove(&id),
         }
+        self.backlogs.reserve(id, false);
         if let Some(message) = watch.filter.format.ended(reason) {
             self.send(id, message, replies);
         }
@@ -270,6 +276,17 @@ impl Watches {
         self.can_serve |= self.backlogs.subtract(connection, frames, size_bytes);
     }
 
+    /// The oldest state whose changes since then a watch has still to receive.
+    pub(crate) fn oldest_needed(&self) -> Option<Revision> {
+        let next = self.furthest_behind.map_or(self.synced_revision, Revision::previous).min(self.synced_revision);
+        (!self.watches.is_empty()).then_some(next)
+    }
+
+    /// The watches that have not reached `oldest` lose their claim to the history before it.
+    pub(crate) const fn give_up_before(&mut self, oldest: Revision) {
+        (self.given_up_before, self.can_serve) = (oldest, true);
+    }
+
     /// When [`Self::advance`] is due even if nothing happens.
     pub(crate) fn next_wakeup(&self) -> Option<Instant> {
         if self.can_serve && !self.unsynced.is_empty() {
@@ -296,7 +313,10 @@ impl Watches {
         if first > current || self.synced.is_empty() {
             return;
         }
-        if first < store.oldest_revision() || current.0 - first.0 >= MAX_NEW_REVISIONS {
+        let add = |changes: usize, revision| {
+            Some(changes + store.change_count(Revision(revision)).max(1)).filter(|sum| *sum <= MAX_NEW_CHANGES)
+        };
+        if first <= store.oldest_retained() || (first.0..=current.0).try_fold(0, add).is_none() {
             self.synced.all().into_iter().for_each(|id| self.mark_unsynced(id, first));
             return;
         }
@@ -304,7 +324,7 @@ impl Watches {
             let size_bytes: usize = events.iter().map(event_bytes).sum();
             let frames = if size_bytes > MAX_BATCH_BYTES { Vec::new() } else { encode_frames(events, filter.format) };
             for id in self.synced.with_filter(&filter) {
-                if frames.is_empty() || !self.backlogs.has_room(id.connection) {
+                if frames.is_empty() || !self.backlogs.has_room(id) {
                     self.mark_unsynced(id, first);
                     continue;
                 }
@@ -321,24 +341,21 @@ impl Watches {
         let mut batches: BTreeMap<Filter, EventBatch> = BTreeMap::new();
         let mut size_bytes = 0;
         for revision in (first.0..=current.0).map(Revision) {
-            for change in store.events(revision) {
-                for filter in self.synced.matching(change.key()) {
-                    let is_first = !batches.contains_key(filter);
-                    let EventBatch { events, .. } = batches
-                        .entry(filter.clone())
-                        .or_insert_with(|| EventBatch { first: revision, events: Vec::new() });
-                    if events.is_empty() && !is_first {
-                        continue;
-                    }
-                    if let Some(before) = events.last_mut().filter(|before| before.revision == revision) {
-                        before.last = false;
-                    }
-                    let event = change.to_change(filter.previous);
+            let matched: BTreeSet<&Filter> =
+                store.changed_keys(revision).flat_map(|key| self.synced.matching(key)).collect();
+            for filter in matched {
+                let is_first = !batches.contains_key(filter);
+                let EventBatch { events, .. } =
+                    batches.entry(filter.clone()).or_insert_with(|| EventBatch { first: revision, events: Vec::new() });
+                if events.is_empty() && !is_first {
+                    continue;
+                }
+                for event in filter.events(store, revision, &filter.order(store, revision), 0) {
                     size_bytes += event_bytes(&event);
                     events.push(event);
                     if size_bytes > MAX_BATCHES_BYTES {
-                        size_bytes -= events.iter().map(event_bytes).sum::<usize>();
-                        events.clear();
+                        size_bytes -= events.drain(..).map(|event| event_bytes(&event)).sum::<usize>();
+                        break;
                     }
                 }
             }
@@ -356,7 +373,7 @@ impl Watches {
     /// The watch continues from the history at `revision`.
     fn mark_unsynced(&mut self, id: RequestId, revision: Revision) {
         let Some(watch) = self.watches.get_mut(&id) else { return };
-        watch.cursor = Some(Cursor { revision, delivered: 0 });
+        watch.cursor = Some(Cursor::at(revision));
         self.synced.remove(&watch.filter, id);
         self.unsynced.insert(id);
         self.can_serve = true;
@@ -375,13 +392,15 @@ impl Watches {
                 self.can_serve = true;
                 break;
             }
-            if self.backlogs.has_room(id.connection) {
+            if self.backlogs.has_room(id) {
                 self.last_served = Some(id);
                 if let Err(error) = self.serve(id, store, &mut changes_left, replies) {
                     self.end(id, Some(error), replies);
                 }
             }
         }
+        let revisions = self.unsynced.iter().filter_map(|id| Some(self.watches.get(id)?.cursor.as_ref()?.revision));
+        self.furthest_behind = revisions.filter(|revision| *revision >= self.given_up_before).min();
     }
 
     /// All unsynced watches, beginning after the one that was served last.
@@ -400,11 +419,18 @@ impl Watches {
     ) -> Result<(), RequestError> {
         let Some(watch) = self.watches.get_mut(&id) else { return Ok(()) };
         let Some(cursor) = &mut watch.cursor else { return Ok(()) };
-        check_retained(cursor.revision, store)?;
-        let events = read_history(cursor, &watch.filter, self.synced_revision, store, changes_left);
+        if cursor.revision <= store.oldest_retained() || cursor.revision < self.given_up_before {
+            check_retained(cursor.revision, store)?;
+        }
+        let Portion { events, is_preview } = cursor.read(&watch.filter, self.synced_revision, store, changes_left);
         let is_synced = cursor.revision > self.synced_revision;
-        for events in encode_frames(events, watch.filter.format) {
-            self.push(id, PushBody::Events, events, replies);
+        // Its turn may have been the only obstacle for the others.
+        self.can_serve |= self.backlogs.reserve(id, cursor.is_within_revision());
+        if !events.is_empty() {
+            let format = watch.filter.format;
+            let payload =
+                if is_preview { WatchFormat::encode_preview(events) } else { format.encode(events.into_iter()) };
+            self.push(id, PushBody::Events, payload, replies);
         }
         if is_synced {
             self.mark_synced(id);
@@ -427,8 +453,9 @@ impl Watches {
             // A watch may start at a revision that does not exist yet.
             let complete = watch
                 .cursor
+                .as_ref()
                 .map_or(self.synced_revision, |cursor| cursor.revision.previous().min(self.synced_revision));
-            if !was_active && self.backlogs.has_room(id.connection) {
+            if !was_active && self.backlogs.has_room(id) {
                 self.push(id, PushBody::Progress { revision: complete }, Bytes::new(), replies);
                 if let Some(watch) = self.watches.get_mut(&id) {
                     watch.is_active = false;
@@ -454,35 +481,6 @@ const fn is_range(filter: &Filter) -> bool {
 
 const fn all_of(connection: ConnectionId) -> RangeInclusive<RequestId> {
     RequestId { connection, number: 0 }..=RequestId { connection, number: u64::MAX }
-}
-
-/// Reads about one frame of events, and advances the cursor past them, up to `last` at most.
-fn read_history(
-    cursor: &mut Cursor,
-    filter: &Filter,
-    last: Revision,
-    store: &KvStore,
-    changes_left: &mut usize,
-) -> Vec<KeyChange> {
-    let (mut events, mut size_bytes) = (Vec::new(), 0);
-    while cursor.revision <= last && *changes_left > 0 && size_bytes < FRAME_BYTES {
-        let matching = store.events(cursor.revision).filter(|change| filter.keys.contains(change.key()));
-        let mut rest = matching.skip(cursor.delivered).peekable();
-        while size_bytes < FRAME_BYTES
-            && let Some(change) = rest.next()
-        {
-            let event = KeyChange { last: rest.peek().is_none(), ..change.to_change(filter.previous) };
-            size_bytes += event_bytes(&event);
-            events.push(event);
-            cursor.delivered += 1;
-        }
-        let is_complete = rest.peek().is_none();
-        *changes_left = changes_left.saturating_sub(1 + store.events(cursor.revision).len());
-        if is_complete {
-            *cursor = Cursor { revision: cursor.revision.next(), delivered: 0 };
-        }
-    }
-    events
 }
 
 /// Checks that the history reaches back to `revision`.

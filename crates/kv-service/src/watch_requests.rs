@@ -151,6 +151,16 @@ impl WatchRequests {
         };
     }
 
+    /// The oldest state whose changes since then a watch has still to receive.
+    pub(crate) fn oldest_needed(&self) -> Option<Revision> {
+        self.watches.oldest_needed()
+    }
+
+    /// The watches that have not reached `oldest` lose their claim to the history before it.
+    pub(crate) const fn give_up_before(&mut self, oldest: Revision) {
+        self.watches.give_up_before(oldest);
+    }
+
     pub(crate) fn limits(&self) -> impl Iterator<Item = Limit> {
         self.watches.limits()
     }

@@ -13,7 +13,8 @@ use crate::store::Store;
 /// The shortest time between two marks, in nanoseconds of cluster time.
 const MARK_INTERVAL_NS: u64 = 1_000_000_000;
 
-/// The times of revisions: one mark per second at most, for as long as history is kept.
+/// The times of revisions: one mark per second at most. The older they are, the further they are apart, so that a few hundred
+/// give the age of any revision to within a few percent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Timeline {
     /// Both increase.
@@ -26,24 +27,43 @@ pub(crate) struct Timeline {
 pub(crate) const MAX_MARKS: usize = (HISTORY_KEPT_NS / MARK_INTERVAL_NS) as usize + 2;
 
 impl Timeline {
-    /// The store has reached `revision`.
-    pub(crate) fn note(&mut self, now: Stamp, revision: Revision) {
+    /// The store has reached `revision`. From feature level 4 on the marks reach back to the `oldest` revision; below it, that
+    /// is `None`, and they span [`HISTORY_KEPT_NS`].
+    pub(crate) fn note(&mut self, now: Stamp, revision: Revision, oldest: Option<Revision>) {
         self.last_change = now;
         if self.marks.back().is_none_or(|(last, _)| last.plus_ns(MARK_INTERVAL_NS) <= now) {
             self.marks.push_back((now, revision));
         }
         // The first one is the latest that is too old; those before it add nothing.
-        while self.marks.get(1).is_some_and(|(second, _)| second.plus_ns(HISTORY_KEPT_NS) <= now) {
+        let is_too_old = |&(stamp, revision): &(Stamp, Revision)| {
+            oldest.map_or(stamp.plus_ns(HISTORY_KEPT_NS) <= now, |oldest| revision <= oldest)
+        };
+        while self.marks.get(1).is_some_and(is_too_old) {
             self.marks.pop_front();
+        }
+        if self.marks.len() > MAX_MARKS {
+            self.thin_out(now);
         }
     }
 
-    /// The latest revision that is known to be too old.
-    fn aged(&self, now: Stamp, latest: Revision) -> Revision {
-        if self.last_change.plus_ns(HISTORY_KEPT_NS) <= now {
+    /// Removes the mark that is missed least: the one whose neighbours are closest to each other for their age.
+    fn thin_out(&mut self, now: Stamp) {
+        let gap = |(&(before, _), &(after, _)): (&(Stamp, _), &(Stamp, _))| {
+            (u128::from(after.0 - before.0) << 32) / u128::from(now.0 - before.0)
+        };
+        let gaps = self.marks.iter().zip(self.marks.iter().skip(2)).map(gap);
+        if let Some((_, place)) = gaps.zip(1..).min() {
+            self.marks.remove(place);
+        }
+    }
+
+    /// The latest revision that is known to be at least `age_ns` old, of those up to `latest`.
+    pub(crate) fn aged(&self, now: Stamp, age_ns: u64, latest: Revision) -> Revision {
+        let is_aged = |stamp: Stamp| now.0.checked_sub(stamp.0).is_some_and(|since_ns| since_ns >= age_ns);
+        if is_aged(self.last_change) {
             return latest;
         }
-        let later = self.marks.partition_point(|(stamp, _)| stamp.plus_ns(HISTORY_KEPT_NS) <= now);
+        let later = self.marks.partition_point(|(stamp, _)| is_aged(*stamp));
         let mark = later.checked_sub(1).and_then(|place| self.marks.get(place));
         mark.map_or(Revision(0), |(_, revision)| *revision)
     }
@@ -64,9 +84,9 @@ impl Timeline {
     }
 }
 
-/// The compaction that the leader must propose at `now` to keep at most `history_bytes`.
-pub(crate) fn due(store: &Store, timeline: &Timeline, now: Stamp, history_bytes: u64) -> Option<ClusterCommand> {
-    let aged = timeline.aged(now, store.revision()).max(store.oldest());
+/// The compaction that the leader must propose to keep nothing before `aged`, and at most `history_bytes`.
+pub(crate) fn due(store: &Store, aged: Revision, history_bytes: u64) -> Option<ClusterCommand> {
+    let aged = aged.max(store.oldest());
     let is_full = store.history_bytes() > history_bytes && store.oldest() < store.revision();
     if aged == store.oldest() && !is_full {
         return None;

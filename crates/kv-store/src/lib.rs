@@ -32,6 +32,10 @@
 //!    so that it can be watched. Key and value are copied here, once. Each change updates the state hash (rule 10).
 //! 6. **Reply** (`session` again). It is kept until the client says that it has received it.
 //!
+//! # Long commands
+//! A command may touch millions of keys. [`KvStore::apply_slice`] applies it a slice at a time (`execute/task.rs`), so that its
+//! caller can do other work in between. Reads see the revision before it until the last slice.
+//!
 //! # Time
 //! The only time is the stamp of an entry: cluster time (rule 6), which advances with the log and stops without a
 //! leader. Deadlines, sessions and leases are measured by it, so all replicas expire them at the same entry.
@@ -53,6 +57,7 @@
 //! | 1 | the session of a client that writes once expires after a second ([`SessionHeader::only`]); a history may begin with a revision that changed no key ([`KvStore::begin_new_history`]) |
 //! | 2 | users and roles ([`auth`]); entries that name their sender |
 //! | 3 | operations ([`ops`]): ranges, nested transactions, leases in transactions, values of 1.5 MiB |
+//! | 4 | a request is one revision, however many keys it deletes or compares; small replies to transactions that read; long keys |
 //!
 //! # Limits
 //! `model/limits.rs` has the limits of the store, each with its reason and what happens there.
@@ -62,7 +67,7 @@
 //! `tests/it/golden` has the bytes that every later version must read.
 //!
 //! # Caveats
-//! - The memory of compacted versions is freed by the commands that follow, and not while a snapshot is in progress.
+//! - The memory of compacted versions is freed by the commands that follow, and not while a snapshot or a reader needs it.
 //! - The state hash covers keys, not sessions; users have [their own](auth::Auth::hash); a snapshot's checksum covers all of its bytes.
 
 pub mod api;

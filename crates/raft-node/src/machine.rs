@@ -50,13 +50,32 @@ pub trait StateMachine: Send + Sized + 'static {
     /// all replicas, one after the other.
     fn apply(&mut self, index: LogIndex, stamp: ClusterTime, command: &Bytes) -> Self::Reply;
 
+    /// Applies a slice of the command at `index`, of about `effort` units ([`StateMachine::last_effort`]). Returns `None` if the
+    /// command is not finished. The node then sends its heartbeats and serves reads, and calls it again with the same command
+    /// before any later one.
+    ///
+    /// Between two slices the machine must show readers the state before the command, and continue the snapshots that were begun
+    /// before it. No snapshot begins there, and no state hash is taken. Replicas slice a command differently, so its result must
+    /// not depend on that.
+    ///
+    /// Default: applies the whole command.
+    fn apply_slice(
+        &mut self,
+        index: LogIndex,
+        stamp: ClusterTime,
+        command: &Bytes,
+        _effort: usize,
+    ) -> Option<Self::Reply> {
+        Some(self.apply(index, stamp, command))
+    }
+
     /// Announces some dozen commands that are applied next. A machine that is larger than the processor's caches can load
     /// what they need all at once.
     ///
     /// Default: does nothing.
     fn prefetch<'a>(&self, _commands: impl Iterator<Item = &'a Bytes>) {}
 
-    /// The cost of the command that was applied last, in units of a small write. After about 1,000 units the node looks
+    /// The cost of the command or slice that was applied last, in units of a small write. After about 1,000 units the node looks
     /// for new events, so that long commands do not delay heartbeats.
     ///
     /// Default: 1.

@@ -135,7 +135,7 @@ impl Stage {
     /// Waits until the cluster accepts every kind of write, as it does by the time a reader has typed a command.
     fn wait_for_feature_level(&mut self) {
         for id in self.cluster.ids() {
-            self.cluster.node(id).wait_for_log("feature level 3");
+            self.cluster.node(id).wait_for_log(&format!("feature level {}", kv_store::FEATURE_LEVEL));
         }
     }
 

@@ -22,7 +22,7 @@ fn a_large_value_from_standard_input_is_written_and_read_like_any_other() {
     done(&ctl, "set l v");
     assert_eq!(done(&ctl, "scan --to z")["next"], "l");
     let twice = ctl.run(&["txn", "then get k; get k; incr n"]).done();
-    assert_eq!(twice["results"][1], json!({"op": "get", "key": "k", "more": true}));
+    assert!(twice["results"][0]["found"] == true && twice["results"][1] == twice["results"][0]);
 }
 
 /// One line for each command that can write `value`.

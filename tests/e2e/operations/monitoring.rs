@@ -52,6 +52,7 @@ fn quantities(text: &str) -> Vec<f64> {
         "GiB" => number * 1024.0 * 1024.0 * 1024.0,
         "ms" => number / 1e3,
         "minutes" => number * 60.0,
+        "hours" => number * 3600.0,
         _ => number,
     };
     words.windows(2).filter_map(|pair| Some(in_unit(pair[0].parse().ok()?, pair[1]))).collect()

@@ -3,6 +3,7 @@
 //! `cargo test --workspace` leaves them out. `cargo test-slow` runs them, and so does the gate.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test fails by panicking")]
 
+mod any_size;
 mod crate_packages;
 mod durability;
 mod etcd_differential;

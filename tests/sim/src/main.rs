@@ -10,8 +10,8 @@
 //! | `world` | the queue of events |
 //! | `world/server`, `world/disk_work` | an iteration of a server, and the work of its disk |
 //! | `world/connections` | what lies between the servers |
-//! | `world/power`, `world/rot`, `world/twins`, `world/faults` | all that can go wrong |
-//! | `world/client`, `world/watcher`, `world/operator`, `workload`, `operations` | programs that use the cluster |
+//! | `world/power`, `world/rot`, `world/twins`, `world/faults`, `world/interruptions` | all that can go wrong |
+//! | `world/client`, `world/watcher`, `world/operator`, `workload`, `operations`, `table`, `table_requests` | programs that use the cluster |
 //! | `world/recording` | a run for the live view |
 //! | `checkers/` | what must hold, one property per file |
 //! | `coverage` | what was exercised; without it a pass is UNKNOWN |
@@ -36,6 +36,8 @@ mod run;
 mod runner;
 mod scenario;
 mod shrink;
+mod table;
+mod table_requests;
 #[cfg(test)]
 mod tests;
 mod time;

@@ -5,6 +5,7 @@ use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
 use kv_service::{ClientService, DerivedKey, KvMachine, PasswordJob};
+use kv_store::{KvStore, Revision};
 use raft_core::{DiskId, Instant, NodeId};
 use raft_net::{Announcement, Frame, LinkKind, Welcome};
 use raft_node::{
@@ -14,7 +15,7 @@ use raft_node::{
 use raft_storage::{MemDisk, Storage};
 
 use crate::disk::{SimDisk, empty_disk};
-use crate::scenario::{LATEST_LEVEL, Scenario};
+use crate::scenario::{LATEST_LEVEL, PlannedFault, Scenario};
 use crate::time::Time;
 
 /// How often states are compared: several times in most runs.
@@ -32,6 +33,8 @@ pub(crate) struct Node {
     pub(crate) config: NodeConfig,
     /// The highest feature level of the program that starts next.
     pub(crate) supported_level: u32,
+    /// How many keys it applies in one slice of a command, unless that is the default.
+    pub(crate) slice_keys: Option<usize>,
     pub(crate) disk: MemDisk,
     pub(crate) process: Option<Box<Process>>,
     /// How often a process was started here.
@@ -47,6 +50,8 @@ pub(crate) struct Node {
     pub(crate) stalled_until: Time,
     /// The power fails during the disk's next work; the process starts again after so long.
     pub(crate) crash_in_write: Option<Time>,
+    /// The fault that is aimed at the inside of a command.
+    pub(crate) interruption: Option<Interruption>,
     /// The next start reads a wrong sector at its n-th read.
     pub(crate) misdirect: u64,
     pub(crate) disk_state: DiskState,
@@ -54,6 +59,8 @@ pub(crate) struct Node {
     pub(crate) may_be_mended: bool,
     /// The ID of its disk at the last start.
     pub(crate) disk_id: Option<DiskId>,
+    /// The highest revision that any of its stores had from a snapshot, which does not keep the order of writes.
+    pub(crate) restored_revision: Revision,
     /// Whether a start is planned.
     pub(crate) will_start: bool,
     /// It is switched off.
@@ -69,6 +76,15 @@ pub(crate) enum Ambush {
     Set,
     /// There was such a write: with the next message.
     Sprung,
+}
+
+/// How far a fault has come that is aimed at the inside of a command.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Interruption {
+    /// It waits for a command.
+    Waiting(PlannedFault),
+    /// The server loses its peers' messages until then, and pauses after each further slice.
+    Crawling { deaf_until: Time },
 }
 
 /// The state of a machine's data.
@@ -116,12 +132,23 @@ pub(crate) struct Process {
     /// Jobs for snapshots; the first is in progress if `is_busy_with_snapshots`.
     pub(crate) snapshot_jobs: VecDeque<SnapshotJob<KvMachine>>,
     pub(crate) is_busy_with_snapshots: bool,
+    /// How many snapshots have been restored for it since it started.
+    pub(crate) restores: u64,
+    /// Requests for its state hash that it has missed within a command. They arrive right after its next snapshot is restored.
+    pub(crate) late_comparisons: Vec<ProcessEvent>,
     /// A clock that was read before a pause and is used after it.
     pub(crate) held_clock: Option<Instant>,
     /// It shuts down gracefully, and starts again after so long.
     pub(crate) restart_after: Option<Time>,
     /// Since when it has been shutting down, by its clock.
     pub(crate) stopping: Option<Instant>,
+}
+
+impl Process {
+    /// Its store, which may be between two slices of a command.
+    pub(crate) fn store(&self) -> &KvStore {
+        self.server.replica().machine().store()
+    }
 }
 
 /// What arrives at a process.
@@ -214,6 +241,7 @@ impl Node {
             id,
             config,
             supported_level: settings.supported_levels.get(index).copied().unwrap_or(LATEST_LEVEL),
+            slice_keys: settings.slice_keys.get(index).copied().flatten(),
             disk: empty_disk(index),
             process: None,
             starts: 0,
@@ -223,10 +251,12 @@ impl Node {
             pause_after_clock: None,
             stalled_until: 0,
             crash_in_write: None,
+            interruption: None,
             misdirect: 0,
             disk_state: DiskState::Sound,
             may_be_mended: false,
             disk_id: None,
+            restored_revision: Revision(0),
             will_start: false,
             is_off: is_twin,
         }
@@ -238,6 +268,11 @@ impl Node {
 
     pub(crate) fn process_mut(&mut self, number: u64) -> Option<&mut Process> {
         self.process.as_deref_mut().filter(|process| process.number == number)
+    }
+
+    /// Its process has got `store` from a snapshot.
+    pub(crate) fn note_restored(&mut self, store: &KvStore) {
+        self.restored_revision = self.restored_revision.max(store.revision());
     }
 
     /// Whether its process runs and is not paused.

@@ -21,10 +21,16 @@ pub(crate) fn draw(random: &mut Random, unique: u64, lease: &mut Option<LeaseId>
             let prefix = random.pick(&ACCOUNTS).into();
             Request::Read(Query::Scan { prefix, from: None, limit: 10, keys_only: false })
         }
-        (4..8, Some(id)) => {
-            let put = Put { lease: PutLease::Granted(id), ..Put::new(format!("e{unique}"), "fleeting") };
-            Request::Op(Write::Op(Op::Put(put)))
+        (4..7, Some(id)) => {
+            let put = |number| {
+                Op::Put(Put { lease: PutLease::Granted(id), ..Put::new(format!("e{unique}.{number}"), "fleeting") })
+            };
+            Request::Op(Write::Op(match random.pick(&[1, 1, 2, 4]) {
+                1 => put(0),
+                keys => Op::Txn(Txn { then: (0..keys).map(put).collect(), ..Txn::default() }),
+            }))
         }
+        (7, Some(id)) => Request::Revoke(id),
         _ => {
             *lease = NonZeroU64::new(unique).map(LeaseId);
             Request::Op(Write::GrantLease { id: *lease, ttl_ms: random.pick(&[50, 2_000, 10_000]) })

@@ -157,6 +157,8 @@ fn calm(seed: u64, fault: Option<FaultKind>) -> Scenario {
         is_one_disk_slower: false,
         read_leases_ms: vec![None; 4],
         supported_levels: vec![LATEST_LEVEL; 4],
+        slice_keys: Vec::new(),
+        has_large_values: false,
         step: MILLIS / 100,
         clock_rates: vec![1_000_000; 3],
         reply_loss_per_mille: 0,

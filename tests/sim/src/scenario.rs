@@ -4,6 +4,7 @@
 //! A scenario is a value, so that a failing one can be reduced and run again.
 
 use kv_store::Policy;
+use kv_store::ops::OPS_LEVEL;
 
 use crate::random::Random;
 use crate::time::{MILLIS, SECONDS, Time};
@@ -45,6 +46,14 @@ pub(crate) struct Settings {
     pub(crate) policy: Policy,
     /// How many bytes a watch's connection may lag before the watch counts as unsynced.
     pub(crate) unwritten_bytes: usize,
+    /// How much compacted history a reader may hold; `None` for the default, which no run reaches.
+    pub(crate) pinned_bytes: Option<u64>,
+    /// How many keys each server applies in one slice of a command; `None` for the default, which no command of a run reaches.
+    pub(crate) slice_keys: Vec<Option<usize>>,
+    /// How long a slice takes while there are faults.
+    pub(crate) slice_time: Time,
+    /// Whether some transactions write values so large that their revision takes several frames of a watch.
+    pub(crate) has_large_values: bool,
     pub(crate) snapshot_threshold_bytes: u64,
     pub(crate) log_tail_bytes: usize,
     pub(crate) snapshot_chunk_bytes: usize,
@@ -104,6 +113,10 @@ pub(crate) enum FaultKind {
     CrashAll,
     /// The power fails during the disk's work.
     CrashInWrite,
+    /// The power fails between two slices of a command.
+    CrashWithinCommand,
+    /// A server's process is paused between two slices of a command.
+    PauseWithinCommand,
     /// A server's process is paused.
     Pause,
     /// The same, right after it has read the clock.
@@ -221,6 +234,14 @@ impl Scenario {
             // The earlier version is not the first release.
             settings.supported_levels.iter_mut().for_each(|level| *level = (*level).max(1));
         }
+        let mut of_sizes = Random::new(seed, 16);
+        // The earlier version may be the last release, which has operations but not those of any size.
+        let least_level = of_sizes.pick(&[0, 0, 0, OPS_LEVEL, OPS_LEVEL]);
+        settings.supported_levels.iter_mut().for_each(|level| *level = (*level).max(least_level));
+        settings.draw_sizes(&mut of_sizes, nodes + joining_nodes);
+        if settings.slice_keys.iter().any(Option::is_some) {
+            faults.extend(draw_interruptions(&mut of_sizes));
+        }
         if is_upgraded {
             faults.extend(draw_upgrades(&mut of_versions, nodes + joining_nodes));
         }
@@ -295,6 +316,10 @@ impl Settings {
             clock_rates: (0..nodes).map(|_| rate(random)).collect(),
             read_leases_ms: Vec::new(),
             supported_levels: Vec::new(),
+            pinned_bytes: None,
+            slice_keys: Vec::new(),
+            slice_time: 0,
+            has_large_values: false,
             kept_per_mille: random.pick(&[0, 100, 500, 500, 900, 1_000]),
             reply_loss_per_mille: random.pick(&[0, 20, 100, 300]),
             late_request_per_mille: random.pick(&[0, 20, 100]),
@@ -304,6 +329,19 @@ impl Settings {
             hurry_per_mille: random.pick(&[0, 100, 500]),
             keys: random.pick(&[1, 2, 4, 8, 16]),
         }
+    }
+
+    /// Shrinks the bounds on long commands and reads until a dozen keys exceed them. Servers slice differently, as their results must
+    /// not depend on it.
+    fn draw_sizes(&mut self, random: &mut Random, servers: usize) {
+        let sliced_per_mille = random.pick(&[0, 300, 300, 800]);
+        let keys = |_| random.chance(sliced_per_mille).then(|| random.pick(&[1, 2, 3, 5]));
+        self.slice_keys = (0..servers).map(keys).collect();
+        self.slice_time = random.pick(&[MILLIS / 10, 2 * MILLIS, 10 * MILLIS, 20 * MILLIS]);
+        self.pinned_bytes = random.pick(&[None, None, Some(1_000), Some(0)]);
+        // A small quota would refuse large values, and small chunks would make their snapshots most of the run.
+        let has_room = self.policy.quota_bytes.is_none() && self.snapshot_chunk_bytes >= 8 << 10;
+        self.has_large_values = has_room && random.chance(300);
     }
 }
 
@@ -375,6 +413,17 @@ fn draw_twins(random: &mut Random, nodes: usize, faults: &mut Vec<PlannedFault>)
     let twins = PlannedFault { at, lasts: SAFETY_PHASE - at, kind: FaultKind::Twins, choice: random.bits() };
     faults.extend(is_drawn.then_some(twins));
     is_drawn.then_some(twin)
+}
+
+/// A command lasts a few milliseconds, so few other faults hit one. Half of the runs with slices have faults that wait for one.
+fn draw_interruptions(random: &mut Random) -> Vec<PlannedFault> {
+    let count = random.pick(&[0, 0, 3, 8]);
+    let interruption = |_| {
+        let kind = if random.chance(200) { FaultKind::CrashWithinCommand } else { FaultKind::PauseWithinCommand };
+        let (at, lasts) = (random.below(SAFETY_PHASE - SECONDS), random.between(100 * MILLIS, 4 * SECONDS));
+        PlannedFault { at, lasts, kind, choice: random.bits() }
+    };
+    (0..count).map(interruption).collect()
 }
 
 /// The operator's actions, in half of the runs.

@@ -1,9 +1,11 @@
 //! The requests of clients: every operation of the store, on few keys, with values that are never written twice.
 
 use bytes::Bytes;
+use kv_store::ops::{Get, Read};
+use kv_store::protocol::PinId;
 use kv_store::{
-    Command, Comparison, Effect, Found, Item, LeaseChoice, Operation, OperationResult, Query, Relation, Revision, Test,
-    Transaction,
+    Command, Comparison, Effect, Found, Item, LeaseChoice, LeaseId, Operation, OperationResult, Query, Relation,
+    Revision, Test, Transaction,
 };
 
 use crate::checkers::key_model::{Action, Outcome};
@@ -22,6 +24,12 @@ pub(crate) enum Request {
     Special(Command),
     /// A write that no command can express. The per-key model does not know it either.
     Op(kv_store::ops::Write),
+    /// The revocation of a lease, which has no form as an operation.
+    Revoke(LeaseId),
+    /// A read of a range of [the table](crate::table) under a pin, at a revision or else in the present state. It is sent as listings.
+    Range(Get, Option<Revision>, PinId),
+    /// One request of a read that may take several: the outline of a transaction that only reads, or a page.
+    Listing(Read),
     /// A read at a revision before the newest one that any client knew when it began.
     PastRead {
         /// What to read.

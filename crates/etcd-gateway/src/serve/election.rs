@@ -14,9 +14,9 @@ use kv_client::{
 };
 use tokio::sync::oneshot;
 
-use super::{Call, kv};
+use super::Call;
 use crate::translate::queue::{self, Place};
-use crate::translate::{errors, key_value, lease_id, lease_number, number, revision};
+use crate::translate::{errors, item_bytes, key_value, lease_id, lease_number, number, revision};
 use crate::transport::{RequestStream, Sink};
 
 /// The TTL of the lease of a contender that names none, as in etcd.
@@ -144,9 +144,13 @@ fn first(contenders: Vec<KeyValue>) -> Option<KeyValue> {
 /// The contenders, and the store's revision.
 async fn contenders(call: &Call, name: &[u8], at: Option<Revision>) -> Result<(Vec<KeyValue>, Revision), Status> {
     let range = call.client().await?.range(Get::all(queue::keys(name)), at, Consistency::Lease).await;
-    let range = range.map_err(|error| call.failure(error))?;
-    let revision = range.revision();
-    Ok((kv::collect(call, range, &mut call.account.charge()).await?.items, revision))
+    let (mut range, mut all) = (range.map_err(|error| call.failure(error))?, Vec::new());
+    let mut charge = call.account.charge();
+    while let Some(page) = range.next().await.map_err(|error| call.failure(error))? {
+        charge.add(page.iter().map(item_bytes).sum())?;
+        all.extend(page);
+    }
+    Ok((all, range.revision()))
 }
 
 async fn watch(call: &Call, keys: Keys, after: Revision) -> Result<KeysWatch, Status> {

@@ -2,141 +2,162 @@
 
 use etcd_api::{
     Code, CompactionRequest, DeleteRangeRequest, DeleteRangeResponse, HeaderResponse, PutRequest, PutResponse,
-    RangeRequest, RangeResponse, RequestOp, ResponseOp, Status, TxnRequest, TxnResponse,
+    RangeRequest, RangeResponse, RangeStreamResponse, RequestOp, ResponseHeader, ResponseOp, Status, TxnRequest,
+    TxnResponse, sort_order, sort_target,
 };
-use kv_client::{Client, Consistency, Op, OpResponse, OpResult, Put, PutLease, Range, Revision};
+use kv_client::relay::Ran;
+use kv_client::{Client, Consistency, ErrorKind, Op, OpResult, Put, PutLease, Revision};
+use kv_store::protocol::Wanted;
 
-use super::Call;
-use crate::memory::Charge;
-use crate::translate::range::{self, Found};
-use crate::translate::txn::{self, Done, Plan, Responder};
-use crate::translate::{errors, item_bytes, revision};
+use super::{Answer, Call};
+use crate::reading;
+use crate::translate::range::Selection;
+use crate::translate::results::{self, WantedRead};
+use crate::translate::{errors, key_value, keys, lease_id, revision, txn};
+use crate::transport::{RequestStream, Sink};
 
-pub(crate) async fn range(call: Call, request: RangeRequest) -> Result<RangeResponse, Status> {
-    let (found, revision) = read(&call, &call.client().await?, &request, &mut call.account.charge()).await?;
-    Ok(RangeResponse { header: call.header(revision), ..range::response(&request, found) })
+pub(crate) async fn range(call: &Call, request: RangeRequest) -> Result<Answer<RangeResponse>, Status> {
+    let (selection, keys) = (Selection::of(&request)?, keys(&request.key, &request.range_end));
+    let (at, consistency) = (revision(request.revision), consistency(request.serializable));
+    let known_count = at.filter(|_| selection.is_page()).and_then(|at| call.node.remainders().count(at, &keys));
+    let wanted = Wanted { count: known_count.is_none(), ..selection.wanted() };
+    let mut pages = [call.client().await?.pages(keys.clone(), at, wanted, consistency)];
+    let found = reading::read_all(&mut pages, [(keys.clone(), selection.clone())], &call.account).await;
+    let (mut found, long) = found.map_err(|failure| call.read_failure(failure, false))?.pop().unwrap_or_default();
+    if let Some(count) = known_count {
+        found = RangeResponse { kvs: found.kvs, ..selection.summary(count, 0) };
+    }
+    let [pages] = pages;
+    let last_key = long.as_ref().map_or(found.kvs.last().map(|item| &item.key), |long| long.last_key.as_ref());
+    if let Some(last_key) = last_key.filter(|_| found.more && selection.is_page()) {
+        let remaining = found.count.unsigned_abs() - selection.limit;
+        call.node.remainders().note(at.unwrap_or(pages.revision()), &keys, last_key, remaining);
+    }
+    let message = RangeResponse { header: call.header(pages.revision()), ..found };
+    Ok(Answer { message, long_reads: long.map(Some).into_iter().collect(), has_written: false })
 }
 
-pub(crate) async fn put(call: Call, request: PutRequest) -> Result<PutResponse, Status> {
+/// Sends a page at a time. As in etcd, it has neither filters nor other orders.
+pub(crate) async fn range_stream(call: Call, mut requests: RequestStream, mut sink: Sink) -> Result<(), Status> {
+    let request: RangeRequest = requests.only().await?;
+    let selection = Selection::of(&request)?;
+    if request.sort_order != sort_order::NONE
+        && (request.sort_target, request.sort_order) != (sort_target::KEY, sort_order::ASCEND)
+    {
+        return Err(Status::new(Code::Unimplemented, "RangeStream does not support custom sort orders"));
+    }
+    if [request.min_mod_revision, request.max_mod_revision, request.min_create_revision, request.max_create_revision]
+        != [0; 4]
+    {
+        return Err(Status::new(Code::Unimplemented, "RangeStream does not support revision filters"));
+    }
+    let value_part = if selection.has_values { Wanted::WHOLE_VALUES } else { Wanted::NO_VALUES };
+    let wanted = Wanted { limit: selection.limit, value_part, ..selection.wanted() };
+    let (keys, at) = (keys(&request.key, &request.range_end), revision(request.revision));
+    let mut pages = call.client().await?.pages(keys, at, wanted, consistency(request.serializable));
+    while let Some(page) = pages.next().await.map_err(|error| call.failure(error))? {
+        let kvs: Vec<_> = page.into_iter().map(|listed| key_value(listed.item)).collect();
+        let part = if pages.has_ended() {
+            RangeResponse { header: call.header(pages.revision()), kvs, ..selection.summary(pages.count(), 0) }
+        } else if kvs.is_empty() {
+            continue;
+        } else {
+            RangeResponse { kvs, ..RangeResponse::default() }
+        };
+        sink.send(&RangeStreamResponse { range_response: Some(part) }).await?;
+    }
+    Ok(())
+}
+
+pub(crate) async fn put(call: &Call, request: PutRequest) -> Result<Answer<PutResponse>, Status> {
+    let lease = lease_id(request.lease);
+    match (write(call, request).await, lease) {
+        // Outside a transaction, etcd looks for the lease before the key.
+        (Err(status), Some(id)) if status == errors::KEY_NOT_FOUND => {
+            let found = Box::pin(async { call.client().await.ok()?.lease(id, false).await.err() }).await;
+            Err(found.filter(|error| error.kind() == ErrorKind::NoSuchLease).map_or(status, errors::of))
+        }
+        (answer, _) => answer,
+    }
+}
+
+async fn write(call: &Call, request: PutRequest) -> Result<Answer<PutResponse>, Status> {
     if request.prev_kv {
         let op = RequestOp { request_put: Some(Box::new(request)), ..RequestOp::default() };
-        let (header, response) = Box::pin(alone(call, op)).await?;
-        return Ok(PutResponse { header, ..*response.response_put.unwrap_or_default() });
+        let part = |header, op: ResponseOp| PutResponse { header, ..*op.response_put.unwrap_or_default() };
+        return Box::pin(alone(call, op, part)).await;
     }
     let (put, client) = (txn::put(&request)?, call.client().await?);
     let revision = match put {
         // Most puts are plain ones, for which `set` uses the cheaper command of the first release if the value fits.
-        Put { key, value: Some(value), lease: PutLease::None } => {
+        Put { key, value: Some(value), lease: PutLease::None } if key.len() <= kv_store::MAX_KEY_BYTES => {
             client.set(key, value).await.map(|written| written.revision)
         }
-        put => client.execute(Op::Put(put)).await.map(|written| written.revision),
+        put => Box::pin(client.execute(Op::Put(put))).await.map(|written| written.revision),
     };
-    Ok(PutResponse { header: call.header(revision.map_err(|error| call.failure(error))?), prev_kv: None })
+    let message = PutResponse { header: call.header(revision.map_err(|error| call.failure(error))?), prev_kv: None };
+    Ok(Answer { message, long_reads: Vec::new(), has_written: true })
 }
 
-pub(crate) async fn delete_range(call: Call, request: DeleteRangeRequest) -> Result<DeleteRangeResponse, Status> {
-    let op = RequestOp { request_delete_range: Some(Box::new(request)), ..RequestOp::default() };
-    let (header, response) = alone(call, op).await?;
-    Ok(DeleteRangeResponse { header, ..*response.response_delete_range.unwrap_or_default() })
-}
-
-/// Runs an operation as a transaction.
-async fn alone(call: Call, op: RequestOp) -> Result<(Option<etcd_api::ResponseHeader>, ResponseOp), Status> {
-    let TxnResponse { header, mut responses, .. } =
-        txn(call, TxnRequest { success: vec![op], ..TxnRequest::default() }).await?;
-    Ok((header, responses.pop().unwrap_or_default()))
-}
-
-pub(crate) async fn txn(call: Call, request: TxnRequest) -> Result<TxnResponse, Status> {
-    let Plan { txn, past: past_requests } = txn::plan(&request)?;
-    let (client, op, mut charge, mut past) = (call.client().await?, Op::Txn(txn), call.account.charge(), Vec::new());
-    // First, so that a compacted revision fails the transaction before it has written.
-    for request in past_requests {
-        past.push((request, read(&call, &client, request, &mut charge).await?.0));
-    }
-    let ran = if op.only_reads() {
-        client.query(op.clone(), consistency(txn::is_serializable(&request))).await
-    } else {
-        client.execute(op.clone()).await
-    };
-    let OpResponse { results, revision, .. } = ran.map_err(|error| call.failure(error))?;
-    let executed = txn::executed(&op, results);
-    let has_changed = txn::has_changed(&executed);
-    let completed = complete(&call, &client, executed, revision, &mut charge).await;
-    let (done, after) = completed.map_err(|status| if has_changed { applied(&status) } else { status })?;
-    let before = if has_changed { revision.previous() } else { revision };
-    let response = Responder { done: done.into_iter(), past, revisions: (before, after) }.txn(&request);
-    let response = response.ok_or(errors::FOREIGN_RESULTS)?;
-    Ok(TxnResponse { header: call.header(after), ..response })
-}
-
-/// Continues the reads and deletions that are too large for one native request. Returns the last revision, too.
-async fn complete(
+pub(crate) async fn delete_range(
     call: &Call,
-    client: &Client,
-    executed: Vec<(&Op, OpResult)>,
-    at: Revision,
-    charge: &mut Charge,
-) -> Result<(Vec<Done>, Revision), Status> {
-    let seen_at = |(place, (op, result)): (usize, &(&Op, OpResult))| match (op, result) {
-        (Op::Get(get), OpResult::Got(page)) => {
-            page.next.clone().map_or(Some(at), |next| txn::seen_at(&executed, place, &get.keys.resumed_at(next), at))
-        }
-        _ => Some(at),
-    };
-    let seen: Vec<_> = executed.iter().enumerate().map(seen_at).collect();
-    let (mut done, mut after) = (Vec::with_capacity(executed.len()), at);
-    for ((op, result), seen) in executed.into_iter().zip(seen) {
-        done.push(match (op, result) {
-            (Op::Get(get), OpResult::Got(page)) => {
-                let reason = "it reads more than 10,000 keys or 1.5 MiB between writes to them; read before or after";
-                let seen = seen.ok_or_else(|| Status::new(Code::ResourceExhausted, reason))?;
-                Done::Got(collect(call, client.resume_range(get.clone(), page, seen), charge).await?)
-            }
-            (Op::Delete(keys), OpResult::Deleted { keys: first, more: true }) => {
-                let rest = client.delete_keys(keys.clone()).await.map_err(|error| call.failure(error))?;
-                after = rest.revision;
-                Done::Deleted(first + rest.result)
-            }
-            (Op::Delete(_), OpResult::Deleted { keys, .. }) => Done::Deleted(keys),
-            (Op::Txn(_), OpResult::Txn { succeeded }) => Done::Txn { succeeded },
-            (Op::Put(_), OpResult::Put) => Done::Put,
-            (_, _) => return Err(errors::FOREIGN_RESULTS),
-        });
-    }
-    Ok((done, after))
+    request: DeleteRangeRequest,
+) -> Result<Answer<DeleteRangeResponse>, Status> {
+    let op = RequestOp { request_delete_range: Some(Box::new(request)), ..RequestOp::default() };
+    alone(call, op, |header, op| DeleteRangeResponse { header, ..*op.response_delete_range.unwrap_or_default() }).await
 }
 
-/// No client may take it for a sign that nothing was written.
-fn applied(status: &Status) -> Status {
-    Status::new(Code::Unknown, format!("the transaction was applied, but cannot be completed: {status}"))
+/// Runs an operation as a transaction, and returns its `part` of the response.
+async fn alone<R>(
+    call: &Call,
+    op: RequestOp,
+    part: impl FnOnce(Option<ResponseHeader>, ResponseOp) -> R,
+) -> Result<Answer<R>, Status> {
+    let Answer { message: TxnResponse { header, mut responses, .. }, long_reads, has_written } =
+        txn(call, TxnRequest { success: vec![op], ..TxnRequest::default() }).await?;
+    Ok(Answer { message: part(header, responses.pop().unwrap_or_default()), long_reads, has_written })
+}
+
+pub(crate) async fn txn(call: &Call, request: TxnRequest) -> Result<Answer<TxnResponse>, Status> {
+    let (op, client) = (txn::operation(&request)?, call.client().await?);
+    let ran = client.run(&op, consistency(txn::is_serializable(&request))).await;
+    let mut ran = ran.map_err(|error| call.failure(error))?;
+    let has_written = ran.has_changed;
+    let before = if has_written { ran.revision.previous() } else { ran.revision };
+    let after = finish_deletions(&client, &mut ran).await.map_err(|error| call.read_failure(error.into(), true))?;
+
+    let response = results::response(&request, ran.steps.iter().map(|(_, result)| result), (before, after));
+    let (mut message, parts) = response.ok_or(errors::FOREIGN_RESULTS)?;
+    let pages_of = |read: &WantedRead| ran.pages(read.place, read.keys.clone(), read.selection.wanted());
+    let mut pages: Vec<_> = parts.iter().flatten().filter_map(pages_of).collect();
+    let mut long_reads = Vec::new();
+    if !pages.is_empty() {
+        let reads: Vec<_> = parts.iter().flatten().map(|read| (read.keys.clone(), read.selection.clone())).collect();
+        let found = Box::pin(reading::read_all(&mut pages, reads, &call.account)).await;
+        let mut found = found.map_err(|failure| call.read_failure(failure, has_written))?.into_iter();
+        let found = parts.iter().map(|part| part.as_ref().and_then(|_| found.next()).unwrap_or_default());
+        let short: Vec<_>;
+        (short, long_reads) = found.unzip();
+        results::fill(&mut message, &mut short.into_iter());
+    }
+    Ok(Answer { message: TxnResponse { header: call.header(after), ..message }, long_reads, has_written })
+}
+
+/// A cluster below feature level 4 deletes 10,000 keys at a time. Deletes the rest, and returns the last revision.
+async fn finish_deletions(client: &Client, ran: &mut Ran<'_>) -> Result<Revision, kv_client::Error> {
+    let mut revision = ran.revision;
+    for step in &mut ran.steps {
+        if let (Op::Delete(keys), OpResult::Deleted { keys: count, more: true }) = step {
+            let rest = Box::pin(client.delete_keys(keys.clone())).await?;
+            (*count, revision) = (*count + rest.result, rest.revision);
+        }
+    }
+    Ok(revision)
 }
 
 pub(crate) async fn compact(call: Call, request: CompactionRequest) -> Result<HeaderResponse, Status> {
     let before = u64::try_from(request.revision).map(Revision).map_err(|_| errors::COMPACTED)?;
     call.client().await?.compact(before).await.map(|revision| call.done(revision)).map_err(|error| call.failure(error))
-}
-
-/// Returns what was found, and the store's present revision.
-async fn read(
-    call: &Call,
-    client: &Client,
-    request: &RangeRequest,
-    charge: &mut Charge,
-) -> Result<(Found, Revision), Status> {
-    let range = client.range(range::get(request)?, revision(request.revision), consistency(request.serializable)).await;
-    let range = range.map_err(|error| call.failure(error))?;
-    let revision = range.revision();
-    Ok((collect(call, range, charge).await?, revision))
-}
-
-pub(super) async fn collect(call: &Call, mut range: Range, charge: &mut Charge) -> Result<Found, Status> {
-    let mut items = Vec::new();
-    while let Some(mut page) = range.next().await.map_err(|error| call.failure(error))? {
-        charge.add(page.iter().map(item_bytes).sum())?;
-        if items.is_empty() { items = page } else { items.append(&mut page) }
-    }
-    Ok(Found { items, count: range.count() })
 }
 
 /// A lease read is linearizable, and cheaper only if the operator has enabled leases.

@@ -16,6 +16,7 @@ use kv_client::{Client, Op, Revision, Txn};
 
 use crate::memory::Account;
 use crate::node::{Caller, Identity, LocalNode, NodeView};
+use crate::reading::{Failure, LongRead};
 use crate::translate::errors;
 
 /// The pause before a request is repeated that has found no leader.
@@ -28,6 +29,15 @@ pub(crate) struct Call {
     pub(crate) caller: Arc<Caller>,
     pub(crate) identity: Identity,
     pub(crate) account: Arc<Account>,
+}
+
+/// A response whose long reads are still to be sent.
+pub(crate) struct Answer<R> {
+    /// It lacks the keys of those.
+    pub(crate) message: R,
+    /// For each of its ranges, puts and deletions, in order, its read if that is long. Empty if none is.
+    pub(crate) long_reads: Vec<Option<Box<LongRead>>>,
+    pub(crate) has_written: bool,
 }
 
 impl Call {
@@ -67,6 +77,21 @@ impl Call {
             return errors::INVALID_TOKEN;
         }
         errors::of(error)
+    }
+
+    /// The status of a read that failed. No client may take it for a sign that nothing was written, if something was.
+    pub(crate) fn read_failure(&self, failure: Failure, has_written: bool) -> Status {
+        let status = match failure {
+            Failure::Native(error) => self.failure(error),
+            Failure::Own(status) => status,
+        };
+        if !has_written {
+            return status;
+        }
+        Status::new(
+            Code::Unknown,
+            format!("the transaction was applied, but its response cannot be completed: {status}"),
+        )
     }
 
     fn header(&self, revision: Revision) -> Option<ResponseHeader> {

@@ -7,16 +7,21 @@
 //! long as the cluster has no leader, and its watches outlast their token. It ends when the node cannot serve it any more, or
 //! when its client must log in.
 
-use std::collections::BTreeMap;
+mod large;
 
-use etcd_api::{Code, Status, WatchCreateRequest, WatchRequest, WatchResponse};
+use std::collections::{BTreeMap, VecDeque};
+
+use etcd_api::{Code, ResponseHeader, Status, WatchCreateRequest, WatchRequest, WatchResponse};
+use kv_client::relay::Relayed;
 use kv_client::{Error, ErrorKind, KeyChange, KeysWatchRequest, Revision, StreamMessage, WatchId, WatchStream};
 
+use self::large::LargeResponse;
 use super::Call;
 use crate::memory::Charge;
 use crate::node::Caller;
-use crate::translate::watch::{Watch, change_bytes};
+use crate::translate::watch::Watch;
 use crate::translate::{errors, number};
+use crate::transport::pieces::MAX_RESPONSE_BYTES;
 use crate::transport::{RequestStream, Sink};
 
 /// The ID of a response that is about no watch, or about all.
@@ -37,6 +42,8 @@ struct WatchCall {
     starting: Option<WatchId>,
     /// How many requests for progress wait, the first at the node.
     progress_requests: u8,
+    /// The messages that came in the middle of a large response. There is at most one for each watch and request.
+    postponed: VecDeque<Relayed>,
 }
 
 struct ActiveWatch {
@@ -44,6 +51,8 @@ struct ActiveWatch {
     watch: Watch,
     /// For the changes that wait for the rest of their revision.
     charge: Charge,
+    /// The size of the events in the preview of a large revision so far.
+    previewed_bytes: usize,
 }
 
 pub(crate) async fn serve(call: Call, requests: RequestStream, sink: Sink) -> Result<(), Status> {
@@ -60,6 +69,7 @@ pub(crate) async fn serve(call: Call, requests: RequestStream, sink: Sink) -> Re
         revision: Revision(0),
         starting: None,
         progress_requests: 0,
+        postponed: VecDeque::new(),
     }
     .run(requests)
     .await
@@ -86,14 +96,17 @@ impl WatchCall {
         // The watches outlive the last request: in JSON that is mostly the first.
         let mut has_more = true;
         loop {
+            while let Some(message) = self.postponed.pop_front() {
+                self.handle_relayed(message).await?;
+            }
             tokio::select! {
                 request = requests.next::<WatchRequest>(), if has_more && self.starting.is_none() => match request? {
                     Some(request) => self.handle_request(request).await?,
                     None => has_more = false,
                 },
-                message = self.native.next() => {
+                message = self.native.next_relayed() => {
                     let message = message.map_err(|error| interruption(&error))?;
-                    self.handle_message(message).await?;
+                    self.handle_relayed(message).await?;
                 }
             }
         }
@@ -133,12 +146,12 @@ impl WatchCall {
             id = (self.next_id..).find(|id| !self.ids.contains_key(id)).unwrap_or_default();
             self.next_id = id + 1;
         }
-        self.start(ActiveWatch { id, watch, charge: self.call.account.charge() });
+        self.start(ActiveWatch { id, watch, charge: self.call.account.charge(), previewed_bytes: 0 });
         Ok(())
     }
 
     fn start(&mut self, entry: ActiveWatch) {
-        let native = self.native.start(entry.watch.request.clone());
+        let native = self.native.start_relayed(entry.watch.request.clone(), !entry.watch.accepts_fragments());
         self.ids.insert(entry.id, native);
         self.watches.insert(native, entry);
         self.starting = Some(native);
@@ -158,6 +171,13 @@ impl WatchCall {
         let id = self.watches.remove(&native).map_or(NO_WATCH, |entry| entry.id);
         self.ids.remove(&id);
         id
+    }
+
+    async fn handle_relayed(&mut self, relayed: Relayed) -> Result<(), Status> {
+        match relayed {
+            Relayed::Message(message) => self.handle_message(message).await,
+            Relayed::Preview(native, changes) => self.handle_preview(native, changes).await,
+        }
     }
 
     async fn handle_message(&mut self, message: StreamMessage) -> Result<(), Status> {
@@ -197,22 +217,63 @@ impl WatchCall {
     }
 
     async fn handle_changes(&mut self, native: WatchId, changes: Vec<KeyChange>) -> Result<(), Status> {
-        let Some(ActiveWatch { id, watch, charge }) = self.watches.get_mut(&native) else { return Ok(()) };
-        charge.add(changes.iter().map(change_bytes).sum())?;
-        let is_complete = changes.iter().any(|change| change.last);
-        let complete = watch.push(changes);
-        if is_complete {
-            charge.shrink_to(watch.incomplete().iter().map(change_bytes).sum());
+        let Some(ActiveWatch { id, watch, charge, .. }) = self.watches.get_mut(&native) else { return Ok(()) };
+        let (watch_id, responses) = (*id, watch.push(changes));
+        charge.shrink_to(0);
+        charge.add(watch.waiting_bytes())?;
+        for (response, revision) in responses {
+            let header = self.header_of_events(revision).await;
+            self.sink.send(&WatchResponse { header, watch_id, ..response }).await?;
         }
-        let Some((responses, revision)) = complete else { return Ok(()) };
+        Ok(())
+    }
+
+    async fn header_of_events(&mut self, revision: Revision) -> Option<ResponseHeader> {
         // A stream may outlive many terms.
         if revision > std::mem::replace(&mut self.revision, revision) {
             self.call.view = self.call.node.view().await.unwrap_or(self.call.view);
         }
-        for response in responses {
-            self.sink.send(&WatchResponse { header: self.call.header(revision), watch_id: *id, ..response }).await?;
+        self.call.header(revision)
+    }
+
+    /// Measures a large revision, and sends it once its preview is complete.
+    async fn handle_preview(&mut self, native: WatchId, changes: Vec<KeyChange>) -> Result<(), Status> {
+        let Some(ActiveWatch { id, watch, previewed_bytes, .. }) = self.watches.get_mut(&native) else { return Ok(()) };
+        let complete = changes.last().filter(|change| change.last).map(|change| change.revision);
+        *previewed_bytes += large::measured(watch.events(changes));
+        let Some(revision) = complete else { return Ok(()) };
+        let (watch_id, size_bytes) = (*id, std::mem::take(previewed_bytes));
+        // Its client wants none of the events, so they are dropped like any others.
+        if size_bytes == 0 {
+            return Ok(());
         }
-        Ok(())
+        let head = WatchResponse { header: self.header_of_events(revision).await, watch_id, ..Default::default() };
+        if size_bytes > MAX_RESPONSE_BYTES {
+            self.native.cancel(native);
+            self.remove(native);
+            let cancel_reason = format!("the events of revision {revision} exceed 2 GiB; watch with `fragment`");
+            return self.sink.send(&WatchResponse { canceled: true, cancel_reason, ..head }).await;
+        }
+        let response = LargeResponse::begin(&head, size_bytes, self.sink.encoding(), &self.call).await;
+        self.send_large(native, response).await
+    }
+
+    /// Passes on the changes of a large revision. Nothing else may be sent until its response is complete.
+    async fn send_large(&mut self, native: WatchId, mut response: LargeResponse) -> Result<(), Status> {
+        loop {
+            match self.native.next_relayed().await.map_err(|error| interruption(&error))? {
+                Relayed::Message(StreamMessage::Changes(of, changes)) if of == native => {
+                    let is_last = changes.last().is_some_and(|change| change.last);
+                    let watch = &self.watches.get(&native).ok_or(errors::FOREIGN_RESULTS)?.watch;
+                    response.push(watch.events(changes).collect(), &mut self.sink).await?;
+                    if is_last {
+                        return response.end(&mut self.sink, &self.call).await;
+                    }
+                }
+                Relayed::Message(StreamMessage::Ended(of, error)) if of == native => return Err(interruption(&error)),
+                other @ (Relayed::Message(_) | Relayed::Preview(..)) => self.postponed.push_back(other),
+            }
+        }
     }
 
     async fn handle_end(&mut self, native: WatchId, error: Error) -> Result<(), Status> {

@@ -4,7 +4,6 @@ use std::borrow::Cow;
 
 use etcd_api::{Code, Status};
 use kv_client::{ChangeError, Error, ErrorKind, Refusal};
-use kv_store::Part;
 
 macro_rules! errors {
     ($($name:ident: $code:ident $text:literal,)*) => {$(
@@ -54,6 +53,13 @@ pub(crate) const NOT_CONFIDENTIAL: Status = Status {
     code: Code::PermissionDenied,
     message: Cow::Borrowed(
         "passwords and tokens are rejected on a connection that is neither encrypted nor local; use TLS",
+    ),
+};
+
+pub(crate) const RESPONSE_TOO_LARGE: Status = Status {
+    code: Code::ResourceExhausted,
+    message: Cow::Borrowed(
+        "the response would exceed 2 GiB; read fewer keys at once, with a limit or with RangeStream",
     ),
 };
 
@@ -116,7 +122,7 @@ const fn of_refusal(refusal: &Refusal) -> Option<Status> {
     Some(match refusal {
         Refusal::EmptyKey => EMPTY_KEY,
         Refusal::NoSuchKey => KEY_NOT_FOUND,
-        Refusal::TooLarge { what: Part::Value, .. } => REQUEST_TOO_LARGE,
+        Refusal::TooLarge { .. } => REQUEST_TOO_LARGE,
         Refusal::TooManyParts => TOO_MANY_OPS,
         Refusal::LeaseExists { .. } => LEASE_EXISTS,
         Refusal::TtlOutOfRange => TTL_TOO_LARGE,

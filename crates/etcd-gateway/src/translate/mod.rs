@@ -4,6 +4,7 @@ pub(crate) mod auth;
 pub(crate) mod errors;
 pub(crate) mod queue;
 pub mod range;
+pub(crate) mod results;
 pub mod txn;
 pub mod watch;
 

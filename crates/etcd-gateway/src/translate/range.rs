@@ -1,12 +1,142 @@
-//! Reads of keys. The store lists them in key order; filters and other orders are applied here, as etcd does it.
+//! Reads of keys. The store lists them in key order, up or down; filters and other orders are applied here, as etcd does it.
 
-use std::cmp::Ordering;
+use std::cmp::Reverse;
+use std::ops::RangeInclusive;
 
 use bytes::Bytes;
 use etcd_api::{RangeRequest, RangeResponse, Status, sort_order, sort_target};
 use kv_client::{Get, KeyValue};
+use kv_store::protocol::{Direction, LISTED_BYTES, Wanted};
 
 use super::{errors, key_value, keys, number};
+
+/// Every revision.
+const ANY: RangeInclusive<i64> = i64::MIN..=i64::MAX;
+
+/// Which keys of its range a read returns, and in which order.
+#[derive(Clone, Debug)]
+pub(crate) struct Selection {
+    /// The most keys in the response.
+    pub(crate) limit: u64,
+    /// The most keys that the store must list for it.
+    listed: u64,
+    pub(crate) has_values: bool,
+    modified: RangeInclusive<i64>,
+    created: RangeInclusive<i64>,
+    target: i32,
+    is_descending: bool,
+}
+
+/// The place of a key in a sorted response. Keys that are equal by the target are in key order.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Rank {
+    Up(u64, Bytes, Bytes),
+    Down(Reverse<(u64, Bytes)>, Bytes),
+}
+
+impl Selection {
+    /// All keys with their values, as `prev_kv` returns them.
+    pub(crate) const ALL: Self = Self {
+        limit: u64::MAX,
+        listed: u64::MAX,
+        has_values: true,
+        modified: ANY,
+        created: ANY,
+        target: sort_target::KEY,
+        is_descending: false,
+    };
+
+    pub(crate) fn of(request: &RangeRequest) -> Result<Self, Status> {
+        if request.key.is_empty() {
+            return Err(errors::EMPTY_KEY);
+        }
+        let is_order = (sort_order::NONE..=sort_order::DESCEND).contains(&request.sort_order);
+        if !is_order || !(sort_target::KEY..=sort_target::VALUE).contains(&request.sort_target) {
+            return Err(errors::INVALID_SORT);
+        }
+        if request.count_only {
+            return Ok(Self { limit: 0, listed: 0, has_values: false, ..Self::ALL });
+        }
+        let within = |min, max| (if min == 0 { i64::MIN } else { min })..=(if max == 0 { i64::MAX } else { max });
+        let selection = Self {
+            limit: u64::try_from(request.limit).ok().filter(|limit| *limit > 0).unwrap_or(u64::MAX),
+            listed: u64::MAX,
+            has_values: !request.keys_only,
+            modified: within(request.min_mod_revision, request.max_mod_revision),
+            created: within(request.min_create_revision, request.max_create_revision),
+            target: request.sort_target,
+            is_descending: request.sort_order == sort_order::DESCEND,
+        };
+        let listed = match (selection.is_filtered(), selection.is_sorted()) {
+            (false, false) => selection.limit,
+            // With a target and no order, etcd sorts only the first keys, and one more than it returns.
+            (false, true) if request.sort_order == sort_order::NONE => selection.limit.saturating_add(1),
+            (_, _) => u64::MAX,
+        };
+        Ok(Self { listed, ..selection })
+    }
+
+    /// Whether the keys are not in key order, up or down.
+    pub(crate) const fn is_sorted(&self) -> bool {
+        self.target != sort_target::KEY
+    }
+
+    /// The same keys in key order, if their number has no limit.
+    pub(crate) fn unsorted(&self) -> Option<Self> {
+        (self.is_sorted() && self.limit == u64::MAX).then(|| Self { target: sort_target::KEY, ..self.clone() })
+    }
+
+    pub(crate) fn is_filtered(&self) -> bool {
+        self.modified != ANY || self.created != ANY
+    }
+
+    /// Whether it returns the first keys of its range, so that a client may continue after the last of them.
+    pub(crate) fn is_page(&self) -> bool {
+        (1..u64::MAX).contains(&self.limit) && !self.is_sorted() && !self.is_descending && !self.is_filtered()
+    }
+
+    pub(crate) const fn is_sorted_by_value(&self) -> bool {
+        self.target == sort_target::VALUE
+    }
+
+    /// What the store must list. A large value comes in parts, unless it is needed for the order.
+    pub(crate) const fn wanted(&self) -> Wanted {
+        let value_part = match (self.is_sorted_by_value(), self.has_values) {
+            (true, _) => Wanted::WHOLE_VALUES,
+            (false, true) => 0..LISTED_BYTES,
+            (false, false) => Wanted::NO_VALUES,
+        };
+        let direction =
+            if self.is_descending && !self.is_sorted() { Direction::Descending } else { Direction::Ascending };
+        Wanted { limit: self.listed, count: true, direction, value_part }
+    }
+
+    pub(crate) fn matches(&self, item: &KeyValue) -> bool {
+        self.modified.contains(&number(item.mod_revision.0)) && self.created.contains(&number(item.create_revision.0))
+    }
+
+    pub(crate) fn rank(&self, item: &KeyValue) -> Rank {
+        let (number, bytes) = match self.target {
+            sort_target::VERSION => (item.version, Bytes::new()),
+            sort_target::CREATE => (item.create_revision.0, Bytes::new()),
+            sort_target::MOD => (item.mod_revision.0, Bytes::new()),
+            sort_target::VALUE => (0, item.value.clone()),
+            _ => (0, item.key.clone()),
+        };
+        let key = item.key.clone();
+        if self.is_descending { Rank::Down(Reverse((number, bytes)), key) } else { Rank::Up(number, bytes, key) }
+    }
+
+    /// The response without its header and keys, for a range of `count` keys of which at least so many are `matching`.
+    pub(crate) fn summary(&self, count: u64, matching: u64) -> RangeResponse {
+        let matching = if self.is_filtered() { matching } else { count };
+        RangeResponse {
+            count: number(count),
+            more: self.limit > 0 && matching > self.limit,
+            ..RangeResponse::default()
+        }
+    }
+}
 
 /// What the store has found.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -17,66 +147,25 @@ pub struct Found {
     pub count: u64,
 }
 
-/// What the store must read.
+/// What the store must read for [`response`].
 ///
 /// # Errors
 /// If etcd would reject the request.
 pub fn get(request: &RangeRequest) -> Result<Get, Status> {
-    if request.key.is_empty() {
-        return Err(errors::EMPTY_KEY);
-    }
-    let is_order = (sort_order::NONE..=sort_order::DESCEND).contains(&request.sort_order);
-    if !is_order || !(sort_target::KEY..=sort_target::VALUE).contains(&request.sort_target) {
-        return Err(errors::INVALID_SORT);
-    }
-    let limit = match limit(request) {
-        _ if request.count_only => 0,
-        Some(limit) if is_as_stored(request) => limit as u64,
-        Some(_) | None => u64::MAX,
-    };
-    let keys_only = request.keys_only && request.sort_target != sort_target::VALUE;
-    Ok(Get { keys: keys(&request.key, &request.range_end), limit, keys_only, count: true })
+    let Wanted { limit, count, direction, value_part } = Selection::of(request)?.wanted();
+    let limit = if direction == Direction::Ascending { limit } else { u64::MAX };
+    Ok(Get { keys: keys(&request.key, &request.range_end), limit, keys_only: value_part.is_empty(), count })
 }
 
-/// The response, without its header.
-pub fn response(request: &RangeRequest, found: Found) -> RangeResponse {
-    let mut kvs: Vec<_> = found.items.into_iter().map(key_value).collect();
-    let mut matching = found.count;
-    if !is_as_stored(request) {
-        let is_within = |revision, min, max| (min == 0 || revision >= min) && (max == 0 || revision <= max);
-        kvs.retain(|kv| {
-            is_within(kv.mod_revision, request.min_mod_revision, request.max_mod_revision)
-                && is_within(kv.create_revision, request.min_create_revision, request.max_create_revision)
-        });
-        kvs.sort_by(|one, other| order(request, one, other));
-        matching = kvs.len() as u64;
-        kvs.truncate(limit(request).unwrap_or(usize::MAX));
-    }
-    kvs.iter_mut().filter(|_| request.keys_only).for_each(|kv| kv.value = Bytes::new());
-    let more = !request.count_only && matching > kvs.len() as u64;
-    RangeResponse { header: None, kvs, more, count: number(found.count) }
-}
-
-fn limit(request: &RangeRequest) -> Option<usize> {
-    usize::try_from(request.limit).ok().filter(|limit| *limit > 0)
-}
-
-/// Whether the response is the first keys of the range.
-fn is_as_stored(request: &RangeRequest) -> bool {
-    let filters =
-        [request.min_mod_revision, request.max_mod_revision, request.min_create_revision, request.max_create_revision];
-    request.sort_target == sort_target::KEY && request.sort_order != sort_order::DESCEND && filters == [0; 4]
-}
-
-fn order(request: &RangeRequest, one: &etcd_api::KeyValue, other: &etcd_api::KeyValue) -> Ordering {
-    let ascending = match request.sort_target {
-        sort_target::VERSION => one.version.cmp(&other.version),
-        sort_target::CREATE => one.create_revision.cmp(&other.create_revision),
-        sort_target::MOD => one.mod_revision.cmp(&other.mod_revision),
-        sort_target::VALUE => one.value.cmp(&other.value),
-        _ => one.key.cmp(&other.key),
-    };
-    if request.sort_order == sort_order::DESCEND { ascending.reverse() } else { ascending }
+/// The response without its header, from keys that are all in memory. The gateway itself works page by page.
+pub fn response(request: &RangeRequest, Found { mut items, count }: Found) -> RangeResponse {
+    let selection = Selection::of(request).unwrap_or(Selection::ALL);
+    items.retain(|item| selection.matches(item));
+    items.sort_by_cached_key(|item| selection.rank(item));
+    let summary = selection.summary(count, items.len() as u64);
+    items.truncate(usize::try_from(selection.limit).unwrap_or(usize::MAX));
+    items.iter_mut().filter(|_| !selection.has_values).for_each(|item| item.value = Bytes::new());
+    RangeResponse { kvs: items.into_iter().map(key_value).collect(), ..summary }
 }
 
 #[cfg(test)]

@@ -1,21 +1,21 @@
 //! Transactions. A put and a deletion are transactions of one operation.
 //!
-//! The previous values of `prev_kv` are read by an operation before the write. A read of a past revision is not part of
-//! the native transaction, as the past never changes.
+//! The previous values of `prev_kv` are read by an operation before the write.
 
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
 use etcd_api::{
-    Code, DeleteRangeRequest, DeleteRangeResponse, PutRequest, PutResponse, RangeRequest, RequestOp, ResponseHeader,
-    ResponseOp, Status, TxnRequest, TxnResponse, compare_result, compare_target,
+    Code, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, Status, TxnRequest, compare_result, compare_target,
 };
-use kv_client::{Compare, Condition, Get, Keys, Op, OpResult, Put, PutLease, Relation, Revision, Test, Txn};
+use kv_client::{Compare, Condition, Get, Keys, Op, Put, PutLease, Relation, Revision, Test, Txn};
 
-use super::range::{self, Found};
-use super::{errors, key_value, keys, lease_id, number, revision};
+use super::{errors, keys, lease_id, range, revision};
 
 /// The most comparisons, and operations of a branch, as in etcd. A nested transaction has what its parent leaves.
 const MAX_OPERATIONS: usize = 128;
 
-/// A transaction as the store runs it.
+/// A transaction whose reads are part of its reply, as a cluster below feature level 4 runs it.
 #[derive(Debug)]
 pub struct Plan<'r> {
     /// The native transaction.
@@ -24,24 +24,15 @@ pub struct Plan<'r> {
     pub past: Vec<&'r RangeRequest>,
 }
 
-/// The whole result of a native operation.
-#[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Done {
-    Got(Found),
-    Put,
-    Deleted(u64),
-    Txn { succeeded: bool },
-}
-
 /// One operation of a request.
-enum Kind<'r> {
+pub(crate) enum Kind<'r> {
     Range(&'r RangeRequest),
     Put(&'r PutRequest),
     Delete(&'r DeleteRangeRequest),
     Txn(&'r TxnRequest),
 }
 
-fn kind(op: &RequestOp) -> Result<Kind<'_>, Status> {
+pub(crate) fn kind(op: &RequestOp) -> Result<Kind<'_>, Status> {
     (op.request_range.as_deref().map(Kind::Range))
         .or(op.request_put.as_deref().map(Kind::Put))
         .or(op.request_delete_range.as_deref().map(Kind::Delete))
@@ -49,23 +40,46 @@ fn kind(op: &RequestOp) -> Result<Kind<'_>, Status> {
         .ok_or(errors::KEY_NOT_FOUND)
 }
 
-/// Translates a transaction.
+/// Translates a transaction whose reads are done afterwards, so that they only name their keys.
+pub(crate) fn operation(request: &TxnRequest) -> Result<Op, Status> {
+    let mut read = |get: Get, range: Option<&RangeRequest>| {
+        let get = Get { limit: 0, count: false, ..get };
+        match range.map_or(0, |range| range.revision) {
+            0 => vec![Op::Get(get)],
+            past @ 1.. => vec![Op::GetAt(get, Revision(past.cast_unsigned()))],
+            // In a transaction etcd reads the present for a negative revision, unless that is below the compacted one. Before the
+            // first compaction that is -1.
+            negative => vec![Op::GetAt(get.clone(), Revision((negative == -1).into())), Op::Get(get)],
+        }
+    };
+    checked(request, &mut read).map(Op::Txn)
+}
+
+/// Translates a transaction with its reads, except for those of the past.
 ///
 /// # Errors
 /// If etcd would reject it.
 pub fn plan(request: &TxnRequest) -> Result<Plan<'_>, Status> {
     let mut past = Vec::new();
-    let op = Op::Txn(txn(request, MAX_OPERATIONS, &mut past)?);
-    // The limits come first: the search for duplicates compares all pairs.
-    if op.part_count() + past.len() > kv_store::ops::MAX_OP_PARTS {
-        return Err(errors::TOO_MANY_OPS);
-    }
-    writes(&op)?;
-    let Op::Txn(txn) = op else { unreachable!("made above") };
+    let txn = checked(request, &mut |get, range| {
+        let of_past = range.filter(|range| revision(range.revision).is_some());
+        past.extend(of_past);
+        if of_past.is_none() { vec![Op::Get(get)] } else { Vec::new() }
+    })?;
     Ok(Plan { txn, past })
 }
 
-fn txn<'r>(request: &'r TxnRequest, limit: usize, past: &mut Vec<&'r RangeRequest>) -> Result<Txn, Status> {
+/// Makes the operations for a read, which a range has asked for, or else `prev_kv`.
+type Read<'a, 'r> = &'a mut dyn FnMut(Get, Option<&'r RangeRequest>) -> Vec<Op>;
+
+fn checked<'r>(request: &'r TxnRequest, read: Read<'_, 'r>) -> Result<Txn, Status> {
+    let txn = txn(request, MAX_OPERATIONS, read)?;
+    writes(&request.success)?;
+    writes(&request.failure)?;
+    Ok(txn)
+}
+
+fn txn<'r>(request: &'r TxnRequest, limit: usize, read: Read<'_, 'r>) -> Result<Txn, Status> {
     let longest = request.compare.len().max(request.success.len()).max(request.failure.len());
     let left = limit.checked_sub(longest).ok_or(errors::TOO_MANY_OPS)?;
     let mut compares = Vec::new();
@@ -74,21 +88,22 @@ fn txn<'r>(request: &'r TxnRequest, limit: usize, past: &mut Vec<&'r RangeReques
         let mut ops = Vec::new();
         for request in requests {
             match kind(request)? {
-                Kind::Range(range) if revision(range.revision).is_some() => {
-                    range::get(range).map(|_| past.push(range))?
-                }
-                Kind::Range(range) => ops.push(Op::Get(range::get(range)?)),
+                Kind::Range(range) => ops.extend(read(range::get(range)?, Some(range))),
                 Kind::Put(request) => {
-                    ops.extend(request.prev_kv.then(|| Op::Get(Get::all(Keys::Key(request.key.clone())))));
+                    if request.prev_kv {
+                        ops.extend(read(Get::all(Keys::Key(request.key.clone())), None));
+                    }
                     ops.push(Op::Put(put(request)?));
                 }
                 Kind::Delete(request) if request.key.is_empty() => return Err(errors::EMPTY_KEY),
                 Kind::Delete(request) => {
                     let keys = keys(&request.key, &request.range_end);
-                    ops.extend(request.prev_kv.then(|| Op::Get(Get::all(keys.clone()))));
+                    if request.prev_kv {
+                        ops.extend(read(Get::all(keys.clone()), None));
+                    }
                     ops.push(Op::Delete(keys));
                 }
-                Kind::Txn(nested) => ops.push(Op::Txn(txn(nested, left, past)?)),
+                Kind::Txn(nested) => ops.push(Op::Txn(txn(nested, left, read)?)),
             }
         }
         Ok(ops)
@@ -145,26 +160,47 @@ fn add_compare(compare: &etcd_api::Compare, compares: &mut Vec<Compare>) -> Resu
     Ok(())
 }
 
-/// The keys that an operation may write, and whether by a put. No key may be put and written again; two branches of one
-/// transaction never both run.
-fn writes(op: &Op) -> Result<Vec<(Keys, bool)>, Status> {
-    let Op::Txn(Txn { then, otherwise, .. }) = op else { return Ok(op.keys_written().into_iter().collect()) };
-    let mut all = Vec::new();
-    for branch in [then, otherwise] {
-        let mut earlier: Vec<(Keys, bool)> = Vec::new();
-        for op in branch {
-            let next = writes(op)?;
-            let conflicts = |(keys, is_put): &(Keys, bool)| {
-                earlier.iter().any(|(other, was_put)| (*is_put || *was_put) && keys.overlaps(other))
-            };
-            if next.iter().any(conflicts) {
-                return Err(errors::DUPLICATE_KEY);
-            }
-            earlier.extend(next);
+/// What the operations of a branch may write.
+#[derive(Default)]
+struct Writes<'r> {
+    puts: BTreeSet<&'r Bytes>,
+    deletions: Vec<&'r DeleteRangeRequest>,
+}
+
+impl<'r> Writes<'r> {
+    /// Adds puts, none of which may be of a key that is written already.
+    fn add(&mut self, puts: BTreeSet<&'r Bytes>) -> Result<(), Status> {
+        // As in etcd, the end of a deletion counts as a key even where it stands for no end.
+        let is_hit = |DeleteRangeRequest { key, range_end, .. }: &&DeleteRangeRequest| {
+            puts.range::<Bytes, _>(key..)
+                .next()
+                .is_some_and(|put| if range_end.is_empty() { *put == key } else { *put < range_end })
+        };
+        if self.deletions.iter().any(is_hit) || !self.puts.is_disjoint(&puts) {
+            return Err(errors::DUPLICATE_KEY);
         }
-        all.extend(earlier);
+        self.puts.extend(puts);
+        Ok(())
     }
-    Ok(all)
+}
+
+/// Rejects a branch that puts a key and writes it again, exactly where etcd does. Like etcd, it lets a nested transaction delete
+/// what an earlier nested one has put.
+fn writes(branch: &[RequestOp]) -> Result<Writes<'_>, Status> {
+    let deletions = branch.iter().filter_map(|op| op.request_delete_range.as_deref()).collect();
+    let mut all = Writes { deletions, ..Writes::default() };
+    for nested in branch.iter().filter_map(|op| op.request_txn.as_deref()) {
+        let (mut one, other) = (writes(&nested.success)?, writes(&nested.failure)?);
+        // Its two branches never both run.
+        one.puts.extend(other.puts);
+        all.add(one.puts)?;
+        all.deletions.extend(one.deletions.into_iter().chain(other.deletions));
+    }
+    let mut puts = BTreeSet::new();
+    if !branch.iter().filter_map(|op| op.request_put.as_deref()).all(|put| puts.insert(&put.key)) {
+        return Err(errors::DUPLICATE_KEY);
+    }
+    all.add(puts).map(|()| all)
 }
 
 /// Whether a transaction has reads, and all of them allow a stale state.
@@ -173,104 +209,9 @@ pub(crate) fn is_serializable(request: &TxnRequest) -> bool {
     ops.peek().is_some() && ops.all(|op| op.request_range.as_ref().is_some_and(|range| range.serializable))
 }
 
-/// Pairs the results with the operations that ran.
-pub(crate) fn executed(op: &Op, results: Vec<OpResult>) -> Vec<(&Op, OpResult)> {
-    let mut next = vec![op];
-    let pair = |result| {
-        let op = next.pop()?;
-        if let (Op::Txn(txn), OpResult::Txn { succeeded }) = (op, &result) {
-            next.extend(if *succeeded { &txn.then } else { &txn.otherwise }.iter().rev());
-        }
-        Some((op, result))
-    };
-    results.into_iter().map_while(pair).collect()
-}
-
-/// Whether one of these operations has changed a key. Every result counts as a change unless it is known not to be one.
-pub(crate) fn has_changed(executed: &[(&Op, OpResult)]) -> bool {
-    !executed.iter().all(|(_, result)| {
-        matches!(result, OpResult::Got(_) | OpResult::Txn { .. } | OpResult::Deleted { keys: 0, .. })
-    })
-}
-
-/// The revision that shows `keys` as the operation at `place` saw them, in a transaction that ended `at` a revision.
-/// `None` if the transaction wrote some before that operation and some after it.
-pub(crate) fn seen_at(executed: &[(&Op, OpResult)], place: usize, keys: &Keys, at: Revision) -> Option<Revision> {
-    let writes = |ops: &[(&Op, OpResult)]| {
-        ops.iter().filter_map(|(op, _)| op.keys_written()).any(|(other, _)| keys.overlaps(&other))
-    };
-    let (before, after) = executed.split_at(place);
-    match (writes(before), writes(after)) {
-        _ if !has_changed(executed) => Some(at),
-        (_, false) => Some(at),
-        (false, true) => Some(at.previous()),
-        (true, true) => None,
-    }
-}
-
-/// Builds the response from the results.
-pub(crate) struct Responder<'r> {
-    pub(crate) done: std::vec::IntoIter<Done>,
-    pub(crate) past: Vec<(&'r RangeRequest, Found)>,
-    /// The revision before the transaction, and the one after it.
-    pub(crate) revisions: (Revision, Revision),
-}
-
-impl Responder<'_> {
-    /// The response, with an empty header. `None` if the results are not those of the request.
-    pub(crate) fn txn(&mut self, request: &TxnRequest) -> Option<TxnResponse> {
-        let Done::Txn { succeeded } = self.done.next()? else { return None };
-        let branch = if succeeded { &request.success } else { &request.failure };
-        let responses = branch.iter().map(|op| self.op(op)).collect::<Option<_>>()?;
-        Some(TxnResponse { header: Some(ResponseHeader::default()), succeeded, responses })
-    }
-
-    fn op(&mut self, request: &RequestOp) -> Option<ResponseOp> {
-        let mut response = ResponseOp::default();
-        match kind(request).ok()? {
-            Kind::Range(range) => {
-                let past = self.past.iter().position(|(past, _)| std::ptr::eq(*past, range));
-                let found = if let Some(place) = past { self.past.swap_remove(place).1 } else { self.found(true)? };
-                let ranged = etcd_api::RangeResponse { header: self.header(false), ..range::response(range, found) };
-                response.response_range = Some(Box::new(ranged));
-            }
-            Kind::Put(put) => {
-                let prev_kv = self.found(put.prev_kv)?.items.pop().map(key_value);
-                self.done.next().filter(|done| *done == Done::Put)?;
-                response.response_put = Some(Box::new(PutResponse { header: self.header(true), prev_kv }));
-            }
-            Kind::Delete(delete) => {
-                let prev_kvs = self.found(delete.prev_kv)?.items.into_iter().map(key_value).collect();
-                let Done::Deleted(keys) = self.done.next()? else { return None };
-                let deleted = DeleteRangeResponse { header: self.header(keys > 0), deleted: number(keys), prev_kvs };
-                response.response_delete_range = Some(Box::new(deleted));
-            }
-            Kind::Txn(nested) => response.response_txn = Some(Box::new(self.txn(nested)?)),
-        }
-        Some(response)
-    }
-
-    /// The result of the next read, if there `is_read` one.
-    fn found(&mut self, is_read: bool) -> Option<Found> {
-        if !is_read {
-            return Some(Found::default());
-        }
-        if let Done::Got(found) = self.done.next()? { Some(found) } else { None }
-    }
-
-    /// The header of a part has the new revision from the first change on.
-    fn header(&mut self, has_changed: bool) -> Option<ResponseHeader> {
-        if has_changed {
-            self.revisions.0 = self.revisions.1;
-        }
-        Some(ResponseHeader { revision: number(self.revisions.0.0), ..ResponseHeader::default() })
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use etcd_api::Message;
-    use kv_client::OpPage;
 
     use super::*;
 
@@ -304,20 +245,10 @@ mod tests {
     }
 
     #[test]
-    fn a_long_read_continues_at_the_revision_that_it_saw() {
-        let (keys, got) = (Keys::Prefix("a".into()), || OpResult::Got(OpPage::default()));
-        let (get, within, outside) =
-            (Op::Get(Get::all(keys.clone())), Op::Put(Put::new("a1", "")), Op::Put(Put::new("b", "")));
-        let seen = |before, after| {
-            seen_at(&[(before, OpResult::Put), (&get, got()), (after, OpResult::Put)], 1, &keys, Revision(9))
-        };
-        assert_eq!(seen(&within, &outside), Some(Revision(9)));
-        assert_eq!(seen(&outside, &within), Some(Revision(8)));
-        assert_eq!(seen(&within, &within), None);
-        let nothing = OpResult::Deleted { keys: 0, more: false };
-        assert_eq!(
-            seen_at(&[(&get, got()), (&Op::Delete(keys.clone()), nothing)], 0, &keys, Revision(9)),
-            Some(Revision(9))
-        );
+    fn the_overlaps_that_etcd_accepts_are_accepted() {
+        let from_a_on = r#"{"request_delete_range": {"key": "YQ==", "range_end": "AA=="}}"#;
+        assert_eq!(verdict(&[from_a_on, PUT_A]), Ok(()));
+        assert_eq!(verdict(&[&nested(PUT_A, ""), &nested(DELETE_A_TO_C, "")]), Ok(()));
+        assert_eq!(verdict(&[&nested(DELETE_A_TO_C, ""), &nested(PUT_A, "")]), Err(errors::DUPLICATE_KEY));
     }
 }

@@ -21,7 +21,8 @@ pub struct Watch {
     wants_progress: bool,
     accepts_fragments: bool,
     /// The changes of a revision whose last one has not come yet.
-    incomplete: Vec<KeyChange>,
+    waiting: Vec<KeyChange>,
+    waiting_bytes: usize,
 }
 
 impl Watch {
@@ -42,7 +43,8 @@ impl Watch {
             has_deletions: !request.filters.contains(&watch_filter::NODELETE),
             wants_progress: request.progress_notify,
             accepts_fragments: request.fragment,
-            incomplete: Vec::new(),
+            waiting: Vec::new(),
+            waiting_bytes: 0,
         })
     }
 
@@ -60,47 +62,65 @@ impl Watch {
         self.wants_progress
     }
 
-    /// Takes changes. Returns the responses for the revisions that are complete, with the last revision, and without
-    /// header and ID.
-    pub(crate) fn push(&mut self, changes: Vec<KeyChange>) -> Option<(Vec<WatchResponse>, Revision)> {
-        let rest = changes.iter().rev().take_while(|change| !change.last).count();
-        let is_complete = rest < changes.len();
-        self.incomplete.extend(changes);
-        let whole = is_complete.then(|| self.incomplete.len() - rest)?;
-        let (start, has_puts, has_deletions) = (self.start, self.has_puts, self.has_deletions);
-        let is_wanted = |change: &KeyChange| {
-            change.revision >= start && if change.current.is_some() { has_puts } else { has_deletions }
-        };
-        let (mut responses, mut size_bytes, mut last) = (Vec::<WatchResponse>::new(), 0, None);
-        for change in self.incomplete.drain(..whole).filter(is_wanted) {
-            size_bytes += change_bytes(&change);
-            if responses.is_empty() || (self.accepts_fragments && size_bytes > FRAGMENT_BYTES) {
-                responses.last_mut().into_iter().for_each(|before| before.fragment = true);
-                responses.push(WatchResponse::default());
-                size_bytes = change_bytes(&change);
-            }
-            last = Some(change.revision);
-            responses.last_mut()?.events.push(event(change));
-        }
-        // One of thousands, mostly idle.
-        self.incomplete.shrink_to(2 * rest);
-        Some((responses, last?))
+    pub(crate) const fn accepts_fragments(&self) -> bool {
+        self.accepts_fragments
     }
 
-    /// The changes that wait for the rest of their revision.
-    pub(crate) fn incomplete(&self) -> &[KeyChange] {
-        &self.incomplete
+    /// The events of those `changes` that its client wants.
+    pub(crate) fn events(&self, changes: Vec<KeyChange>) -> impl Iterator<Item = Event> {
+        changes.into_iter().filter(|change| self.wants(change)).map(event)
+    }
+
+    /// Takes changes. Returns the responses that are ready, each with its last revision, and without header and ID. They have
+    /// whole revisions, or are fragments if the client accepts those.
+    pub(crate) fn push(&mut self, changes: Vec<KeyChange>) -> Vec<(WatchResponse, Revision)> {
+        let (mut responses, mut whole) = (Vec::new(), 0);
+        for change in changes {
+            let is_last = change.last;
+            if self.wants(&change) {
+                if self.accepts_fragments && self.waiting_bytes + change_bytes(&change) > FRAGMENT_BYTES {
+                    responses.extend(self.take(self.waiting.len(), whole < self.waiting.len()));
+                    whole = 0;
+                }
+                self.waiting_bytes += change_bytes(&change);
+                self.waiting.push(change);
+            }
+            whole = if is_last { self.waiting.len() } else { whole };
+        }
+        responses.extend(self.take(whole, false));
+        responses
+    }
+
+    /// The memory of the changes that wait for the rest of their revision.
+    pub(crate) const fn waiting_bytes(&self) -> usize {
+        self.waiting_bytes
+    }
+
+    fn wants(&self, change: &KeyChange) -> bool {
+        change.revision >= self.start && if change.current.is_some() { self.has_puts } else { self.has_deletions }
+    }
+
+    /// A response with the first waiting changes, unless that is none.
+    fn take(&mut self, count: usize, fragment: bool) -> Option<(WatchResponse, Revision)> {
+        let revision = self.waiting.get(count.checked_sub(1)?)?.revision;
+        // The rest gets a new vector: this is one of thousands of watches, which are mostly idle.
+        let rest = self.waiting.split_off(count);
+        self.waiting_bytes = rest.iter().map(change_bytes).sum();
+        let events = std::mem::replace(&mut self.waiting, rest).into_iter().map(event).collect();
+        Some((WatchResponse { events, fragment, ..WatchResponse::default() }, revision))
     }
 }
 
 /// About the memory of a change.
-pub(crate) fn change_bytes(change: &KeyChange) -> usize {
+fn change_bytes(change: &KeyChange) -> usize {
     size_of::<Event>() + change.key.len() + change.current.iter().chain(&change.previous).map(item_bytes).sum::<usize>()
 }
 
 fn event(change: KeyChange) -> Event {
     let KeyChange { key, revision, current, previous, .. } = change;
     let kind = if current.is_some() { event_type::PUT } else { event_type::DELETE };
+    // A transaction may delete a key and create it again. For etcd that key has no past.
+    let previous = previous.filter(|_| current.as_ref().is_none_or(|current| current.version > 1));
     let deleted = || KeyValue { key, mod_revision: number(revision.0), ..KeyValue::default() };
     Event { kind, kv: Some(current.map_or_else(deleted, key_value)), prev_kv: previous.map(key_value) }
 }
@@ -118,8 +138,8 @@ mod tests {
     fn pushed(watch: &mut Watch, changes: &[(u64, bool)], key_bytes: usize) -> Vec<(Vec<i64>, bool)> {
         let changes = changes.iter().map(|(revision, last)| deletion(*revision, *last, key_bytes)).collect();
         let revisions = |events: Vec<Event>| events.into_iter().map(|event| event.kv.unwrap().mod_revision).collect();
-        let responses = watch.push(changes).into_iter().flat_map(|(responses, _)| responses);
-        responses.map(|response| (revisions(response.events), response.fragment)).collect()
+        let responses = watch.push(changes).into_iter();
+        responses.map(|(response, _)| (revisions(response.events), response.fragment)).collect()
     }
 
     #[test]
@@ -129,13 +149,16 @@ mod tests {
         assert_eq!(pushed(&mut watch, &[(3, true), (4, false)], 1), [(vec![3], false)]);
         assert_eq!(pushed(&mut watch, &[(4, false)], FRAGMENT_BYTES), []);
         assert_eq!(pushed(&mut watch, &[(4, true), (5, true)], 1), [(vec![4, 4, 4, 5], false)]);
-        assert!(watch.incomplete().is_empty() && watch.has_reached(Revision(2)) && !watch.has_reached(Revision(1)));
+        assert!(watch.waiting_bytes() == 0 && watch.has_reached(Revision(2)) && !watch.has_reached(Revision(1)));
     }
 
     #[test]
     fn a_large_revision_is_split_for_a_client_that_accepts_fragments() {
         let mut watch = Watch::new(&WatchCreateRequest { fragment: true, ..WatchCreateRequest::default() }).unwrap();
-        let responses = pushed(&mut watch, &[(2, false), (2, false), (2, true)], FRAGMENT_BYTES / 3);
-        assert_eq!(responses, [(vec![2, 2], true), (vec![2], false)]);
+        assert_eq!(pushed(&mut watch, &[(2, false); 3], FRAGMENT_BYTES / 3), [(vec![2, 2], true)]);
+        assert_eq!(
+            pushed(&mut watch, &[(2, true), (3, true)], FRAGMENT_BYTES / 3),
+            [(vec![2, 2], false), (vec![3], false)]
+        );
     }
 }

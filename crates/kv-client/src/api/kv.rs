@@ -184,13 +184,13 @@ impl Client {
 
     /// Deletes every key with a prefix; the result is the number of deleted keys.
     ///
-    /// A command touches a bounded number of keys (rule 13), so many keys are deleted in batches. Each batch is atomic, and all
-    /// share one timeout. An error in a later batch has `maybe_applied`, since the earlier ones were applied.
+    /// That is one revision, however many keys there are. Below feature level 4 they are deleted in batches of 10,000, each of
+    /// which is atomic. An error in a later batch has `maybe_applied`, since the earlier ones were applied.
     pub async fn delete_prefix(&self, prefix: impl Into<Bytes>) -> Result<WriteResponse<u64>, Error> {
         self.delete_in_batches(Command::DeletePrefix { prefix: prefix.into() }).await
     }
 
-    /// Deletes a range of keys, in batches as [`Client::delete_prefix`] does. The result is the number of deleted keys. This needs
+    /// Deletes a range of keys, as [`Client::delete_prefix`] does. The result is the number of deleted keys. This needs
     /// feature level 3.
     pub async fn delete_keys(&self, keys: Keys) -> Result<WriteResponse<u64>, Error> {
         let mut result = 0;

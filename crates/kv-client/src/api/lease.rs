@@ -69,7 +69,7 @@ impl Client {
         self.write_for(Command::KeepAlive { id }, leased).await
     }
 
-    /// Revokes a lease and deletes its keys; the result is their number. Many keys are deleted in batches, as with
+    /// Revokes a lease and deletes its keys; the result is their number. That is one revision, as with
     /// [`Client::delete_prefix`].
     ///
     /// # Errors

@@ -4,11 +4,12 @@
 
 use bytes::Bytes;
 use kv_store::api::Consistency;
-use kv_store::ops::{Get, KeyValue, Op, OpResult, Page as OpPage, Read, Write};
+use kv_store::ops::{Get, KeyValue, Page as OpPage, Write};
+use kv_store::protocol::Wanted;
 use kv_store::{Effect, Found, Item, Outcome, Query, ReadOptions, Revision};
 
 use super::Detailed;
-use super::txn::OpResponse;
+use super::pages::Pages;
 #[cfg(doc)]
 use crate::Details;
 use crate::call::request::When;
@@ -102,16 +103,9 @@ pub struct Page {
 /// A read of many keys at one revision, page by page.
 #[derive(Debug)]
 pub struct Range {
-    client: Client,
-    /// What is left to read; `None` at the end.
-    rest: Option<Get>,
-    /// The page that was read and not returned yet.
-    first: Option<OpPage>,
-    at: Revision,
-    current: Revision,
+    pages: Pages,
+    revision: Revision,
     count: u64,
-    /// The consistency of the later pages.
-    consistency: Consistency,
 }
 
 /// # Many keys
@@ -142,20 +136,22 @@ impl Client {
         }
     }
 
-    /// Starts to read a range of keys, at the revision `at` or else in the current state. All pages show the same revision.
+    /// Starts to read a range of keys, at the revision `at` or else in the current state. All pages show the same revision,
+    /// which the node keeps for this read even if it is compacted meanwhile.
     pub async fn range(&self, get: Get, at: Option<Revision>, consistency: Consistency) -> Result<Range, Error> {
-        let read = at.map_or_else(|| Read::Op(Op::Get(get.clone())), |at| Read::Past(get.clone(), at));
-        let (page, current) = self.read_page(read, consistency).await?;
-        Ok(Range { current, consistency, ..self.resume_range(get, page, at.unwrap_or(current)) })
+        let mut pages = self.pages(get.keys.clone(), at, Wanted::of(&get), consistency);
+        Pages::begin(std::slice::from_mut(&mut pages)).await?;
+        Ok(Range { revision: pages.revision(), pages, count: 0 })
     }
 
-    /// Continues a read whose `first` page was the result of a transaction and shows the revision `at`.
+    /// Continues a read whose `first` page was the result of [`Client::query`] and shows the revision `at`.
     pub fn resume_range(&self, get: Get, first: OpPage, at: Revision) -> Range {
-        let (client, consistency) = (self.clone(), Consistency::Lease);
-        Range { client, rest: Some(get), first: Some(first), at, current: at, count: 0, consistency }
+        let mut pages = self.pages(get.keys.clone(), Some(at), Wanted::of(&get), Consistency::Lease);
+        pages.receive_page(first, at);
+        Range { pages, revision: at, count: 0 }
     }
 
-    /// Compacts the history before `revision`, in batches. Returns the store's revision. Needs the role `root`.
+    /// Compacts the history before `revision`. Returns the store's revision. Needs the role `root`.
     pub async fn compact(&self, revision: Revision) -> Result<Revision, Error> {
         let mut reached = None;
         loop {
@@ -168,20 +164,12 @@ impl Client {
             }
         }
     }
-
-    async fn read_page(&self, read: Read, consistency: Consistency) -> Result<(OpPage, Revision), Error> {
-        let OpResponse { mut results, revision } = self.read_op(read, consistency).await?;
-        match results.pop() {
-            Some(OpResult::Got(page)) => Ok((page, revision)),
-            other => Err(unexpected(&other)),
-        }
-    }
 }
 
 impl Range {
     /// The store's revision when the read began.
     pub const fn revision(&self) -> Revision {
-        self.current
+        self.revision
     }
 
     /// How many keys were returned or counted so far.
@@ -192,19 +180,11 @@ impl Range {
     /// Returns the keys of the next page, which may be empty, or `None` once the range or the limit is exhausted.
     ///
     /// # Errors
-    /// As any read; [`ErrorKind::Compacted`] if the revision was compacted meanwhile.
+    /// As any read. A node keeps a compacted revision for up to ten minutes, within a limit of memory. Beyond that a read fails
+    /// with [`ErrorKind::Compacted`] if it named its revision, and with [`ErrorKind::Unavailable`] if not.
     pub async fn next(&mut self) -> Result<Option<Vec<KeyValue>>, Error> {
-        let Some(get) = &mut self.rest else { return Ok(None) };
-        let OpPage { items, counted, next } = match self.first.take() {
-            Some(page) => page,
-            None => self.client.read_page(Read::Past(get.clone(), self.at), self.consistency).await?.0,
-        };
-        self.count += items.len() as u64 + counted;
-        get.limit = get.limit.saturating_sub(items.len() as u64);
-        match next.filter(|_| get.limit > 0 || get.count) {
-            Some(next) => get.keys = get.keys.resumed_at(next),
-            None => self.rest = None,
-        }
-        Ok(Some(items))
+        let page = self.pages.next().await?;
+        self.count = self.pages.count();
+        Ok(page.map(|page| page.into_iter().map(|listed| listed.item).collect()))
     }
 }

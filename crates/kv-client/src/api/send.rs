@@ -46,7 +46,7 @@ impl Client {
         .await
     }
 
-    /// Repeats a command that deletes a bounded number of keys until none are left. All batches share one timeout.
+    /// Sends a command that deletes keys. Below feature level 4 it is repeated until none are left, within one timeout.
     pub(super) async fn delete_in_batches(&self, command: Command) -> Result<WriteResponse<u64>, Error> {
         let deadline = self.deadline();
         let mut result = 0;
@@ -98,7 +98,7 @@ impl Client {
 }
 
 /// Decodes the response to an operation.
-pub(super) fn op_response((body, payload): (ResponseBody, Bytes)) -> Result<OpResponse, Error> {
+fn op_response((body, payload): (ResponseBody, Bytes)) -> Result<OpResponse, Error> {
     match (disguise::acknowledged_at(&body), OpResult::from_payload(&payload)) {
         (Some(revision), Some(results)) => Ok(OpResponse { results, revision }),
         (None, _) | (_, None) => Err(unexpected(&body)),

@@ -1,12 +1,10 @@
 //! Transactions, and the single operations of which they consist.
 
 use kv_store::api::Consistency;
-use kv_store::ops::{Op, OpResult, Read, Txn, Write};
+use kv_store::ops::{Op, OpResult, Read, Txn};
 use kv_store::{OperationResult, Revision};
 
 use super::WriteResponse;
-use super::send::op_response;
-use crate::call::request::CallRequest;
 use crate::client::{Client, unexpected};
 use crate::error::{Error, ErrorKind};
 
@@ -53,6 +51,9 @@ impl Client {
     /// lease, and deletes keys or prefixes, with at most 128 entries in each list. Any other transaction needs servers of
     /// release 0.1.1 or later, and feature level 3 if it writes.
     ///
+    /// From feature level 4 on, a transaction is one revision however many keys it deletes or compares, and each read returns all
+    /// its keys. Below it, a deletion may stop with `more`, and a read with `next`.
+    ///
     /// # Errors
     /// [`ErrorKind::TooLarge`] if the transaction exceeds a limit. If the store refuses one operation, none is applied, and
     /// [`Error::refusal`] has the reason.
@@ -65,8 +66,7 @@ impl Client {
         }
         let op = Op::Txn(txn);
         let writes = !op.only_reads();
-        let OpResponse { mut results, revision } =
-            if writes { self.execute(op).await? } else { self.query(op, Consistency::Linearizable).await? };
+        let OpResponse { mut results, revision } = self.run(&op, Consistency::Linearizable).await?.complete().await?;
         let Some(&OpResult::Txn { succeeded }) = results.first() else {
             return Err(unexpected(&results).in_doubt(writes));
         };
@@ -81,11 +81,11 @@ impl Client {
     /// As [`Client::txn`].
     pub async fn execute(&self, op: Op) -> Result<OpResponse, Error> {
         op.validate().map_err(|refusal| Error::refused(&refusal))?;
-        op_response(self.call(CallRequest::write_op(Write::Op(op)), self.deadline()).await?)
-            .map_err(|error| error.in_doubt(true))
+        self.run_in_log(&op).await?.complete().await
     }
 
-    /// Runs an operation that only reads, with the given consistency and without an entry in the log.
+    /// Runs an operation that only reads, with the given consistency and without an entry in the log. Each read returns one
+    /// page; [`Client::range`] reads any number of keys.
     pub async fn query(&self, op: Op, consistency: Consistency) -> Result<OpResponse, Error> {
         op.validate().map_err(|refusal| Error::refused(&refusal))?;
         if !op.only_reads() {

@@ -27,7 +27,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use kv_store::api::{RequestBody, Response, ResponseBody};
+use kv_store::api::{RequestBody, RequestErrorKind, Response, ResponseBody};
 
 use crate::call::attempts::{Attempts, Next, Renewal, RetryTarget};
 use crate::call::handshake::{Greeting, outside};
@@ -143,7 +143,11 @@ impl Call {
             routing.learn_leader(&leader.address, now);
         }
         drop(routing);
+        let is_invalid = response.body.as_ref().is_err_and(|error| error.kind == RequestErrorKind::Invalid);
         let next = self.attempts.classify_response(response.body);
+        if is_invalid && self.request.fall_back(client) {
+            return self.attempt(client, now);
+        }
         self.follow(client, next, payload, now)
     }
 

@@ -181,6 +181,22 @@ impl CallRequest {
         })
     }
 
+    /// Turns it into the form that older servers and clusters below feature level 4 take. Returns whether it has one. A write
+    /// keeps its sequence number, so it is applied once whichever form reaches the log.
+    pub(crate) fn fall_back(&mut self, client: &ClientState) -> bool {
+        if let Self::ReadOp(read, _) = self
+            && let ops::Read::Outlined(op, _) = read
+        {
+            *read = ops::Read::Op(op.without_past());
+            return true;
+        }
+        let Self::Write(SessionWrite { content: WriteForm::Op(write), sealed }) = self else { return false };
+        let ops::Write::Outlined(op, _) = write else { return false };
+        *write = ops::Write::Op(op.without_past());
+        sealed.iter_mut().for_each(|(ticket, envelope)| *envelope = write.seal(ticket.header(), &client.principal));
+        true
+    }
+
     /// Lets the next attempt of a write make a new envelope. Returns the sequence that the store has refused.
     pub(crate) fn unseal(&mut self) -> Option<Ticket> {
         match self {

@@ -10,7 +10,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use kv_store::Revision;
 use kv_store::api::{Push, PushBody, RequestBody, Response};
-use kv_store::ops::{KeyChange, OpRequest};
+use kv_store::ops::{KeyChange, OpRequest, WatchPush};
 use kv_store::protocol::disguise;
 use raft_net::{Frame, FrameKind};
 use tokio::sync::mpsc;
@@ -18,7 +18,7 @@ use tokio::time::Instant;
 
 use super::failure::{StartFailure, watch_error};
 use super::keys_watch::KeysWatchRequest;
-use super::transport::{General, Pushed, Transport};
+use super::transport::{General, Transport};
 use crate::client::{Client, unexpected};
 use crate::error::{Error, ErrorKind};
 use crate::net::connection::Connection;
@@ -35,7 +35,7 @@ pub struct WatchId(u64);
 pub enum StreamMessage {
     /// The watch has begun, when the store was at this revision.
     Started(WatchId, Revision),
-    /// Changes, in order. A revision may continue in the next message of the watch.
+    /// Changes, in order. A revision may continue in the next message of the watch, before any changes for other watches.
     Changes(WatchId, Vec<KeyChange>),
     /// The watch has everything up to this revision. An idle watch hears that every 10 to 20 seconds.
     Progress(WatchId, Revision),
@@ -43,6 +43,15 @@ pub enum StreamMessage {
     Ended(WatchId, Error),
     /// To [`WatchStream::request_progress`]: all watches have everything up to this revision, and nothing beyond.
     AllProgress(Revision),
+}
+
+/// What a stream delivers to a gateway.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Relayed {
+    /// What every stream delivers.
+    Message(StreamMessage),
+    /// Changes of a large revision. Once the last has come, they all come again as [`StreamMessage::Changes`].
+    Preview(WatchId, Vec<KeyChange>),
 }
 
 /// Watches with one reader, on a connection of their own. Dropping the stream cancels them.
@@ -103,6 +112,15 @@ impl WatchStream {
         WatchId(self.post(General { keys, previous }.request(from), Expected::Watch))
     }
 
+    /// The same for a gateway: the changes of a revision come in the order in which they were written, and those of a large one
+    /// first as a preview if it wants `previews`.
+    #[doc(hidden)]
+    pub fn start_relayed(&mut self, request: KeysWatchRequest, previews: bool) -> WatchId {
+        let KeysWatchRequest { keys, from, previous } = request;
+        let request = disguise::op_request(&OpRequest::RelayedWatch { keys, from, previous, previews });
+        WatchId(self.post(request, Expected::Watch))
+    }
+
     /// Ends a watch. Nothing more is delivered for it.
     pub fn cancel(&mut self, WatchId(id): WatchId) {
         if self.expected.remove(&id).is_some() {
@@ -127,11 +145,25 @@ impl WatchStream {
     /// The stream is over: [`ErrorKind::Unavailable`] if the connection has ended.
     pub async fn next(&mut self) -> Result<StreamMessage, Error> {
         loop {
+            if let Relayed::Message(message) = self.next_relayed().await? {
+                return Ok(message);
+            }
+        }
+    }
+
+    /// The same, with previews.
+    #[doc(hidden)]
+    pub async fn next_relayed(&mut self) -> Result<Relayed, Error> {
+        loop {
             let frame = if self.connection.is_open() { self.frames.recv().await } else { self.frames.try_recv().ok() };
             let frame = frame.ok_or_else(|| Error::new(ErrorKind::Unavailable, self.connection.close_reason()))?;
-            let read = if frame.kind == FrameKind::Push { self.read_push(&frame) } else { self.read_response(&frame) };
-            if let Some(message) = read? {
-                if let StreamMessage::Ended(WatchId(id), _) = &message {
+            let read = if frame.kind == FrameKind::Push {
+                self.read_push(&frame)?
+            } else {
+                self.read_response(&frame)?.map(Relayed::Message)
+            };
+            if let Some(message) = read {
+                if let Relayed::Message(StreamMessage::Ended(WatchId(id), _)) = &message {
                     self.expected.remove(id);
                 }
                 return Ok(message);
@@ -158,17 +190,18 @@ impl WatchStream {
         }))
     }
 
-    fn read_push(&self, frame: &Frame) -> Result<Option<StreamMessage>, Error> {
+    fn read_push(&self, frame: &Frame) -> Result<Option<Relayed>, Error> {
         let Push { id, body } = postcard::from_bytes(&frame.header).map_err(|error| unexpected(&error))?;
-        Ok(Some(match body {
+        Ok(Some(Relayed::Message(match body {
             _ if !self.expected.contains_key(&id) => return Ok(None),
             PushBody::Progress { revision } => StreamMessage::Progress(WatchId(id), revision),
-            PushBody::Events => match General::decode(&frame.payload) {
-                Some(Pushed::Events(changes)) => StreamMessage::Changes(WatchId(id), changes),
-                Some(Pushed::Ended(reason)) => StreamMessage::Ended(WatchId(id), watch_error(reason)),
-                None => return Err(unexpected(&"unreadable events")),
+            PushBody::Events => match postcard::from_bytes(&frame.payload) {
+                Ok(WatchPush::Changes(changes)) => StreamMessage::Changes(WatchId(id), changes),
+                Ok(WatchPush::Preview(changes)) => return Ok(Some(Relayed::Preview(WatchId(id), changes))),
+                Ok(WatchPush::Ended(reason)) => StreamMessage::Ended(WatchId(id), watch_error(reason)),
+                Ok(_) | Err(_) => return Err(unexpected(&"unreadable events")),
             },
             PushBody::Watching { .. } => return Err(unexpected(&body)),
-        }))
+        })))
     }
 }

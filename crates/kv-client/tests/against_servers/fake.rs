@@ -13,7 +13,7 @@ use kv_store::api::{
     Leadership, MemberAddress, MemberChange, Members, NodeAddress, NodeStatus, Push, PushBody, Request, RequestBody,
     RequestError, RequestErrorKind, Response, ResponseBody,
 };
-use kv_store::ops::{OPS_LEVEL, OpRequest, WatchPush};
+use kv_store::ops::{OPS_LEVEL, OpEnvelope, OpRequest, Read, WatchPush, Write};
 use kv_store::{Effect, KvStore, Outcome, Revision, Stamp};
 use raft_net::{AcceptLimits, Frame, FrameCodec, FrameKind, HandshakeRefusal, Hello, Welcome};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -340,6 +340,7 @@ impl Shared {
         let mut state = self.cluster.state();
         let mut results = Bytes::new();
         let body = match request.body {
+            RequestBody::Write if is_of_level_4(payload) => return refusal(request.id, "unknown request".to_owned()),
             RequestBody::Write if let Some(Ok(OpRequest::Read(read, _))) = OpRequest::from_payload(payload) => {
                 results = state.store.read(&read, Stamp(state.stamp_ns)).0.unwrap();
                 unchanged(state.store.revision())
@@ -399,4 +400,13 @@ impl Shared {
 fn refusal(id: u64, message: String) -> Frame {
     let error = RequestError { kind: RequestErrorKind::Invalid, message, maybe_applied: false };
     frame_of(&Response { id, leader: None, body: Err(error) })
+}
+
+/// These servers are like those of release 0.1.1, so the client must fall back.
+fn is_of_level_4(payload: &Bytes) -> bool {
+    matches!(OpEnvelope::decode(payload), Some(Ok(OpEnvelope { write: Write::Outlined(..), .. })))
+        || matches!(
+            OpRequest::from_payload(payload),
+            Some(Ok(OpRequest::Read(Read::Outlined(..) | Read::List { .. }, _)))
+        )
 }

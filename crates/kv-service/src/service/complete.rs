@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use kv_store::api::{Leadership, RequestError, RequestErrorKind, ResponseBody};
 use kv_store::auth::Right;
+use kv_store::protocol::Outline;
 use kv_store::{Refusal, Reply};
 use raft_node::{Answer, Failure};
 
@@ -27,6 +28,11 @@ impl ClientService {
             Answer::ReadReady => return self.complete_read(request, context),
             Answer::Applied(result) => {
                 let Reply { outcome, results, .. } = Reply::decode(&result).map_err(|_| unknown_version())?;
+                if let Some(pin) =
+                    request.pin.filter(|_| !Outline::from_payload(&results).is_some_and(|ran| ran.has_reads))
+                {
+                    self.pins.release(pin);
+                }
                 if let Err(Refusal::Denied(denial)) = outcome {
                     return Err(users::refused(denial));
                 }
@@ -59,6 +65,10 @@ impl ClientService {
         failure: Failure,
         context: &mut Context<'_, '_>,
     ) -> Result<(), RequestError> {
+        // If it may have been applied, its retry may need the pin.
+        if let Some(pin) = request.pin.filter(|_| !failure.maybe_applied()) {
+            self.pins.release(pin);
+        }
         let seen = request.seen.filter(|seen| *seen > context.store().revision());
         if let (Failure::Timeout, Some(seen)) = (&failure, seen) {
             return Err(behind(seen, context.store()));
@@ -84,7 +94,13 @@ impl ClientService {
         self.users.callers.check(&request, read.right(), auth)?;
         match read {
             PendingRead::Store(read) => {
-                let response = context.store().respond(&read, context.cluster_time());
+                if let Some(revision) = context.store().awaited_revision(&read) {
+                    let deadline = request.deadline;
+                    request.read = Some(PendingRead::Store(read));
+                    context.node.read_local(Waiting::Client(request), revision.0, deadline);
+                    return Ok(());
+                }
+                let response = self.pins.read(&read, context);
                 self.last_effort = response.visited;
                 context.reply_with(id, response.body, response.payload);
             }

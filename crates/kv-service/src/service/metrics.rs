@@ -24,6 +24,8 @@ impl ClientService {
         let of_store = store.limits();
         let mut quota = Limit::new("quota_bytes", 0).with_use(store.live_bytes());
         quota.bound = store.quota_bytes().map_or(f64::INFINITY, |quota_bytes| quota_bytes as f64);
+        let mut history_age = Limit::of_time("history_seconds", Duration::ZERO);
+        history_age.bound = self.maintenance.history_age.map_or(f64::INFINITY, |age| age.as_secs_f64());
         let mut limits = vec![
             Limit::new("key_bytes", self.limits.key_bytes),
             Limit::new("value_bytes", self.limits.value_bytes),
@@ -37,7 +39,7 @@ impl ClientService {
             Limit::new("response_bytes", kv_store::MAX_ANSWER_BYTES),
             Limit::new("examined_keys", kv_store::MAX_KEYS_LOOKED_AT),
             Limit::new("transaction_operations", self.limits.transaction_operations),
-            Limit::of_time("history_seconds", Duration::from_nanos(kv_store::HISTORY_KEPT_NS)),
+            history_age,
             Limit::new("history_bytes", self.limits.policy.history_bytes).with_use(store.history_bytes()),
             quota,
             Limit::new("leases", kv_store::MAX_LEASES).with_use(store.lease_count()),
@@ -49,7 +51,7 @@ impl ClientService {
             self.users.limit(),
             Limit::new("state_hashes", kv_store::KEPT_HASHES),
         ];
-        limits.extend(self.watches.limits());
+        limits.extend(self.watches.limits().chain(self.pins.limits(store)));
         limits
     }
 }

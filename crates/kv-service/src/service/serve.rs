@@ -47,17 +47,21 @@ impl ClientService {
         let now = context.now;
         match call {
             ApiCall::Write { envelope, encoded } => {
-                level::check_level(envelope.write.level(), "operations and etcd clients", context.node)?;
+                level::check_write(&envelope.write, context.node)?;
                 let entry = self.users.attribute(&request, &envelope.principal, encoded, context)?;
                 self.limits.sizes().check_entry(entry.len())?;
                 request.audit.check_room()?;
+                if let Some((id, past)) = envelope.write.pin() {
+                    self.pins.pin(id, past, now, context.store());
+                    request.pin = Some(id);
+                }
                 context.node.propose(Waiting::Client(request), entry, deadline);
             }
             ApiCall::Read(read, consistency) => {
                 self.own_state.check(consistency, context.node)?;
                 request.read = Some(PendingRead::Store(read));
                 if consistency == Consistency::Lease {
-                    self.lease_reads.read(request, context);
+                    self.lease_reads.read(request, &mut self.pins, context);
                 } else {
                     request_read(request, consistency, context.node);
                 }

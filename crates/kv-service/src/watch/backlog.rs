@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use raft_node::ConnectionId;
 use raft_node::metrics::Limit;
 
+use crate::request::RequestId;
+
 /// The maximum number of unwritten frames per connection, however small: less than the node keeps for one.
 pub(super) const MAX_UNWRITTEN_FRAMES: usize = 512;
 
@@ -12,6 +14,8 @@ pub(super) const MAX_UNWRITTEN_FRAMES: usize = 512;
 struct Backlog {
     frames: usize,
     size_bytes: usize,
+    /// The watch that has received a part of a revision. The others wait until it has the rest.
+    reserved: Option<u64>,
 }
 
 #[derive(Debug)]
@@ -33,10 +37,22 @@ impl Backlogs {
         ]
     }
 
-    pub(super) fn has_room(&self, connection: ConnectionId) -> bool {
-        self.connections.get(&connection).is_none_or(|backlog| {
-            backlog.frames < MAX_UNWRITTEN_FRAMES && backlog.size_bytes < self.max_unwritten_bytes
+    /// Whether this watch may send.
+    pub(super) fn has_room(&self, id: RequestId) -> bool {
+        self.connections.get(&id.connection).is_none_or(|backlog| {
+            let is_free = backlog.reserved.is_none_or(|number| number == id.number);
+            is_free && backlog.frames < MAX_UNWRITTEN_FRAMES && backlog.size_bytes < self.max_unwritten_bytes
         })
+    }
+
+    /// Reserves the connection for this watch, or ends its reservation. Returns whether that has freed the connection.
+    pub(super) fn reserve(&mut self, id: RequestId, is_reserved: bool) -> bool {
+        if is_reserved {
+            self.connections.entry(id.connection).or_default().reserved = Some(id.number);
+            return false;
+        }
+        let backlog = self.connections.get_mut(&id.connection);
+        backlog.and_then(|backlog| backlog.reserved.take_if(|number| *number == id.number)).is_some()
     }
 
     pub(super) fn add(&mut self, connection: ConnectionId, size_bytes: usize) {

@@ -1,9 +1,9 @@
 //! Changes as the events that clients receive.
 
 use bytes::Bytes;
-use kv_store::Keys;
 use kv_store::ops::{KeyChange, KeyValue};
-use kv_store::protocol::WatchFormat;
+use kv_store::protocol::{EventOrder, WatchFormat};
+use kv_store::{Keys, KvStore, Revision};
 
 /// The approximate size of one frame of events.
 pub(super) const FRAME_BYTES: usize = 64 << 10;
@@ -15,6 +15,26 @@ pub(crate) struct Filter {
     /// Whether events include the previous value.
     pub(crate) previous: bool,
     pub(crate) format: WatchFormat,
+}
+
+impl Filter {
+    /// The order of its events within a revision.
+    pub(super) fn order(&self, store: &KvStore, revision: Revision) -> EventOrder {
+        if self.format.keeps_order() { store.order_written(revision) } else { EventOrder::default() }
+    }
+
+    /// Its events of a revision that is in memory, without the first `skipped`.
+    pub(super) fn events<'a>(
+        &self,
+        store: &'a KvStore,
+        revision: Revision,
+        order: &'a EventOrder,
+        skipped: usize,
+    ) -> impl Iterator<Item = KeyChange> + use<'a> {
+        let previous = self.previous;
+        let events = store.events_of(revision, &self.keys, order, skipped);
+        events.map(move |event| KeyChange { last: event.is_last(), ..event.to_change(previous) })
+    }
 }
 
 /// The approximate size of an event in a frame.

@@ -1,8 +1,8 @@
 //! Watches on a store. The simulator (`tests/sim`, `watcher`) tests them on whole clusters with faults.
 
 use kv_store::api::{Response, ResponseBody, WatchEvent};
-use kv_store::protocol::WatchFormat;
-use kv_store::{ClientId, ClusterCommand, Command, Envelope, Principal, SessionHeader, Stamp};
+use kv_store::ops::{Op, Txn, WatchPush, Write};
+use kv_store::{ClientId, ClusterCommand, Command, Envelope, Limits, Principal, RestoringStore, SessionHeader, Stamp};
 
 use super::backlog::MAX_UNWRITTEN_FRAMES;
 use super::*;
@@ -20,6 +20,10 @@ impl Stage {
     }
 
     fn set(&mut self, key: &str) {
+        self.write(Command::Set { key: Bytes::copy_from_slice(key.as_bytes()), value: "v".into(), if_absent: false });
+    }
+
+    fn write(&mut self, command: Command) {
         let index = self.store.applied_index() + 1;
         let session = SessionHeader {
             client: ClientId(1),
@@ -28,8 +32,6 @@ impl Stage {
             lowest_unanswered: index,
             deadline: Stamp(u64::MAX),
         };
-        let (key, value) = (Bytes::copy_from_slice(key.as_bytes()), Bytes::from_static(b"v"));
-        let command = Command::Set { key, value, if_absent: false };
         let entry = Envelope { session, principal: Principal::nobody(), command }.encode();
         self.store.apply(index, Stamp(1), &entry).unwrap();
     }
@@ -246,4 +248,103 @@ fn requested_progress_waits_for_the_watches_of_its_own_connection() {
     let kinds: Vec<_> = stage.replies.frames.iter().map(|(_, frame)| frame.kind).collect();
     assert_eq!(kinds, [FrameKind::Push, FrameKind::Response], "the events come first");
     assert_eq!(stage.responses(), [(requests[0], complete)]);
+}
+
+/// Far more than one frame, and than synced watches take.
+const MANY_KEYS: usize = MAX_NEW_CHANGES + 1;
+
+/// Watches with the given formats on one connection, which are synced when a revision deletes many keys.
+fn large_revision(formats: &[WatchFormat]) -> Stage {
+    let mut stage = Stage::new();
+    stage.store.raise_feature_level(kv_store::FEATURE_LEVEL);
+    (0..MANY_KEYS).for_each(|number| stage.set(&format!("{number:06}")));
+    for (number, &format) in (0..).zip(formats) {
+        let (filter, next) = (Filter { format, ..all() }, stage.store.revision().next());
+        stage.watches.start(Instant(0), RequestId { number, ..id(1) }, filter, next, &stage.store, &mut stage.replies);
+    }
+    stage.advance();
+    stage.replies.frames.clear();
+    stage.write(Command::DeletePrefix { prefix: Bytes::new() });
+    stage
+}
+
+/// Lets the client read until nothing is left. Returns the runs of frames: their watch, whether they are a preview, and their events.
+fn drain(stage: &mut Stage, mut between_frames: impl FnMut(&mut Stage)) -> Vec<(u64, bool, usize)> {
+    let mut runs: Vec<(u64, bool, usize)> = Vec::new();
+    loop {
+        stage.advance();
+        if stage.replies.frames.is_empty() && stage.watches.unsynced.is_empty() {
+            return runs;
+        }
+        for (connection, frame) in std::mem::take(&mut stage.replies.frames) {
+            assert!(frame.size_bytes() < 2 * events::FRAME_BYTES);
+            stage.watches.note_written(connection, 1, frame.size_bytes());
+            let Push { id, .. } = postcard::from_bytes(&frame.header).unwrap();
+            let (is_preview, count) = match postcard::from_bytes(&frame.payload).unwrap() {
+                WatchPush::Changes(changes) => (false, changes.len()),
+                WatchPush::Preview(changes) => (true, changes.len()),
+                WatchPush::Ended(_) | _ => (false, 0),
+            };
+            match runs.last_mut().filter(|run| (run.0, run.1) == (id, is_preview)) {
+                Some(run) => run.2 += count,
+                None => runs.push((id, is_preview, count)),
+            }
+        }
+        between_frames(stage);
+    }
+}
+
+#[test]
+fn a_large_revision_goes_to_one_watch_of_a_connection_after_the_other() {
+    let mut stage = large_revision(&[WatchFormat::Model, WatchFormat::Relayed { previews: true }, WatchFormat::Model]);
+    let mut runs = drain(&mut stage, |_| {});
+    runs.sort_by_key(|run| run.0);
+    assert_eq!(
+        runs,
+        [(0, false), (1, true), (1, false), (2, false)].map(|(id, is_preview)| (id, is_preview, MANY_KEYS))
+    );
+}
+
+#[test]
+fn a_watch_pins_the_revisions_that_it_has_not_received() {
+    for is_given_up in [false, true] {
+        let mut stage = large_revision(&[WatchFormat::Model]);
+        let mut compact = |stage: &mut Stage| {
+            stage.store.pin(stage.watches.oldest_needed());
+            let command = ClusterCommand::Compact { aged: stage.store.revision(), history_bytes: 0 }.encode();
+            while stage.store.oldest_revision() < stage.store.revision() {
+                stage.store.apply(stage.store.applied_index() + 1, Stamp(1), &command).unwrap();
+            }
+        };
+        stage.set("later");
+        compact(&mut stage);
+        if is_given_up {
+            stage.watches.give_up_before(stage.store.oldest_revision());
+        }
+        assert_eq!(drain(&mut stage, &mut compact), [(0, false, if is_given_up { 0 } else { MANY_KEYS + 1 })]);
+        assert_eq!(stage.watches.oldest_needed(), (!is_given_up).then(|| stage.store.revision()));
+    }
+}
+
+#[test]
+fn a_revision_keeps_its_order_if_a_snapshot_replaces_the_store_within_it() {
+    let mut stage = Stage::new();
+    stage.store.raise_feature_level(kv_store::FEATURE_LEVEL);
+    let put = |key: &'static str| Op::set(key, vec![0; events::FRAME_BYTES]);
+    let write = Write::Op(Op::Txn(Txn::default().then(["c", "b", "a"].map(put))));
+    let entry = write.seal(&SessionHeader::only(ClientId(1), Stamp(0), Stamp(1)), &Principal::nobody());
+    stage.store.apply(1, Stamp(1), &entry).unwrap();
+
+    let filter = Filter { format: WatchFormat::Relayed { previews: false }, ..all() };
+    let (mut cursor, mut keys) = (Cursor::at(stage.store.revision()), Vec::new());
+    for _ in 0..3 {
+        let portion = cursor.read(&filter, stage.store.revision(), &stage.store, &mut 1);
+        keys.extend(portion.events.into_iter().map(|event| event.key));
+        let (mut snapshot, mut restoring) = (stage.store.begin_snapshot(), RestoringStore::new(Limits::default()));
+        while let Some(chunk) = stage.store.snapshot_chunk(&mut snapshot, usize::MAX) {
+            restoring.push(&chunk).unwrap();
+        }
+        stage.store = restoring.finish().unwrap();
+    }
+    assert_eq!(keys, ["c", "b", "a"]);
 }

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use super::ROOT;
 use super::spans::{End, Spans};
 use super::tables::{Role, Tables, User};
-use crate::model::{Access, Accesses, Denial, Identity, Keys, KeysRef, LeaseId, Permission, Right};
+use crate::model::{Access, Accesses, Denial, Identity, Keys, KeysRef, LeaseId, Listing, Permission, Right};
 use crate::store::Leases;
 
 /// The rights of each user, by ID.
@@ -75,6 +75,9 @@ impl Index {
             Right::ReadPrefix { prefix, from } => read.prefix(prefix, from),
             Right::WriteAny => write.roles.iter().any(|spans| !spans.is_empty()).then_some(()).ok_or(Denial::Write),
             Right::ReadKeys(keys) => read.keys(keys.borrowed()),
+            Right::ReadListings(listings) => {
+                listings.iter().flat_map(Listing::keys).try_for_each(|keys| read.keys(keys.borrowed()))
+            }
             Right::ReadOp(op) => op.keys_read().try_for_each(|keys| read.keys(keys)),
         }
     }

@@ -1,32 +1,38 @@
 //! The comparisons of a transaction.
 
+use bytes::Bytes;
+
 use super::page::Budget;
-use crate::model::{Compare, Condition, Refusal, Relation, Revision, Test};
+use super::rules::cost_of;
+use crate::model::{Compare, Condition, Relation, Revision, Test};
 use crate::store::{Present, Store};
 
-/// Whether all of them hold.
-pub(super) fn holds(compares: &[Compare], store: &Store, budget: &mut Budget) -> Result<bool, Refusal> {
-    for Compare { keys, condition } in compares {
+/// Whether all of them hold; `None` if the budget has ended first. Then `compares` is what is left to check.
+pub(super) fn hold(compares: &mut Vec<Compare>, store: &Store, budget: &mut Budget) -> Option<bool> {
+    for (done, Compare { keys, condition }) in compares.iter_mut().enumerate() {
         let mut existing = store.within(keys).peekable();
         if existing.peek().is_none() && !condition.holds(None) {
-            return Ok(false);
+            return Some(false);
         }
-        for (_, present) in existing {
+        for (key, present) in existing {
             if !budget.visit(condition.cost()) {
-                return Err(Refusal::TooManyKeys);
+                // This key exists, so the rest is never taken for an absent key.
+                *keys = keys.resumed_at(Bytes::copy_from_slice(key.bytes()));
+                compares.drain(..done);
+                return None;
             }
             if !condition.holds(Some(present)) {
-                return Ok(false);
+                return Some(false);
             }
         }
     }
-    Ok(true)
+    Some(true)
 }
 
 impl Condition {
     /// As how many keys it counts for each: to compare a large value takes longer.
-    const fn cost(&self) -> usize {
-        if let Self::Test(Test::Value(_, expected)) = self { 1 + expected.len() / 4_096 } else { 1 }
+    fn cost(&self) -> usize {
+        if let Self::Test(Test::Value(_, expected)) = self { cost_of(expected) } else { 1 }
     }
 
     fn holds(&self, present: Option<Present<'_>>) -> bool {

@@ -1,26 +1,29 @@
 //! How many keys a write will visit, estimated before it is applied.
 //!
-//! A write of one key names it. One of a prefix visits as many keys as there are: a few of them are counted, and if there are
-//! more, the estimate is the limit of one write.
+//! A write of one key names it, and the index counts the keys of a range. The estimate for one range has an upper limit: the leader
+//! holds back the commands behind too much work, and a lease's renewal must not wait outside the log for one large deletion.
 
 use crate::model::{COMPACTED_KEYS_PER_COMMAND, Get, Keys, MAX_KEYS_LOOKED_AT, MAX_KEYS_PER_COMMAND, Op, Txn, Write};
 use crate::store::Store;
 
-/// The most keys to count for one command: that takes a few microseconds.
-const COUNTED_KEYS: usize = 64;
+/// The most ranges to count for one command: that takes a few microseconds. Further ones are taken to be large.
+const COUNTED_RANGES: usize = 16;
 
 /// Counts the keys of a command.
 struct Counter<'a> {
     store: &'a Store,
-    /// How many keys may still be counted.
+    /// How many ranges may still be counted.
     left: usize,
+    /// Whether the command runs its reads itself.
+    reads: bool,
 }
 
 impl Write {
     /// About how many keys it will visit in this store.
     pub(crate) fn expected_keys(&self, store: &Store) -> usize {
         match self {
-            Self::Op(op) => Counter { store, left: COUNTED_KEYS }.op(op),
+            Self::Op(op) => Counter { store, left: COUNTED_RANGES, reads: true }.op(op),
+            Self::Outlined(op, _) => Counter { store, left: COUNTED_RANGES, reads: false }.op(op),
             Self::GrantLease { .. } => 1,
             Self::Compact(_) => COMPACTED_KEYS_PER_COMMAND,
         }
@@ -31,6 +34,8 @@ impl Counter<'_> {
     fn op(&mut self, op: &Op) -> usize {
         match op {
             Op::Put(_) | Op::Increment { .. } => 1,
+            Op::Get(_) | Op::GetAt(..) if !self.reads => 1,
+            Op::GetAt(..) => MAX_KEYS_PER_COMMAND,
             Op::Delete(keys) => self.keys(keys, MAX_KEYS_PER_COMMAND),
             Op::Get(Get { keys, count: true, .. }) => self.keys(keys, MAX_KEYS_LOOKED_AT),
             Op::Get(Get { keys, limit, .. }) => {
@@ -49,9 +54,8 @@ impl Counter<'_> {
         if matches!(keys, Keys::Key(_)) {
             return 1;
         }
-        let counted = self.store.within(keys).take(self.left.min(limit)).count();
-        let is_whole = counted < self.left || counted == limit;
-        self.left -= counted;
-        if is_whole { counted } else { limit.min(self.store.len()) }
+        let Some(left) = self.left.checked_sub(1) else { return limit.min(self.store.len()) };
+        self.left = left;
+        limit.min(self.store.count_latest(keys))
     }
 }

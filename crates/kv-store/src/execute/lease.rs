@@ -1,8 +1,8 @@
-//! Granting, renewing and revoking leases.
+//! Granting, renewing and ending leases.
 
 use super::rules::{check_lease_count, ttl_ns};
-use crate::model::{LeaseEnd, LeaseId, MAX_KEYS_PER_COMMAND, MAX_TTL_MS, Refusal, Stamp};
-use crate::store::{NS_PER_MS, Store};
+use crate::model::{LeaseEnd, LeaseId, MAX_TTL_MS, Refusal, Stamp};
+use crate::store::{Key, NS_PER_MS, Store};
 
 /// Grants a lease. One that `is_of_key` ends with its only key.
 pub(crate) fn grant_lease(store: &mut Store, ttl_ms: u64, now: Stamp, is_of_key: bool) -> Result<LeaseId, Refusal> {
@@ -19,14 +19,45 @@ pub(crate) fn renew_lease(store: &mut Store, id: LeaseId, now: Stamp) -> Result<
     Ok(store.leases().get(id).map_or(0, |lease| lease.ttl_ns) / NS_PER_MS)
 }
 
-/// Deletes the keys of a lease, and then the lease. Returns how many keys it has deleted, and whether there are more.
-pub(crate) fn revoke_lease(store: &mut Store, id: LeaseId) -> Result<(u64, bool), Refusal> {
-    let Some(lease) = store.leases().get(id) else { return Err(Refusal::NoSuchLease { id }) };
-    let keys: Vec<_> = lease.keys.iter().take(MAX_KEYS_PER_COMMAND).cloned().collect();
-    let more = lease.keys.len() > keys.len();
-    store.remove_with_lease(&keys, LeaseEnd::Revoked);
-    if !more {
-        store.leases_mut().remove(id);
+/// Leases that end, each in a revision of its own.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Endings {
+    /// Those that are left, the next one last.
+    rest: Vec<LeaseId>,
+    cause: LeaseEnd,
+    deleted_keys: u64,
+}
+
+impl Endings {
+    pub(super) fn new(mut leases: Vec<LeaseId>, cause: LeaseEnd) -> Self {
+        leases.reverse();
+        Self { rest: leases, cause, deleted_keys: 0 }
     }
-    Ok((keys.len() as u64, more))
+
+    /// Deletes their keys until the slice is used up. Returns how many there were, once all leases are gone.
+    pub(super) fn advance(&mut self, store: &mut Store) -> Option<u64> {
+        while let Some(&id) = self.rest.last() {
+            while let Some(key) = store.leases().get(id).and_then(|lease| lease.keys.first()).cloned() {
+                if store.keys_left() == 0 {
+                    return None;
+                }
+                assert!(store.remove(&key), "the keys of a lease exist");
+                self.deleted_keys += 1;
+            }
+            if store.finish_revision() {
+                store.note_lease_end(self.cause);
+            }
+            store.leases_mut().remove(id);
+            self.rest.pop();
+        }
+        Some(self.deleted_keys)
+    }
+}
+
+/// Deletes keys of leases that end, which are in order, in one revision. That is how leases end below feature level 4.
+pub(super) fn remove_batch(store: &mut Store, keys: &[Key], cause: LeaseEnd) {
+    keys.iter().for_each(|key| _ = store.remove(key));
+    if store.finish_revision() {
+        store.note_lease_end(cause);
+    }
 }

@@ -4,27 +4,33 @@
 //! |---|---|
 //! | `set`, `lease` | what the plain writes of one key do, and the requests about leases |
 //! | `write`, `read` | what a write and a read of the model do, as a whole |
-//! | `operations` | what each operation does: get, put, delete, increment and transaction |
-//! | `compare`, `page` | whether a comparison holds, and how much a request may return |
+//! | `task` | how a long write is divided into slices |
+//! | `operations`, `compare` | what each operation does: get, put, delete, increment and transaction |
+//! | `draft`, `edits` | the writes of a transaction until it is decided, and their way into the store |
+//! | `list`, `page` | the pages of long reads, and how much one response may return |
 //! | `rules` | the quota, the limits of leases, and the arithmetic |
 //! | `maintenance` | compaction, expiry and setting the quota |
 //! | `cost` | how many keys a write will visit, estimated before it is applied |
 
 mod compare;
 mod cost;
+mod draft;
+mod edits;
 mod lease;
+mod list;
 mod maintenance;
 mod operations;
 mod page;
 mod read;
 mod rules;
 mod set;
+mod task;
 mod write;
 
-pub(crate) use self::lease::{grant_lease, renew_lease, revoke_lease};
+pub(crate) use self::lease::{grant_lease, renew_lease};
 pub(crate) use self::maintenance::maintain;
-pub(crate) use self::operations::Draft;
-pub(crate) use self::page::Budget;
-pub(crate) use self::read::read;
-pub(crate) use self::set::{compare_and_swap, increment, set, set_leased};
-pub(crate) use self::write::{Written, write};
+pub(crate) use self::operations::{Origin, Rules};
+pub(crate) use self::read::{Results, read};
+pub(crate) use self::set::{compare_and_swap, delete, increment, set, set_leased};
+pub(crate) use self::task::{Begun, Task, Written};
+pub(crate) use self::write::{revoke_lease, write};

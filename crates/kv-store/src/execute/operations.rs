@@ -1,179 +1,182 @@
-//! Running operations on a draft: each sees the effects of those before it, a refused one changes nothing, and a key
-//! that is written twice is one change with the last value.
-
-use std::cmp::Ordering;
-use std::collections::BTreeMap;
-use std::ops::Bound;
+//! What each operation does. Operations run on a draft: each sees the effects of those before it, a refused one changes nothing,
+//! and a key that is written twice is one change with the last value.
 
 use bytes::Bytes;
 
-use super::compare::holds;
-use super::page::{Budget, Listed, Visit};
-use super::rules::{check_lease_count, check_quota, incremented, ttl_ns};
-use crate::model::{KeyValue, Keys, LeaseId, MAX_OP_TTL_MS, Op, OpResult, Put, PutLease, Refusal, Stamp, Txn};
-use crate::store::{Lease, Present, Store};
+use super::compare;
+use super::draft::Draft;
+use super::page::{Budget, stored};
+use super::rules::{check_lease_count, check_revision, incremented, ttl_ns};
+use crate::model::{
+    ANY_SIZE_LEVEL, Direction, Get, Keys, MAX_OP_TTL_MS, Op, OpResult, Page, Piece, Put, PutLease, Refusal, Revision,
+    Stamp, Txn,
+};
+use crate::store::{Lease, Store};
 
-/// The store with the writes of the operations so far.
-pub(crate) struct Draft<'a> {
-    store: &'a Store,
-    now: Stamp,
-    pub(crate) budget: Budget,
-    writes: Writes,
+/// How an operation runs. That depends on its form and on the feature level.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Rules {
+    pub(super) origin: Origin,
+    /// Whether deletions and comparisons take any number of keys. If not, they share the budget with the reads.
+    pub(super) is_whole: bool,
+    /// Whether the client reads from the history afterwards, so that reads return nothing here.
+    pub(super) defers_reads: bool,
+    pub(super) budget: Budget,
 }
 
-/// What a draft changes.
-#[derive(Default)]
-pub(crate) struct Writes {
-    /// In key order, as a change requires. `None`: deleted.
-    keys: BTreeMap<Bytes, Option<KeyValue>>,
-    /// The TTLs of the leases that keys get for themselves, in nanoseconds.
-    own_leases: BTreeMap<LeaseId, u64>,
-    /// How many lease IDs were drawn.
-    drawn_ids: u64,
+/// Who has asked for an operation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Origin {
+    /// A write of the model.
+    Model,
+    /// A command of the first release.
+    Command,
 }
 
-impl<'a> Draft<'a> {
-    pub(crate) fn new(store: &'a Store, now: Stamp, budget: Budget) -> Self {
-        Self { store, now, budget, writes: Writes::default() }
+impl Rules {
+    /// The rules of a write at this feature level.
+    pub(crate) const fn of(origin: Origin, level: u32) -> Self {
+        let budget = match origin {
+            Origin::Model => Budget::OF_OP,
+            Origin::Command => Budget::OF_V1_TRANSACTION,
+        };
+        Self { origin, is_whole: level >= ANY_SIZE_LEVEL, defers_reads: false, budget }
+    }
+}
+
+/// An operation that is running. It does not change the store, and can stop after any key.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Evaluation {
+    /// The operations that are left, the next one last.
+    rest: Vec<Op>,
+    pub(super) rules: Rules,
+    pub(super) draft: Draft,
+    pub(super) results: Vec<OpResult>,
+    /// Why the first read of the past is impossible. As in etcd, the refusal of any write goes before it.
+    unreadable_past: Option<Refusal>,
+}
+
+impl Evaluation {
+    pub(super) fn new(op: Op, rules: Rules) -> Self {
+        Self { rest: vec![op], rules, draft: Draft::default(), results: Vec::new(), unreadable_past: None }
     }
 
-    pub(crate) fn into_writes(self) -> Writes {
-        self.writes
+    /// Runs operations until `slice` is used up. Returns whether all have run.
+    pub(super) fn advance(&mut self, store: &Store, now: Stamp, slice: &mut Budget) -> Result<bool, Refusal> {
+        while slice.visits_left() > 0
+            && let Some(op) = self.rest.pop()
+        {
+            let visited = self.rules.budget.visited;
+            let result = self.run(op, store, now, slice);
+            slice.visit(1 + self.rules.budget.visited - visited);
+            self.results.extend(result?);
+        }
+        self.unreadable_past.take_if(|_| self.rest.is_empty()).map_or(Ok(self.rest.is_empty()), Err)
     }
 
-    /// Runs an operation, and adds its results.
-    pub(crate) fn run(&mut self, op: &Op, results: &mut Vec<OpResult>) -> Result<(), Refusal> {
-        let result = match op {
-            Op::Get(get) => OpResult::Got(self.budget.page(get, self.writes.visit(self.store, &get.keys))),
-            Op::Put(put) => self.put(put).map(|()| OpResult::Put)?,
-            Op::Delete(keys) => self.delete(keys),
+    /// `None` if the operation is not finished, and is the next one again.
+    fn run(&mut self, op: Op, store: &Store, now: Stamp, slice: &mut Budget) -> Result<Option<OpResult>, Refusal> {
+        let place = self.results.len();
+        Ok(Some(match op {
+            Op::Get(_) if self.rules.defers_reads => {
+                self.draft.note_deferred_read(place);
+                OpResult::Got(Page::default())
+            }
+            Op::Get(get) => self.get(store, &get).map(OpResult::Got)?,
+            Op::GetAt(get, revision) => OpResult::Got(self.get_at(store, &get, revision)),
+            Op::Put(put) => self.put(store, put, now).map(|()| OpResult::Put)?,
+            Op::Delete(keys) if self.rules.is_whole => self.delete(store, &keys, slice),
+            Op::Delete(keys) => self.delete_within_budget(store, &keys),
             Op::Increment { key, by } => {
-                let old = self.key_value(key);
-                let value = incremented(old.as_ref().map(|old| &*old.value), *by)?;
-                self.write(key, value.to_string().into(), old.and_then(|old| old.lease));
+                let old = self.draft.key_value(store, &key);
+                let value = incremented(old.as_ref().map(|old| &*old.value), by)?;
+                self.draft.put(store, place, key, value.to_string().into(), old.and_then(|old| old.lease));
                 OpResult::Incremented(value)
             }
-            Op::Txn(Txn { compares, then, otherwise }) => {
-                let succeeded = holds(compares, self.store, &mut self.budget)?;
-                results.push(OpResult::Txn { succeeded });
-                return if succeeded { then } else { otherwise }.iter().try_for_each(|op| self.run(op, results));
+            Op::Txn(txn) => return self.txn(store, txn, slice),
+        }))
+    }
+
+    fn txn(&mut self, store: &Store, mut txn: Txn, slice: &mut Budget) -> Result<Option<OpResult>, Refusal> {
+        let budget = if self.rules.is_whole { slice } else { &mut self.rules.budget };
+        match compare::hold(&mut txn.compares, store, budget) {
+            Some(succeeded) => {
+                self.rest.extend(if succeeded { txn.then } else { txn.otherwise }.into_iter().rev());
+                Ok(Some(OpResult::Txn { succeeded }))
             }
-        };
-        results.push(result);
-        Ok(())
+            None if self.rules.is_whole => {
+                self.rest.push(Op::Txn(txn));
+                Ok(None)
+            }
+            None => Err(Refusal::TooManyKeys),
+        }
     }
 
-    /// The key as the next operation sees it.
-    fn key_value(&self, key: &[u8]) -> Option<KeyValue> {
-        Some(listed(self.store.present(key), self.writes.keys.get(key))?.key_value(key, false))
+    fn get(&mut self, store: &Store, get: &Get) -> Result<Page, Refusal> {
+        let page = self.rules.budget.page(get, self.draft.visit(store, &get.keys));
+        // The result of a command cannot say that a single key is left to read.
+        let is_lost = self.rules.origin == Origin::Command && matches!(get.keys, Keys::Key(_)) && page.next.is_some();
+        if is_lost { Err(Refusal::AnswerTooLarge) } else { Ok(page) }
     }
 
-    fn put(&mut self, Put { key, value, lease }: &Put) -> Result<(), Refusal> {
-        let old = || self.key_value(key).ok_or(Refusal::NoSuchKey);
-        let value = value.clone().map_or_else(|| old().map(|old| old.value), Ok)?;
-        let lease = match *lease {
+    fn get_at(&mut self, store: &Store, get: &Get, revision: Revision) -> Page {
+        self.unreadable_past = self.unreadable_past.take().or(check_revision(store, revision).err());
+        if self.rules.defers_reads || self.unreadable_past.is_some() {
+            return Page::default();
+        }
+        self.rules.budget.page(get, store.visit(&get.keys, revision, Direction::Ascending).map(stored))
+    }
+
+    fn put(&mut self, store: &Store, Put { key, value, lease }: Put, now: Stamp) -> Result<(), Refusal> {
+        let old = || self.draft.key_value(store, &key).ok_or(Refusal::NoSuchKey);
+        let value = value.map_or_else(|| old().map(|old| old.value), Ok)?;
+        let lease = match lease {
             PutLease::None => None,
             PutLease::Keep => old()?.lease,
             PutLease::Granted(id) => {
                 // The lease of another key would end if this transaction wrote that key, too.
-                let is_usable = |lease: &&Lease| !lease.is_of_key || lease.keys.contains(&**key);
-                self.store.leases().live(id, self.now).filter(is_usable).ok_or(Refusal::NoSuchLease { id })?;
+                let is_usable = |lease: &&Lease| !lease.is_of_key || lease.keys.contains(&*key);
+                store.leases().live(id, now).filter(is_usable).ok_or(Refusal::NoSuchLease { id })?;
                 Some(id)
             }
             PutLease::Own { ttl_ms } => {
                 let ttl_ns = ttl_ns(ttl_ms, MAX_OP_TTL_MS)?;
-                check_lease_count(self.store.leases().len() + self.writes.own_leases.len())?;
-                let id = self.store.leases().draw_id(&mut self.writes.drawn_ids);
-                self.writes.own_leases.insert(id, ttl_ns);
+                check_lease_count(store.leases().len() + self.draft.own_leases.len())?;
+                let id = store.leases().draw_id(&mut self.draft.drawn_ids);
+                self.draft.own_leases.insert(id, ttl_ns);
                 Some(id)
             }
         };
-        self.write(key, value, lease);
+        self.draft.put(store, self.results.len(), key, value, lease);
         Ok(())
     }
 
-    fn write(&mut self, key: &Bytes, value: Bytes, lease: Option<LeaseId>) {
-        let mod_revision = self.store.revision().next();
-        let (create_revision, version) = match listed(self.store.present(key), self.writes.keys.get(key)) {
-            Some(Listed::Written(written)) => (written.create_revision, written.version),
-            Some(Listed::Stored(Present { value, .. })) => (value.create_revision, value.version + 1),
-            None => (mod_revision, 1),
+    /// The index counts the keys, so none is visited until the draft is applied.
+    fn delete(&mut self, store: &Store, keys: &Keys, slice: &mut Budget) -> OpResult {
+        let existing = |piece: Piece<'_, _>| {
+            slice.visit(1);
+            match piece {
+                Piece::Untouched(keys) => store.count_latest(&keys),
+                Piece::Edited(edit) => usize::from(Option::is_some(&edit.written)),
+            }
         };
-        let written = KeyValue { key: key.clone(), value, create_revision, mod_revision, version, lease };
-        self.writes.keys.insert(key.clone(), Some(written));
+        let count: usize = self.draft.edits.pieces(keys).map(existing).sum();
+        self.draft.delete(self.results.len(), keys);
+        OpResult::Deleted { keys: count as u64, more: false }
     }
 
-    fn delete(&mut self, keys: &Keys) -> OpResult {
-        let (mut deleted, mut more) = (Vec::new(), false);
+    /// A deletion below feature level 4. Logs hold those, so where it stops is frozen.
+    fn delete_within_budget(&mut self, store: &Store, keys: &Keys) -> OpResult {
+        let (mut deleted, mut more, budget) = (Vec::new(), false, &mut self.rules.budget);
         let is_single = matches!(keys, Keys::Key(_));
-        for (key, listed, cost) in self.writes.visit(self.store, keys) {
-            more = !is_single && (!self.budget.visit(cost) || (listed.is_some() && !self.budget.take(1, 0)));
+        for (key, found, cost) in self.draft.visit(store, keys) {
+            more = !is_single && (!budget.visit(cost) || (found.is_some() && !budget.take(1, 0)));
             if more {
                 break;
             }
-            deleted.extend(listed.map(|_| Bytes::copy_from_slice(key)));
+            deleted.extend(found.map(|_| Keys::Key(Bytes::copy_from_slice(key))));
         }
-        let keys = deleted.len() as u64;
-        self.writes.keys.extend(deleted.into_iter().map(|key| (key, None)));
-        OpResult::Deleted { keys, more }
-    }
-}
-
-impl Writes {
-    /// The stored and the written ones of `keys`, in order.
-    fn visit<'k>(&'k self, store: &'k Store, keys: &'k Keys) -> impl Iterator<Item = Visit<'k>> {
-        let written = self.keys.range::<[u8], _>((Bound::Included(&**keys.start()), Bound::Unbounded));
-        let mut written = written.take_while(|(key, _)| keys.contains(key)).peekable();
-        let mut stored = store.within(keys).peekable();
-        std::iter::from_fn(move || {
-            let order = match (stored.peek(), written.peek()) {
-                (Some((stored, _)), Some((written, _))) => Ord::cmp(*stored, &***written),
-                (Some(_), None) => Ordering::Less,
-                (None, Some(_)) => Ordering::Greater,
-                (None, None) => return None,
-            };
-            let below = if order.is_le() { stored.next() } else { None };
-            let over = if order.is_ge() { written.next() } else { None };
-            let key = below.map(|(key, _)| key).or_else(|| over.map(|(key, _)| &**key))?;
-            Some((key, listed(below.map(|(_, present)| present), over.map(|(_, written)| written)), 1))
-        })
-    }
-
-    /// The size of all written values.
-    pub(super) fn value_bytes(&self) -> usize {
-        self.keys.values().flatten().map(|written| written.value.len()).sum()
-    }
-
-    /// Makes them the next revision, if there is room.
-    pub(crate) fn commit(self, store: &mut Store, now: Stamp) -> Result<(), Refusal> {
-        let growth = |(key, written): (&Bytes, &Option<KeyValue>)| match written {
-            Some(written) => store.growth(key, written.value.len()),
-            None => store.shrinkage(key),
-        };
-        check_quota(store, self.keys.iter().map(growth).sum())?;
-        store.leases_mut().skip(self.drawn_ids);
-        for id in self.keys.values().flatten().filter_map(|written| written.lease) {
-            if let Some(ttl_ns) = self.own_leases.get(&id) {
-                store.leases_mut().insert(id, *ttl_ns, now, true);
-            }
-        }
-        store.change(|change| {
-            for (key, written) in self.keys {
-                match written {
-                    Some(KeyValue { value, lease, version, .. }) => change.put(&key, &value, lease, version == 1),
-                    // The key may have been created within the draft.
-                    None => _ = change.remove(&key),
-                }
-            }
-        });
-        Ok(())
-    }
-}
-
-/// A key by the store and by what was written since; `None` if it does not exist.
-fn listed<'k>(stored: Option<Present<'k>>, written: Option<&'k Option<KeyValue>>) -> Option<Listed<'k>> {
-    match written {
-        Some(written) => written.as_ref().map(Listed::Written),
-        None => stored.map(Listed::Stored),
+        deleted.iter().for_each(|key| self.draft.delete(self.results.len(), key));
+        OpResult::Deleted { keys: deleted.len() as u64, more }
     }
 }

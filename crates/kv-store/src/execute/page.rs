@@ -3,35 +3,37 @@
 use bytes::Bytes;
 
 use crate::model::{
-    Get, KeyValue, Keys, MAX_ANSWER_BYTES, MAX_KEY_BYTES, MAX_KEYS_LOOKED_AT, MAX_KEYS_PER_COMMAND, MAX_PUT_BYTES,
-    MAX_RESULT_BYTES, OpResult, Page, Refusal,
+    Get, KeyValue, Keys, LISTED_BYTES, LISTED_KEYS, MAX_ANSWER_BYTES, MAX_KEY_BYTES, MAX_KEYS_LOOKED_AT,
+    MAX_KEYS_PER_COMMAND, MAX_PUT_BYTES, MAX_RESULT_BYTES, Page, Refusal,
 };
-use crate::store::{Present, key_value};
+use crate::store::{self, Present, key_value};
 
 /// What a request may still do.
-#[derive(Clone, Copy)]
-pub(crate) struct Budget {
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Budget {
     /// The keys of prefixes and ranges that it may return or delete.
     pub(super) keys: usize,
     /// The bytes of keys and values that it may return.
     bytes: usize,
     /// How many keys, or versions of keys, it has visited to list some.
-    pub(crate) visited: usize,
+    pub(super) visited: usize,
     max_visited: usize,
+    /// Whether the next item fits whatever its size. The first one does, so that every page makes progress.
+    takes_any_size: bool,
 }
 
 /// An existing key. Converted only if it is returned.
 #[derive(Clone, Copy)]
-pub(super) enum Listed<'k> {
+pub(super) enum Found<'k> {
     Stored(Present<'k>),
     /// Written by the running transaction.
     Written(&'k KeyValue),
 }
 
 /// A key that a listing visits, and what that costs. It may not exist.
-pub(super) type Visit<'k> = (&'k [u8], Option<Listed<'k>>, usize);
+pub(super) type Visit<'k> = (&'k [u8], Option<Found<'k>>, usize);
 
-impl Listed<'_> {
+impl Found<'_> {
     pub(super) fn value(&self) -> &[u8] {
         match self {
             Self::Stored(present) => &present.value.bytes,
@@ -49,16 +51,37 @@ impl Listed<'_> {
 }
 
 impl Budget {
-    /// That of an operation: the largest item fits.
+    /// That of an operation.
     pub(super) const OF_OP: Self = Self {
         keys: MAX_KEYS_PER_COMMAND,
         bytes: MAX_KEY_BYTES + MAX_PUT_BYTES,
         visited: 0,
         max_visited: MAX_KEYS_LOOKED_AT,
+        takes_any_size: true,
     };
 
     /// That of a transaction of the first release.
-    pub(crate) const OF_V1_TRANSACTION: Self = Self { bytes: MAX_ANSWER_BYTES, max_visited: usize::MAX, ..Self::OF_OP };
+    pub(super) const OF_V1_TRANSACTION: Self =
+        Self { bytes: MAX_ANSWER_BYTES, max_visited: usize::MAX, takes_any_size: false, ..Self::OF_OP };
+
+    /// That of a response to listings.
+    pub(super) const OF_LISTINGS: Self = Self {
+        keys: LISTED_KEYS,
+        bytes: LISTED_BYTES as usize,
+        visited: 0,
+        max_visited: LISTED_KEYS,
+        takes_any_size: true,
+    };
+
+    /// That of a slice, which returns nothing.
+    pub(super) const fn of_slice(max_visited: usize) -> Self {
+        Self { keys: 0, bytes: 0, visited: 0, max_visited, takes_any_size: false }
+    }
+
+    /// How many more visits it allows.
+    pub(super) const fn visits_left(&self) -> usize {
+        self.max_visited.saturating_sub(self.visited)
+    }
 
     /// Counts a visit. `false` if the request may make no more.
     pub(super) const fn visit(&mut self, cost: usize) -> bool {
@@ -69,9 +92,10 @@ impl Budget {
 
     /// Counts a key that is returned. `false` if there is no room for it.
     pub(super) const fn take(&mut self, keys: usize, size_bytes: usize) -> bool {
-        let has_room = keys <= self.keys && size_bytes <= self.bytes;
+        let has_room = keys <= self.keys && (size_bytes <= self.bytes || self.takes_any_size);
         if has_room {
-            (self.keys, self.bytes) = (self.keys - keys, self.bytes - size_bytes);
+            (self.keys, self.bytes) = (self.keys - keys, self.bytes.saturating_sub(size_bytes));
+            self.takes_any_size = false;
         }
         has_room
     }
@@ -104,9 +128,12 @@ impl Budget {
     }
 }
 
-/// The budget does not count where each page continues, and a transaction can have a thousand pages.
-pub(super) fn encode_results(results: &[OpResult]) -> Result<Bytes, Refusal> {
-    Some(OpResult::to_payload(results))
-        .filter(|payload| payload.len() <= MAX_RESULT_BYTES)
-        .ok_or(Refusal::AnswerTooLarge)
+/// The budget does not count where each page continues, and a transaction can have thousands of pages.
+pub(super) fn check_results(payload: Bytes) -> Result<Bytes, Refusal> {
+    if payload.len() <= MAX_RESULT_BYTES { Ok(payload) } else { Err(Refusal::AnswerTooLarge) }
+}
+
+/// The same visit, as a page takes it.
+pub(super) fn stored((key, present, versions): store::Visit<'_>) -> Visit<'_> {
+    (key.bytes(), present.map(Found::Stored), versions)
 }

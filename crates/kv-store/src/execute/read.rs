@@ -4,35 +4,57 @@ use std::ops::Bound;
 
 use bytes::Bytes;
 
-use super::operations::Draft;
-use super::page::{Budget, Listed, encode_results};
-use super::rules::check_revision;
-use crate::model::{Get, LeaseId, LeasePage, OpResult, Read, Refusal, Revision, Stamp};
+use super::list::list;
+use super::operations::{Evaluation, Origin, Rules};
+use super::page::{Budget, check_results};
+use crate::encoding::encoded;
+use crate::model::{LeaseId, LeasePage, Op, OpResult, Outline, Read, Refusal, Stamp};
 use crate::store::Store;
 
-/// Reads the store. Returns the encoded results, and how many keys it visited.
-pub(crate) fn read(store: &Store, read: &Read, now: Stamp) -> (Result<Bytes, Refusal>, usize) {
-    let (mut draft, mut results) = (Draft::new(store, now, Budget::OF_OP), Vec::new());
-    let done = match read {
-        Read::Op(op) if op.only_reads() => op.validate().and_then(|()| draft.run(op, &mut results)),
-        Read::Op(_) => Err(Refusal::Unreadable),
-        Read::Past(get, revision) => past(store, get, *revision, &mut draft.budget).map(|got| results.push(got)),
-        Read::Lease { id, keys_from } => {
-            lease(store, *id, keys_from.as_deref(), now, &mut draft.budget).map(|lease| results.push(lease))
-        }
-    };
-    (done.and_then(|()| encode_results(&results)), draft.budget.visited.max(1))
+/// The result of a read.
+pub(crate) struct Results {
+    /// In the form that the read expects.
+    pub(crate) payload: Bytes,
+    /// Whether its client goes on reading at the same revisions.
+    pub(crate) continues: bool,
 }
 
-/// Never part of a write: where its page ends depends on what this replica has swept.
-fn past(store: &Store, get: &Get, revision: Revision, budget: &mut Budget) -> Result<OpResult, Refusal> {
-    check_revision(store, revision)?;
-    let histories = store.histories(Bound::Included(get.keys.start()));
-    let visits = histories.take_while(|(key, _)| get.keys.contains(key.bytes())).map(|(key, history)| {
-        let (present, versions) = history.look_up(revision);
-        (key.bytes(), present.map(Listed::Stored), versions)
-    });
-    Ok(OpResult::Got(budget.page(get, visits)))
+/// Reads the store. Also returns how many keys it visited.
+pub(crate) fn read(store: &Store, read: &Read, now: Stamp) -> (Result<Results, Refusal>, usize) {
+    let mut budget = if matches!(read, Read::List { .. }) { Budget::OF_LISTINGS } else { Budget::OF_OP };
+    let last = |results: Vec<OpResult>| {
+        Ok(Results { payload: check_results(OpResult::to_payload(&results))?, continues: false })
+    };
+    let results = match read {
+        Read::Op(op) => run(store, op.clone(), false, &mut budget).and_then(last),
+        Read::Past(get, revision) => run(store, Op::GetAt(get.clone(), *revision), false, &mut budget).and_then(last),
+        Read::Lease { id, keys_from } => {
+            lease(store, *id, keys_from.as_deref(), now, &mut budget).and_then(|lease| last(vec![lease]))
+        }
+        Read::Outlined(op, _) => run(store, op.clone(), true, &mut budget).map(|results| {
+            let outline = Outline::new(results, Vec::new(), false);
+            Results { payload: outline.to_payload(), continues: outline.has_reads }
+        }),
+        Read::List { listings, keeps_pin, pin: _ } => list(store, listings, &mut budget).map(|pages| {
+            let complete = pages.iter().zip(listings).filter(|(page, listing)| page.completes(listing)).count();
+            Results { payload: encoded(&pages), continues: *keeps_pin || complete < listings.len() }
+        }),
+    };
+    (results, budget.visited.max(1))
+}
+
+/// Runs an operation in one piece, so its comparisons are bounded. A client sends one with larger ones through the log.
+fn run(store: &Store, op: Op, defers_reads: bool, budget: &mut Budget) -> Result<Vec<OpResult>, Refusal> {
+    if !op.only_reads() {
+        return Err(Refusal::Unreadable);
+    }
+    op.validate()?;
+    let rules = Rules { origin: Origin::Model, is_whole: false, defers_reads, budget: *budget };
+    let mut evaluation = Evaluation::new(op, rules);
+    // Only puts look at the time.
+    let has_run = evaluation.advance(store, Stamp::default(), &mut Budget::of_slice(usize::MAX));
+    *budget = evaluation.rules.budget;
+    has_run.map(|_| evaluation.results)
 }
 
 fn lease(

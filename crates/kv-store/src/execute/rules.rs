@@ -14,6 +14,11 @@ pub(super) fn check_quota(store: &Store, growth: i64) -> Result<(), Refusal> {
     }
 }
 
+/// As how many keys one counts whose value is compared or copied.
+pub(super) const fn cost_of(value: &[u8]) -> usize {
+    1 + value.len() / 4_096
+}
+
 /// Whether there is room for one more lease.
 pub(super) const fn check_lease_count(leases: usize) -> Result<(), Refusal> {
     if leases >= MAX_LEASES { Err(Refusal::Overloaded { what: Limit::Leases }) } else { Ok(()) }

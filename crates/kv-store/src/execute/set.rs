@@ -1,4 +1,4 @@
-//! Where `set` is executed, with its relatives that write one key: compare-and-swap and increment.
+//! Where `set` is executed, with its relatives that write one key: compare-and-swap, increment and delete.
 //!
 //! **Never execute these as an [`Op::Put`](crate::ops::Op::Put).** The first operation moves an empty store to revision 1 and
 //! changes the version of snapshots, and it allows larger values. A replayed log, or a cluster of two releases, would diverge.
@@ -39,7 +39,8 @@ pub(crate) fn set_leased(
         LeaseChoice::Granted(id) => id,
         LeaseChoice::Own { ttl_ms } => grant_lease(store, ttl_ms, now, true)?,
     };
-    store.change(|change| change.put(key, value, Some(lease), false));
+    store.put(key, value, Some(lease), false);
+    store.finish_revision();
     Ok(true)
 }
 
@@ -60,10 +61,17 @@ pub(crate) fn increment(store: &mut Store, key: &[u8], by: i64) -> Result<i64, R
     Ok(value)
 }
 
+/// Returns whether the key existed.
+pub(crate) fn delete(store: &mut Store, key: &[u8]) -> bool {
+    store.remove(&key.into());
+    store.finish_revision()
+}
+
 /// Writes a value if there is room for it.
 fn put(store: &mut Store, key: &[u8], value: &[u8], lease: Option<LeaseId>) -> Result<(), Refusal> {
     check_room(store, key, value)?;
-    store.change(|change| change.put(key, value, lease, false));
+    store.put(key, value, lease, false);
+    store.finish_revision();
     Ok(())
 }
 

@@ -1,55 +1,41 @@
 //! What a write does.
 
-use bytes::Bytes;
-
-use super::operations::Draft;
-use super::page::{Budget, encode_results};
+use super::lease::{Endings, remove_batch};
+use super::operations::{Origin, Rules};
 use super::rules::{check_lease_count, check_revision, ttl_ns};
+use super::task::{Begun, Task, Written};
 use crate::model::{
-    LeaseId, MAX_OP_TTL_MS, MAX_WRITTEN_BYTES, Op, OpResult, Part, Refusal, Revision, Stamp, Write, check_size,
+    ANY_SIZE_LEVEL, LeaseEnd, LeaseId, MAX_KEYS_PER_COMMAND, MAX_OP_TTL_MS, Refusal, Revision, Stamp, Write,
 };
 use crate::store::Store;
 
-/// What a write has done.
-pub(crate) enum Written {
-    /// An operation has run, and has these encoded results. It has not succeeded if it is a transaction whose comparisons failed.
-    Ran {
-        succeeded: bool,
-        results: Bytes,
-    },
-    Granted {
-        id: LeaseId,
-        ttl_ms: u64,
-    },
-    /// So many revisions were compacted, and perhaps `more` are left to do.
-    Compacted {
-        revisions: u64,
-        more: bool,
-    },
-}
-
-/// Applies a write as one revision at cluster time `now`, or refuses it and changes no key.
-pub(crate) fn write(store: &mut Store, write: &Write, now: Stamp) -> Result<Written, Refusal> {
+/// Begins a write at cluster time `now` and this feature level, or refuses it and changes no key.
+pub(crate) fn write(store: &mut Store, write: Write, now: Stamp, level: u32) -> Result<Begun<Written>, Refusal> {
     store.begin_ops();
-    match *write {
-        Write::Op(ref op) => run(store, op, now),
-        Write::GrantLease { id, ttl_ms } => grant(store, id, ttl_ms, now),
-        Write::Compact(revision) => compact(store, revision),
-    }
+    let (op, defers_reads) = match write {
+        Write::Op(op) => (op, false),
+        Write::Outlined(op, _) => (op, true),
+        Write::GrantLease { id, ttl_ms } => return grant(store, id, ttl_ms, now).map(Begun::Done),
+        Write::Compact(revision) => return compact(store, revision, level),
+    };
+    op.validate_at(level)?;
+    Ok(Begun::Task(Task::run(op, Rules { defers_reads, ..Rules::of(Origin::Model, level) })))
 }
 
-fn run(store: &mut Store, op: &Op, now: Stamp) -> Result<Written, Refusal> {
-    op.validate()?;
-    let (mut draft, mut results) = (Draft::new(store, now, Budget::OF_OP), Vec::new());
-    let ran = draft.run(op, &mut results);
-    let (visited, writes) = (draft.budget.visited, draft.into_writes());
-    store.charge(visited);
-    ran?;
-    check_size(Part::Value, writes.value_bytes(), MAX_WRITTEN_BYTES)?;
-    let payload = encode_results(&results)?;
-    writes.commit(store, now)?;
-    let succeeded = results.first() != Some(&OpResult::Txn { succeeded: false });
-    Ok(Written::Ran { succeeded, results: payload })
+/// Begins to delete the keys of a lease, and then the lease.
+pub(crate) fn revoke_lease(store: &mut Store, id: LeaseId, level: u32) -> Result<Begun<Written>, Refusal> {
+    let lease = store.leases().get(id).ok_or(Refusal::NoSuchLease { id })?;
+    if level >= ANY_SIZE_LEVEL {
+        store.reserve_changes(lease.keys.len());
+        return Ok(Begun::Task(Task::end(Endings::new(vec![id], LeaseEnd::Revoked))));
+    }
+    let keys: Vec<_> = lease.keys.iter().take(MAX_KEYS_PER_COMMAND).cloned().collect();
+    let more = lease.keys.len() > keys.len();
+    remove_batch(store, &keys, LeaseEnd::Revoked);
+    if !more {
+        store.leases_mut().remove(id);
+    }
+    Ok(Begun::Done(Written::Ended { keys: keys.len() as u64, more }))
 }
 
 fn grant(store: &mut Store, id: Option<LeaseId>, ttl_ms: u64, now: Stamp) -> Result<Written, Refusal> {
@@ -66,13 +52,16 @@ fn grant(store: &mut Store, id: Option<LeaseId>, ttl_ms: u64, now: Stamp) -> Res
     Ok(Written::Granted { id, ttl_ms })
 }
 
-fn compact(store: &mut Store, revision: Revision) -> Result<Written, Refusal> {
+fn compact(store: &mut Store, revision: Revision, level: u32) -> Result<Begun<Written>, Refusal> {
     let oldest = store.oldest();
     // To compact up to the oldest revision again is an error, unless that is the first.
     if revision <= oldest && oldest > Revision(1) {
         return Err(Refusal::Compacted { oldest });
     }
     check_revision(store, revision.max(oldest))?;
+    if level >= ANY_SIZE_LEVEL {
+        return Ok(Begun::Task(Task::compact(store, revision)));
+    }
     store.compact(revision, u64::MAX);
-    Ok(Written::Compacted { revisions: store.oldest().0 - oldest.0, more: store.oldest() < revision })
+    Ok(Begun::Done(Written::Compacted { revisions: store.oldest().0 - oldest.0, more: store.oldest() < revision }))
 }

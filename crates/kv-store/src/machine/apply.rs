@@ -5,14 +5,39 @@ use std::num::NonZeroU64;
 use bytes::Bytes;
 
 use super::KvStore;
-use crate::model::{Change, Identity, PasswordHash, Refusal, Right, SWEPT_KEYS_PER_COMMAND, Stamp};
+use crate::execute::{self, Begun, Task};
+use crate::model::{ANY_SIZE_LEVEL, Change, Identity, PasswordHash, Refusal, Right, SWEPT_KEYS_PER_COMMAND, Stamp};
 use crate::protocol::{AnyEnvelope, AnyWrite, LogEntry, Reply, SessionHeader, only_key};
 use crate::session::{Admission, Sender};
-use crate::v1::Outcome;
-use crate::{execute, v1};
+use crate::v1::{self, Command, Effect, Outcome};
 
 /// A change of users or roles copies all of them. That takes about as long as visiting so many keys.
 const AUTH_CHANGE_KEYS: usize = 1_000;
+
+/// An entry that needs further slices.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Unfinished {
+    task: Task,
+    recipient: Recipient,
+}
+
+/// Who gets the reply to an entry.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Recipient {
+    Leader,
+    Client {
+        /// The session that keeps the reply, unless the write may run again.
+        session: Option<SessionHeader>,
+        /// The write, if it is a command: its reply has that command's form.
+        command: Option<Command>,
+    },
+}
+
+/// How far an entry has come.
+enum Step {
+    Done(Reply),
+    Unfinished(Box<Unfinished>),
+}
 
 impl KvStore {
     /// Applies the entry at log index `index`, or returns its reply again if it was applied before (rule 8).
@@ -33,20 +58,48 @@ impl KvStore {
     /// # Panics
     /// As [`Self::apply`].
     pub fn apply_with_results(&mut self, index: u64, stamp: Stamp, envelope: &Bytes) -> Reply {
-        assert!(index > self.applied_index, "entry {index} is applied after entry {}", self.applied_index);
-        self.applied_index = index;
-        // Stamps never decrease (rule 6). Should a leader ever violate this, all replicas continue with the higher one.
-        self.latest_stamp = self.latest_stamp.max(stamp);
-        self.sessions.expire(self.latest_stamp);
-        self.store.begin_command();
-
-        let before = self.store.revision();
-        let reply = self.apply_entry(envelope).unwrap_or_else(|refusal| Err(refusal).into());
-        if self.store.revision() > before {
-            self.timeline.note(self.latest_stamp, self.store.revision());
+        loop {
+            if let Some(reply) = self.apply_slice(index, stamp, envelope, usize::MAX) {
+                return reply;
+            }
         }
-        self.store.sweep(SWEPT_KEYS_PER_COMMAND);
-        reply
+    }
+
+    /// Applies a slice of an entry, in which it touches about so many `keys`. Returns `None` if the entry is not finished: call it
+    /// again for the same one. In between, reads and watches see the revision before it.
+    ///
+    /// The result is the same however the entry is sliced.
+    ///
+    /// # Panics
+    /// As [`Self::apply`], and if another entry is not finished.
+    pub fn apply_slice(&mut self, index: u64, stamp: Stamp, envelope: &Bytes, keys: usize) -> Option<Reply> {
+        self.store.begin_slice(keys);
+        let (before, step) = match self.unfinished.take() {
+            Some((before, unfinished)) => {
+                assert_eq!(index, self.applied_index, "an entry is applied before the last one is finished");
+                (before, self.advance(unfinished.task, unfinished.recipient))
+            }
+            None => (self.store.revision(), self.begin_entry(index, stamp, envelope)),
+        };
+        self.store.sweep(SWEPT_KEYS_PER_COMMAND + self.store.touched_keys());
+        match step {
+            Step::Done(reply) => {
+                if self.store.revision() > before {
+                    let oldest = (self.feature_level >= ANY_SIZE_LEVEL).then(|| self.store.oldest());
+                    self.timeline.note(self.latest_stamp, self.store.revision(), oldest);
+                }
+                Some(reply)
+            }
+            Step::Unfinished(unfinished) => {
+                self.unfinished = Some((before, unfinished));
+                None
+            }
+        }
+    }
+
+    /// Whether an entry is begun and not finished ([`Self::apply_slice`]).
+    pub const fn is_applying(&self) -> bool {
+        self.unfinished.is_some()
     }
 
     /// Loads what some dozen next entries will change into the processor's caches, all at once. [`Self::apply`] would wait for
@@ -55,7 +108,7 @@ impl KvStore {
         self.store.prefetch_keys(entries.filter_map(|entry| only_key(entry)));
     }
 
-    /// How many keys the last [`Self::apply`] has changed, visited, compacted or swept: its time grows with them.
+    /// How many keys the last [`Self::apply`] or slice has changed, visited, compacted or swept: its time grows with them.
     pub fn touched_keys(&self) -> usize {
         self.store.touched_keys()
     }
@@ -76,44 +129,86 @@ impl KvStore {
         }
     }
 
+    fn begin_entry(&mut self, index: u64, stamp: Stamp, envelope: &Bytes) -> Step {
+        assert!(index > self.applied_index, "entry {index} is applied after entry {}", self.applied_index);
+        self.applied_index = index;
+        // Stamps never decrease (rule 6). Should a leader ever violate this, all replicas continue with the higher one.
+        self.latest_stamp = self.latest_stamp.max(stamp);
+        self.sessions.expire(self.latest_stamp);
+        self.apply_entry(envelope).unwrap_or_else(|refusal| Step::Done(Err(refusal).into()))
+    }
+
     /// `Err` is a refusal of this attempt, which is not kept.
-    fn apply_entry(&mut self, bytes: &Bytes) -> Result<Reply, Refusal> {
-        let entry = LogEntry::decode(bytes);
-        match entry.as_ref().ok().filter(|entry| entry.level() <= self.feature_level).ok_or(Refusal::Unreadable)? {
-            LogEntry::Write { sender, envelope } => self.apply_write(sender.unwrap_or(Identity::ANONYMOUS), envelope),
-            LogEntry::ChangeUsers { sender, session, change } => self.apply_change(*sender, session, change),
-            LogEntry::InitialRoot { .. } if self.auth.was_enabled() => Ok(Reply::done(self.revision())),
-            LogEntry::InitialRoot { hash, .. } => {
-                Ok(self.change_users(Change::Enable { password: Some(hash.clone()) }))
+    fn apply_entry(&mut self, bytes: &Bytes) -> Result<Step, Refusal> {
+        let entry = LogEntry::decode(bytes).ok().filter(|entry| entry.level() <= self.feature_level);
+        Ok(Step::Done(match entry.ok_or(Refusal::Unreadable)? {
+            LogEntry::Write { sender, envelope } => {
+                return self.apply_write(sender.unwrap_or(Identity::ANONYMOUS), envelope);
             }
+            LogEntry::ChangeUsers { sender, session, change } => self.apply_change(sender, &session, &change)?,
+            LogEntry::InitialRoot { .. } if self.auth.was_enabled() => Reply::done(self.revision()),
+            LogEntry::InitialRoot { hash, .. } => self.change_users(Change::Enable { password: Some(hash) }),
             LogEntry::Maintenance(command) => {
-                execute::maintain(&mut self.store, command, self.latest_stamp);
-                Ok(Reply::done(self.revision()))
+                match execute::maintain(&mut self.store, &command, self.latest_stamp, self.feature_level) {
+                    Some(task) => return Ok(self.advance(task, Recipient::Leader)),
+                    None => Reply::done(self.revision()),
+                }
             }
-        }
+        }))
     }
 
     /// Rights are checked after deduplication: the retry of an applied write gets its reply, whatever was revoked since.
     /// A denial is about one attempt, and is not kept.
-    fn apply_write(&mut self, identity: Identity, envelope: &AnyEnvelope) -> Result<Reply, Refusal> {
+    fn apply_write(&mut self, identity: Identity, envelope: AnyEnvelope) -> Result<Step, Refusal> {
         let AnyEnvelope { session, principal: _, write } = envelope;
-        if let Admission::Repeated(kept) = self.admit(identity, session, write.returns_keys())? {
-            return Ok(kept);
+        if let Admission::Repeated(kept) = self.admit(identity, &session, write.returns_keys())? {
+            return Ok(Step::Done(kept));
         }
-        self.auth.check_write(identity, write, self.store.leases()).map_err(Refusal::Denied)?;
-        let reply = self.execute(write);
-        if write.is_remembered() {
-            self.sessions.keep(session, &reply);
-        }
-        Ok(reply)
+        self.auth.check_write(identity, &write, self.store.leases()).map_err(Refusal::Denied)?;
+        Ok(self.execute(write.is_remembered().then_some(session), write))
     }
 
-    fn execute(&mut self, write: &AnyWrite) -> Reply {
-        let (store, now) = (&mut self.store, self.latest_stamp);
-        match write {
-            AnyWrite::Model(write) => Reply::of_model(execute::write(store, write, now), store.revision()),
-            AnyWrite::V1(command) => v1::dispatch(store, command, now).into(),
+    fn execute(&mut self, session: Option<SessionHeader>, write: AnyWrite) -> Step {
+        let (store, now, level) = (&mut self.store, self.latest_stamp, self.feature_level);
+        let done = match write {
+            AnyWrite::Model(write) => match execute::write(store, write, now, level) {
+                Ok(Begun::Task(task)) => return self.advance(task, Recipient::Client { session, command: None }),
+                Ok(Begun::Done(written)) => Ok(Effect::of(written, None)),
+                Err(refusal) => Err(refusal),
+            },
+            AnyWrite::V1(command) => match v1::dispatch(store, &command, now, level) {
+                Ok(Begun::Task(task)) => {
+                    return self.advance(task, Recipient::Client { session, command: Some(command) });
+                }
+                Ok(Begun::Done(effect)) => Ok((effect, Bytes::new())),
+                Err(refusal) => Err(refusal),
+            },
+        };
+        self.reply(session.as_ref(), done)
+    }
+
+    /// Does a slice of a task.
+    fn advance(&mut self, task: Task, recipient: Recipient) -> Step {
+        let written = match task.advance(&mut self.store, self.latest_stamp) {
+            Ok(Begun::Task(task)) => return Step::Unfinished(Box::new(Unfinished { task, recipient })),
+            Ok(Begun::Done(written)) => Ok(written),
+            Err(refusal) => Err(refusal),
+        };
+        match recipient {
+            Recipient::Leader => Step::Done(Reply::done(self.revision())),
+            Recipient::Client { session, command } => {
+                self.reply(session.as_ref(), written.map(|written| Effect::of(written, command.as_ref())))
+            }
         }
+    }
+
+    /// Makes the reply to a write, and keeps it for a retry.
+    fn reply(&mut self, session: Option<&SessionHeader>, done: Result<(Effect, Bytes), Refusal>) -> Step {
+        let reply = Reply::of(done, self.store.revision());
+        if let Some(session) = session {
+            self.sessions.keep(session, &reply);
+        }
+        Step::Done(reply)
     }
 
     fn apply_change(

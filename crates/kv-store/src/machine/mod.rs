@@ -1,12 +1,15 @@
-//! The state machine: its parts, and what can be seen of them. `apply` changes it, and `read` serves reads.
+//! The state machine: its parts, and what can be seen of them. `apply` changes it, `read` serves reads, and `readers` keeps the
+//! past for those that take long.
 
 mod apply;
 mod details;
 mod read;
+mod readers;
 
+use self::apply::Unfinished;
 use crate::auth::Auth;
 use crate::compaction::{self, Timeline};
-use crate::model::{ClusterCommand, Limits, NEW_HISTORY_DISTANCE, Policy, Revision, Stamp, StateHash};
+use crate::model::{ClusterCommand, HISTORY_KEPT_NS, Limits, NEW_HISTORY_DISTANCE, Policy, Revision, Stamp, StateHash};
 use crate::session::Sessions;
 use crate::store::{Event, Store};
 
@@ -22,6 +25,8 @@ pub struct KvStore {
     latest_stamp: Stamp,
     /// That of the next entry.
     feature_level: u32,
+    /// An entry that needs further slices, and the store's revision before it.
+    unfinished: Option<(Revision, Box<Unfinished>)>,
 }
 
 /// The parts of a machine that a snapshot holds.
@@ -51,13 +56,14 @@ impl KvStore {
             applied_index: 0,
             latest_stamp: Stamp::default(),
             feature_level: 0,
+            unfinished: None,
         }
     }
 
     /// The machine a snapshot holds.
     pub(crate) fn restored(restored: Restored) -> Self {
         let Restored { store, sessions, auth, timeline, applied_index, latest_stamp } = restored;
-        Self { store, sessions, auth, timeline, applied_index, latest_stamp, feature_level: 0 }
+        Self { store, sessions, auth, timeline, applied_index, latest_stamp, feature_level: 0, unfinished: None }
     }
 
     /// From the next entry on this feature level holds (rule 14, [the levels](crate#feature-levels)). It never falls. Snapshots do
@@ -86,20 +92,31 @@ impl KvStore {
     }
 
     /// The maintenance command that the leader must propose at `now` ([`ClusterCommand::encode`]); mostly none.
-    /// Call it again once the command was applied, and from time to time.
+    /// Call it again once the command was applied, and from time to time. It keeps [`HISTORY_KEPT_NS`] of history.
     pub fn due_maintenance(&self, now: Stamp, policy: &Policy) -> Option<ClusterCommand> {
+        self.due_maintenance_within(now, policy, HISTORY_KEPT_NS)
+    }
+
+    /// The same for a history of at most `age_ns` nanoseconds of cluster time. Below feature level 4 the store knows the age of
+    /// revisions only up to [`HISTORY_KEPT_NS`], so a longer history is limited by its size alone while writes go on.
+    pub fn due_maintenance_within(&self, now: Stamp, policy: &Policy, age_ns: u64) -> Option<ClusterCommand> {
         if self.store.quota_bytes() != policy.quota_bytes {
             return Some(ClusterCommand::SetQuota { quota_bytes: policy.quota_bytes });
         }
         if self.store.leases().first_end().is_some_and(|(ends, _)| ends <= now) {
             return Some(ClusterCommand::Expire);
         }
-        self.compaction(now, policy)
+        self.compaction_within(now, policy, age_ns)
     }
 
     /// The compaction that is due, even if [`Self::due_maintenance`] returns another command first: the history grows meanwhile.
     pub fn compaction(&self, now: Stamp, policy: &Policy) -> Option<ClusterCommand> {
-        compaction::due(&self.store, &self.timeline, now, policy.history_bytes)
+        self.compaction_within(now, policy, HISTORY_KEPT_NS)
+    }
+
+    /// The same for a history of at most `age_ns` nanoseconds of cluster time.
+    pub fn compaction_within(&self, now: Stamp, policy: &Policy, age_ns: u64) -> Option<ClusterCommand> {
+        compaction::due(&self.store, self.timeline.aged(now, age_ns, self.revision()), policy.history_bytes)
     }
 
     pub(crate) const fn store(&self) -> &Store {
@@ -116,7 +133,7 @@ impl KvStore {
 
     /// The events of `revision` in key order, the last one marked. None if it is compacted or not reached.
     pub fn events(&self, revision: Revision) -> impl ExactSizeIterator<Item = Event<'_>> {
-        self.store.events(revision)
+        self.store.events(revision).take(if revision < self.store.oldest() { 0 } else { usize::MAX })
     }
 
     /// The oldest revision that can be read, or watched from.
@@ -156,7 +173,7 @@ impl KvStore {
         self.store.recompute_hash()
     }
 
-    /// The index of the latest entry applied; 0 before the first.
+    /// The index of the latest entry applied or begun; 0 before the first.
     pub fn applied_index(&self) -> u64 {
         self.applied_index
     }

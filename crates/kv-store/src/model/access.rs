@@ -27,7 +27,7 @@ pub(crate) trait Accesses {
 impl Accesses for Write {
     fn check_each<E>(&self, check: &mut impl FnMut(Access<'_>) -> Result<(), E>) -> Result<(), E> {
         match self {
-            Self::Op(op) => op.check_each(check),
+            Self::Op(op) | Self::Outlined(op, _) => op.check_each(check),
             Self::GrantLease { .. } => Ok(()),
             Self::Compact(_) => check(Access::History),
         }
@@ -50,7 +50,7 @@ impl Accesses for Op {
                 check(Access::Write(KeysRef::Key(key)))?;
                 check(Access::Read(KeysRef::Key(key)))
             }
-            Self::Get(_) | Self::Txn(_) => Ok(()),
+            Self::Get(_) | Self::GetAt(..) | Self::Txn(_) => Ok(()),
         })?;
         self.keys_read().try_for_each(|keys| check(Access::Read(keys)))
     }
@@ -61,7 +61,7 @@ impl Op {
     #[doc(hidden)]
     pub fn keys_written(&self) -> Option<(Keys, bool)> {
         match self {
-            Self::Get(_) | Self::Txn(_) => None,
+            Self::Get(_) | Self::GetAt(..) | Self::Txn(_) => None,
             Self::Put(Put { key, .. }) | Self::Increment { key, .. } => Some((Keys::Key(key.clone()), true)),
             Self::Delete(keys) => Some((keys.clone(), false)),
         }
@@ -71,7 +71,7 @@ impl Op {
     pub(crate) fn keys_read(&self) -> impl Iterator<Item = KeysRef<'_>> {
         self.parts().flat_map(|op| {
             let got = match op {
-                Self::Get(Get { keys, .. }) => Some(keys),
+                Self::Get(Get { keys, .. }) | Self::GetAt(Get { keys, .. }, _) => Some(keys),
                 Self::Put(_) | Self::Delete(_) | Self::Increment { .. } | Self::Txn(_) => None,
             };
             op.compares().iter().map(|compare| &compare.keys).chain(got).map(|keys| keys.borrowed())

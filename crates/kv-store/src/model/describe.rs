@@ -33,7 +33,7 @@ impl Write {
     /// Its words in the audit log: every key that it may write, and no value.
     pub(crate) fn fmt_audit(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Op(op) => write!(f, "op=").and_then(|()| fmt_op(f, op)),
+            Self::Op(op) | Self::Outlined(op, _) => write!(f, "op=").and_then(|()| fmt_op(f, op)),
             Self::GrantLease { id, ttl_ms } => {
                 write!(f, "op=lease_grant ttl_ms={ttl_ms}")?;
                 id.map_or(Ok(()), |id| write!(f, " lease={id}"))
@@ -56,7 +56,7 @@ impl Write {
             Self::Op(Op::Put(put)) => Summary::of_value("set", &put.key, put.value.as_deref().unwrap_or_default()),
             Self::Op(Op::Delete(keys)) => Summary::of_key("del", keys.start()),
             Self::Op(Op::Increment { key, .. }) => Summary::of_key("incr", key),
-            Self::Op(Op::Get(_) | Op::Txn(_)) => Summary::named("txn"),
+            Self::Op(Op::Get(_) | Op::GetAt(..) | Op::Txn(_)) | Self::Outlined(..) => Summary::named("txn"),
             Self::GrantLease { .. } => Summary::named("grant"),
             Self::Compact(_) => Summary::named("compact"),
         }
@@ -66,6 +66,7 @@ impl Write {
 fn fmt_op(f: &mut fmt::Formatter<'_>, op: &Op) -> fmt::Result {
     match op {
         Op::Get(get) => write!(f, "get {}", get.keys),
+        Op::GetAt(get, revision) => write!(f, "get {} revision={revision}", get.keys),
         Op::Put(Put { key, lease, .. }) => {
             write!(f, "set key={}", Quoted(key))?;
             match lease {

@@ -6,5 +6,8 @@ pub const AUTH_LEVEL: u32 = 2;
 /// The feature level that brings operations.
 pub const OPS_LEVEL: u32 = 3;
 
+/// The feature level from which a request is one revision, however many keys it deletes or compares.
+pub const ANY_SIZE_LEVEL: u32 = 4;
+
 /// The highest [feature level](crate#feature-levels) that this crate knows.
-pub const FEATURE_LEVEL: u32 = 3;
+pub const FEATURE_LEVEL: u32 = 4;

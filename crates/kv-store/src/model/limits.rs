@@ -1,8 +1,11 @@
 //! The limits of the store (rule 13), with their reasons and what happens there.
 
-/// The longest key. A longer one is refused ([`crate::Refusal::TooLarge`]): keys are names, and every replica has them
-/// all in memory, in an ordered map that compares them.
+/// The longest key of a command, and of an operation below feature level 4. A longer one is refused
+/// ([`crate::Refusal::TooLarge`]).
 pub const MAX_KEY_BYTES: usize = 4 * 1024;
+
+/// The longest key of an operation from feature level 4 on: as long as etcd's largest request.
+pub const MAX_LONG_KEY_BYTES: usize = MAX_PUT_BYTES;
 
 /// The largest value. A larger one is refused ([`crate::Refusal::TooLarge`]): an entry must pass through log, links and
 /// queues without delaying heartbeats.
@@ -11,16 +14,23 @@ pub const MAX_VALUE_BYTES: usize = 1024 * 1024;
 /// The largest value of an operation ([`crate::ops::Put`]): 1.5 MiB, as in etcd.
 pub const MAX_PUT_BYTES: usize = 1536 * 1024;
 
-/// The most bytes of all values that one operation writes. More are refused ([`crate::Refusal::TooLarge`]). The size of its
+/// The most bytes of all values that one operation writes below feature level 4. More are refused ([`crate::Refusal::TooLarge`]). The size of its
 /// entry does not limit them: a put that keeps a value names only the key, and the value is copied and hashed again.
 pub(crate) const MAX_WRITTEN_BYTES: usize = 16 << 20;
 
-/// The most operations and comparisons in one operation, nested ones included: eight lists of a transaction. More are refused
-/// ([`crate::Refusal::TooManyParts`]).
+/// The most operations and comparisons in one operation below feature level 4, nested ones included.
 pub const MAX_OP_PARTS: usize = 8 * MAX_TRANSACTION_OPERATIONS;
 
-/// How deep transactions may be nested, the outermost included. Deeper ones are refused in the same way.
+/// How deep transactions may be nested below feature level 4, the outermost included.
 pub const MAX_OP_DEPTH: usize = 16;
+
+/// The most operations and comparisons in one operation from feature level 4 on. More are refused
+/// ([`crate::Refusal::TooManyParts`]): an entry is decoded and checked in one piece. Every transaction that etcd accepts with
+/// one level of nesting has fewer.
+pub const MAX_LARGE_OP_PARTS: usize = 1 << 16;
+
+/// How deep transactions may be nested from then on. Deeper ones are refused in the same way, since they are read recursively.
+pub const MAX_LARGE_OP_DEPTH: usize = 64;
 
 /// The longest TTL that an operation may ask for, in milliseconds: 285 years, as in etcd.
 pub const MAX_OP_TTL_MS: u64 = 9_000_000_000_000;
@@ -44,8 +54,8 @@ pub const MAX_AUTH_BYTES: usize = 256 << 10;
 /// The longest password. A longer one is most likely the wrong file.
 pub const MAX_PASSWORD_BYTES: usize = 1_024;
 
-/// The most keys that one command touches, and that one result lists (rule 13). The rest is left for the next command or
-/// page, and the result says so.
+/// The most keys that one result lists, and that one command deletes below feature level 4 (rule 13). The rest is left for the
+/// next page or command, and the result says so.
 pub const MAX_KEYS_PER_COMMAND: usize = 10_000;
 
 /// The most bytes of keys and values in a result (rule 13), which then names the start of the next page. The first item
@@ -57,12 +67,20 @@ pub const MAX_ANSWER_BYTES: usize = 1024 * 1024;
 /// one. So no page delays a node, whatever was written since.
 pub const MAX_KEYS_LOOKED_AT: usize = 4 * MAX_KEYS_PER_COMMAND;
 
+/// The most keys that one response to a [`Listing`](super::Listing) visits. Its pages are small, because each delays the
+/// requests behind it, and because each reader has one in memory.
+pub(crate) const LISTED_KEYS: usize = 1_000;
+
+/// The same in bytes of keys and values, beside a first item that is larger. It is a multiple of three, so that the parts of
+/// a value can be joined in base64.
+pub const LISTED_BYTES: u32 = 96 << 10;
+
 /// The most operations, and the most comparisons, in each part of a transaction. A longer one is refused
 /// ([`crate::Refusal::TooManyOperations`]).
 pub const MAX_TRANSACTION_OPERATIONS: usize = 128;
 
-/// How long a past revision can be read, in nanoseconds of cluster time: 5 minutes, if the history has room. Long enough to
-/// read the largest store page by page, and for a watch to resume at another node.
+/// The age of the history that [`crate::KvStore::due_maintenance`] keeps, in nanoseconds of cluster time: 5 minutes. A server
+/// has a setting instead ([`crate::KvStore::due_maintenance_within`]).
 pub const HISTORY_KEPT_NS: u64 = 5 * 60 * 1_000_000_000;
 
 /// The default limit for the cost of the history: 256 MiB. Beyond it the oldest revisions are
@@ -76,11 +94,12 @@ pub const VERSION_OVERHEAD_BYTES: usize = 128;
 /// The most keys whose changes one compaction removes, or one revision: the leader continues with the next one.
 pub const COMPACTED_KEYS_PER_COMMAND: usize = 1_024;
 
-/// After each command, the memory of so many compacted changes of keys is freed, or that of one revision. More than a
-/// command adds, so that compacted changes cannot accumulate.
+/// After each slice of a command, the memory of so many compacted changes of keys is freed, and of as many more as the slice has
+/// touched. So compacted changes cannot accumulate.
 pub(crate) const SWEPT_KEYS_PER_COMMAND: usize = 256;
 
-/// The most keys that one command expires: the leader continues with the next one.
+/// The most keys that one command expires: the leader continues with the next one. From feature level 4 on, the command finishes
+/// the lease at which it reaches them.
 pub const EXPIRED_KEYS_PER_COMMAND: usize = 1_024;
 
 /// The most leases, those of single keys included. A further one is refused ([`crate::Limit::Leases`]).

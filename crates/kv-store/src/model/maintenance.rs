@@ -16,7 +16,8 @@ pub enum ClusterCommand {
         history_bytes: u64,
     },
     /// Expires the leases that are due at its stamp, the longest due first, with at most
-    /// [`crate::EXPIRED_KEYS_PER_COMMAND`] keys; the leader repeats it.
+    /// [`crate::EXPIRED_KEYS_PER_COMMAND`] keys; the leader repeats it. From feature level 4 on, each lease ends as a whole,
+    /// in a revision of its own.
     Expire,
     /// Sets the quota for the keys.
     SetQuota {

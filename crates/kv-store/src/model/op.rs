@@ -4,7 +4,8 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Keys, LeaseId, MAX_KEY_BYTES, MAX_OP_DEPTH, MAX_OP_PARTS, MAX_PUT_BYTES, OPS_LEVEL, Part, Refusal, Revision,
+    ANY_SIZE_LEVEL, FEATURE_LEVEL, Keys, LeaseId, MAX_KEY_BYTES, MAX_LARGE_OP_DEPTH, MAX_LARGE_OP_PARTS,
+    MAX_LONG_KEY_BYTES, MAX_OP_DEPTH, MAX_OP_PARTS, MAX_PUT_BYTES, OPS_LEVEL, Part, Refusal, Revision,
 };
 
 /// One operation. All its changes are one revision.
@@ -15,7 +16,7 @@ pub enum Op {
     Get(Get),
     /// Writes a key.
     Put(Put),
-    /// Deletes keys, in order, at most [`crate::MAX_KEYS_PER_COMMAND`] of them.
+    /// Deletes keys. Below feature level 4 it deletes the first [`crate::MAX_KEYS_PER_COMMAND`] of them.
     Delete(Keys),
     /// Adds to a decimal integer, as [`crate::Command::Increment`] does.
     Increment {
@@ -26,6 +27,9 @@ pub enum Op {
     },
     /// Compares keys, then runs one of two lists of operations.
     Txn(Txn),
+    /// Reads keys as they were at a revision before the transaction. It needs feature level 4.
+    #[doc(hidden)]
+    GetAt(Get, Revision),
 }
 
 /// A read of keys, in order.
@@ -47,7 +51,7 @@ pub struct Put {
     /// The key.
     pub key: Bytes,
     /// Its new value, of at most [`MAX_PUT_BYTES`]. `None` keeps the value of the key, which must exist.
-    /// All values of one operation, kept ones included, may have 16 MiB.
+    /// Below feature level 4, all values of one operation, kept ones included, may have 16 MiB.
     pub value: Option<Bytes>,
     /// Its new lease.
     pub lease: PutLease,
@@ -98,7 +102,8 @@ pub struct Txn {
 /// A condition on each existing one of some keys. If none exists, it is that on an absent key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Compare {
-    /// The keys; at most [`crate::MAX_KEYS_LOOKED_AT`] of them may exist, fewer if a value over 4 KiB is compared.
+    /// The keys. Below feature level 4 at most [`crate::MAX_KEYS_LOOKED_AT`] of them may exist, fewer if a value over 4 KiB is
+    /// compared.
     pub keys: Keys,
     /// The condition.
     pub condition: Condition,
@@ -188,7 +193,7 @@ impl Op {
         if let Self::Txn(txn) = self { &txn.compares } else { &[] }
     }
 
-    /// What [`MAX_OP_PARTS`] limits: its operations and comparisons, nested ones included.
+    /// The number of its operations and comparisons, nested ones included.
     pub fn part_count(&self) -> usize {
         self.parts().map(|op| 1 + op.compares().len()).sum()
     }
@@ -196,15 +201,16 @@ impl Op {
     /// Whether it changes nothing, whatever is in the store.
     pub fn only_reads(&self) -> bool {
         self.parts().all(|op| match op {
-            Self::Get(_) | Self::Txn(_) => true,
+            Self::Get(_) | Self::GetAt(..) | Self::Txn(_) => true,
             Self::Put(_) | Self::Delete(_) | Self::Increment { .. } => false,
         })
     }
 
     /// Whether its results may be large, as they return what is in the store.
-    pub(crate) fn returns_keys(&self) -> bool {
+    #[doc(hidden)]
+    pub fn returns_keys(&self) -> bool {
         self.parts().any(|op| match op {
-            Self::Get(_) => true,
+            Self::Get(_) | Self::GetAt(..) => true,
             Self::Put(_) | Self::Delete(_) | Self::Increment { .. } | Self::Txn(_) => false,
         })
     }
@@ -213,8 +219,29 @@ impl Op {
     pub(crate) fn level(&self) -> u32 {
         let own = |op: &Self| match op {
             Self::Get(_) | Self::Put(_) | Self::Delete(_) | Self::Increment { .. } | Self::Txn(_) => OPS_LEVEL,
+            Self::GetAt(..) => ANY_SIZE_LEVEL,
         };
-        self.parts().map(own).fold(0, u32::max)
+        let is_large = self.part_count() > MAX_OP_PARTS || self.is_deeper_than(MAX_OP_DEPTH);
+        self.parts().map(own).fold(if is_large { ANY_SIZE_LEVEL } else { 0 }, u32::max)
+    }
+
+    /// The same for a cluster below feature level 4, which cannot read the past in a transaction. Those reads become empty ones.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without_past(&self) -> Self {
+        let each = |ops: &[Self]| ops.iter().map(Self::without_past).collect();
+        match self {
+            Self::GetAt(get, _) => Self::Get(Get { limit: 0, count: false, ..get.clone() }),
+            Self::Txn(Txn { compares, then, otherwise }) => {
+                Self::Txn(Txn { compares: compares.clone(), then: each(then), otherwise: each(otherwise) })
+            }
+            Self::Get(_) | Self::Put(_) | Self::Delete(_) | Self::Increment { .. } => self.clone(),
+        }
+    }
+
+    /// The oldest past revision that it may read.
+    pub(crate) fn oldest_revision(&self) -> Option<Revision> {
+        self.parts().filter_map(|op| if let Self::GetAt(_, revision) = op { Some(*revision) } else { None }).min()
     }
 
     /// Checks the limits that hold in every store.
@@ -222,39 +249,39 @@ impl Op {
     /// # Errors
     /// If every store would refuse it.
     pub fn validate(&self) -> Result<(), Refusal> {
-        if self.part_count() > MAX_OP_PARTS {
+        self.validate_at(FEATURE_LEVEL)
+    }
+
+    /// The same for a store at this feature level.
+    pub(crate) fn validate_at(&self, level: u32) -> Result<(), Refusal> {
+        if self.part_count() > MAX_LARGE_OP_PARTS || self.is_deeper_than(MAX_LARGE_OP_DEPTH) {
             return Err(Refusal::TooManyParts);
         }
-        self.validate_within(MAX_OP_DEPTH)
-    }
-
-    fn validate_within(&self, depth: usize) -> Result<(), Refusal> {
-        match self {
-            Self::Get(Get { keys, .. }) | Self::Delete(keys) => check_keys(keys),
+        let key_bytes = if level >= ANY_SIZE_LEVEL { MAX_LONG_KEY_BYTES } else { MAX_KEY_BYTES };
+        // Any prefix or range is valid, though it may have no key.
+        let check_keys = |keys: &Keys| if let Keys::Key(key) = keys { check_key(key, key_bytes) } else { Ok(()) };
+        self.parts().try_for_each(|op| match op {
+            Self::Get(Get { keys, .. }) | Self::GetAt(Get { keys, .. }, _) | Self::Delete(keys) => check_keys(keys),
             Self::Put(Put { key, value, .. }) => {
-                check_key(key)?;
+                check_key(key, key_bytes)?;
                 check_size(Part::Value, value.as_ref().map_or(0, Bytes::len), MAX_PUT_BYTES)
             }
-            Self::Increment { key, .. } => check_key(key),
-            Self::Txn(Txn { compares, then, otherwise }) => {
-                let depth = depth.checked_sub(1).ok_or(Refusal::TooManyParts)?;
-                compares.iter().try_for_each(|compare| check_keys(&compare.keys))?;
-                then.iter().chain(otherwise).try_for_each(|op| op.validate_within(depth))
-            }
-        }
+            Self::Increment { key, .. } => check_key(key, key_bytes),
+            Self::Txn(txn) => txn.compares.iter().try_for_each(|compare| check_keys(&compare.keys)),
+        })
+    }
+
+    fn is_deeper_than(&self, depth: usize) -> bool {
+        let Self::Txn(Txn { then, otherwise, .. }) = self else { return false };
+        depth.checked_sub(1).is_none_or(|depth| then.iter().chain(otherwise).any(|op| op.is_deeper_than(depth)))
     }
 }
 
-/// Any prefix or range is valid, though it may have no key.
-fn check_keys(keys: &Keys) -> Result<(), Refusal> {
-    if let Keys::Key(key) = keys { check_key(key) } else { Ok(()) }
-}
-
-pub(crate) fn check_key(key: &[u8]) -> Result<(), Refusal> {
+pub(crate) fn check_key(key: &[u8], limit_bytes: usize) -> Result<(), Refusal> {
     if key.is_empty() {
         return Err(Refusal::EmptyKey);
     }
-    check_size(Part::Key, key.len(), MAX_KEY_BYTES)
+    check_size(Part::Key, key.len(), limit_bytes)
 }
 
 pub(crate) fn check_size(what: Part, size_bytes: usize, limit_bytes: usize) -> Result<(), Refusal> {

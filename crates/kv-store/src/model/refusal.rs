@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{
-    ChangeError, Denial, LeaseId, MAX_ANSWER_BYTES, MAX_KEYS_LOOKED_AT, MAX_OP_DEPTH, MAX_OP_PARTS,
+    ChangeError, Denial, LeaseId, MAX_ANSWER_BYTES, MAX_KEYS_LOOKED_AT, MAX_LARGE_OP_DEPTH, MAX_LARGE_OP_PARTS,
     MAX_TRANSACTION_OPERATIONS, MAX_TTL_MS, Revision,
 };
 
@@ -90,10 +90,13 @@ pub enum Refusal {
         /// The ID.
         id: LeaseId,
     },
-    /// An operation over [`crate::ops::MAX_OP_PARTS`] or [`crate::ops::MAX_OP_DEPTH`].
-    #[error("a transaction may have {MAX_OP_PARTS} operations and comparisons in all, nested {MAX_OP_DEPTH} deep")]
+    /// An operation with too many parts, or that is nested too deeply.
+    #[error(
+        "a transaction may have {MAX_LARGE_OP_PARTS} operations and comparisons in all, nested {MAX_LARGE_OP_DEPTH} deep"
+    )]
     TooManyParts,
-    /// A transaction visits more than [`crate::MAX_KEYS_LOOKED_AT`] keys before its last comparison.
+    /// A transaction visits more than [`crate::MAX_KEYS_LOOKED_AT`] keys before its last comparison, outside the log or
+    /// below feature level 4.
     #[error("the transaction compares more than {MAX_KEYS_LOOKED_AT} keys; compare fewer at once")]
     TooManyKeys,
     /// The requested revision is compacted.

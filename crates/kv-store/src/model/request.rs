@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use serde::Serialize;
 
-use super::{Get, Keys, LeaseId, OPS_LEVEL, Op, Revision};
+use super::{ANY_SIZE_LEVEL, At, Get, Keys, LeaseId, Listing, OPS_LEVEL, Op, PinId, Revision, Span};
 
 /// A change of the store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -18,9 +18,13 @@ pub enum Write {
         /// Its TTL in milliseconds, 1 to [`MAX_OP_TTL_MS`](super::MAX_OP_TTL_MS).
         ttl_ms: u64,
     },
-    /// Compacts the history before this revision, a bounded part of it. Its effect is [`Deleted`](crate::Effect::Deleted),
-    /// and counts revisions; the client repeats it while that says `more`.
+    /// Compacts the history before this revision. Its effect is [`Deleted`](crate::Effect::Deleted), and counts revisions.
+    /// Below feature level 4 it compacts a bounded part, and the client repeats it while the effect says `more`.
     Compact(Revision),
+    /// Runs an operation without its reads, and returns an [`Outline`](super::Outline). The node that takes it pins the
+    /// revision before it, so that the client can read from the history.
+    #[doc(hidden)]
+    Outlined(Op, PinId),
 }
 
 /// A read of the store.
@@ -38,13 +42,28 @@ pub enum Read {
         /// Also its keys, from this one on.
         keys_from: Option<Bytes>,
     },
+    /// The same as [`Write::Outlined`] for an operation that only reads.
+    #[doc(hidden)]
+    Outlined(Op, PinId),
+    /// Reads the next page of each listing, as far as they fit into one response ([`Listed`](super::Listed)).
+    #[doc(hidden)]
+    List {
+        /// What to read.
+        listings: Vec<Listing>,
+        /// The pin of the revisions that they read.
+        pin: PinId,
+        /// Whether the reader needs it even if this response completes all listings.
+        keeps_pin: bool,
+    },
 }
+
 impl Write {
     /// The feature level from which it can be applied.
     pub(crate) fn level(&self) -> u32 {
         match self {
             Self::Op(op) => op.level(),
             Self::GrantLease { .. } | Self::Compact(_) => OPS_LEVEL,
+            Self::Outlined(..) => ANY_SIZE_LEVEL,
         }
     }
 
@@ -52,17 +71,49 @@ impl Write {
     pub(crate) fn returns_keys(&self) -> bool {
         match self {
             Self::Op(op) => op.returns_keys(),
-            Self::GrantLease { .. } | Self::Compact(_) => false,
+            Self::GrantLease { .. } | Self::Compact(_) | Self::Outlined(..) => false,
+        }
+    }
+
+    /// Its pin, and the oldest past revision that its client will read.
+    pub(crate) fn pin(&self) -> Option<(PinId, Option<Revision>)> {
+        match self {
+            Self::Outlined(op, pin) => Some((*pin, op.oldest_revision())),
+            Self::Op(_) | Self::GrantLease { .. } | Self::Compact(_) => None,
         }
     }
 }
 
 impl Read {
     /// Whether it visits one key at most, whatever is in the store.
-    pub(crate) const fn is_short(&self) -> bool {
+    pub(crate) fn is_short(&self) -> bool {
         match self {
             Self::Op(op) => matches!(op, Op::Get(Get { keys: Keys::Key(_), .. })),
-            Self::Past(..) | Self::Lease { .. } => false,
+            Self::List { listings, .. } => {
+                listings.len() <= 1
+                    && listings.iter().all(|listing| matches!(*listing.spans, [Span::Stored(Keys::Key(_), _)]))
+            }
+            Self::Past(..) | Self::Lease { .. } | Self::Outlined(..) => false,
         }
+    }
+
+    /// Its pin, and the oldest past revision that its client will read.
+    pub(crate) fn pin(&self) -> Option<(PinId, Option<Revision>)> {
+        match self {
+            Self::Outlined(op, pin) => Some((*pin, op.oldest_revision())),
+            Self::List { listings, pin, .. } => {
+                Some((*pin, listings.iter().flat_map(Listing::moments).filter_map(At::revision).min()))
+            }
+            Self::Op(_) | Self::Past(..) | Self::Lease { .. } => None,
+        }
+    }
+
+    /// If it only continues what was begun, the revision that a node must have reached to serve it without asking the leader.
+    pub(crate) fn continues_at(&self) -> Option<Revision> {
+        let Self::List { listings, .. } = self else { return None };
+        listings.iter().flat_map(Listing::moments).try_fold(Revision(0), |latest, at| match at {
+            At::Pinned(revision) => Some(latest.max(revision)),
+            At::Now | At::Named(_) => None,
+        })
     }
 }

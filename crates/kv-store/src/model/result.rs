@@ -1,5 +1,8 @@
 //! The results of operations, and the changes that watches deliver.
 
+use std::ops::Range;
+use std::sync::Arc;
+
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
@@ -18,7 +21,7 @@ pub enum OpResult {
     Deleted {
         /// How many keys were deleted.
         keys: u64,
-        /// Whether some may be left.
+        /// Whether some may be left, which is possible only below feature level 4.
         more: bool,
     },
     /// Of [`Op::Increment`](super::Op::Increment): the new value.
@@ -101,6 +104,10 @@ pub struct KeyChange {
     /// Whether this is the last change of its revision for this watch.
     pub last: bool,
 }
+
+/// The order of the changes within one revision. The default is that of their keys; any other is made of runs of places in that.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct EventOrder(pub(crate) Option<Arc<[Range<u32>]>>);
 
 /// How a lease ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

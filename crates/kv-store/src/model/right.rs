@@ -1,6 +1,6 @@
 //! The rights that requests need. Those of a write follow from its accesses, and are checked when it is applied.
 
-use super::{Change, Keys, Op, Read};
+use super::{Change, Keys, Listing, Op, Read};
 
 /// What a request needs while users are enabled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,13 +29,17 @@ pub enum Right<'a> {
     ReadKeys(&'a Keys),
     /// The permission to read all that an operation compares and gets.
     ReadOp(&'a Op),
+    /// The permission to read all that these listings may return.
+    #[doc(hidden)]
+    ReadListings(&'a [Listing]),
 }
 
 impl<'a> Right<'a> {
     /// What a read of [`crate::ops`] needs.
     pub const fn for_read(read: &'a Read) -> Self {
         match read {
-            Read::Op(op) => Self::ReadOp(op),
+            Read::Op(op) | Read::Outlined(op, _) => Self::ReadOp(op),
+            Read::List { listings, .. } => Self::ReadListings(listings.as_slice()),
             Read::Past(get, _) => Self::ReadKeys(&get.keys),
             Read::Lease { keys_from: None, .. } => Self::User,
             // They may be those of any user.

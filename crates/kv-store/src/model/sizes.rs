@@ -3,8 +3,8 @@
 //! They decide nothing in the store, which has fixed limits of its own (`limits`), so nodes may differ in them.
 
 use super::{
-    Access, Accesses, KeysRef, MAX_OP_PARTS, MAX_PUT_BYTES, MAX_TRANSACTION_OPERATIONS, MAX_VALUE_BYTES, Op, Read,
-    Write,
+    Access, Accesses, KeysRef, Listing, MAX_KEY_BYTES, MAX_LARGE_OP_PARTS, MAX_LISTED_SPANS, MAX_LONG_KEY_BYTES,
+    MAX_OP_PARTS, MAX_PUT_BYTES, MAX_TRANSACTION_OPERATIONS, MAX_VALUE_BYTES, Op, Read, Write,
 };
 
 /// The limits of one node.
@@ -66,14 +66,24 @@ impl SizeLimits {
 
     /// Checks where a page starts. That is a key which the previous page has named.
     pub(crate) fn check_start(&self, start: Option<&[u8]>) -> Result<(), SizeError> {
-        SizeError::check_bytes("the start key", start.map_or(0, <[u8]>::len), self.key_bytes)
+        SizeError::check_bytes("the start key", start.map_or(0, <[u8]>::len), self.of_operations().key_bytes)
+    }
+
+    /// The settings cannot exceed the limits of the first release, so their maximum stands for the higher limits of operations.
+    pub(crate) fn of_operations(&self) -> Self {
+        let raised = |set: u64, maximum: usize, higher: usize| if set < maximum as u64 { set } else { higher as u64 };
+        Self {
+            key_bytes: raised(self.key_bytes, MAX_KEY_BYTES, MAX_LONG_KEY_BYTES),
+            value_bytes: raised(self.value_bytes, MAX_VALUE_BYTES, MAX_PUT_BYTES),
+            ..*self
+        }
     }
 }
 
 impl Write {
     pub(crate) fn check_sizes(&self, limits: &SizeLimits) -> Result<(), SizeError> {
         match self {
-            Self::Op(op) => op.check_sizes(limits),
+            Self::Op(op) | Self::Outlined(op, _) => op.check_sizes(limits),
             Self::GrantLease { .. } | Self::Compact(_) => Ok(()),
         }
     }
@@ -82,20 +92,26 @@ impl Write {
 impl Read {
     pub(crate) fn check_sizes(&self, limits: &SizeLimits) -> Result<(), SizeError> {
         match self {
-            Self::Op(op) => op.check_sizes(limits),
-            Self::Past(get, _) => limits.check_keys(get.keys.borrowed()),
+            Self::Op(op) | Self::Outlined(op, _) => op.check_sizes(limits),
+            Self::Past(get, _) => limits.of_operations().check_keys(get.keys.borrowed()),
+            Self::List { listings, .. } => {
+                let spans = listings.iter().map(|listing| listing.spans.len().max(1)).sum();
+                SizeError::check_count("ranges in one request", spans, MAX_LISTED_SPANS)?;
+                let limits = limits.of_operations();
+                listings.iter().flat_map(Listing::keys).try_for_each(|keys| limits.check_keys(keys.borrowed()))
+            }
             Self::Lease { keys_from, id: _ } => limits.check_start(keys_from.as_deref()),
         }
     }
 }
 
 impl Op {
-    /// The settings cannot exceed the limits of the first release, so their maximum stands for the higher limits of operations.
     fn check_sizes(&self, limits: &SizeLimits) -> Result<(), SizeError> {
-        let parts = limits.transaction_operations * (MAX_OP_PARTS / MAX_TRANSACTION_OPERATIONS);
+        let parts = match limits.transaction_operations {
+            MAX_TRANSACTION_OPERATIONS.. => MAX_LARGE_OP_PARTS,
+            lowered => lowered * (MAX_OP_PARTS / MAX_TRANSACTION_OPERATIONS),
+        };
         SizeError::check_count("operations and comparisons in one transaction", self.part_count(), parts)?;
-        let is_lowered = limits.value_bytes < MAX_VALUE_BYTES as u64;
-        let value_bytes = if is_lowered { limits.value_bytes } else { MAX_PUT_BYTES as u64 };
-        SizeLimits { value_bytes, ..*limits }.check_accesses(self)
+        limits.of_operations().check_accesses(self)
     }
 }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::model::{Access, Accesses, Read, Revision, Right, SizeError, SizeLimits, Summary, Write};
+use crate::model::{Access, Accesses, PinId, Read, Revision, Right, SizeError, SizeLimits, Summary, Write};
 use crate::v1::{Command, Query};
 
 /// A write of either version.
@@ -20,6 +20,14 @@ impl AnyWrite {
         match self {
             Self::Model(write) => write.level(),
             Self::V1(_) => 0,
+        }
+    }
+
+    /// The pin that its client needs, and the oldest past revision that it will read.
+    pub fn pin(&self) -> Option<(PinId, Option<Revision>)> {
+        match self {
+            Self::Model(write) => write.pin(),
+            Self::V1(_) => None,
         }
     }
 
@@ -105,6 +113,23 @@ impl AnyRead {
         match self {
             Self::Model(read) => Right::for_read(read),
             Self::V1 { query, .. } | Self::V1At(query, _) => Right::to_read(query),
+        }
+    }
+
+    /// The pin that its client may need, and the oldest past revision that it reads.
+    pub fn pin(&self) -> Option<(PinId, Option<Revision>)> {
+        match self {
+            Self::Model(read) => read.pin(),
+            Self::V1 { .. } | Self::V1At(..) => None,
+        }
+    }
+
+    /// Whether its result says anything about leases, which have no history.
+    pub(crate) fn reads_leases(&self) -> bool {
+        match self {
+            Self::Model(read) => matches!(**read, Read::Lease { .. }),
+            Self::V1 { details: true, .. } => true,
+            Self::V1 { query, .. } | Self::V1At(query, _) => matches!(query, Query::Leases { .. }),
         }
     }
 

@@ -117,7 +117,15 @@ impl ApiCall {
                 AuthRequest::Change { session, change } => UserCall::Change(session, change),
             }),
             [read_request::MARK, ref rest @ ..] => match OpRequest::decode(&payload, rest)? {
-                OpRequest::Read(read, consistency) => Self::Read(AnyRead::Model(Box::new(read)), consistency),
+                OpRequest::Read(read, consistency) => match (read.continues_at(), consistency) {
+                    (Some(revision), Consistency::Linearizable | Consistency::Lease) => {
+                        Self::ReadAt(AnyRead::Model(Box::new(read)), revision)
+                    }
+                    (_, _) => Self::Read(AnyRead::Model(Box::new(read)), consistency),
+                },
+                OpRequest::RelayedWatch { keys, from, previous, previews } => {
+                    Self::Watch { keys, from, previous, format: WatchFormat::Relayed { previews } }
+                }
                 OpRequest::Watch { keys, from, previous } => {
                     Self::Watch { keys, from, previous, format: WatchFormat::Model }
                 }
@@ -155,6 +163,9 @@ impl ApiCall {
                 envelope.write.check_sizes(limits)
             }
             Self::Read(read, _) | Self::ReadAt(read, _) => read.check_sizes(limits),
+            Self::Watch { keys, format: WatchFormat::Relayed { .. }, .. } => {
+                limits.of_operations().check_keys(keys.borrowed())
+            }
             Self::Watch { keys, .. } => limits.check_keys(keys.borrowed()),
             Self::Users(_) => SizeError::check_bytes("the request", payload_bytes, MAX_USER_CALL_BYTES),
             Self::Unwatch(_)

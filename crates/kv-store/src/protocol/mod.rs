@@ -49,4 +49,9 @@ pub use self::wire::{
     NodeAddress, NodeStatus, Push, PushBody, Request, RequestBody, RequestError, RequestErrorKind, Response,
     ResponseBody,
 };
-pub use crate::model::{Quoted, Shortened, SizeLimits, Summary};
+pub use crate::model::{
+    ANY_SIZE_LEVEL, At, Direction, EventOrder, LISTED_BYTES, Listed, ListedItem, Listing, MAX_LARGE_OP_DEPTH,
+    MAX_LARGE_OP_PARTS, MAX_LISTED_SPANS, MAX_LONG_KEY_BYTES, Outline, PinId, Quoted, Shortened, SizeLimits, Span,
+    Summary, Trail, Wanted,
+};
+pub use crate::store::Footprint;

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use serde::Deserialize;
 
 use super::EnvelopeError;
-use crate::model::{MAX_OP_DEPTH, MAX_OP_PARTS, Op, Put, Read, Txn, Write};
+use crate::model::{Listing, MAX_LARGE_OP_DEPTH, MAX_LARGE_OP_PARTS, Op, Put, Read, Txn, Write};
 
 const OVER_THE_LIMIT: postcard::Error = postcard::Error::DeserializeBadEncoding;
 
@@ -22,7 +22,8 @@ impl<'a> Decoder<'a> {
         part: &'a [u8],
         read: fn(&mut Self) -> postcard::Result<T>,
     ) -> Result<T, EnvelopeError> {
-        let mut decoder = Self { bytes, rest: part, depth_left: MAX_OP_DEPTH, parts_left: MAX_OP_PARTS - 1 };
+        let mut decoder =
+            Self { bytes, rest: part, depth_left: MAX_LARGE_OP_DEPTH, parts_left: MAX_LARGE_OP_PARTS - 1 };
         let value = read(&mut decoder).map_err(EnvelopeError::Command)?;
         match decoder.rest.len() {
             0 => Ok(value),
@@ -41,6 +42,7 @@ impl<'a> Decoder<'a> {
             0 => Write::Op(self.op()?),
             1 => Write::GrantLease { id: self.value()?, ttl_ms: self.value()? },
             2 => Write::Compact(self.value()?),
+            3 => Write::Outlined(self.op()?, self.value()?),
             _ => return Err(postcard::Error::DeserializeBadEnum),
         })
     }
@@ -50,6 +52,8 @@ impl<'a> Decoder<'a> {
             0 => Read::Op(self.op()?),
             1 => Read::Past(self.value()?, self.value()?),
             2 => Read::Lease { id: self.value()?, keys_from: self.value()? },
+            3 => Read::Outlined(self.op()?, self.value()?),
+            4 => Read::List { listings: self.list(Self::listing)?, pin: self.value()?, keeps_pin: self.value()? },
             _ => return Err(postcard::Error::DeserializeBadEnum),
         })
     }
@@ -66,6 +70,7 @@ impl<'a> Decoder<'a> {
             2 => Op::Delete(self.value()?),
             3 => Op::Increment { key: self.value()?, by: self.value()? },
             4 => Op::Txn(self.txn()?),
+            5 => Op::GetAt(self.value()?, self.value()?),
             _ => return Err(postcard::Error::DeserializeBadEnum),
         })
     }
@@ -76,6 +81,10 @@ impl<'a> Decoder<'a> {
             Txn { compares: self.list(Self::value)?, then: self.list(Self::op)?, otherwise: self.list(Self::op)? };
         self.depth_left += 1;
         Ok(txn)
+    }
+
+    fn listing(&mut self) -> postcard::Result<Listing> {
+        Ok(Listing { spans: self.list(Self::value)?, wanted: self.value()? })
     }
 
     fn list<T>(&mut self, read: fn(&mut Self) -> postcard::Result<T>) -> postcard::Result<Vec<T>> {
@@ -89,7 +98,7 @@ impl<'a> Decoder<'a> {
 mod tests {
     use super::*;
     use crate::encoding::encoded;
-    use crate::model::{Get, Keys, Revision};
+    use crate::model::{Get, Keys, PinId, Revision};
 
     /// The decoder matches on numbers. This matches on variants, so that the compiler asks for an example of a new one.
     fn next_example(write: &Write) -> Option<Write> {
@@ -101,7 +110,9 @@ mod tests {
             Write::Op(op @ Op::Increment { .. }) => {
                 Write::Op(Op::Txn(Txn { then: vec![op.clone()], ..Txn::default() }))
             }
-            Write::Op(Op::Txn(_)) => Write::GrantLease { id: None, ttl_ms: 1 },
+            Write::Op(Op::Txn(_)) => Write::Op(Op::GetAt(Get::all(keys), Revision(2))),
+            Write::Op(op @ Op::GetAt(..)) => Write::Outlined(op.clone(), PinId(3)),
+            Write::Outlined(..) => Write::GrantLease { id: None, ttl_ms: 1 },
             Write::GrantLease { .. } => Write::Compact(Revision(1)),
             Write::Compact(_) => return None,
         })

@@ -30,6 +30,18 @@ pub enum OpRequest {
     },
     /// Returns a revision up to which all watches of the connection have received everything, and beyond which nothing.
     Progress,
+    /// Starts a watch for a gateway. The changes of a revision come in the order in which they were written.
+    #[doc(hidden)]
+    RelayedWatch {
+        /// As in [`Self::Watch`].
+        keys: Keys,
+        /// Likewise.
+        from: Option<Revision>,
+        /// Likewise.
+        previous: bool,
+        /// Whether a revision that takes several pushes is first sent as [`WatchPush::Preview`].
+        previews: bool,
+    },
 }
 
 impl OpRequest {
@@ -57,6 +69,9 @@ pub enum WatchPush {
     Changes(Vec<KeyChange>),
     /// The server has ended the watch.
     Ended(RequestError),
+    /// Changes of a large revision, which follow again. A gateway can work out the length of its message without keeping them.
+    #[doc(hidden)]
+    Preview(Vec<KeyChange>),
 }
 
 impl Decoder<'_> {
@@ -65,6 +80,10 @@ impl Decoder<'_> {
             0 => OpRequest::Read(self.read()?, self.value()?),
             1 => OpRequest::Watch { keys: self.value()?, from: self.value()?, previous: self.value()? },
             2 => OpRequest::Progress,
+            3 => {
+                let (keys, from, previous, previews) = self.value()?;
+                OpRequest::RelayedWatch { keys, from, previous, previews }
+            }
             _ => return Err(postcard::Error::DeserializeBadEnum),
         })
     }

@@ -2,7 +2,6 @@
 
 use bytes::Bytes;
 
-use crate::execute::Written;
 use crate::model::{Refusal, Revision};
 use crate::v1::{Effect, Outcome};
 
@@ -23,16 +22,12 @@ impl From<Result<Outcome, Refusal>> for Reply {
 }
 
 impl Reply {
-    /// The reply to a write of the model. Released programs match [`Effect`] exhaustively, so it has no variants for these:
-    /// an operation counts as a transaction whose results are apart, and a compaction as a deletion of revisions.
-    pub(crate) fn of_model(written: Result<Written, Refusal>, revision: Revision) -> Self {
-        let (effect, results) = match written {
-            Ok(Written::Ran { succeeded, results }) => (Effect::Transacted { succeeded, results: Vec::new() }, results),
-            Ok(Written::Granted { id, ttl_ms }) => (Effect::Leased { id, ttl_ms }, Bytes::new()),
-            Ok(Written::Compacted { revisions, more }) => (Effect::Deleted { keys: revisions, more }, Bytes::new()),
-            Err(refusal) => return Err(refusal).into(),
-        };
-        Self { outcome: Ok(Outcome { revision, effect }), results }
+    /// The reply to a write, after which the store is at `revision`.
+    pub(crate) fn of(done: Result<(Effect, Bytes), Refusal>, revision: Revision) -> Self {
+        match done {
+            Ok((effect, results)) => Self { outcome: Ok(Outcome { revision, effect }), results },
+            Err(refusal) => Err(refusal).into(),
+        }
     }
 
     /// The reply to an entry that is not a client's write.

@@ -6,6 +6,7 @@ use super::call::rejection;
 use super::disguise::acknowledgement;
 use super::{PushBody, RequestError, RequestErrorKind, ResponseBody, WatchPush};
 use crate::encoding::encoded;
+use crate::execute::Results;
 use crate::model::{KeyChange, Refusal, Revision};
 use crate::v1::{Answer, RevisionError, WatchEvent};
 
@@ -18,15 +19,17 @@ pub struct ReadResponse {
     pub payload: Bytes,
     /// How many keys the read has visited: its time grows with them.
     pub visited: usize,
+    /// Whether its client goes on reading, and needs its pin.
+    pub continues: bool,
 }
 
 impl ReadResponse {
-    pub(crate) fn of_model(results: Result<Bytes, Refusal>, revision: Revision, visited: usize) -> Self {
-        let (body, payload) = match results {
-            Ok(results) => (acknowledgement(revision), results),
-            Err(refusal) => (ResponseBody::Written(Err(refusal)), Bytes::new()),
+    pub(crate) fn of_model(results: Result<Results, Refusal>, revision: Revision, visited: usize) -> Self {
+        let (body, payload, continues) = match results {
+            Ok(Results { payload, continues }) => (acknowledgement(revision), payload, continues),
+            Err(refusal) => (ResponseBody::Written(Err(refusal)), Bytes::new(), false),
         };
-        Self { body: Ok(body), payload, visited }
+        Self { body: Ok(body), payload, visited, continues }
     }
 
     pub(crate) fn of_v1(answer: Result<(Answer, usize), RevisionError>) -> Self {
@@ -37,7 +40,7 @@ impl ReadResponse {
                 (Err(rejection(RequestErrorKind::Compacted { oldest }, &error)), 1)
             }
         };
-        Self { body, payload: Bytes::new(), visited }
+        Self { body, payload: Bytes::new(), visited, continues: false }
     }
 }
 
@@ -48,6 +51,11 @@ pub enum WatchFormat {
     V1,
     /// The watch begins with its response, and a push ends it. So it is no request in flight.
     Model,
+    /// The same for a gateway ([`OpRequest::RelayedWatch`](super::OpRequest::RelayedWatch)).
+    Relayed {
+        /// Whether a large revision is sent twice, first as a preview.
+        previews: bool,
+    },
 }
 
 /// A message to the client of a watch.
@@ -64,7 +72,7 @@ impl WatchFormat {
     pub const fn started(self, revision: Revision) -> WatchMessage {
         match self {
             Self::V1 => WatchMessage::Push(PushBody::Watching { revision }, Bytes::new()),
-            Self::Model => WatchMessage::Response(Ok(acknowledgement(revision))),
+            Self::Model | Self::Relayed { .. } => WatchMessage::Response(Ok(acknowledgement(revision))),
         }
     }
 
@@ -72,15 +80,25 @@ impl WatchFormat {
     pub fn encode(self, changes: impl Iterator<Item = KeyChange>) -> Bytes {
         match self {
             Self::V1 => encoded(&changes.map(WatchEvent::from).collect::<Vec<_>>()),
-            Self::Model => encoded(&WatchPush::Changes(changes.collect())),
+            Self::Model | Self::Relayed { .. } => encoded(&WatchPush::Changes(changes.collect())),
         }
+    }
+
+    /// The same for changes that will be sent again.
+    pub fn encode_preview(changes: Vec<KeyChange>) -> Bytes {
+        encoded(&WatchPush::Preview(changes))
+    }
+
+    /// Whether the changes of a revision come in the order of their operations, as in etcd, and not in that of their keys.
+    pub const fn keeps_order(self) -> bool {
+        matches!(self, Self::Relayed { .. })
     }
 
     /// Says that the watch has ended: for this reason, or because its client asked.
     pub fn ended(self, reason: Option<RequestError>) -> Option<WatchMessage> {
         match self {
             Self::V1 => Some(WatchMessage::Response(reason.map_or(Ok(ResponseBody::Unwatched), Err))),
-            Self::Model => {
+            Self::Model | Self::Relayed { .. } => {
                 reason.map(|reason| WatchMessage::Push(PushBody::Events, encoded(&WatchPush::Ended(reason))))
             }
         }

@@ -8,17 +8,19 @@ use std::num::NonZeroU64;
 
 use bytes::BufMut;
 
-use super::{AUTH_VERSION, Damage, FIRST_VERSION, IDLE_VERSION, SNAPSHOT_VERSION, SnapshotError};
+use super::fields::{Stop, array, bounded, content, count, number};
+use super::notes::{EncodedNotes, HeadNotes};
+use super::{AUTH_VERSION, Damage, FIRST_VERSION, IDLE_VERSION, SnapshotError};
 use crate::auth::Auth;
 use crate::compaction::{MAX_MARKS, Timeline};
 use crate::encoding::Reader;
 use crate::model::{
-    ClientId, KEPT_HASHES, LeaseEnd, LeaseId, Limits, MAX_AUTH_BYTES, MAX_KEY_BYTES, MAX_PUT_BYTES, MAX_REPLY_BYTES,
-    MAX_VALUE_BYTES, Revision, Stamp, StateHash,
+    ClientId, KEPT_HASHES, LeaseId, Limits, MAX_AUTH_BYTES, MAX_KEY_BYTES, MAX_LONG_KEY_BYTES, MAX_PUT_BYTES,
+    MAX_REPLY_BYTES, MAX_VALUE_BYTES, Revision, Stamp, StateHash,
 };
 use crate::protocol::Reply;
 use crate::session::{CachedReply, Session};
-use crate::store::{Lease, LeaseEnds, RecentHashes, Value, Version, VersionRef};
+use crate::store::{Lease, RecentHashes, Value, Version, VersionRef};
 
 /// The size of a key's item without the key.
 pub(super) const KEY_OVERHEAD_BYTES: usize = 10;
@@ -27,52 +29,14 @@ const REMOVED: u8 = 0;
 const PRESENT: u8 = 1;
 const LEASED: u8 = 2;
 
-/// The highest number of anything that is counted: no store reaches it, and counting on from it does not overflow.
-const MAX_COUNT: u64 = 1 << 63;
 /// Stands for no quota.
 const NO_QUOTA: u64 = u64::MAX;
-
-/// Why no item was read.
-pub(super) enum Stop {
-    /// It is incomplete.
-    NeedsMore,
-    /// It is invalid.
-    Damaged(Damage),
-    /// It is invalid at this position.
-    Refused(SnapshotError),
-}
-
-impl From<Damage> for Stop {
-    fn from(what: Damage) -> Self {
-        Self::Damaged(what)
-    }
-}
-
-fn array<const N: usize>(reader: &mut Reader<'_>) -> Result<[u8; N], Stop> {
-    reader.array().ok_or(Stop::NeedsMore)
-}
-
-fn number(reader: &mut Reader<'_>) -> Result<u64, Stop> {
-    array(reader).map(u64::from_le_bytes)
-}
-
-/// A counter.
-fn count(reader: &mut Reader<'_>) -> Result<u64, Stop> {
-    let count = number(reader)?;
-    if count > MAX_COUNT { Err(Damage::Count { count }.into()) } else { Ok(count) }
-}
-
-fn content<'a>(reader: &mut Reader<'a>, size_bytes: usize) -> Result<&'a [u8], Stop> {
-    reader.take(size_bytes).ok_or(Stop::NeedsMore)
-}
 
 /// The first item: everything except sessions, leases and keys.
 ///
 /// | bytes | field |
 /// |---|---|
-/// | 1 | format version 4, only if an operation was ever applied |
-/// | 4 | e, the number of revisions in the history that have ended leases; only in version 4 |
-/// | 9 e | each revision (8), increasing, and the cause (1): 0 expired, 1 revoked; only in version 4 |
+/// | | what versions 4 and 5 add: [`HeadNotes`] |
 /// | 1 | format version 3, only if users or roles were ever changed |
 /// | 4 | a, their size; only in version 3 |
 /// | a | users and roles, in postcard; only in version 3 |
@@ -94,7 +58,7 @@ fn content<'a>(reader: &mut Reader<'a>, size_bytes: usize) -> Result<&'a [u8], S
 /// | 8 | how many leases were ever granted |
 /// | 8 | leases |
 pub(super) struct Head {
-    pub(super) lease_ends: Option<LeaseEnds>,
+    pub(super) notes: HeadNotes,
     pub(super) auth: Auth,
     pub(super) applied_index: u64,
     pub(super) latest_stamp: Stamp,
@@ -115,14 +79,7 @@ pub(super) struct Head {
 
 impl Head {
     pub(super) fn encode(&self, out: &mut Vec<u8>) {
-        if let Some(LeaseEnds(ends)) = &self.lease_ends {
-            out.put_u8(SNAPSHOT_VERSION);
-            out.put_u32_le(u32::try_from(ends.len()).expect("four billion revisions take more than half a terabyte"));
-            for (revision, end) in ends {
-                out.put_u64_le(revision.0);
-                out.put_u8((*end == LeaseEnd::Revoked).into());
-            }
-        }
+        self.notes.encode(out);
         if self.auth.version() > 0 {
             let auth = self.auth.encode();
             out.put_u8(AUTH_VERSION);
@@ -160,7 +117,7 @@ impl Head {
     }
 
     pub(super) fn decode(reader: &mut Reader<'_>) -> Result<Self, Stop> {
-        let lease_ends = Self::take_lease_ends(reader)?;
+        let notes = EncodedNotes::take(reader)?;
         let (version, auth) = Self::decode_version(reader)?;
         let applied_index = count(reader)?;
         let latest_stamp = Stamp(number(reader)?);
@@ -183,7 +140,7 @@ impl Head {
         let quota_bytes = Some(number(reader)?).filter(|quota| *quota != NO_QUOTA);
         let (granted, leases) = (count(reader)?, number(reader)?);
         Ok(Self {
-            lease_ends: lease_ends.map(|bytes| decode_lease_ends(bytes, first_change, revision)).transpose()?,
+            notes: notes.decode(first_change..=revision)?,
             auth: auth.map_or_else(|| Some(Auth::default()), Auth::decode).ok_or(Damage::Auth)?,
             applied_index,
             latest_stamp,
@@ -200,14 +157,6 @@ impl Head {
             granted,
             leases,
         })
-    }
-
-    /// Returns the bytes of the lease ends, in version 4.
-    fn take_lease_ends<'a>(reader: &mut Reader<'a>) -> Result<Option<&'a [u8]>, Stop> {
-        let Some(rest) = reader.rest.strip_prefix(&[SNAPSHOT_VERSION]) else { return Ok(None) };
-        reader.rest = rest;
-        let count = array(reader).map(u32::from_le_bytes)?;
-        content(reader, bounded(count, usize::MAX / 9).ok_or(Damage::LeaseEnds)? * 9).map(Some)
     }
 
     /// Returns the version of the rest, and the bytes of users and roles if there are any.
@@ -249,15 +198,6 @@ impl Head {
         let is_last = hashes.back() == Some(&state_hash);
         Ok(RecentHashes::ending_at(revision, hashes).filter(|_| is_last).ok_or(damage)?)
     }
-}
-
-fn decode_lease_ends(bytes: &[u8], first: Revision, last: Revision) -> Result<LeaseEnds, Damage> {
-    let decode = |&[revision @ .., cause]: &[u8; 9]| {
-        let revision = Some(Revision(u64::from_le_bytes(revision))).filter(|at| (first..=last).contains(at))?;
-        Some((revision, *[LeaseEnd::Expired, LeaseEnd::Revoked].get(usize::from(cause))?))
-    };
-    let ends: Option<VecDeque<_>> = bytes.as_chunks().0.iter().map(decode).collect();
-    ends.filter(|ends| ends.iter().is_sorted_by(|one, next| one.0 < next.0)).map(LeaseEnds).ok_or(Damage::LeaseEnds)
 }
 
 /// A session without its replies.
@@ -370,7 +310,8 @@ impl LeaseItem {
 ///
 /// | bytes | field |
 /// |---|---|
-/// | 2 | n, the key's size |
+/// | 2 | n, the key's size; 0 for a key over 4 KiB, which only version 5 can have |
+/// | 4 | n, the size of such a key |
 /// | n | key |
 /// | 8 | versions, which follow, oldest first |
 pub(super) struct KeyItem<'a> {
@@ -380,17 +321,23 @@ pub(super) struct KeyItem<'a> {
 
 impl<'a> KeyItem<'a> {
     pub(super) fn encode(&self, out: &mut Vec<u8>) {
-        out.put_u16_le(u16::try_from(self.key.len()).expect("a key has at most 4,096 bytes"));
+        let short = u16::try_from(self.key.len()).ok().filter(|_| self.key.len() <= MAX_KEY_BYTES);
+        out.put_u16_le(short.unwrap_or(0));
+        if short.is_none() {
+            out.put_u32_le(u32::try_from(self.key.len()).expect("a key has at most 1.5 MiB"));
+        }
         out.put_slice(self.key);
         out.put_u64_le(self.versions);
     }
 
-    pub(super) fn decode(reader: &mut Reader<'a>) -> Result<Self, Stop> {
+    pub(super) fn decode(reader: &mut Reader<'a>, may_be_long: bool) -> Result<Self, Stop> {
         let size_bytes = array(reader).map(u16::from_le_bytes)?;
-        if size_bytes == 0 || usize::from(size_bytes) > MAX_KEY_BYTES {
-            return Err(Damage::KeySize { size_bytes }.into());
-        }
-        Ok(Self { key: content(reader, size_bytes.into())?, versions: number(reader)? })
+        let size = if size_bytes == 0 && may_be_long {
+            bounded(array(reader).map(u32::from_le_bytes)?, MAX_LONG_KEY_BYTES).filter(|size| *size > MAX_KEY_BYTES)
+        } else {
+            bounded(size_bytes.into(), MAX_KEY_BYTES).filter(|size| *size > 0)
+        };
+        Ok(Self { key: content(reader, size.ok_or(Damage::KeySize { size_bytes })?)?, versions: number(reader)? })
     }
 }
 
@@ -447,9 +394,4 @@ pub(super) fn decode_version(reader: &mut Reader<'_>, has_ops: bool) -> Result<V
 /// Reads the last item.
 pub(super) fn decode_checksum(reader: &mut Reader<'_>) -> Result<u128, Stop> {
     array(reader).map(u128::from_le_bytes)
-}
-
-/// A size, if it is within its limit.
-fn bounded(size: u32, limit_bytes: usize) -> Option<usize> {
-    usize::try_from(size).ok().filter(|size_bytes| *size_bytes <= limit_bytes)
 }

@@ -27,7 +27,9 @@
 //! Each item is checked against those before it, and no memory is allocated for announced numbers alone; at the
 //! end the checksum must be that of the bytes, and the state hash of the restored keys (rule 10) that of the head.
 
+mod fields;
 mod layout;
+mod notes;
 mod restore;
 mod take;
 
@@ -36,9 +38,13 @@ use crate::model::{LeaseId, Limits, StateHash};
 pub use restore::{RestoringStore, SnapshotCheck, SnapshotSummary};
 pub use take::SnapshotCursor;
 
-/// The latest version: of a store that has applied an operation, which takes feature level 3. This crate reads the ones before it, too, and
-/// writes the oldest that can hold the state: so programs of the first release can check and restore most backups of today.
-pub const SNAPSHOT_VERSION: u8 = 4;
+/// The latest version: of a store that has had a key longer than 4 KiB, which takes feature level 4.
+/// This crate reads the versions before it, too, and writes the oldest that can hold the state: so programs of
+/// earlier releases can check and restore most backups of today.
+pub const SNAPSHOT_VERSION: u8 = 5;
+
+/// Of a store that has applied an operation, which takes feature level 3.
+const OPS_VERSION: u8 = 4;
 
 /// With users and roles, which take feature level 2.
 const AUTH_VERSION: u8 = 3;

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use xxhash_rust::xxh3::Xxh3;
 
-use super::layout::{Head, KeyItem, LeaseItem, ReplyItem, SessionItem, Stop, decode_checksum, decode_version};
+use super::fields::Stop;
+use super::layout::{Head, KeyItem, LeaseItem, ReplyItem, SessionItem, decode_checksum, decode_version};
 use super::{Damage, SnapshotError};
 use crate::auth::Auth;
 use crate::compaction::Timeline;
@@ -257,7 +258,7 @@ impl Contents {
             timeline: head.timeline,
             leases_left: head.leases,
             store: Store::restoring(head.revision, head.oldest, head.first_change, hashes, leases, head.quota_bytes)
-                .with_lease_ends(head.lease_ends),
+                .with_notes(head.notes.lease_ends, head.notes.has_had_long_keys),
             keys_left: head.keys,
             last_key: Vec::new(),
             open_key: None,
@@ -291,7 +292,7 @@ impl Contents {
             }
             self.close_key(checked_keys)?;
         } else {
-            self.open_key(&KeyItem::decode(reader)?)?;
+            self.open_key(&KeyItem::decode(reader, self.store.has_had_long_keys())?)?;
         }
         Ok(())
     }
@@ -370,7 +371,7 @@ impl Contents {
 
 impl OpenSession {
     fn take_reply(&mut self, reader: &mut Reader<'_>, store: &Store) -> Result<(), Stop> {
-        let ReplyItem { sequence, reply, size_bytes } = ReplyItem::decode(reader, store.lease_ends().is_some())?;
+        let ReplyItem { sequence, reply, size_bytes } = ReplyItem::decode(reader, store.has_ops())?;
         if !self.session.restore_reply(sequence, reply, size_bytes) {
             return Err(Damage::ReplyOrder { sequence }.into());
         }
@@ -381,7 +382,7 @@ impl OpenSession {
 
 impl OpenKey {
     fn take_version(&mut self, reader: &mut Reader<'_>, store: &Store, is_kept: bool) -> Result<Revision, Stop> {
-        let version = decode_version(reader, store.lease_ends().is_some())?;
+        let version = decode_version(reader, store.has_ops())?;
         let revision = version.mod_revision;
         if revision > store.revision() || !version.can_follow(self.latest.as_ref(), store.base()) {
             return Err(Damage::VersionOrder { revision: revision.0 }.into());

@@ -6,6 +6,7 @@ use bytes::{BufMut, Bytes};
 use xxhash_rust::xxh3::Xxh3;
 
 use super::layout::{Head, KEY_OVERHEAD_BYTES, KeyItem, encode_lease, encode_reply, encode_session, encode_version};
+use super::notes::HeadNotes;
 use crate::auth::Auth;
 use crate::compaction::Timeline;
 use crate::machine::KvStore;
@@ -95,7 +96,11 @@ impl Piece {
 impl KvStore {
     /// Begins a snapshot of the present state (rule 9), whatever is applied afterwards. Sessions, times and hashes are
     /// captured now, in time in proportion to the session table, which is bounded; the keys follow in pieces.
+    ///
+    /// # Panics
+    /// Between two slices of an entry.
     pub fn begin_snapshot(&self) -> SnapshotCursor {
+        assert!(!self.is_applying(), "a snapshot begins between two entries");
         SnapshotCursor::begin(
             self.store(),
             self.sessions(),
@@ -132,7 +137,7 @@ impl SnapshotCursor {
     ) -> Self {
         let keys = store.history_count() as u64;
         let head = Head {
-            lease_ends: store.lease_ends().cloned(),
+            notes: HeadNotes { has_had_long_keys: store.has_had_long_keys(), lease_ends: store.lease_ends() },
             auth: auth.clone(),
             applied_index,
             latest_stamp,

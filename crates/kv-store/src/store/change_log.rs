@@ -7,51 +7,39 @@ use super::past::give_back_room;
 use crate::model::Revision;
 
 /// The keys of consecutive revisions.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub(crate) struct Changes {
     /// The revision of the first entry.
     first: Revision,
-    by_revision: VecDeque<ChangedKeys>,
+    /// How many keys of that revision are swept. A large one is swept in several steps.
+    swept_keys: usize,
+    by_revision: VecDeque<Changed>,
 }
 
-/// The keys that one revision changed, in order. Mostly it is one.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum ChangedKeys {
-    None,
+/// What one revision changed.
+#[derive(Clone, Debug)]
+struct Changed {
+    keys: ChangedKeys,
+    /// Its share of the history's cost. Stored, so that compacting it takes no longer for a million keys than for one.
+    cost: u64,
+}
+
+/// In key order. Mostly it is one.
+#[derive(Clone, Debug)]
+enum ChangedKeys {
     One(Key),
-    Many(Vec<Key>),
+    Many(Box<[Key]>),
 }
 
 impl ChangedKeys {
-    /// Adds a key.
-    ///
-    /// # Panics
-    /// If it is not above those before it.
-    pub(crate) fn push(&mut self, key: Key) {
-        assert!(
-            self.keys().last().is_none_or(|last| *last < key),
-            "a revision changes each of its keys once, in order"
-        );
-        *self = match std::mem::replace(self, Self::None) {
-            Self::None => Self::One(key),
-            Self::One(first) => Self::Many(vec![first, key]),
-            Self::Many(mut keys) => {
-                keys.push(key);
-                Self::Many(keys)
-            }
-        };
+    /// Takes all of `keys`. After a single one they keep their memory for the next revision.
+    fn take(keys: &mut Vec<Key>) -> Self {
+        let is_one = keys.len() == 1;
+        keys.pop_if(|_| is_one).map_or_else(|| Self::Many(std::mem::take(keys).into()), Self::One)
     }
 
-    /// There will be no more keys.
-    fn shrink(&mut self) {
-        if let Self::Many(keys) = self {
-            keys.shrink_to_fit();
-        }
-    }
-
-    fn keys(&self) -> &[Key] {
+    fn as_slice(&self) -> &[Key] {
         match self {
-            Self::None => &[],
             Self::One(key) => std::slice::from_ref(key),
             Self::Many(keys) => keys,
         }
@@ -61,48 +49,72 @@ impl ChangedKeys {
 impl Changes {
     /// No changes yet; the first one will be that of `first`, which is not 0.
     pub(crate) const fn starting_at(first: Revision) -> Self {
-        Self { first, by_revision: VecDeque::new() }
+        Self { first, swept_keys: 0, by_revision: VecDeque::new() }
     }
 
-    /// The changes of a snapshot at `last`, key by key, in order. `None` if there is a revision that changed no key.
-    pub(crate) fn restored(first: Revision, last: Revision, changed: Vec<(Revision, Key)>) -> Option<Self> {
-        // Memory is allocated only for keys that are there.
-        let place = |revision: Revision| usize::try_from(revision.0.checked_sub(first.0)?).ok();
-        let count = place(last.next()).filter(|count| *count <= changed.len())?;
-        let mut by_revision = vec![ChangedKeys::None; count];
-        for (revision, key) in changed {
-            by_revision.get_mut(place(revision)?)?.push(key);
+    /// The changes of a snapshot at `last`, in key order, each with its cost. `None` if there is a revision that changed no key.
+    pub(crate) fn restored(first: Revision, last: Revision, mut changed: Vec<(Revision, Key, u64)>) -> Option<Self> {
+        // The sort is stable: the keys of one revision stay in order.
+        changed.sort_by_cached_key(|(revision, _, _)| *revision);
+        let (mut changes, mut changed, mut keys) =
+            (Self::starting_at(first), changed.into_iter().peekable(), Vec::new());
+        for revision in (first.0..=last.0).map(Revision) {
+            let mut cost = 0;
+            while let Some((_, key, of_key)) = changed.next_if(|(at, _, _)| *at == revision) {
+                keys.push(key);
+                cost += of_key;
+            }
+            if keys.is_empty() {
+                return None;
+            }
+            changes.push(&mut keys, cost);
         }
-        by_revision.iter_mut().for_each(ChangedKeys::shrink);
-        (!by_revision.contains(&ChangedKeys::None)).then(|| Self { first, by_revision: by_revision.into() })
+        changed.peek().is_none().then_some(changes)
     }
 
-    /// Adds the keys of the next revision.
-    ///
-    /// # Panics
-    /// If there are none.
-    pub(crate) fn push(&mut self, mut keys: ChangedKeys) {
-        assert!(keys != ChangedKeys::None, "a revision changes something");
-        keys.shrink();
-        self.by_revision.push_back(keys);
+    /// Takes the keys of the next revision, which are in order.
+    pub(crate) fn push(&mut self, keys: &mut Vec<Key>, cost: u64) {
+        self.by_revision.push_back(Changed { keys: ChangedKeys::take(keys), cost });
     }
 
-    /// The first revision there is.
+    /// The first revision there is, though perhaps not all of it.
     pub(crate) const fn first(&self) -> Revision {
         self.first
     }
 
-    /// The keys that `revision` changed, in order; none if it is swept or still to come.
-    pub(crate) fn keys(&self, revision: Revision) -> &[Key] {
-        let place = revision.0.checked_sub(self.first.0).and_then(|place| usize::try_from(place).ok());
-        place.and_then(|place| self.by_revision.get(place)).map_or(&[], ChangedKeys::keys)
+    /// The first revision of which nothing is swept.
+    pub(crate) fn first_whole(&self) -> Revision {
+        if self.swept_keys == 0 { self.first } else { self.first.next() }
     }
 
-    /// Removes the first revision; the caller no longer needs [`Self::keys`] of it.
-    pub(crate) fn pop(&mut self) {
-        if self.by_revision.pop_front().is_some() {
-            self.first = self.first.next();
+    /// The keys that `revision` changed, in order; none if it is swept or still to come.
+    pub(crate) fn keys(&self, revision: Revision) -> &[Key] {
+        self.get(revision).map_or(&[], |changed| changed.keys.as_slice())
+    }
+
+    /// The cost of those changes.
+    pub(crate) fn cost(&self, revision: Revision) -> u64 {
+        self.get(revision).map_or(0, |changed| changed.cost)
+    }
+
+    fn get(&self, revision: Revision) -> Option<&Changed> {
+        let place = usize::try_from(revision.0.checked_sub(self.first.0)?).ok()?;
+        self.by_revision.get(place).filter(|_| revision >= self.first_whole())
+    }
+
+    /// Removes the next key of the first revision, and with its last key that revision.
+    pub(crate) fn pop_key(&mut self) -> Option<Key> {
+        let keys = match &mut self.by_revision.front_mut()?.keys {
+            ChangedKeys::One(key) => std::slice::from_mut(key),
+            ChangedKeys::Many(keys) => keys,
+        };
+        let key = std::mem::replace(keys.get_mut(self.swept_keys)?, Key::EMPTY);
+        self.swept_keys += 1;
+        if self.swept_keys == keys.len() {
+            self.by_revision.pop_front();
+            (self.first, self.swept_keys) = (self.first.next(), 0);
+            give_back_room(&mut self.by_revision);
         }
-        give_back_room(&mut self.by_revision);
+        Some(key)
     }
 }

@@ -1,10 +1,13 @@
 //! Events: what a revision did to a key, for watches.
 
+use std::ops::Range;
+
 use bytes::Bytes;
 
 use super::history::{Change, KeyHistory};
+use super::key::Key;
 use super::{Store, key_value, share};
-use crate::model::{KeyChange, LeaseEnd, Revision};
+use crate::model::{EventOrder, KeyChange, Keys, LeaseEnd, Revision};
 
 /// A change of one key by one revision, read from the store on demand.
 #[derive(Clone, Copy, Debug)]
@@ -27,7 +30,7 @@ impl<'a> Event<'a> {
         self.revision
     }
 
-    /// Whether it is the last one of its revision.
+    /// Whether it is the last one of its revision, among those that were asked for.
     pub const fn is_last(&self) -> bool {
         self.is_last
     }
@@ -64,13 +67,47 @@ impl<'a> Event<'a> {
 }
 
 impl Store {
-    /// The events of `revision`, in key order.
+    /// The keys that `revision` has changed, in order; none if it is swept or not reached.
+    pub(crate) fn changed_keys(&self, revision: Revision) -> &[Key] {
+        self.changes.keys(revision)
+    }
+
+    /// The events of `revision`, in key order; none if it is swept or not reached.
     pub(crate) fn events(&self, revision: Revision) -> impl ExactSizeIterator<Item = Event<'_>> {
-        let changed = self.changed(revision);
-        let (count, lease_end) = (changed.len(), self.lease_end_at(revision));
-        changed.enumerate().map(move |(place, (key, history))| {
-            let is_last = place + 1 == count;
-            Event { key: key.bytes(), revision, history, is_last, lease_end }
+        let changed = self.changes.keys(revision);
+        changed.iter().enumerate().map(move |(place, key)| self.event(key, revision, place + 1 == changed.len()))
+    }
+
+    /// Those about `keys`, in this order, without the first `skipped`. No other key of the revision is visited.
+    pub(crate) fn events_of<'a>(
+        &'a self,
+        revision: Revision,
+        keys: &Keys,
+        order: &'a EventOrder,
+        mut skipped: usize,
+    ) -> impl Iterator<Item = Event<'a>> + use<'a> {
+        let changed = self.changes.keys(revision);
+        let start = changed.partition_point(|key| key.bytes() < keys.start());
+        let end = start + changed.split_at(start).1.partition_point(|key| keys.contains(key.bytes()));
+        let mut left = (end - start).saturating_sub(skipped);
+        let runs = order.0.as_ref().filter(|_| left > 0);
+        let matching = move |run: &Range<u32>| start.max(run.start as usize)..end.min(run.end as usize);
+        let runs =
+            runs.into_iter().flat_map(|runs| runs.iter()).map(matching).chain(runs.is_none().then_some(start..end));
+        let rest = runs.flat_map(move |run| {
+            let passed = skipped.min(run.len());
+            skipped -= passed;
+            changed.get(run.start + passed..run.end).unwrap_or_default()
+        });
+        rest.map(move |key| {
+            left -= 1;
+            self.event(key, revision, left == 0)
         })
+    }
+
+    fn event<'a>(&'a self, key: &'a Key, revision: Revision, is_last: bool) -> Event<'a> {
+        let (_, history) = self.history(key.bytes()).expect("a key that was changed has a history");
+        let lease_end = self.lease_ends.as_ref().and_then(|ends| ends.at(revision)).copied();
+        Event { key: key.bytes(), revision, history, is_last, lease_end }
     }
 }

@@ -83,6 +83,11 @@ impl<'a> KeyHistory<'a> {
         self.previous
     }
 
+    /// Whether its latest version is a value.
+    pub(crate) const fn exists(&self) -> bool {
+        self.latest.became.is_some()
+    }
+
     /// The value at `revision`; `None` if the key did not exist.
     pub(crate) fn at(&self, revision: Revision) -> Option<Present<'a>> {
         self.look_up(revision).0

@@ -30,6 +30,9 @@ impl From<&[u8]> for Key {
 }
 
 impl Key {
+    /// No key of the store. It stands in for one that was moved away.
+    pub(crate) const EMPTY: Self = Self::Short { size: 0, bytes: [0; MAX_SHORT_BYTES] };
+
     pub(crate) fn bytes(&self) -> &[u8] {
         match self {
             Self::Short { size, bytes } => bytes.get(..usize::from(*size)).unwrap_or(bytes),

@@ -3,58 +3,60 @@
 //! Owns: the changes of a revision, the state hash, and compaction. Does not own: the meaning of a
 //! command (`execute`), whether it may be applied (`session`), how much history is kept (`compaction`).
 //!
-//! Existing keys (`table`) and deleted ones are stored apart. So a listing never visits
-//! tombstones, however many keys were deleted since the last compaction; a read of the past visits both. The earlier versions of all
-//! keys are in `past`.
-//!
-//! # Compaction
-//! [`Store::compact`] advances `oldest`, on every replica alike: earlier revisions are not readable from then on. The memory is
-//! freed by [`Store::sweep`], a bounded amount per command, except for what a snapshot in progress still needs.
-//! Only a snapshot sees the difference.
+//! | file | content |
+//! |---|---|
+//! | `table`, `index` | the existing keys; the ordered map that lists and counts them, and the deleted keys too |
+//! | `history`, `past`, `version` | the versions of one key; the earlier versions of all keys |
+//! | `change_log`, `notes`, `event` | what each revision changed |
+//! | `reading`, `writing` | reads at any revision; changes, which become visible as one revision |
+//! | `retention` | compaction, and freeing its memory once no snapshot or reader needs it |
+//! | `lease`, `hash`, `restored` | leases; the state hash; the keys of a snapshot |
 
 mod change_log;
 mod event;
 mod hash;
 mod history;
+mod index;
 mod key;
 mod lease;
-mod lease_ends;
+mod notes;
 mod past;
 mod reading;
 mod restored;
+mod retention;
 mod table;
 mod version;
 mod writing;
 
-use std::collections::BTreeMap;
 use std::ops::Bound;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use self::change_log::Changes;
 pub use self::event::Event;
 pub(crate) use self::hash::RecentHashes;
 pub(crate) use self::history::{Current, Versions};
-use self::history::{KeyHistory, Tombstone};
+use self::index::Index;
 pub(crate) use self::key::Key;
 pub(crate) use self::lease::{Lease, Leases, NS_PER_MS};
-pub(crate) use self::lease_ends::LeaseEnds;
-use self::past::SupersededVersions;
-pub(crate) use self::reading::{key_value, share};
+pub(crate) use self::notes::{LeaseEnds, Notes};
+use self::past::{Chain, SupersededVersions};
+pub(crate) use self::reading::{Count, Visit, key_value, share};
 pub(crate) use self::restored::RestoredKeys;
+pub use self::retention::Footprint;
+use self::retention::Holds;
+pub(crate) use self::retention::View;
 use self::table::KeyTable;
 pub(crate) use self::version::{Present, Value, Version, VersionRef};
-use crate::model::{COMPACTED_KEYS_PER_COMMAND, Revision, StateHash, VERSION_OVERHEAD_BYTES};
+use self::writing::OpenRevision;
+use crate::model::{Direction, EventOrder, Revision, StateHash, VERSION_OVERHEAD_BYTES};
 
 /// All keys with their histories.
 #[derive(Clone, Debug)]
 pub(crate) struct Store {
     /// The existing keys.
     present: KeyTable,
-    /// The deleted keys, until they are swept.
-    removed: BTreeMap<Key, Tombstone>,
-    /// How many deleted keys are still readable in the past.
-    deleted_readable: usize,
+    /// The deleted keys with their earlier versions, until they are swept. They are apart, so that a listing need not visit them.
+    removed: Index<Chain>,
+    open: OpenRevision,
     changes: Changes,
     past: SupersededVersions,
     revision: Revision,
@@ -62,50 +64,25 @@ pub(crate) struct Store {
     oldest: Revision,
     /// The cost of the changes since `oldest`, in replicated bytes.
     history_bytes: u64,
+    /// The cost of the changes that this process has compacted.
+    compacted_bytes: u64,
     hash: StateHash,
     recent_hashes: RecentHashes,
     leases: Leases,
     /// `None` before the first write of [`crate::ops`].
     lease_ends: Option<LeaseEnds>,
+    /// Of the revisions that this process has applied, those that wrote out of key order.
+    orders: Notes<EventOrder>,
+    has_had_long_keys: bool,
     /// The cost of the existing keys, in replicated bytes.
     live_bytes: u64,
     /// The quota for `live_bytes`.
     quota_bytes: Option<u64>,
-    /// How many keys the present command has touched.
+    /// How many keys the present slice of a command has touched.
     touched_keys: usize,
-    views: Views,
-}
-
-/// Counts the snapshots in progress: each holds a copy, with the oldest revision that was readable when the first of them began.
-#[derive(Debug, Default)]
-pub(crate) struct Views(Arc<AtomicU64>);
-
-/// A snapshot's reference to the versions of its revision.
-pub(crate) type View = Arc<AtomicU64>;
-
-impl Views {
-    fn are_open(&self) -> bool {
-        Arc::strong_count(&self.0) > 1
-    }
-
-    fn open(&self, oldest: Revision) -> View {
-        if !self.are_open() {
-            self.0.store(oldest.0, Ordering::Relaxed);
-        }
-        Arc::clone(&self.0)
-    }
-
-    /// Whether a snapshot in progress needs what this revision replaced or deleted.
-    fn need(&self, revision: Revision) -> bool {
-        self.are_open() && revision.0 >= self.0.load(Ordering::Relaxed)
-    }
-}
-
-impl Clone for Views {
-    /// A copy of the store has its own snapshots.
-    fn clone(&self) -> Self {
-        Self::default()
-    }
+    /// How many it should touch at most.
+    slice_keys: usize,
+    holds: Holds,
 }
 
 impl Default for Store {
@@ -116,16 +93,16 @@ impl Default for Store {
     }
 }
 
-/// Equal for every reader: what is only not swept yet makes no difference.
+/// Equal in what is replicated: what is only not swept yet makes no difference, nor does the order within a revision.
 impl PartialEq for Store {
     fn eq(&self, other: &Self) -> bool {
         let numbers =
-            |store: &Self| (store.revision, store.oldest, store.history_bytes, store.deleted_readable, store.hash);
+            |store: &Self| (store.revision, store.oldest, store.history_bytes, store.has_had_long_keys, store.hash);
         let live = |store: &Self| (store.live_bytes, store.quota_bytes);
         numbers(self) == numbers(other)
             && live(self) == live(other)
             && self.leases == other.leases
-            && self.lease_ends == other.lease_ends
+            && self.lease_ends() == other.lease_ends()
             && self.currents().eq(other.currents())
             && self.recent_hashes == other.recent_hashes
             && self.kept().eq(other.kept())
@@ -135,9 +112,14 @@ impl PartialEq for Store {
 impl Eq for Store {}
 
 impl Store {
-    /// A command begins: counts its keys from here on.
-    pub(crate) const fn begin_command(&mut self) {
-        self.touched_keys = 0;
+    /// A slice of a command begins, which should touch about so many keys.
+    pub(crate) fn begin_slice(&mut self, keys: usize) {
+        (self.touched_keys, self.slice_keys) = (0, keys.max(1));
+    }
+
+    /// How many more keys the present slice may touch.
+    pub(crate) const fn keys_left(&self) -> usize {
+        self.slice_keys.saturating_sub(self.touched_keys)
     }
 
     /// Counts other work of the present command as so many keys.
@@ -145,7 +127,7 @@ impl Store {
         self.touched_keys += keys;
     }
 
-    /// How many keys the last command has changed, visited, compacted or swept.
+    /// How many keys the last slice has changed, visited, compacted or swept.
     pub(crate) const fn touched_keys(&self) -> usize {
         self.touched_keys
     }
@@ -155,9 +137,9 @@ impl Store {
         self.revision
     }
 
-    /// The state hash, updated at each change.
+    /// The state hash at [`Self::revision`].
     pub(crate) fn hash(&self) -> StateHash {
-        self.hash
+        if self.open_changes() == 0 { self.hash } else { self.hash_at(self.revision).unwrap_or(self.hash) }
     }
 
     /// The state hash at a recent revision.
@@ -194,107 +176,6 @@ impl Store {
         self.history_bytes
     }
 
-    /// Compacts the oldest changes: all before `aged`, and more while the history costs more than `history_bytes`. Never the
-    /// latest one, and no more than [`COMPACTED_KEYS_PER_COMMAND`] keys, or one change; the caller repeats it.
-    pub(crate) fn compact(&mut self, aged: Revision, history_bytes: u64) {
-        let mut keys_left = COMPACTED_KEYS_PER_COMMAND;
-        while self.oldest < self.revision && (self.oldest < aged || self.history_bytes > history_bytes) {
-            let keys = self.changes.keys(self.oldest);
-            if keys.len() > keys_left && keys_left < COMPACTED_KEYS_PER_COMMAND {
-                return;
-            }
-            keys_left = keys_left.saturating_sub(keys.len());
-            self.touched_keys += keys.len();
-            self.compact_oldest();
-        }
-    }
-
-    fn compact_oldest(&mut self) {
-        let keys = self.changes.keys(self.oldest);
-        let cost = keys.iter().map(|key| cost(key.bytes(), 0)).sum::<u64>() + self.past.forget(self.oldest) as u64;
-        self.history_bytes -= cost;
-        self.deleted_readable -= self.removed_at(self.oldest).count();
-        self.lease_ends.iter_mut().for_each(|ends| ends.forget(self.oldest));
-        self.oldest = self.oldest.next();
-    }
-
-    /// Compacts all changes, and continues at `revision`, which changes no key.
-    ///
-    /// # Panics
-    /// If a snapshot in progress needs the changes.
-    pub(crate) fn begin_history(&mut self, revision: Revision) {
-        while self.oldest <= self.revision {
-            self.compact_oldest();
-        }
-        self.sweep(usize::MAX);
-        assert_eq!(self.changes.first(), self.oldest, "a snapshot in progress needs the changes since");
-        (self.revision, self.oldest) = (revision, revision);
-        self.changes = Changes::starting_at(revision.next());
-        self.recent_hashes = RecentHashes::starting_at(revision, self.hash);
-    }
-
-    /// The oldest change that can be read, now or later: a revision before it that is not compacted has changed no key.
-    pub(crate) fn first_change(&self) -> Revision {
-        self.changes.first().max(self.oldest)
-    }
-
-    /// Frees the memory of compacted changes: about `keys_left` keys of it, unless a snapshot in progress needs it.
-    pub(crate) fn sweep(&mut self, mut keys_left: usize) {
-        while self.changes.first() < self.oldest && keys_left > 0 && !self.views.need(self.changes.first()) {
-            let revision = self.changes.first();
-            let keys = self.changes.keys(revision).len();
-            keys_left = keys_left.saturating_sub(keys);
-            self.touched_keys += keys;
-            let gone: Vec<Key> = self.removed_at(revision).cloned().collect();
-            for key in gone {
-                self.removed.remove(&key);
-            }
-            self.past.sweep(revision);
-            self.changes.pop();
-        }
-    }
-
-    /// The keys that `revision` deleted, and that were not created again.
-    fn removed_at(&self, revision: Revision) -> impl Iterator<Item = &Key> {
-        // Mostly there are none, and no lookup.
-        let keys = if self.removed.is_empty() { &[] } else { self.changes.keys(revision) };
-        keys.iter().filter(move |key| self.removed.get(*key).is_some_and(|tombstone| tombstone.at == revision))
-    }
-
-    /// The changes of `revision`, in key order; none if it is swept or not reached.
-    pub(crate) fn changed(&self, revision: Revision) -> impl ExactSizeIterator<Item = (&Key, KeyHistory<'_>)> {
-        let keys = if revision < self.oldest { &[] } else { self.changes.keys(revision) };
-        keys.iter().map(|key| (key, self.history(key.bytes()).expect("a key that was changed has a history")))
-    }
-
-    pub(crate) fn history(&self, key: &[u8]) -> Option<KeyHistory<'_>> {
-        let present = self.present.get(key).map(|record| record.history(&self.past));
-        present.or_else(|| Some(self.removed.get(key)?.history(&self.past)))
-    }
-
-    /// How many keys have a readable history: the existing ones, and deleted ones that are not compacted.
-    pub(crate) fn history_count(&self) -> usize {
-        self.present.len() + self.deleted_readable
-    }
-
-    /// All keys with a history, deleted ones too, from `start` on, in order.
-    pub(crate) fn histories<'a>(
-        &'a self,
-        start: Bound<&[u8]>,
-    ) -> impl Iterator<Item = (&'a Key, KeyHistory<'a>)> + use<'a> {
-        let range = (start, Bound::Unbounded);
-        let mut present = self.present.range(start).peekable();
-        let mut removed = self.removed.range::<[u8], _>(range).peekable();
-        std::iter::from_fn(move || {
-            let is_there = present.peek().is_some_and(|(there, _)| removed.peek().is_none_or(|(gone, _)| there < gone));
-            if is_there {
-                present.next().map(|(key, record)| (key, record.history(&self.past)))
-            } else {
-                removed.next().map(|(key, tombstone)| (key, tombstone.history(&self.past)))
-            }
-        })
-    }
-
     /// Loads the histories of the next `keys` from `key` on into the processor's caches, or the last `versions` of them: to load them
     /// together takes a quarter of the time.
     pub(crate) fn prefetch_histories(&self, key: &Key, keys: usize, versions: usize) {
@@ -317,12 +198,8 @@ impl Store {
 
     /// The existing keys with their present values.
     fn currents(&self) -> impl Iterator<Item = (&Key, &Current)> {
-        self.present.range(Bound::Unbounded).map(|(key, record)| (key, &record.current))
-    }
-
-    /// Keeps the present versions until the view is dropped.
-    pub(crate) fn open_view(&self) -> View {
-        self.views.open(self.oldest)
+        let entries = self.present.index().iter(Bound::Unbounded, Direction::Ascending);
+        entries.map(|entry| (&entry.key, &self.present.record(entry).current))
     }
 
     // --- leases and the quota ------------------------------------------------------------------------------------
@@ -364,11 +241,6 @@ impl Store {
         new.cast_signed() - old.cast_signed()
     }
 
-    /// The same if `key` is deleted: 0 or less.
-    pub(crate) fn shrinkage(&self, key: &[u8]) -> i64 {
-        self.value(key).map_or(0, |value| -live_bytes(key, value.bytes.len()).cast_signed())
-    }
-
     // --- restoring a snapshot ------------------------------------------------------------------------------------
 
     /// A store at `revision`, with a history since `oldest` and changes since `first_change`, without keys: they follow by
@@ -383,21 +255,25 @@ impl Store {
     ) -> Self {
         Self {
             present: KeyTable::default(),
-            removed: BTreeMap::new(),
-            deleted_readable: 0,
+            removed: Index::default(),
+            open: OpenRevision::default(),
             changes: Changes::starting_at(first_change),
             past: SupersededVersions::default(),
             revision,
             oldest,
             history_bytes: 0,
+            compacted_bytes: 0,
             hash: StateHash::default(),
             recent_hashes,
             leases,
             lease_ends: None,
+            orders: Notes::default(),
+            has_had_long_keys: false,
             live_bytes: 0,
             quota_bytes,
             touched_keys: 0,
-            views: Views::default(),
+            slice_keys: usize::MAX,
+            holds: Holds::default(),
         }
     }
 
@@ -422,6 +298,6 @@ fn cost(key: &[u8], replaced_bytes: usize) -> u64 {
 }
 
 /// The cost of an existing key.
-const fn live_bytes(key: &[u8], value_bytes: usize) -> u64 {
+pub(crate) const fn live_bytes(key: &[u8], value_bytes: usize) -> u64 {
     (VERSION_OVERHEAD_BYTES + key.len() + value_bytes) as u64
 }

@@ -14,7 +14,7 @@ use std::hint::black_box;
 use std::num::NonZeroU64;
 use std::sync::Arc;
 
-use super::version::{Value, Version, VersionRef};
+use super::version::{Version, VersionRef};
 use crate::model::Revision;
 
 /// The number of a version among all that ever were, from 1. It may be swept by now.
@@ -55,8 +55,6 @@ pub(crate) struct SupersededVersions {
     versions: VecDeque<SupersededVersion>,
     /// The number of the first one that is left.
     first: NonZeroU64,
-    /// How many of them only snapshots can still see.
-    hidden: usize,
     /// The memory of small values that were swept. A new value mostly has the size of an earlier one and takes its memory over: the
     /// allocator needs much longer to merge freed memory and split it again.
     spare: Vec<Arc<[u8]>>,
@@ -70,7 +68,7 @@ const MAX_SPARE_BYTES: usize = 1_024;
 
 impl Default for SupersededVersions {
     fn default() -> Self {
-        Self { versions: VecDeque::new(), first: NonZeroU64::MIN, hidden: 0, spare: Vec::new() }
+        Self { versions: VecDeque::new(), first: NonZeroU64::MIN, spare: Vec::new() }
     }
 }
 
@@ -93,10 +91,6 @@ impl SupersededVersion {
 
     pub(crate) const fn depth(&self) -> u64 {
         self.depth
-    }
-
-    fn value_bytes(&self) -> usize {
-        self.version.became.as_ref().map_or(0, |Value { bytes, .. }| bytes.len())
     }
 }
 
@@ -162,23 +156,14 @@ impl SupersededVersions {
         }
     }
 
-    /// Hides what was replaced at `revision`, the first that is not hidden; returns the bytes of the values.
-    pub(crate) fn forget(&mut self, revision: Revision) -> usize {
-        let of_revision = self.versions.range(self.hidden..).take_while(|replaced| replaced.at <= revision);
-        let (count, bytes) = of_revision.fold((0, 0), |(count, bytes), one| (count + 1, bytes + one.value_bytes()));
-        self.hidden += count;
-        bytes
-    }
-
-    /// Removes what was replaced up to `revision`, which is hidden.
-    pub(crate) fn sweep(&mut self, revision: Revision) {
-        while let Some(replaced) = self.versions.pop_front_if(|replaced| replaced.at <= revision) {
+    /// Removes the first version, if it was replaced no later than `revision`.
+    pub(crate) fn sweep_one(&mut self, revision: Revision) {
+        if let Some(replaced) = self.versions.pop_front_if(|replaced| replaced.at <= revision) {
             self.first = self.first.saturating_add(1);
-            self.hidden -= 1;
             let value = replaced.version.became.filter(|value| value.bytes.len() <= MAX_SPARE_BYTES);
             self.spare.extend(value.map(|value| value.bytes).filter(|_| self.spare.len() < MAX_SPARE));
+            give_back_room(&mut self.versions);
         }
-        give_back_room(&mut self.versions);
     }
 
     /// A copy of a value, in the memory of a swept one if that has the same size.
@@ -195,11 +180,6 @@ impl SupersededVersions {
     /// Allocates memory for so many versions.
     pub(crate) fn reserve(&mut self, versions: usize) {
         self.versions.reserve(versions);
-    }
-
-    /// The bytes of all values.
-    pub(crate) fn value_bytes(&self) -> usize {
-        self.versions.iter().map(SupersededVersion::value_bytes).sum()
     }
 }
 
@@ -246,9 +226,7 @@ mod tests {
             }
         };
         check(&past, 1);
-        past.forget(Revision(3_000));
-        check(&past, 1);
-        past.sweep(Revision(3_000));
+        (0..3 * VERSIONS).for_each(|_| past.sweep_one(Revision(3_000)));
         check(&past, 2_998);
     }
 }

@@ -5,6 +5,7 @@
 
 use super::change_log::Changes;
 use super::history::{Current, Record, Tombstone};
+use super::index::{Entry, Index};
 use super::key::Key;
 use super::past::Chain;
 use super::table::KeyTable;
@@ -20,8 +21,8 @@ pub(crate) struct RestoredKeys {
     removed: Vec<(Key, Tombstone)>,
     /// Their earlier versions, key by key.
     earlier: Vec<Earlier>,
-    /// The changes since the oldest revision, key by key.
-    changed: Vec<(Revision, Key)>,
+    /// The changes since the oldest revision, key by key, each with its cost.
+    changed: Vec<(Revision, Key, u64)>,
 }
 
 #[derive(Debug)]
@@ -50,23 +51,23 @@ impl RestoredKeys {
             Some(_) => Number::Present(self.present.len()),
             None => Number::Removed(self.removed.len()),
         };
-        self.note_change(mod_revision, &key);
         let mut replaced_at = mod_revision;
         for version in earlier.into_iter().rev() {
-            self.note_change(version.mod_revision, &key);
+            self.note_change(replaced_at, &key, version.became.as_ref().map_or(0, |value| value.bytes.len()));
             let before = version.mod_revision;
             self.earlier.push(Earlier { key: number, version, replaced_at });
             replaced_at = before;
         }
+        self.note_change(replaced_at, &key, 0);
         match current {
             Some(current) => self.present.push((key, Record { current, previous: Chain::default() })),
             None => self.removed.push((key, Tombstone { at: mod_revision, previous: Chain::default() })),
         }
     }
 
-    fn note_change(&mut self, revision: Revision, key: &Key) {
+    fn note_change(&mut self, revision: Revision, key: &Key, replaced_bytes: usize) {
         if revision >= self.oldest {
-            self.changed.push((revision, key.clone()));
+            self.changed.push((revision, key.clone(), cost(key.bytes(), replaced_bytes)));
         }
     }
 }
@@ -86,10 +87,10 @@ impl Store {
             let previous = previous.expect("the key was counted when it came");
             *previous = self.past.push(version, replaced_at, *previous);
         }
-        let costs = changed.iter().map(|(_, key)| cost(key.bytes(), 0));
-        self.history_bytes = costs.sum::<u64>() + self.past.value_bytes() as u64;
-        self.deleted_readable = removed.len();
-        (self.present, self.removed) = (KeyTable::from_sorted(present), removed.into_iter().collect());
+        self.history_bytes = changed.iter().map(|(_, _, cost)| cost).sum();
+        let entry = |(key, Tombstone { at, previous })| Entry { key, since: at, value: previous };
+        (self.present, self.removed) =
+            (KeyTable::from_sorted(present), Index::from_sorted(removed.into_iter().map(entry)));
         let changes = Changes::restored(self.changes.first(), self.revision, changed);
         changes.map(|changes| self.changes = changes).is_some()
     }

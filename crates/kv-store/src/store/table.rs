@@ -6,13 +6,12 @@
 //! this hash. A row has its key, and if both are other ones, the tree decides. So hash values, and keys that a client chooses to
 //! collide, affect only the time, and never the longest one.
 
-use std::collections::BTreeMap;
 use std::hint::black_box;
-use std::ops::Bound;
 
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::history::Record;
+use super::index::{Entry, Index};
 use super::key::Key;
 
 /// Enough for all but a few keys to be named by their hint.
@@ -29,7 +28,7 @@ pub(crate) struct KeyTable {
     /// In no order. The last one takes the place of a deleted one.
     rows: Vec<(Key, Record)>,
     /// The row of each key.
-    tree: BTreeMap<Key, u32>,
+    tree: Index<u32>,
     /// The likely rows of a key, by the last bits of its hash. As many as [`hints_for`] returns, or more.
     hints: Vec<[u32; 2]>,
 }
@@ -43,7 +42,8 @@ impl Default for KeyTable {
 impl KeyTable {
     /// Adds keys in order, all at once: that takes much less time than one by one.
     pub(crate) fn from_sorted(rows: Vec<(Key, Record)>) -> Self {
-        let tree = rows.iter().map(|(key, _)| key.clone()).zip(0..).collect();
+        let numbered = rows.iter().zip(0..u32::MAX);
+        let tree = Index::from_sorted(numbered.map(|((key, record), row)| entry(key, record, row)));
         let mut keys = Self { rows, tree, hints: Vec::new() };
         keys.hints = vec![[0; 2]; hints_for(keys.rows.len())];
         for row in 0..keys.next_row() {
@@ -56,9 +56,9 @@ impl KeyTable {
         self.rows.len()
     }
 
-    pub(crate) fn get(&self, key: &[u8]) -> Option<&Record> {
-        let row = self.hinted(key).or_else(|| self.tree.get(key).copied())?;
-        Some(&self.row(row).1)
+    /// The stored key, and its record.
+    pub(crate) fn get(&self, key: &[u8]) -> Option<&(Key, Record)> {
+        Some(self.row(self.hinted(key).or_else(|| Some(self.tree.get(key)?.value))?))
     }
 
     /// The same to change it, with the stored key.
@@ -66,7 +66,7 @@ impl KeyTable {
         let row = match self.hinted(key) {
             Some(row) => row,
             None => {
-                let row = *self.tree.get(key)?;
+                let row = self.tree.get(key)?.value;
                 self.leave_hint(row);
                 row
             }
@@ -77,7 +77,7 @@ impl KeyTable {
     /// Adds a new key.
     pub(crate) fn insert(&mut self, key: Key, record: Record) {
         let row = self.next_row();
-        self.tree.insert(key.clone(), row);
+        self.tree.insert(entry(&key, &record, row));
         self.rows.push((key, record));
         if self.hints.len() < hints_for(self.rows.len()) {
             // One more bit of each hash counts, and either way the hint is where it was.
@@ -87,11 +87,11 @@ impl KeyTable {
     }
 
     /// Removes a key and its record.
-    pub(crate) fn remove(&mut self, key: &[u8]) -> Option<(Key, Record)> {
-        let row = self.tree.remove(key)?;
+    pub(crate) fn remove(&mut self, key: &Key) -> Option<(Key, Record)> {
+        let row = self.tree.remove(key)?.value;
         let removed = self.rows.swap_remove(row as usize);
         if let Some((moved, _)) = self.rows.get(row as usize) {
-            *self.tree.get_mut(moved).expect("each row is in the tree") = row;
+            *self.tree.value_mut(moved).expect("each row is in the tree") = row;
             self.leave_hint(row);
         }
         if self.rows.capacity() > LEAST_ROOM && self.rows.len() < self.rows.capacity() / 4 {
@@ -102,9 +102,14 @@ impl KeyTable {
         Some(removed)
     }
 
-    /// The keys from `start` on, in order.
-    pub(crate) fn range<'a>(&'a self, start: Bound<&[u8]>) -> impl Iterator<Item = (&'a Key, &'a Record)> + use<'a> {
-        self.tree.range::<[u8], _>((start, Bound::Unbounded)).map(|(key, row)| (key, &self.row(*row).1))
+    /// The keys in order, each with its row.
+    pub(crate) const fn index(&self) -> &Index<u32> {
+        &self.tree
+    }
+
+    /// The record of a key in the index.
+    pub(crate) fn record(&self, entry: &Entry<u32>) -> &Record {
+        &self.row(entry.value).1
     }
 
     /// Reads the hints of all keys, then their rows: within each step no address depends on a cache miss, so the processor
@@ -150,6 +155,10 @@ impl KeyTable {
     }
 }
 
+fn entry(key: &Key, record: &Record, row: u32) -> Entry<u32> {
+    Entry { key: key.clone(), since: record.current.value.create_revision, value: row }
+}
+
 /// How many hints there are for so many rows: a power of two.
 fn hints_for(rows: usize) -> usize {
     (HINTS_PER_ROW * rows).next_power_of_two().min(MAX_HINTS)
@@ -157,10 +166,12 @@ fn hints_for(rows: usize) -> usize {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+    use std::ops::Bound;
     use std::sync::Arc;
 
     use super::*;
-    use crate::model::Revision;
+    use crate::model::{Direction, Revision};
     use crate::store::history::Current;
     use crate::store::past::Chain;
     use crate::store::version::Value;
@@ -174,11 +185,15 @@ mod tests {
         record.current.mod_revision.0
     }
 
+    fn all(keys: &KeyTable) -> impl Iterator<Item = (&Key, &Record)> {
+        keys.index().iter(Bound::Unbounded, Direction::Ascending).map(|entry| (&entry.key, keys.record(entry)))
+    }
+
     /// Compares with a map from keys to revisions, in order.
     fn check(keys: &KeyTable, expected: &BTreeMap<Vec<u8>, u64>) {
         assert_eq!(keys.len(), expected.len());
-        assert!(expected.iter().all(|(key, at)| keys.get(key).map(revision) == Some(*at)));
-        let listed = keys.range(Bound::Unbounded).map(|(key, record)| (key.bytes().to_vec(), revision(record)));
+        assert!(expected.iter().all(|(key, at)| keys.get(key).map(|(_, record)| revision(record)) == Some(*at)));
+        let listed = all(keys).map(|(key, record)| (key.bytes().to_vec(), revision(record)));
         assert!(listed.eq(expected.iter().map(|(key, at)| (key.clone(), *at))));
     }
 
@@ -193,7 +208,7 @@ mod tests {
             // First more keys are created than deleted, then the other way round.
             let comes = number.is_multiple_of(4) != (step < STEPS / 2);
             if !comes {
-                assert_eq!(keys.remove(&key).map(|(_, record)| revision(&record)), expected.remove(&key));
+                assert_eq!(keys.remove(&Key::from(&*key)).map(|(_, record)| revision(&record)), expected.remove(&key));
             } else if let Some((_, found)) = keys.get_mut(&key) {
                 *found = record(step);
                 expected.insert(key, step);
@@ -205,7 +220,7 @@ mod tests {
                 check(&keys, &expected);
             }
         }
-        let rows = keys.range(Bound::Unbounded).map(|(key, record)| (key.clone(), record.clone())).collect();
+        let rows = all(&keys).map(|(key, record)| (key.clone(), record.clone())).collect();
         check(&KeyTable::from_sorted(rows), &expected);
     }
 
@@ -225,7 +240,7 @@ mod tests {
         let mut keys = KeyTable::default();
         let names: Vec<Vec<u8>> = (0..100_000_u32).map(|number| number.to_be_bytes().to_vec()).collect();
         names.iter().for_each(|name| keys.insert(Key::from(&**name), record(1)));
-        assert!(names.iter().all(|name| keys.remove(name).is_some()));
+        assert!(names.iter().all(|name| keys.remove(&Key::from(&**name)).is_some()));
         assert!(keys.rows.capacity() <= LEAST_ROOM && keys.hints.capacity() <= 2 * HINTS_PER_ROW * LEAST_ROOM);
     }
 }

@@ -1,104 +1,108 @@
-//! Changing the store: all that one command writes and deletes is one revision.
+//! Changing the store. A revision is open from its first change until [`Store::finish_revision`], which may be many slices
+//! later. Until then readers see the one before it, like any other revision of the past.
 
-use super::change_log::ChangedKeys;
-use super::history::{Current, Record, Tombstone};
+use std::ops::Bound;
+
+use super::history::{Current, Record};
+use super::index::Entry;
 use super::key::Key;
 use super::version::{Value, Version};
 use super::{Store, cost, live_bytes};
-use crate::model::{LeaseEnd, LeaseId, Revision};
+use crate::model::{Direction, Keys, LeaseId, MAX_KEY_BYTES};
 
-/// The changes of one revision, created by [`Store::change`] alone.
-pub(crate) struct Change<'a> {
-    store: &'a mut Store,
-    revision: Revision,
-    keys: ChangedKeys,
+/// The changes of the next revision so far.
+#[derive(Clone, Debug, Default)]
+pub(super) struct OpenRevision {
+    /// In order.
+    keys: Vec<Key>,
     cost: u64,
 }
 
 impl Store {
-    /// Deletes keys, which are in order, in one revision.
-    pub(crate) fn remove(&mut self, keys: &[Key]) {
-        self.change(|change| keys.iter().for_each(|key| _ = change.remove(key.bytes())));
+    /// How many keys the open revision has changed; 0 if there is none.
+    pub(crate) const fn open_changes(&self) -> usize {
+        self.open.keys.len()
     }
 
-    /// The same for the keys of leases that end.
-    pub(crate) fn remove_with_lease(&mut self, keys: &[Key], end: LeaseEnd) {
-        self.remove(keys);
-        if !keys.is_empty() {
-            self.note_lease_end(end);
+    /// Makes room for a revision of so many keys, so that a long list of them is not copied as it grows.
+    pub(crate) fn reserve_changes(&mut self, keys: usize) {
+        self.open.keys.reserve_exact(keys);
+    }
+
+    /// Makes the changes so far the next revision, and returns whether there were any.
+    pub(crate) fn finish_revision(&mut self) -> bool {
+        if self.open.keys.is_empty() {
+            return false;
         }
+        self.revision = self.revision.next();
+        self.changes.push(&mut self.open.keys, std::mem::take(&mut self.open.cost));
+        self.recent_hashes.push(self.hash);
+        true
     }
 
-    /// Runs `work`; all its changes are one revision. Without a change the revision stays.
-    pub(crate) fn change<T>(&mut self, work: impl FnOnce(&mut Change<'_>) -> T) -> T {
-        let revision = self.revision.next();
-        let mut change = Change { store: self, revision, keys: ChangedKeys::None, cost: 0 };
-        let result = work(&mut change);
-        let Change { keys, cost, .. } = change;
-        if keys != ChangedKeys::None {
-            self.revision = revision;
-            self.history_bytes += cost;
-            self.changes.push(keys);
-            self.recent_hashes.push(self.hash);
-        }
-        result
-    }
-}
-
-impl Change<'_> {
     /// Writes a value: the next version of the key, or the first one if the key does not exist, or is `recreated`. Key
     /// and value are copied here, so that a small value never keeps a receive buffer in memory; an existing key also,
     /// as that costs less than a second search. Keys must come in order.
     pub(crate) fn put(&mut self, key: &[u8], bytes: &[u8], lease: Option<LeaseId>, recreated: bool) {
-        let store = &mut *self.store;
-        store.touched_keys += 1;
-        let copy = store.past.copy(bytes);
-        let mut value = Value { bytes: copy, create_revision: self.revision, version: 1, lease };
-        let key = if let Some((key, record)) = store.present.get_mut(key) {
+        let revision = self.revision.next();
+        let mut value = Value { bytes: self.past.copy(bytes), create_revision: revision, version: 1, lease };
+        self.live_bytes += live_bytes(key, bytes.len());
+        if let Some((key, record)) = self.present.get_mut(key) {
             let old = &record.current.value;
             if !recreated {
                 value.create_revision = old.create_revision;
                 value.version = old.version + 1;
             }
-            self.cost += cost(key.bytes(), old.bytes.len());
-            store.live_bytes -= live_bytes(key.bytes(), old.bytes.len());
-            store.leases.move_key(key, old.lease, lease);
-            let current = Current::new(key.bytes(), self.revision, value);
-            store.hash = store.hash.minus(record.current.hash).plus(current.hash);
+            let (key, replaced_bytes) = (key.clone(), old.bytes.len());
+            self.live_bytes -= live_bytes(key.bytes(), replaced_bytes);
+            self.leases.move_key(&key, old.lease, lease);
+            let current = Current::new(key.bytes(), revision, value);
+            self.hash = self.hash.minus(record.current.hash).plus(current.hash);
             let old = std::mem::replace(&mut record.current, current).into_version();
-            record.previous = store.past.push(old, self.revision, record.previous);
-            key.clone()
+            record.previous = self.past.push(old, revision, record.previous);
+            self.note_change(key, replaced_bytes);
         } else {
+            self.has_had_long_keys |= key.len() > MAX_KEY_BYTES;
             let key = Key::from(key);
-            let previous = store.removed.remove(&key).map(|Tombstone { at, previous }| {
-                // A deleted key is counted, unless its deletion is compacted and not swept yet.
-                store.deleted_readable -= usize::from(at >= store.oldest);
-                store.past.push(Version { mod_revision: at, became: None }, self.revision, previous)
+            let previous = self.removed.remove(&key).map(|Entry { since, value: previous, .. }| {
+                self.past.push(Version { mod_revision: since, became: None }, revision, previous)
             });
-            self.cost += cost(key.bytes(), 0);
-            store.leases.move_key(&key, None, lease);
-            let current = Current::new(key.bytes(), self.revision, value);
-            store.hash = store.hash.plus(current.hash);
-            store.present.insert(key.clone(), Record { current, previous: previous.unwrap_or_default() });
-            key
-        };
-        store.live_bytes += live_bytes(key.bytes(), bytes.len());
-        self.keys.push(key);
+            self.leases.move_key(&key, None, lease);
+            let current = Current::new(key.bytes(), revision, value);
+            self.hash = self.hash.plus(current.hash);
+            self.present.insert(key.clone(), Record { current, previous: previous.unwrap_or_default() });
+            self.note_change(key, 0);
+        }
     }
 
     /// Deletes a key, and returns whether it existed. Keys must come in order.
-    pub(crate) fn remove(&mut self, key: &[u8]) -> bool {
-        let Some((key, record)) = self.store.present.remove(key) else { return false };
-        self.store.touched_keys += 1;
-        let Record { current, previous } = record;
-        self.cost += cost(key.bytes(), current.value.bytes.len());
-        self.store.hash = self.store.hash.minus(current.hash);
-        self.store.live_bytes -= live_bytes(key.bytes(), current.value.bytes.len());
-        self.store.leases.move_key(&key, current.value.lease, None);
-        let previous = self.store.past.push(current.into_version(), self.revision, previous);
-        self.store.removed.insert(key.clone(), Tombstone { at: self.revision, previous });
-        self.store.deleted_readable += 1;
-        self.keys.push(key);
+    pub(crate) fn remove(&mut self, key: &Key) -> bool {
+        let Some((key, Record { current, previous })) = self.present.remove(key) else { return false };
+        let (revision, replaced_bytes) = (self.revision.next(), current.value.bytes.len());
+        self.hash = self.hash.minus(current.hash);
+        self.live_bytes -= live_bytes(key.bytes(), replaced_bytes);
+        self.leases.move_key(&key, current.value.lease, None);
+        let previous = self.past.push(current.into_version(), revision, previous);
+        self.removed.insert(Entry { key: key.clone(), since: revision, value: previous });
+        self.note_change(key, replaced_bytes);
         true
+    }
+
+    /// Deletes the first of `keys`, at most `limit` of them, and returns how many.
+    pub(crate) fn remove_first(&mut self, keys: &Keys, limit: usize) -> usize {
+        let existing = self.present.index().iter(Bound::Included(keys.start()), Direction::Ascending);
+        let first = existing.map(|entry| &entry.key).take_while(|key| keys.contains(key.bytes())).take(limit);
+        first.cloned().collect::<Vec<_>>().iter().filter(|key| self.remove(key)).count()
+    }
+
+    fn note_change(&mut self, key: Key, replaced_bytes: usize) {
+        assert!(
+            self.open.keys.last().is_none_or(|last| *last < key),
+            "a revision changes each of its keys once, in order"
+        );
+        let cost = cost(key.bytes(), replaced_bytes);
+        (self.open.cost, self.history_bytes) = (self.open.cost + cost, self.history_bytes + cost);
+        self.touched_keys += 1;
+        self.open.keys.push(key);
     }
 }

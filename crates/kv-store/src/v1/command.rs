@@ -23,8 +23,8 @@ pub enum Command {
         /// The key.
         key: Bytes,
     },
-    /// Deletes keys with a prefix, in key order, at most [`crate::MAX_KEYS_PER_COMMAND`] of them (rule 13);
-    /// the client repeats it while the outcome says `more`.
+    /// Deletes the keys with a prefix. Below feature level 4 it deletes the first [`crate::MAX_KEYS_PER_COMMAND`] of them, and the
+    /// client repeats it while the outcome says `more`.
     DeletePrefix {
         /// The prefix.
         prefix: Bytes,
@@ -69,8 +69,7 @@ pub enum Command {
         /// The lease.
         id: LeaseId,
     },
-    /// Revokes a lease and deletes its keys, at most [`crate::MAX_KEYS_PER_COMMAND`] of them (rule 13); the client repeats it while
-    /// the outcome says `more`.
+    /// Revokes a lease and deletes its keys, below feature level 4 in batches like [`Self::DeletePrefix`].
     RevokeLease {
         /// The lease.
         id: LeaseId,

@@ -110,6 +110,6 @@ fn operation(op: &Op) -> Option<Operation> {
         }
         Op::Delete(Keys::Key(key)) => Some(Operation::Delete { key: key.clone() }),
         Op::Delete(Keys::Prefix(prefix)) => Some(Operation::DeletePrefix { prefix: prefix.clone() }),
-        Op::Get(_) | Op::Put(_) | Op::Delete(_) | Op::Increment { .. } | Op::Txn(_) => None,
+        Op::Get(_) | Op::GetAt(..) | Op::Put(_) | Op::Delete(_) | Op::Increment { .. } | Op::Txn(_) => None,
     }
 }

@@ -1,21 +1,21 @@
 //! What the queries of the first release return.
 
 use std::num::NonZeroU64;
-use std::ops::Bound;
 
 use bytes::Bytes;
 
 use super::{Answer, Found, Item, Query, RevisionError};
-use crate::model::{LeaseId, MAX_ANSWER_BYTES, MAX_KEYS_LOOKED_AT, MAX_KEYS_PER_COMMAND, Revision, Stamp};
-use crate::store::{Key, Present, Store, key_value};
+use crate::model::{
+    Direction, Keys, LeaseId, MAX_ANSWER_BYTES, MAX_KEYS_LOOKED_AT, MAX_KEYS_PER_COMMAND, Revision, Stamp,
+};
+use crate::store::{Present, Store, Visit, key_value};
 
 /// Reads the present state. Returns the answer, and how many keys it has visited.
 pub(crate) fn query(store: &Store, query: &Query, now: Stamp) -> (Answer, usize) {
     let (found, visited) = match query {
         Query::Get { key } => (Found::Value(store.present(key).map(|present| item(key, &present, false))), 1),
         Query::Scan { prefix, from, limit, keys_only } => {
-            let keys = store.range(prefix, from.as_ref().unwrap_or(prefix));
-            page(keys.map(|(key, present)| (key, (Some(present), 1))), *limit, *keys_only)
+            page(scan(store, prefix, from.as_ref(), store.revision()), *limit, *keys_only)
         }
         Query::Leases { from } => leases(store, *from, now),
     };
@@ -42,9 +42,7 @@ pub(crate) fn query_at(
             (Found::Value(item), visited)
         }
         Query::Scan { prefix, from, limit, keys_only } => {
-            let histories = store.histories(Bound::Included(Ord::max(prefix, from.as_ref().unwrap_or(prefix))));
-            let within = histories.take_while(|(key, _)| key.bytes().starts_with(prefix));
-            page(within.map(|(key, history)| (key, history.look_up(revision))), *limit, *keys_only)
+            page(scan(store, prefix, from.as_ref(), revision), *limit, *keys_only)
         }
         // Leases have no history.
         Query::Leases { from } => leases(store, *from, now),
@@ -54,8 +52,19 @@ pub(crate) fn query_at(
 
 /// One key at `revision`, and how many of its versions were visited.
 pub(crate) fn item_at(store: &Store, key: &[u8], revision: Revision) -> (Option<Item>, usize) {
-    let (present, versions) = store.history(key).map_or((None, 1), |history| history.look_up(revision));
+    let (present, versions) = store.history(key).map_or((None, 1), |(_, history)| history.look_up(revision));
     (present.map(|present| item(key, &present, false)), versions)
+}
+
+/// Visits the keys with `prefix` at `revision`, from `from` on.
+fn scan<'a>(
+    store: &'a Store,
+    prefix: &Bytes,
+    from: Option<&Bytes>,
+    revision: Revision,
+) -> impl Iterator<Item = Visit<'a>> + use<'a> {
+    let keys = Keys::Prefix(prefix.clone()).resumed_at(Ord::max(prefix, from.unwrap_or(prefix)).clone());
+    store.visit(&keys, revision, Direction::Ascending)
 }
 
 /// A page of the granted leases with the time they have left. It visits no more than [`MAX_KEYS_LOOKED_AT`].
@@ -77,15 +86,11 @@ fn leases(store: &Store, from: Option<LeaseId>, now: Stamp) -> (Found, usize) {
 /// A page of those `keys` that exist, and how many versions it has visited. It has at most `limit` items, at most
 /// [`MAX_KEYS_PER_COMMAND`], and at most [`MAX_ANSWER_BYTES`] of keys and values, except for a first item that is larger. It also
 /// ends once it has visited [`MAX_KEYS_LOOKED_AT`] versions.
-fn page<'a>(
-    keys: impl Iterator<Item = (&'a Key, (Option<Present<'a>>, usize))>,
-    limit: u32,
-    keys_only: bool,
-) -> (Found, usize) {
+fn page<'a>(keys: impl Iterator<Item = Visit<'a>>, limit: u32, keys_only: bool) -> (Found, usize) {
     let limit = usize::try_from(limit).unwrap_or(usize::MAX).min(MAX_KEYS_PER_COMMAND);
     let mut items = Vec::new();
     let (mut size_bytes, mut visited) = (0, 0);
-    for (key, (present, versions)) in keys {
+    for (key, present, versions) in keys {
         let added_bytes = present.map_or(0, |present| item_bytes(key.bytes(), &present, keys_only));
         let is_full = size_bytes + added_bytes > MAX_ANSWER_BYTES && !items.is_empty();
         if visited >= MAX_KEYS_LOOKED_AT || (present.is_some() && (items.len() == limit || is_full)) {

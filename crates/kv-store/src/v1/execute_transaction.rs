@@ -1,10 +1,8 @@
 //! Transactions of the first release: they run as operations, within the limits of that release.
 
-use super::dispatch::check_value;
+use super::dispatch::{check_key, check_value};
 use super::{Effect, Item, Operation, OperationResult, Transaction};
-use crate::execute::{Budget, Draft};
-use crate::model::{MAX_TRANSACTION_OPERATIONS, Op, OpResult, Page, Refusal, Stamp, check_key};
-use crate::store::Store;
+use crate::model::{MAX_TRANSACTION_OPERATIONS, OpResult, Page, Refusal};
 
 impl Transaction {
     /// Whether each part is within the store's limits.
@@ -18,19 +16,13 @@ impl Transaction {
         then.iter().chain(otherwise).try_for_each(Operation::check)
     }
 
-    /// Runs one of the two lists.
-    pub(super) fn perform(&self, store: &mut Store, now: Stamp) -> Result<Effect, Refusal> {
-        let (mut draft, mut results) = (Draft::new(store, now, Budget::OF_V1_TRANSACTION), Vec::new());
-        draft.run(&Op::Txn(self.clone().into()), &mut results)?;
-        let (visited, writes) = (draft.budget.visited, draft.into_writes());
-        store.charge(visited);
+    /// Its effect, from the results of the operation that it was converted to.
+    pub(super) fn effect(&self, results: Vec<OpResult>) -> Effect {
         let mut results = results.into_iter();
         let succeeded = results.next() == Some(OpResult::Txn { succeeded: true });
         let operations = if succeeded { &self.then } else { &self.otherwise };
         let results = operations.iter().zip(results).map(|(operation, result)| operation.result(result));
-        let results = results.collect::<Result<_, _>>()?;
-        writes.commit(store, now)?;
-        Ok(Effect::Transacted { succeeded, results })
+        Effect::Transacted { succeeded, results: results.collect() }
     }
 }
 
@@ -46,9 +38,8 @@ impl Operation {
         }
     }
 
-    fn result(&self, result: OpResult) -> Result<OperationResult, Refusal> {
-        Ok(match (self, result) {
-            (Self::Get { .. }, OpResult::Got(Page { next: Some(_), .. })) => return Err(Refusal::AnswerTooLarge),
+    fn result(&self, result: OpResult) -> OperationResult {
+        match (self, result) {
             (Self::Get { .. }, OpResult::Got(mut page)) => OperationResult::Got(page.items.pop().map(Item::from)),
             (_, OpResult::Got(Page { items, next, .. })) => {
                 OperationResult::Scanned { items: items.into_iter().map(Item::from).collect(), next }
@@ -58,6 +49,6 @@ impl Operation {
             (_, OpResult::Incremented(_) | OpResult::Txn { .. } | OpResult::Lease(_)) => {
                 unreachable!("no operation of the first release has such a result")
             }
-        })
+        }
     }
 }

@@ -26,11 +26,11 @@ fn operations() {
     golden.end();
 }
 
-fn range() -> Keys {
+pub(crate) fn range() -> Keys {
     Keys::Range { from: bytes("a"), to: Some(bytes("c")) }
 }
 
-fn item() -> KeyValue {
+pub(crate) fn item() -> KeyValue {
     let (create_revision, mod_revision) = (Revision(3), Revision(300));
     KeyValue { key: bytes("k"), value: bytes("v"), create_revision, mod_revision, version: 2, lease: Some(lease(5)) }
 }
@@ -125,7 +125,6 @@ fn pushes(golden: &mut Golden) {
     );
     let kind = RequestErrorKind::Compacted { oldest: revision };
     golden.check("ended", &WatchPush::Ended(RequestError { kind, message: "no".into(), maybe_applied: false }));
-    assert_variants::<WatchPush>(2);
     assert_variants::<LeaseEnd>(2);
 }
 

@@ -1,23 +1,28 @@
 //! The store from outside: it applies entries and returns replies.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
 
+mod any_size;
 mod auth;
 mod calls;
 mod commands;
 mod envelope;
 mod exactly_once;
 mod golden;
+mod golden_any_size;
 mod golden_auth;
 mod golden_ops;
 mod hashes;
 mod leases;
+mod listings;
 mod maintenance;
 mod new_history;
 mod ops;
+mod ops_generators;
 mod ops_limits;
 mod ops_model;
 mod ops_twin;
 mod sessions;
+mod slices;
 mod snapshot;
 mod snapshot_corruption;
 mod snapshot_model;

@@ -5,6 +5,7 @@ use kv_store::ops::{
     Get, MAX_OP_DEPTH, MAX_OP_PARTS, MAX_OP_TTL_MS, MAX_PUT_BYTES, Op, OpEnvelope, OpRequest, OpResult, Page, Put,
     PutLease, Read, Write,
 };
+use kv_store::protocol::{MAX_LARGE_OP_DEPTH, MAX_LARGE_OP_PARTS};
 use kv_store::{
     COMPACTED_KEYS_PER_COMMAND, Effect, Keys, MAX_ENVELOPE_BYTES, MAX_KEY_BYTES, MAX_KEYS_LOOKED_AT,
     MAX_KEYS_PER_COMMAND, Part, Principal, Refusal, Revision, Test,
@@ -130,14 +131,17 @@ fn validation_and_decoding_have_the_same_limits() {
     let deep = |depth| (0..depth).fold(put("a", "1"), |op, _| all_of([op]));
     let wide =
         |parts: usize| all_of(vec![put("a", "1"); parts - 3].into_iter().chain([only_if(prefix(""), Test::Absent)]));
-    let mut shop = Shop::with_ops();
-    for op in [deep(MAX_OP_DEPTH), wide(MAX_OP_PARTS), all_of(vec![deep(MAX_OP_DEPTH - 1); 2])] {
-        assert_eq!(op.validate(), Ok(()));
-        shop.op(op).unwrap();
-    }
-    for op in [deep(MAX_OP_DEPTH + 1), wide(MAX_OP_PARTS + 1)] {
-        assert_eq!(op.validate(), Err(Refusal::TooManyParts));
-        assert_eq!(shop.op(op), Err(Refusal::Unreadable));
+    let levels =
+        [(Shop::with_ops(), MAX_OP_DEPTH, MAX_OP_PARTS), (Shop::of_any_size(), MAX_LARGE_OP_DEPTH, MAX_LARGE_OP_PARTS)];
+    for (mut shop, depth, parts) in levels {
+        for op in [deep(depth), wide(parts), all_of(vec![deep(depth - 1); 2])] {
+            assert_eq!(op.validate(), Ok(()));
+            shop.op(op).unwrap();
+        }
+        for op in [deep(depth + 1), wide(parts + 1)] {
+            assert_eq!(op.validate().err(), (depth == MAX_LARGE_OP_DEPTH).then_some(Refusal::TooManyParts));
+            assert_eq!(shop.op(op), Err(Refusal::Unreadable));
+        }
     }
 }
 
@@ -155,8 +159,8 @@ fn a_megabyte_of_nested_transactions_does_not_overflow_the_stack() {
 proptest! {
     /// Small numbers are variants and lengths, so many of these decode.
     #[test]
-    fn no_bytes_cause_a_panic(body in proptest::collection::vec(prop_oneof![9 => 0..5u8, 1 => any::<u8>()], 0..24)) {
-        let (mut shop, empty) = (Shop::with_ops(), seal(all_of([])));
+    fn no_bytes_cause_a_panic(body in proptest::collection::vec(prop_oneof![9 => 0..6u8, 1 => any::<u8>()], 0..24)) {
+        let (mut shop, empty) = (Shop::of_any_size(), seal(all_of([])));
         for length in 0..=body.len() {
             let entry = Bytes::from([&empty[..empty.len() - 5], &body[..length]].concat());
             let is_unreadable = OpEnvelope::decode(&entry).unwrap().is_err();

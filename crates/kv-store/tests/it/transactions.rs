@@ -178,16 +178,16 @@ fn keys_touched_by_a_command_are_counted() {
     assert_eq!(shop.store.touched_keys(), 1);
     let scan = |limit| Operation::Scan { prefix: bytes("k/"), limit, keys_only: true };
     transact(&mut shop, &[], vec![scan(10), scan(5)], vec![]).unwrap();
-    assert_eq!(shop.store.touched_keys(), 17, "of each list the one behind it, too");
+    assert_eq!(shop.store.touched_keys(), 3 + 17, "each operation, and of each list the key behind it too");
     shop.set("large", &"v".repeat(MAX_ANSWER_BYTES - 5)).unwrap();
     let large = || Operation::Get { key: bytes("large") };
     transact(&mut shop, &[], vec![scan(100), large(), large()], vec![]).unwrap_err();
-    assert_eq!(shop.store.touched_keys(), 103, "single keys count, too");
+    assert_eq!(shop.store.touched_keys(), 3 + 102, "single keys count, too");
     transact(&mut shop, &[], vec![large(), scan(1_000)], vec![]).unwrap();
-    assert_eq!(shop.store.touched_keys(), 2, "the list had no room for any");
+    assert_eq!(shop.store.touched_keys(), 3 + 2, "the list had no room for any");
     let remove = || Operation::DeletePrefix { prefix: bytes("k/") };
     transact(&mut shop, &[], vec![remove(), remove()], vec![]).unwrap();
-    assert_eq!(shop.store.touched_keys(), 3_000, "listed, passed over, removed");
+    assert_eq!(shop.store.touched_keys(), 3 + 3_000, "listed, passed over, removed");
 }
 
 /// Before a command is applied it is known to be short, or may be as long as one command can be.
@@ -205,13 +205,9 @@ fn cost_of_long_commands_is_estimated() {
     let scan = |prefix, limit| Operation::Scan { prefix: bytes(prefix), limit, keys_only: true };
     assert_eq!(expected(Command::Delete { key: bytes("k/1") }), 1);
     assert_eq!(expected(Command::DeletePrefix { prefix: bytes("k/100") }), 11);
-    assert_eq!(
-        expected(Command::DeletePrefix { prefix: bytes("k/1") }),
-        3_000,
-        "more than are counted: as many as there are"
-    );
+    assert_eq!(expected(Command::DeletePrefix { prefix: bytes("k/1") }), 1_111);
     assert_eq!(expected_of(vec![scan("k/", 10), set("a", "b"), scan("none", 10_000)]), 11);
-    assert_eq!(expected_of(vec![scan("k/", 1_000), scan("k/10", 1_000)]), 2_000, "only a few are counted in all");
+    assert_eq!(expected_of(vec![scan("k/10", 1_000); 17]), 16 * 111 + 1_000, "only a few are counted in all");
     assert_eq!(shop.store.expected_keys(&bytes("no envelope")), 1);
 }
 

@@ -142,6 +142,8 @@ pub struct Replica<M: StateMachine, W> {
     voted_disks: Option<VotedDisks>,
     /// How much more work may be applied in this iteration.
     apply_budget: usize,
+    /// How much of a long command is applied at a time.
+    slice_effort: usize,
     /// Whether a client has used the read lease since the last flush.
     is_lease_used: bool,
     expire_at: Instant,
@@ -208,6 +210,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             leader_changes: LeaderChanges::default(),
             voted_disks: None,
             apply_budget: MAX_EFFORT_PER_ITERATION,
+            slice_effort: MAX_EFFORT_PER_ITERATION,
             is_lease_used: false,
             expire_at: now,
             shared,

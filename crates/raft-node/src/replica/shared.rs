@@ -41,6 +41,8 @@ pub(super) struct Shared {
     pub(super) formed: Option<Formed>,
     /// The last entry applied to the state machine.
     pub(super) applied: LogIndex,
+    /// The entry after that is applied in part, so the state is that of no index.
+    pub(super) is_between_slices: bool,
     /// The leader's snapshot that the state machine is being restored from. Nothing is applied meanwhile.
     pub(super) restoring: Option<Snapshot>,
     /// The state is wrong: nothing is applied or read until a snapshot has replaced it.
@@ -101,6 +103,7 @@ impl Shared {
             config,
             formed,
             applied,
+            is_between_slices: false,
             restoring: None,
             is_quarantined: false,
             is_stopping: false,

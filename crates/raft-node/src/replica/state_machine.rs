@@ -49,11 +49,18 @@ impl<M: StateMachine, W> Replica<M, W> {
         let entry = raft.log().entry(index).expect("what is committed is in the log");
         let Entry { position, stamp, .. } = *entry;
         self.shared.clock.observe(stamp);
-        self.snapshots.note_applied(entry.size_bytes());
+        let was_sliced = self.shared.is_between_slices;
         let reply = match &entry.payload {
             Payload::Command(command) => {
+                let reply = self.machine.apply_slice(index, stamp, command, self.slice_effort);
+                self.shared.is_between_slices = reply.is_none();
+                // After the last slice too: else a run of long commands would leave no moment for a snapshot to begin.
+                if reply.is_none() || was_sliced {
+                    self.apply_budget = 0;
+                }
+                let Some(reply) = reply else { return };
                 self.shared.counters.commands_applied += 1;
-                Some(self.machine.apply(index, stamp, command))
+                Some(reply)
             }
             Payload::Configuration(configuration) => {
                 self.machine.raise_feature_level(configuration.feature_level());
@@ -61,10 +68,17 @@ impl<M: StateMachine, W> Replica<M, W> {
             }
             Payload::Noop => None,
         };
+        self.snapshots.note_applied(entry.size_bytes());
         let effort = if reply.is_some() { self.machine.last_effort().max(1) } else { 1 };
         self.shared.applied = index;
         let reply_bytes = self.requests.commands.handle_applied(&mut self.shared, position, reply);
         self.apply_budget = self.apply_budget.saturating_sub(effort + reply_bytes / REPLY_BYTES_PER_EFFORT);
+    }
+
+    /// Applies long commands in slices of this size. For tests, which want many slices from a few keys.
+    #[doc(hidden)]
+    pub const fn set_slice_effort(&mut self, effort: usize) {
+        self.slice_effort = effort;
     }
 
     // --- leases --------------------------------------------------------------------------------------------------
@@ -114,6 +128,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     pub(super) fn send_state_hash(&mut self) {
         if self.state_check.compares_at(self.shared.applied)
             && self.shared.is_state_usable()
+            && !self.shared.is_between_slices
             && let Some(hash) = self.machine.state_hash()
         {
             let finding = self.state_check.send_hash(&mut self.shared, hash);
@@ -236,7 +251,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     fn use_restored(&mut self, snapshot: &Snapshot) {
         let last = snapshot.last;
         self.machine.raise_feature_level(snapshot.configuration.feature_level());
-        self.shared.applied = last.index;
+        (self.shared.applied, self.shared.is_between_slices) = (last.index, false);
         self.shared.clock.observe(snapshot.stamp);
         self.requests.commands.fail_through(&mut self.shared, last.index);
         self.snapshots.handle_restored(self.shared.now);

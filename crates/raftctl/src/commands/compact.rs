@@ -17,7 +17,7 @@ pub(super) const COMMANDS: &[Spec] = &[Spec {
     summary: "discard the history before a revision",
     words: (1, 1),
     notes: "Afterwards reads and watches of earlier revisions fail with `compacted`. The cluster\n\
-                also compacts automatically, after 5 minutes. With users it needs the role root.",
+                also compacts automatically, after 24 hours. With users it needs the role root.",
     examples: &["compact 1200"],
     writes: true,
     parse: Compact::parse,

@@ -72,7 +72,7 @@ pub(super) const COMMANDS: &[Spec] = &[
         flags: &[PREFIX, FROM_KEY, TO_KEY, FlagSpec::switch("--all", "all keys")],
         unlisted_flags: SHORT_BOUNDS,
         notes: "Exit code 1 if nothing was deleted.\n\
-                Keys are deleted in batches of 10,000; each batch is atomic.\n\
+                All keys are deleted in one revision (below feature level 4: 10,000 at a time).\n\
                 An empty P matches every key, as in `--prefix \"$APP\"` with APP unset.\n\
                 In that case raftctl asks first on a terminal, and prints a warning in a script.",
         examples: &["del config/color", "del --prefix session/", "del --from-key log/2024 --to-key log/2026"],

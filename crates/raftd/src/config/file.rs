@@ -127,6 +127,7 @@ fn value_text(kind: Kind, value: &DeValue<'_>) -> Result<String, &'static str> {
         Kind::Number => (integer(), "an integer"),
         Kind::Size => (integer().or_else(string), "an integer or a string such as \"64MiB\""),
         Kind::Duration => (string(), "a string such as \"30ms\""),
+        Kind::Age => (integer().or_else(string), "a string such as \"24h\", or 0"),
         Kind::Switch => (value.as_bool().map(|is_on| is_on.to_string()), "true or false"),
         Kind::List | Kind::RepeatableList => (string().or_else(|| joined(value)), "a string or an array of strings"),
         Kind::DurationRange | Kind::Path | Kind::Text => (string(), "a string"),

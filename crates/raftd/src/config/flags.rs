@@ -32,7 +32,7 @@ fn flag(row: &Row) -> Arg {
         Kind::RepeatableList => flag.action(ArgAction::Append),
         Kind::Path => flag.value_parser(value_parser!(OsString)),
         // A negative number is then reported as such, and not as an unknown flag.
-        Kind::Number | Kind::Size | Kind::Duration | Kind::DurationRange => flag.allow_hyphen_values(true),
+        Kind::Number | Kind::Size | Kind::Duration | Kind::Age | Kind::DurationRange => flag.allow_hyphen_values(true),
         Kind::List | Kind::Text => flag,
     }
 }

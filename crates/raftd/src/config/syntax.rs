@@ -28,6 +28,8 @@ pub(super) enum Kind {
     Number,
     Size,
     Duration,
+    /// A long duration, or 0.
+    Age,
     DurationRange,
     /// A flag without a value, or `true` or `false`.
     Switch,
@@ -96,6 +98,8 @@ pub(super) const SIZE: Syntax<u64> =
 pub(super) const DURATION: Syntax<Duration> =
     Syntax::new(Kind::Duration, "DURATION", |text| Ok(parse_duration(text)?), |time| Period(*time).to_string());
 
+pub(super) const AGE: Syntax<Duration> = Syntax::new(Kind::Age, "DURATION", parse_age, print_age);
+
 pub(super) const TIMEOUT_RANGE: Syntax<TimeoutRange> =
     Syntax::new(Kind::DurationRange, "MIN..MAX", parse_timeout_range, print_timeout_range);
 
@@ -104,6 +108,29 @@ pub(super) const TIMEOUT_RANGE: Syntax<TimeoutRange> =
 pub(crate) struct TimeoutRange {
     pub(crate) min: Duration,
     pub(crate) max: Duration,
+}
+
+/// The units of an age in seconds, the largest first.
+const AGE_UNITS: [(&str, u64); 3] = [("h", 3_600), ("m", 60), ("s", 1)];
+
+fn parse_age(text: &str) -> Result<Duration, Problem> {
+    let text = text.trim();
+    if text == "0" {
+        return Ok(Duration::ZERO);
+    }
+    let is_number = |number: &&str| number.bytes().all(|byte| byte.is_ascii_digit());
+    let split = |(unit, seconds): &(&str, u64)| Some((text.strip_suffix(unit).filter(is_number)?, *seconds));
+    let (number, seconds) = AGE_UNITS
+        .iter()
+        .find_map(split)
+        .ok_or(Problem::Expected("a whole number with h, m or s, such as 24h; or 0 for no limit"))?;
+    Ok(Duration::from_secs(parse_number(number)?.checked_mul(seconds).ok_or(UnitError::TooLarge)?))
+}
+
+fn print_age(age: &Duration) -> String {
+    let seconds = age.as_secs();
+    let unit = AGE_UNITS.iter().find(|(_, unit)| seconds > 0 && seconds.is_multiple_of(*unit));
+    unit.map_or_else(|| "0".to_owned(), |(name, unit)| format!("{}{name}", seconds / unit))
 }
 
 fn parse_level(text: &str) -> Result<u32, Problem> {

@@ -96,6 +96,8 @@ settings! {
     log_filter: LogFilter = "log-filter", LOG_FILTER, Default("info"), variable "RUST_LOG";
     /// Highest feature level allowed for the cluster, to keep a downgrade possible
     max_feature_level: Option<u32> = "max-feature-level", FEATURE_LEVEL, Optional;
+    /// Maximum age of the change history, 0 for unlimited; the leader's value applies
+    history_age: Duration = "history-age", AGE, Default("24h");
 
     /// Enable users when the cluster forms, with this password for root
     initial_root_password_file: Option<PathBuf> = "initial-root-password-file", FILE, Optional;

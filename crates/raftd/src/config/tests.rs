@@ -154,6 +154,8 @@ const REFUSED: &str = r#"
 --max-request-bytes 2097153 => expected a value from 1KiB to 2MiB
 --max-request-bytes 1MiB => a request with the largest key and value has up to 1029KiB; raise max-request-bytes to that, or lower max-key-bytes or max-value-bytes
 --log-format xml => expected pretty or json
+--history-age 5 => expected a whole number with h, m or s, such as 24h; or 0 for no limit
+--history-age 1.5h => expected a whole number with h, m or s, such as 24h; or 0 for no limit
 --max-feature-level x => expected a number
 --max-feature-level 4294967296 => the value is too large
 "#;
@@ -369,6 +371,7 @@ fn the_precedence_is_flags_variables_file_defaults() {
         "# cluster is not set",
         "log-filter = \"info\"  # default",
         "# max-feature-level is not set",
+        "history-age = \"24h\"  # default",
     ] {
         assert!(printed.lines().any(|printed| printed == line), "{line}\n{printed}");
     }

@@ -38,7 +38,9 @@ impl<'a> Startup<'a> {
         let (http_threads_guard, http_threads) =
             HttpThreads::start().map_err(|error| RunError::failed_at("cannot start the threads for HTTP", error))?;
         let audit_log = config.settings().audit_log.then_some(&logging::Audit as _);
-        let service = ClientService::new(service_limits(config)).with_users(initial_root(config)?, audit_log);
+        let history_age = Some(config.settings().history_age).filter(|age| !age.is_zero());
+        let service = ClientService::new(service_limits(config)).with_history_age(history_age);
+        let service = service.with_users(initial_root(config)?, audit_log);
         tls.warnings().iter().for_each(|warning| warn!("{warning}"));
 
         // A client rejects port 0, so port 1 stands in for it until the node has bound a real one.

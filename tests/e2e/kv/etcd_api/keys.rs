@@ -49,8 +49,9 @@ async fn reads_and_deletions_are_not_limited_to_one_native_page() {
     let seen = client.call::<TxnResponse>(Method::Txn, &txn).await.unwrap().responses.remove(0).response_range.unwrap();
     assert!(seen.kvs.len() == 15_000 && seen.kvs.iter().all(|kv| kv.value == "v"), "it reads before it writes");
     let txn = TxnRequest { success: vec![write("44997"), read, write("44996")], ..TxnRequest::default() };
-    let failure = client.call::<TxnResponse>(Method::Txn, &txn).await.unwrap_err();
-    assert!(failure.message.starts_with("the transaction was applied"), "{failure}");
+    let seen = client.call::<TxnResponse>(Method::Txn, &txn).await.unwrap().responses.remove(1).response_range.unwrap();
+    let new = seen.kvs.iter().filter(|kv| kv.value == "new").map(|kv| &kv.key);
+    assert!(seen.kvs.len() == 15_000 && new.eq(["44997", "44998"]), "it reads between its writes");
 
     let delete = DeleteRangeRequest { key: ALL, range_end: "12".into(), prev_kv: true };
     let deleted: DeleteRangeResponse = client.call(Method::DeleteRange, &delete).await.unwrap();

@@ -13,7 +13,7 @@ use crate::security::users::{SECRET, secured, user};
 fn invalid_requests_and_foreign_pages_are_rejected_with_a_reason() {
     let cluster = Cluster::start(1);
     let (address, put) = (cluster.address(1), r#"{"key":"YQ=="}"#);
-    let deep = r#"{"success":[{"request_txn":"#.repeat(20) + "{}" + &"}]}".repeat(20);
+    let too_long = format!(r#"{{"compare":[{}]}}"#, vec![r#"{"key":"YQ"}"#; 1 << 16].join(","));
     let (too_deep, own) = ("[".repeat(100_000), format!("Origin: http://{address}"));
     let cases: [(&str, &[&str], &str, u16, &str); 14] = [
         ("/v3/kv/put", &[], "", 400, "etcdserver: key is not provided"),
@@ -21,7 +21,7 @@ fn invalid_requests_and_foreign_pages_are_rejected_with_a_reason() {
         ("/v3/kv/put", &[], r#"{"key":"a b!"}"#, 400, "key: expected base64"),
         ("/v3/kv/put", &[], r#"{"key":"YQ","lease":1.5}"#, 400, "lease: expected an integer"),
         ("/v3/kv/range", &[], r#"{"key":"YQ==","sortOrder":"UP"}"#, 400, "NONE, ASCEND, DESCEND"),
-        ("/v3/kv/txn", &[], &deep, 400, "too many operations"),
+        ("/v3/kv/txn", &[], &too_long, 400, "too many operations"),
         ("/v3/kv/txn", &[], &too_deep, 400, "recursion limit"),
         ("/v3/kv/puts", &[], put, 404, "unknown method /v3/kv/puts"),
         ("/v3/maintenance/snapshot", &[], "{}", 501, "raftctl backup"),

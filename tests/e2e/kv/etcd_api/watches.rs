@@ -36,7 +36,7 @@ async fn watches_are_created_and_cancelled_as_in_etcd() {
         WatchCreateRequest { watch_id: 1, ..of_key("k") },
         WatchCreateRequest { range_end: "a".into(), ..of_key("k") },
         WatchCreateRequest { start_revision: 3, ..of_key("k") },
-        of_key(vec![b'k'; 5_000]),
+        of_key(vec![b'k'; 1_600_000]),
         of_key("quiet"),
     ];
     let mut watcher = Watcher::open(&client, watches).await;
@@ -46,7 +46,7 @@ async fn watches_are_created_and_cancelled_as_in_etcd() {
         r#"{"watch_id":"-1","created":true,"canceled":true,"cancel_reason":"mvcc: watcher range is empty"}"#,
         r#"{"created":true}"#,
         r#"{"canceled":true,"compact_revision":"4"}"#,
-        r#"{"watch_id":"-1","created":true,"canceled":true,"cancel_reason":"rpc error: code = InvalidArgument desc = the key has 5000 bytes, the limit is 4096"}"#,
+        r#"{"watch_id":"-1","created":true,"canceled":true,"cancel_reason":"rpc error: code = InvalidArgument desc = the key has 1600000 bytes, the limit is 1572864"}"#,
         r#"{"watch_id":"3","created":true}"#,
     ] {
         let mut response = watcher.next().await;

@@ -18,9 +18,11 @@ use raft_core::{LogIndex, LogPosition, Payload, Term};
 
 use super::leases::Leases;
 use super::rights::Rights;
+use super::table_model::TableModel;
 use super::{Step, Verdict};
 use crate::coverage::{Count, Coverage};
 use crate::envelope::{self, Content};
+use crate::table;
 
 /// A write, named by its session and sequence.
 pub(crate) type WriteId = (ClientId, u64);
@@ -44,6 +46,7 @@ pub(crate) struct Ledger {
     marks: Vec<Mark>,
     leases: Leases,
     pub(crate) rights: Rights,
+    pub(crate) table: TableModel,
     /// Each write: its reply where it was applied.
     writes: BTreeMap<WriteId, WriteRecord>,
     keys: BTreeSet<Bytes>,
@@ -54,6 +57,7 @@ pub(crate) struct Ledger {
 pub(crate) struct Mark {
     pub(crate) hash: StateHash,
     auth_hash: u128,
+    pub(crate) revision: Revision,
     pub(crate) oldest: Revision,
     pub(crate) history_bytes: u64,
     pub(crate) live_bytes: u64,
@@ -65,6 +69,7 @@ impl Mark {
         Self {
             hash: store.state_hash(),
             auth_hash: store.auth().hash(),
+            revision: store.revision(),
             oldest: store.oldest_revision(),
             history_bytes: store.history_bytes(),
             live_bytes: store.live_bytes(),
@@ -92,6 +97,7 @@ impl Ledger {
             marks: Vec::new(),
             leases: Leases::default(),
             rights: Rights::default(),
+            table: TableModel::default(),
             writes: BTreeMap::new(),
             keys: BTreeSet::new(),
         }
@@ -244,25 +250,47 @@ impl Ledger {
             }
             _ => envelope::open(command).map_err(|error| format!("entry {position} is no command: {error}"))?,
         };
+        let id = (session.client, session.sequence);
         if let Content::Op(compaction @ Write::Compact(_)) = &content {
             coverage.add(Count::CompactedByClient, reply.outcome.is_ok().into());
             let _ = self.reference.apply(index, stamp, &without_effect(command, compaction));
+        } else if let (Content::Op(write), Err(Refusal::Compacted { .. })) = (&content, &reply.outcome) {
+            self.check_compacted(id, &content)?;
+            let _ = self.reference.apply(index, stamp, &without_effect(command, write));
         } else if self.reference.apply_with_results(index, stamp, command) != reply {
             return Err(format!("entry {position}: compaction has changed the reply to {reply:?}"));
         }
+        // The first operation moves an empty store to revision 1 before it runs, and that changes no key.
+        let is_first = matches!(content, Content::Op(_)) && before == Revision(0);
+        let before = if is_first { self.reference.revision().min(Revision(1)) } else { before };
         let has_changed = self.reference.revision() != before;
         if reply.outcome.is_ok() {
-            self.leases.written(&content, stamp, has_changed, coverage);
+            self.leases.written(&content, stamp, (before, &self.reference), coverage)?;
+            if let Some(op) = content.op().filter(|op| table::is_about(op) && self.table.results_of(&id).is_none()) {
+                self.table.apply((id, op), before, &reply.results, &self.reference, coverage)?;
+            }
+        } else if has_changed {
+            return Err(format!("entry {position} is refused, and has changed the store: {reply:?}"));
         }
         self.leases.check_none_early(stamp, &self.reference)?;
-        let id = (session.client, session.sequence);
         if self.record_reply(id, &content, reply, coverage) && has_changed {
             return Err(format!("write {} of {:x} changed the store again at {position}", id.1, id.0.0));
         }
         Ok(())
     }
 
+    /// A transaction is refused as compacted. The reference cannot tell whether that is right, as it has all revisions.
+    fn check_compacted(&self, id: WriteId, content: &Content) -> Verdict {
+        let is_compacted = |part: &Op| matches!(part, Op::GetAt(_, revision) if *revision < self.oldest());
+        let was_refused = self.record(&id).is_some_and(|record| record.refused.is_some());
+        if was_refused || content.op().is_some_and(|op| op.parts().any(is_compacted)) {
+            return Ok(());
+        }
+        Err(format!("{content:?} is refused as compacted, and history begins at {}", self.oldest()))
+    }
+
     fn apply_upkeep(&mut self, index: u64, stamp: Stamp, upkeep: &ClusterCommand, coverage: &mut Coverage) -> Verdict {
+        let before = self.reference.revision();
         let is_compaction = matches!(upkeep, ClusterCommand::Compact { .. });
         coverage.add(Count::Compacted, is_compaction.into());
         // An unreadable entry changes no key, but sessions expire at it as on every server.
@@ -271,7 +299,7 @@ impl Ledger {
             return Err(format!("entry {index}: compaction has changed the effect of {upkeep:?}"));
         }
         if *upkeep == ClusterCommand::Expire {
-            self.leases.expired(stamp, &self.reference, coverage)?;
+            self.leases.expired(stamp, before, &self.reference, coverage)?;
         }
         self.leases.check_none_early(stamp, &self.reference)
     }
@@ -280,7 +308,7 @@ impl Ledger {
     fn record_reply(&mut self, id: WriteId, content: &Content, reply: Reply, coverage: &mut Coverage) -> bool {
         match content {
             Content::Command(command) => self.note_keys(command),
-            Content::Op(Write::Op(op)) => op.parts().for_each(|part| {
+            Content::Op(Write::Op(op) | Write::Outlined(op, _)) => op.parts().for_each(|part| {
                 if let Op::Put(Put { key, .. }) | Op::Increment { key, .. } = part {
                     self.note_key(key);
                 }
@@ -347,10 +375,10 @@ pub(crate) const fn is_about_the_command(refusal: &Refusal) -> bool {
     )
 }
 
-/// The entry of a client's compaction, up to a revision that never exists: it has the same effect on sessions, and none on
-/// the history.
-fn without_effect(entry: &Bytes, compaction: &Write) -> Bytes {
+/// The entry with a compaction up to a revision that never exists in place of its `write`: it has the same effect on sessions, and
+/// none on the keys or the history.
+fn without_effect(entry: &Bytes, write: &Write) -> Bytes {
     let encode = |write| postcard::to_allocvec(write).expect("only memory is written to");
-    let header = entry.strip_suffix(encode(compaction).as_slice()).expect("an entry ends with its write");
+    let header = entry.strip_suffix(encode(write).as_slice()).expect("an entry ends with its write");
     [header, &encode(&Write::Compact(Revision(u64::MAX)))].concat().into()
 }

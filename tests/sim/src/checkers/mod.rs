@@ -17,15 +17,19 @@ mod leases;
 pub(crate) mod ledger;
 pub(crate) mod levels;
 pub(crate) mod linearizable;
+pub(crate) mod listings;
 pub(crate) mod log_matching;
 pub(crate) mod membership;
 pub(crate) mod monotone;
 pub(crate) mod one_vote;
+pub(crate) mod pins;
 mod read_lease;
 pub(crate) mod real_time;
 pub(crate) mod rights;
+mod slices;
 pub(crate) mod stalled_leader;
 pub(crate) mod state_hash;
+pub(crate) mod table_model;
 pub(crate) mod wgl;
 
 use kv_service::KvMachine;
@@ -97,6 +101,7 @@ pub(crate) struct Checkers {
     pub(crate) levels: levels::Levels,
     pub(crate) disks: disks::Disks,
     state_hash: state_hash::StateHashes,
+    slices: slices::Slices,
     stalled_leader: stalled_leader::StalledLeader,
     pub(crate) answers: answers::Answers,
     pub(crate) identity: identity::Identity,
@@ -120,6 +125,7 @@ impl Checkers {
             levels: levels::Levels::default(),
             disks: disks::Disks::new(nodes, twin),
             state_hash: state_hash::StateHashes,
+            slices: slices::Slices::new(nodes),
             stalled_leader: stalled_leader::StalledLeader::new(nodes),
             answers: answers::Answers::default(),
             identity: identity::Identity,
@@ -135,6 +141,7 @@ impl Checkers {
         self.stalled_leader.forget(node);
         self.leader_append_only.forget(node);
         self.ledger.forget(node);
+        self.slices.forget(node);
     }
 
     /// A stopped server's disk was replaced by an empty one, which has promised nothing.
@@ -187,6 +194,7 @@ impl Checkers {
         levels.map_err(named("No server receives what its version does not support"))?;
         self.leader_completeness.observe(step, &self.ledger).map_err(named("Leader Completeness"))?;
         self.state_hash.observe(step, &self.ledger).map_err(named("Equal state at equal index"))?;
+        self.slices.observe(step, &self.ledger, coverage).map_err(named("No reader sees a part of a revision"))?;
         let stalled = self.stalled_leader.observe(step, surroundings);
         stalled.map_err(named("A leader with a stalled disk is replaced"))?;
         self.answers.observe(step).map_err(named("Every request gets one response"))?;

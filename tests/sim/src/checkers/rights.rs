@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kv_store::auth::{Change, Denial, Keys, PasswordHash, Permission, ROOT};
 use kv_store::ops::{Op, Write};
-use kv_store::{Command, Outcome, Query, Refusal, Revision};
+use kv_store::{Command, Effect, Outcome, Query, Refusal, Revision};
 
 use super::Verdict;
 use super::ledger::{WriteId, is_about_the_command};
@@ -76,7 +76,7 @@ impl Model {
 
     fn allows_write(&self, user: &str, content: &Content) -> bool {
         let allows_part = |op: &Op| match op {
-            Op::Get(get) => self.allows(user, Permission::Read, get.keys.start()),
+            Op::Get(get) | Op::GetAt(get, _) => self.allows(user, Permission::Read, get.keys.start()),
             Op::Put(put) => self.allows(user, Permission::Write, &put.key),
             Op::Delete(keys) => self.allows(user, Permission::Write, keys.start()),
             Op::Increment { key, .. } => self.allows(user, Permission::ReadWrite, key),
@@ -84,7 +84,7 @@ impl Model {
         };
         match content {
             Content::Command(command) => self.allows_command(user, command),
-            Content::Op(Write::Op(op)) => op.parts().all(allows_part),
+            Content::Op(Write::Op(op) | Write::Outlined(op, _)) => op.parts().all(allows_part),
             Content::Op(Write::Compact(_)) => !self.is_enabled || user == ROOT,
             Content::Op(_) => true,
         }
@@ -101,6 +101,8 @@ impl Model {
             }
             // Transfers between the accounts of the bank.
             Command::Transact(_) => self.allows(user, Permission::ReadWrite, b"b"),
+            // All keys with a lease begin with this.
+            Command::RevokeLease { .. } => self.allows(user, Permission::Write, b"e"),
             other => unreachable!("no client sends {other:?}"),
         }
     }
@@ -148,9 +150,17 @@ impl Rights {
         coverage: &mut Coverage,
     ) {
         let Some(&(user, was_allowed)) = self.senders.get(&write) else { return };
-        let is_allowed = self.now.allows_write(user, content);
+        // The revocation of a lease without keys needs no right.
+        let has_no_keys = matches!(
+            (content, reply),
+            (
+                Content::Command(Command::RevokeLease { .. }),
+                Ok(Outcome { effect: Effect::Revoked { keys: 0, .. }, .. }) | Err(Refusal::NoSuchLease { .. })
+            )
+        );
+        let is_allowed = has_no_keys || self.now.allows_write(user, content);
         let is_right = match reply {
-            Err(Refusal::Denied(Denial::Read | Denial::Write | Denial::Root)) => {
+            Err(Refusal::Denied(Denial::Read | Denial::Write | Denial::Lease | Denial::Root)) => {
                 coverage.count(Count::WriteDenied);
                 coverage.add(Count::WriteRaced, was_allowed.into());
                 coverage.add(Count::OpDenied, matches!(content, Content::Op(_)).into());

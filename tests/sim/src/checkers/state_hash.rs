@@ -1,10 +1,13 @@
 //! Equal state at equal index (rule 10): every server's state is that of the committed log up to its applied index; and so
 //! are the extent and the size of its history (rule 9). The servers' own comparisons of hashes are right.
 
-use raft_node::NodeEvent;
+use kv_service::KvMachine;
+use raft_core::LogIndex;
+use raft_node::{NodeEvent, PeerIdentity, PeerMessage, Replica};
 
 use super::ledger::{Ledger, Mark};
 use super::{Step, Verdict};
+use crate::coverage::{Count, Coverage};
 
 /// Has no state: the ledger knows the hash after each entry.
 #[derive(Debug)]
@@ -17,6 +20,10 @@ impl StateHashes {
             return Err(format!("n{} says: {wakeup}", step.node + 1));
         }
         let replica = step.server.replica();
+        if replica.machine().store().is_applying() {
+            // Its state is that of no index. `slices` checks what it shows.
+            return Ok(());
+        }
         let applied = replica.applied_index();
         let mark = Mark::of(replica.machine().store());
         match ledger.mark(applied) {
@@ -24,6 +31,45 @@ impl StateHashes {
             Some(expected) => Err(format!("n{} has {mark:?} at {applied}, the log gives {expected:?}", step.node + 1)),
             None => Err(format!("n{} has applied {applied}, which nobody has committed", step.node + 1)),
         }
+    }
+}
+
+/// A server must answer a comparison at once: it is at the compared index, and has not begun the next command.
+pub(crate) struct HashDue {
+    index: LogIndex,
+    sent_before: u64,
+}
+
+impl HashDue {
+    /// What `message` obliges a server to, which has restored so many snapshots.
+    pub(crate) fn of<W>(
+        replica: &Replica<KvMachine, W>,
+        restores: u64,
+        from: PeerIdentity,
+        message: &PeerMessage,
+        coverage: &mut Coverage,
+    ) -> Option<Self> {
+        let (&PeerMessage::CompareState { index } | &PeerMessage::StateHash { index, .. }) = message else {
+            return None;
+        };
+        if replica.applied_index() != index {
+            return None;
+        }
+        let is_within = replica.machine().store().is_applying();
+        coverage.add(Count::ComparedWithin, is_within.into());
+        let is_of_leader = replica.leader() == Some(from.id) && replica.configuration()?.has(from.id, from.disk);
+        let is_requested = is_of_leader && matches!(message, PeerMessage::CompareState { .. });
+        let is_restoring = replica.counters().snapshots_installed > restores;
+        (is_requested && !is_restoring && !is_within)
+            .then(|| Self { index, sent_before: replica.counters().states_compared })
+    }
+
+    /// The server has handled the message.
+    pub(crate) fn check_sent<W>(self, replica: &Replica<KvMachine, W>) -> Verdict {
+        if replica.counters().states_compared > self.sent_before {
+            return Ok(());
+        }
+        Err(format!("is at the compared index {}, and sends no hash", self.index))
     }
 }
 

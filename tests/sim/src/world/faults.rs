@@ -41,6 +41,9 @@ impl World {
             FaultKind::Crash => self.inject_crash(node, &fault),
             FaultKind::CrashAll => self.inject_crash_of_all(&mut choice, &fault),
             FaultKind::CrashInWrite => self.inject_crash_in_write(node, &fault),
+            FaultKind::CrashWithinCommand | FaultKind::PauseWithinCommand => {
+                self.await_command(node, &mut choice, fault);
+            }
             FaultKind::Pause | FaultKind::PauseAfterClock => self.inject_pause(node, &fault),
             FaultKind::Isolate
             | FaultKind::IsolateLeader

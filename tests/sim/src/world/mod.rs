@@ -6,6 +6,7 @@ pub(crate) mod client;
 mod connections;
 mod disk_work;
 mod faults;
+mod interruptions;
 mod operator;
 mod power;
 mod recording;
@@ -25,6 +26,7 @@ use self::operator::Operator;
 use self::recording::Recording;
 use self::twins::Twins;
 use self::watcher::Watcher;
+use crate::checkers::pins::StoreId;
 use crate::checkers::{Checkers, Violation};
 use crate::coverage::{Count, Coverage};
 use crate::network::Network;
@@ -203,6 +205,15 @@ impl World {
 
     pub(crate) fn node_mut(&mut self, node: usize) -> &mut Node {
         self.nodes.get_mut(node).expect("a server of this run")
+    }
+
+    /// The store that a server has now, if it runs.
+    fn store_of(&self, node: usize) -> Option<StoreId> {
+        self.node(node).process.as_ref().map(|process| StoreId {
+            node,
+            process: process.number,
+            restores: process.restores,
+        })
     }
 
     /// Dispatches all events up to `end`, or until there is a violation.

@@ -33,6 +33,10 @@ impl World {
         self.node(node).disk.lose_writes(HARD_STATE, None);
         let (policy, unwritten_bytes) = (settings.policy, settings.unwritten_bytes);
         let limits = ServiceLimits { policy, unwritten_bytes, ..ServiceLimits::default() };
+        let mut service = ClientService::new(limits);
+        if let Some(pinned_bytes) = settings.pinned_bytes {
+            service = service.with_pinned_bytes(pinned_bytes);
+        }
         // Corruption is repaired in steps, and the disk may fail at each of them.
         let may_be_interrupted = self.node(node).disk_state == DiskState::Rotten && self.random.chance(400);
         if may_be_interrupted {
@@ -42,7 +46,7 @@ impl World {
         let machine = self.node_mut(node);
         let disk = SimDisk::new(machine.disk.clone(), misdirected.clone());
         let program = KvMachine::new().supporting(FeatureLevels::up_to(machine.supported_level));
-        let recovered = KvServer::recover(&machine.config, disk, randomness, program, ClientService::new(limits));
+        let recovered = KvServer::recover(&machine.config, disk, randomness, program, service);
         let has_misread = was_to_misread && misdirected.is_over();
         misdirected.end();
         if has_misread {
@@ -63,6 +67,10 @@ impl World {
         let RecoveredServer { storage, snapshots, mut server, torn, damage } = recovered;
         let id = self.node(node).id;
         self.trace.line(self.now, || format!("{id} starts, incarnation {}", storage.incarnation().0));
+        if let Some(keys) = self.node(node).slice_keys {
+            server.replica_mut().set_slice_effort(keys);
+        }
+        self.node_mut(node).note_restored(server.replica().machine().store());
         if torn.is_some() {
             self.coverage.count(Count::TornBatch);
         }
@@ -108,6 +116,8 @@ impl World {
             snapshots,
             snapshot_jobs: std::collections::VecDeque::new(),
             is_busy_with_snapshots: false,
+            restores: 0,
+            late_comparisons: Vec::new(),
             held_clock: None,
             restart_after: None,
             stopping: None,
@@ -224,6 +234,9 @@ impl World {
         self.coverage.count(Count::Crash);
         if self.node(node).process.as_ref().is_some_and(|process| process.server.replica().raft().is_none()) {
             self.coverage.count(Count::FormationFault);
+        }
+        if self.node(node).process.as_ref().is_some_and(|process| process.store().is_applying()) {
+            self.coverage.count(Count::CrashWithin);
         }
         self.end_process(node);
         let kept_per_mille = self.scenario.settings.kept_per_mille;

@@ -2,16 +2,24 @@
 
 use raft_core::{DiskId, Effect, Incarnation, Instant};
 use raft_net::LinkKind;
-use raft_node::{Actions, NodeEvent, PeerIdentity, PeerMessage};
+use raft_node::{Actions, NodeEvent, PeerIdentity, PeerMessage, SnapshotDone};
 
 use super::{Event, World};
 use crate::checkers::stalled_leader::Surroundings;
+use crate::checkers::state_hash::HashDue;
 use crate::checkers::{Step, Violation};
 use crate::coverage::Count;
 use crate::node::{Ambush, DiskState, Process, ProcessEvent};
+use crate::time::{MILLIS, Time};
+
+/// How long a slice takes once the faults have ended, when servers have a deadline to catch up.
+const FAST_SLICE: Time = MILLIS / 20;
 
 impl World {
     pub(crate) fn arrive(&mut self, node: usize, process: u64, what: ProcessEvent) {
+        if matches!(what, ProcessEvent::Peer { .. }) && self.is_deaf(node) {
+            return self.miss(node, process, what);
+        }
         let step = self.scenario.settings.step;
         let now = self.now;
         let machine = self.node_mut(node);
@@ -27,7 +35,11 @@ impl World {
         }
         let is_awake = machine.paused_until <= now;
         let Some(process) = machine.process_mut(process) else { return };
+        let is_restored = matches!(what, ProcessEvent::Snapshot(SnapshotDone::Restored { .. }));
         process.inbox.push_back(what);
+        if is_restored {
+            process.inbox.extend(process.late_comparisons.drain(..));
+        }
         if is_awake && !process.will_step {
             process.will_step = true;
             let number = process.number;
@@ -104,6 +116,7 @@ impl World {
         }
         self.schedule_wakeup(node, &mut process);
         self.node_mut(node).process = Some(process);
+        self.interrupt_command(node);
     }
 
     /// `now` is the time that the server uses for what has arrived. It may have read its clock before that.
@@ -114,13 +127,26 @@ impl World {
         while let Some(happening) = process.inbox.pop_front() {
             match happening {
                 ProcessEvent::Disk(done) => server.handle_disk(now, done),
-                ProcessEvent::Snapshot(done) => server.handle_snapshot(now, done),
+                ProcessEvent::Snapshot(done) => {
+                    if let (SnapshotDone::Restored { machine, .. }, Some(host)) = (&done, self.nodes.get_mut(node)) {
+                        host.note_restored(machine.store());
+                        process.restores += 1;
+                        let is_within = server.replica().machine().store().is_applying();
+                        self.coverage.add(Count::RestoredWithin, is_within.into());
+                    }
+                    server.handle_snapshot(now, done);
+                }
                 ProcessEvent::Derived(derived) => server.with_service(|service, _| service.handle_derived(derived)),
                 ProcessEvent::Peer { from, frame } => match PeerMessage::from_frame(frame) {
                     Ok(message) => {
                         let id = process.identity.id;
                         self.trace.line(self.now, || format!("{id} ← {} {message}", from.id));
+                        let due = HashDue::of(server.replica(), process.restores, from, &message, &mut self.coverage);
                         server.handle_peer(now, from, message, &mut draw);
+                        if let Some(Err(what)) = due.map(|due| due.check_sent(server.replica())) {
+                            self.violation
+                                .get_or_insert(Violation::new("Equal state at equal index", format!("{id} {what}")));
+                        }
                     }
                     Err(error) => {
                         let what = format!("{} cannot read a message of {}: {error}", process.identity.id, from.id);
@@ -237,7 +263,10 @@ impl World {
 
     fn schedule_wakeup(&mut self, node: usize, process: &mut Process) {
         let wakeup = Self::wakeup_of(process);
-        let at = self.node(node).moment(process.started, wakeup).max(self.now + 1);
+        // A slice takes time, so that messages, requests and faults arrive before its command is finished.
+        let slice_time = if self.is_healed { FAST_SLICE } else { self.scenario.settings.slice_time };
+        let busy = if process.store().is_applying() { slice_time } else { 1 };
+        let at = self.node(node).moment(process.started, wakeup).max(self.now + busy);
         if process.wakeup.is_none_or(|wakeup| at < wakeup) {
             process.wakeup = Some(at);
             self.schedule(at, Event::Wake { node, process: process.number });

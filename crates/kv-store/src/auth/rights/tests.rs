@@ -18,7 +18,7 @@ impl Index {
     fn write_by_release(&self, identity: Identity, wanted: &Write, leases: &Leases) -> Result<(), Denial> {
         let Some(Rights { read, write, .. }) = self.limited(identity)? else { return Ok(()) };
         let op = match wanted {
-            Write::Op(op) => op,
+            Write::Op(op) | Write::Outlined(op, _) => op,
             Write::GrantLease { .. } => return Ok(()),
             Write::Compact(_) => return Err(Denial::Root),
         };
@@ -27,7 +27,7 @@ impl Index {
             Op::Put(Put { key, .. }) => write.key(key),
             Op::Delete(keys) => write.keys_by_release(keys),
             Op::Increment { key, .. } => write.key(key).and(read.key(key)),
-            Op::Get(_) | Op::Txn(_) => Ok(()),
+            Op::Get(_) | Op::GetAt(..) | Op::Txn(_) => Ok(()),
         })?;
         read.read_by(op)
     }
@@ -154,7 +154,10 @@ fn store() -> Store {
     for (id, keys) in [(1, &["a/1", "b"][..]), (2, &["a/2"])] {
         let id = LeaseId(NonZeroU64::new(id).unwrap());
         store.leases_mut().insert(id, 1, Stamp(0), false);
-        keys.iter().for_each(|key| store.change(|change| change.put(key.as_bytes(), b"", Some(id), false)));
+        for key in keys {
+            store.put(key.as_bytes(), b"", Some(id), false);
+            store.finish_revision();
+        }
     }
     store
 }

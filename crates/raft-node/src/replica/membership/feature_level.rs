@@ -49,6 +49,8 @@ pub struct LevelBlocked {
     pub by: NodeId,
     /// Why.
     pub reason: LevelBlockedReason,
+    /// The highest level that its program and its operator allow.
+    pub allows: u32,
 }
 
 /// Why a member keeps the cluster from a higher feature level.
@@ -267,13 +269,14 @@ impl Membership {
             return Vec::new();
         }
         let blocked = |(id, member, role): (NodeId, &Member, &MemberRole)| {
-            let reason = match (self.level_wanted_by(shared.id(), id, member.disk), role) {
-                ((level, reason), _) if level < supported => reason,
+            let (allows, why_no_higher) = self.level_wanted_by(shared.id(), id, member.disk);
+            let reason = match role {
+                _ if allows < supported => why_no_higher,
                 _ if has_missed(id) => LevelBlockedReason::NotCompared,
-                (_, MemberRole::Incoming | MemberRole::Outgoing { .. }) => LevelBlockedReason::MembershipChange,
-                (_, MemberRole::Voter | MemberRole::Learner { .. }) => return None,
+                MemberRole::Incoming | MemberRole::Outgoing { .. } => LevelBlockedReason::MembershipChange,
+                MemberRole::Voter | MemberRole::Learner { .. } => return None,
             };
-            Some(LevelBlocked { by: id, reason })
+            Some(LevelBlocked { by: id, reason, allows })
         };
         configuration.member_roles().filter_map(blocked).collect()
     }

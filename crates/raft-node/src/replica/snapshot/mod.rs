@@ -145,7 +145,7 @@ impl<M: StateMachine> Snapshots<M> {
         let is_required = self.required.is_some_and(|index| index <= shared.applied);
         let is_due = (has_applied_more(shared) && (has_grown || is_quiet)) || is_required;
         let can_take = shared.formed.is_some() && shared.is_state_usable() && !shared.is_stopping;
-        is_due && can_take && shared.now >= self.retry_at
+        is_due && can_take && !shared.is_between_slices && shared.now >= self.retry_at
     }
 
     // --- how it is taken -----------------------------------------------------------------------------------------

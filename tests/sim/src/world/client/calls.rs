@@ -5,17 +5,19 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use kv_client::simulation::{Action, Call, CallRequest as Wanted, ClientState, ConnectionError, When};
-use kv_store::ReadOptions;
 use kv_store::api::Consistency;
 use kv_store::ops::OPS_LEVEL;
+use kv_store::protocol::ANY_SIZE_LEVEL;
+use kv_store::{Command, ReadOptions};
 
 use super::network::Dialled;
+use super::reading::Reading;
 use super::{Client, Operation, Waits};
 use crate::coverage::Count;
-use crate::operations;
 use crate::time::{MILLIS, SECONDS, Time};
 use crate::workload::{self, Request};
 use crate::world::{Event, World};
+use crate::{operations, table_requests};
 
 impl World {
     pub(super) fn client(&mut self, client: usize) -> &mut Client {
@@ -36,7 +38,9 @@ impl World {
             return;
         }
         let Some(operation) = &this.operation else {
-            if this.operations_left > 0 && !has_stopped && !self.suspend(client) {
+            if this.reading.is_some() {
+                self.continue_reading(client);
+            } else if this.operations_left > 0 && !has_stopped && !self.suspend(client) {
                 self.client(client).operations_left -= 1;
                 self.begin_drawn(client);
             }
@@ -93,12 +97,18 @@ impl World {
         let slot = self.client(client).random.index(keys);
         let key = self.current_key(slot);
         let (ops_per_mille, floor) = (self.ops_per_mille(), self.checkers.real_time.floor());
+        let is_any_size = self.checkers.ledger.replica().feature_level() >= ANY_SIZE_LEVEL;
+        let may_be_large = self.scenario.settings.has_large_values && is_any_size;
         let this = self.client(client);
         let unique = this.unique();
         let seen = this.seen.get(&key).cloned();
         let request = match this.random.below(20) {
             _ if this.random.chance(ops_per_mille / 5) => {
                 operations::draw(&mut this.random, unique, &mut this.lease, floor)
+            }
+            _ if this.random.chance(ops_per_mille / 5) => {
+                let is_large = may_be_large && this.random.chance(100);
+                table_requests::Draw { random: &mut this.random, unique, newest: floor, is_large }.request()
             }
             0 | 1 => Request::Special(workload::draw_transfer(&mut this.random, &this.bank)),
             2 => Request::Special(workload::draw_fleeting(&mut this.random, unique)),
@@ -137,10 +147,10 @@ impl World {
         self.begin(0, request, key, timeout, false, Some(server));
     }
 
-    fn begin(
+    pub(super) fn begin(
         &mut self,
         client: usize,
-        request: Request,
+        mut request: Request,
         key: Bytes,
         timeout: Time,
         is_impatient: bool,
@@ -153,6 +163,10 @@ impl World {
         let ops_per_mille = if only.is_none() { self.ops_per_mille() } else { 0 };
         let this = self.client(client);
         this.last_was_done = false;
+        if let Request::Range(get, at, pin) = &request {
+            let reading = this.reading.insert(Reading::of_range(get, *at, *pin, &mut this.random));
+            request = Request::Listing(reading.next_request(&mut this.random));
+        }
         let is_op = matches!(request, Request::Op(_)) || this.random.chance(ops_per_mille);
         let read = |query: &kv_store::Query, when| match when {
             When::Now(consistency) if is_op => Wanted::ReadOp(operations::read_of(query, None), consistency),
@@ -167,6 +181,11 @@ impl World {
             }
             Request::Write(command) | Request::Special(command) => Wanted::write(command.clone()),
             Request::Op(write) => Wanted::write_op(write.clone()),
+            Request::Revoke(id) => Wanted::write(Command::RevokeLease { id: *id }),
+            Request::Range(..) => unreachable!("it has become its first listing"),
+            Request::Listing(read) => {
+                Wanted::ReadOp(read.clone(), this.random.pick(&[Consistency::Lease, Consistency::Linearizable]))
+            }
             Request::Read(query) if this.random.chance(500) => read(query, When::Now(Consistency::Lease)),
             Request::Read(query) => read(query, When::Now(Consistency::Linearizable)),
             Request::LocalRead(query) => read(query, When::Now(Consistency::Local)),
@@ -179,6 +198,8 @@ impl World {
             call: Call::new(wanted, deadline),
             waits_for: Waits::Pause,
             requests: 0,
+            visits: Vec::new(),
+            falls_back: false,
             write: None,
             refusal: None,
             is_too_early: false,

@@ -5,6 +5,7 @@
 
 mod calls;
 mod network;
+mod reading;
 mod results;
 
 use std::cell::Cell;
@@ -18,7 +19,9 @@ use kv_store::auth::ROOT;
 use kv_store::{Item, LeaseId, Refusal, Revision};
 use raft_node::ConnectionId;
 
+use self::reading::Reading;
 use crate::checkers::ledger::WriteId;
+use crate::checkers::pins::StoreId;
 use crate::checkers::rights::user_of;
 use crate::node::address_of;
 use crate::random::Random;
@@ -37,6 +40,8 @@ pub(crate) struct Client {
     random: Random,
     program: Rc<Program>,
     operation: Option<Operation>,
+    /// The read that its next operations continue.
+    reading: Option<Reading>,
     pub(crate) operations_left: u64,
     /// The mean pause between two operations.
     interval: Time,
@@ -87,6 +92,10 @@ struct Operation {
     call: Call,
     waits_for: Waits,
     requests: u32,
+    /// The requests that were sent to a running server.
+    visits: Vec<Visit>,
+    /// Whether the last response has made an outlined write fall back.
+    falls_back: bool,
     /// The envelope that was sent last.
     write: Option<WriteId>,
     /// The store's refusal, if that was the last response.
@@ -104,6 +113,14 @@ struct Operation {
     is_impatient: bool,
     /// The server that every address leads to.
     only: Option<usize>,
+}
+
+/// A server, as it was when a request was sent to it.
+#[derive(Clone, Copy, Debug)]
+struct Visit {
+    store: StoreId,
+    oldest: Revision,
+    feature_level: u32,
 }
 
 /// What the driver of a call waits for.
@@ -139,6 +156,7 @@ impl Client {
             random,
             program,
             operation: None,
+            reading: None,
             operations_left: share,
             interval: PACE / share.max(1),
             connections: BTreeMap::new(),
@@ -157,7 +175,7 @@ impl Client {
     }
 
     pub(crate) const fn is_idle(&self) -> bool {
-        self.operation.is_none() && self.suspended_since.is_none()
+        self.operation.is_none() && self.reading.is_none() && self.suspended_since.is_none()
     }
 
     /// The program was started again as root, with a timeout for a cluster in good health.

@@ -6,16 +6,18 @@ use bytes::Bytes;
 use kv_client::simulation::{ConnectionError, Greeting};
 use kv_store::Refusal;
 use kv_store::api::{self, RequestBody, RequestErrorKind, Response, ResponseBody};
-use kv_store::ops::OpRequest;
+use kv_store::ops::{OpRequest, Write};
+use kv_store::protocol::ANY_SIZE_LEVEL;
 use raft_net::{Frame, FrameKind};
 use raft_node::{ConnectionId, Serves};
 
-use super::{Operation, Waits};
+use super::{Operation, Visit, Waits};
 use crate::checkers::Violation;
 use crate::coverage::Count;
 use crate::envelope;
 use crate::node::{ProcessEvent, index_at};
 use crate::time::{MILLIS, SECONDS};
+use crate::workload::Request;
 use crate::world::{Event, Owner, World};
 
 /// How a server takes a new connection.
@@ -98,6 +100,7 @@ impl World {
             let lost = || ConnectionError::Lost("the connection broke".to_owned());
             return self.note_no_response(client, if is_noticed { ConnectionError::NotSent } else { lost() });
         }
+        self.note_visit(client, node);
         if is_late {
             self.coverage.count(Count::LateRequest);
         }
@@ -109,6 +112,14 @@ impl World {
             self.schedule(at, Event::Arrive { node, process, what });
         }
         self.wait(client, Waits::Response { id, node, process }, until);
+    }
+
+    fn note_visit(&mut self, client: usize, node: usize) {
+        let (Some(store), Some(process)) = (self.store_of(node), &self.node(node).process) else { return };
+        let (oldest, feature_level) = (process.store().oldest_revision(), process.store().feature_level());
+        if let Some(operation) = &mut self.client(client).operation {
+            operation.visits.push(Visit { store, oldest, feature_level });
+        }
     }
 
     /// A server responds; that may be lost.
@@ -144,11 +155,15 @@ impl World {
         }
         operation.refusal = refusal_in(&response);
         operation.is_too_early = response.body.as_ref().is_err_and(|error| error.kind == RequestErrorKind::NotReady);
+        let is_invalid = response.body.as_ref().is_err_and(|error| error.kind == RequestErrorKind::Invalid);
+        let falls_back = is_invalid && operation.may_fall_back();
+        operation.falls_back = falls_back;
         if let Err(error) = &response.body {
             if error.maybe_applied {
                 self.coverage.count(Count::LeaderChanged);
             }
             match error.kind {
+                RequestErrorKind::Invalid if falls_back => self.coverage.count(Count::FellBack),
                 RequestErrorKind::Invalid => {
                     let what = format!("a request is answered: {error}");
                     return self.require(Err(Violation::new("Clients and servers understand each other", what)));
@@ -179,9 +194,22 @@ impl World {
         let Some(operation) = &mut self.client(client).operation else { return };
         match operation.write.replace(write) {
             Some(before) if before == write => self.coverage.count(Count::WriteRetried),
+            // Its first form may be in the log by way of another server, and only the sequence number identifies the two.
+            Some(before) if operation.falls_back => {
+                let what = format!("write {} falls back as write {}", before.1, write.1);
+                self.require(Err(Violation::new("Exactly once, and no acknowledged write is lost", what)));
+            }
             Some(before) => self.check_not_applied(before),
             None => {}
         }
+    }
+}
+
+impl Operation {
+    /// Whether it is an outlined write whose server may not have reached the feature level for that.
+    fn may_fall_back(&self) -> bool {
+        let is_behind = self.visits.last().is_some_and(|visit| visit.feature_level < ANY_SIZE_LEVEL);
+        is_behind && matches!(self.request, Request::Op(Write::Outlined(..)))
     }
 }
 

@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use kv_client::{Error, ErrorKind};
 use kv_store::api::ResponseBody;
+use kv_store::ops::Write;
 use kv_store::{Answer, Command, Found, Query, Refusal, Revision};
 
 use super::{Client, Operation, PATIENT};
@@ -11,7 +12,7 @@ use crate::checkers::exactly_once::ExactlyOnce;
 use crate::checkers::key_model::{Action, Outcome};
 use crate::checkers::ledger::{Applied, WriteId, is_about_the_command};
 use crate::checkers::real_time::{self, RealTime};
-use crate::checkers::rights;
+use crate::checkers::{listings, rights};
 use crate::coverage::Count;
 use crate::node::Ambush;
 use crate::operations;
@@ -22,6 +23,9 @@ impl World {
     /// A call has its result.
     pub(super) fn finish(&mut self, client: usize, result: Result<(ResponseBody, Bytes), Error>) {
         let Some(operation) = self.end(client) else { return };
+        if let Request::Listing(read) = &operation.request {
+            return self.finish_listing(client, &operation, read, result);
+        }
         match result {
             Ok((ResponseBody::Written(Ok(outcome)), results))
                 if let Some(effect) = operation.effect(&outcome, &results) =>
@@ -54,7 +58,7 @@ impl World {
     }
 
     fn written(&mut self, client: usize, operation: &Operation, reply: &Applied, effect: &kv_store::Effect) {
-        let (Some(write), (outcome, _)) = (&operation.write, reply) else { return };
+        let (Some(write), (outcome, results)) = (&operation.write, reply) else { return };
         self.coverage.count(Count::Done);
         let (command, action) = (operation.command(), operation.action());
         let checkers = &mut self.checkers;
@@ -71,6 +75,11 @@ impl World {
         }
         self.require_property("Exactly once, and no acknowledged write is lost", verdict);
         self.require_property("No operation sees less than was known before it", in_time);
+        if let Request::Op(Write::Outlined(op, pin)) = &operation.request {
+            let expected = self.checkers.ledger.table.results_of(write).unwrap_or_default().to_vec();
+            let verdict = self.begin_reads(client, operation, (op, *pin), (results, outcome.revision), expected);
+            self.require_property(listings::PROPERTY, verdict);
+        }
         let this = self.client(client);
         this.last_was_done = true;
         this.learn(outcome.revision);
@@ -98,7 +107,7 @@ impl World {
         }
     }
 
-    fn failed(&mut self, client: usize, operation: &Operation, error: &Error) {
+    pub(super) fn failed(&mut self, client: usize, operation: &Operation, error: &Error) {
         if error.is_denied() && self.scenario.has_users && !self.is_healed {
             self.coverage.add(Count::ReadDenied, operation.write.is_none().into());
         } else if operation.is_too_early && operation.is_op && !self.is_healed {
@@ -153,7 +162,7 @@ impl World {
             Request::PastRead { .. } if self.checkers.ledger.rights.was_open(revision) => return,
             Request::Read(query) | Request::PastRead { query, .. } => (query, operation.changes),
             Request::LocalRead(query) => (query, 0),
-            Request::Write(_) | Request::Special(_) | Request::Op(_) => return,
+            _ => return,
         };
         let user = self.client(client).program.user;
         self.require_property(rights::PROPERTY, self.checkers.ledger.rights.check_read(user, query, revision, changes));
@@ -165,7 +174,7 @@ impl World {
             Request::Read(query) => (query, false),
             Request::LocalRead(query) => (query, true),
             Request::PastRead { query, .. } => return self.read_past(operation, query, answer),
-            Request::Write(_) | Request::Special(_) | Request::Op(_) => return,
+            _ => return,
         };
         self.coverage.count(Count::Done);
         let verdict = RealTime::check_answer(&self.checkers.ledger, query, answer);
@@ -235,7 +244,12 @@ impl World {
     fn past_is_compacted(&mut self, operation: &Operation, oldest: Revision) {
         self.coverage.count(Count::PastCompacted);
         self.checkers.linearizable.dropped(&operation.key);
-        let (asked, forgotten) = (operation.past_revision(), self.checkers.ledger.oldest());
+        self.check_compacted(operation.past_revision(), oldest);
+    }
+
+    /// A server says that its history begins at `oldest`, and so lacks the revision `asked`.
+    pub(super) fn check_compacted(&mut self, asked: Revision, oldest: Revision) {
+        let forgotten = self.checkers.ledger.oldest();
         let is_so = asked < oldest && oldest <= forgotten;
         let verdict = is_so
             .then_some(())
@@ -245,6 +259,7 @@ impl World {
 
     /// The caller leaves without a result.
     pub(super) fn abandon(&mut self, client: usize) {
+        self.client(client).reading = None;
         let Some(operation) = self.end(client) else { return };
         if operation.write.is_some() {
             self.note_unknown(client, &operation);
@@ -320,7 +335,7 @@ impl Operation {
         let (query, revision) = match &self.request {
             Request::Read(query) | Request::LocalRead(query) => (query, current),
             Request::PastRead { query, .. } => (query, self.past_revision()),
-            Request::Write(_) | Request::Special(_) | Request::Op(_) => return None,
+            _ => return None,
         };
         Some(Answer { revision, found: operations::found_by(query, results)? })
     }

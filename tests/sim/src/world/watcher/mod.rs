@@ -1,25 +1,27 @@
 //! Simulated clients that watch a key, a prefix or a range: they read slowly at times, and break off and resume at another server. The
-//! cursor of `kv-client` says where. What it delivers is compared with the reference, event by event: ordered, each once, none
-//! missing, whole revisions, the values before and after.
+//! cursor of `kv-client` says where, and [`events`] checks what it delivers.
+
+mod events;
+
+use std::collections::VecDeque;
 
 use bytes::Bytes;
 use kv_client::simulation::Cursor;
-use kv_store::api::{
-    Push, PushBody, Request, RequestBody, RequestError, RequestErrorKind, Response, ResponseBody, WatchEvent,
-    WatchTarget,
-};
+use kv_store::api::{Push, PushBody, Request, RequestBody, Response, ResponseBody, WatchEvent, WatchTarget};
 use kv_store::auth::ROOT;
 use kv_store::ops::{KeyChange, OpRequest, WatchPush};
-use kv_store::{Event as StoreEvent, Keys, KvStore, Query, Revision};
+use kv_store::{Keys, Revision};
 use raft_net::{Frame, FrameKind, Hello, PROTOCOL_VERSIONS, Role};
 use raft_node::{ConnectionId, Serves};
 
 use super::{Event, Owner, World};
+use crate::checkers::pins::{Promise, StoreId};
 use crate::checkers::rights;
 use crate::coverage::Count;
 use crate::node::ProcessEvent;
 use crate::random::Random;
 use crate::scenario::Scenario;
+use crate::table;
 use crate::time::{MILLIS, SECONDS, Time};
 
 /// The watchers of a run.
@@ -38,6 +40,10 @@ pub(crate) struct Watcher {
     /// What it must deliver next.
     next: Option<Position>,
     link: Option<Link>,
+    /// The changes that were previewed on this link, and have not come again yet.
+    preview: VecDeque<KeyChange>,
+    /// The orders that explain what it has got of the current revision.
+    orders: Vec<Order>,
     last_request: u64,
     is_slow: bool,
 }
@@ -48,6 +54,18 @@ enum Target {
     Released(WatchTarget),
     /// By [`OpRequest::Watch`]: from the first key up to the second one, exclusive.
     Range(&'static str, Option<&'static str>),
+    /// By [`OpRequest::RelayedWatch`]: the keys of the table from this one on, each revision in the order written.
+    Relayed {
+        from: &'static str,
+        previews: bool,
+    },
+}
+
+/// The order of the changes within a revision.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Order {
+    Keys,
+    Written,
 }
 
 /// Some end at a key that changes.
@@ -72,17 +90,20 @@ struct Link {
     /// Frames arrive in order: none before this.
     last_at: Time,
     has_begun: bool,
+    /// The store that it was requested from.
+    store: StoreId,
+    /// What that store keeps for it.
+    promise: Promise,
 }
 
 /// The watchers of a run.
 pub(crate) fn watchers(scenario: &Scenario) -> Vec<Watcher> {
-    (0..COUNT)
-        .map(|watcher| Watcher::new(Random::new(scenario.seed, 200 + watcher as u64), scenario.ops_per_mille))
-        .collect()
+    (0..COUNT).map(|watcher| Watcher::new(Random::new(scenario.seed, 200 + watcher as u64), scenario)).collect()
 }
 
 impl Watcher {
-    fn new(mut random: Random, ops_per_mille: u64) -> Self {
+    fn new(mut random: Random, scenario: &Scenario) -> Self {
+        let ops_per_mille = scenario.ops_per_mille;
         let target = match random.below(4) {
             0 => WatchTarget::Prefix(Bytes::new()),
             1 => WatchTarget::Prefix(Bytes::from_static(b"b")),
@@ -91,48 +112,29 @@ impl Watcher {
         };
         let range = random.chance(ops_per_mille).then(|| random.pick(&RANGES));
         let target = range.map_or(Target::Released(target), |(from, to)| Target::Range(from, to));
-        let (previous, is_slow) = (random.chance(500), random.chance(200));
-        Self { random, target, previous, cursor: None, next: None, link: None, last_request: 0, is_slow }
+        let relayed = Target::Relayed { from: random.pick(&["t", "t", "te"]), previews: random.chance(700) };
+        // Only a relayed watch that has fallen behind gets previews of large revisions.
+        let (relayed_per_mille, slow_per_mille) =
+            if scenario.settings.has_large_values { (700, 700) } else { (ops_per_mille / 2, 200) };
+        let target = if random.chance(relayed_per_mille) { relayed } else { target };
+        let (previous, is_slow, preview) = (random.chance(500), random.chance(slow_per_mille), VecDeque::new());
+        Self {
+            random,
+            target,
+            previous,
+            cursor: None,
+            next: None,
+            link: None,
+            preview,
+            orders: Vec::new(),
+            last_request: 0,
+            is_slow,
+        }
     }
 
     fn start_at(&mut self, revision: Revision) {
         self.cursor = Some(Cursor::new(revision));
         self.next = Some(Position { revision, delivered: 0 });
-    }
-
-    /// The next event by the reference, if there is one, and the position after it.
-    fn expected(&self, store: &KvStore, mut next: Position) -> (Option<WatchEvent>, Position) {
-        while next.revision <= store.revision() {
-            let matching: Vec<StoreEvent<'_>> =
-                store.events(next.revision).filter(|event| matches(&self.target, event.key())).collect();
-            if let Some(event) = matching.get(next.delivered) {
-                let is_last = next.delivered + 1 == matching.len();
-                let event = WatchEvent {
-                    key: Bytes::copy_from_slice(event.key()),
-                    revision: next.revision,
-                    value: event.value(),
-                    previous: if self.previous { event.previous() } else { None },
-                    last: is_last,
-                };
-                let after = if is_last {
-                    Position { revision: next.revision.next(), delivered: 0 }
-                } else {
-                    Position { delivered: next.delivered + 1, ..next }
-                };
-                return (Some(event), after);
-            }
-            next = Position { revision: next.revision.next(), delivered: 0 };
-        }
-        (None, next)
-    }
-}
-
-/// Does not use [`Keys::contains`], as the servers do.
-fn matches(target: &Target, key: &[u8]) -> bool {
-    match target {
-        Target::Released(WatchTarget::Key(wanted)) => *wanted == key,
-        Target::Released(WatchTarget::Prefix(prefix)) => key.starts_with(prefix),
-        Target::Range(from, to) => key >= from.as_bytes() && to.is_none_or(|to| key < to.as_bytes()),
     }
 }
 
@@ -161,7 +163,7 @@ impl World {
     fn request_progress(&mut self, watcher: usize, link: Link) {
         let is_healed = self.is_healed;
         let this = self.watcher(watcher);
-        if matches!(this.target, Target::Range(..)) && !is_healed && this.random.chance(300) {
+        if !matches!(this.target, Target::Released(_)) && !is_healed && this.random.chance(300) {
             this.last_request += 1;
             self.send_of_watcher(watcher, link, RequestBody::Write, OpRequest::Progress.to_payload());
         }
@@ -196,23 +198,44 @@ impl World {
             return;
         }
         let number = process.number;
+        let store = StoreId { node, process: number, restores: process.restores };
         let user = if self.is_healed { ROOT } else { rights::user_of(watcher as u64) };
         let connection = self.open_connection(Owner::Watcher(watcher), user);
         let this = self.watcher(watcher);
+        // Another server may have another order, so a gateway discards what it has of a revision.
+        if let (Target::Relayed { .. }, Some(next)) = (&this.target, this.next) {
+            this.start_at(next.revision);
+        }
         this.last_request += 1;
         let request = this.last_request;
         let from = this.cursor.as_mut().map(|cursor| {
             cursor.resume();
             cursor.revision()
         });
-        let link = Link { connection, user, node, process: number, request, floor, last_at: now, has_begun: false };
+        let link = Link {
+            connection,
+            user,
+            node,
+            process: number,
+            request,
+            floor,
+            last_at: now,
+            has_begun: false,
+            store,
+            promise: Promise::None,
+        };
         this.link = Some(link);
+        this.preview.clear();
         let previous = this.previous;
         let (body, payload) = match &this.target {
             Target::Released(target) => (RequestBody::Watch { target: target.clone(), from, previous }, Bytes::new()),
             Target::Range(start, end) => {
                 let keys = Keys::Range { from: (*start).into(), to: end.map(Bytes::from) };
                 (RequestBody::Write, OpRequest::Watch { keys, from, previous }.to_payload())
+            }
+            &Target::Relayed { from: start, previews } => {
+                let keys = Keys::Prefix(table::PREFIX.into()).resumed_at(start.into());
+                (RequestBody::Write, OpRequest::RelayedWatch { keys, from, previous, previews }.to_payload())
             }
         };
         self.send_of_watcher(watcher, link, body, payload);
@@ -278,9 +301,12 @@ impl World {
                 let events: Vec<WatchEvent> = postcard::from_bytes(&frame.payload).ok()?;
                 events.iter().for_each(|event| self.watch_event(watcher, link, event));
             }
-            (PushBody::Events, Target::Range(..)) => match postcard::from_bytes(&frame.payload).ok()? {
+            (PushBody::Events, target) => match postcard::from_bytes(&frame.payload).ok()? {
                 WatchPush::Changes(changes) => {
                     changes.into_iter().for_each(|change| self.watch_change(watcher, link, change))
+                }
+                WatchPush::Preview(changes) if matches!(target, Target::Relayed { previews: true, .. }) => {
+                    self.watcher(watcher).preview.extend(changes);
                 }
                 WatchPush::Ended(error) => self.watch_has_ended(watcher, link, Some(error)),
                 _ => return None,
@@ -288,114 +314,5 @@ impl World {
             _ => return None,
         }
         Some(())
-    }
-
-    /// Checks what a change has beyond an event: the metadata, and the end of a lease.
-    fn watch_change(&mut self, watcher: usize, link: Link, change: KeyChange) {
-        let previous = self.watcher(watcher).previous;
-        let event = self.checkers.ledger.reference().events(change.revision).find(|event| event.key() == change.key);
-        let expected = event.map(|event| KeyChange { last: change.last, ..event.to_change(previous) });
-        if expected.as_ref() != Some(&change) {
-            let what = format!("watcher {watcher} is told {change:?} instead of {expected:?}");
-            self.require_property("Watches are ordered and complete", Err(what));
-        }
-        self.coverage.count(Count::OpWatched);
-        self.coverage.add(Count::LeaseEndWatched, change.lease_end.is_some().into());
-        self.watch_event(watcher, link, &change.into());
-    }
-
-    /// The watcher has received everything up to `revision`, and nothing beyond it.
-    fn progress_is_answered(&mut self, watcher: usize, revision: Revision) {
-        self.coverage.count(Count::ProgressAnswered);
-        if let Some(next) = self.watcher(watcher).next.filter(|next| next.revision > revision.next()) {
-            let what = format!("watcher {watcher} is told that it has nothing beyond {revision}, and is at {next:?}");
-            self.require_property("Watches are ordered and complete", Err(what));
-        }
-        self.watch_progresses(watcher, revision);
-    }
-
-    fn watch_has_begun(&mut self, watcher: usize, link: Link, revision: Revision) {
-        let this = self.watcher(watcher);
-        this.link = Some(Link { has_begun: true, ..link });
-        if this.next.is_some() {
-            self.coverage.count(Count::WatchResumed);
-            return;
-        }
-        this.start_at(revision.next());
-        let verdict = if revision < link.floor {
-            Err(format!("a watch from now on begins at revision {revision}, though {} was known", link.floor))
-        } else {
-            Ok(())
-        };
-        self.require_property("A watch from now on misses nothing", verdict);
-    }
-
-    fn watch_event(&mut self, watcher: usize, link: Link, event: &WatchEvent) {
-        let read = Query::Get { key: event.key.clone() };
-        self.require_property(
-            rights::PROPERTY,
-            self.checkers.ledger.rights.check_read(link.user, &read, event.revision, 0),
-        );
-        let this = self.watcher(watcher);
-        let (Some(cursor), Some(next)) = (&mut this.cursor, this.next) else { return };
-        if !cursor.advance(event) {
-            return;
-        }
-        let this = self.watchers.get(watcher).expect("a watcher of this run");
-        let (expected, after) = this.expected(self.checkers.ledger.reference(), next);
-        let verdict = match &expected {
-            Some(expected) if expected == event => Ok(()),
-            _ => Err(format!("watcher {watcher} is told {event:?} instead of {expected:?}")),
-        };
-        self.watcher(watcher).next = Some(after);
-        self.coverage.count(Count::Watched);
-        self.require_property("Watches are ordered and complete", verdict);
-    }
-
-    fn watch_progresses(&mut self, watcher: usize, revision: Revision) {
-        let this = self.watcher(watcher);
-        let (Some(cursor), Some(next)) = (&mut this.cursor, this.next) else { return };
-        let is_new = cursor.advance_to(revision);
-        let this = self.watchers.get(watcher).expect("a watcher of this run");
-        let (missed, _) = this.expected(self.checkers.ledger.reference(), next);
-        if let Some(missed) = missed.filter(|missed| missed.revision <= revision) {
-            let what =
-                format!("watcher {watcher} is told that it has everything up to {revision}, and lacks {missed:?}");
-            self.require_property("Watches are ordered and complete", Err(what));
-        } else if is_new {
-            self.watcher(watcher).next = Some(Position { revision: revision.next(), delivered: 0 });
-        }
-    }
-
-    fn watch_has_ended(&mut self, watcher: usize, link: Link, error: Option<RequestError>) {
-        let forgotten = self.checkers.ledger.oldest();
-        let this = self.watcher(watcher);
-        this.link = None;
-        self.connections.remove(&link.connection);
-        let Some(error) = error else { return };
-        self.coverage.add(Count::ReadDenied, (error.kind == RequestErrorKind::Denied).into());
-        let RequestErrorKind::Compacted { oldest } = error.kind else { return };
-        let this = self.watcher(watcher);
-        let asked = this.next.map_or(Revision(0), |next| next.revision);
-        this.start_at(oldest);
-        self.coverage.count(Count::WatchCompacted);
-        let is_so = asked < oldest && oldest <= forgotten;
-        let verdict = is_so.then_some(()).ok_or_else(|| {
-            format!(
-                "watcher {watcher} at {asked} is told that history begins at {oldest}, and it begins at {forgotten}"
-            )
-        });
-        self.require_property("Only compacted revisions are reported as compacted", verdict);
-    }
-
-    /// Whether every watcher that has begun has everything.
-    pub(crate) fn check_watched(&self) -> Result<(), String> {
-        for (number, watcher) in self.watchers.iter().enumerate() {
-            let Some(next) = watcher.next else { continue };
-            if let (Some(missing), _) = watcher.expected(self.checkers.ledger.reference(), next) {
-                return Err(format!("watcher {number} did not get {missing:?}"));
-            }
-        }
-        Ok(())
     }
 }

@@ -1,0 +1,58 @@
+//! A revision that is too large to be kept for a watch whose client takes no fragments.
+//!
+//! The node sends it twice, with no changes for another watch of the stream in between. The preview gives the length of the
+//! response, and then each event is passed on as it comes.
+
+use etcd_api::{Event, Status, WatchResponse};
+
+use crate::memory::Charge;
+use crate::serve::Call;
+use crate::transport::pieces::{Elements, Field, element_bytes, message_bytes};
+use crate::transport::{Encoding, RESULT_END, RESULT_START, Sink};
+
+const EVENTS: Field = Field { tag: 11, name: "events", is_list: true };
+
+/// Up to this size in protobuf, a response in JSON is one chunk of HTTP. Some clients parse each chunk as a message.
+const MAX_JOINED_BYTES: usize = 8 << 20;
+
+/// The size of `events` in a response.
+pub(super) fn measured(events: impl Iterator<Item = Event>) -> usize {
+    events.map(|event| element_bytes(message_bytes(&event))).sum()
+}
+
+/// A response that is being sent.
+pub(super) struct LargeResponse {
+    elements: Elements,
+    out: Vec<u8>,
+    /// With room for all of it, if it is joined before it is sent.
+    joining: Option<Charge>,
+}
+
+impl LargeResponse {
+    /// Begins `head` with events of `size_bytes`.
+    pub(super) async fn begin(head: &WatchResponse, size_bytes: usize, encoding: Encoding, call: &Call) -> Self {
+        let (mut out, mut joining) = (Vec::new(), None);
+        encoding.write_frame_header(message_bytes(head) + size_bytes, &mut out);
+        if encoding == Encoding::Json {
+            out.extend(RESULT_START.bytes());
+            if size_bytes <= MAX_JOINED_BYTES {
+                // Names and base64 make it about three times as long.
+                joining = Some(call.account.charge().with_room(call.node.room_to_join(3 * size_bytes).await));
+            }
+        }
+        Self { elements: encoding.begin(head, EVENTS, &mut out), out, joining }
+    }
+
+    pub(super) async fn push(&mut self, events: Vec<Event>, sink: &mut Sink) -> Result<(), Status> {
+        events.iter().for_each(|event| self.elements.push(event, &mut self.out));
+        if self.joining.is_some() { Ok(()) } else { sink.send_if_long(&mut self.out).await }
+    }
+
+    pub(super) async fn end(mut self, sink: &mut Sink, call: &Call) -> Result<(), Status> {
+        self.elements.end(&mut self.out);
+        if sink.encoding() == Encoding::Json {
+            self.out.extend(RESULT_END.bytes());
+        }
+        sink.send_piece(self.out, self.joining.unwrap_or_else(|| call.account.charge())).await
+    }
+}

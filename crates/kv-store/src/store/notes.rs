@@ -1,0 +1,84 @@
+//! What watches must know of some revisions, beside their keys: that one has ended a lease, and in which order it wrote.
+
+use std::collections::VecDeque;
+use std::ops::Range;
+
+use super::Store;
+use super::past::give_back_room;
+use crate::model::{EventOrder, LeaseEnd, Revision};
+
+/// A note for some revisions, in their order.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Notes<T>(pub(crate) VecDeque<(Revision, T)>);
+
+/// How the revisions that deleted the keys of a lease came about.
+pub(crate) type LeaseEnds = Notes<LeaseEnd>;
+
+impl<T> Default for Notes<T> {
+    fn default() -> Self {
+        Self(VecDeque::new())
+    }
+}
+
+impl<T: Clone> Notes<T> {
+    pub(super) fn at(&self, revision: Revision) -> Option<&T> {
+        self.0.get(self.0.binary_search_by_key(&revision, |(at, _)| *at).ok()?).map(|(_, note)| note)
+    }
+
+    /// Those from `oldest` on.
+    fn since(&self, oldest: Revision) -> Self {
+        Self(self.0.range(self.0.partition_point(|(at, _)| *at < oldest)..).cloned().collect())
+    }
+
+    /// Removes those before `first`.
+    pub(super) fn sweep(&mut self, first: Revision) {
+        while self.0.pop_front_if(|(at, _)| *at < first).is_some() {
+            give_back_room(&mut self.0);
+        }
+    }
+}
+
+impl Store {
+    /// Precedes each write of [`crate::ops`]. Before the first, the state is one that older snapshots can hold.
+    pub(crate) fn begin_ops(&mut self) {
+        self.lease_ends.get_or_insert_default();
+        if self.revision == Revision(0) {
+            self.begin_history(Revision(1));
+        }
+    }
+
+    /// Whether a write of [`crate::ops`] was ever applied.
+    pub(crate) const fn has_ops(&self) -> bool {
+        self.lease_ends.is_some()
+    }
+
+    /// Those of the revisions that are not compacted; `None` before the first write of [`crate::ops`].
+    pub(crate) fn lease_ends(&self) -> Option<LeaseEnds> {
+        self.lease_ends.as_ref().map(|ends| ends.since(self.oldest))
+    }
+
+    /// Snapshots do not have the orders, so that `raftctl` 0.1.1 can verify the backups of a cluster that uses nothing new.
+    pub(crate) fn order_written(&self, revision: Revision) -> EventOrder {
+        self.orders.at(revision).cloned().unwrap_or_default()
+    }
+
+    /// Whether a key was ever longer than [`crate::MAX_KEY_BYTES`].
+    pub(crate) const fn has_had_long_keys(&self) -> bool {
+        self.has_had_long_keys
+    }
+
+    /// The same store with the notes of a snapshot.
+    pub(crate) fn with_notes(self, lease_ends: Option<LeaseEnds>, has_had_long_keys: bool) -> Self {
+        Self { lease_ends, has_had_long_keys, ..self }
+    }
+
+    /// The latest revision has deleted the keys of leases.
+    pub(crate) fn note_lease_end(&mut self, end: LeaseEnd) {
+        self.lease_ends.iter_mut().for_each(|ends| ends.0.push_back((self.revision, end)));
+    }
+
+    /// The latest revision has written its keys in this order.
+    pub(crate) fn note_order(&mut self, runs: Vec<Range<u32>>) {
+        self.orders.0.push_back((self.revision, EventOrder(Some(runs.into()))));
+    }
+}
