@@ -218,9 +218,10 @@ impl<'a> Trial<'a> {
 
     /// Waits until every node has the feature level that all of them support. The leader raises it after the next comparison of states.
     fn wait_for_level(&mut self) {
+        let raised = format!(", feature level {}", KvMachine::new().feature_levels().supported);
         for id in self.cluster.ids() {
             let mut tries = 0..TRIES;
-            while !self.cluster.node(id).log_text().contains(", feature level ") {
+            while !self.cluster.node(id).log_text().contains(&raised) {
                 tries.next().expect("the leader raises the feature level");
                 self.load.advance();
             }
