@@ -240,6 +240,30 @@ fn downgraded_member_does_not_append_a_raise_and_loses_its_links() {
     assert!(cluster.run_until(|cluster| is_at(cluster, 1)));
 }
 
+/// To a new server every member is an added one. It must not forget which of them cannot read the log, or it would replicate to
+/// them once it leads.
+#[test]
+fn new_server_closes_its_links_to_a_downgraded_member() {
+    let mut cluster = formed(&[1, 1, 0]);
+    let (old, others, new) = (n(3), [n(1), n(2)], n(4));
+    restart_with(&mut cluster, old, FeatureLevels::up_to(1));
+    cluster.crash(old);
+    cluster.server(old).levels = FeatureLevels::default();
+    cluster.unannounced.extend(others.map(|other| (old, other)));
+    cluster.start(old);
+    assert!(cluster.run_until(|cluster| others.iter().all(|&id| cluster.replica(id).feature_level() == 1)));
+
+    cluster.add_joining_node(new, &[n(1), n(2), old]);
+    cluster.server(new).levels = FeatureLevels::up_to(1);
+    cluster.start(new);
+    cluster.announce(old, new);
+    // Their link stays open, so there is no further handshake.
+    cluster.unannounced.insert((old, new));
+    cluster.add(new, false);
+    assert!(cluster.run_until(|cluster| cluster.replica(new).feature_level() == 1));
+    assert!(!cluster.running(new).peers.contains(&old));
+}
+
 /// Only the leader need have met the upgraded process: the others know an earlier one, whose configuration may not name them.
 #[test]
 fn member_that_was_upgraded_before_it_was_added_has_links_to_all() {

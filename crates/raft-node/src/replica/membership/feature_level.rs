@@ -166,10 +166,13 @@ impl Membership {
 
     /// Drops outdated announcements of added members. The leader that added them knows that they support the level, and they may
     /// not know this server, so it has to dial them.
+    ///
+    /// Right after a raise, that is left to [`Self::doubt_announcements`]. A link from before it may still be open, and to a server
+    /// that is catching up even the oldest members are new.
     pub(in crate::replica) fn note_configuration(&mut self, configuration: &Configuration) {
-        let Levels { announced, members, .. } = &mut self.levels;
+        let Levels { announced, members, doubted_at, .. } = &mut self.levels;
         let latest = configuration.members().map(|(id, member)| (id, member.disk)).collect();
-        for added in BTreeSet::difference(&latest, members) {
+        for added in BTreeSet::difference(&latest, members).filter(|_| configuration.feature_level() <= *doubted_at) {
             if announced.get(added).is_some_and(|(_, known)| known.feature_level < configuration.feature_level()) {
                 announced.remove(added);
             }
