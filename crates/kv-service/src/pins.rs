@@ -29,7 +29,7 @@ pub(crate) struct Pins {
     max_bytes: u64,
     by_id: BTreeMap<PinId, Pin>,
     by_revision: BTreeSet<(Revision, PinId)>,
-    /// The one pin of all watches, which begins anew for as long as it holds nothing.
+    /// The one pin of all watches, which restarts while it holds nothing.
     of_watches: Option<Pin>,
     next_idle_check: Instant,
 }

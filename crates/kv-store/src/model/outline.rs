@@ -82,7 +82,7 @@ impl Outline {
 pub struct Trail {
     before: Revision,
     after: Revision,
-    /// For each key that was written by itself: the places of those operations, and whether each was a put.
+    /// For each key that was written individually: the places of those operations, and whether each was a put.
     single: BTreeMap<Bytes, Vec<(usize, bool)>>,
     /// The deleted ranges, with their places.
     ranges: Vec<(usize, Keys)>,

@@ -143,7 +143,7 @@ impl<V> Index<V> {
 
 /// Some entries of an [`Index`], in order.
 pub(crate) struct Entries<'a, V> {
-    /// For each inner node on the way to the leaf, the children that are left.
+    /// For each inner node on the path to the leaf, the children that are left.
     parents: Vec<slice::Iter<'a, Child<V>>>,
     leaf: slice::Iter<'a, Entry<V>>,
     direction: Direction,
