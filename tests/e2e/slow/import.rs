@@ -162,10 +162,9 @@ fn an_import_copies_keys_without_a_lease_into_an_empty_prefix() {
 
     etcd.ctl_with_input("put big/3", &"x".repeat((3 << 19) + 1));
     etcd.ctl(&format!("put long/{} 1", "k".repeat(4_096)));
-    for (prefix, key) in [("big/3", "key big/3: "), ("long/", "key long/kkk")] {
-        let failed = ended(&ctl, &format!("{import} --prefix {prefix}"), 2);
-        assert!(failed["message"].as_str().unwrap().contains(key), "{failed}");
-    }
+    let failed = ended(&ctl, &format!("{import} --prefix big/3"), 2);
+    assert!(failed["message"].as_str().unwrap().contains("key big/3: "), "{failed}");
+    assert_eq!(done(&ctl, &format!("{import} --prefix long/"))["keys"], 1, "a key may be as long as etcd allows");
 }
 
 #[test]
@@ -188,9 +187,14 @@ fn an_import_follows_etcd_through_a_restart_and_catches_up_at_ctrl_c() {
     etcd.fill("many/", 2_000);
     etcd.put_leased("old");
     etcd.ctl("del pair/0000");
+    // The deletion of these is a revision that no request has room for.
+    for number in 0..3 {
+        etcd.ctl_with_input("txn", &format!("\nput long/{number}{} 1\n\n\n", "k".repeat(800_000)));
+    }
+    etcd.ctl("del --prefix long/");
     let last = import.interrupt();
     assert_eq!(last["etcd_revision"], etcd.revision());
-    assert_eq!([&last["changes"], &last["leased"], &last["split_revisions"]], [2_004, 1, 1]);
+    assert_eq!([&last["changes"], &last["leased"], &last["split_revisions"]], [2_010, 1, 1]);
     assert_eq!(text(&ctl, "count many/\nscan --from n --keys"), "2000\npair/0001\n");
 }
 
