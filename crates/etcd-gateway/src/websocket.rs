@@ -3,11 +3,13 @@
 //! A socket carries one call. The client's messages are the body of its request, and each line of the response is a text
 //! message. A browser cannot set headers, so a token may come as the subprotocols `Bearer, TOKEN`.
 
+mod metered;
+
 use std::convert::Infallible;
 use std::time::Duration;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use bytes::Bytes;
+use bytes::{Buf, Bytes};
 use etcd_api::{Code, Method, Status};
 use futures_util::{SinkExt, StreamExt};
 use http_body_util::{BodyExt, StreamBody};
@@ -18,9 +20,11 @@ use hyper::upgrade::{OnUpgrade, Upgraded};
 use hyper::{Response, StatusCode, Version};
 use hyper_util::rt::TokioIo;
 use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
+use tokio::io::AsyncWriteExt;
 use tokio::sync::mpsc;
 use tokio_websockets::{Config, Limits, Message, ServerBuilder, WebSocketStream};
 
+use self::metered::Metered;
 use crate::gateway::{Connection, Gateway};
 use crate::memory::Charge;
 use crate::transport::{Encoding, MAX_JSON_BYTES, ResponseBody};
@@ -29,8 +33,8 @@ use crate::transport::{Encoding, MAX_JSON_BYTES, ResponseBody};
 const KEY_SUFFIX: &[u8] = b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 const VERSION: &str = "13";
 const BEARER: &str = "Bearer";
-/// The largest message of a call that stays open. Room for it is set aside all that time. A request may span several messages.
-const STREAM_MESSAGE_BYTES: usize = 16 << 10;
+/// A longer response is sent in fragments. Shorter ones are not, since not every client joins them, and etcd sends none.
+const FRAGMENT_BYTES: usize = 16 << 20;
 /// How long the client has to confirm the end.
 const CLOSE_LIMIT: Duration = Duration::from_secs(1);
 
@@ -69,29 +73,18 @@ pub fn accept(request: &Parts) -> Response<ResponseBody> {
 pub async fn serve(gateway: &Gateway, request: &Parts, connection: &Connection) {
     let Some(upgrade) = request.extensions.get::<OnUpgrade>() else { return };
     let Ok(upgraded) = upgrade.clone().await else { return };
-    let method = Method::of_json(request.uri.path());
-    let is_stream = matches!(method, Some(Method::Watch | Method::LeaseKeepAlive));
-    let limit_bytes = if is_stream || method == Some(Method::Observe) { STREAM_MESSAGE_BYTES } else { MAX_JSON_BYTES };
+    let is_stream = matches!(Method::of_json(request.uri.path()), Some(Method::Watch | Method::LeaseKeepAlive));
     let messages = ServerBuilder::new()
-        .limits(Limits::default().max_payload_len(Some(limit_bytes)))
-        // Not every client joins the fragments of a message, and etcd sends none.
+        .limits(Limits::default().max_payload_len(Some(MAX_JSON_BYTES)))
         .config(Config::default().frame_size(usize::MAX))
-        .serve(TokioIo::new(upgraded));
+        .serve(Metered::new(TokioIo::new(upgraded), connection.account.charge()));
     let (requests, mut received) = mpsc::channel(1);
-    let mut socket = Socket { messages, requests: Some(requests), is_stream };
+    let mut socket = Socket { messages, requests: Some(requests), is_stream, is_within_message: false };
 
-    // The library collects each message before it can be counted, so the largest one counts from the start.
-    let mut charge = connection.account.charge();
-    let admitted = charge.add(limit_bytes);
-    let response = async {
-        let next = move |context: &mut std::task::Context<'_>| received.poll_recv(context);
-        let body = futures_util::stream::poll_fn(next).map(|piece| Ok::<_, Infallible>(Frame::data(piece)));
-        match admitted {
-            Ok(()) => gateway.respond(&as_post(request), StreamBody::new(body), connection).await,
-            Err(status) => Encoding::Json.failure(&status),
-        }
-    };
-    socket.exchange(response, connection.account.charge()).await;
+    let next = move |context: &mut std::task::Context<'_>| received.poll_recv(context);
+    let body = futures_util::stream::poll_fn(next).map(|piece| Ok::<_, Infallible>(Frame::data(piece)));
+    let post = as_post(request);
+    socket.exchange(gateway.respond(&post, StreamBody::new(body), connection), connection.account.charge()).await;
     // The client may be gone.
     let _ = tokio::time::timeout(CLOSE_LIMIT, socket.messages.close()).await;
 }
@@ -114,11 +107,13 @@ fn as_post(request: &Parts) -> Parts {
 }
 
 struct Socket {
-    messages: WebSocketStream<TokioIo<Upgraded>>,
+    messages: WebSocketStream<Metered<TokioIo<Upgraded>>>,
     /// `None` once the call reads no more.
     requests: Option<mpsc::Sender<Bytes>>,
     /// Whether the call has more than one request.
     is_stream: bool,
+    /// Whether the first fragments of a message have been sent.
+    is_within_message: bool,
 }
 
 impl Socket {
@@ -133,21 +128,43 @@ impl Socket {
         while let Some(Ok(frame)) = self.receive_during(body.frame()).await? {
             let piece = frame.into_data().ok()?;
             if let Err(status) = charge.add(piece.len()) {
-                line = status.to_json_line().into_bytes();
+                // Half a message cannot be taken back, so the socket is closed instead.
+                line = (!self.is_within_message).then(|| status.to_json_line().into_bytes())?;
                 break;
             }
             line.extend_from_slice(&piece);
             if line.ends_with(b"\n") {
                 self.send_line(std::mem::take(&mut line)).await?;
-                charge.shrink_to(0);
+            } else if line.len() > FRAGMENT_BYTES || self.is_within_message {
+                self.send_fragment(&std::mem::take(&mut line), false).await?;
             }
+            charge.shrink_to(line.len());
         }
-        if line.is_empty() { Some(()) } else { self.send_line(line).await }
+        if line.is_empty() && !self.is_within_message { Some(()) } else { self.send_line(line).await }
     }
 
     async fn send_line(&mut self, mut line: Vec<u8>) -> Option<()> {
         line.truncate(line.trim_ascii_end().len());
+        if self.is_within_message {
+            return self.send_fragment(&line, true).await;
+        }
         self.messages.send(Message::text(Bytes::from(line))).await.ok()
+    }
+
+    /// Sends a part of a text message. The library takes only whole messages, so the frame is written past it (RFC 6455 §5.2).
+    async fn send_fragment(&mut self, payload: &[u8], is_last: bool) -> Option<()> {
+        // A pong may be half written.
+        self.messages.flush().await.ok()?;
+        let is_first = !std::mem::replace(&mut self.is_within_message, !is_last);
+        let mut header = vec![u8::from(is_last) << 7 | u8::from(is_first)];
+        match (u8::try_from(payload.len()), u16::try_from(payload.len())) {
+            (Ok(length @ ..126), _) => header.push(length),
+            (_, Ok(length)) => header.extend([126].into_iter().chain(length.to_be_bytes())),
+            (_, Err(_)) => header.extend([127].into_iter().chain((payload.len() as u64).to_be_bytes())),
+        }
+        let stream = self.messages.get_mut();
+        stream.write_all_buf(&mut Buf::chain(&*header, payload)).await.ok()?;
+        stream.flush().await.ok()
     }
 
     /// Passes on the client's messages until `work` is done. Returns `None` if the client leaves first.
@@ -166,6 +183,7 @@ impl Socket {
             None => None,
         };
         let message = self.messages.next().await?.ok()?;
+        self.messages.get_mut().end_message();
         if message.is_ping() {
             // The library queues a pong for each ping, also for a client that reads none.
             self.messages.flush().await.ok()?;

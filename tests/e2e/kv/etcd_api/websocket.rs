@@ -10,6 +10,9 @@ use rustix::process::Signal;
 
 use crate::security::users::{SECRET, secured};
 
+const FIRST_FRAGMENT: u8 = 0x01;
+const NEXT_FRAGMENT: u8 = 0x00;
+const LAST_FRAGMENT: u8 = 0x80;
 const TEXT: u8 = 0x81;
 const BINARY: u8 = 0x82;
 const CLOSE: u8 = 0x88;
@@ -53,9 +56,8 @@ impl WebSocket {
         bytes
     }
 
-    /// The next frame must be a whole message of this kind, and contain `part`.
-    #[track_caller]
-    fn expect(&mut self, kind: u8, part: &str) -> String {
+    /// The first byte of the next frame, and its payload.
+    fn frame(&mut self) -> (u8, String) {
         let header = self.read(2);
         let digits = match header[1] {
             126 => self.read(2),
@@ -63,8 +65,14 @@ impl WebSocket {
             length => vec![length],
         };
         let payload = self.read(digits.into_iter().fold(0, |length, digit| length << 8 | usize::from(digit)));
-        let payload = String::from_utf8_lossy(&payload).into_owned();
-        assert!(header[0] == kind && payload.contains(part) && !payload.contains('\n'), "{header:x?} {payload}");
+        (header[0], String::from_utf8_lossy(&payload).into_owned())
+    }
+
+    /// The next frame must be a whole message of this kind, and contain `part`.
+    #[track_caller]
+    fn expect(&mut self, kind: u8, part: &str) -> String {
+        let (found, payload) = self.frame();
+        assert!(found == kind && payload.contains(part) && !payload.contains('\n'), "{found:x} {payload}");
         payload
     }
 }
@@ -120,8 +128,35 @@ fn every_method_is_served_and_a_message_has_a_limit() {
         socket.send(TEXT, r#"{"ID":7}"#);
         socket.expect(TEXT, r#""TTL":"600""#);
     }
-    socket.stream.get_mut().write_all(&[TEXT, 0xfe, 0xff, 0xff, 0, 0, 0, 0]).unwrap();
-    socket.expect(CLOSE, "16384");
+    socket.send(TEXT, &format!(r#"{{"ID":7{}}}"#, " ".repeat(60_000)));
+    socket.expect(TEXT, r#""TTL":"600""#);
+    socket.stream.get_mut().write_all(&[TEXT, 0xff, 0, 0, 0, 0, 0, 0x30, 0, 0, 0, 0, 0, 0]).unwrap();
+    socket.expect(CLOSE, "2796200");
+}
+
+#[test]
+fn a_long_response_comes_in_fragments() {
+    const KEYS: usize = 18;
+    let cluster = Cluster::start(1);
+    let (address, value) = (cluster.address(1), "dmFs".repeat(1 << 18));
+    for key in 1..=KEYS {
+        let put = format!(r#"{{"key":[{key}],"value":"{value}"}}"#);
+        assert_eq!(post(&address, "/v3/kv/put", &[], &put).unwrap().0, 200);
+    }
+    let mut socket = WebSocket::open(&address, "/v3/kv/range", "");
+    socket.send(TEXT, r#"{"key":"AA==","range_end":"AA=="}"#);
+    let (kind, mut message) = socket.frame();
+    assert_eq!(kind, FIRST_FRAGMENT);
+    loop {
+        let (kind, fragment) = socket.frame();
+        message += &fragment;
+        if kind != NEXT_FRAGMENT {
+            break assert_eq!(kind, LAST_FRAGMENT);
+        }
+    }
+    let response: serde_json::Value = serde_json::from_str(&message).unwrap();
+    assert_eq!(response["kvs"].as_array().unwrap().iter().filter(|item| item["value"] == value).count(), KEYS);
+    socket.expect(CLOSE, "");
 }
 
 #[test]
