@@ -1,6 +1,6 @@
 //! The frames of gRPC: a byte that says whether the message is compressed, its length in four, and the message.
 
-use bytes::{Buf, BufMut, Bytes, BytesMut};
+use bytes::{Buf, BufMut, BytesMut};
 
 use crate::json::Message;
 use crate::status::{Code, Status};
@@ -44,6 +44,5 @@ pub fn decode<M: Message>(buffer: &mut BytesMut, limit_bytes: usize) -> Result<O
         return Ok(None);
     }
     buffer.advance(HEADER_BYTES);
-    let message: Bytes = buffer.split_to(length).freeze();
-    M::decode(message).map(Some).map_err(|error| Status::new(Code::Internal, format!("grpc: invalid message: {error}")))
+    M::from_protobuf(buffer.split_to(length).freeze()).map(Some)
 }

@@ -13,8 +13,8 @@ use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use bytes::Bytes;
 use serde_json::Value;
 
-use crate::number;
 use crate::status::{Code, Status};
+use crate::{nesting, number};
 
 const BASE64: GeneralPurpose = GeneralPurpose::new(
     &STANDARD,
@@ -31,12 +31,20 @@ pub trait Message: prost::Message + Default + Field + 'static {
     /// [`Code::InvalidArgument`] with the reason.
     fn from_json(text: &[u8]) -> Result<Self, Status> {
         let text = number::with_plain_integers(text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text));
-        let message = match serde_json::Deserializer::from_slice(&text).into_iter().next() {
+        let mut parser = serde_json::Deserializer::from_slice(&text);
+        parser.disable_recursion_limit();
+        let message = nesting::check_json_depth(&text).and_then(|()| match parser.into_iter().next() {
             None | Some(Ok(Value::Null)) => Ok(Self::default()),
             Some(Ok(value)) => Self::read(&value, &[]),
             Some(Err(error)) => Err(format!("expected a JSON object in UTF-8: {error}")),
-        };
+        });
         message.map_err(|reason| Status::new(Code::InvalidArgument, reason))
+    }
+
+    /// Reads its protobuf form, for [`crate::grpc::decode`].
+    #[doc(hidden)]
+    fn from_protobuf(bytes: Bytes) -> Result<Self, Status> {
+        nesting::flat(bytes)
     }
 
     /// Its JSON form, on one line.
@@ -186,11 +194,11 @@ impl<T: Field> Field for Box<T> {
 }
 
 /// Defines messages. A field is `name: Type [its prost attribute]`, then its JSON name after `as` if that is another, then
-/// the names of an enum's values after `in`.
+/// the names of an enum's values after `in`. A message that contains itself names its decoder after `by`.
 macro_rules! messages {
     ($(
         $(#[$doc:meta])*
-        $message:ident { $($field:ident: $type:ty [$($prost:tt)*] $(as $json:literal)? $(in $names:path)?),* $(,)? }
+        $message:ident $(by $decode:path)? { $($field:ident: $type:ty [$($prost:tt)*] $(as $json:literal)? $(in $names:path)?),* $(,)? }
     )*) => {$(
         $(#[$doc])*
         #[derive(Clone, PartialEq, Eq, prost::Message)]
@@ -199,7 +207,11 @@ macro_rules! messages {
             $(#[prost($($prost)*)] pub $field: $type,)*
         }
 
-        impl crate::json::Message for $message {}
+        impl crate::json::Message for $message {$(
+            fn from_protobuf(bytes: Bytes) -> Result<Self, crate::Status> {
+                $decode(bytes, 0)
+            }
+        )?}
 
         #[allow(unused_mut, unused_variables, reason = "one message has no fields")]
         impl crate::json::Field for $message {

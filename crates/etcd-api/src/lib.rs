@@ -12,6 +12,7 @@
 //! |---|---|
 //! | `messages`, `method` | the messages, and the methods that take them |
 //! | `json`, `number` | protobuf's JSON mapping |
+//! | `nesting` | deeply nested transactions, in both encodings |
 //! | `grpc`, `status` | gRPC's frames and errors |
 //! | `client` | a client of one server |
 
@@ -20,6 +21,7 @@ pub mod grpc;
 mod json;
 mod messages;
 mod method;
+mod nesting;
 mod number;
 mod status;
 

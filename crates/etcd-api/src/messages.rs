@@ -131,13 +131,13 @@ messages! {
         response_txn: Option<Box<TxnResponse>> [message, optional, tag = 4],
     }
     /// A transaction.
-    TxnRequest {
+    TxnRequest by crate::nesting::request {
         compare: Vec<Compare> [message, repeated, tag = 1],
         success: Vec<RequestOp> [message, repeated, tag = 2],
         failure: Vec<RequestOp> [message, repeated, tag = 3],
     }
     /// Its results.
-    TxnResponse {
+    TxnResponse by crate::nesting::response {
         header: Option<ResponseHeader> [message, optional, tag = 1],
         succeeded: bool [bool, tag = 2],
         responses: Vec<ResponseOp> [message, repeated, tag = 3],

@@ -21,17 +21,16 @@ pub(crate) fn whole(number: &str) -> Option<i128> {
 
 /// A JSON text in which the whole numbers that a parser would read as floats are plain integers.
 pub(crate) fn with_plain_integers(text: &[u8]) -> Cow<'_, [u8]> {
-    let (mut plain, mut copied, mut rest) = (Vec::new(), 0, text);
-    while !rest.is_empty() {
-        let start = text.len() - rest.len();
-        let token;
-        (token, rest) = rest.split_at(token_length(rest));
+    let (mut plain, mut copied, mut end) = (Vec::new(), 0, 0);
+    for token in tokens(text) {
+        let start = end;
+        end += token.len();
         let is_float = matches!(token, [b'-' | b'0'..=b'9', ..])
             && (token == b"-0" || token.iter().any(|byte| b".eE".contains(byte)));
         if is_float && let Some(value) = str::from_utf8(token).ok().and_then(whole) {
             plain.extend_from_slice(text.get(copied..start).unwrap_or_default());
             plain.extend_from_slice(value.to_string().as_bytes());
-            copied = start + token.len();
+            copied = end;
         }
     }
     if copied == 0 {
@@ -39,6 +38,11 @@ pub(crate) fn with_plain_integers(text: &[u8]) -> Cow<'_, [u8]> {
     }
     plain.extend_from_slice(text.get(copied..).unwrap_or_default());
     Cow::Owned(plain)
+}
+
+/// The strings, the numbers and the other bytes of a JSON text.
+pub(crate) fn tokens(mut text: &[u8]) -> impl Iterator<Item = &[u8]> {
+    std::iter::from_fn(move || text.split_off(..token_length(text)))
 }
 
 /// The length of the string or number at the start of `text`; 1 for anything else.

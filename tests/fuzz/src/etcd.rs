@@ -45,13 +45,11 @@ fn read<M: Message + Clone + PartialEq + std::fmt::Debug>(bytes: &[u8]) -> impl 
     let framed =
         |bytes: &[u8]| grpc::decode::<M>(&mut BytesMut::from(bytes), etcd_gateway::MAX_REQUEST_BYTES).ok().flatten();
     framed(bytes).into_iter().chain(M::from_json(bytes).ok()).inspect(move |message| {
-        assert_eq!(framed(&grpc::encode(message)).as_ref(), Some(message));
-        // JSON takes three levels for a nested transaction, and has fewer to give.
-        let again = M::from_json(message.to_json().as_bytes());
-        assert!(
-            again.as_ref().map_or_else(|error| error.message.contains("recursion"), |again| again == message),
-            "{again:?}"
-        );
+        assert_eq!(M::from_json(message.to_json().as_bytes()).as_ref(), Ok(message));
+        // JSON may be nested a few transactions deeper, which the gateway refuses later.
+        let again = grpc::decode::<M>(&mut BytesMut::from(&*grpc::encode(message)), usize::MAX);
+        let is_too_deep = |error: &etcd_api::Status| error.message.contains("too many operations");
+        assert!(again.as_ref().map_or_else(is_too_deep, |again| again.as_ref() == Some(message)), "{again:?}");
     })
 }
 

@@ -30,7 +30,7 @@ pub const MAX_OP_DEPTH: usize = 16;
 pub const MAX_LARGE_OP_PARTS: usize = 1 << 16;
 
 /// How deep transactions may be nested from then on. Deeper ones are refused in the same way, since they are read recursively.
-pub const MAX_LARGE_OP_DEPTH: usize = 64;
+pub const MAX_LARGE_OP_DEPTH: usize = 160;
 
 /// The longest TTL that an operation may ask for, in milliseconds: 285 years, as in etcd.
 pub const MAX_OP_TTL_MS: u64 = 9_000_000_000_000;

@@ -145,7 +145,7 @@ impl Pair {
 
 fn as_json(outcome: &Outcome<impl Message>) -> Value {
     match outcome {
-        Ok(response) => serde_json::from_str(&response.to_json()).unwrap(),
+        Ok(response) => super::server::json_of_any_depth(&response.to_json()),
         // As text, an error is shown as a whole.
         Err(Failure { http_status, body }) => format!("HTTP status {http_status:?}: {body}").replace('"', "'").into(),
     }

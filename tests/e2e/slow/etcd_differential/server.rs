@@ -63,11 +63,17 @@ impl Server {
         let message = R::from_json(text.as_bytes()).unwrap();
         let canonical = message.to_json();
         if canonical != text.trim_end() {
-            let [sent, canonical]: [Value; 2] = [text, &canonical].map(|text| serde_json::from_str(text).unwrap());
+            let [sent, canonical]: [Value; 2] = [text, &canonical].map(json_of_any_depth);
             assert!(sent == canonical, "{}", first_difference([(self.name, &sent), ("canonical", &canonical)]));
         }
         message
     }
+}
+
+pub(super) fn json_of_any_depth(text: &str) -> Value {
+    let mut parser = serde_json::Deserializer::from_str(text);
+    parser.disable_recursion_limit();
+    parser.into_iter().next().unwrap().unwrap()
 }
 
 /// A response of the API.

@@ -262,8 +262,12 @@ async fn nested_transactions_have_thousands_of_operations() {
         assert!(live.compare_events(pair).await > leaves / 3);
         pair.range(read_prefix()).await.unwrap();
 
-        let deep = (1..40).fold(txn_of([put_op(put_of(key(0), "deep"))]), |inner, _| txn_of([txn_op(inner)]));
-        pair.txn(deep).await.unwrap();
+        let nest = |innermost, depth| (1..depth).fold(innermost, |inner, _| txn_of([txn_op(inner)]));
+        let deep_put = || txn_of([put_op(PutRequest { prev_kv: true, ..put_of(key(0), "deep") })]);
+        pair.txn(nest(deep_put(), 128)).await.unwrap();
+        pair.txn(nest(deep_put(), 129)).await.unwrap_err();
+        pair.txn(nest(txn_of([]), 129)).await.unwrap();
+        pair.txn(nest(txn_of([]), 130)).await.unwrap_err();
         let puts = |count| txn_of((0..count).map(|number| put_op(put_of(key(number), ""))));
         pair.txn(puts(128)).await.unwrap();
         pair.txn(puts(129)).await.unwrap_err();
