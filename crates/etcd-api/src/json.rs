@@ -14,7 +14,7 @@ use bytes::Bytes;
 use serde_json::Value;
 
 use crate::status::{Code, Status};
-use crate::{nesting, number};
+use crate::{depth, number};
 
 const BASE64: GeneralPurpose = GeneralPurpose::new(
     &STANDARD,
@@ -33,7 +33,7 @@ pub trait Message: prost::Message + Default + Field + 'static {
         let text = number::with_plain_integers(text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text));
         let mut parser = serde_json::Deserializer::from_slice(&text);
         parser.disable_recursion_limit();
-        let message = nesting::check_json_depth(&text).and_then(|()| match parser.into_iter().next() {
+        let message = depth::check_json_depth(&text).and_then(|()| match parser.into_iter().next() {
             None | Some(Ok(Value::Null)) => Ok(Self::default()),
             Some(Ok(value)) => Self::read(&value, &[]),
             Some(Err(error)) => Err(format!("expected a JSON object in UTF-8: {error}")),
@@ -44,7 +44,7 @@ pub trait Message: prost::Message + Default + Field + 'static {
     /// Reads its protobuf form, for [`crate::grpc::decode`].
     #[doc(hidden)]
     fn from_protobuf(bytes: Bytes) -> Result<Self, Status> {
-        nesting::flat(bytes)
+        depth::flat(bytes)
     }
 
     /// Its JSON form, on one line.

@@ -12,16 +12,16 @@
 //! |---|---|
 //! | `messages`, `method` | the messages, and the methods that take them |
 //! | `json`, `number` | protobuf's JSON mapping |
-//! | `nesting` | deeply nested transactions, in both encodings |
+//! | `depth` | the limit on nesting, in both encodings |
 //! | `grpc`, `status` | gRPC's frames and errors |
 //! | `client` | a client of one server |
 
 mod client;
+mod depth;
 pub mod grpc;
 mod json;
 mod messages;
 mod method;
-mod nesting;
 mod number;
 mod status;
 

@@ -3,6 +3,8 @@
 //! They have the fields that are served. Messages with the same fields share a type.
 //! A `oneof` is its fields, which is the same on the wire.
 
+mod nesting;
+
 use bytes::Bytes;
 
 use crate::json::messages;
@@ -131,13 +133,13 @@ messages! {
         response_txn: Option<Box<TxnResponse>> [message, optional, tag = 4],
     }
     /// A transaction.
-    TxnRequest by crate::nesting::request {
+    TxnRequest by nesting::request {
         compare: Vec<Compare> [message, repeated, tag = 1],
         success: Vec<RequestOp> [message, repeated, tag = 2],
         failure: Vec<RequestOp> [message, repeated, tag = 3],
     }
     /// Its results.
-    TxnResponse by crate::nesting::response {
+    TxnResponse by nesting::response {
         header: Option<ResponseHeader> [message, optional, tag = 1],
         succeeded: bool [bool, tag = 2],
         responses: Vec<ResponseOp> [message, repeated, tag = 3],

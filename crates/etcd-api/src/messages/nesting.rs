@@ -1,20 +1,11 @@
-//! Transactions that are nested as deeply as etcd allows.
-//!
-//! The parsers of protobuf and JSON protect their stack by limits that a transaction reaches at a depth of about 40. So protobuf is
-//! decoded one transaction at a time, and JSON is measured before it is parsed without a limit.
+//! Decodes protobuf one transaction at a time, since its parser stops at a depth of about 40.
 
 use bytes::Bytes;
 use prost::Message;
 
-use crate::messages::*;
-use crate::number::tokens;
+use super::*;
+use crate::depth::{MAX_DEPTH, flat};
 use crate::status::{Code, Status};
-
-/// Each level takes one of the 128 operations that etcd allows, and the innermost transaction may be empty.
-const MAX_DEPTH: usize = 129;
-
-/// A transaction takes an object, a list and the object of its operation. The innermost operation has a few levels of its own.
-const MAX_JSON_DEPTH: usize = 3 * MAX_DEPTH + 8;
 
 /// A [`TxnRequest`] whose nested transactions are not decoded yet.
 #[derive(Message)]
@@ -52,13 +43,8 @@ struct Operation<R: Message + Default, P: Message + Default, D: Message + Defaul
     txn: Option<Bytes>,
 }
 
-/// Decodes a message that does not contain itself.
-pub(crate) fn flat<M: Message + Default>(bytes: Bytes) -> Result<M, Status> {
-    M::decode(bytes).map_err(|error| Status::new(Code::Internal, format!("grpc: invalid message: {error}")))
-}
-
 /// Decodes a transaction that is nested in `depth` others.
-pub(crate) fn request(bytes: Bytes, depth: usize) -> Result<TxnRequest, Status> {
+pub(super) fn request(bytes: Bytes, depth: usize) -> Result<TxnRequest, Status> {
     let RequestLevel { compare, success, failure } = level(bytes, depth)?;
     let mut txn = TxnRequest { compare, ..TxnRequest::default() };
     for (branch, operations) in [(&mut txn.success, success), (&mut txn.failure, failure)] {
@@ -76,7 +62,7 @@ pub(crate) fn request(bytes: Bytes, depth: usize) -> Result<TxnRequest, Status> 
 }
 
 /// The same for its response.
-pub(crate) fn response(bytes: Bytes, depth: usize) -> Result<TxnResponse, Status> {
+pub(super) fn response(bytes: Bytes, depth: usize) -> Result<TxnResponse, Status> {
     let ResponseLevel { header, succeeded, responses: operations } = level(bytes, depth)?;
     let mut responses = Vec::with_capacity(operations.len());
     for Operation { range, put, delete, txn } in operations {
@@ -96,23 +82,6 @@ fn level<M: Message + Default>(bytes: Bytes, depth: usize) -> Result<M, Status> 
         return Err(Status::new(Code::InvalidArgument, "etcdserver: too many operations in txn request"));
     }
     flat(bytes)
-}
-
-/// Checks that a parser's stack has room for the first value in a JSON text.
-pub(crate) fn check_json_depth(text: &[u8]) -> Result<(), String> {
-    let mut depth = 0_usize;
-    for token in tokens(text) {
-        match token {
-            b"{" | b"[" if depth == MAX_JSON_DEPTH => {
-                return Err(format!("recursion limit exceeded: JSON may be nested {MAX_JSON_DEPTH} deep"));
-            }
-            b"{" | b"[" => depth += 1,
-            b"}" | b"]" if depth <= 1 => break,
-            b"}" | b"]" => depth -= 1,
-            _ => {}
-        }
-    }
-    Ok(())
 }
 
 #[cfg(test)]
