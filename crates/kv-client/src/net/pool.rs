@@ -245,7 +245,10 @@ mod tests {
         let servers = BTreeMap::from([(ADDRESS.to_owned(), Arc::new(server))]);
         pool.runtimes().insert(Handle::current().id(), servers);
 
+        // A paused clock moves only once the lookup has begun.
+        tokio::time::pause();
         let Err(reason) = pool.connection(ADDRESS, Duration::from_millis(1)).await else { panic!("connected") };
+        tokio::time::resume();
         assert!(reason.contains("was not resolved"), "{reason}");
         assert!(pool.awaits_names(&[ADDRESS.to_owned()]));
         pool.renew();
