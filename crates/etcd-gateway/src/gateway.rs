@@ -2,7 +2,6 @@
 
 use std::error::Error;
 use std::sync::Arc;
-use std::sync::atomic::AtomicUsize;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -15,7 +14,7 @@ use hyper::{Response, StatusCode};
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
-use crate::memory::Account;
+use crate::memory::{Account, Pool};
 use crate::node::{Caller, Connect, Identity, LocalNode};
 use crate::reading::long::WithReads;
 use crate::serve::{Answer, Call, auth, cluster, election, health, kv, lease, watch};
@@ -29,7 +28,7 @@ const FAILURE_PAUSE: Duration = Duration::from_millis(250);
 /// Serves the etcd API of one node.
 pub struct Gateway {
     node: Arc<LocalNode>,
-    held_bytes: Arc<AtomicUsize>,
+    pool: Arc<Pool>,
 }
 
 /// What the calls on one HTTP connection share: their [`Caller`], and their budget of memory.
@@ -55,12 +54,19 @@ impl Gateway {
     /// compatibility.
     #[doc(hidden)]
     pub fn with_stream_slots(connect: Connect, slots: Arc<Semaphore>) -> Self {
-        Self { node: LocalNode::new(connect, slots), held_bytes: Arc::default() }
+        Self { node: LocalNode::new(connect, slots), pool: Arc::default() }
+    }
+
+    /// The same gateway, whose calls together may hold this much memory. For `raftd` too.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_max_bytes(self, max_bytes: usize) -> Self {
+        Self { pool: Arc::new(Pool::new(max_bytes)), ..self }
     }
 
     /// The state of a new connection. Its streams end once `stopping` is cancelled.
     pub fn connection(&self, caller: Caller, stopping: CancellationToken) -> Connection {
-        Connection { caller: Arc::new(caller), account: Account::new(&self.held_bytes), stopping }
+        Connection { caller: Arc::new(caller), account: Account::new(&self.pool), stopping }
     }
 
     /// Responds to a request for which [`is_call`] holds. A stream continues in a task of its own.

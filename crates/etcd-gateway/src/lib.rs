@@ -34,7 +34,7 @@ mod transport;
 pub mod websocket;
 
 pub use gateway::{Connection, Gateway, is_call};
-pub use memory::{MAX_CONNECTION_BYTES, MAX_NODE_BYTES};
+pub use memory::{MAX_CONNECTION_BYTES, MAX_NODE_BYTES, max_connection_bytes};
 pub use node::{Caller, Connect};
 #[doc(hidden)]
 pub use transport::pieces::MAX_RESPONSE_BYTES;

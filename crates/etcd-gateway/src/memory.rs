@@ -7,16 +7,46 @@ use bytes::Bytes;
 use etcd_api::{Code, Status};
 use tokio::sync::OwnedSemaphorePermit;
 
-/// For all connections together.
+/// For all connections together, unless the node has little memory.
 pub const MAX_NODE_BYTES: usize = 1 << 30;
 /// For one connection, so that a client that reads nothing leaves room for the others.
 pub const MAX_CONNECTION_BYTES: usize = 256 << 20;
+
+/// The limit for one connection where all together may hold `node_bytes`.
+#[doc(hidden)]
+pub fn max_connection_bytes(node_bytes: usize) -> usize {
+    MAX_CONNECTION_BYTES.min(node_bytes / 2)
+}
+
+/// What all connections hold.
+#[derive(Debug)]
+pub(crate) struct Pool {
+    held_bytes: AtomicUsize,
+    max_bytes: usize,
+}
+
+impl Pool {
+    pub(crate) const fn new(max_bytes: usize) -> Self {
+        Self { held_bytes: AtomicUsize::new(0), max_bytes }
+    }
+
+    #[cfg(test)]
+    pub(crate) fn held_bytes(&self) -> usize {
+        self.held_bytes.load(Ordering::Relaxed)
+    }
+}
+
+impl Default for Pool {
+    fn default() -> Self {
+        Self::new(MAX_NODE_BYTES)
+    }
+}
 
 /// What one connection holds.
 #[derive(Debug)]
 pub(crate) struct Account {
     own: AtomicUsize,
-    of_node: Arc<AtomicUsize>,
+    pool: Arc<Pool>,
 }
 
 /// Some bytes of an account, until it is dropped.
@@ -29,8 +59,8 @@ pub(crate) struct Charge {
 }
 
 impl Account {
-    pub(crate) fn new(of_node: &Arc<AtomicUsize>) -> Arc<Self> {
-        Arc::new(Self { own: AtomicUsize::new(0), of_node: Arc::clone(of_node) })
+    pub(crate) fn new(pool: &Arc<Pool>) -> Arc<Self> {
+        Arc::new(Self { own: AtomicUsize::new(0), pool: Arc::clone(pool) })
     }
 
     /// A charge of nothing yet.
@@ -50,15 +80,16 @@ impl Charge {
     pub(crate) fn add(&mut self, size_bytes: usize) -> Result<(), Status> {
         self.size_bytes += size_bytes;
         let own = self.account.own.fetch_add(size_bytes, Ordering::Relaxed) + size_bytes;
-        let of_node = self.account.of_node.fetch_add(size_bytes, Ordering::Relaxed) + size_bytes;
-        if own > MAX_CONNECTION_BYTES {
-            let limit = MAX_CONNECTION_BYTES >> 20;
+        let pool = &self.account.pool;
+        let of_node = pool.held_bytes.fetch_add(size_bytes, Ordering::Relaxed) + size_bytes;
+        if own > max_connection_bytes(pool.max_bytes) {
+            let limit = max_connection_bytes(pool.max_bytes) >> 20;
             let message = format!(
                 "the messages of this connection exceed {limit} MiB; make fewer calls at once, and read their responses"
             );
             return Err(Status::new(Code::ResourceExhausted, message));
         }
-        if of_node > MAX_NODE_BYTES { Err(crate::translate::errors::TOO_MANY_REQUESTS) } else { Ok(()) }
+        if of_node > pool.max_bytes { Err(crate::translate::errors::TOO_MANY_REQUESTS) } else { Ok(()) }
     }
 
     /// Keeps `room` for as long as itself.
@@ -82,7 +113,7 @@ impl Charge {
         let released = self.size_bytes.saturating_sub(size_bytes);
         self.size_bytes -= released;
         self.account.own.fetch_sub(released, Ordering::Relaxed);
-        self.account.of_node.fetch_sub(released, Ordering::Relaxed);
+        self.account.pool.held_bytes.fetch_sub(released, Ordering::Relaxed);
     }
 }
 
@@ -109,7 +140,7 @@ mod tests {
 
     #[test]
     fn a_connection_takes_only_its_share_and_returns_it() {
-        let node = Arc::default();
+        let node = Arc::new(Pool::default());
         let full = |_| {
             let mut charge = Account::new(&node).charge();
             charge.add(MAX_CONNECTION_BYTES).unwrap();
@@ -122,6 +153,6 @@ mod tests {
         stalled.push(full(0));
         assert_eq!(other.hold(vec![7]).unwrap_err().message, "etcdserver: too many requests");
         drop(stalled);
-        assert_eq!(node.load(Ordering::Relaxed), 0);
+        assert_eq!(node.held_bytes(), 0);
     }
 }

@@ -82,7 +82,7 @@ pub use kv_store::ops::{
 };
 pub use kv_store::{
     Details, Expiry, Item, Keys, LeaseChoice, LeaseId, LeaseInfo, LevelBlocker, LevelStatus, MemberAddresses,
-    NodeStatistics, Refusal, Relation, Revision, StateHash, Test,
+    NodeMemory, NodeStatistics, Refusal, Relation, Revision, StateHash, Test,
 };
 
 // The older ways, and their types.

@@ -43,6 +43,7 @@ mod level;
 mod machine;
 mod maintenance;
 mod members;
+mod memory;
 mod passwords;
 mod pins;
 mod reads;

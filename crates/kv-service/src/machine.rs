@@ -101,6 +101,18 @@ impl StateMachine for KvMachine {
         self.store.touched_keys()
     }
 
+    fn has_garbage(&self) -> bool {
+        self.store.has_garbage()
+    }
+
+    fn sweep(&mut self, effort: usize) -> u64 {
+        self.store.sweep(effort)
+    }
+
+    fn vacate(&mut self) -> Option<Self> {
+        Some(Self::of(self.store.vacate()))
+    }
+
     fn expected_effort(&self, command: &Bytes) -> usize {
         self.store.expected_keys(command)
     }

@@ -5,8 +5,8 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use kv_store::{ClusterCommand, Policy, Stamp};
-use raft_core::{ClusterTime, Instant};
+use kv_store::{ClusterCommand, DEFAULT_QUOTA_BYTES, KvStore, Policy, Stamp};
+use raft_core::{ClusterTime, Instant, Raft};
 use raft_node::Answer;
 
 use crate::context::Node;
@@ -29,6 +29,8 @@ const MAX_COMPACTIONS: u64 = 64;
 pub(crate) struct Maintenance {
     /// How old the history may get; `None` for no limit.
     pub(crate) history_age: Option<Duration>,
+    /// For a cluster whose quota is [`DEFAULT_QUOTA_BYTES`].
+    pub(crate) former_policy: Option<Policy>,
     pending_commands: usize,
     next_check: Instant,
     is_leader: bool,
@@ -38,6 +40,7 @@ impl Default for Maintenance {
     fn default() -> Self {
         Self {
             history_age: Some(DEFAULT_HISTORY_AGE),
+            former_policy: None,
             pending_commands: 0,
             next_check: Instant::default(),
             is_leader: false,
@@ -46,10 +49,15 @@ impl Default for Maintenance {
 }
 
 impl Maintenance {
+    /// The policy for `store`, of a node that is `configured` with this one.
+    pub(crate) fn policy(&self, configured: &Policy, store: &KvStore) -> Policy {
+        self.former_policy.filter(|_| store.quota_bytes() == Some(DEFAULT_QUOTA_BYTES)).unwrap_or(*configured)
+    }
+
     /// Proposes what is due. Returns whether it did.
     pub(crate) fn propose_due(&mut self, now: Instant, policy: &Policy, node: &mut Node<'_>) -> bool {
         // The time that the proposal will be stamped with: what is due by then is done by it.
-        let time = node.leader_time(now);
+        let time = node.leader_time(now).filter(|_| self.former_policy.is_none() || has_applied_earlier_terms(node));
         self.is_leader = time.is_some();
         let Some(time) = time.filter(|_| self.pending_commands == 0 && now >= self.next_check) else { return false };
         self.next_check = now.after(INTERVAL);
@@ -58,6 +66,7 @@ impl Maintenance {
             node.replica.compare_states_soon();
         }
         let store = node.machine().store();
+        let policy = &self.policy(policy, store);
         let age_ns = self.history_age.and_then(|age| u64::try_from(age.as_nanos()).ok()).unwrap_or(u64::MAX);
         let Some(first) = store.due_maintenance_within(Stamp(time.0), policy, age_ns) else { return false };
         let excess_bytes = store.history_bytes().saturating_sub(policy.history_bytes);
@@ -86,4 +95,13 @@ impl Maintenance {
     pub(crate) fn next_wakeup(&self) -> Option<Instant> {
         (self.is_leader && self.pending_commands == 0).then_some(self.next_check)
     }
+}
+
+/// Until then a new leader does not know the cluster's quota.
+fn has_applied_earlier_terms(node: &Node<'_>) -> bool {
+    let has_applied = |raft: &Raft| {
+        let next = raft.log().position(node.replica.applied_index().next());
+        next.is_none_or(|next| next.term == raft.term())
+    };
+    node.replica.raft().is_some_and(has_applied)
 }

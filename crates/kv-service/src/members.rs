@@ -4,7 +4,7 @@ use bytes::Bytes;
 use kv_store::api::{
     LeaderChange, MemberAddress, MemberChange, Members, NodeStatus, RequestError, RequestErrorKind, ResponseBody,
 };
-use kv_store::{Details, LevelBlocker, LevelStatus, MemberAddresses, NodeStatistics, ReadOptions};
+use kv_store::{Details, LevelBlocker, LevelStatus, MemberAddresses, NodeMemory, NodeStatistics, ReadOptions};
 use raft_core::{Configuration, NodeId, RoleName};
 use raft_node::{LevelBlocked, MemberRequest, MemberRole, Status};
 
@@ -18,16 +18,18 @@ pub(crate) fn reply(request: &ClientRequest, body: ResponseBody, context: &mut C
     context.reply_with(request.id, Ok(body), details);
 }
 
-/// Replies with this node's status. Its details also have the `statistics`.
+/// Replies with this node's status. Its details also have `statistics` and `memory`.
 pub(crate) fn reply_status(
     id: RequestId,
     options: ReadOptions,
     statistics: Option<&NodeStatistics>,
+    memory: Option<NodeMemory>,
     context: &mut Context<'_, '_>,
 ) {
     let details = options.details.then(|| {
         let mut details = details(context.node);
         details.statistics = statistics.cloned().map(Box::new);
+        details.memory = memory.map(Box::new);
         details.to_payload()
     });
     context.reply_with(id, Ok(ResponseBody::NodeStatus(node_status(context.node))), details.unwrap_or_default());

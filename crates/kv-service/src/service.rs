@@ -10,10 +10,10 @@ mod serve;
 use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
-use kv_store::NodeStatistics;
 use kv_store::api::Request;
 use kv_store::auth::PasswordHash;
 use kv_store::protocol::ApiCall;
+use kv_store::{NodeMemory, NodeStatistics, Policy};
 use raft_core::Instant;
 use raft_net::{Frame, FrameKind};
 use raft_node::{Answer, Caller, ConnectionId, Failure, Replies, Service};
@@ -52,6 +52,8 @@ pub struct ClientService {
     latencies: Latencies,
     /// What is sent with the status; `None` in a node that is not monitored.
     statistics: Option<Box<NodeStatistics>>,
+    /// The latest measurement, if the driver makes any.
+    memory: Option<NodeMemory>,
     /// How many keys the last read examined.
     last_effort: usize,
 }
@@ -71,6 +73,7 @@ impl ClientService {
             maintenance: Maintenance::default(),
             latencies: Latencies::default(),
             statistics: None,
+            memory: None,
             last_effort: 1,
         }
     }
@@ -80,6 +83,14 @@ impl ClientService {
     #[must_use]
     pub const fn with_history_age(mut self, age: Option<Duration>) -> Self {
         self.maintenance.history_age = age;
+        self
+    }
+
+    /// A cluster that has the default quota of earlier releases keeps it, and gets this policy instead of [`ServiceLimits::policy`].
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn with_former_policy(mut self, policy: Option<Policy>) -> Self {
+        self.maintenance.former_policy = policy;
         self
     }
 

@@ -26,6 +26,8 @@ pub(crate) struct WatchRequests {
     leader: Leader,
     /// The version of the users and roles that all watches were checked against.
     checked_version: u64,
+    /// The store has no history while a snapshot replaces it.
+    is_paused: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,7 +40,7 @@ enum Leader {
 
 impl WatchRequests {
     pub(crate) fn new(max_unwritten_bytes: usize) -> Self {
-        Self { watches: Watches::new(max_unwritten_bytes), leader: Leader::Known, checked_version: 0 }
+        Self { watches: Watches::new(max_unwritten_bytes), leader: Leader::Known, checked_version: 0, is_paused: false }
     }
 
     pub(crate) fn start(
@@ -62,7 +64,9 @@ impl WatchRequests {
         let store = node.machine().store();
         match from {
             // The history is the same on every node, so the leader is not asked.
-            Some(from) if from <= store.revision().next() && rights == Rights::Current => {
+            Some(from)
+                if from <= store.revision().next() && rights == Rights::Current && !node.replica.is_restoring() =>
+            {
                 check_retained(from, store)?;
                 self.watches.start(*now, id, filter, from, store, replies);
             }
@@ -136,7 +140,10 @@ impl WatchRequests {
     /// Sends new events, and cancels the watches that cannot continue.
     pub(crate) fn advance(&mut self, callers: &Callers, context: &mut Context<'_, '_>) {
         let Context { now, node, replies, .. } = context;
-        self.watches.advance(*now, node.machine().store(), replies);
+        self.is_paused = node.replica.is_restoring();
+        if !self.is_paused {
+            self.watches.advance(*now, node.machine().store(), replies);
+        }
         if is_outside(context) {
             self.watches.end_all(|_| true, &no_leader(), context.replies);
         }
@@ -170,7 +177,7 @@ impl WatchRequests {
             Leader::MissingSince(since) if self.watches.len() > 0 => Some(since.after(LEADERLESS_LIMIT)),
             Leader::Known | Leader::MissingSince(_) | Leader::Lost => None,
         };
-        self.watches.next_wakeup().into_iter().chain(cancelled).min()
+        self.watches.next_wakeup().filter(|_| !self.is_paused).into_iter().chain(cancelled).min()
     }
 }
 

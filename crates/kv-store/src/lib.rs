@@ -97,12 +97,12 @@ pub use model::{
 };
 pub use protocol::{
     Details, ENVELOPE_VERSION, Entry, Envelope, EnvelopeError, Expiry, LevelBlocker, LevelStatus, MAX_ENVELOPE_BYTES,
-    MemberAddresses, NodeStatistics, Principal, ReadOptions, Reply, SessionHeader,
+    MemberAddresses, NodeMemory, NodeStatistics, Principal, ReadOptions, Reply, SessionHeader,
 };
 pub use snapshot::{
     Damage, RestoringStore, SNAPSHOT_VERSION, SnapshotCheck, SnapshotCursor, SnapshotError, SnapshotSummary,
 };
-pub use store::Event;
+pub use store::{Event, MemoryUse};
 pub use v1::{
     Answer, Command, Comparison, Effect, Found, Item, Operation, OperationResult, Outcome, Query, RevisionError,
     Transaction,

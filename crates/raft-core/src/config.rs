@@ -1,9 +1,8 @@
 //! The configuration of one server, and the state it restores from its disk.
 
+use alloc::vec::Vec;
 use core::fmt;
 use core::time::Duration;
-
-use alloc::vec::Vec;
 
 use crate::entry::{Entry, Snapshot};
 use crate::membership::configuration::Configuration;
@@ -44,7 +43,7 @@ pub struct Config {
     /// more never blocks on its disk.
     pub max_unsynced_writes: usize,
     /// Maximum size of the log in memory ([`Entry::size_bytes`]). At this size a leader rejects proposals; an eighth
-    /// above it a follower acknowledges no more entries. A driver takes snapshots before that. From five eighths on,
+    /// above it a follower acknowledges no more entries. A driver evicts entries or takes snapshots before that. From five eighths on,
     /// the log is not kept for followers that are being sent a snapshot.
     pub max_log_bytes: usize,
     /// How many bytes of entries stay in the log although a snapshot includes them, so that a follower slightly behind
@@ -202,35 +201,30 @@ impl Config {
 }
 
 impl Restored {
-    pub(crate) fn check(&self) -> Result<(), StartError> {
-        let mut expected = self.base.index.next();
-        let mut log_term = self.base.term;
-        for entry in &self.entries {
-            if entry.position.index != expected || entry.position.term < log_term {
+    /// `outline` stands for evicted entries before [`Restored::entries`], if there may be any.
+    pub(crate) fn check(&self, outline: Option<&[Entry]>) -> Result<(), StartError> {
+        let outlined = outline.map_or(0, |outline| outline.len() + 1);
+        let known = || outline.unwrap_or_default().iter().chain(&self.entries).map(|entry| entry.position);
+        let mut last = self.base;
+        for (place, position) in known().enumerate() {
+            let expected = last.index.next();
+            let follows = position.index == expected || (place < outlined && position.index > expected);
+            if !follows || position.term < last.term {
                 return Err(StartError::LogBroken { expected });
             }
-            log_term = entry.position.term;
-            expected = expected.next();
+            last = position;
         }
-        if log_term > self.hard_state.term {
-            return Err(StartError::HardStateBehindLog { term: self.hard_state.term, log_term });
+        if self.entries.is_empty() && last != self.base {
+            return Err(StartError::LogBroken { expected: last.index.next() });
         }
-        self.check_snapshot()
-    }
-
-    /// The snapshot must include what was compacted, and end at a position of the log.
-    fn check_snapshot(&self) -> Result<(), StartError> {
-        let last = self.snapshot.as_ref().map_or(LogPosition::ORIGIN, |snapshot| snapshot.last);
-        let after_base = last.index.0.checked_sub(self.base.index.0).map(|distance| distance.checked_sub(1));
-        let ours = match after_base {
-            None => None,
-            Some(None) => Some(self.base),
-            Some(Some(place)) => {
-                usize::try_from(place).ok().and_then(|place| self.entries.get(place)).map(|entry| entry.position)
-            }
-        };
-        if ours != Some(last) {
-            let snapshot = self.snapshot.as_ref().map(|snapshot| snapshot.last);
+        if last.term > self.hard_state.term {
+            return Err(StartError::HardStateBehindLog { term: self.hard_state.term, log_term: last.term });
+        }
+        // The snapshot must include what was compacted, and end at a position of the log.
+        let snapshot = self.snapshot.as_ref().map(|snapshot| snapshot.last);
+        let covered = snapshot.unwrap_or(LogPosition::ORIGIN);
+        let ours = core::iter::once(self.base).chain(known()).take_while(|known| known.index <= covered.index).last();
+        if covered.index > last.index || ours.is_none_or(|ours| ours.term != covered.term) {
             return Err(StartError::SnapshotApart { base: self.base, snapshot });
         }
         Ok(())

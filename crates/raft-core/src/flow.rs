@@ -5,8 +5,8 @@
 //! - **Uncommitted** entries wait for a majority. They accumulate when other servers' disks or links fail.
 //! - **Unsynced** entries wait for this server's disk, which a majority can commit without (§10.2.1). They are limited
 //!   by size and by the number of writes, since small writes cost more than their bytes.
-//! - **The log in memory** grows when no snapshot can be taken (§5) or entries are applied more slowly than they
-//!   arrive. At the limit a leader rejects proposals. A follower stops acknowledging, so its leader's window for it
+//! - **The log in memory** grows while the driver neither evicts entries nor takes a snapshot (§5).
+//!   At the limit a leader rejects proposals. A follower stops acknowledging, so its leader's window for it
 //!   fills up, and the cluster goes on without it; or at its pace, if this concerns a majority.
 //!
 //! A leader's own entries (no-ops and configurations) are never rejected: they are few, and needed to recover. Nor is a

@@ -49,6 +49,7 @@
 //! | 6.4.1 | read leases, granted by log entries | `lease` |
 //! | | two processes with the same ID | `links` |
 //! | | disks that lose entries | `recovery`, `lost_entries` |
+//! | | entries that are on disk only | `raft/eviction` |
 //! | | flow control | `flow` |
 //!
 //! # Deviations and limits

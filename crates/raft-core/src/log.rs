@@ -1,7 +1,7 @@
-//! The log in memory (§3.5, §5.1).
+//! The log (§3.5, §5.1).
 //!
 //! Owns this server's half of the Log Matching Property (indices are consecutive, terms never decrease) and the
-//! compacted log's beginning. Does not know which entries are durable (`durability`) or committed (`shared`).
+//! compacted log's beginning. Of evicted entries it has only the terms (`eviction`). Does not know which entries are durable (`durability`) or committed (`shared`).
 
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
@@ -9,12 +9,18 @@ use alloc::vec::Vec;
 use crate::entry::Entry;
 use crate::types::{ClusterTime, LogIndex, LogPosition, Term};
 
+/// The capacity for entries that is never given back.
+const LEAST_ROOM: usize = 1 << 14;
+
 /// The entries after the base. The base is the origin until the log is compacted.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Log {
     /// The last discarded entry. It is committed, and so the same in every log that reaches it.
     base: LogPosition,
-    base_stamp: ClusterTime,
+    /// The entry before the first one in memory: the base, unless entries are evicted.
+    evicted: LogPosition,
+    /// That entry's stamp. Unknown only while entries follow it.
+    evicted_stamp: Option<ClusterTime>,
     entries: VecDeque<Entry>,
     /// The first index of each term; for the base's term, the base's index. Finds where two logs diverge without a walk
     /// through the entries.
@@ -36,12 +42,38 @@ pub(crate) enum Comparison {
 impl Log {
     /// The log with `entries` after `base`.
     pub(crate) fn restore(base: LogPosition, base_stamp: ClusterTime, entries: Vec<Entry>) -> Self {
+        Self::with_outline(base, base_stamp, &[], entries)
+    }
+
+    /// The same, where the entries between `base` and `entries` are evicted. `outline` has the first of each of their terms.
+    pub(crate) fn with_outline(
+        base: LogPosition,
+        base_stamp: ClusterTime,
+        outline: &[Entry],
+        entries: Vec<Entry>,
+    ) -> Self {
         let mut term_starts = BTreeMap::from([(base.term, base.index)]);
-        for entry in &entries {
+        for entry in outline.iter().chain(&entries) {
             term_starts.entry(entry.position.term).or_insert(entry.position.index);
         }
-        let size_bytes = entries.iter().map(Entry::size_bytes).sum();
-        Self { base, base_stamp, entries: entries.into(), term_starts, size_bytes }
+        let term = outline.last().map_or(base.term, |last| last.position.term);
+        let evicted =
+            LogPosition::new(term, entries.first().map_or(base.index, |first| first.position.index.previous()));
+        let (evicted_stamp, size_bytes) =
+            ((evicted == base).then_some(base_stamp), entries.iter().map(Entry::size_bytes).sum());
+        Self { base, evicted, evicted_stamp, entries: entries.into(), term_starts, size_bytes }
+    }
+
+    /// The index of the last entry that is not in memory: the base's, unless entries are [evicted](crate::Raft::evict).
+    #[must_use]
+    pub const fn last_evicted(&self) -> LogIndex {
+        self.evicted.index
+    }
+
+    /// Whether the entry at `index` is in the log, but on disk only.
+    #[must_use]
+    pub fn is_evicted(&self, index: LogIndex) -> bool {
+        self.base.index < index && index <= self.evicted.index
     }
 
     /// The position before the first entry: [`LogPosition::ORIGIN`] until the log is compacted.
@@ -53,7 +85,7 @@ impl Log {
     /// The last position; the base if there are no entries.
     #[must_use]
     pub fn last_position(&self) -> LogPosition {
-        self.entries.back().map_or(self.base, |entry| entry.position)
+        self.entries.back().map_or(self.evicted, |entry| entry.position)
     }
 
     /// The index of the last entry; 0 for an empty log.
@@ -65,53 +97,61 @@ impl Log {
     /// The stamp of the last entry: the latest cluster time this server knows.
     #[must_use]
     pub fn last_stamp(&self) -> ClusterTime {
-        self.entries.back().map_or(self.base_stamp, |entry| entry.stamp)
+        self.entries
+            .back()
+            .map(|entry| entry.stamp)
+            .or(self.evicted_stamp)
+            .expect("a truncation is followed by an entry")
     }
 
-    /// The size of its entries ([`Entry::size_bytes`]).
+    /// The size of its entries in memory ([`Entry::size_bytes`]).
     #[must_use]
     pub const fn size_bytes(&self) -> usize {
         self.size_bytes
     }
 
-    /// The size of the entries after `index`.
+    /// The size of the entries in memory after `index`.
     pub(crate) fn size_bytes_after(&self, index: LogIndex) -> usize {
         self.entries.range(self.offset(index.next())..).map(Entry::size_bytes).sum()
     }
 
     /// The offset in `entries` of the entry at `index`; the first one if that is earlier, one past the last if later.
     fn offset(&self, index: LogIndex) -> usize {
-        let offset = index.0.saturating_sub(self.base.index.0).saturating_sub(1);
+        let offset = index.0.saturating_sub(self.evicted.index.0).saturating_sub(1);
         usize::try_from(offset).unwrap_or(usize::MAX).min(self.entries.len())
     }
 
-    /// The entry at `index`, if the log has it.
+    /// The entry at `index`, if the log has it in memory.
     #[must_use]
     pub fn entry(&self, index: LogIndex) -> Option<&Entry> {
-        if index <= self.base.index { None } else { self.entries.get(self.offset(index)) }
+        if index <= self.evicted.index { None } else { self.entries.get(self.offset(index)) }
     }
 
-    /// The entries from `from` to `to`, both included, as far as the log has them.
+    /// The entries from `from` to `to`, both included, as far as the log has them in memory.
     pub fn range(&self, from: LogIndex, to: LogIndex) -> impl Iterator<Item = &Entry> {
         let first = self.offset(from);
-        let end = usize::try_from(to.0.saturating_sub(self.base.index.0)).unwrap_or(usize::MAX).min(self.entries.len());
+        let end =
+            usize::try_from(to.0.saturating_sub(self.evicted.index.0)).unwrap_or(usize::MAX).min(self.entries.len());
         self.entries.range(first..end.max(first))
     }
 
     /// The position at `index`, for the base and all entries after it.
     #[must_use]
     pub fn position(&self, index: LogIndex) -> Option<LogPosition> {
-        if index == self.base.index { Some(self.base) } else { self.entry(index).map(|entry| entry.position) }
+        if index > self.evicted.index {
+            return self.entry(index).map(|entry| entry.position);
+        }
+        let (term, _) = self.term_starts.iter().rev().find(|(_, start)| **start <= index)?;
+        Some(LogPosition::new(*term, index))
     }
 
     /// The first and the last position of each term in the log, from the latest term backwards.
     pub fn terms(&self) -> impl Iterator<Item = (LogPosition, LogPosition)> {
-        let span = |last: &Entry| {
-            let first = self.entries.partition_point(|entry| entry.position.term < last.position.term);
-            Some((self.entries.get(first)?.position, last.position))
-        };
-        let before = move |(first, _): &(LogPosition, LogPosition)| span(self.entry(first.index.previous())?);
-        core::iter::successors(self.entries.back().and_then(span), before)
+        let mut last = self.last_index();
+        self.term_starts.iter().rev().filter_map(move |(&term, &start)| {
+            let (first, last) = (start.max(self.base.index.next()), core::mem::replace(&mut last, start.previous()));
+            (first <= last).then_some((LogPosition::new(term, first), LogPosition::new(term, last)))
+        })
     }
 
     /// The index of the first entry of `term`, if the log has it.
@@ -119,9 +159,9 @@ impl Log {
         self.term_starts.get(&term).copied().filter(|first| *first > self.base.index)
     }
 
-    /// The stamp at `index`, for the base and all entries after it.
+    /// The stamp at `index`, for the entries in memory and mostly for the one before them.
     pub(crate) fn stamp(&self, index: LogIndex) -> Option<ClusterTime> {
-        if index == self.base.index { Some(self.base_stamp) } else { self.entry(index).map(|entry| entry.stamp) }
+        if index == self.evicted.index { self.evicted_stamp } else { self.entry(index).map(|entry| entry.stamp) }
     }
 
     /// Looks up a leader's position in this log (the consistency check of AppendEntries).
@@ -148,9 +188,12 @@ impl Log {
         self.position(end.min(limit.index)).unwrap_or(self.base)
     }
 
-    /// The entries from `from` on, up to about `max_bytes`, but at least one if there is one. Payloads are shared, not
+    /// The entries from `from` on, up to about `max_bytes`, but at least one if there is one in memory. Payloads are shared, not
     /// copied.
     pub(crate) fn batch_from(&self, from: LogIndex, max_bytes: usize) -> Vec<Entry> {
+        if from <= self.evicted.index {
+            return Vec::new();
+        }
         let mut size_bytes = 0;
         let fits = |entry: &&Entry| {
             size_bytes += entry.size_bytes();
@@ -184,11 +227,28 @@ impl Log {
     /// # Panics
     /// If there is none.
     pub(crate) fn truncate_from(&mut self, from: LogIndex) {
+        assert!(from > self.base.index && from <= self.last_index(), "truncation at {from} removes nothing");
         let keep = self.offset(from);
-        assert!(from > self.base.index && keep < self.entries.len(), "truncation at {from} removes nothing");
         self.size_bytes -= self.size_bytes_after(from.previous());
         self.entries.truncate(keep);
+        // After a start, entries that are not committed may be evicted.
+        if let Some(before) = self.position(from.previous()).filter(|_| self.is_evicted(from)) {
+            (self.evicted, self.evicted_stamp) = (before, None);
+        }
         self.term_starts.retain(|_, start| *start < from);
+    }
+
+    /// Drops the oldest entries up to `through` from memory, until at most `kept_bytes` are left.
+    pub(crate) fn evict(&mut self, through: LogIndex, kept_bytes: usize) {
+        while self.size_bytes > kept_bytes
+            && let Some(entry) = self.entries.pop_front_if(|entry| entry.position.index <= through)
+        {
+            self.size_bytes -= entry.size_bytes();
+            (self.evicted, self.evicted_stamp) = (entry.position, Some(entry.stamp));
+        }
+        if self.entries.capacity() > LEAST_ROOM && self.entries.len() < self.entries.capacity() / 4 {
+            self.entries.shrink_to(self.entries.capacity() / 2);
+        }
     }
 
     /// Discards the entries up to `through`, which becomes the base (§5.1). A snapshot includes them.
@@ -196,11 +256,8 @@ impl Log {
     /// # Panics
     /// If the log does not reach that far.
     pub(crate) fn compact(&mut self, through: LogIndex) {
-        let (base, stamp) = (self.position(through), self.stamp(through));
-        let base = base.expect("compacted entries are in the log");
-        self.base_stamp = stamp.expect("an entry has a stamp");
-        let discarded = self.offset(through.next());
-        self.size_bytes -= self.entries.drain(..discarded).map(|entry| entry.size_bytes()).sum::<usize>();
+        let base = self.position(through).expect("compacted entries are in the log");
+        self.evict(through, 0);
         self.base = base;
         self.term_starts.retain(|_, start| *start > base.index);
         self.term_starts.insert(base.term, base.index);
@@ -299,6 +356,27 @@ mod tests {
                 }
                 let entries: Vec<Entry> = log.range(LogIndex(0), LogIndex(u64::MAX)).cloned().collect();
                 prop_assert_eq!(&log, &Log::restore(log.base(), ClusterTime(0), entries));
+            }
+        }
+
+        #[test]
+        fn evicted_entries_keep_their_positions(all in rising_terms(), evicted in 0_u64..20, cut in 1_u64..20, base in 0_u64..20) {
+            let mut whole = log(&all);
+            let mut log = whole.clone();
+            log.evict(LogIndex(evicted), 0);
+            prop_assert_eq!(log.last_evicted(), LogIndex(evicted).min(whole.last_index()));
+            for log in [&mut log, &mut whole] {
+                if LogIndex(cut) <= log.last_index() {
+                    log.truncate_from(LogIndex(cut));
+                    log.append(&[entry(99, cut)]);
+                }
+                log.compact(LogIndex(base).min(log.last_index()));
+            }
+            prop_assert!(log.terms().eq(whole.terms()));
+            for index in (0..25).map(LogIndex) {
+                prop_assert_eq!(log.position(index), whole.position(index));
+                prop_assert_eq!(log.entry(index), whole.entry(index).filter(|_| !log.is_evicted(index)));
+                prop_assert_eq!(log.batch_from(index, 1), Vec::from_iter(log.entry(index).cloned()));
             }
         }
 

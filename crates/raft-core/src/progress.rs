@@ -28,7 +28,7 @@ pub(crate) struct Progress {
     pub(crate) has_responded: bool,
     /// The latest read round it confirmed.
     pub(crate) confirmed: ReadRound,
-    /// It has installed a snapshot and has not been sent all later entries yet.
+    /// It has installed a snapshot or has needed evicted entries, and has not been sent all later entries yet.
     pub(crate) is_behind: bool,
 }
 
@@ -140,7 +140,7 @@ impl Progress {
         matches!(&self.state, ProgressState::Replicate(inflight) if inflight.is_closed && inflight.messages.is_empty())
     }
 
-    /// The index after which a follower needs the log, if it is being sent a snapshot or has just installed one.
+    /// The index after which a follower needs the log, if it is being sent a snapshot or is catching up.
     pub(crate) const fn log_needed(&self) -> Option<LogIndex> {
         match &self.state {
             ProgressState::Snapshot(outgoing) => Some(outgoing.last.index),

@@ -1,5 +1,6 @@
 //! The protocol's state machine: takes an input, dispatches it by role, and changes role in one place.
 
+mod eviction;
 mod messages;
 mod status;
 
@@ -7,28 +8,21 @@ use alloc::vec::Vec;
 
 use bytes::Bytes;
 
-use crate::commit;
 use crate::config::{Config, Restored, StartError};
 use crate::effect::Effect;
-use crate::election;
-use crate::heartbeat;
+use crate::entry::Entry;
 use crate::input::{Input, ProposalId};
-use crate::invariants;
 use crate::invariants::Observation;
-use crate::lease;
 use crate::links::PeerIdentity;
 use crate::membership::member_change::{ChangeRefusal, MemberChange};
-use crate::membership_change;
 use crate::message::ReadId;
-use crate::reads;
 use crate::reason::{ProposalRefusal, ReadFailure, Reason, RoleName, TransferFailure};
-use crate::recovery;
-use crate::replication;
 use crate::role::{Candidate, Next, PreCandidate, Role};
 use crate::shared::Shared;
-use crate::snapshot;
-use crate::transfer;
 use crate::types::{DiskId, Instant, NodeId};
+use crate::{
+    commit, election, heartbeat, invariants, lease, membership_change, reads, recovery, replication, snapshot, transfer,
+};
 
 /// The protocol of one server.
 ///
@@ -45,9 +39,13 @@ impl Raft {
     /// # Errors
     /// If the settings contradict each other, or the restored state is impossible.
     pub fn new(config: Config, restored: Restored, now: Instant) -> Result<Self, StartError> {
+        restored.check(None)?;
+        Self::start(config, restored, &[], now)
+    }
+
+    fn start(config: Config, restored: Restored, outline: &[Entry], now: Instant) -> Result<Self, StartError> {
         config.check()?;
-        restored.check()?;
-        let mut shared = Shared::new(config, restored, now);
+        let mut shared = Shared::new(config, restored, outline, now);
         let follower = election::become_follower(&mut shared, None);
         // The log may have reached it just before the last stop.
         shared.clear_floor();

@@ -58,6 +58,7 @@ pub(crate) fn send_entries_to_all(shared: &mut Shared, leader: &mut Leader) {
 }
 
 /// Sends a follower the entries it misses, as far as its state allows, or a snapshot if they are compacted (§5).
+/// Evicted entries wait for the driver (`eviction`).
 pub(crate) fn send_entries(shared: &mut Shared, rate_limiter: &mut RateLimiter, peer: NodeId, progress: &mut Progress) {
     loop {
         if snapshot::is_needed(shared, progress) || progress.waits_for_snapshot() {
@@ -67,8 +68,9 @@ pub(crate) fn send_entries(shared: &mut Shared, rate_limiter: &mut RateLimiter, 
             ProgressState::Probe { waiting } => !*waiting,
             ProgressState::Replicate(inflight) => {
                 let has_unsent = progress.next <= shared.log.last_index();
-                progress.is_behind &= has_unsent;
-                has_unsent && !inflight.is_full(&shared.config)
+                let is_evicted = shared.log.is_evicted(progress.next);
+                progress.is_behind = is_evicted || (progress.is_behind && has_unsent);
+                has_unsent && !is_evicted && !inflight.is_full(&shared.config)
             }
             ProgressState::Snapshot(outgoing) => {
                 snapshot::send_chunk(shared, peer, outgoing);
@@ -83,7 +85,7 @@ pub(crate) fn send_entries(shared: &mut Shared, rate_limiter: &mut RateLimiter, 
     }
 }
 
-fn send_append(shared: &mut Shared, peer: NodeId, progress: &mut Progress, entries: Vec<Entry>) {
+pub(crate) fn send_append(shared: &mut Shared, peer: NodeId, progress: &mut Progress, entries: Vec<Entry>) {
     let prev = shared.log.position(progress.next.previous()).expect("between the base and the end of the log");
     let last = entries.last().map_or(prev.index, |entry| entry.position.index);
     let size_bytes = entries.iter().map(Entry::size_bytes).sum();

@@ -42,7 +42,7 @@ pub(crate) struct Shared {
     /// The state machine is lost: a leader's snapshot at or after this index is needed.
     pub(crate) wanted_snapshot: Option<LogIndex>,
     commit_index: LogIndex,
-    /// The size of the entries after the commit index ([`Entry::size_bytes`]).
+    /// The size of the entries in memory after the commit index ([`Entry::size_bytes`]).
     uncommitted_bytes: usize,
     /// The log is known to match that of the current term's leader up to here, so a follower commits no further (Figure
     /// 3.1, "index of last new entry"). It belongs to the term, not to the role: a follower that became a candidate and
@@ -69,21 +69,21 @@ pub(crate) struct Shared {
 }
 
 impl Shared {
-    pub(crate) fn new(config: Config, restored: Restored, now: Instant) -> Self {
+    pub(crate) fn new(config: Config, restored: Restored, outline: &[Entry], now: Instant) -> Self {
         let Restored { hard_state, initial, snapshot, base, entries, rest } = restored;
         let mut membership = Membership::new(initial);
         if let Some(snapshot) = &snapshot {
             membership.restart_after(snapshot.configuration_index, snapshot.configuration.clone());
         }
         let covered = snapshot.as_ref().map_or(LogPosition::ORIGIN, |snapshot| snapshot.last);
-        for entry in entries.iter().filter(|entry| entry.position.index > covered.index) {
+        for entry in outline.iter().chain(&entries).filter(|entry| entry.position.index > covered.index) {
             if let Some(configuration) = entry.configuration() {
                 membership.append(entry.position.index, configuration.clone());
             }
         }
         // A log with entries has their stamps; an empty one continues at the snapshot's.
         let base_stamp = snapshot.as_ref().map_or(ClusterTime::default(), |snapshot| snapshot.stamp);
-        let log = Log::restore(base, base_stamp, entries);
+        let log = Log::with_outline(base, base_stamp, outline, entries);
         let uncommitted_bytes = log.size_bytes_after(covered.index);
         Self {
             now,

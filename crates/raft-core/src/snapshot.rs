@@ -24,7 +24,7 @@ use crate::progress::{Progress, ProgressState};
 use crate::reason::ProtocolViolation;
 use crate::role::{Leader, Role};
 use crate::shared::Shared;
-use crate::types::{Instant, LogIndex, LogPosition, NodeId};
+use crate::types::{ClusterTime, Instant, LogIndex, LogPosition, NodeId};
 
 // --- own snapshots ---------------------------------------------------------------------------------------------------
 
@@ -41,6 +41,7 @@ pub(crate) fn handle_taken(shared: &mut Shared, role: &Role, snapshot: Snapshot)
         "a snapshot at {last} includes entries that are not durable (rule 9)"
     );
     assert_eq!(shared.wanted_snapshot, None, "a snapshot at {last} of a lost state");
+    let previous = shared.snapshot().map_or(LogIndex(0), |previous| previous.last.index);
     if !shared.note_snapshot(snapshot) {
         return;
     }
@@ -50,6 +51,8 @@ pub(crate) fn handle_taken(shared: &mut Shared, role: &Role, snapshot: Snapshot)
         // The log keeps them while the follower is active and the log can grow up to the next snapshot. Otherwise it is
         // sent a later one.
         let has_capacity = shared.log.size_bytes() < shared.config.max_log_bytes / 8 * 5;
+        // Evicted entries take no memory, so their limit is the snapshot before this one.
+        let earliest = if shared.log.last_evicted() > shared.log.base().index { previous } else { LogIndex(0) };
         let is_recently_active =
             |progress: &&Progress| shared.now.since(progress.last_contact) < shared.config.election_timeout_max;
         for needed in leader
@@ -57,11 +60,16 @@ pub(crate) fn handle_taken(shared: &mut Shared, role: &Role, snapshot: Snapshot)
             .values()
             .filter(is_recently_active)
             .filter_map(Progress::log_needed)
-            .filter(|_| has_capacity)
+            .filter(|needed| has_capacity && *needed >= earliest)
         {
             through = through.min(needed);
         }
     }
+    compact(shared, through);
+}
+
+/// Discards the entries up to `through`, which a snapshot includes.
+pub(crate) fn compact(shared: &mut Shared, through: LogIndex) {
     if through > shared.log.base().index {
         shared.compact(through);
         shared.emit(Effect::Compacted { through });
@@ -307,8 +315,8 @@ pub(crate) fn in_use<'a>(shared: &'a Shared, role: &'a Role) -> impl Iterator<It
 }
 
 /// The metadata of a snapshot of the state at `index`, if the log still has that entry (§5.1).
-pub(crate) fn describe(shared: &Shared, index: LogIndex) -> Option<Snapshot> {
-    let (last, stamp) = (shared.log.position(index)?, shared.log.stamp(index)?);
+pub(crate) fn describe(shared: &Shared, index: LogIndex, stamp: ClusterTime) -> Option<Snapshot> {
+    let last = shared.log.position(index)?;
     let (configuration_index, configuration) = shared.membership.at(index);
     Some(Snapshot { last, stamp, configuration: configuration.clone(), configuration_index })
 }

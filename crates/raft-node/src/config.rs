@@ -50,10 +50,10 @@ pub struct NodeConfig {
     /// How many unsynced bytes the log may hold before this node, as leader, answers `Overloaded`
     /// ([`raft_core::Config::max_unsynced_bytes`]).
     pub max_unsynced_bytes: usize,
-    /// How many bytes of entries the log may hold in memory. A snapshot is due at half of it, however large the last
-    /// one was ([`raft_core::Config::max_log_bytes`]).
+    /// How many bytes of entries the log may hold in memory ([`raft_core::Config::max_log_bytes`]). Committed entries count only
+    /// until they are evicted.
     pub max_log_bytes: usize,
-    /// How many bytes of the log compaction keeps, so that a slightly lagging follower needs no snapshot.
+    /// How many bytes of applied entries stay in memory. A follower that is further behind is served from the disk.
     pub log_tail_bytes: usize,
     /// The size of a snapshot chunk sent to a follower.
     pub snapshot_chunk_bytes: usize,

@@ -92,7 +92,19 @@ pub enum NodeEvent {
         /// The cause.
         reason: String,
     },
-    /// Scrubbing has found corruption. It is being rewritten from memory.
+    /// Entries that are on disk only could not be read, for another cause than corruption. The read is repeated.
+    LogNotRead {
+        /// The first of them.
+        index: LogIndex,
+        /// The cause.
+        reason: String,
+    },
+    /// The next entry to apply is corrupt on disk. This server is quarantined until a leader's snapshot includes it.
+    EntryUnreadable {
+        /// Its index.
+        index: LogIndex,
+    },
+    /// Scrubbing or a read of the log has found corruption. It is being rewritten from memory.
     DamageFound {
         /// What was found.
         damage: Corruption,
@@ -196,12 +208,11 @@ impl std::fmt::Display for NodeEvent {
             Self::SnapshotNotRead { last, reason } => {
                 write!(f, "the snapshot at {last} cannot be read: {reason}; sending a later one")
             }
+            Self::LogNotRead { index, reason } => write!(f, "the log cannot be read from entry {index} on: {reason}; retrying"),
+            Self::EntryUnreadable { index } => write!(f, "entry {index} is corrupt: serving no reads until a leader's snapshot includes it"),
             Self::DamageFound { damage } => write!(f, "{damage}; found by scrubbing, rewriting from memory"),
             Self::DamageMended { damage, floor: None } => write!(f, "{damage}; repaired, no entries are missing"),
-            Self::DamageMended { damage, floor: Some(floor) } => write!(
-                f,
-                "{damage}; repaired: entries up to {floor} may be missing; fetching them from peers"
-            ),
+            Self::DamageMended { damage, floor: Some(floor) } => write!(f, "{damage}; repaired: entries up to {floor} may be missing; fetching them from peers"),
             Self::DiskFull => f.write_str(
                 "disk full: rejecting writes until the ballast file fits again; free some space, no restart needed",
             ),

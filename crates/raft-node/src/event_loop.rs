@@ -40,7 +40,7 @@ use crate::metrics_collector::MetricsCollector;
 use crate::monotonic_clock::MonotonicClock;
 use crate::os_random::draw;
 use crate::peer_message::PeerMessage;
-use crate::replica::{IMMEDIATELY, Inquiry};
+use crate::replica::{IMMEDIATELY, Inquiry, LogRead, LogReadDone};
 use crate::server::{Actions, Server};
 use crate::service::{Replies, Service};
 
@@ -55,6 +55,7 @@ const DRAIN_LIMIT: Duration = Duration::from_secs(1);
 pub(crate) struct Inbox<M: StateMachine, S: Service<M>> {
     pub(crate) disk: mpsc::Receiver<Report>,
     pub(crate) snapshots: mpsc::Receiver<SnapshotReport<M>>,
+    pub(crate) log_reads: mpsc::Receiver<LogReadDone>,
     pub(crate) peers: mpsc::Receiver<PeerEvent>,
     pub(crate) links: mpsc::Receiver<LinkEvent>,
     pub(crate) clients: mpsc::Receiver<ClientEvent>,
@@ -100,6 +101,7 @@ pub(crate) struct EventLoop<M: StateMachine, S: Service<M>> {
     pub(crate) clients: BTreeMap<ConnectionId, Client>,
     pub(crate) jobs: SyncSender<DiskJob>,
     pub(crate) snapshot_jobs: SyncSender<SnapshotJob<M>>,
+    pub(crate) log_reads: SyncSender<LogRead>,
     pub(crate) view: Arc<Mutex<HandshakeView>>,
     /// The leader, for the handles that wait for one.
     pub(crate) leader: watch::Sender<Option<Leadership>>,
@@ -170,6 +172,9 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
     /// Takes the pending events, up to a limit. The queues that come last in that order get a minimum first: commands
     /// forwarded by followers can fill every iteration.
     fn take_pending(&mut self, inbox: &mut Inbox<M, S>) -> Result<(), NodeError> {
+        if let Ok(done) = inbox.log_reads.try_recv() {
+            self.handle_log_read(Some(done))?;
+        }
         for _ in 0..MIN_EVENTS_PER_ITERATION {
             let Inbox { snapshots, own, clients, .. } = inbox;
             let (report, request, event) = (snapshots.try_recv().ok(), own.try_recv().ok(), clients.try_recv().ok());
@@ -219,6 +224,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             report = inbox.disk.recv() => self.handle_disk_report(report)?,
             Some(event) = inbox.peers.recv() => self.handle_peer_event(event),
             report = inbox.snapshots.recv() => self.handle_snapshot_report(report)?,
+            done = inbox.log_reads.recv() => self.handle_log_read(done)?,
             Some(event) = inbox.links.recv() => self.handle_link_event(event),
             Some(request) = inbox.own.recv() => self.serve_handle_request(request),
             Some(event) = inbox.clients.recv() => self.handle_client_event(self.now(), event),
@@ -289,6 +295,11 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             None => return Err(NodeError::Panicked),
         }
         Ok(())
+    }
+
+    fn handle_log_read(&mut self, done: Option<LogReadDone>) -> Result<(), NodeError> {
+        let now = self.now();
+        done.map(|done| self.server.replica_mut().handle_log_read(now, done)).ok_or(NodeError::Panicked)
     }
 
     fn handle_peer_event(&mut self, event: PeerEvent) {
@@ -445,6 +456,8 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
                 tokio::task::yield_now().await;
             }
         }
+        // A thread that has ended reports that by its closed queue.
+        self.server.replica_mut().take_log_reads().into_iter().for_each(|read| _ = self.log_reads.send(read));
         self.renew_view();
         for inquiry in self.server.take_inquiries() {
             let address = self.dial.get(&inquiry.id).unwrap_or(&inquiry.address).clone();

@@ -110,7 +110,8 @@ pub use machine::{FeatureLevels, RestoreError, Small, SmallMachine, StateMachine
 pub use node::Node;
 pub use raft_core::{ChangeRefusal, ClusterTime, LogIndex, MemberRole, NodeId, Term};
 pub use replica::{
-    IMMEDIATELY, LeaderChange, LevelBlocked, LevelBlockedReason, MemberRequest, MemberStatus, Replica, Status,
+    IMMEDIATELY, LeaderChange, LevelBlocked, LevelBlockedReason, LogRead, LogReadDone, MemberRequest, MemberStatus,
+    Replica, Status,
 };
 pub use service::{Access, NoClients, Replies, Service};
 

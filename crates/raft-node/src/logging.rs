@@ -101,6 +101,8 @@ const fn is_warning(event: &NodeEvent) -> bool {
         | NodeEvent::Diverged { .. }
         | NodeEvent::StatesDiffer { .. }
         | NodeEvent::DiskFull
+        | NodeEvent::LogNotRead { .. }
+        | NodeEvent::EntryUnreadable { .. }
         | NodeEvent::DamageFound { .. }
         | NodeEvent::DamageMended { .. }
         | NodeEvent::SnapshotNotTaken { .. }

@@ -83,6 +83,30 @@ pub trait StateMachine: Send + Sized + 'static {
         1
     }
 
+    /// Whether [`StateMachine::sweep`] has memory to free. Asked in each iteration of the event loop.
+    ///
+    /// Default: `false`.
+    fn has_garbage(&self) -> bool {
+        false
+    }
+
+    /// Frees memory that the state does not need any more, for about `effort` units, and returns how many bytes. Called while there
+    /// is nothing to apply. Replicas do that at different moments, so it must not change the state.
+    ///
+    /// Default: does nothing.
+    fn sweep(&mut self, _effort: usize) -> u64 {
+        0
+    }
+
+    /// A leader's snapshot is about to replace this machine. Moves the bulk of its memory to a machine that the node drops before
+    /// it restores the snapshot, so that it never holds two states. Until then it applies nothing and allows no read. A service
+    /// that reads the machine unasked must check [`Replica::is_restoring`](crate::Replica::is_restoring).
+    ///
+    /// Default: `None`, the state is dropped afterwards.
+    fn vacate(&mut self) -> Option<Self> {
+        None
+    }
+
     /// The feature levels that this version of the machine supports. Asked once, of the machine that a node is started
     /// with.
     ///

@@ -21,12 +21,13 @@ use crate::error::StartError;
 use crate::event::NodeEvent;
 use crate::io::data_dir::{self, Opened};
 use crate::io::snapshot_worker::SnapshotWorker;
-use crate::jobs::{DiskCompletion, DiskJob};
-use crate::jobs::{SnapshotDone, SnapshotJob};
+use crate::jobs::{DiskCompletion, DiskJob, SnapshotDone, SnapshotJob};
 use crate::machine::StateMachine;
 use crate::peer_message::PeerMessage;
 use crate::read_queue::ReadQueue;
-use crate::replica::{IMMEDIATELY, Inquiry, MemberRequest, Outputs, PeerIdentity, Replica, ReplicaConfig};
+use crate::replica::{
+    IMMEDIATELY, Inquiry, MemberRequest, Outputs, PeerIdentity, Replica, ReplicaConfig, UNAPPLIED_TAILS,
+};
 use crate::service::{Access, Replies, Service, Waiter};
 
 /// The random values that a server draws when it starts. A simulator derives them from its seed.
@@ -114,6 +115,8 @@ pub struct Server<M: StateMachine, S: Service<M>> {
     replies: Replies,
     /// Reads that may be answered and are not yet.
     reads: ReadQueue<Waiter<M, S::Waiter>>,
+    /// How often the replica had begun to restore a snapshot when these were last looked at.
+    restores: u64,
 }
 
 impl<M: StateMachine, S: Service<M>> Server<M, S> {
@@ -129,8 +132,36 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         machine: M,
         service: S,
     ) -> Result<RecoveredServer<D, M, S>, StartError> {
+        Self::recover_as(config, disk, randomness, machine, service, false)
+    }
+
+    /// Like [`Server::recover`], for a driver that also reads the log back, so that only its tail stays in memory
+    /// ([`NodeConfig::log_tail_bytes`]). It runs the reads of [`Replica::take_log_reads`] with a [`raft_storage::LogReader`].
+    ///
+    /// # Errors
+    /// As [`Server::recover`].
+    pub fn recover_with_log_on_disk<D: Disk + Clone>(
+        config: &NodeConfig,
+        disk: D,
+        randomness: Randomness,
+        machine: M,
+        service: S,
+    ) -> Result<RecoveredServer<D, M, S>, StartError> {
+        Self::recover_as(config, disk, randomness, machine, service, true)
+    }
+
+    fn recover_as<D: Disk + Clone>(
+        config: &NodeConfig,
+        disk: D,
+        randomness: Randomness,
+        machine: M,
+        service: S,
+        is_log_on_disk: bool,
+    ) -> Result<RecoveredServer<D, M, S>, StartError> {
         let (Randomness { seed, ids }, levels) = (randomness, machine.feature_levels());
-        let Opened { storage, recovered, mut snapshots, machine } = data_dir::open(config, &disk, ids, machine)?;
+        let loaded_bytes = is_log_on_disk.then(|| config.log_tail_bytes.saturating_mul(UNAPPLIED_TAILS));
+        let Opened { storage, recovered, outline, mut snapshots, machine } =
+            data_dir::open(config, &disk, ids, machine, loaded_bytes)?;
         let snapshot_bytes = recovered.snapshot.as_ref().map_or(0, |snapshot| snapshots.size_bytes(snapshot.last));
         let mut protocol = Config::new(config.id, storage.identity().disk, storage.incarnation(), seed);
         protocol.election_timeout_min = config.election_timeout_min;
@@ -138,10 +169,10 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         protocol.heartbeat_interval = config.heartbeat_interval;
         protocol.max_uncommitted_bytes = config.max_uncommitted_bytes;
         protocol.max_unsynced_bytes = config.max_unsynced_bytes;
-        // A threshold this high implies that there is memory for such a log, and for the entries that come while the
-        // snapshot is taken.
+        // Where the log is in memory, a threshold this high implies that there is room for it, and for the entries that come
+        // while the snapshot is taken.
         let expected_bytes = usize::try_from(config.snapshot_threshold_bytes).unwrap_or(usize::MAX).saturating_mul(4);
-        protocol.max_log_bytes = config.max_log_bytes.max(expected_bytes);
+        protocol.max_log_bytes = config.max_log_bytes.max(if is_log_on_disk { 0 } else { expected_bytes });
         protocol.log_tail_bytes = config.log_tail_bytes;
         protocol.snapshot_chunk_bytes = config.snapshot_chunk_bytes;
         protocol.snapshot_bytes_per_second = config.snapshot_bytes_per_second;
@@ -164,7 +195,9 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         };
         let remains = recovered.remains;
         let now = Instant::default();
-        let mut replica = Replica::new(replica_config, storage.formation(), restored, remains, machine, now)?;
+        let outline = is_log_on_disk.then_some(&*outline);
+        let mut replica =
+            Replica::start(replica_config, storage.formation(), (restored, outline), remains, machine, now)?;
         replica.support_feature_levels(levels);
         replica.share_voted_disks(storage.voted_disks());
         replica.note_snapshot_size(snapshot_bytes);
@@ -174,7 +207,7 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         if !storage.has_space() {
             replica.handle_disk(now, DiskCompletion::Full);
         }
-        let server = Self { replica, service, replies: Replies::default(), reads: ReadQueue::default() };
+        let server = Self { replica, service, replies: Replies::default(), reads: ReadQueue::default(), restores: 0 };
         Ok(RecoveredServer { storage, snapshots, server, torn: recovered.torn, damage: recovered.damage })
     }
 
@@ -426,6 +459,7 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
                     has_answered = true;
                 }
             }
+            has_answered |= self.fail_readers_of_dropped_state(now);
             if self.answer_readers(now) || has_answered {
                 continue;
             }
@@ -436,6 +470,16 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         }
         actions.replies = std::mem::take(&mut self.replies);
         actions
+    }
+
+    /// Reads that were allowed before the state was dropped for a snapshot must not see it. Returns whether there were any.
+    fn fail_readers_of_dropped_state(&mut self, now: Instant) -> bool {
+        let restores = self.replica.snapshots_installed();
+        if std::mem::replace(&mut self.restores, restores) == restores || self.reads.is_empty() {
+            return false;
+        }
+        self.reads.take_all().for_each(|reader| self.answer(now, reader, Answer::Failed(Failure::NoLeader)));
+        true
     }
 
     /// Answers reads within the budget of this iteration. Returns whether there were any.

@@ -9,7 +9,7 @@ use std::thread::JoinHandle;
 use raft_core::NodeId;
 use raft_net::Encryption;
 use raft_net::peer::LinkOptions;
-use raft_storage::FsDisk;
+use raft_storage::{FsDisk, LogReader};
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -28,7 +28,7 @@ use crate::io::handshake::LoopEntry;
 use crate::io::listeners::{Listeners, with_port};
 use crate::io::network::Network;
 use crate::io::peer_links::PeerLinkRegistry;
-use crate::io::{log_writer, snapshot_worker};
+use crate::io::{log_reader, log_writer, snapshot_worker};
 use crate::logging::Logger;
 use crate::machine::StateMachine;
 use crate::metrics_collector::MetricsCollector;
@@ -86,7 +86,8 @@ pub(crate) fn start<M: StateMachine, S: Service<M>>(
     }
 
     let randomness = Randomness { seed: draw_u64(), ids: Box::new(draw) };
-    let mut recovered = Server::recover(&config, disk, randomness, machine, service)?;
+    let mut recovered = Server::recover_with_log_on_disk(&config, disk.clone(), randomness, machine, service)?;
+    let log = LogReader::new(disk, recovered.storage.identity());
     let server = &mut recovered.server;
     if server.replica().cluster().is_none()
         && let Some(id) = config.member_without_port()
@@ -100,7 +101,7 @@ pub(crate) fn start<M: StateMachine, S: Service<M>>(
     let is_exposed = is_behind_proxy || !bound.peer.ip().to_canonical().is_loopback();
     server.set_accepts_plaintext(is_exposed && !authenticates_peers);
     let encryption = peer_encryption.map(|encryption| acceptor.offload(encryption));
-    run(&config, recovered, Io { clock, logger, acceptor, bound, encryption })
+    run(&config, recovered, log, Io { clock, logger, acceptor, bound, encryption })
 }
 
 /// The addresses that a node listens on.
@@ -124,6 +125,7 @@ struct Io {
 fn run<M: StateMachine, S: Service<M>>(
     config: &NodeConfig,
     RecoveredServer { storage, snapshots, mut server, .. }: RecoveredServer<FsDisk, M, S>,
+    log: LogReader<FsDisk>,
     Io { clock, logger, acceptor, bound, encryption }: Io,
 ) -> Result<Started<M, S>, StartError> {
     let client_address = client_address(config, bound.client);
@@ -133,6 +135,8 @@ fn run<M: StateMachine, S: Service<M>>(
         log_writer::start(storage, logger.clone()).map_err(|source| StartError::system("the disk's thread", source))?;
     let snapshots =
         snapshot_worker::start(snapshots).map_err(|source| StartError::system("the snapshots' thread", source))?;
+    let reader =
+        log_reader::start(log).map_err(|source| StartError::system("the thread that reads the log", source))?;
     raft_net::start_resolver().map_err(|source| StartError::system("the threads for name lookups", source))?;
 
     let (peers, peers_inbox) = mpsc::channel(INBOX_EVENTS);
@@ -159,6 +163,7 @@ fn run<M: StateMachine, S: Service<M>>(
     let inbox = Inbox {
         disk: disk.reports,
         snapshots: snapshots.reports,
+        log_reads: reader.reports,
         peers: peers_inbox,
         links: links_inbox,
         clients: clients_inbox,
@@ -187,6 +192,7 @@ fn run<M: StateMachine, S: Service<M>>(
         clients: BTreeMap::new(),
         jobs: disk.jobs,
         snapshot_jobs: snapshots.jobs,
+        log_reads: reader.reads,
         view,
         leader,
         events,
@@ -196,7 +202,7 @@ fn run<M: StateMachine, S: Service<M>>(
         stopping: None,
     };
     let parts = LoopParts { event_loop, inbox, acceptor, sockets: bound.idle, context, member_search };
-    let (entry, ended) = start_loop(config.id, parts, [disk.thread, snapshots.thread])?;
+    let (entry, ended) = start_loop(config.id, parts, [disk.thread, snapshots.thread, reader.thread])?;
     Ok(Started { handle, address: bound.client, entry, ended, dropped })
 }
 
@@ -237,7 +243,7 @@ struct LoopParts<M: StateMachine, S: Service<M>> {
 fn start_loop<M: StateMachine, S: Service<M>>(
     id: NodeId,
     parts: LoopParts<M, S>,
-    workers: [JoinHandle<()>; 2],
+    workers: [JoinHandle<()>; 3],
 ) -> Result<(LoopEntry, Ended), StartError> {
     let (started, has_started) = std_mpsc::sync_channel(1);
     let (result_sender, ended) = oneshot::channel();

@@ -30,7 +30,8 @@ pub(crate) struct Directory {
 }
 
 impl Directory {
-    pub(crate) fn read<D: Disk>(disk: &mut D) -> Result<Self, OpenError> {
+    /// Keeps about `max_log_bytes` of the last entries, or all.
+    pub(crate) fn read<D: Disk>(disk: &mut D, max_log_bytes: Option<usize>) -> Result<Self, OpenError> {
         let Some(identity) = identity_file::read(disk)? else {
             return Err(OpenError::NotInitialised { path: disk.describe("") });
         };
@@ -43,7 +44,8 @@ impl Directory {
         }
         let formation = formation::read(disk, identity)?;
         let snapshot = Snapshots::new(&mut *disk, identity).newest()?;
-        let (mut log, last_segment) = recovery::read_segments(disk, &names, identity, slot.last_segment)?;
+        let (mut log, last_segment) =
+            recovery::read_segments(disk, &names, identity, slot.last_segment, max_log_bytes)?;
         let last_entry = log.entries.last().map(|entry| entry.position);
         let last = last_entry.max(snapshot.as_ref().map(|snapshot| snapshot.last));
         check_terms(disk, &slot, last)?;
@@ -93,12 +95,12 @@ pub(crate) fn join_snapshot<D: Disk>(
     if log.base.term == Term(0) && log.base.index == covered.index {
         // Both are committed, so they are the same entry.
         log.base = covered;
-    } else if log.base.term == Term(0) && log.base.index > LogIndex(0) && !log.entries.is_empty() {
-        log.base = log.entries.remove(0).position;
+    } else if log.base.term == Term(0) && log.base.index > LogIndex(0) {
+        log.begin_after_first();
     }
     let is_void = log.position_at(covered.index) != Some(covered);
     if is_void {
-        (log.base, log.entries) = (covered, Vec::new());
+        log.restart_after(covered);
     }
     Ok(is_void)
 }

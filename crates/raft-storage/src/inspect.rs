@@ -47,7 +47,7 @@ pub struct Contents {
 /// # Errors
 /// [`OpenError`]; [`OpenError::NotInitialised`] if no server has run on the directory.
 pub fn read_log<D: Disk>(mut disk: D) -> Result<Contents, OpenError> {
-    let Directory { identity, formation, slot, snapshot, log, last_segment, .. } = Directory::read(&mut disk)?;
+    let Directory { identity, formation, slot, snapshot, log, last_segment, .. } = Directory::read(&mut disk, None)?;
     let Slot { hard_state, incarnation, .. } = slot;
     let ReplayedLog { base, entries, .. } = log;
     let torn = last_segment.torn;

@@ -87,6 +87,7 @@ pub use fs_disk::{FsDisk, FsFile};
 pub use identity::Identity;
 pub use inspect::{Contents, Survey, Verified, VerifiedLog, feature_level, is_formed, read_log, survey, verify};
 pub use log::batch::{MAX_BATCH_BYTES, MAX_ENTRY_BYTES};
+pub use log::lookup::LogReader;
 pub use log::recovery::TornTail;
 pub use log::salvage::LogFragment;
 pub use log::scrub::{ScrubOutcome, Scrubber};

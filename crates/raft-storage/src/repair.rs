@@ -16,20 +16,19 @@
 
 use raft_core::{Configuration, DiskId, HardState, Incarnation, LogPosition, Term};
 
-use crate::ballast;
 use crate::directory::{self, Directory};
 use crate::disk::{Disk, DiskFile};
 use crate::error::{Corruption, OpenError, WriteError, cannot_write, corrupt};
 use crate::formation::{self, Formation};
 use crate::hard_state::{self, HardStateFile, Slot};
 use crate::identity::Identity;
-use crate::identity_file;
 use crate::log::active_segment::create_segment;
 use crate::log::salvage::{MAX_POSSIBLE_INDEX, SalvagedLog};
 use crate::log::segment::{LogEnd, SegmentHeader, Unit};
 use crate::options::Options;
 use crate::small_file::sync_names;
 use crate::snapshot::{self, DAMAGED_SUFFIX, Snapshots};
+use crate::{ballast, identity_file};
 
 /// How often a directory is read until it is readable: twice for each kind of file that can be corrupt.
 const MAX_READINGS: usize = 8;
@@ -38,10 +37,11 @@ const MAX_READINGS: usize = 8;
 pub(crate) fn read_or_repair<D: Disk>(
     disk: &mut D,
     options: &mut Options,
+    max_log_bytes: Option<usize>,
 ) -> Result<(Directory, Option<Corruption>), OpenError> {
     let (mut suspected, mut repaired) = (None, None);
     for _ in 0..MAX_READINGS {
-        match Directory::read(disk) {
+        match Directory::read(disk, max_log_bytes) {
             Ok(directory) => return Ok((directory, repaired)),
             Err(error) => {
                 let found = error.into_corruption()?;
@@ -56,7 +56,7 @@ pub(crate) fn read_or_repair<D: Disk>(
             }
         }
     }
-    Ok((Directory::read(disk)?, repaired))
+    Ok((Directory::read(disk, max_log_bytes)?, repaired))
 }
 
 /// Drops the cached pages of all files.

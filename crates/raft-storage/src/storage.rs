@@ -11,16 +11,15 @@ use crate::error::{Corruption, OpenError, SnapshotError, WriteError, cannot_writ
 use crate::formation::{self, Formation};
 use crate::hard_state::{self, HardStateFile};
 use crate::identity::Identity;
-use crate::identity_file;
 use crate::log::recovery::TornTail;
 use crate::log::salvage::SalvagedLog;
 use crate::log::segment;
 use crate::log::writer::{LogWriter, WriterContext};
 use crate::options::{Options, RandomSource};
-use crate::repair;
 use crate::small_file::{TEMPORARY_SUFFIX, remove_file, sync_names};
 use crate::snapshot::{self, DAMAGED_SUFFIX, Snapshots};
 use crate::voted_disk::VotedDisks;
+use crate::{identity_file, repair};
 
 /// The contents of a directory when it was opened. All of it is durable.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -74,14 +73,28 @@ impl<D: Disk> Storage<D> {
     ///
     /// # Errors
     /// [`OpenError`]. Unless it is [`OpenError::Write`], nothing was changed.
-    pub fn open(mut disk: D, mut options: Options) -> Result<(Self, Recovered), OpenError> {
+    pub fn open(disk: D, options: Options) -> Result<(Self, Recovered), OpenError> {
+        Self::open_keeping(disk, options, None).map(|(storage, recovered, _)| (storage, recovered))
+    }
+
+    /// Like [`Storage::open`]. With `max_log_bytes` the log is checked but not loaded: [`Recovered::entries`] are only the last
+    /// ones, within about that size, and a [`crate::LogReader`] reads the others. Also returns their outline for
+    /// [`raft_core::Raft::with_outline`].
+    ///
+    /// # Errors
+    /// As [`Storage::open`].
+    pub fn open_keeping(
+        mut disk: D,
+        mut options: Options,
+        max_log_bytes: Option<usize>,
+    ) -> Result<(Self, Recovered, Vec<Entry>), OpenError> {
         let (node, segment_size_bytes) = (options.node, options.segment_size_bytes);
         match identity_file::read(&mut disk)? {
             Some(found) if found.node != node => return Err(directory::foreign(&mut disk, found, node)),
             Some(_) => {}
             None => directory::initialise(&mut disk, &mut options)?,
         }
-        let (directory, damage) = repair::read_or_repair(&mut disk, &mut options)?;
+        let (directory, damage) = repair::read_or_repair(&mut disk, &mut options, max_log_bytes)?;
         let Directory { identity, formation, slot, snapshot, log, is_log_void, last_segment, names } = directory;
         let damage = match damage {
             Some(damage) => Some(damage),
@@ -135,7 +148,7 @@ impl<D: Disk> Storage<D> {
             storage.restart_log(recovered.base)?;
         }
         storage.recreate_ballast()?;
-        Ok((storage, recovered))
+        Ok((storage, recovered, log.outline))
     }
 
     /// Returns the identity of the directory.

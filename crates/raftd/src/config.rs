@@ -12,10 +12,12 @@
 //! | `flags`, `environment`, `file`, `embedded` | the sources, which `source` merges and `reader` parses |
 //! | `rules`, `warning` | what is invalid, or suspicious, about several settings together |
 //! | `valid`, `network` | the result, a [`Config`] |
+//! | `budget` | how much memory the process may use, and the limits that follow |
 //! | `print`, `error` | the output of `--check-config`, and the errors |
 //! | `compat` | the released enum [`Setting`], as a view of the table |
 
 mod address;
+mod budget;
 mod compat;
 mod embedded;
 mod environment;
@@ -42,6 +44,7 @@ use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+pub(crate) use self::budget::Budget;
 pub use address::{AddressError, HostPort};
 pub use compat::{Given, Setting};
 pub(crate) use embedded::EmbeddedInputs;

@@ -15,7 +15,7 @@ use crate::metrics::Monitor;
 use crate::net::{HttpConnection, Protocol, Tls, read_proxy_header};
 
 static ROUTES: LazyLock<Arc<Routes>> = LazyLock::new(|| {
-    let monitor = Monitor::start(Path::new(""), Arc::default(), Tls::default(), http::limits);
+    let monitor = Monitor::start(Path::new(""), None, Arc::default(), Tls::default(), http::limits);
     Arc::new(Routes::without_node(monitor.expect("a test can start a thread")))
 });
 

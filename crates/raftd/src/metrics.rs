@@ -7,12 +7,14 @@
 //! |---|---|
 //! | `sampler` | when the event loop is asked, and whether it is live |
 //! | `node`, `system` | what is read from the node, and from the operating system |
+//! | `memory` | whether the process is within its budget |
 //! | `readiness` | whether the node is ready |
 //! | `catalog`, `families` | the names of the metrics, and their text |
 //! | `top` | what `raftctl top` receives |
 
 mod catalog;
 mod families;
+mod memory;
 mod node;
 mod readiness;
 mod sampler;
@@ -27,10 +29,13 @@ use bytes::Bytes;
 use raft_node::metrics::Limit;
 
 pub(crate) use self::families::Format;
+use self::memory::MemoryWatch;
 use self::node::{NodeHandle, NodeSample};
 pub(crate) use self::readiness::{Check, Effect, Failure};
 use self::sampler::{Missing, Sampler};
 use self::system::System;
+pub(crate) use self::system::resident_bytes;
+use crate::config::Budget;
 use crate::net::{ConnectionCounts, Tls};
 
 /// The version of this program.
@@ -41,6 +46,7 @@ pub(crate) struct Monitor {
     sampler: Sampler<Sample>,
     node: OnceLock<NodeHandle>,
     system: System,
+    memory: MemoryWatch,
     connections: Arc<ConnectionCounts>,
     tls: Tls,
     /// The limits that neither the node nor the router knows.
@@ -64,6 +70,7 @@ impl Monitor {
     /// Starts sampling, in a task of the current runtime.
     pub(crate) fn start(
         data_dir: &Path,
+        budget: Option<Budget>,
         connections: Arc<ConnectionCounts>,
         tls: Tls,
         limits: impl Fn() -> Vec<Limit> + Send + Sync + 'static,
@@ -72,6 +79,7 @@ impl Monitor {
             sampler: Sampler::new(Sample::from(Err(Missing::Recovering))),
             node: OnceLock::new(),
             system: System::start(data_dir)?,
+            memory: MemoryWatch::new(budget),
             connections,
             tls,
             limits: Box::new(limits),
@@ -142,9 +150,14 @@ impl Monitor {
 
     async fn sample_node(&self) -> Result<NodeSample, Missing> {
         let node = self.node.get().ok_or(Missing::Recovering)?;
-        let sample = NodeSample::take(node).await.ok_or(Missing::Stopped)?;
-        let statistics = top::statistics(&sample, &self.system);
-        node.with_service(|service, _| service.set_statistics(statistics)).await.ok_or(Missing::Stopped)?;
+        let mut sample = NodeSample::take(node).await.ok_or(Missing::Stopped)?;
+        self.memory.complete(&mut sample.memory, sample.quota_bytes);
+        let (statistics, memory) = (top::statistics(&sample, &self.system), sample.memory);
+        let inform = node.with_service(move |service, _| {
+            service.set_statistics(statistics);
+            service.set_memory(memory);
+        });
+        inform.await.ok_or(Missing::Stopped)?;
         Ok(sample)
     }
 }

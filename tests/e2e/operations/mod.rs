@@ -5,6 +5,7 @@ mod configuration_file;
 mod embedded_server;
 mod live_view;
 mod log_output;
+mod memory;
 mod monitoring;
 mod offline_tools;
 mod probes_and_metrics;

@@ -61,7 +61,9 @@ fn quantities(text: &str) -> Vec<f64> {
 #[test]
 fn every_limit_of_the_manual_is_a_metric_with_the_same_bound() {
     const DEPEND_ON_OPEN_FILES: [&str; 4] = ["open_files", "clients", "handshakes", "http_connections"];
-    let cluster = Cluster::start(1);
+    const DEPEND_ON_MEMORY: [&str; 2] = ["memory_bytes", "quota_bytes"];
+    // With less, buffers are smaller than the manual's table says.
+    let cluster = Cluster::start_with(1, &["--memory", "8GiB"]);
     // The leader proposes its quota.
     let metrics =
         until(|| scrape(&cluster.address(1)), |metrics| metrics["raftd_server_quota_backend_bytes"].is_finite());
@@ -74,7 +76,9 @@ fn every_limit_of_the_manual_is_a_metric_with_the_same_bound() {
             let series = format!(r#"raftd_limit{{limit="{label}"}}"#);
             let bound = metrics.get(&series).unwrap_or_else(|| panic!("{series} is missing: {row}"));
             assert!(
-                DEPEND_ON_OPEN_FILES.contains(&label) || quantities(limit).contains(bound),
+                DEPEND_ON_OPEN_FILES.contains(&label)
+                    || DEPEND_ON_MEMORY.contains(&label)
+                    || quantities(limit).contains(bound),
                 "{series} {bound}: {row}"
             );
             documented.insert(series);

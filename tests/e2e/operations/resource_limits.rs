@@ -81,6 +81,7 @@ fn all_threads_are_started_at_startup() {
     let known = [
         "raft-accept",
         "raft-disk",
+        "raft-log-reader",
         "raft-node",
         "raft-resolver",
         "raft-snapshots",

@@ -18,7 +18,9 @@ pub fn configuration(bytes: &[u8]) {
     let file = file.get(1..).unwrap_or_default();
     words.insert(0, b"raftd".to_vec());
     let Some(loaded) = load(words, file) else { return };
-    let printed = loaded.to_toml();
+    // Such a line would make a default explicit.
+    let is_kept = |line: &&str| !line.ends_with("  # default for this memory\n");
+    let printed: String = loaded.to_toml().split_inclusive('\n').filter(is_kept).collect();
     let again = load(vec![b"raftd".to_vec()], printed.as_bytes());
     let again = again.unwrap_or_else(|| panic!("what --check-config prints is no configuration:\n{printed}"));
     assert_eq!(again.config, loaded.config, "what --check-config prints is another configuration:\n{printed}");

@@ -26,9 +26,10 @@ const TIMEOUT: i32 = 4;
 /// Only to fail instead of hanging.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// The commands of [`run_shell`].
+/// The commands of [`run_shell`]. A server whose defaults follow from its memory gets the amount that stands for the fixed defaults of
+/// earlier releases, so that its answers do not depend on the machine.
 const DEFINITIONS: &str = r#"
-raftd() { "$SERVER" "$@"; }
+raftd() { if "$SERVER" --help | grep -q -e --memory; then RAFTD_MEMORY=10368MiB "$SERVER" "$@"; else "$SERVER" "$@"; fi; }
 raftctl() { "$CLIENT" "$@"; }
 as() { NAME=$1; shift; RAFTCTL_USER=$NAME RAFTCTL_PASSWORD=of-$NAME "$CLIENT" "$@"; }
 xtask() { "$XTASK" "$@"; }

@@ -5,8 +5,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use bytes::Bytes;
 use raft_core::{
-    Body, Configuration, Effect, Entry, Incarnation, Input, Instant, LogIndex, Message, NodeId, ProposalId, RoleName,
-    Term,
+    Body, Configuration, Effect, Entry, Incarnation, Input, Instant, LogIndex, Message, NodeId, ProposalId, Raft,
+    RoleName, Term,
 };
 
 use crate::hashed::Hashed;
@@ -54,6 +54,8 @@ pub(crate) struct History {
     pub(crate) wanted: Leaders,
     /// Two servers took different entries for committed at this index.
     pub(crate) conflict: Option<LogIndex>,
+    /// A leader has served a follower from its disk.
+    pub(crate) has_sent_evicted: bool,
     /// An assertion of the protocol's own failed at this server.
     pub(crate) panicked: Option<NodeId>,
 }
@@ -71,7 +73,7 @@ pub(crate) struct Cluster {
 
 impl Cluster {
     pub(crate) fn new(disks: impl IntoIterator<Item = (NodeId, Disk)>, leaders: Leaders, budget: Budget) -> Self {
-        let start = |(id, disk)| Hashed::new(Server::start(id, Incarnation(1), disk));
+        let start = |(id, disk)| Hashed::new(Server::start(id, Incarnation(1), disk, 0));
         Self {
             servers: disks.into_iter().map(start).collect(),
             network: Vec::new(),
@@ -132,6 +134,15 @@ impl Cluster {
         self.step(id, None, Input::Transfer { to: None }, plant);
     }
 
+    /// A leader's disk returns the evicted entries that `follower` waits for.
+    pub(crate) fn read_for(&mut self, id: NodeId, follower: NodeId, plant: Plant) {
+        let entries = self.server(id).evicted().cloned().collect();
+        self.call(id, None, plant, |raft, now, effects| raft.send_evicted(now, follower, entries, effects));
+        let mut history = (*self.history).clone();
+        history.has_sent_evicted = true;
+        self.history = Hashed::new(history);
+    }
+
     /// T passes at a server, and it has not noticed yet.
     pub(crate) fn age(&mut self, id: NodeId) {
         let mut server = self.server(id).clone();
@@ -159,7 +170,7 @@ impl Cluster {
             disk.take(write);
         }
         plant.damage(&mut disk);
-        let restarted = server.restarted(disk);
+        let restarted = server.restarted(disk, self.budget.evicts);
         self.replace(restarted);
         // Its connections went with it.
         self.network.retain(|envelope| envelope.to != id);
@@ -174,11 +185,21 @@ impl Cluster {
     // --- effects -------------------------------------------------------------------------------------------------
 
     fn step(&mut self, id: NodeId, now: Option<Instant>, input: Input, plant: Plant) {
+        self.call(id, now, plant, |raft, now, effects| raft.step(now, input, effects));
+    }
+
+    fn call(
+        &mut self,
+        id: NodeId,
+        now: Option<Instant>,
+        plant: Plant,
+        call: impl FnOnce(&mut Raft, Instant, &mut Vec<Effect>),
+    ) {
         let mut server = self.server(id).clone();
         server.now = now.unwrap_or(server.now);
         let mut effects = Vec::new();
         let mut configuration = server.raft.configuration().clone();
-        let outcome = catch_unwind(AssertUnwindSafe(|| server.raft.step(server.now, input, &mut effects)));
+        let outcome = catch_unwind(AssertUnwindSafe(|| call(&mut server.raft, server.now, &mut effects)));
         let mut history = (*self.history).clone();
         if outcome.is_err() {
             history.panicked = Some(id);
@@ -219,6 +240,9 @@ impl Cluster {
                 | Effect::TransferFailed { .. }
                 | Effect::Misbehaved { .. } => {}
             }
+        }
+        if self.budget.evicts && server.raft.log().last_index() > LogIndex(0) {
+            server.raft.evict(server.raft.log().last_index().previous(), 0);
         }
         self.network.retain(|envelope| envelope.to != id || !is_spent(envelope, &server));
         self.replace(server);

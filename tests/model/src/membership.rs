@@ -88,7 +88,7 @@ pub(crate) fn voters_lead(state: &Cluster) -> bool {
 pub(crate) fn changes_come_one_by_one(state: &Cluster) -> bool {
     let is_one = |leader: &Server| {
         let commit = leader.raft.commit_index();
-        let last = leader.raft.log().entry(commit).map(|entry| entry.position.term);
+        let last = leader.raft.log().position(commit).map(|position| position.term);
         let open = known(leader).into_iter().filter(|(index, _)| *index > commit);
         last != Some(leader.raft.term()) || open.count() <= 1
     };

@@ -7,11 +7,10 @@ use stateright::{Model, Property};
 
 use crate::cluster::{Cluster, Envelope};
 use crate::hashed::Hashed;
-use crate::properties;
 use crate::scopes::{LAST_TERM, Wish};
 use crate::search::RaftModel;
 use crate::server::{Server, TIMEOUT};
-use crate::starts;
+use crate::{properties, starts};
 
 /// One thing that happens.
 #[derive(Clone, PartialEq)]
@@ -34,6 +33,11 @@ pub(crate) enum Action {
     Persist {
         server: NodeId,
         write: WriteNumber,
+    },
+    /// A leader's disk returns evicted entries for a follower.
+    Read {
+        leader: NodeId,
+        follower: NodeId,
     },
     /// A server goes down and comes back; the first writes under way are on its disk all the same.
     Crash {
@@ -76,6 +80,7 @@ impl Model for RaftModel {
             if let Some(write) = server.under_way.first() {
                 actions.push(Action::Persist { server: id, write: write.number });
             }
+            actions.extend(server.raft.evicted_wanted().map(|(follower, _)| Action::Read { leader: id, follower }));
             if budget.crashes > 0 {
                 actions.extend((0..=server.under_way.len()).map(|kept| Action::Crash { server: id, kept }));
             }
@@ -145,6 +150,7 @@ impl Model for RaftModel {
                 }
             }
             Action::Persist { server, .. } => state.persist(server, plant),
+            Action::Read { leader, follower } => state.read_for(leader, follower, plant),
             Action::Crash { server, kept } => {
                 state.budget.crashes -= 1;
                 state.crash(server, kept, plant);
@@ -178,6 +184,7 @@ impl fmt::Debug for Action {
             Self::Change(id, wish) => write!(f, "{id}: asked for a change: {wish:?}"),
             Self::Transfer(id) => write!(f, "{id}: asked to hand over"),
             Self::Persist { server, write } => write!(f, "{server}: write #{} is on its disk", write.0),
+            Self::Read { leader, follower } => write!(f, "{leader}: reads evicted entries for {follower}"),
             Self::Crash { server, kept } => write!(f, "{server} crashes; {kept} of its writes under way were done"),
         }
     }

@@ -38,6 +38,7 @@ pub(crate) const COME_UP: &[(&str, Condition)] = &[
     ("a log loses its end", |_, state| {
         state.servers().any(|server| server.under_way.iter().any(|write| write.truncate_from.is_some()))
     }),
+    ("a follower is served from a disk", |_, state| state.history.has_sent_evicted),
     ("two terms have leaders", |_, state| state.history.leaders.len() > 1),
     ("three terms have leaders", |_, state| state.history.leaders.len() > 2),
     ("a transfer succeeds", |_, state| {
@@ -77,7 +78,7 @@ fn logs_match(state: &Cluster) -> bool {
 fn leaders_are_complete(state: &Cluster) -> bool {
     let holds_all = |leader: &Server| {
         let due = state.history.committed.iter().filter(|known| known.term < leader.raft.term());
-        due.into_iter().all(|known| leader.raft.log().entry(known.entry.position.index) == Some(&known.entry))
+        due.into_iter().all(|known| leader.log().any(|entry| *entry == known.entry))
     };
     leading(state).all(holds_all)
 }

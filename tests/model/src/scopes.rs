@@ -17,6 +17,8 @@ pub(crate) struct Budget {
     pub(crate) crashes: u8,
     pub(crate) losses: u8,
     pub(crate) duplicates: u8,
+    /// Whether servers keep a tail of one entry in memory, and the rest of their logs on disk only.
+    pub(crate) evicts: bool,
 }
 
 /// What is asked of a leader about the membership. One that refuses may be asked again.
@@ -98,6 +100,7 @@ const NOTHING: Budget = Budget {
     crashes: 0,
     losses: 0,
     duplicates: 0,
+    evicts: false,
 };
 
 /// From small to large.
@@ -149,6 +152,14 @@ pub(crate) const SCOPES: &[Scope] = &[
         budget: Budget { timeouts: 2, ..NOTHING },
         longest_log: 3,
         extent: Extent::Whole,
+    },
+    // Logs with a tail of one entry: followers are served from the leader's disk, and a start keeps only an outline.
+    Scope {
+        name: "eviction",
+        start: Start::Fresh,
+        budget: Budget { timeouts: 2, heartbeats: 1, proposals: 2, crashes: 1, losses: 1, evicts: true, ..NOTHING },
+        longest_log: 4,
+        extent: Extent::Regions { count: 4, states: 1_000_000 },
     },
     // Everything at once, in three terms.
     Scope {
@@ -221,6 +232,7 @@ pub(crate) const SCOPES: &[Scope] = &[
             crashes: 1,
             losses: 1,
             duplicates: 1,
+            evicts: false,
         },
         longest_log: 9,
         extent: Extent::Regions { count: 4, states: 1_500_000 },

@@ -4,8 +4,8 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 use raft_core::{
-    Config, Configuration, DiskId, Entry, HardState, Incarnation, Instant, LogIndex, Member, NodeId, Raft, Restored,
-    Write,
+    Config, Configuration, DiskId, Entry, HardState, Incarnation, Instant, LogIndex, Member, NodeId, Payload, Raft,
+    Restored, Write,
 };
 
 /// The shortest election timeout, T. All timers are as short as they may be: only their order matters.
@@ -42,29 +42,41 @@ pub(crate) struct Server {
 }
 
 impl Server {
-    /// The next incarnation, with what its disk has kept.
-    pub(crate) fn restarted(&self, disk: Disk) -> Self {
-        Self::start(self.raft.id(), Incarnation(self.incarnation.0 + 1), disk)
+    /// The next incarnation, with what its disk has kept. If it `evicts`, it reads only the last entry into memory.
+    pub(crate) fn restarted(&self, disk: Disk, evicts: bool) -> Self {
+        let evicted = if evicts { disk.entries.len().saturating_sub(1) } else { 0 };
+        Self::start(self.raft.id(), Incarnation(self.incarnation.0 + 1), disk, evicted)
     }
 
     /// Its log, from index 1.
     pub(crate) fn log(&self) -> impl Iterator<Item = &Entry> {
         let log = self.raft.log();
-        log.range(LogIndex(1), log.last_index())
+        self.evicted().chain(log.range(LogIndex(1), log.last_index()))
     }
 
-    pub(crate) fn start(id: NodeId, incarnation: Incarnation, disk: Disk) -> Self {
+    /// The entries of its log that are on its disk only.
+    pub(crate) fn evicted(&self) -> impl Iterator<Item = &Entry> {
+        self.disk.entries.iter().take_while(|entry| self.raft.log().is_evicted(entry.position.index))
+    }
+
+    /// Starts from `disk`, whose first `evicted` entries stay out of memory.
+    pub(crate) fn start(id: NodeId, incarnation: Incarnation, disk: Disk, evicted: usize) -> Self {
         let mut config = Config::new(id, disk_of(id), incarnation, id.as_u64());
         config.heartbeat_interval = Duration::from_nanos(1);
         config.election_timeout_min = TIMEOUT;
         config.election_timeout_max = 2 * TIMEOUT;
+        let (evicted, entries) = disk.entries.split_at(evicted);
+        let mut outline = evicted.to_vec();
+        outline.dedup_by(|entry, before| {
+            entry.position.term == before.position.term && !matches!(entry.payload, Payload::Configuration(_))
+        });
         let restored = Restored {
             hard_state: disk.hard_state,
             initial: initial_of(id).clone(),
-            entries: disk.entries.clone(),
+            entries: entries.to_vec(),
             ..Restored::default()
         };
-        let raft = Raft::new(config, restored, Instant(0)).expect("what was written can be read");
+        let raft = Raft::with_outline(config, restored, &outline, Instant(0)).expect("what was written can be read");
         Self { raft, now: Instant(0), incarnation, disk, under_way: Vec::new() }
     }
 }

@@ -81,6 +81,11 @@ fn a_leader_that_is_replaced_is_safe_as_far_as_it_is_looked_at() {
 }
 
 #[test]
+fn a_tail_of_one_entry_is_safe_as_far_as_it_is_looked_at() {
+    is_safe_as_far_as_it_is_looked_at("eviction", &["a follower is served from a disk", "a command is committed"]);
+}
+
+#[test]
 fn a_transfer_is_safe_as_far_as_it_is_looked_at() {
     is_safe_as_far_as_it_is_looked_at("transfer", &["a transfer succeeds"]);
 }

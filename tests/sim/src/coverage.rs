@@ -61,6 +61,8 @@ counts! {
     ConditionalVote => "conditional votes",
     Recovered => "servers that recovered their missing entries",
     Regained => "of these, without a leader",
+    LogRead => "reads of evicted entries",
+    StartWithEvicted => "starts that left entries on the disk",
     Misdirected => "misdirected reads",
     Wipe => "disks replaced by empty ones",
     WipedAdmitted => "replaced disks that became voters again",

@@ -9,10 +9,10 @@ use kv_store::{KvStore, Revision};
 use raft_core::{DiskId, Instant, NodeId};
 use raft_net::{Announcement, Frame, LinkKind, Welcome};
 use raft_node::{
-    ConnectionId, DiskCompletion, DiskJob, DiskQueue, HandshakeView, NodeConfig, PeerIdentity, Server, SnapshotDone,
-    SnapshotJob, SnapshotWorker,
+    ConnectionId, DiskCompletion, DiskJob, DiskQueue, HandshakeView, LogRead, LogReadDone, NodeConfig, PeerIdentity,
+    Server, SnapshotDone, SnapshotJob, SnapshotWorker,
 };
-use raft_storage::{MemDisk, Storage};
+use raft_storage::{LogReader, MemDisk, Storage};
 
 use crate::disk::{SimDisk, empty_disk};
 use crate::scenario::{LATEST_LEVEL, PlannedFault, Scenario};
@@ -132,6 +132,9 @@ pub(crate) struct Process {
     /// Jobs for snapshots; the first is in progress if `is_busy_with_snapshots`.
     pub(crate) snapshot_jobs: VecDeque<SnapshotJob<KvMachine>>,
     pub(crate) is_busy_with_snapshots: bool,
+    pub(crate) log_reader: LogReader<SimDisk>,
+    /// Reads of the log in progress. They finish in any order.
+    pub(crate) log_reads: Vec<LogRead>,
     /// How many snapshots have been restored for it since it started.
     pub(crate) restores: u64,
     /// Requests for its state hash that it has missed within a command. They arrive right after its next snapshot is restored.
@@ -156,6 +159,7 @@ impl Process {
 pub(crate) enum ProcessEvent {
     Disk(DiskCompletion),
     Snapshot(SnapshotDone<KvMachine>),
+    LogRead(LogReadDone),
     /// A password was hashed.
     Derived(Result<DerivedKey, String>),
     Peer {

@@ -21,7 +21,7 @@ fn assert_equal(state: &State, raft: &Raft, applied: LogIndex, when: &str) {
     assert_eq!((state.commit, state.applied), (raft.commit_index().0, applied.0), "{when}");
     assert_eq!(state.synced, raft.durable_index().0, "{when}");
     for index in (state.base.index + 1..=state.last_index()).rev().take(12) {
-        assert_eq!(state.term_at(index), log.entry(LogIndex(index)).map(|entry| entry.position.term.0), "{when}");
+        assert_eq!(state.term_at(index), log.position(LogIndex(index)).map(|position| position.term.0), "{when}");
     }
     let members = &state.members;
     let voters: BTreeSet<u64> = members.voters.iter().chain(members.old_voters.iter().flatten()).copied().collect();

@@ -56,6 +56,8 @@ pub(crate) struct Settings {
     pub(crate) has_large_values: bool,
     pub(crate) snapshot_threshold_bytes: u64,
     pub(crate) log_tail_bytes: usize,
+    /// Whether servers evict entries from memory, as a node does. Other drivers may keep the whole log there.
+    pub(crate) is_log_on_disk: bool,
     pub(crate) snapshot_chunk_bytes: usize,
     /// The shortest delay between two servers.
     pub(crate) latency: Time,
@@ -216,6 +218,7 @@ impl Scenario {
         let (mut of_snapshots, mut of_limits) = (Random::new(seed, 7), Random::new(seed, 8));
         let mut settings = Settings::draw(&mut random, &mut of_snapshots, &mut of_limits, nodes);
         settings.read_leases_ms = draw_leases(&mut Random::new(seed, 9), nodes, settings.election_timeout_ms);
+        settings.is_log_on_disk = Random::new(seed, 39).chance(850);
         let mut faults = draw_faults(&mut random);
         faults.extend(draw_operations(&mut Random::new(seed, 6)));
         faults.extend(draw_early_crash(&mut Random::new(seed, 10)));
@@ -302,6 +305,7 @@ impl Settings {
             unwritten_bytes: of_snapshots.pick(&[256 << 10, 1_000, 100]),
             snapshot_threshold_bytes: of_snapshots.pick(&[1 << 40, 2 << 10, 4 << 10, 8 << 10, 32 << 10]),
             log_tail_bytes: of_snapshots.pick(&[0, 0, 500, 4 << 10, 64 << 10]),
+            is_log_on_disk: true,
             snapshot_chunk_bytes: of_snapshots.pick(&[256, 1 << 10, 8 << 10, 1 << 20]),
             is_one_disk_slower: of_snapshots.chance(400),
             latency,

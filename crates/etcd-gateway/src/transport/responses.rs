@@ -218,9 +218,9 @@ mod tests {
 
     #[tokio::test]
     async fn responses_count_until_they_are_written_and_an_idle_stream_does_not() {
-        let (node, (_, result)) = (Arc::default(), oneshot::channel());
+        let (node, (_, result)) = (Arc::new(crate::memory::Pool::default()), oneshot::channel());
         let (mut sink, response) = Encoding::Grpc.stream(result, &Account::new(&node));
-        let held = || node.load(std::sync::atomic::Ordering::Relaxed);
+        let held = || node.held_bytes();
         assert_eq!(held(), 0);
         let half = etcd_api::Name { name: "n".repeat(STREAM_WINDOW_BYTES as usize / 2 - 20) };
         for _ in 0..2 {

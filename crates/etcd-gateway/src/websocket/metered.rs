@@ -60,23 +60,22 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Metered<S> {
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;
-    use std::sync::atomic::Ordering;
 
     use tokio::io::AsyncReadExt;
 
     use super::*;
-    use crate::memory::Account;
+    use crate::memory::{Account, Pool};
 
     #[tokio::test]
     async fn the_largest_message_counts_until_the_socket_is_closed() {
-        let node = Arc::default();
+        let node = Arc::new(Pool::default());
         let mut stream = Metered::new(tokio::io::repeat(0), Account::new(&node).charge());
         for (message_bytes, charged_bytes) in [(100, 100), (30, 100), (150, 150)] {
             stream.read_exact(&mut vec![0; message_bytes]).await.unwrap();
             stream.end_message();
-            assert_eq!(node.load(Ordering::Relaxed), charged_bytes);
+            assert_eq!(node.held_bytes(), charged_bytes);
         }
         drop(stream);
-        assert_eq!(node.load(Ordering::Relaxed), 0);
+        assert_eq!(node.held_bytes(), 0);
     }
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use kv_store::{KvStore, NodeStatistics, auth};
+use kv_store::{KvStore, NodeMemory, NodeStatistics, auth};
 use raft_node::metrics::Limit;
 
 use super::{ClientService, MAX_TIMEOUT};
@@ -17,6 +17,15 @@ impl ClientService {
     /// Sets what is sent with this node's status. The service cannot measure the process or the disk itself.
     pub fn set_statistics(&mut self, statistics: NodeStatistics) {
         self.statistics = Some(Box::new(statistics));
+    }
+
+    /// Sets the latest measurement of the process's memory, which decides whether writes may add data.
+    pub const fn set_memory(&mut self, memory: NodeMemory) {
+        self.memory = Some(memory);
+    }
+
+    pub const fn memory(&self) -> Option<NodeMemory> {
+        self.memory
     }
 
     /// The limits of requests, watches and the store.
@@ -40,7 +49,8 @@ impl ClientService {
             Limit::new("examined_keys", kv_store::MAX_KEYS_LOOKED_AT),
             Limit::new("transaction_operations", self.limits.transaction_operations),
             history_age,
-            Limit::new("history_bytes", self.limits.policy.history_bytes).with_use(store.history_bytes()),
+            Limit::new("history_bytes", self.maintenance.policy(&self.limits.policy, store).history_bytes)
+                .with_use(store.history_bytes()),
             quota,
             Limit::new("leases", kv_store::MAX_LEASES).with_use(store.lease_count()),
             Limit::of_time("lease_seconds", Duration::from_millis(kv_store::MAX_TTL_MS)),

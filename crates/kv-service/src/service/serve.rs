@@ -12,7 +12,7 @@ use crate::reads::request_read;
 use crate::request::{ClientRequest, PendingRead, Waiting};
 use crate::users::Rights;
 use crate::watch::Filter;
-use crate::{backup, level, members, recording};
+use crate::{backup, level, members, memory, recording};
 
 impl ClientService {
     /// Checks a request, and serves it once its rights are known.
@@ -48,6 +48,7 @@ impl ClientService {
         match call {
             ApiCall::Write { envelope, encoded } => {
                 level::check_write(&envelope.write, context.node)?;
+                memory::check_room(self.memory.as_ref(), &envelope.write)?;
                 let entry = self.users.attribute(&request, &envelope.principal, encoded, context)?;
                 self.limits.sizes().check_entry(entry.len())?;
                 request.audit.check_room()?;
@@ -82,7 +83,9 @@ impl ClientService {
             ApiCall::Unwatch(number) => self.watches.end(&request, number, context),
             ApiCall::Progress => self.watches.request_progress(id),
             ApiCall::Users(call) => self.users.handle_request(request, call, context)?,
-            ApiCall::Status(options) => members::reply_status(id, options, self.statistics.as_deref(), context),
+            ApiCall::Status(options) => {
+                members::reply_status(id, options, self.statistics.as_deref(), self.memory, context)
+            }
             ApiCall::Events(wanted) => recording::request(request, &wanted, context),
             ApiCall::StateHash(revision) => {
                 let revision = revision.unwrap_or_else(|| context.store().revision());

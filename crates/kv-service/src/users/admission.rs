@@ -156,6 +156,10 @@ impl UnappliedChanges {
             return false;
         };
         let (log, applied) = (raft.log(), node.replica.applied_index());
+        if log.is_evicted(applied.next()) {
+            // They cannot be examined before they are read back.
+            return true;
+        }
         if log.position(self.examined.index) != Some(self.examined) {
             // The log was truncated or compacted.
             *self = Self::default();

@@ -17,7 +17,7 @@ pub(super) fn hold(compares: &mut Vec<Compare>, store: &Store, budget: &mut Budg
         for (key, present) in existing {
             if !budget.visit(condition.cost()) {
                 // This key exists, so the rest is never taken for an absent key.
-                *keys = keys.resumed_at(Bytes::copy_from_slice(key.bytes()));
+                *keys = keys.resumed_at(Bytes::copy_from_slice(key));
                 compares.drain(..done);
                 return None;
             }

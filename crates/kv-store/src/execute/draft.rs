@@ -39,8 +39,7 @@ impl Draft {
                 }
                 Piece::Edited(_) => (None, None),
             };
-            let stored =
-                stored.into_iter().flatten().map(|(key, present)| (key.bytes(), Some(Found::Stored(present)), 1));
+            let stored = stored.into_iter().flatten().map(|(key, present)| (key, Some(Found::Stored(present)), 1));
             stored.chain(edited)
         })
     }
@@ -85,7 +84,7 @@ impl Draft {
         loop {
             let Err(refusal) = check_quota(store, growth) else { return Ok(()) };
             let (key, present) = deleted.next().ok_or(refusal)?;
-            growth -= live_bytes(key.bytes(), present.value.bytes.len()).cast_signed();
+            growth -= live_bytes(key, present.value.bytes.len()).cast_signed();
         }
     }
 

@@ -41,7 +41,7 @@ impl Endings {
                 if store.keys_left() == 0 {
                     return None;
                 }
-                assert!(store.remove(&key), "the keys of a lease exist");
+                assert!(store.remove(key.bytes()), "the keys of a lease exist");
                 self.deleted_keys += 1;
             }
             if store.finish_revision() {
@@ -56,7 +56,7 @@ impl Endings {
 
 /// Deletes keys of leases that end, which are in order, in one revision. That is how leases end below feature level 4.
 pub(super) fn remove_batch(store: &mut Store, keys: &[Key], cause: LeaseEnd) {
-    keys.iter().for_each(|key| _ = store.remove(key));
+    keys.iter().for_each(|key| _ = store.remove(key.bytes()));
     if store.finish_revision() {
         store.note_lease_end(cause);
     }

@@ -98,7 +98,7 @@ impl Page<'_> {
         let Count { keys: counted, next, visited } = self.store.count_at(&keys, revision, self.budget.visits_left());
         self.budget.visit(visited);
         self.listed.counted += counted;
-        next.map(|next| keys.resumed_at(Bytes::copy_from_slice(next.bytes())))
+        next.map(|next| keys.resumed_at(Bytes::copy_from_slice(next)))
     }
 }
 

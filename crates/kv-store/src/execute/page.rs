@@ -135,5 +135,5 @@ pub(super) fn check_results(payload: Bytes) -> Result<Bytes, Refusal> {
 
 /// The same visit, as a page takes it.
 pub(super) fn stored((key, present, versions): store::Visit<'_>) -> Visit<'_> {
-    (key.bytes(), present.map(Found::Stored), versions)
+    (key, present.map(Found::Stored), versions)
 }

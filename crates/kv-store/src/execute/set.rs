@@ -56,14 +56,14 @@ pub(crate) fn compare_and_swap(store: &mut Store, key: &[u8], expected: &[u8], n
 /// Returns the new value.
 pub(crate) fn increment(store: &mut Store, key: &[u8], by: i64) -> Result<i64, Refusal> {
     let old = store.value(key);
-    let value = incremented(old.map(|old| &*old.bytes), by)?;
+    let value = incremented(old.as_ref().map(|old| &*old.bytes), by)?;
     put(store, key, value.to_string().as_bytes(), old.and_then(|old| old.lease))?;
     Ok(value)
 }
 
 /// Returns whether the key existed.
 pub(crate) fn delete(store: &mut Store, key: &[u8]) -> bool {
-    store.remove(&key.into());
+    store.remove(key);
     store.finish_revision()
 }
 

@@ -127,6 +127,5 @@ fn decide(evaluation: Evaluation, store: &mut Store, now: Stamp) -> Result<Stage
         }
     };
     draft.check_room(store)?;
-    store.reserve_changes(changes);
     Ok(Stage::Editing(Edits::begin(store, draft, keeps_order, now), written))
 }

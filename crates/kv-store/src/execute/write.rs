@@ -26,7 +26,6 @@ pub(crate) fn write(store: &mut Store, write: Write, now: Stamp, level: u32) -> 
 pub(crate) fn revoke_lease(store: &mut Store, id: LeaseId, level: u32) -> Result<Begun<Written>, Refusal> {
     let lease = store.leases().get(id).ok_or(Refusal::NoSuchLease { id })?;
     if level >= ANY_SIZE_LEVEL {
-        store.reserve_changes(lease.keys.len());
         return Ok(Begun::Task(Task::end(Endings::new(vec![id], LeaseEnd::Revoked))));
     }
     let keys: Vec<_> = lease.keys.iter().take(MAX_KEYS_PER_COMMAND).cloned().collect();

@@ -1,8 +1,9 @@
-//! The state machine: its parts, and what can be seen of them. `apply` changes it, `read` serves reads, and `readers` keeps the
-//! past for those that take long.
+//! The state machine: its parts, and what can be seen of them. `apply` changes it, `read` serves reads, `readers` keeps the
+//! past for those that take long, and `memory` frees it.
 
 mod apply;
 mod details;
+mod memory;
 mod read;
 mod readers;
 

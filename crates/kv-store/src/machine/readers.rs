@@ -4,7 +4,7 @@
 use super::KvStore;
 use crate::model::{EventOrder, Keys, Revision};
 use crate::protocol::AnyRead;
-use crate::store::{Event, Footprint, Key};
+use crate::store::{Event, Footprint};
 
 #[doc(hidden)]
 impl KvStore {
@@ -35,7 +35,7 @@ impl KvStore {
 
     /// Those keys, in order.
     pub fn changed_keys(&self, revision: Revision) -> impl Iterator<Item = &[u8]> {
-        self.store.changed_keys(revision).iter().map(Key::bytes)
+        self.store.changed_keys(revision)
     }
 
     /// The order in which that revision wrote them. A store that has it from a snapshot knows only the order of the keys.

@@ -239,6 +239,14 @@ impl Op {
         }
     }
 
+    /// Whether it may write a value.
+    pub(crate) fn adds_data(&self) -> bool {
+        self.parts().any(|op| match op {
+            Self::Put(_) | Self::Increment { .. } => true,
+            Self::Get(_) | Self::GetAt(..) | Self::Delete(_) | Self::Txn(_) => false,
+        })
+    }
+
     /// The oldest past revision that it may read.
     pub(crate) fn oldest_revision(&self) -> Option<Revision> {
         self.parts().filter_map(|op| if let Self::GetAt(_, revision) = op { Some(*revision) } else { None }).min()

@@ -75,6 +75,15 @@ impl Write {
         }
     }
 
+    /// Whether it may write a value or grant a lease.
+    pub(crate) fn adds_data(&self) -> bool {
+        match self {
+            Self::Op(op) | Self::Outlined(op, _) => op.adds_data(),
+            Self::GrantLease { .. } => true,
+            Self::Compact(_) => false,
+        }
+    }
+
     /// Its pin, and the oldest past revision that its client will read.
     pub(crate) fn pin(&self) -> Option<(PinId, Option<Revision>)> {
         match self {

@@ -36,6 +36,14 @@ impl AnyWrite {
         matches!(self, Self::V1(Command::KeepAlive { .. }))
     }
 
+    /// Whether it may write a value or grant a lease.
+    pub fn adds_data(&self) -> bool {
+        match self {
+            Self::Model(write) => write.adds_data(),
+            Self::V1(command) => command.adds_data(),
+        }
+    }
+
     /// Its words in the audit log: every key that it may write, and no value.
     pub fn audit_words(&self) -> impl fmt::Display {
         fmt::from_fn(|f| match self {

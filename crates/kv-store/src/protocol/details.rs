@@ -7,7 +7,7 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use super::NodeStatistics;
+use super::{NodeMemory, NodeStatistics};
 use crate::encoding::encoded;
 use crate::model::LeaseId;
 
@@ -53,6 +53,9 @@ pub struct Details {
     pub feature_level: Option<LevelStatus>,
     /// The main metrics of the responding node. Only with its status.
     pub statistics: Option<Box<NodeStatistics>>,
+    /// The memory of the responding node. Only with its status.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub memory: Option<Box<NodeMemory>>,
 }
 
 /// A cluster's feature level: what all its members support, and use.
@@ -157,8 +160,9 @@ impl Details {
         let ((expiries, lease_keys, members), later) = postcard::take_from_bytes(payload).ok()?;
         // Earlier versions do not send these fields.
         let (feature_level, later) = postcard::take_from_bytes(later).unwrap_or_default();
-        let statistics = postcard::from_bytes(later).unwrap_or_default();
-        Some(Self { expiries, lease_keys, members, feature_level, statistics })
+        let (statistics, later) = postcard::take_from_bytes(later).unwrap_or_default();
+        let memory = postcard::from_bytes(later).unwrap_or_default();
+        Some(Self { expiries, lease_keys, members, feature_level, statistics, memory })
     }
 }
 
@@ -204,6 +208,18 @@ mod tests {
         let payload = details.to_payload();
         let added = [1, 1, 2, 1, 1, b'a', 1, 3, 4, 1, 5, 6, 0, 7, 8, 9, 10, 11, 1, 12, 1, 13, 0, 14, 15, 1, 16, 17, 18];
         assert_eq!(payload[..], *[&earlier[..], &added].concat());
-        assert_eq!(Details::from_payload(&[&payload[..], b"\x07"].concat()), Some(details));
+        assert_eq!(Details::from_payload(&[&payload[..], b"\x07"].concat()).as_ref(), Some(&details));
+
+        let memory = NodeMemory {
+            limit_bytes: Some(1),
+            resident_bytes: 2,
+            key_bytes: 3,
+            history_bytes: 4,
+            log_bytes: 5,
+            is_short: true,
+        };
+        let details = Details { memory: Some(Box::new(memory)), ..details };
+        assert_eq!(details.to_payload()[..], *[&payload[..], &[1, 1, 1, 2, 3, 4, 5, 1]].concat());
+        assert_eq!(Details::from_payload(&details.to_payload()), Some(details));
     }
 }

@@ -43,7 +43,7 @@ pub(crate) use self::only_key::only_key;
 pub use self::read_request::{OpRequest, WatchPush};
 pub use self::reply::Reply;
 pub use self::response::{ReadResponse, WatchFormat, WatchMessage};
-pub use self::statistics::NodeStatistics;
+pub use self::statistics::{NodeMemory, NodeStatistics};
 pub use self::wire::{
     Backup, BackupPart, BackupPlace, Consistency, LeaderChange, Leadership, MemberAddress, MemberChange, Members,
     NodeAddress, NodeStatus, Push, PushBody, Request, RequestBody, RequestError, RequestErrorKind, Response,

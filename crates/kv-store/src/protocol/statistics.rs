@@ -48,3 +48,32 @@ pub struct NodeStatistics {
     /// This node's limit for that.
     pub max_history_bytes: u64,
 }
+
+/// Where the memory of a node's process is. All sizes are in bytes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct NodeMemory {
+    /// Its budget; `None` if it has none.
+    pub limit_bytes: Option<u64>,
+    /// The whole process; 0 if the system does not report it.
+    pub resident_bytes: u64,
+    /// The keys with their present values, and their index.
+    pub key_bytes: u64,
+    /// Their earlier versions.
+    pub history_bytes: u64,
+    /// The entries of the log that are in memory.
+    pub log_bytes: u64,
+    /// Whether the node is so close to its budget that it refuses writes that add data.
+    pub is_short: bool,
+}
+
+impl NodeMemory {
+    /// The rest of the process: sessions, leases, buffers, the program, and what the allocator keeps.
+    #[must_use]
+    pub const fn other_bytes(&self) -> u64 {
+        self.resident_bytes
+            .saturating_sub(self.key_bytes)
+            .saturating_sub(self.history_bytes)
+            .saturating_sub(self.log_bytes)
+    }
+}

@@ -20,7 +20,7 @@ use crate::model::{
 };
 use crate::protocol::Reply;
 use crate::session::{CachedReply, Session};
-use crate::store::{Lease, RecentHashes, Value, Version, VersionRef};
+use crate::store::{Lease, RecentHashes, Value, ValueBytes, Version};
 
 /// The size of a key's item without the key.
 pub(super) const KEY_OVERHEAD_BYTES: usize = 10;
@@ -352,7 +352,7 @@ impl<'a> KeyItem<'a> {
 /// | 8 | lease, not 0; only if there is one |
 /// | 4 | n, the value's size |
 /// | n | value |
-pub(super) fn encode_version(version: VersionRef<'_>, out: &mut Vec<u8>) {
+pub(super) fn encode_version(version: Version<'_>, out: &mut Vec<u8>) {
     out.put_u64_le(version.mod_revision.0);
     let Some(value) = version.became else {
         out.put_u8(REMOVED);
@@ -368,8 +368,7 @@ pub(super) fn encode_version(version: VersionRef<'_>, out: &mut Vec<u8>) {
     out.put_slice(&value.bytes);
 }
 
-/// Reads a version. The value is copied, so that it does not keep a piece in memory.
-pub(super) fn decode_version(reader: &mut Reader<'_>, has_ops: bool) -> Result<Version, Stop> {
+pub(super) fn decode_version<'a>(reader: &mut Reader<'a>, has_ops: bool) -> Result<Version<'a>, Stop> {
     let mod_revision = Revision(number(reader)?);
     let [kind] = array(reader)?;
     let became = match kind {
@@ -384,7 +383,7 @@ pub(super) fn decode_version(reader: &mut Reader<'_>, has_ops: bool) -> Result<V
             let size = array(reader).map(u32::from_le_bytes)?;
             let size_bytes = bounded(size, if has_ops { MAX_PUT_BYTES } else { MAX_VALUE_BYTES })
                 .ok_or(Damage::ValueSize { size_bytes: size })?;
-            Some(Value { bytes: content(reader, size_bytes)?.into(), create_revision, version, lease })
+            Some(Value { bytes: ValueBytes::Plain(content(reader, size_bytes)?), create_revision, version, lease })
         }
         found => return Err(Damage::VersionKind { found }.into()),
     };

@@ -13,7 +13,7 @@ use crate::encoding::Reader;
 use crate::machine::{KvStore, Restored};
 use crate::model::{ClientId, Limits, MAX_LEASES, Revision, Stamp, StateHash};
 use crate::session::{Session, Sessions};
-use crate::store::{Current, Key, Leases, RestoredKeys, Store, Version};
+use crate::store::{Block, Leases, RestoredKeys, Store};
 
 /// The state in a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -104,7 +104,7 @@ struct Contents {
     /// Empty before the first, and as such below it.
     last_key: Vec<u8>,
     open_key: Option<OpenKey>,
-    /// The complete ones, unless they are only checked.
+    /// Their versions, unless they are only checked.
     keys: RestoredKeys,
     /// If they are: the revisions that have changed one.
     changed: Revisions,
@@ -141,11 +141,8 @@ struct OpenSession {
 
 /// A key that misses some of its versions.
 struct OpenKey {
-    key: Key,
     /// The last one so far.
-    latest: Option<Version>,
-    /// Those before it, oldest first, unless they are only checked.
-    earlier: Vec<Version>,
+    latest: Option<Block>,
     versions_left: u64,
 }
 
@@ -286,9 +283,11 @@ impl Contents {
             }
             self.leases_left -= 1;
         } else if let Some(open) = &mut self.open_key {
-            let revision = open.take_version(reader, &self.store, checked_keys.is_none())?;
-            if checked_keys.is_some() && revision >= self.store.oldest() {
-                self.changed.insert(revision);
+            let (revision, before) = open.take_version(reader, &self.last_key, &self.store)?;
+            match checked_keys {
+                None => before.into_iter().for_each(|before| self.keys.push(before)),
+                Some(_) if revision >= self.store.oldest() => self.changed.insert(revision),
+                Some(_) => {}
             }
             self.close_key(checked_keys)?;
         } else {
@@ -327,28 +326,24 @@ impl Contents {
         }
         self.last_key.clear();
         self.last_key.extend_from_slice(key);
-        let key = Key::from(key);
         self.keys_left -= 1;
-        self.open_key = Some(OpenKey { key, latest: None, earlier: Vec::new(), versions_left: versions });
+        self.open_key = Some(OpenKey { latest: None, versions_left: versions });
         Ok(())
     }
 
     fn close_key(&mut self, checked_keys: &mut Option<u64>) -> Result<(), Damage> {
-        if let Some(OpenKey { key, latest, earlier, .. }) = self.open_key.take_if(|open| open.versions_left == 0) {
-            let Version { mod_revision, became } = latest.expect("no key without a version is opened");
-            let lease = became.as_ref().and_then(|value| value.lease);
-            if let Some(id) = lease.filter(|id| self.store.leases().get(*id).is_none()) {
-                return Err(Damage::NoSuchLease { id });
-            }
-            let current = became.map(|value| Current::new(key.bytes(), mod_revision, value));
-            if let Some(keys) = checked_keys {
-                *keys += u64::from(self.store.check_key(current.as_ref()));
-                return Ok(());
-            }
-            if let Some(current) = &current {
-                self.store.restore_key(&key, current);
-            }
-            self.keys.push(key, earlier, mod_revision, current);
+        let Some(open) = self.open_key.take_if(|open| open.versions_left == 0) else { return Ok(()) };
+        let latest = open.latest.expect("no key without a version is opened");
+        let lease = latest.version().became.and_then(|value| value.lease);
+        if let Some(id) = lease.filter(|id| self.store.leases().get(*id).is_none()) {
+            return Err(Damage::NoSuchLease { id });
+        }
+        let exists = self.store.check_key(&latest);
+        if let Some(keys) = checked_keys {
+            *keys += u64::from(exists);
+        } else {
+            self.store.restore_key(&latest);
+            self.keys.push(latest);
         }
         Ok(())
     }
@@ -381,14 +376,19 @@ impl OpenSession {
 }
 
 impl OpenKey {
-    fn take_version(&mut self, reader: &mut Reader<'_>, store: &Store, is_kept: bool) -> Result<Revision, Stop> {
+    /// Reads the next version of `key`. Returns its revision, and the version before it.
+    fn take_version(
+        &mut self,
+        reader: &mut Reader<'_>,
+        key: &[u8],
+        store: &Store,
+    ) -> Result<(Revision, Option<Block>), Stop> {
         let version = decode_version(reader, store.has_ops())?;
         let revision = version.mod_revision;
-        if revision > store.revision() || !version.can_follow(self.latest.as_ref(), store.base()) {
+        if revision > store.revision() || !version.can_follow(self.latest.as_ref().map(Block::version), store.base()) {
             return Err(Damage::VersionOrder { revision: revision.0 }.into());
         }
-        self.earlier.extend(self.latest.replace(version).filter(|_| is_kept));
         self.versions_left -= 1;
-        Ok(revision)
+        Ok((revision, self.latest.replace(Block::unlinked(key, version))))
     }
 }

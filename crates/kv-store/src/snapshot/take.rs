@@ -211,12 +211,13 @@ impl Position {
     /// Continues until the piece is full or no key is left.
     fn walk(&mut self, store: &Store, (base, revision): (Revision, Revision), left: &mut u64, piece: &mut Piece) {
         let (start, mut begun) = self.resume();
-        let mut histories = store.histories(start).enumerate();
+        let mut histories = store.histories(start, base).enumerate();
         let mut reached = None;
         while *left > 0 && !piece.is_full() {
-            let (walked, (key, history)) = histories.next().expect("no key leaves while a snapshot is in progress");
+            let (walked, history) = histories.next().expect("no key leaves while a snapshot is in progress");
+            let key = history.key();
             if walked % KEYS_AHEAD == 0 {
-                store.prefetch_histories(key, KEYS_AHEAD, piece.budget_bytes / BYTES_A_VERSION_AHEAD);
+                store.prefetch_histories(key, base, KEYS_AHEAD, piece.budget_bytes / BYTES_A_VERSION_AHEAD);
             }
             let versions = history.versions(base, revision);
             let given = match begun.take() {
@@ -225,12 +226,12 @@ impl Position {
                     piece.versions(versions, given)
                 }
                 None if versions.len() == 0 => {
-                    piece.pass_over(key.bytes());
+                    piece.pass_over(key);
                     reached = Some((key, None));
                     continue;
                 }
                 None => {
-                    KeyItem { key: key.bytes(), versions: versions.len() }.encode(&mut piece.bytes);
+                    KeyItem { key, versions: versions.len() }.encode(&mut piece.bytes);
                     piece.versions(versions, 0)
                 }
             };
@@ -238,7 +239,7 @@ impl Position {
             *left -= u64::from(is_whole);
             reached = Some((key, (!is_whole).then_some((given, versions.len()))));
         }
-        match reached.map(|(key, open)| (key.clone(), open)) {
+        match reached.map(|(key, open)| (Key::from(key), open)) {
             Some((key, None)) => *self = Self::Behind(key),
             Some((key, Some((given, versions)))) => *self = Self::Within { key, given, versions },
             None => {}

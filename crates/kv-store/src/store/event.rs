@@ -4,15 +4,14 @@ use std::ops::Range;
 
 use bytes::Bytes;
 
-use super::history::{Change, KeyHistory};
-use super::key::Key;
-use super::{Store, key_value, share};
+use super::history::KeyHistory;
+use super::undo_log::UndoLog;
+use super::{Store, key_value};
 use crate::model::{EventOrder, KeyChange, Keys, LeaseEnd, Revision};
 
 /// A change of one key by one revision, read from the store on demand.
 #[derive(Clone, Copy, Debug)]
 pub struct Event<'a> {
-    key: &'a [u8],
     revision: Revision,
     history: KeyHistory<'a>,
     is_last: bool,
@@ -22,7 +21,7 @@ pub struct Event<'a> {
 impl<'a> Event<'a> {
     /// The key.
     pub const fn key(&self) -> &'a [u8] {
-        self.key
+        self.history.key()
     }
 
     /// The revision.
@@ -35,28 +34,22 @@ impl<'a> Event<'a> {
         self.is_last
     }
 
-    /// The value of the key since then; `None` if it was deleted. Not copied.
-    ///
-    /// # Panics
-    /// If the revision did not change the key, which is impossible for the events of [`crate::KvStore::events`].
+    /// The value of the key since then; `None` if it was deleted. A large one is not copied.
     pub fn value(&self) -> Option<Bytes> {
-        match self.history.change_at(self.revision).expect("an event is about a change") {
-            Change::Written(present) => Some(share(&present.value.bytes)),
-            Change::Removed => None,
-        }
+        self.history.at(self.revision).map(|present| present.value.bytes.to_bytes())
     }
 
     /// The value before, if the key existed.
     pub fn previous(&self) -> Option<Bytes> {
-        self.history.at(self.revision.previous()).map(|present| share(&present.value.bytes))
+        self.history.at(self.revision.previous()).map(|present| present.value.bytes.to_bytes())
     }
 
     /// All about it, as the last change of its revision. What the key was before is included if `previous`.
     pub fn to_change(&self, previous: bool) -> KeyChange {
-        let at = |revision| self.history.at(revision).map(|present| key_value(self.key, &present, false));
+        let at = |revision| self.history.at(revision).map(|present| key_value(self.key(), &present, false));
         let current = at(self.revision);
         KeyChange {
-            key: current.as_ref().map_or_else(|| Bytes::copy_from_slice(self.key), |current| current.key.clone()),
+            key: current.as_ref().map_or_else(|| Bytes::copy_from_slice(self.key()), |current| current.key.clone()),
             revision: self.revision,
             current,
             previous: if previous { at(self.revision.previous()) } else { None },
@@ -68,14 +61,15 @@ impl<'a> Event<'a> {
 
 impl Store {
     /// The keys that `revision` has changed, in order; none if it is swept or not reached.
-    pub(crate) fn changed_keys(&self, revision: Revision) -> &[Key] {
-        self.changes.keys(revision)
+    pub(crate) fn changed_keys(&self, revision: Revision) -> impl ExactSizeIterator<Item = &[u8]> {
+        let changed = ChangedKeys::of(&self.log, revision);
+        (0..changed.len).map(move |place| changed.get(place))
     }
 
     /// The events of `revision`, in key order; none if it is swept or not reached.
     pub(crate) fn events(&self, revision: Revision) -> impl ExactSizeIterator<Item = Event<'_>> {
-        let changed = self.changes.keys(revision);
-        changed.iter().enumerate().map(move |(place, key)| self.event(key, revision, place + 1 == changed.len()))
+        let changed = ChangedKeys::of(&self.log, revision);
+        (0..changed.len).map(move |place| self.event(changed.get(place), revision, place + 1 == changed.len))
     }
 
     /// Those about `keys`, in this order, without the first `skipped`. No other key of the revision is visited.
@@ -86,9 +80,9 @@ impl Store {
         order: &'a EventOrder,
         mut skipped: usize,
     ) -> impl Iterator<Item = Event<'a>> + use<'a> {
-        let changed = self.changes.keys(revision);
-        let start = changed.partition_point(|key| key.bytes() < keys.start());
-        let end = start + changed.split_at(start).1.partition_point(|key| keys.contains(key.bytes()));
+        let changed = ChangedKeys::of(&self.log, revision);
+        let start = changed.partition_point(0, |key| key < keys.start());
+        let end = changed.partition_point(start, |key| keys.contains(key));
         let mut left = (end - start).saturating_sub(skipped);
         let runs = order.0.as_ref().filter(|_| left > 0);
         let matching = move |run: &Range<u32>| start.max(run.start as usize)..end.min(run.end as usize);
@@ -97,17 +91,46 @@ impl Store {
         let rest = runs.flat_map(move |run| {
             let passed = skipped.min(run.len());
             skipped -= passed;
-            changed.get(run.start + passed..run.end).unwrap_or_default()
+            run.start + passed..run.end
         });
-        rest.map(move |key| {
+        rest.map(move |place| {
             left -= 1;
-            self.event(key, revision, left == 0)
+            self.event(changed.get(place), revision, left == 0)
         })
     }
 
-    fn event<'a>(&'a self, key: &'a Key, revision: Revision, is_last: bool) -> Event<'a> {
-        let (_, history) = self.history(key.bytes()).expect("a key that was changed has a history");
+    fn event(&self, key: &[u8], revision: Revision, is_last: bool) -> Event<'_> {
+        let history = self.history(key).expect("a key that was changed has a history");
         let lease_end = self.lease_ends.as_ref().and_then(|ends| ends.at(revision)).copied();
-        Event { key: key.bytes(), revision, history, is_last, lease_end }
+        Event { revision, history, is_last, lease_end }
+    }
+}
+
+/// The keys that one revision has changed, in order.
+#[derive(Clone, Copy)]
+struct ChangedKeys<'a> {
+    log: &'a UndoLog,
+    first_position: u64,
+    len: usize,
+}
+
+impl<'a> ChangedKeys<'a> {
+    fn of(log: &'a UndoLog, revision: Revision) -> Self {
+        let positions = log.positions(revision);
+        Self { log, first_position: positions.start, len: positions.size_hint().0 }
+    }
+
+    fn get(self, place: usize) -> &'a [u8] {
+        self.log.key(self.first_position + place as u64)
+    }
+
+    /// The first place from `start` on whose key is not `is_before`, which holds for a beginning of them.
+    fn partition_point(self, mut start: usize, is_before: impl Fn(&[u8]) -> bool) -> usize {
+        let mut end = self.len;
+        while start < end {
+            let middle = start.midpoint(end);
+            (start, end) = if is_before(self.get(middle)) { (middle + 1, end) } else { (start, middle) };
+        }
+        start
     }
 }

@@ -21,19 +21,20 @@ use std::collections::VecDeque;
 use bytes::BufMut;
 use xxhash_rust::xxh3::{Xxh3, xxh3_128};
 
-use super::version::Present;
+use super::version::Version;
 use crate::model::{KEPT_HASHES, Revision, StateHash};
 
 /// Up to this size the parts are copied into one buffer and hashed at once, which takes less time.
 const TOGETHER_BYTES: usize = 240;
 
-/// One key's share of the sum, as bytes: a number would need its own alignment, and every key has one.
+/// One key's share of the sum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct KeyHash([u8; 16]);
+pub(crate) struct KeyHash(u128);
 
 impl KeyHash {
-    pub(crate) fn of(key: &[u8], present: &Present<'_>) -> Self {
-        let Present { mod_revision, value } = present;
+    /// A deleted key has no share.
+    pub(crate) fn of(key: &[u8], version: Version<'_>) -> Self {
+        let Version { mod_revision, became: Some(value) } = version else { return Self(0) };
         let lease = value.lease.map_or(0, |lease| lease.0.get());
         let sizes = [key.len() as u64, value.bytes.len() as u64].map(u64::to_le_bytes);
         let numbers = [value.create_revision.0, mod_revision.0, value.version, lease].map(u64::to_le_bytes);
@@ -49,19 +50,19 @@ impl KeyHash {
             parts.iter().for_each(|part| hasher.update(part));
             hasher.digest128()
         };
-        Self(hash.to_ne_bytes())
+        Self(hash)
     }
 }
 
 impl StateHash {
     /// With one key more.
     pub(crate) fn plus(self, key: KeyHash) -> Self {
-        Self(self.0.wrapping_add(u128::from_ne_bytes(key.0)))
+        Self(self.0.wrapping_add(key.0))
     }
 
     /// With one key less.
     pub(crate) fn minus(self, key: KeyHash) -> Self {
-        Self(self.0.wrapping_sub(u128::from_ne_bytes(key.0)))
+        Self(self.0.wrapping_sub(key.0))
     }
 }
 
@@ -111,7 +112,7 @@ impl RecentHashes {
 mod tests {
     use super::*;
     use crate::model::LeaseId;
-    use crate::store::version::Value;
+    use crate::store::version::{Value, ValueBytes};
 
     /// By the table above, whatever the size.
     #[test]
@@ -119,14 +120,19 @@ mod tests {
         for value_bytes in [0, 1, 128, 180, 188, 189, 190, 300, 100_000] {
             let bytes: Vec<u8> = (0..value_bytes).map(|number: u32| number.to_le_bytes()[0]).collect();
             let lease = LeaseId(std::num::NonZeroU64::new(7).unwrap());
-            let value = Value { bytes: (&*bytes).into(), create_revision: Revision(2), version: 3, lease: Some(lease) };
+            let value = Value {
+                bytes: ValueBytes::Plain(&bytes),
+                create_revision: Revision(2),
+                version: 3,
+                lease: Some(lease),
+            };
             let mut documented =
                 [&3_u64.to_le_bytes()[..], b"key", &u64::from(value_bytes).to_le_bytes(), &bytes].concat();
             for number in [2_u64, 9, 3, 7] {
                 documented.extend(number.to_le_bytes());
             }
-            let hash = KeyHash::of(b"key", &Present { mod_revision: Revision(9), value: &value });
-            assert_eq!(u128::from_ne_bytes(hash.0), xxh3_128(&documented), "a value of {value_bytes} bytes");
+            let hash = KeyHash::of(b"key", Version { mod_revision: Revision(9), became: Some(value) });
+            assert_eq!(hash.0, xxh3_128(&documented), "a value of {value_bytes} bytes");
         }
     }
 }

@@ -1,91 +1,57 @@
-//! The versions of one key: the present value, and those before it.
+//! The versions of one key: the latest one in the table, and those before it in the undo log.
 //!
-//! Owns: the state of a key at each revision. Does not own: which keys exist (`store`), where older versions are (`past`), how long
-//! they are kept (`compaction`).
+//! Owns: the links between them, and the state of a key at each revision. Does not own: how long they are kept (`retention`).
+//!
+//! Each version links to the one before it, and most reads of the past want a version a few steps back. For those that go far,
+//! every sixteenth version of a key is a landmark: all after it link to it too, and landmark number n links to the one at n
+//! without its lowest bit. So any of a million versions is about a hundred steps away, and three hundred at most; and a write
+//! visits earlier versions, which are not in the cache, only once in sixteen.
 
-use std::cell::Cell;
-
-use super::hash::KeyHash;
-use super::past::{Chain, SupersededVersion, SupersededVersions};
-use super::version::{Present, Value, Version, VersionRef};
+use super::block::{BlockRef, Links, Record};
+use super::undo_log::UndoLog;
+use super::version::{Present, Version};
 use crate::model::Revision;
+
+/// The distance of the landmarks in the versions of a key.
+const LANDMARK_INTERVAL: u64 = 16;
 
 /// How many versions are looked up at once if all are wanted.
 const VERSIONS_AT_ONCE: usize = 64;
 
-/// The present value of a key.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Current {
-    pub(crate) mod_revision: Revision,
-    pub(crate) value: Value,
-    /// Its share of the state hash. Stored, so that deleting ten thousand large values does not hash them all again.
-    pub(crate) hash: KeyHash,
-}
-
-/// An existing key.
-#[derive(Clone, Debug)]
-pub(crate) struct Record {
-    pub(crate) current: Current,
-    /// Its earlier versions.
-    pub(crate) previous: Chain,
-}
-
-/// A deleted key.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Tombstone {
-    /// The revision that deleted it.
-    pub(crate) at: Revision,
-    /// Its earlier versions.
-    pub(crate) previous: Chain,
+/// The links of the version that replaces one with these `links`, which `log` takes next.
+pub(super) fn next_links(links: Links, log: &UndoLog) -> Links {
+    let (depth, previous) = (links.depth + 1, log.next_position());
+    let mut further = if links.depth.is_multiple_of(LANDMARK_INTERVAL) { previous } else { links.further };
+    if depth.is_multiple_of(LANDMARK_INTERVAL) {
+        let number = depth / LANDMARK_INTERVAL;
+        let wanted = LANDMARK_INTERVAL * (number & (number - 1));
+        let links_at = |position| Some(log.get(position)?.record().links);
+        while let Some(landmark) = links_at(further).filter(|landmark| landmark.depth > wanted) {
+            further = landmark.further;
+        }
+    }
+    Links { depth, previous, further }
 }
 
 /// All versions of one key.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct KeyHistory<'a> {
-    /// The latest one.
-    latest: VersionRef<'a>,
-    previous: Chain,
-    past: &'a SupersededVersions,
-}
-
-impl Current {
-    /// The first or next value of a key, with its share of the state hash.
-    pub(crate) fn new(key: &[u8], mod_revision: Revision, value: Value) -> Self {
-        let hash = KeyHash::of(key, &Present { mod_revision, value: &value });
-        Self { mod_revision, value, hash }
-    }
-
-    pub(crate) fn present(&self) -> Present<'_> {
-        Present { mod_revision: self.mod_revision, value: &self.value }
-    }
-
-    /// The same as a version.
-    pub(crate) fn into_version(self) -> Version {
-        Version { mod_revision: self.mod_revision, became: Some(self.value) }
-    }
-}
-
-impl Record {
-    pub(crate) fn history<'a>(&'a self, past: &'a SupersededVersions) -> KeyHistory<'a> {
-        let latest = VersionRef { mod_revision: self.current.mod_revision, became: Some(&self.current.value) };
-        KeyHistory { latest, previous: self.previous, past }
-    }
-}
-
-impl Tombstone {
-    pub(crate) const fn history(self, past: &SupersededVersions) -> KeyHistory<'_> {
-        KeyHistory { latest: VersionRef { mod_revision: self.at, became: None }, previous: self.previous, past }
-    }
+    latest: Record<'a>,
+    log: &'a UndoLog,
 }
 
 impl<'a> KeyHistory<'a> {
-    pub(crate) const fn chain(&self) -> Chain {
-        self.previous
+    pub(super) fn new(latest: BlockRef<'a>, log: &'a UndoLog) -> Self {
+        Self { latest: latest.record(), log }
+    }
+
+    pub(crate) const fn key(&self) -> &'a [u8] {
+        self.latest.key
     }
 
     /// Whether its latest version is a value.
     pub(crate) const fn exists(&self) -> bool {
-        self.latest.became.is_some()
+        self.latest.version.became.is_some()
     }
 
     /// The value at `revision`; `None` if the key did not exist.
@@ -95,62 +61,69 @@ impl<'a> KeyHistory<'a> {
 
     /// The same, and how many versions were visited to find it: the time grows with them.
     pub(crate) fn look_up(&self, revision: Revision) -> (Option<Present<'a>>, usize) {
-        if self.latest.mod_revision <= revision {
-            return (self.latest.present(), 1);
-        }
-        let versions = Cell::new(1);
-        let found = self.past.search(self.previous, |replaced| {
-            versions.update(|count| count + 1);
-            replaced.version().mod_revision > revision
+        let mut visited = 0;
+        let found = self.search(|record| {
+            visited += 1;
+            record.version.mod_revision > revision
         });
-        (found.and_then(|replaced| replaced.version().present()), versions.get())
-    }
-
-    /// What exactly this revision made of the key. `None` if it did not change it.
-    pub(crate) fn change_at(&self, revision: Revision) -> Option<Change<'a>> {
-        let version = self.last_until(revision).filter(|version| version.mod_revision == revision)?;
-        Some(version.present().map_or(Change::Removed, Change::Written))
-    }
-
-    /// The last version up to `revision`.
-    fn last_until(&self, revision: Revision) -> Option<VersionRef<'a>> {
-        if self.latest.mod_revision <= revision {
-            return Some(self.latest);
-        }
-        self.search(revision).map(SupersededVersion::version)
-    }
-
-    fn search(&self, revision: Revision) -> Option<&'a SupersededVersion> {
-        self.past.search(self.previous, |replaced| replaced.version().mod_revision > revision)
+        (found.and_then(|record| record.version.present()), visited)
     }
 
     /// The versions after `base` and up to `until`, oldest first, preceded by the one at `base`: all that a
     /// read at a revision in between can return.
     pub(crate) fn versions(self, base: Revision, until: Revision) -> Versions<'a> {
-        let depth = self.previous.length();
-        let last_until = |revision: Revision| {
-            if self.latest.mod_revision <= revision {
-                return Some((depth, self.latest));
-            }
-            self.search(revision).map(|replaced| (replaced.depth(), replaced.version()))
-        };
+        let last_until = |revision| self.search(|record| record.version.mod_revision > revision);
         // For a key that was deleted at the base they begin after that; for one that did not exist yet, at its first version.
         let start = match base {
             // Nothing existed at revision 0: no need to visit all versions to find that out.
             Revision(0) => 0,
-            _ => last_until(base).map_or(0, |(depth, version)| depth + u64::from(version.became.is_none())),
+            _ => {
+                last_until(base).map_or(0, |at_base| at_base.links.depth + u64::from(at_base.version.became.is_none()))
+            }
         };
-        let end = last_until(until).map_or(start, |(depth, _)| depth + 1);
-        Versions { history: self, depth, start: start.min(end), end }
+        let end = last_until(until).map_or(start, |last| last.links.depth + 1);
+        Versions { history: self, start: start.min(end), end }
+    }
+
+    /// The latest version for which `is_later` is false. If it is true for one, it must be for all later ones.
+    fn search(&self, mut is_later: impl FnMut(&Record<'a>) -> bool) -> Option<Record<'a>> {
+        let mut record = self.latest;
+        let mut is_known_later = false;
+        // A landmark that is too early is not read again from each version after it.
+        let mut too_early = 0;
+        while is_known_later || is_later(&record) {
+            let Links { previous, further, .. } = record.links;
+            let landmark = self.earlier(further).filter(|_| further != too_early && further != previous);
+            match landmark.map(BlockRef::record).filter(&mut is_later) {
+                Some(landmark) => (record, is_known_later) = (landmark, true),
+                None => (record, is_known_later, too_early) = (self.earlier(previous)?.record(), false, further),
+            }
+        }
+        Some(record)
+    }
+
+    fn earlier(&self, position: u64) -> Option<BlockRef<'a>> {
+        self.log.get(position)
     }
 }
 
-/// Some consecutive versions of a key.
+/// Reads the earlier versions of several keys in turns, at most `versions` of them. Each is elsewhere in memory, and a processor
+/// can wait for several cache misses at once, but not if one address comes from another.
+pub(super) fn prefetch<'a>(histories: impl Iterator<Item = KeyHistory<'a>>, log: &UndoLog, versions: usize) {
+    let mut positions: Vec<u64> = histories.map(|history| history.latest.links.previous).collect();
+    let (mut blocks, mut visited) = (Vec::with_capacity(positions.len()), 0);
+    while !positions.is_empty() && visited < versions {
+        visited += positions.len();
+        blocks.extend(positions.drain(..).filter_map(|position| log.get(position)));
+        blocks.iter().for_each(|block| block.prefetch());
+        positions.extend(blocks.drain(..).map(|block| block.record().links.previous));
+    }
+}
+
+/// Some consecutive versions of a key, by their depths.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Versions<'a> {
     history: KeyHistory<'a>,
-    /// The number of versions before the latest one.
-    depth: u64,
     start: u64,
     end: u64,
 }
@@ -161,27 +134,48 @@ impl<'a> Versions<'a> {
     }
 
     /// All but the first ones, oldest first.
-    pub(crate) fn skip(self, count: u64) -> impl Iterator<Item = VersionRef<'a>> {
-        let KeyHistory { latest, previous, past } = self.history;
-        let end = self.end.min(self.depth);
-        let replaced = (self.start + count..end).step_by(VERSIONS_AT_ONCE).flat_map(move |begin| {
+    pub(crate) fn skip(self, count: u64) -> impl Iterator<Item = Version<'a>> {
+        let Self { history, start, end } = self;
+        (start + count..end).step_by(VERSIONS_AT_ONCE).flat_map(move |begin| {
             // Each links to the one before it, so they are visited from the last one.
             let end = end.min(begin + VERSIONS_AT_ONCE as u64);
-            let last = past.search(previous, |replaced| replaced.depth() >= end);
-            let back = std::iter::successors(last, |replaced| past.get(replaced.previous()));
-            let versions: Vec<_> = back.take_while(|replaced| replaced.depth() >= begin).collect();
-            versions.into_iter().rev().map(SupersededVersion::version)
-        });
-        let is_latest_left = self.start + count < self.end && self.end > self.depth;
-        replaced.chain(is_latest_left.then_some(latest))
+            let last = history.search(|record| record.links.depth >= end);
+            let before = |record: &Record<'a>| {
+                (record.links.depth > begin).then(|| history.earlier(record.links.previous))?.map(BlockRef::record)
+            };
+            let mut versions = Vec::with_capacity(usize::try_from(end - begin).unwrap_or(0));
+            versions.extend(std::iter::successors(last, before).map(|record| record.version));
+            versions.into_iter().rev()
+        })
     }
 }
 
-/// What a revision did to a key.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Change<'a> {
-    /// It set this value.
-    Written(Present<'a>),
-    /// It deleted the key.
-    Removed,
+#[cfg(test)]
+mod tests {
+    use crate::model::Revision;
+    use crate::store::Store;
+
+    /// Every version of a key is found from its last one, also after a compaction; and none is many steps away.
+    #[test]
+    fn any_version_is_found_in_few_steps() {
+        const VERSIONS: u64 = 5_000;
+        let mut store = Store::default();
+        for revision in 1..=3 * VERSIONS {
+            store.put(&(revision % 3).to_le_bytes(), b"", None, false);
+            store.finish_revision();
+        }
+        let check = |store: &Store, oldest: u64| {
+            for wanted in (1..=VERSIONS).map(|version| 3 * version) {
+                let (found, steps) = store.history(&[0; 8]).unwrap().look_up(Revision(wanted));
+                assert_eq!(found.map(|found| found.mod_revision.0), Some(wanted).filter(|wanted| *wanted >= oldest));
+                assert!(steps < 300, "{steps} steps to {wanted}");
+            }
+        };
+        check(&store, 1);
+        while store.oldest() <= Revision(3_000) {
+            store.compact(Revision(3_001), u64::MAX);
+        }
+        store.sweep(usize::MAX);
+        check(&store, 3_000);
+    }
 }

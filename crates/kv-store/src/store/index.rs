@@ -1,127 +1,123 @@
-//! An ordered map of keys that can count: a B+ tree whose inner nodes know how many keys each child has.
+//! The order of the keys: a B+ tree of row numbers, whose inner nodes know how many existing keys each child has.
 //!
-//! Each key also has the revision since which it is in the map, and each child the newest of those below it. So the keys that
-//! came after some revision are found without visiting the others, which makes a count of the past nearly as quick as one of the
-//! present.
+//! Each key also has the revision that last created or deleted it, and each child the newest of those below it. So a listing
+//! passes over keys that were deleted long ago, and a count of the past visits only the keys that have come or gone since.
 
-use std::borrow::Borrow;
 use std::ops::Bound;
 use std::slice;
 
+use super::block::Block;
 use super::key::Key;
 use crate::model::{Direction, Revision};
 
 /// The most entries of a leaf, and the most children of an inner node.
 const MAX_WIDTH: usize = 64;
 
-/// Keys in order, each with a value.
+/// The rows of a table in the order of their keys. Leaves do not repeat the keys, so each search is given the rows.
 #[derive(Clone, Debug)]
-pub(crate) struct Index<V> {
-    root: Node<V>,
-    len: usize,
-}
+pub(super) struct Index(Node);
 
 /// One key of an [`Index`].
-#[derive(Clone, Debug)]
-pub(crate) struct Entry<V> {
-    pub(crate) key: Key,
-    /// The key has been in the index at least since this revision.
-    pub(crate) since: Revision,
-    pub(crate) value: V,
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Entry {
+    pub(super) row: u32,
+    /// Whether its latest version is a value.
+    pub(super) exists: bool,
+    /// That has been so at least since this revision.
+    pub(super) since: Revision,
+}
+
+/// Which entries a walk visits.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Wanted {
+    /// The keys that may have existed at this revision or at a later one.
+    ExistingSince(Revision),
+    /// The keys that were created or deleted after this revision.
+    NewerThan(Revision),
 }
 
 #[derive(Clone, Debug)]
-enum Node<V> {
-    Leaf(Vec<Entry<V>>),
-    Inner(Vec<Child<V>>),
+enum Node {
+    Leaf(Vec<Entry>),
+    Inner(Vec<Child>),
 }
 
 /// A node, and what its parent knows of it. It is never empty.
 #[derive(Clone, Debug)]
-struct Child<V> {
+struct Child {
     /// None of its keys is below this one, and all keys of the children before it are.
     first: Key,
-    len: usize,
-    /// None of its keys came later.
+    /// How many of its keys exist.
+    existing: usize,
+    /// None of its keys was created or deleted later.
     newest: Revision,
-    node: Node<V>,
+    node: Node,
 }
 
-impl<V> Default for Index<V> {
-    fn default() -> Self {
-        Self { root: Node::Leaf(Vec::new()), len: 0 }
-    }
-}
-
-impl<V> Index<V> {
+impl Index {
     /// Builds it from entries in key order, which takes much less time than inserting them.
-    pub(crate) fn from_sorted(entries: impl ExactSizeIterator<Item = Entry<V>>) -> Self {
-        let len = entries.len();
-        let mut level = grouped(entries, Node::Leaf);
+    pub(super) fn from_sorted(rows: &[Block], entries: impl Iterator<Item = Entry>) -> Self {
+        let mut level = grouped(rows, entries, Node::Leaf);
         while level.len() > 1 {
-            level = grouped(level.into_iter(), Node::Inner);
+            level = grouped(rows, level.into_iter(), Node::Inner);
         }
-        level.pop().map_or_else(Self::default, |root| Self { root: root.node, len })
+        Self(level.pop().map_or(Node::Leaf(Vec::new()), |root| root.node))
     }
 
-    pub(crate) fn get(&self, key: &[u8]) -> Option<&Entry<V>> {
-        let mut node = &self.root;
+    /// The row of a key.
+    pub(super) fn find(&self, rows: &[Block], key: &[u8]) -> Option<u32> {
+        let mut node = &self.0;
         loop {
             match node {
                 Node::Inner(children) => node = &children.get(child_for(children, key))?.node,
-                Node::Leaf(entries) => return entries.get(search(entries, key).ok()?),
+                Node::Leaf(entries) => return Some(entries.get(search(rows, entries, key).ok()?)?.row),
             }
         }
     }
 
-    pub(crate) fn value_mut(&mut self, key: &Key) -> Option<&mut V> {
-        let mut node = &mut self.root;
-        loop {
-            match node {
-                Node::Inner(children) => {
-                    let place = child_for(children, key);
-                    node = &mut children.get_mut(place)?.node;
-                }
-                Node::Leaf(entries) => {
-                    let place = search(entries, key).ok()?;
-                    return entries.get_mut(place).map(|entry| &mut entry.value);
-                }
-            }
+    /// Adds a key, which it does not have.
+    pub(super) fn insert(&mut self, rows: &[Block], entry: Entry) {
+        if let Some(right) = self.0.insert(rows, entry.key(rows), entry) {
+            let left = std::mem::replace(&mut self.0, Node::Leaf(Vec::new()));
+            self.0 = Node::Inner(vec![Child::of(rows, left), Child::of(rows, right)]);
         }
     }
 
-    /// Adds a key.
-    ///
-    /// # Panics
-    /// If the index has it already.
-    pub(crate) fn insert(&mut self, entry: Entry<V>) {
-        self.len += 1;
-        if let Some(right) = self.root.insert(entry) {
-            let left = std::mem::replace(&mut self.root, Node::Leaf(Vec::new()));
-            self.root = Node::Inner(vec![Child::of(left), Child::of(right)]);
-        }
+    /// Changes the entry of a key, which it has.
+    pub(super) fn update(&mut self, rows: &[Block], key: &[u8], change: impl FnOnce(Entry) -> Entry) {
+        self.0.update(rows, key, change);
     }
 
-    pub(crate) fn remove(&mut self, key: &Key) -> Option<Entry<V>> {
-        let removed = self.root.remove(key)?;
-        self.len -= 1;
-        while let Node::Inner(children) = &mut self.root
+    /// Removes a key, which it has.
+    pub(super) fn remove(&mut self, rows: &[Block], key: &[u8]) {
+        self.0.remove(rows, key);
+        while let Node::Inner(children) = &mut self.0
             && children.len() <= 1
         {
-            self.root = children.pop().map_or(Node::Leaf(Vec::new()), |only| only.node);
+            self.0 = children.pop().map_or(Node::Leaf(Vec::new()), |only| only.node);
         }
-        Some(removed)
     }
 
-    /// How many keys are in `[from, to)`. Takes logarithmic time.
-    pub(crate) fn count(&self, from: &[u8], to: Option<&[u8]>) -> usize {
-        to.map_or(self.len, |to| self.root.count_below(to)).saturating_sub(self.root.count_below(from))
+    /// How many keys exist.
+    pub(super) fn existing(&self) -> usize {
+        self.0.existing()
     }
 
-    /// The entries from `start` on, in this direction.
-    pub(crate) fn iter<'a>(&'a self, start: Bound<&[u8]>, direction: Direction) -> Entries<'a, V> {
-        let mut entries = Entries { parents: Vec::new(), leaf: [].iter(), direction, not_before: Revision(0) };
-        let mut node = &self.root;
+    /// How many keys exist in `[from, to)`. Takes logarithmic time.
+    pub(super) fn count(&self, rows: &[Block], from: &[u8], to: Option<&[u8]>) -> usize {
+        let below_end = to.map_or_else(|| self.existing(), |to| self.0.count_below(rows, to));
+        below_end.saturating_sub(self.0.count_below(rows, from))
+    }
+
+    /// The wanted entries from `start` on, in this direction. Nodes without any are not visited.
+    pub(super) fn iter<'a>(
+        &'a self,
+        rows: &[Block],
+        start: Bound<&[u8]>,
+        direction: Direction,
+        wanted: Wanted,
+    ) -> Entries<'a> {
+        let (mut node, mut parents) = (&self.0, Vec::new());
         loop {
             match node {
                 Node::Inner(children) => {
@@ -132,41 +128,41 @@ impl<V> Index<V> {
                     };
                     let (before, rest) = children.split_at(place);
                     let (child, after) = rest.split_first().expect("an inner node has children");
-                    entries.parents.push(if direction == Direction::Ascending { after } else { before }.iter());
+                    parents.push(if direction == Direction::Ascending { after } else { before }.iter());
                     node = &child.node;
                 }
-                Node::Leaf(leaf) => return Entries { leaf: from_start(leaf, start, direction).iter(), ..entries },
+                Node::Leaf(leaf) => {
+                    return Entries {
+                        parents,
+                        leaf: from_start(rows, leaf, start, direction).iter(),
+                        direction,
+                        wanted,
+                    };
+                }
             }
         }
     }
 }
 
 /// Some entries of an [`Index`], in order.
-pub(crate) struct Entries<'a, V> {
+pub(super) struct Entries<'a> {
     /// For each inner node on the path to the leaf, the children that are left.
-    parents: Vec<slice::Iter<'a, Child<V>>>,
-    leaf: slice::Iter<'a, Entry<V>>,
+    parents: Vec<slice::Iter<'a, Child>>,
+    leaf: slice::Iter<'a, Entry>,
     direction: Direction,
-    not_before: Revision,
+    wanted: Wanted,
 }
 
-impl<V> Entries<'_, V> {
-    /// Only those that came after `revision`. Nodes without any are not visited.
-    pub(crate) fn newer_than(self, revision: Revision) -> Self {
-        Self { not_before: revision.next(), ..self }
-    }
-}
+impl Iterator for Entries<'_> {
+    type Item = Entry;
 
-impl<'a, V> Iterator for Entries<'a, V> {
-    type Item = &'a Entry<V>;
-
-    fn next(&mut self) -> Option<Self::Item> {
-        let (direction, not_before) = (self.direction, self.not_before);
+    fn next(&mut self) -> Option<Entry> {
+        let (direction, wanted) = (self.direction, self.wanted);
         loop {
-            if let Some(entry) = find(&mut self.leaf, direction, |entry| entry.since >= not_before) {
-                return Some(entry);
+            if let Some(entry) = find(&mut self.leaf, direction, |entry| wanted.includes(entry.exists, entry.since)) {
+                return Some(*entry);
             }
-            match find(self.parents.last_mut()?, direction, |child| child.newest >= not_before) {
+            match find(self.parents.last_mut()?, direction, |child| wanted.includes(child.existing > 0, child.newest)) {
                 Some(Child { node: Node::Leaf(entries), .. }) => self.leaf = entries.iter(),
                 Some(Child { node: Node::Inner(children), .. }) => self.parents.push(children.iter()),
                 None => drop(self.parents.pop()),
@@ -175,25 +171,42 @@ impl<'a, V> Iterator for Entries<'a, V> {
     }
 }
 
-impl<V> Child<V> {
-    fn of(node: Node<V>) -> Self {
-        let (first, len, newest) = match &node {
+impl Wanted {
+    fn includes(self, exists: bool, since: Revision) -> bool {
+        match self {
+            Self::ExistingSince(revision) => exists || since > revision,
+            Self::NewerThan(revision) => since > revision,
+        }
+    }
+}
+
+impl Entry {
+    fn key<'r>(&self, rows: &'r [Block]) -> &'r [u8] {
+        rows.get(self.row as usize).expect("each entry has a row").key()
+    }
+}
+
+impl Child {
+    fn of(rows: &[Block], node: Node) -> Self {
+        let (first, newest) = match &node {
             Node::Leaf(entries) => {
-                (entries.first().map(|entry| &entry.key), entries.len(), entries.iter().map(|entry| entry.since).max())
+                (entries.first().map(|entry| entry.key(rows).into()), entries.iter().map(|entry| entry.since).max())
             }
-            Node::Inner(children) => (
-                children.first().map(|child| &child.first),
-                children.iter().map(|child| child.len).sum(),
-                children.iter().map(|child| child.newest).max(),
-            ),
+            Node::Inner(children) => {
+                (children.first().map(|child| child.first.clone()), children.iter().map(|child| child.newest).max())
+            }
         };
-        let (first, newest) = first.cloned().zip(newest).expect("a child is never empty");
-        Self { first, len, newest, node }
+        let (first, newest) = first.zip(newest).expect("a child is never empty");
+        Self { first, existing: node.existing(), newest, node }
+    }
+
+    fn add(&mut self, entry: Entry) {
+        (self.existing, self.newest) = (self.existing + usize::from(entry.exists), self.newest.max(entry.since));
     }
 
     /// Takes over the keys of the next child.
     fn absorb(&mut self, next: Self) {
-        (self.len, self.newest) = (self.len + next.len, self.newest.max(next.newest));
+        (self.existing, self.newest) = (self.existing + next.existing, self.newest.max(next.newest));
         match (&mut self.node, next.node) {
             (Node::Leaf(entries), Node::Leaf(more)) => entries.extend(more),
             (Node::Inner(children), Node::Inner(more)) => children.extend(more),
@@ -204,7 +217,7 @@ impl<V> Child<V> {
     }
 }
 
-impl<V> Node<V> {
+impl Node {
     const fn width(&self) -> usize {
         match self {
             Self::Leaf(entries) => entries.len(),
@@ -212,81 +225,106 @@ impl<V> Node<V> {
         }
     }
 
+    fn existing(&self) -> usize {
+        match self {
+            Self::Leaf(entries) => entries.iter().filter(|entry| entry.exists).count(),
+            Self::Inner(children) => children.iter().map(|child| child.existing).sum(),
+        }
+    }
+
     /// Returns the upper part of the node if it was full, and had to split.
-    fn insert(&mut self, entry: Entry<V>) -> Option<Self> {
+    fn insert(&mut self, rows: &[Block], key: &[u8], entry: Entry) -> Option<Self> {
         let children = match self {
             Self::Leaf(entries) => {
-                let place = search(entries, &entry.key).expect_err("a key is inserted once");
+                let place = search(rows, entries, key).expect_err("a key is inserted once");
                 return insert_or_split(entries, place, entry).map(Self::Leaf);
             }
             Self::Inner(children) => children,
         };
-        let place = child_for(children, &entry.key);
+        let place = child_for(children, key);
         let child = children.get_mut(place).expect("an inner node has children");
-        if place == 0 && entry.key < child.first {
-            child.first = entry.key.clone();
+        if place == 0 && key < child.first.bytes() {
+            child.first = key.into();
         }
-        (child.len, child.newest) = (child.len + 1, child.newest.max(entry.since));
-        let upper = Child::of(child.node.insert(entry)?);
-        child.len -= upper.len;
+        child.add(entry);
+        let upper = Child::of(rows, child.node.insert(rows, key, entry)?);
+        child.existing -= upper.existing;
         insert_or_split(children, place + 1, upper).map(Self::Inner)
     }
 
-    fn remove(&mut self, key: &Key) -> Option<Entry<V>> {
+    /// Returns the entry before and after the change.
+    fn update(&mut self, rows: &[Block], key: &[u8], change: impl FnOnce(Entry) -> Entry) -> (Entry, Entry) {
+        match self {
+            Self::Leaf(entries) => {
+                let entry = search(rows, entries, key).ok().and_then(|place| entries.get_mut(place));
+                let entry = entry.expect("each row is in the index");
+                (std::mem::replace(entry, change(*entry)), *entry)
+            }
+            Self::Inner(children) => {
+                let place = child_for(children, key);
+                let child = children.get_mut(place).expect("an inner node has children");
+                let (before, after) = child.node.update(rows, key, change);
+                child.existing -= usize::from(before.exists);
+                child.add(after);
+                (before, after)
+            }
+        }
+    }
+
+    fn remove(&mut self, rows: &[Block], key: &[u8]) -> Entry {
         let children = match self {
-            Self::Leaf(entries) => return Some(entries.remove(search(entries, key).ok()?)),
+            Self::Leaf(entries) => {
+                return entries.remove(search(rows, entries, key).expect("each row is in the index"));
+            }
             Self::Inner(children) => children,
         };
         let place = child_for(children, key);
-        let child = children.get_mut(place)?;
-        let removed = child.node.remove(key)?;
-        child.len -= 1;
-        if child.len == 0 {
+        let child = children.get_mut(place).expect("an inner node has children");
+        let removed = child.node.remove(rows, key);
+        child.existing -= usize::from(removed.exists);
+        if child.node.width() == 0 {
             children.remove(place);
         } else if child.node.width() <= MAX_WIDTH / 4 {
             merge_if_narrow(children, place);
             merge_if_narrow(children, place.saturating_sub(1));
         }
-        Some(removed)
+        removed
     }
 
-    fn count_below(&self, key: &[u8]) -> usize {
+    fn count_below(&self, rows: &[Block], key: &[u8]) -> usize {
         match self {
-            Self::Leaf(entries) => entries.partition_point(|entry| entry.key.bytes() < key),
+            Self::Leaf(entries) => {
+                let below = entries.partition_point(|entry| entry.key(rows) < key);
+                entries.iter().take(below).filter(|entry| entry.exists).count()
+            }
             Self::Inner(children) => {
                 let (before, rest) = children.split_at(child_for(children, key));
-                let within = rest.first().map_or(0, |child| child.node.count_below(key));
-                before.iter().map(|child| child.len).sum::<usize>() + within
+                let within = rest.first().map_or(0, |child| child.node.count_below(rows, key));
+                before.iter().map(|child| child.existing).sum::<usize>() + within
             }
         }
     }
 }
 
 /// The place of the child that has `key`, or would have it.
-fn child_for<V, Q: Ord + ?Sized>(children: &[Child<V>], key: &Q) -> usize
-where
-    Key: Borrow<Q>,
-{
-    children.partition_point(|child| child.first.borrow() <= key).saturating_sub(1)
+fn child_for(children: &[Child], key: &[u8]) -> usize {
+    children.partition_point(|child| child.first.bytes() <= key).saturating_sub(1)
 }
 
-fn search<V, Q: Ord + ?Sized>(entries: &[Entry<V>], key: &Q) -> Result<usize, usize>
-where
-    Key: Borrow<Q>,
-{
-    entries.binary_search_by(|entry| entry.key.borrow().cmp(key))
+fn search(rows: &[Block], entries: &[Entry], key: &[u8]) -> Result<usize, usize> {
+    entries.binary_search_by(|entry| entry.key(rows).cmp(key))
 }
 
 /// The entries of a leaf that a walk from `start` on visits.
-fn from_start<'a, V>(leaf: &'a [Entry<V>], start: Bound<&[u8]>, direction: Direction) -> &'a [Entry<V>] {
+fn from_start<'a>(rows: &[Block], leaf: &'a [Entry], start: Bound<&[u8]>, direction: Direction) -> &'a [Entry] {
     let is_ascending = direction == Direction::Ascending;
     let (lower, upper) = leaf.split_at(match (start, is_ascending) {
         (Bound::Unbounded, _) => return leaf,
         (Bound::Included(key), true) | (Bound::Excluded(key), false) => {
-            leaf.partition_point(|entry| entry.key.bytes() < key)
+            leaf.partition_point(|entry| entry.key(rows) < key)
         }
         (Bound::Excluded(key), true) | (Bound::Included(key), false) => {
-            leaf.partition_point(|entry| entry.key.bytes() <= key)
+            leaf.partition_point(|entry| entry.key(rows) <= key)
         }
     });
     if is_ascending { upper } else { lower }
@@ -307,7 +345,8 @@ fn insert_or_split<T>(items: &mut Vec<T>, place: usize, item: T) -> Option<Vec<T
     }
     // Keys often come in ascending order, and would leave every node half empty.
     let border = if place == MAX_WIDTH { MAX_WIDTH / 8 * 7 } else { MAX_WIDTH / 2 };
-    let mut upper = items.split_off(border);
+    let mut upper = Vec::with_capacity(MAX_WIDTH);
+    upper.extend(items.drain(border..));
     match place.checked_sub(border) {
         Some(place) => upper.insert(place, item),
         None => items.insert(place, item),
@@ -316,7 +355,7 @@ fn insert_or_split<T>(items: &mut Vec<T>, place: usize, item: T) -> Option<Vec<T
 }
 
 /// Merges the child at `place` with the next one, if together they fill no more than half a node.
-fn merge_if_narrow<V>(children: &mut Vec<Child<V>>, place: usize) {
+fn merge_if_narrow(children: &mut Vec<Child>, place: usize) {
     if let Some([one, next]) = children.get(place..place + 2)
         && one.node.width() + next.node.width() <= MAX_WIDTH / 2
     {
@@ -326,9 +365,9 @@ fn merge_if_narrow<V>(children: &mut Vec<Child<V>>, place: usize) {
 }
 
 /// Full nodes of `items`, in order.
-fn grouped<T, V>(mut items: impl Iterator<Item = T>, node: fn(Vec<T>) -> Node<V>) -> Vec<Child<V>> {
+fn grouped<T>(rows: &[Block], mut items: impl Iterator<Item = T>, node: fn(Vec<T>) -> Node) -> Vec<Child> {
     let groups = std::iter::repeat_with(|| items.by_ref().take(MAX_WIDTH).collect::<Vec<_>>());
-    groups.take_while(|group| !group.is_empty()).map(node).map(Child::of).collect()
+    groups.take_while(|group| !group.is_empty()).map(|group| Child::of(rows, node(group))).collect()
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Keys in memory.
+//! A key apart from its block: in the inner nodes of the index, and in leases.
 
 use std::borrow::Borrow;
 use std::cmp::Ordering;
@@ -30,9 +30,6 @@ impl From<&[u8]> for Key {
 }
 
 impl Key {
-    /// No key of the store. It stands in for one that was moved away.
-    pub(crate) const EMPTY: Self = Self::Short { size: 0, bytes: [0; MAX_SHORT_BYTES] };
-
     pub(crate) fn bytes(&self) -> &[u8] {
         match self {
             Self::Short { size, bytes } => bytes.get(..usize::from(*size)).unwrap_or(bytes),

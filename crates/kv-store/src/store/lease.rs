@@ -126,12 +126,12 @@ impl Leases {
     }
 
     /// Moves a key from lease `old` to `new`.
-    pub(crate) fn move_key(&mut self, key: &Key, old: Option<LeaseId>, new: Option<LeaseId>) {
+    pub(crate) fn move_key(&mut self, key: &[u8], old: Option<LeaseId>, new: Option<LeaseId>) {
         if old == new {
             return;
         }
         if let Some(lease) = new.and_then(|id| self.by_id.get_mut(&id)) {
-            lease.keys.insert(key.clone());
+            lease.keys.insert(key.into());
         }
         let Some(id) = old else { return };
         let Some(lease) = self.by_id.get_mut(&id) else { return };

@@ -5,14 +5,15 @@
 //!
 //! | file | content |
 //! |---|---|
-//! | `table`, `index` | the existing keys; the ordered map that lists and counts them, and the deleted keys too |
-//! | `history`, `past`, `version` | the versions of one key; the earlier versions of all keys |
-//! | `change_log`, `notes`, `event` | what each revision changed |
+//! | `block`, `version` | one version of a key: in memory, and as its readers see it |
+//! | `table`, `index` | the latest version of each key; the tree that lists and counts them |
+//! | `undo_log`, `history` | the versions that each revision replaced; the links between those of one key |
+//! | `notes`, `event` | what watches learn of a revision |
 //! | `reading`, `writing` | reads at any revision; changes, which become visible as one revision |
 //! | `retention` | compaction, and freeing its memory once no snapshot or reader needs it |
 //! | `lease`, `hash`, `restored` | leases; the state hash; the keys of a snapshot |
 
-mod change_log;
+mod block;
 mod event;
 mod hash;
 mod history;
@@ -20,45 +21,41 @@ mod index;
 mod key;
 mod lease;
 mod notes;
-mod past;
 mod reading;
 mod restored;
 mod retention;
 mod table;
+mod undo_log;
 mod version;
 mod writing;
 
 use std::ops::Bound;
 
-use self::change_log::Changes;
+use bytes::Bytes;
+
+pub(crate) use self::block::Block;
 pub use self::event::Event;
+use self::hash::KeyHash;
 pub(crate) use self::hash::RecentHashes;
-pub(crate) use self::history::{Current, Versions};
-use self::index::Index;
+pub(crate) use self::history::Versions;
 pub(crate) use self::key::Key;
 pub(crate) use self::lease::{Lease, Leases, NS_PER_MS};
 pub(crate) use self::notes::{LeaseEnds, Notes};
-use self::past::{Chain, SupersededVersions};
-pub(crate) use self::reading::{Count, Visit, key_value, share};
+pub(crate) use self::reading::{Count, Visit, key_value};
 pub(crate) use self::restored::RestoredKeys;
-pub use self::retention::Footprint;
 use self::retention::Holds;
 pub(crate) use self::retention::View;
+pub use self::retention::{Footprint, MemoryUse};
 use self::table::KeyTable;
-pub(crate) use self::version::{Present, Value, Version, VersionRef};
-use self::writing::OpenRevision;
-use crate::model::{Direction, EventOrder, Revision, StateHash, VERSION_OVERHEAD_BYTES};
+use self::undo_log::UndoLog;
+pub(crate) use self::version::{Present, Value, ValueBytes, Version};
+use crate::model::{EventOrder, Keys, Revision, StateHash, VERSION_OVERHEAD_BYTES};
 
 /// All keys with their histories.
 #[derive(Clone, Debug)]
 pub(crate) struct Store {
-    /// The existing keys.
-    present: KeyTable,
-    /// The deleted keys with their earlier versions, until they are swept. They are apart, so that a listing need not visit them.
-    removed: Index<Chain>,
-    open: OpenRevision,
-    changes: Changes,
-    past: SupersededVersions,
+    table: KeyTable,
+    log: UndoLog,
     revision: Revision,
     /// The oldest revision that can be read, or watched from.
     oldest: Revision,
@@ -103,7 +100,7 @@ impl PartialEq for Store {
             && live(self) == live(other)
             && self.leases == other.leases
             && self.lease_ends() == other.lease_ends()
-            && self.currents().eq(other.currents())
+            && self.latest().eq(other.latest())
             && self.recent_hashes == other.recent_hashes
             && self.kept().eq(other.kept())
     }
@@ -149,9 +146,7 @@ impl Store {
 
     /// The state hash, computed from the keys.
     pub(crate) fn recompute_hash(&self) -> StateHash {
-        self.currents().fold(StateHash::default(), |sum, (key, Current { mod_revision, value, .. })| {
-            sum.plus(Current::new(key.bytes(), *mod_revision, value.clone()).hash)
-        })
+        self.latest().fold(StateHash::default(), |sum, (key, version)| sum.plus(KeyHash::of(key, version)))
     }
 
     /// The hashes of the latest revisions.
@@ -178,28 +173,26 @@ impl Store {
 
     /// Loads the histories of the next `keys` from `key` on into the processor's caches, or the last `versions` of them: to load them
     /// together takes a quarter of the time.
-    pub(crate) fn prefetch_histories(&self, key: &Key, keys: usize, versions: usize) {
-        let histories = self.histories(Bound::Included(key.bytes())).take(keys);
-        self.past.prefetch(histories.map(|(_, history)| history.chain()), versions);
+    pub(crate) fn prefetch_histories(&self, key: &[u8], base: Revision, keys: usize, versions: usize) {
+        history::prefetch(self.histories(Bound::Included(key), base).take(keys), &self.log, versions);
     }
 
     /// Likewise loads what a write of each of these keys touches.
     pub(crate) fn prefetch_keys<'a>(&self, keys: impl Iterator<Item = &'a [u8]>) {
-        let count = self.present.prefetch(keys);
-        self.past.prefetch_spare(count);
+        self.table.prefetch(keys);
     }
 
     /// All versions that can be read.
-    fn kept(&self) -> impl Iterator<Item = (&Key, VersionRef<'_>)> {
-        self.histories(Bound::Unbounded).flat_map(|(key, history)| {
-            history.versions(self.base(), self.revision).skip(0).map(move |version| (key, version))
+    fn kept(&self) -> impl Iterator<Item = (&[u8], Version<'_>)> {
+        self.histories(Bound::Unbounded, self.base()).flat_map(|history| {
+            history.versions(self.base(), self.revision).skip(0).map(move |version| (history.key(), version))
         })
     }
 
-    /// The existing keys with their present values.
-    fn currents(&self) -> impl Iterator<Item = (&Key, &Current)> {
-        let entries = self.present.index().iter(Bound::Unbounded, Direction::Ascending);
-        entries.map(|entry| (&entry.key, &self.present.record(entry).current))
+    /// The existing keys with their latest values, which may be of an open revision.
+    fn latest(&self) -> impl Iterator<Item = (&[u8], Version<'_>)> {
+        let records = self.latest_rows(&Keys::Prefix(Bytes::new())).map(|row| self.table.row(row).record());
+        records.map(|record| (record.key, record.version))
     }
 
     // --- leases and the quota ------------------------------------------------------------------------------------
@@ -254,11 +247,8 @@ impl Store {
         quota_bytes: Option<u64>,
     ) -> Self {
         Self {
-            present: KeyTable::default(),
-            removed: Index::default(),
-            open: OpenRevision::default(),
-            changes: Changes::starting_at(first_change),
-            past: SupersededVersions::default(),
+            table: KeyTable::default(),
+            log: UndoLog::starting_at(first_change),
             revision,
             oldest,
             history_bytes: 0,
@@ -275,20 +265,6 @@ impl Store {
             slice_keys: usize::MAX,
             holds: Holds::default(),
         }
-    }
-
-    /// Adds a key of a snapshot to the state hash and the costs. The keys themselves are added all at once
-    /// ([`Self::restore`]).
-    pub(crate) fn restore_key(&mut self, key: &Key, current: &Current) {
-        self.hash = self.hash.plus(current.hash);
-        self.live_bytes += live_bytes(key.bytes(), current.value.bytes.len());
-        self.leases.move_key(key, None, current.value.lease);
-    }
-
-    /// Adds a key to the hash only. Returns whether it exists.
-    pub(crate) fn check_key(&mut self, current: Option<&Current>) -> bool {
-        self.hash = current.map_or(self.hash, |current| self.hash.plus(current.hash));
-        current.is_some()
     }
 }
 

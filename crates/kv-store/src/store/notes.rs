@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::ops::Range;
 
 use super::Store;
-use super::past::give_back_room;
+use super::undo_log::give_back_room;
 use crate::model::{EventOrder, LeaseEnd, Revision};
 
 /// A note for some revisions, in their order.

@@ -1,15 +1,15 @@
 //! How long the past stays in memory.
 //!
 //! [`Store::compact`] advances `oldest`, on every replica alike: no read may begin at an earlier revision from then on. The memory
-//! is freed by [`Store::sweep`], a bounded amount per command. That is local, and waits for the snapshots and readers that began
+//! is freed by [`Store::sweep`], a bounded amount after each command and in idle moments. That is local, and waits for the snapshots and readers that began
 //! before. Only they see the difference.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use super::Store;
-use super::change_log::Changes;
 use super::hash::RecentHashes;
+use super::undo_log::UndoLog;
 use crate::model::{COMPACTED_KEYS_PER_COMMAND, Revision};
 
 /// What keeps compacted revisions from being swept. It is changed through shared references, as reading changes no state.
@@ -29,6 +29,16 @@ pub(crate) type View = Arc<AtomicU64>;
 pub struct Footprint {
     written_bytes: u64,
     live_bytes: u64,
+}
+
+/// About how much memory the parts of a store take in this process.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct MemoryUse {
+    /// The latest version of each key, and the index.
+    pub key_bytes: u64,
+    /// The earlier versions, including compacted ones that are not freed yet.
+    pub history_bytes: u64,
 }
 
 impl Holds {
@@ -62,7 +72,7 @@ impl Store {
     pub(crate) fn compact(&mut self, aged: Revision, history_bytes: u64) {
         let mut keys_left = COMPACTED_KEYS_PER_COMMAND;
         while self.oldest < self.revision && (self.oldest < aged || self.history_bytes > history_bytes) {
-            let keys = self.changes.keys(self.oldest).len().min(COMPACTED_KEYS_PER_COMMAND);
+            let keys = self.changed_keys(self.oldest).len().min(COMPACTED_KEYS_PER_COMMAND);
             let Some(left) = keys_left.checked_sub(keys) else { return };
             keys_left = left;
             self.touched_keys += keys;
@@ -71,7 +81,7 @@ impl Store {
     }
 
     fn compact_oldest(&mut self) {
-        let cost = self.changes.cost(self.oldest);
+        let cost = self.log.cost(self.oldest);
         (self.history_bytes, self.compacted_bytes) = (self.history_bytes - cost, self.compacted_bytes + cost);
         self.oldest = self.oldest.next();
     }
@@ -85,40 +95,52 @@ impl Store {
             self.compact_oldest();
         }
         self.sweep(usize::MAX);
-        assert_eq!(self.changes.first(), self.oldest, "a snapshot in progress needs the changes since");
         (self.revision, self.oldest) = (revision, revision);
-        self.changes = Changes::starting_at(revision.next());
+        self.log.skip_to(revision.next());
         self.recent_hashes = RecentHashes::starting_at(revision, self.hash);
     }
 
     /// Frees the memory of so many compacted changes of keys, unless it is needed.
     pub(crate) fn sweep(&mut self, keys: usize) {
         for _ in 0..keys {
-            let revision = self.changes.first();
-            if revision >= self.oldest || self.holds.need(revision) {
+            if !self.has_garbage() {
                 break;
             }
-            let Some(key) = self.changes.pop_key() else { break };
+            let revision = self.log.first_revision();
             self.touched_keys += 1;
-            // The key may have been created again since, and deleted again.
-            if self.removed.get(key.bytes()).is_some_and(|tombstone| tombstone.since == revision) {
-                self.removed.remove(&key);
-            }
-            // A revision has replaced one version of each key at most.
-            self.past.sweep_one(revision);
+            self.log.pop(|deleted| {
+                // The key may have been created again since.
+                let is_tombstone = |row: &u32| self.table.row(*row).version().mod_revision == revision;
+                self.table.find(deleted).filter(is_tombstone).into_iter().for_each(|row| self.table.remove(row));
+            });
         }
-        self.lease_ends.iter_mut().for_each(|ends| ends.sweep(self.changes.first()));
-        self.orders.sweep(self.changes.first());
+        self.lease_ends.iter_mut().for_each(|ends| ends.sweep(self.log.first_revision()));
+        self.orders.sweep(self.log.first_revision());
+    }
+
+    /// Whether [`Self::sweep`] would free anything.
+    pub(crate) fn has_garbage(&self) -> bool {
+        self.log.first_revision() < self.oldest && !self.holds.need(self.log.first_revision())
+    }
+
+    /// Moves the keys and their history to another store, to be dropped. Nothing may be read or written here afterwards.
+    pub(crate) fn vacate(&mut self) -> Self {
+        let log = std::mem::replace(&mut self.log, UndoLog::starting_at(self.revision.next()));
+        Self { table: std::mem::take(&mut self.table), log, ..Self::default() }
+    }
+
+    pub(crate) fn memory_use(&self) -> MemoryUse {
+        MemoryUse { key_bytes: self.table.size_bytes() as u64, history_bytes: self.log.size_bytes() as u64 }
     }
 
     /// The oldest change that can be read, now or later: a revision before it that is not compacted has changed no key.
     pub(crate) fn first_change(&self) -> Revision {
-        self.changes.first().max(self.oldest)
+        self.log.first_revision().max(self.oldest)
     }
 
     /// The oldest state that is still in memory with all changes since, whether it is compacted or not.
     pub(crate) fn oldest_retained(&self) -> Revision {
-        self.changes.first_whole().previous()
+        self.log.first_whole_revision().previous()
     }
 
     /// Keeps the present versions until the view is dropped.

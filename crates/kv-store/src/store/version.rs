@@ -1,33 +1,90 @@
-//! One version of a key: a value with its metadata, or a tombstone.
+//! One version of a key: a value with its metadata, or a tombstone. All of these borrow the bytes of the value.
 
-use std::sync::Arc;
+use std::ops::Deref;
+
+use bytes::Bytes;
 
 use crate::model::{LeaseId, Revision};
 
+/// What a revision made of a key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Version<'a> {
+    pub(crate) mod_revision: Revision,
+    /// `None`: a tombstone, the key was deleted.
+    pub(crate) became: Option<Value<'a>>,
+}
+
+/// A version that is no tombstone: the value of a key, now or at a past revision.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Present<'a> {
+    pub(crate) mod_revision: Revision,
+    pub(crate) value: Value<'a>,
+}
+
 /// A value and its metadata, without the revision that wrote it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Value {
-    pub(crate) bytes: Arc<[u8]>,
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Value<'a> {
+    pub(crate) bytes: ValueBytes<'a>,
     pub(crate) create_revision: Revision,
     pub(crate) version: u64,
     pub(crate) lease: Option<LeaseId>,
 }
 
-/// What a revision made of a key.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Version {
-    pub(crate) mod_revision: Revision,
-    /// `None`: a tombstone, the key was deleted.
-    pub(crate) became: Option<Value>,
+/// The bytes of a value.
+#[derive(Clone, Copy, Debug, Eq)]
+pub(crate) enum ValueBytes<'a> {
+    Plain(&'a [u8]),
+    /// A large value of the store, which results share with it.
+    Shared(&'a Bytes),
 }
 
-impl Version {
+impl ValueBytes<'_> {
+    /// The value for a result. Only a small one is copied.
+    pub(crate) fn to_bytes(self) -> Bytes {
+        match self {
+            Self::Plain(bytes) => Bytes::copy_from_slice(bytes),
+            Self::Shared(bytes) => bytes.clone(),
+        }
+    }
+}
+
+impl Deref for ValueBytes<'_> {
+    type Target = [u8];
+
+    fn deref(&self) -> &[u8] {
+        match self {
+            Self::Plain(bytes) => bytes,
+            Self::Shared(bytes) => bytes,
+        }
+    }
+}
+
+impl PartialEq for ValueBytes<'_> {
+    fn eq(&self, other: &Self) -> bool {
+        **self == **other
+    }
+}
+
+impl<'a> Version<'a> {
+    pub(crate) const fn tombstone(mod_revision: Revision) -> Self {
+        Self { mod_revision, became: None }
+    }
+
+    pub(crate) fn present(self) -> Option<Present<'a>> {
+        Some(Present { mod_revision: self.mod_revision, value: self.became? })
+    }
+
+    /// The size of its value.
+    pub(crate) fn value_bytes(&self) -> usize {
+        self.became.map_or(0, |value| value.bytes.len())
+    }
+
     /// Whether a valid snapshot with a history since `base` can have this version after `before`. A chain begins with a first
     /// value, or with the value that the key had at the base; each further one continues it or begins again, and a tombstone
     /// follows a value.
-    pub(crate) fn can_follow(&self, before: Option<&Self>, base: Revision) -> bool {
+    pub(crate) fn can_follow(&self, before: Option<Version<'_>>, base: Revision) -> bool {
         let rises = before.map_or(Revision(0), |before| before.mod_revision.max(base)) < self.mod_revision;
-        let follows = match (before.and_then(|before| before.became.as_ref()), &self.became) {
+        let follows = match (before.and_then(|before| before.became), &self.became) {
             (Some(last), Some(next)) => {
                 let counts_on =
                     next.create_revision == last.create_revision && next.version.checked_sub(1) == Some(last.version);
@@ -42,33 +99,13 @@ impl Version {
     }
 }
 
-/// A reference to a version of a key.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct VersionRef<'a> {
-    pub(crate) mod_revision: Revision,
-    pub(crate) became: Option<&'a Value>,
-}
-
-impl<'a> VersionRef<'a> {
-    pub(crate) fn present(self) -> Option<Present<'a>> {
-        Some(Present { mod_revision: self.mod_revision, value: self.became? })
-    }
-}
-
-/// The value of a key, now or at a past revision.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Present<'a> {
-    pub(crate) mod_revision: Revision,
-    pub(crate) value: &'a Value,
-}
-
 /// Whether this revision can have created a key with this value.
-fn is_first(mod_revision: Revision, value: &Value) -> bool {
+fn is_first(mod_revision: Revision, value: &Value<'_>) -> bool {
     value.create_revision == mod_revision && value.version == 1
 }
 
 /// Whether this revision can have written a value, whatever was before it: each version takes a revision.
-fn is_possible(mod_revision: Revision, value: &Value) -> bool {
+fn is_possible(mod_revision: Revision, value: &Value<'_>) -> bool {
     let Some(since_creation) = mod_revision.0.checked_sub(value.create_revision.0) else { return false };
     let later_versions = value.version.wrapping_sub(1);
     value.create_revision > Revision(0)

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use super::Transaction;
+use super::{Operation, Transaction};
 use crate::model::{LeaseChoice, LeaseId};
 
 /// A change of the store.
@@ -77,6 +77,23 @@ pub enum Command {
 }
 
 impl Command {
+    /// Whether it may write a value or grant a lease.
+    pub(crate) fn adds_data(&self) -> bool {
+        match self {
+            Self::Set { .. }
+            | Self::SetLeased { .. }
+            | Self::CompareAndSwap { .. }
+            | Self::Increment { .. }
+            | Self::GrantLease { .. } => true,
+            Self::Transact(Transaction { then, otherwise, .. }) => {
+                then.iter().chain(otherwise).any(|operation| matches!(operation, Operation::Set { .. }))
+            }
+            Self::Delete { .. } | Self::DeletePrefix { .. } | Self::KeepAlive { .. } | Self::RevokeLease { .. } => {
+                false
+            }
+        }
+    }
+
     /// Whether it changes nothing, whatever is in the store.
     pub(crate) fn only_reads(&self) -> bool {
         matches!(self, Self::Transact(transaction) if transaction.only_reads())

@@ -52,7 +52,7 @@ pub(crate) fn query_at(
 
 /// One key at `revision`, and how many of its versions were visited.
 pub(crate) fn item_at(store: &Store, key: &[u8], revision: Revision) -> (Option<Item>, usize) {
-    let (present, versions) = store.history(key).map_or((None, 1), |(_, history)| history.look_up(revision));
+    let (present, versions) = store.history(key).map_or((None, 1), |history| history.look_up(revision));
     (present.map(|present| item(key, &present, false)), versions)
 }
 
@@ -91,15 +91,15 @@ fn page<'a>(keys: impl Iterator<Item = Visit<'a>>, limit: u32, keys_only: bool) 
     let mut items = Vec::new();
     let (mut size_bytes, mut visited) = (0, 0);
     for (key, present, versions) in keys {
-        let added_bytes = present.map_or(0, |present| item_bytes(key.bytes(), &present, keys_only));
+        let added_bytes = present.map_or(0, |present| item_bytes(key, &present, keys_only));
         let is_full = size_bytes + added_bytes > MAX_ANSWER_BYTES && !items.is_empty();
         if visited >= MAX_KEYS_LOOKED_AT || (present.is_some() && (items.len() == limit || is_full)) {
-            let next = Some(Bytes::copy_from_slice(key.bytes()));
+            let next = Some(Bytes::copy_from_slice(key));
             return (Found::Items { items, next }, visited + versions);
         }
         size_bytes += added_bytes;
         visited += versions;
-        items.extend(present.map(|present| item(key.bytes(), &present, keys_only)));
+        items.extend(present.map(|present| item(key, &present, keys_only)));
     }
     (Found::Items { items, next: None }, visited)
 }

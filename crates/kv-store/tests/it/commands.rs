@@ -104,7 +104,7 @@ fn page_of_the_past_visits_a_bounded_number_of_keys() {
 /// find everything.
 #[test]
 fn page_of_the_past_visits_a_bounded_number_of_versions() {
-    const KEYS: usize = 15_000;
+    const KEYS: usize = 25_000;
     let mut shop = Shop::new();
     shop.set("z", "old").unwrap();
     let then = shop.store.revision();

@@ -6,14 +6,12 @@ use core::time::Duration;
 
 use super::Raft;
 use crate::entry::Snapshot;
-use crate::lease;
 use crate::log::Log;
 use crate::membership::configuration::Configuration;
 use crate::reason::RoleName;
 use crate::role::Role;
-use crate::snapshot;
-use crate::transfer;
 use crate::types::{ClusterTime, DiskId, HardState, Instant, LogIndex, LogPosition, NodeId, Term};
+use crate::{lease, snapshot, transfer};
 
 impl Raft {
     /// This server's ID.
@@ -195,7 +193,7 @@ impl Raft {
     /// not have that entry.
     #[must_use]
     pub fn describe_snapshot(&self, index: LogIndex) -> Option<Snapshot> {
-        snapshot::describe(&self.shared, index)
+        snapshot::describe(&self.shared, index, self.shared.log.stamp(index)?)
     }
 
     /// The latest snapshot on this server's disk.

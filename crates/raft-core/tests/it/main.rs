@@ -15,6 +15,7 @@ mod example_three_servers;
 mod cluster;
 mod cluster_time;
 mod disk;
+mod eviction;
 mod hostile;
 mod paper;
 mod partitions;

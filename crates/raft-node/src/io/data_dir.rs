@@ -2,18 +2,19 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use raft_core::HardState;
+use raft_core::{Entry, HardState};
 use raft_storage::{Corruption, Disk, Options, RandomSource, Recovered, SnapshotError, Storage};
 
 use crate::config::NodeConfig;
-use crate::error::RestoreFailure;
-use crate::error::StartError;
+use crate::error::{RestoreFailure, StartError};
 use crate::io::snapshot_worker::SnapshotWorker;
 use crate::machine::StateMachine;
 
 pub(crate) struct Opened<D: Disk, M> {
     pub(crate) storage: Storage<D>,
     pub(crate) recovered: Recovered,
+    /// Stands for the entries that were not loaded.
+    pub(crate) outline: Vec<Entry>,
     pub(crate) snapshots: SnapshotWorker<D>,
     pub(crate) machine: M,
 }
@@ -28,6 +29,7 @@ pub(crate) fn open<D: Disk + Clone, M: StateMachine>(
     disk: &D,
     ids: RandomSource,
     machine: M,
+    max_log_bytes: Option<usize>,
 ) -> Result<Opened<D, M>, StartError> {
     let ids = Arc::new(Mutex::new(ids));
     let options = || {
@@ -45,7 +47,7 @@ pub(crate) fn open<D: Disk + Clone, M: StateMachine>(
     }
     let (mut suspected, mut damage) = (None, None);
     loop {
-        let (storage, mut recovered) = Storage::open(disk.clone(), options())?;
+        let (storage, mut recovered, outline) = Storage::open_keeping(disk.clone(), options(), max_log_bytes)?;
         damage = damage.or(recovered.damage.take());
         let mut snapshots = SnapshotWorker::new(disk.clone(), storage.identity());
         let restored = recovered.snapshot.as_ref().map(|snapshot| (snapshot.last, snapshots.restore(snapshot.last)));
@@ -65,7 +67,7 @@ pub(crate) fn open<D: Disk + Clone, M: StateMachine>(
             Some((_, restored)) => restored?,
         };
         recovered.damage = damage;
-        return Ok(Opened { storage, recovered, snapshots, machine });
+        return Ok(Opened { storage, recovered, outline, snapshots, machine });
     }
 }
 

@@ -11,6 +11,7 @@ mod frame_reader;
 pub(crate) mod handshake;
 pub(crate) mod limits;
 pub(crate) mod listeners;
+pub(crate) mod log_reader;
 pub(crate) mod log_writer;
 pub(crate) mod network;
 pub(crate) mod open_files;

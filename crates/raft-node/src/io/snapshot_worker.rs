@@ -201,7 +201,7 @@ pub fn restore_machine<M: StateMachine, F: DiskFile>(reader: &mut SnapshotReader
 
 // --- the thread ----------------------------------------------------------------------------------------------------
 
-/// How many jobs may wait. A snapshot being written needs four, each peer one.
+/// How many jobs may wait. A snapshot being written needs sixteen, each peer one.
 const MAX_WAITING_JOBS: usize = 256;
 
 /// A completed job, or the error that ended the thread.

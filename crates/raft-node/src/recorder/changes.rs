@@ -147,7 +147,7 @@ pub(super) fn state(raft: &Raft, incarnation: Incarnation, applied: LogIndex, de
 }
 
 fn end_of(log: &Log, describe: Describe) -> Vec<Run> {
-    let listed = LogIndex(log.last_index().0.saturating_sub(LISTED_ENTRIES)).max(log.base().index).next();
+    let listed = LogIndex(log.last_index().0.saturating_sub(LISTED_ENTRIES)).max(log.last_evicted()).next();
     let earlier = log.terms().filter(|(first, _)| first.index < listed).take(LISTED_TERMS);
     let mut runs: Vec<Run> =
         earlier.map(|(first, last)| convert::run(first, last.index.next().min(listed).0 - first.index.0)).collect();

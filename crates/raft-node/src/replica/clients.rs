@@ -43,7 +43,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     pub fn read_local(&mut self, waiter: W, revision: u64, deadline: Instant) {
         self.shared.counters.local_reads += 1;
         let Some(request) = self.admit(Kind::Read, None, Requester::Client(waiter), deadline) else { return };
-        if self.machine.revision() >= revision && !self.is_quarantined() {
+        if self.machine.revision() >= revision && self.shared.is_state_usable() {
             self.shared.answer(request, Answer::ReadReady);
         } else if let Some(refusal) = self.refusal_to_read() {
             self.shared.fail(request, refusal);

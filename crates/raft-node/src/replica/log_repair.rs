@@ -24,6 +24,7 @@ use std::time::Duration;
 
 use raft_core::{Body, Entry, Input, Instant, LogIndex, LogPosition, Message, NodeId, Payload, Raft, VoteDecision};
 
+use super::evicted::Evicted;
 use super::shared::Shared;
 use crate::peer_message::{MAX_HEADER_BYTES, PeerMessage};
 
@@ -116,11 +117,39 @@ impl LogRepair {
     }
 
     /// Sends a server the entries that precede `position`.
-    pub(super) fn send_preceding_entries(&self, shared: &mut Shared, to: NodeId, position: LogPosition) {
+    pub(super) fn send_preceding_entries(
+        &self,
+        shared: &mut Shared,
+        evicted: &mut Evicted,
+        to: NodeId,
+        position: LogPosition,
+    ) {
         let Some(log) = shared.raft().map(Raft::log) else { return };
-        // No more than one response can hold: the log can be long.
-        let first = LogIndex(position.index.0.saturating_sub(MAX_RESPONSE_ENTRIES));
-        let of_log: Vec<Entry> = log.range(first, position.index).cloned().collect();
+        let (first, before) = (first_to_send(position).max(log.base().index.next()), position.index.previous());
+        let is_held = log.position(position.index) == Some(position)
+            || log.position(before).is_some_and(|before| is_before(before, position));
+        if is_held && log.is_evicted(before) {
+            return evicted.read_for_repair(to, position, log, first, position.index.min(log.last_evicted()));
+        }
+        self.send_with_evicted(shared, to, position, None);
+    }
+
+    /// The same, once the evicted ones are read.
+    pub(super) fn send_with_evicted(
+        &self,
+        shared: &mut Shared,
+        to: NodeId,
+        position: LogPosition,
+        evicted: Option<Vec<Entry>>,
+    ) {
+        let Some(log) = shared.raft().map(Raft::log) else { return };
+        // The log may have changed during the read.
+        let is_ours = |last: &Entry| log.position(last.position.index) == Some(last.position);
+        let mut of_log = evicted.filter(|entries| entries.last().is_some_and(is_ours)).unwrap_or_default();
+        let next = of_log.last().map_or(first_to_send(position), |last| last.position.index.next());
+        if of_log.is_empty() || log.entry(next).is_some() {
+            of_log.extend(log.range(next, position.index).cloned());
+        }
         let known = std::iter::once(&of_log).chain(&self.salvaged);
         let known = known.filter(|entries| preceding(entries, position).is_some());
         let Some(entries) = known.filter_map(|entries| up_to(entries, position)).max_by_key(|entries| entries.len())
@@ -164,6 +193,11 @@ impl LogRepair {
         self.ask_at = shared.now;
         self.tick(shared);
     }
+}
+
+/// The first index that a response about `position` can hold.
+const fn first_to_send(position: LogPosition) -> LogIndex {
+    LogIndex(position.index.0.saturating_sub(MAX_RESPONSE_ENTRIES))
 }
 
 /// Whether this server misses entries that it may have acknowledged.

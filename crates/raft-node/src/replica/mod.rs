@@ -13,6 +13,7 @@ mod clients;
 mod cluster_clock;
 mod consequences;
 mod disk_full;
+mod evicted;
 mod formation;
 mod leader_changes;
 mod log_repair;
@@ -37,6 +38,9 @@ use raft_storage::{Formation, VotedDisks};
 
 use self::cluster_clock::ClusterClock;
 use self::disk_full::DiskFull;
+use self::evicted::Evicted;
+pub(crate) use self::evicted::UNAPPLIED_TAILS;
+pub use self::evicted::{LogRead, LogReadDone};
 use self::formation::Forming;
 pub use self::leader_changes::LeaderChange;
 use self::leader_changes::LeaderChanges;
@@ -135,6 +139,7 @@ pub struct Replica<M: StateMachine, W> {
     snapshots: Snapshots<M>,
     state_check: StateCheck,
     disk_full: DiskFull,
+    evicted: Evicted,
     log_repair: LogRepair,
     scrubbing: Scrubbing,
     leader_changes: LeaderChanges,
@@ -159,7 +164,19 @@ impl<M: StateMachine, W> Replica<M, W> {
     pub fn new(
         config: ReplicaConfig,
         formation: Option<&Formation>,
-        mut restored: Restored,
+        restored: Restored,
+        remains: Vec<Vec<Entry>>,
+        machine: M,
+        now: Instant,
+    ) -> Result<Self, StartError> {
+        Self::start(config, formation, (restored, None), remains, machine, now)
+    }
+
+    /// The same. With an outline, the log is kept on disk.
+    pub(crate) fn start(
+        config: ReplicaConfig,
+        formation: Option<&Formation>,
+        (mut restored, outline): (Restored, Option<&[Entry]>),
         remains: Vec<Vec<Entry>>,
         mut machine: M,
         now: Instant,
@@ -175,7 +192,10 @@ impl<M: StateMachine, W> Replica<M, W> {
                 restored.initial = configuration.clone();
                 let at_start = restored.snapshot.as_ref().map_or(configuration, |snapshot| &snapshot.configuration);
                 machine.raise_feature_level(at_start.feature_level());
-                let raft = Box::new(Raft::new(config.protocol.clone(), restored, now)?);
+                let raft = Box::new(match outline {
+                    Some(outline) => Raft::with_outline(config.protocol.clone(), restored, outline, now)?,
+                    None => Raft::new(config.protocol.clone(), restored, now)?,
+                });
                 Some(Formed { cluster: *cluster, initial: configuration.clone(), raft })
             }
             Some(_) | None => {
@@ -192,6 +212,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         };
         let mut shared =
             Shared::new(config, formed, covered, ClusterClock::new(last_stamp, now), M::describe_command, now);
+        (shared.applied_stamp, shared.is_log_on_disk) = (covered_stamp, outline.is_some());
         let ignored = list_ignored(&shared);
         shared.events.extend(ignored);
         let forming = if shared.formed.is_none() { Some(Box::new(Forming::new(&shared, formation))) } else { None };
@@ -205,6 +226,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             snapshots: Snapshots::new(now),
             state_check: StateCheck::new(now, shared.config.state_check_interval),
             disk_full: DiskFull::default(),
+            evicted: Evicted::default(),
             log_repair,
             scrubbing: Scrubbing::new(now, shared.config.scrub_interval),
             leader_changes: LeaderChanges::default(),
@@ -221,7 +243,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     /// When [`Replica::tick`] is next due.
     pub fn next_wakeup(&self) -> Instant {
-        if self.shared.has_more_to_apply() || self.requests.has_batch() {
+        if self.can_apply() || self.can_sweep() || self.requests.has_batch() {
             return IMMEDIATELY;
         }
         let wakeups = [
@@ -233,6 +255,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             self.snapshots.wakeup(),
             self.log_repair.wakeup(&self.shared),
             self.scrubbing.wakeup(),
+            self.evicted.wakeup(),
             (self.pending.count() > 0).then_some(self.expire_at),
         ];
         wakeups.into_iter().flatten().min().unwrap_or(IMMEDIATELY)
@@ -258,6 +281,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             self.snapshots.submit(SnapshotJob::Scrub);
         }
         self.membership.tick(&mut self.shared);
+        self.sweep();
         if now >= self.expire_at {
             self.expire_requests();
         }
@@ -283,6 +307,9 @@ impl<M: StateMachine, W> Replica<M, W> {
         });
         if std::mem::take(&mut self.is_lease_used) {
             self.shared.step(Input::LeaseUsed);
+        }
+        if let Some(at_least) = self.scrubbing.replace_corrupt_log(&mut self.shared) {
+            self.snapshots.require_unless_in_progress(at_least);
         }
         self.settle();
         // Disk and peers get their work first, and do it while this server applies committed entries.

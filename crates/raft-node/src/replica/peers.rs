@@ -79,7 +79,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             PeerMessage::Members { members } => self.membership.handle_members(shared, members),
             PeerMessage::NotAdmitted { reason } => self.membership.handle_rejected(shared, from.id, reason),
             PeerMessage::WhatIsBefore { position } => {
-                self.log_repair.send_preceding_entries(shared, from.id, position);
+                self.log_repair.send_preceding_entries(&mut self.shared, &mut self.evicted, from.id, position);
             }
             PeerMessage::Before { entries } => self.log_repair.handle_preceding_entries(shared, &entries),
         }

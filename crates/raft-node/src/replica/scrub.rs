@@ -1,10 +1,13 @@
-//! Scrubbing (F12): a running server slowly reads everything on its disk, again and again. It rewrites what is corrupt
-//! from memory, which holds the state and the log. So corruption cannot accumulate in the months between two starts.
+//! Scrubbing (F12): a running server slowly reads everything on its disk, again and again, and replaces what is corrupt. So
+//! corruption cannot accumulate in the months between two starts.
+//!
+//! A corrupt snapshot is replaced by a new one. A corrupt log is replaced by an intact snapshot and the entries after it, which
+//! must all be in memory. So nothing more is evicted, and a snapshot is taken of what was.
 
 use std::time::Duration;
 
-use raft_core::{Instant, LogPosition};
-use raft_storage::ScrubOutcome;
+use raft_core::{Instant, LogIndex, LogPosition};
+use raft_storage::{Corruption, ScrubOutcome};
 
 use super::shared::Shared;
 use crate::event::NodeEvent;
@@ -20,13 +23,13 @@ pub(super) struct Scrubbing {
     next_at: Option<Instant>,
     /// The latest snapshot is corrupt, and a new one is being taken.
     needs_snapshot: bool,
-    /// The log is to be rewritten after that.
-    needs_log: bool,
+    /// The log is corrupt, and not rewritten yet.
+    is_log_corrupt: bool,
 }
 
 impl Scrubbing {
     pub(super) fn new(now: Instant, interval: Duration) -> Self {
-        Self { next_at: Some(now.after(interval)), needs_snapshot: false, needs_log: false }
+        Self { next_at: Some(now.after(interval)), needs_snapshot: false, is_log_corrupt: false }
     }
 
     pub(super) const fn wakeup(&self) -> Option<Instant> {
@@ -52,15 +55,7 @@ impl Scrubbing {
                 pause = Duration::from_nanos(bytes.saturating_mul(1_000_000_000 / BYTES_PER_SECOND));
             }
             ScrubOutcome::Round => shared.disk_jobs.push(DiskJob::CheckSmallFiles),
-            ScrubOutcome::Log(damage) => {
-                shared.events.push(NodeEvent::DamageFound { damage });
-                if self.needs_snapshot {
-                    // The old log is the only copy on disk of what the snapshot held.
-                    self.needs_log = true;
-                } else {
-                    rewrite_log(shared);
-                }
-            }
+            ScrubOutcome::Log(damage) => self.handle_corrupt_log(shared, damage),
             ScrubOutcome::Snapshot(damage) => {
                 shared.events.push(NodeEvent::DamageFound { damage });
                 (self.needs_snapshot, is_snapshot_corrupt) = (true, true);
@@ -72,17 +67,37 @@ impl Scrubbing {
     }
 
     /// Handles a new and valid snapshot.
-    pub(super) fn handle_snapshot(&mut self, shared: &mut Shared) {
+    pub(super) const fn handle_snapshot(&mut self) {
         self.needs_snapshot = false;
-        if std::mem::take(&mut self.needs_log) {
-            rewrite_log(shared);
+    }
+
+    pub(super) fn handle_corrupt_log(&mut self, shared: &mut Shared, damage: Corruption) {
+        if !std::mem::replace(&mut self.is_log_corrupt, true) {
+            shared.events.push(NodeEvent::DamageFound { damage });
         }
     }
-}
 
-fn rewrite_log(shared: &mut Shared) {
-    let Some(raft) = shared.raft() else { return };
-    let base = raft.snapshot().map_or(LogPosition::ORIGIN, |snapshot| snapshot.last);
-    let entries = raft.log().range(base.index.next(), raft.log().last_index()).cloned().collect();
-    shared.disk_jobs.push(DiskJob::RewriteLog { base, entries });
+    pub(super) const fn is_log_corrupt(&self) -> bool {
+        self.is_log_corrupt
+    }
+
+    /// Rewrites a corrupt log if that is possible now. Returns the index of the snapshot that it waits for, if it does.
+    pub(super) fn replace_corrupt_log(&mut self, shared: &mut Shared) -> Option<LogIndex> {
+        // While the snapshot is corrupt, the old log is the only copy on disk of what it held.
+        let raft = shared.raft().filter(|_| self.is_log_corrupt && !self.needs_snapshot)?;
+        let (log, base) = (raft.log(), raft.snapshot().map_or(LogPosition::ORIGIN, |snapshot| snapshot.last));
+        if log.last_evicted() > base.index {
+            return Some(log.last_evicted());
+        }
+        // The snapshot may be a leader's that came later than its entries. Then the state machine still needs those.
+        let applied = shared.restoring.as_ref().map_or(shared.applied, |restoring| restoring.last.index);
+        if applied < base.index && !shared.is_quarantined {
+            return None;
+        }
+        let (entries, now) = (log.range(base.index.next(), log.last_index()).cloned().collect(), shared.now);
+        shared.disk_jobs.push(DiskJob::RewriteLog { base, entries });
+        shared.step_with(|raft, effects| raft.discard_snapshotted(now, effects));
+        self.is_log_corrupt = false;
+        None
+    }
 }

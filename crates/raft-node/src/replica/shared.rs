@@ -8,8 +8,8 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 use raft_core::{
-    ChangeRefusal, ClusterId, Configuration, Effect, Input, Instant, LogIndex, LogPosition, MemberChange, NodeId,
-    PeerIdentity, ProposalId, ProposalRefusal, Raft, ReadId, RoleName, Snapshot, Term,
+    ChangeRefusal, ClusterId, ClusterTime, Configuration, Effect, Input, Instant, LogIndex, LogPosition, MemberChange,
+    NodeId, PeerIdentity, ProposalId, ProposalRefusal, Raft, ReadId, RoleName, Snapshot, Term,
 };
 
 use super::ReplicaConfig;
@@ -41,6 +41,7 @@ pub(super) struct Shared {
     pub(super) formed: Option<Formed>,
     /// The last entry applied to the state machine.
     pub(super) applied: LogIndex,
+    pub(super) applied_stamp: ClusterTime,
     /// The entry after that is applied in part, so the state is that of no index.
     pub(super) is_between_slices: bool,
     /// The leader's snapshot that the state machine is being restored from. Nothing is applied meanwhile.
@@ -48,6 +49,8 @@ pub(super) struct Shared {
     /// The state is wrong: nothing is applied or read until a snapshot has replaced it.
     pub(super) is_quarantined: bool,
     pub(super) is_stopping: bool,
+    /// Whether the driver reads the log back, so that entries may be evicted.
+    pub(super) is_log_on_disk: bool,
     pub(super) clock: ClusterClock,
     pub(super) counters: Counters,
     pub(super) messages: Vec<(NodeId, PeerMessage)>,
@@ -103,10 +106,12 @@ impl Shared {
             config,
             formed,
             applied,
+            applied_stamp: ClusterTime::default(),
             is_between_slices: false,
             restoring: None,
             is_quarantined: false,
             is_stopping: false,
+            is_log_on_disk: false,
             clock,
             counters: Counters::default(),
             messages: Vec::new(),

@@ -21,7 +21,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     /// and must receive and send heartbeats meanwhile.
     pub(super) fn apply_committed(&mut self) {
         let mut prefetched = self.shared.applied;
-        while self.apply_budget > 0 && self.shared.has_more_to_apply() {
+        while self.apply_budget > 0 && self.can_apply() {
             if self.shared.applied == prefetched {
                 prefetched = self.prefetch();
             }
@@ -29,14 +29,34 @@ impl<M: StateMachine, W> Replica<M, W> {
             self.send_state_hash();
         }
         self.shared.record(Observation::Applied);
-        self.requests.reads.answer_ready(&mut self.shared, self.machine.revision());
+        if !self.is_restoring() {
+            self.requests.reads.answer_ready(&mut self.shared, self.machine.revision());
+        }
+    }
+
+    /// Whether the next entry is committed, and need not be read from the disk first.
+    pub(super) fn can_apply(&self) -> bool {
+        let is_at_hand = |raft: &Raft| self.evicted.next_to_apply(raft.log(), self.shared.applied).is_some();
+        self.shared.has_more_to_apply() && self.shared.raft().is_some_and(is_at_hand)
+    }
+
+    /// Whether the machine has memory to free, and nothing better to do.
+    pub(super) fn can_sweep(&self) -> bool {
+        !self.shared.has_more_to_apply() && self.shared.is_state_usable() && self.machine.has_garbage()
+    }
+
+    pub(super) fn sweep(&mut self) {
+        if self.can_sweep() {
+            self.snapshots.note_freed(self.machine.sweep(self.slice_effort));
+        }
     }
 
     /// Announces the next committed commands to the machine. Returns the last index.
     fn prefetch(&self) -> LogIndex {
         let (Some(raft), applied) = (self.shared.raft(), self.shared.applied) else { return self.shared.applied };
         let last = raft.commit_index().min(LogIndex(applied.0 + PREFETCHED_ENTRIES));
-        self.machine.prefetch(raft.log().range(applied.next(), last).filter_map(|entry| match &entry.payload {
+        let entries = self.evicted.to_apply(raft.log(), applied).take_while(|entry| entry.position.index <= last);
+        self.machine.prefetch(entries.filter_map(|entry| match &entry.payload {
             Payload::Command(command) => Some(command),
             Payload::Noop | Payload::Configuration(_) => None,
         }));
@@ -46,7 +66,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     fn apply_next(&mut self) {
         let Some(Formed { raft, .. }) = &self.shared.formed else { return };
         let index = self.shared.applied.next();
-        let entry = raft.log().entry(index).expect("what is committed is in the log");
+        let entry = self.evicted.next_to_apply(raft.log(), self.shared.applied).expect("the entry is at hand");
         let Entry { position, stamp, .. } = *entry;
         self.shared.clock.observe(stamp);
         let was_sliced = self.shared.is_between_slices;
@@ -70,7 +90,8 @@ impl<M: StateMachine, W> Replica<M, W> {
         };
         self.snapshots.note_applied(entry.size_bytes());
         let effort = if reply.is_some() { self.machine.last_effort().max(1) } else { 1 };
-        self.shared.applied = index;
+        (self.shared.applied, self.shared.applied_stamp) = (index, stamp);
+        self.evicted.note_applied(index);
         let reply_bytes = self.requests.commands.handle_applied(&mut self.shared, position, reply);
         self.apply_budget = self.apply_budget.saturating_sub(effort + reply_bytes / REPLY_BYTES_PER_EFFORT);
     }
@@ -139,13 +160,13 @@ impl<M: StateMachine, W> Replica<M, W> {
     pub(super) fn handle_finding(&mut self, finding: Finding) {
         match finding {
             Finding::Pending => {}
-            Finding::Diverges(index) => self.quarantine(NodeEvent::Quarantined { index }),
+            Finding::Diverges(index) => self.quarantine(NodeEvent::Quarantined { index }, self.shared.applied),
             Finding::AllEqual => self.membership.raise_level(&mut self.shared),
         }
     }
 
-    /// Stops using this server's state, which is wrong.
-    fn quarantine(&mut self, why: NodeEvent) {
+    /// Stops using this server's state, which is wrong or cannot advance, until it has a snapshot at `needed` or later.
+    pub(super) fn quarantine(&mut self, why: NodeEvent, needed: LogIndex) {
         self.shared.is_quarantined = true;
         self.shared.counters.quarantines += 1;
         self.shared.events.push(why);
@@ -155,7 +176,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.requests.reads.fail_all(&mut self.shared, Failure::NoLeader);
         // The commands in the log are applied on other servers only.
         self.requests.commands.fail_log(&mut self.shared);
-        self.shared.step(Input::StateLost { applied: self.shared.applied });
+        self.shared.step(Input::StateLost { applied: needed });
     }
 
     /// Handles an own snapshot that is intact on disk but cannot be restored: the state went wrong without a change of
@@ -164,7 +185,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         let is_latest = |raft: &Raft| raft.snapshot().is_some_and(|latest| latest.last == last);
         let can_be_replaced = |raft: &Raft| is_latest(raft) && raft.has_eligible_target();
         if !self.is_quarantined() && self.shared.raft().is_some_and(can_be_replaced) {
-            self.quarantine(NodeEvent::Unsound { last, reason });
+            self.quarantine(NodeEvent::Unsound { last, reason }, self.shared.applied);
         } else {
             self.snapshots.forget_check();
         }
@@ -225,7 +246,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     /// Handles a new and valid snapshot on disk.
     fn handle_new_snapshot(&mut self) {
-        self.scrubbing.handle_snapshot(&mut self.shared);
+        self.scrubbing.handle_snapshot();
         self.snapshots.remove_unused(&self.shared);
     }
 
@@ -235,6 +256,13 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.shared.restoring = snapshot.cloned();
         self.shared.counters.snapshots_installed += 1;
         self.state_check.abandon_round();
+        // The old state is dropped first, so that the two are never in memory together.
+        self.snapshots.abandon();
+        if self.is_restoring()
+            && let Some(old) = self.machine.vacate()
+        {
+            self.snapshots.submit(SnapshotJob::Discard(Box::new(old)));
+        }
         self.snapshots.submit(SnapshotJob::Restore { last });
     }
 
@@ -252,6 +280,8 @@ impl<M: StateMachine, W> Replica<M, W> {
         let last = snapshot.last;
         self.machine.raise_feature_level(snapshot.configuration.feature_level());
         (self.shared.applied, self.shared.is_between_slices) = (last.index, false);
+        self.shared.applied_stamp = snapshot.stamp;
+        self.evicted.note_applied(last.index);
         self.shared.clock.observe(snapshot.stamp);
         self.requests.commands.fail_through(&mut self.shared, last.index);
         self.snapshots.handle_restored(self.shared.now);

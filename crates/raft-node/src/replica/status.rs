@@ -121,6 +121,16 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.disk_full.is_full()
     }
 
+    /// Whether its state machine is being restored from a leader's snapshot. The old state may be dropped already
+    /// ([`StateMachine::vacate`]), so it must not be read.
+    pub const fn is_restoring(&self) -> bool {
+        self.shared.restoring.is_some()
+    }
+
+    pub(crate) const fn snapshots_installed(&self) -> u64 {
+        self.shared.counters.snapshots_installed
+    }
+
     /// Whether it is quarantined: its state is wrong, and it serves no reads until a snapshot has replaced it.
     pub const fn is_quarantined(&self) -> bool {
         self.shared.is_quarantined
@@ -188,7 +198,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             applied_index: self.shared.applied,
             snapshot: raft.and_then(Raft::snapshot).map(|snapshot| snapshot.last),
             log_bytes: raft.map_or(0, |raft| raft.log().size_bytes()),
-            is_restoring: self.shared.restoring.is_some(),
+            is_restoring: self.is_restoring(),
             is_quarantined: self.is_quarantined(),
             floor: raft.and_then(|raft| raft.hard_state().floor),
             last_change: self.leader_changes.last().cloned(),

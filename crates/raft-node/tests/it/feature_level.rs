@@ -79,6 +79,20 @@ fn level_rises_once_the_last_member_is_upgraded() {
 }
 
 #[test]
+fn a_change_of_members_waits_for_a_raise_in_progress() {
+    let mut cluster = formed(&[1, 1, 1]);
+    (1..=3).for_each(|id| restart_with(&mut cluster, n(id), FeatureLevels::up_to(2)));
+    let (leader, follower) = (cluster.leader(), cluster.follower());
+    cluster.stalled.extend((1..=3).map(n).filter(|id| *id != leader));
+    assert!(cluster.run_until(|cluster| cluster.replica(leader).raft().unwrap().configuration().feature_level() == 2));
+    let raft = cluster.replica(leader).raft().unwrap();
+    assert!(raft.configuration_index() > raft.commit_index(), "the raise is in progress");
+    let request = cluster.change(leader, MemberRequest::Remove { id: follower });
+    cluster.stalled.clear();
+    cluster.wait_for_members(request);
+}
+
+#[test]
 fn members_that_block_the_level_are_reported() {
     let mut cluster = formed(&[1, 1, 0]);
     cluster.run_for(ROUNDS);

@@ -7,11 +7,13 @@
 //! | `reader`, `replay` | read valid batches, and apply them to a log in memory |
 //! | `recovery` | decides what an invalid batch is: torn or corrupt |
 //! | `salvage` | reads past corruption |
+//! | `lookup` | reads entries back while the server runs |
 //! | `scrub` | looks for corruption while the server runs |
 
 pub(crate) mod active_segment;
 pub(crate) mod batch;
 mod filler;
+pub(crate) mod lookup;
 mod reader;
 pub(crate) mod recovery;
 pub(crate) mod replay;

@@ -92,7 +92,7 @@ impl<F: DiskFile> SegmentReader<F> {
     }
 }
 
-fn read_header<F: DiskFile>(
+pub(super) fn read_header<F: DiskFile>(
     window: &mut Window<F>,
     number: u64,
     expected: Identity,

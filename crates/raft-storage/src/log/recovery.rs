@@ -54,7 +54,8 @@ pub(crate) struct LastSegment {
     pub(crate) torn: Option<TornTail>,
 }
 
-/// Reads the whole log, which has at least the segments up to `last_known`. Also returns its last segment.
+/// Reads the whole log, which has at least the segments up to `last_known`. Also returns its last segment. With
+/// `max_bytes` it keeps only the last entries.
 ///
 /// A compacted log begins with a later segment than the first. The caller checks that a snapshot covers what was
 /// removed. Segments before a gap are ignored: a crash interrupted their removal.
@@ -63,13 +64,18 @@ pub(crate) fn read_segments<D: Disk>(
     names: &[String],
     identity: Identity,
     last_known: u64,
+    max_bytes: Option<usize>,
 ) -> Result<(ReplayedLog, LastSegment), OpenError> {
     let (first, last) = find_segments(disk, names, last_known)?;
-    let mut log = ReplayedLog::default();
+    let mut log = ReplayedLog::keeping(max_bytes);
     for number in first..last {
         read_segment(disk, number, identity, &mut log)?;
     }
     let last_segment = read_last_segment(disk, last, identity, &mut log)?;
+    if log.is_last_evicted() {
+        // Cluster time continues from the stamp of the last entry.
+        return read_segments(disk, names, identity, last_known, None);
+    }
     Ok((log, last_segment))
 }
 

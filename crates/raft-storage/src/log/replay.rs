@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use raft_core::{Entry, LogIndex, LogPosition, Term};
+use raft_core::{Entry, LogIndex, LogPosition, Payload, Term};
 
 use super::batch::Start;
 use super::segment::{LogEnd, SegmentHeader};
@@ -12,7 +12,15 @@ use super::segment::{LogEnd, SegmentHeader};
 pub(crate) struct ReplayedLog {
     /// The position before its first entry. The term is 0 if that went with an earlier segment.
     pub(crate) base: LogPosition,
+    /// Its entries, or the last of them.
     pub(crate) entries: Vec<Entry>,
+    /// The size of these, and its limit if there is one.
+    size_bytes: usize,
+    max_bytes: Option<usize>,
+    /// The last entry that was evicted for that limit.
+    evicted: Option<LogPosition>,
+    /// The evicted entries that begin a term or are a configuration, and the first of all.
+    pub(crate) outline: Vec<Entry>,
     /// The segments, oldest first.
     pub(crate) segments: VecDeque<SegmentEntries>,
     pub(crate) end: LogEnd,
@@ -45,23 +53,48 @@ impl SegmentEntries {
 }
 
 impl ReplayedLog {
+    /// An empty log that keeps about `max_bytes` of entries in memory, or all of them.
+    pub(super) fn keeping(max_bytes: Option<usize>) -> Self {
+        Self { max_bytes, ..Self::default() }
+    }
+
     pub(crate) fn last(&self) -> LogPosition {
-        self.entries.last().map_or(self.base, |entry| entry.position)
+        self.entries.last().map(|entry| entry.position).or(self.evicted).unwrap_or(self.base)
+    }
+
+    /// Whether a truncation has left only evicted entries.
+    pub(super) const fn is_last_evicted(&self) -> bool {
+        self.entries.is_empty() && self.evicted.is_some()
     }
 
     /// Returns the position at `index`; `None` if it is neither in the log nor its base.
     pub(crate) fn position_at(&self, index: LogIndex) -> Option<LogPosition> {
-        let distance = usize::try_from(index.0.checked_sub(self.base.index.0)?).ok()?;
-        match distance.checked_sub(1) {
-            None => Some(self.base),
-            Some(place) => self.entries.get(place).map(|entry| entry.position),
-        }
+        let last_until = |entries: &[Entry]| {
+            let count = entries.partition_point(|entry| entry.position.index <= index);
+            Some(entries.get(count.checked_sub(1)?)?.position.term)
+        };
+        let term = last_until(&self.entries).or_else(|| last_until(&self.outline)).unwrap_or(self.base.term);
+        (self.base.index..=self.last().index).contains(&index).then_some(LogPosition::new(term, index))
+    }
+
+    /// Discards all entries: the log continues after `base`.
+    pub(crate) fn restart_after(&mut self, base: LogPosition) {
+        self.entries.clear();
+        self.outline.clear();
+        (self.base, self.evicted, self.size_bytes) = (base, None, 0);
     }
 
     /// Drops the entries, and keeps where they end.
     pub(super) fn drop_entries(&mut self) {
-        self.base = self.last();
-        self.entries.clear();
+        self.restart_after(self.last());
+    }
+
+    /// Makes the first entry the base, if there is one.
+    pub(crate) fn begin_after_first(&mut self) {
+        let entries = if self.outline.is_empty() { &mut self.entries } else { &mut self.outline };
+        if !entries.is_empty() {
+            self.base = entries.remove(0).position;
+        }
     }
 
     /// Where segment `number` must begin. `None` for the first segment of a compacted log: only its header says so.
@@ -86,16 +119,10 @@ impl ReplayedLog {
         let (last, after) = (self.last(), start.after);
         self.is_unmarked = !entries.is_empty() || start.restart.is_some() || after < last.index;
         if let Some(base) = start.restart_after() {
-            self.entries.clear();
-            self.base = base;
+            self.restart_after(base);
             self.segments.iter_mut().for_each(SegmentEntries::discard_entries);
         } else if after < last.index {
-            self.entries.truncate(usize::try_from(after.0.saturating_sub(self.base.index.0)).unwrap_or(usize::MAX));
-            if after < self.base.index {
-                // The batch truncated entries in segments that are removed. Those were not committed, so a snapshot
-                // covers all before.
-                self.base = LogPosition::new(Term(0), after);
-            }
+            self.truncate_after(after);
         } else if after > last.index {
             return Err(format!("the batch continues index {after}, but the log ends at {last}"));
         }
@@ -105,9 +132,43 @@ impl ReplayedLog {
         if let (Some(segment), Some(last)) = (self.segments.back_mut(), entries.last()) {
             segment.note(last.position.index);
         }
+        self.size_bytes += entries.iter().map(Entry::size_bytes).sum::<usize>();
         self.entries.extend(entries);
         self.end.last_index = self.last().index;
+        if let Some(max_bytes) = self.max_bytes.filter(|max_bytes| self.size_bytes > *max_bytes) {
+            self.evict(max_bytes / 2);
+        }
         Ok(())
+    }
+
+    fn truncate_after(&mut self, after: LogIndex) {
+        let Some(last) = self.position_at(after) else {
+            // The batch truncated entries in segments that are removed. Those were not committed, so a snapshot covers all
+            // before.
+            return self.restart_after(LogPosition::new(Term(0), after));
+        };
+        while let Some(entry) = self.entries.pop_if(|entry| entry.position.index > after) {
+            self.size_bytes -= entry.size_bytes();
+        }
+        self.outline.retain(|entry| entry.position.index <= after);
+        self.evicted = self.evicted.min(Some(last)).filter(|evicted| evicted.index > self.base.index);
+    }
+
+    /// Evicts the oldest entries until at most `kept_bytes` or one entry are left.
+    fn evict(&mut self, kept_bytes: usize) {
+        let mut count = 0;
+        for entry in self.entries.split_last().map_or(&[][..], |(_, before)| before) {
+            if self.size_bytes <= kept_bytes {
+                break;
+            }
+            let before = self.evicted.replace(entry.position);
+            let begins_term = before.is_none_or(|before| before.term < entry.position.term);
+            if begins_term || matches!(entry.payload, Payload::Configuration(_)) {
+                self.outline.push(entry.clone());
+            }
+            (count, self.size_bytes) = (count + 1, self.size_bytes - entry.size_bytes());
+        }
+        self.entries.drain(..count);
     }
 }
 

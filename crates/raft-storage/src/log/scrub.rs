@@ -2,7 +2,7 @@
 //!
 //! A round reads the latest snapshot and then the log, a piece at a time, and checks what recovery would check. The log
 //! may be written at the same time. So at its end, an invalid batch counts as corrupt only if a later one proves it
-//! durable. The server then rewrites the log from memory ([`crate::Storage::rewrite_log`]).
+//! durable. The server then replaces the log by a snapshot and the entries in its memory ([`crate::Storage::rewrite_log`]).
 
 use super::batch::{BatchHeader, MAX_BATCH_BYTES};
 use super::reader::{Next, SegmentReader, Tail};

@@ -13,6 +13,7 @@ mod golden;
 mod helpers;
 mod lost_names;
 mod missing_batch;
+mod reading_back;
 mod repaired;
 mod scrubbing;
 mod sizes;

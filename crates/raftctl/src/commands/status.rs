@@ -1,13 +1,15 @@
 //! The commands that check on the cluster: `status`, `health` and `hash`.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use kv_client::{ClusterStatus, LevelBlocker, LevelStatus, NodeReport, Revision, ScanRequest};
+use kv_client::{ClusterStatus, LevelBlocker, LevelStatus, NodeMemory, NodeReport, Revision, ScanRequest};
 
 use crate::error::CommandError;
 use crate::output::escape::harmless;
 use crate::output::json::{Json, joined, json, optional};
 use crate::output::text::{Text, table};
+use crate::output::units::size;
 use crate::output::{Report, Sink};
 use crate::session::Session;
 use crate::spec::{Command, FlagSpec, Spec};
@@ -51,9 +53,9 @@ impl Command for ShowStatus {
     type Report = StatusReport;
 
     async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<StatusReport, CommandError> {
-        let status = session.client().status_with_feature_level().await?;
+        let (status, memory) = session.client().status_with_memory().await?;
         let level = status.details.and_then(|details| details.feature_level);
-        Ok(StatusReport { status: Status::of(status.found), level })
+        Ok(StatusReport { status: Status::of(status.found), level, memory })
     }
 }
 
@@ -127,6 +129,8 @@ pub(crate) struct StatusReport {
     pub(crate) status: Status,
     /// `None` if the servers are too old to report it.
     pub(crate) level: Option<LevelStatus>,
+    /// By node ID, of the nodes that report it.
+    pub(crate) memory: BTreeMap<u64, NodeMemory>,
 }
 
 impl Report for StatusReport {
@@ -141,6 +145,9 @@ impl Report for StatusReport {
         if let Some(level) = &self.level {
             let _ = writeln!(out, "features {}", feature_level(level));
         }
+        for (id, memory) in &self.memory {
+            let _ = writeln!(out, "memory   node {id}: {}", memory_line(memory));
+        }
         let mut rows = vec![["node", "address", "role", "term", "commit", "applied", "revision"].map(str::to_owned)];
         rows.extend(nodes.iter().map(status_row));
         Text::out(out + &table(&rows))
@@ -153,6 +160,7 @@ impl Report for StatusReport {
             json!({"ok": true, "op": "status", "cluster": cluster, "leader": leader, "term": term}),
             json!({"last_change": last_change, "nodes": nodes.iter().map(node_object).collect::<Json>()}),
             optional("feature_level", self.level.as_ref()),
+            optional("memory", Some(&self.memory).filter(|memory| !memory.is_empty())),
         ])
     }
 }
@@ -169,6 +177,16 @@ fn feature_level(status: &LevelStatus) -> String {
         blocked_by => harmless(&blocked_by.iter().map(blocker).collect::<Vec<_>>().join(", ")),
     };
     format!("level {level}; level {supported} is waiting for {blockers}")
+}
+
+/// `90MiB of 512MiB (keys 50MiB, history 10MiB, log 8MiB, other 22MiB)`
+fn memory_line(memory: &NodeMemory) -> String {
+    let [used, keys, history, log, other] =
+        [memory.resident_bytes, memory.key_bytes, memory.history_bytes, memory.log_bytes, memory.other_bytes()]
+            .map(size);
+    let limit = memory.limit_bytes.map(|limit_bytes| format!(" of {}", size(limit_bytes))).unwrap_or_default();
+    let verdict = if memory.is_short { "; short, refusing writes that add data" } else { "" };
+    format!("{used}{limit} (keys {keys}, history {history}, log {log}, other {other}){verdict}")
 }
 
 fn status_row(node: &Node) -> [String; 7] {
@@ -298,7 +316,7 @@ mod tests {
         let status = Status { cluster: None, leader: None, term: 0, last_change: None, nodes: vec![] };
         let level = Some(LevelStatus::new(0, 1, vec![LevelBlocker::new(3, "held")]));
         assert_eq!(
-            StatusReport { status, level }.json().to_string(),
+            StatusReport { status, level, memory: BTreeMap::new() }.json().to_string(),
             concat!(
                 r#"{"ok":true,"op":"status","cluster":null,"leader":null,"term":0,"last_change":null,"nodes":[],"#,
                 r#""feature_level":{"level":0,"supported":1,"blocked_by":[{"id":3,"reason":"held"}]}}"#

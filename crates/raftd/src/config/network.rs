@@ -147,6 +147,6 @@ mod tests {
             load(&format!("{FOR_CLIENTS} {FOR_PEERS} {lists} --trusted-ca-file a --client-cert-auth=false"), "")
                 .unwrap();
         assert_eq!(loaded.config.network().peer_names, ["a", "b"]);
-        assert_eq!(load("", &loaded.to_toml()).unwrap().config, loaded.config);
+        assert_eq!(load("", &crate::config::tests::printed_without_sizing(&loaded)).unwrap().config, loaded.config);
     }
 }

@@ -1,16 +1,17 @@
 //! `--check-config`: the merged configuration as TOML that reads back as the same configuration, with the source of
-//! each value in a comment.
+//! each value in a comment. Defaults that follow from the memory read back as explicit settings.
 
 use std::fmt::Write;
 
 use toml::Value;
 
 use super::Loaded;
+use super::budget::Budget;
 use super::row::Row;
 use super::source::Origin;
 use super::syntax::Kind;
-use super::table::ROWS;
-use crate::units::shorten;
+use super::table::{ROWS, TABLE};
+use crate::units::{ByteSize, shorten};
 
 impl Loaded {
     /// Returns the configuration as TOML.
@@ -26,13 +27,27 @@ impl Loaded {
                 (Some(source), None) => {
                     writeln!(text, "# {name} is not valid UTF-8, so a file cannot contain it; pass it as {source}")
                 }
-                (None, _) => writeln!(text, "# {name} is not set"),
+                (None, _) => match self.sized_default(row) {
+                    Some(size_bytes) => {
+                        writeln!(text, "{name} = \"{}\"  # default for this memory", ByteSize(size_bytes))
+                    }
+                    None => writeln!(text, "# {name} is not set"),
+                },
             };
         }
         for warning in self.config.warnings() {
             let _ = writeln!(text, "# warning: {warning}");
         }
         text
+    }
+
+    /// What a new cluster gets for a setting whose default follows from the memory.
+    fn sized_default(&self, row: &Row) -> Option<u64> {
+        let budget = Budget::of(&self.config).and_then(|budget| budget.for_defaults(&self.config));
+        let policy = budget.map_or_else(|| self.config.policy(), Budget::policy);
+        [(TABLE.quota_bytes.name, policy.quota_bytes), (TABLE.history_bytes.name, Some(policy.history_bytes))]
+            .into_iter()
+            .find_map(|(name, size_bytes)| size_bytes.filter(|_| name == row.name))
     }
 }
 

@@ -28,6 +28,7 @@ use super::row::{Presence, Row, settings};
 use super::syntax::{self, TIMER_RANGE, TimeoutRange};
 
 const KIB: u64 = 1 << 10;
+const MIB: u64 = 1 << 20;
 const GIB: u64 = 1 << 30;
 const PIB: u64 = 1 << 50;
 
@@ -67,10 +68,10 @@ settings! {
     /// Size of new log files
     // The maximum is low because writes wait while a new segment is allocated.
     segment_size: u64 = "segment-size", SIZE in 4 * KIB..=GIB, Default("64MiB");
-    /// Maximum size of the change history; the leader's value applies
-    history_bytes: u64 = "history-bytes", SIZE in 0..=PIB, Default("256MiB");
-    /// Maximum size of keys and values, 0 for unlimited; the leader's value applies
-    quota_bytes: u64 = "quota-bytes", SIZE in 0..=PIB, Default("4GiB");
+    /// Maximum size of the change history, by default a share of --memory; the leader's value applies
+    history_bytes: Option<u64> = "history-bytes", SIZE in 0..=PIB, Optional;
+    /// Maximum size of keys and values, 0 for unlimited, by default a share of --memory; the leader's value applies
+    quota_bytes: Option<u64> = "quota-bytes", SIZE in 0..=PIB, Optional;
 
     /// Format of log lines on standard error
     log_format: LogFormat = "log-format", LOG_FORMAT, Default("pretty");
@@ -98,6 +99,8 @@ settings! {
     max_feature_level: Option<u32> = "max-feature-level", FEATURE_LEVEL, Optional;
     /// Maximum age of the change history, 0 for unlimited; the leader's value applies
     history_age: Duration = "history-age", AGE, Default("24h");
+    /// Memory that the process may use, by default the limit of its cgroup or the machine's memory
+    memory: Option<u64> = "memory", SIZE in 64 * MIB..=PIB, Optional;
 
     /// Enable users when the cluster forms, with this password for root
     initial_root_password_file: Option<PathBuf> = "initial-root-password-file", FILE, Optional;

@@ -453,9 +453,23 @@ fn warnings_name_valid_but_suspicious_settings() {
     assert_eq!(warnings("--cluster 1=a:1 --read-lease 121ms"), [Warning::LongReadLease { lease, harmless }]);
 }
 
+#[test]
+fn defaults_that_follow_from_the_memory_are_printed() {
+    let flags = "--id 1 --data-dir d --listen a:1 --memory 1408MiB --history-bytes 1MiB";
+    let printed = Start { flags, ..Start::default() }.load().unwrap().to_toml();
+    for line in ["quota-bytes = \"512MiB\"  # default for this memory", "history-bytes = \"1MiB\"  # --history-bytes"] {
+        assert!(printed.lines().any(|printed| printed == line), "{line}\n{printed}");
+    }
+}
+
+/// The printed configuration, without the lines that would make a default explicit.
+pub(super) fn printed_without_sizing(loaded: &Loaded) -> String {
+    loaded.to_toml().split_inclusive('\n').filter(|line| !line.ends_with("  # default for this memory\n")).collect()
+}
+
 /// The printed configuration, as a file.
 fn reread(loaded: &Loaded) -> Loaded {
-    let printed = loaded.to_toml();
+    let printed = printed_without_sizing(loaded);
     Start { file: Some(printed.as_bytes()), ..Start::default() }
         .load()
         .unwrap_or_else(|error| panic!("{error}\n{printed}"))

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
-use kv_store::Policy;
+use kv_store::{DEFAULT_HISTORY_BYTES, DEFAULT_QUOTA_BYTES, Policy};
 use raft_core::NodeId;
 
 use super::address::HostPort;
@@ -175,11 +175,22 @@ impl Config {
         self.settings.segment_size
     }
 
-    /// The policy that this node applies to the whole cluster while it is the leader.
+    /// The policy that this node applies to the whole cluster while it is the leader, as far as the settings name it. For the
+    /// rest this returns the defaults of a server without a memory budget.
     #[must_use]
     pub const fn policy(&self) -> Policy {
-        let Settings { quota_bytes, history_bytes, .. } = self.settings;
-        Policy { quota_bytes: if quota_bytes == 0 { None } else { Some(quota_bytes) }, history_bytes }
+        self.policy_or(Policy { quota_bytes: Some(DEFAULT_QUOTA_BYTES), history_bytes: DEFAULT_HISTORY_BYTES })
+    }
+
+    /// The same with these defaults.
+    pub(crate) const fn policy_or(&self, mut policy: Policy) -> Policy {
+        if let Some(quota_bytes) = self.settings.quota_bytes {
+            policy.quota_bytes = if quota_bytes == 0 { None } else { Some(quota_bytes) };
+        }
+        if let Some(history_bytes) = self.settings.history_bytes {
+            policy.history_bytes = history_bytes;
+        }
+        policy
     }
 
     /// The format of log lines.

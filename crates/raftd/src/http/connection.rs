@@ -62,8 +62,6 @@ pub(crate) fn limits() -> Vec<Limit> {
         Limit::new("http_responses", MAX_RESPONSES),
         Limit::new("etcd_request_bytes", etcd_gateway::MAX_REQUEST_BYTES),
         Limit::new("etcd_response_bytes", etcd_gateway::MAX_RESPONSE_BYTES),
-        Limit::new("etcd_connection_bytes", etcd_gateway::MAX_CONNECTION_BYTES),
-        Limit::new("etcd_node_bytes", etcd_gateway::MAX_NODE_BYTES),
         Limit::of_time("http_first_request_seconds", FIRST_REQUEST_LIMIT),
         Limit::of_time("http_idle_seconds", IDLE_LIMIT),
         Limit::of_time("http_connection_seconds", AGE_LIMIT),

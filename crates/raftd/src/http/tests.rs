@@ -27,7 +27,7 @@ struct Connection {
 }
 
 async fn send(request: &[u8], probes_only: Option<Restriction>) -> Connection {
-    let monitor = Monitor::start(Path::new("no-such-folder"), Arc::default(), Tls::default(), limits).unwrap();
+    let monitor = Monitor::start(Path::new("no-such-folder"), None, Arc::default(), Tls::default(), limits).unwrap();
     let ((mut stream, theirs), stopping) = (tokio::io::duplex(request.len().max(256)), CancellationToken::new());
     stream.write_all(request).await.unwrap();
     let connection = HttpConnection {

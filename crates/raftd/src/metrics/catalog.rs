@@ -32,6 +32,7 @@ pub(super) fn all(
         replication(&mut all, node);
         requests(&mut all, node);
         store(&mut all, node);
+        memory(&mut all, &mut limits, node);
         disk(&mut all, node);
         peers(&mut all, node);
         limits.extend(&node.metrics.limits);
@@ -110,6 +111,21 @@ fn store(all: &mut Families, node: &NodeSample) {
         .set(node.used("quota_bytes"));
     all.gauge("raftd_server_quota_backend_bytes", "The quota; infinite if there is none.")
         .set(node.limit("quota_bytes").bound);
+}
+
+fn memory(all: &mut Families, limits: &mut Vec<Limit>, NodeSample { memory, .. }: &NodeSample) {
+    let parts = [
+        ("keys", memory.key_bytes),
+        ("history", memory.history_bytes),
+        ("log", memory.log_bytes),
+        ("other", memory.other_bytes()),
+    ];
+    all.gauge("raftd_memory_bytes", "Where the resident memory is.").by("part", parts);
+    all.gauge("raftd_memory_is_short", "Whether the node rejects writes that add data, for lack of memory.")
+        .set(memory.is_short);
+    limits.extend(
+        memory.limit_bytes.map(|limit_bytes| Limit::new("memory_bytes", limit_bytes).with_use(memory.resident_bytes)),
+    );
 }
 
 fn disk(all: &mut Families, NodeSample { status, metrics, is_disk_full, .. }: &NodeSample) {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use kv_service::latencies::Latencies;
 use kv_service::{ClientService, KvMachine};
+use kv_store::NodeMemory;
 use raft_node::metrics::{Limit, Metrics};
 use raft_node::{Handle, MemberRole, Status};
 
@@ -20,6 +21,8 @@ pub(super) struct NodeSample {
     pub(super) is_disk_full: bool,
     pub(super) has_users: bool,
     pub(super) keys: usize,
+    pub(super) quota_bytes: Option<u64>,
+    pub(super) memory: NodeMemory,
     pub(super) revision: u64,
     pub(super) oldest_revision: u64,
     /// The members' addresses for clients; for peers, of those that this node has not met.
@@ -36,6 +39,9 @@ impl NodeSample {
             metrics.limits.push(crate::logging::audit_limit());
             let addresses =
                 status.members.iter().map(|member| replica.client_address(member.id).unwrap_or(&member.address));
+            let (mut memory, of_store) = (NodeMemory::default(), store.memory_use());
+            (memory.key_bytes, memory.history_bytes) = (of_store.key_bytes, of_store.history_bytes);
+            memory.log_bytes = status.log_bytes as u64;
             Self {
                 member_addresses: addresses.map(str::to_owned).collect(),
                 status,
@@ -46,6 +52,8 @@ impl NodeSample {
                 is_disk_full: replica.is_disk_full(),
                 has_users: store.auth().is_enabled(),
                 keys: store.key_count(),
+                quota_bytes: store.quota_bytes(),
+                memory,
                 revision: store.revision().0,
                 oldest_revision: store.oldest_revision().0,
             }

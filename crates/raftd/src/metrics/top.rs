@@ -16,7 +16,7 @@ pub(super) fn statistics(node: &NodeSample, system: &System) -> NodeStatistics {
     let latencies = |wanted: &[CallKind]| {
         buckets(succeeded.iter().filter(|(operation, ..)| wanted.contains(operation)).map(|(.., histogram)| *histogram))
     };
-    let (disk, quota_bytes) = (system.disk(), node.limit("quota_bytes").bound);
+    let disk = system.disk();
     let mut statistics = NodeStatistics::default();
     statistics.incarnation = node.incarnation;
     statistics.uptime_ms = system.started.elapsed().as_millis() as u64;
@@ -34,7 +34,7 @@ pub(super) fn statistics(node: &NodeSample, system: &System) -> NodeStatistics {
     statistics.available_bytes = disk.map(|disk| disk.available_bytes);
     statistics.keys = node.keys as u64;
     statistics.live_bytes = node.used("quota_bytes");
-    statistics.quota_bytes = quota_bytes.is_finite().then_some(quota_bytes as u64);
+    statistics.quota_bytes = node.quota_bytes;
     statistics.history_bytes = node.used("history_bytes");
     statistics.max_history_bytes = node.limit("history_bytes").bound as u64;
     statistics

@@ -27,6 +27,8 @@ pub(crate) struct LocalClients {
     address: Arc<RwLock<String>>,
     node: mpsc::Sender<(Stream, Caller)>,
     max_connections: usize,
+    /// The memory for all calls of the etcd API.
+    pub(crate) etcd_bytes: usize,
     slots: Arc<Semaphore>,
     stream_slots: Arc<Semaphore>,
     viewer_slots: Arc<Semaphore>,
@@ -51,7 +53,18 @@ impl LocalClients {
             [max_connections, max_foreign_connections(max_connections), max_viewers(max_connections)]
                 .map(|slots| Arc::new(Semaphore::new(slots)));
         let address = Arc::new(RwLock::new(address));
-        (Self { address, node, max_connections, slots, stream_slots, viewer_slots }, arrivals)
+        (
+            Self {
+                address,
+                node,
+                max_connections,
+                etcd_bytes: etcd_gateway::MAX_NODE_BYTES,
+                slots,
+                stream_slots,
+                viewer_slots,
+            },
+            arrivals,
+        )
     }
 
     /// Changes how later clients name the node.
@@ -59,12 +72,14 @@ impl LocalClients {
         *self.address.write().unwrap_or_else(PoisonError::into_inner) = address;
     }
 
-    pub(crate) fn limits(&self) -> [Limit; 3] {
+    pub(crate) fn limits(&self) -> [Limit; 5] {
         let max_streams = max_foreign_connections(self.max_connections);
         [
             Limit::new("viewer_connections", max_viewers(self.max_connections)),
             // Idle clients stay until their room is needed, so their number says nothing.
             Limit::new("gateway_clients", self.max_connections),
+            Limit::new("etcd_connection_bytes", etcd_gateway::max_connection_bytes(self.etcd_bytes)),
+            Limit::new("etcd_node_bytes", self.etcd_bytes),
             Limit::new("etcd_streams", max_streams).with_use(max_streams - self.stream_slots.available_permits()),
         ]
     }
@@ -92,6 +107,7 @@ impl LocalClients {
             if theirs.address.is_some() { builder.one_shot() } else { builder }.build().ok()
         };
         etcd_gateway::Gateway::with_stream_slots(Box::new(connect), Arc::clone(&self.stream_slots))
+            .with_max_bytes(self.etcd_bytes)
     }
 
     /// Configures a client for the program that embeds the server. The node treats it like a native client from the network.

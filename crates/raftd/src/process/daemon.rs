@@ -23,6 +23,7 @@ const SHUTDOWN_LIMIT: Duration = Duration::from_secs(5);
 /// Loads the configuration, starts the log, and serves until SIGTERM or SIGINT.
 pub(super) fn run(inputs: Inputs) -> Result<(), RunError> {
     signals::ignore_meaningless();
+    memory::refuse_huge_pages();
     let loaded = inputs.load()?;
     let config = loaded.config.clone();
     let tls = Tls::load(&config)?;

@@ -1,45 +1,52 @@
 //! Returns unused memory to the system.
 //!
-//! Log compaction frees memory in small pieces, which the allocators keep for later use. That is right under
-//! load. When writes pause, the memory is returned: with a million keys, a fifth of the process.
+//! The allocators keep freed memory for later use, and give it back only while they are being used. That is right under load.
+//! When writes pause, or memory is short, it is returned at once.
 
 use std::time::Duration;
 
 use kv_service::{ClientService, KvMachine};
-use raft_node::{Handle, NodeEvent};
-use tokio::sync::broadcast::error::RecvError;
+use raft_node::Handle;
+
+use crate::metrics::resident_bytes;
 
 /// Writes pause if this time brings only a few: lease renewals and compactions never end.
-const PAUSE: Duration = Duration::from_secs(2);
+const PAUSE: Duration = Duration::from_secs(1);
 const FEW_ENTRIES: u64 = 100;
+/// Less than this is not worth stopping the event loop for.
+const WORTHWHILE_BYTES: u64 = 4 << 20;
 
-/// Returns memory after each snapshot, once writes pause. Ends with the node.
+/// Keeps the system from backing this process with transparent huge pages, which it does unasked where they are set to `always`.
+/// The first use of each stalls the event loop, and one small block keeps 2 MiB from being returned.
+pub(crate) fn refuse_huge_pages() {
+    // An older kernel has no such setting, and the server works without it.
+    #[cfg(target_os = "linux")]
+    let _ = rustix::thread::disable_transparent_huge_pages(true);
+}
+
+/// Returns memory whenever the part of the process that holds no data has grown. Ends with the node.
 pub(crate) async fn trim_when_idle(handle: Handle<KvMachine, ClientService>) {
-    let mut events = handle.events();
+    let (mut applied, mut least_spare_bytes) = (0, 0);
     loop {
-        match events.recv().await {
-            Ok(NodeEvent::SnapshotTaken { .. }) => {}
-            Ok(_) | Err(RecvError::Lagged(_)) => continue,
-            Err(RecvError::Closed) => return,
+        tokio::time::sleep(PAUSE).await;
+        let observed = handle.with_service(|service, replica| (replica.applied_index().0, service.memory()));
+        let Some((index, memory)) = observed.await else { return };
+        let is_paused = index.saturating_sub(std::mem::replace(&mut applied, index)) <= FEW_ENTRIES;
+        let Some(memory) = memory.filter(|memory| is_paused || memory.is_short) else { continue };
+        least_spare_bytes = least_spare_bytes.min(memory.other_bytes());
+        if memory.other_bytes() > least_spare_bytes + WORTHWHILE_BYTES {
+            // mimalloc collects only the pages of the calling thread, and the node's thread has allocated nearly all.
+            handle.with_service(|_, _| collect()).await;
+            collect();
+            let returned_bytes = memory.resident_bytes.saturating_sub(resident_bytes().unwrap_or(0));
+            least_spare_bytes = memory.other_bytes().saturating_sub(returned_bytes);
         }
-        let mut applied = u64::MAX;
-        loop {
-            tokio::time::sleep(PAUSE).await;
-            let Some(status) = handle.status().await else { return };
-            let before = std::mem::replace(&mut applied, status.applied_index.0);
-            if applied.checked_sub(before).is_some_and(|new| new <= FEW_ENTRIES) {
-                break;
-            }
-        }
-        // Snapshots taken meanwhile are covered.
-        events = handle.events();
-        trim();
     }
 }
 
 /// Takes some ten milliseconds for half a gigabyte. Other threads that allocate may have to wait.
 #[expect(unsafe_code, reason = "calls of C without a safe wrapper; they take no pointer and move nothing in use")]
-fn trim() {
+fn collect() {
     // SAFETY: both may be called at any time, from any thread.
     unsafe {
         libmimalloc_sys::mi_collect(true);

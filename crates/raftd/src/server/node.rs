@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 
 use kv_service::{ClientService, KvMachine, ServiceLimits};
+use kv_store::Policy;
 use kv_store::auth::{Password, PasswordError, PasswordHash};
 use raft_core::NodeId;
 use raft_node::{Limits, Node, NodeConfig, StartError};
 
 use super::password_thread;
-use crate::config::{Config, HostPort, Problem};
+use crate::config::{Budget, Config, HostPort, Problem};
 use crate::exit::RunError;
 
 /// More than any header of a request.
@@ -45,19 +46,30 @@ pub(crate) fn initial_root(config: &Config) -> Result<Option<PasswordHash>, RunE
     Ok(Some(kv_service::hash_password(password).map_err(RunError::failed)?))
 }
 
-pub(super) fn service_limits(config: &Config) -> ServiceLimits {
+/// The service of a node with this budget.
+pub(super) fn service(config: &Config, budget: Option<Budget>) -> ClientService {
+    let settings = config.settings();
+    let sizing = budget.and_then(|budget| budget.for_defaults(config));
+    let policy = sizing.map_or_else(|| config.policy(), |budget| config.policy_or(budget.policy()));
+    // A detected budget does not change a cluster that was formed without one.
+    let former_policy = (sizing.is_some() && settings.memory.is_none()).then(|| config.policy());
+    let history_age = Some(settings.history_age).filter(|age| !age.is_zero());
+    ClientService::new(service_limits(config, policy)).with_former_policy(former_policy).with_history_age(history_age)
+}
+
+fn service_limits(config: &Config, policy: Policy) -> ServiceLimits {
     let limits = config.limits();
     ServiceLimits {
         key_bytes: limits.key_bytes,
         value_bytes: limits.value_bytes,
         request_bytes: limits.request_bytes,
         transaction_operations: usize::try_from(limits.transaction_operations).unwrap_or(usize::MAX),
-        policy: config.policy(),
+        policy,
         ..ServiceLimits::default()
     }
 }
 
-pub(super) fn node_config(config: &Config) -> NodeConfig {
+pub(super) fn node_config(config: &Config, budget: Option<Budget>) -> NodeConfig {
     let limits = config.limits();
     let timers = config.timers();
     let to_usize = |limit: u64| usize::try_from(limit).unwrap_or(usize::MAX);
@@ -83,6 +95,13 @@ pub(super) fn node_config(config: &Config) -> NodeConfig {
         handshake_timeout: limits.handshake,
         ..Limits::default()
     };
+    if let Some(budget) = budget {
+        node.log_tail_bytes = node.log_tail_bytes.min(to_usize(budget.memory_bytes / 128));
+        node.max_uncommitted_bytes = budget.buffer_bytes(16, node.max_uncommitted_bytes);
+        node.max_unsynced_bytes = budget.buffer_bytes(16, node.max_unsynced_bytes);
+        node.max_log_bytes = budget.buffer_bytes(4, node.max_log_bytes);
+        node.limits.max_unread_reply_bytes = budget.buffer_bytes(16, node.limits.max_unread_reply_bytes);
+    }
     node
 }
 

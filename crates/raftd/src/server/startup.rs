@@ -7,10 +7,10 @@ use raft_node::Node;
 use tokio_util::sync::DropGuard;
 use tracing::{info, warn};
 
-use super::node::{initial_root, node_config, service_limits, start_error, start_node};
+use super::node::{initial_root, node_config, service, start_error, start_node};
 use super::running::Running;
 use super::threads::on_a_thread;
-use crate::config::Config;
+use crate::config::{Budget, Config};
 use crate::exit::RunError;
 use crate::http::{self, Routes};
 use crate::logging;
@@ -20,6 +20,7 @@ use crate::net::{Arrivals, ConnectionCounts, HttpThreads, LocalClients, Protocol
 /// A server whose parts are connected, but which has opened neither its data directory nor a socket.
 pub(crate) struct Startup<'a> {
     config: &'a Config,
+    budget: Option<Budget>,
     service: ClientService,
     router: ProtocolRouter,
     monitor: Arc<Monitor>,
@@ -38,25 +39,27 @@ impl<'a> Startup<'a> {
         let (http_threads_guard, http_threads) =
             HttpThreads::start().map_err(|error| RunError::failed_at("cannot start the threads for HTTP", error))?;
         let audit_log = config.settings().audit_log.then_some(&logging::Audit as _);
-        let history_age = Some(config.settings().history_age).filter(|age| !age.is_zero());
-        let service = ClientService::new(service_limits(config)).with_history_age(history_age);
-        let service = service.with_users(initial_root(config)?, audit_log);
+        let budget = Budget::of(config);
+        let service = service(config, budget).with_users(initial_root(config)?, audit_log);
         tls.warnings().iter().for_each(|warning| warn!("{warning}"));
 
         // A client rejects port 0, so port 1 stands in for it until the node has bound a real one.
         let address = config.client_address(config.listen().port().max(1));
         let max_connections = usize::try_from(config.limits().connections).unwrap_or(usize::MAX);
-        let (local_clients, arrivals) = LocalClients::new(address.to_string(), max_connections);
+        let (mut local_clients, arrivals) = LocalClients::new(address.to_string(), max_connections);
+        if let Some(budget) = budget {
+            local_clients.etcd_bytes = budget.buffer_bytes(8, local_clients.etcd_bytes);
+        }
 
         let (counts, limited) = (Arc::new(ConnectionCounts::default()), local_clients.clone());
         let limits = move || http::limits().into_iter().chain(limited.limits()).collect();
-        let monitor = Monitor::start(config.data_dir(), Arc::clone(&counts), tls.clone(), limits)
+        let monitor = Monitor::start(config.data_dir(), budget, Arc::clone(&counts), tls.clone(), limits)
             .map_err(|error| RunError::failed_at("cannot start the thread that measures disk space", error))?;
 
         let routes = Arc::new(Routes::new(config, Arc::clone(&monitor), local_clients.clone(), tls.clients.clone()));
         let serve_http: ServeHttp = Box::new(move |connection| Box::pin(http::serve(Arc::clone(&routes), connection)));
         let router = ProtocolRouter::new(config.network().clone(), tls, counts, http_threads.clone(), serve_http);
-        Ok(Self { config, service, router, monitor, local_clients, arrivals, http_threads, http_threads_guard })
+        Ok(Self { config, budget, service, router, monitor, local_clients, arrivals, http_threads, http_threads_guard })
     }
 
     /// Returns a probe that reports whether the server is live, from now on.
@@ -68,8 +71,19 @@ impl<'a> Startup<'a> {
     /// Opens the sockets and recovers the node from its data directory, which may take minutes. Probes are answered
     /// meanwhile. If the future is dropped, the node stops as soon as it has recovered.
     pub(crate) async fn recover(self) -> Result<Running, RunError> {
-        let Self { config, service, router, monitor, local_clients, arrivals, http_threads, http_threads_guard } = self;
-        let (node_config, machine) = (node_config(config), KvMachine::new().held_at(config.max_feature_level()));
+        let Self {
+            config,
+            budget,
+            service,
+            router,
+            monitor,
+            local_clients,
+            arrivals,
+            http_threads,
+            http_threads_guard,
+        } = self;
+        let (node_config, machine) =
+            (node_config(config, budget), KvMachine::new().held_at(config.max_feature_level()));
         let recovery = on_a_thread("raftd-start", move || {
             let network = router.into_network()?;
             start_node(node_config, service, |config, service| Node::start_behind(network, config, machine, service))

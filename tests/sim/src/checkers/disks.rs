@@ -11,9 +11,8 @@ use raft_core::{Body, Configuration, Entry, Half, HardState, LogIndex, LogPositi
 use raft_node::{DiskCompletion, DiskJob, PeerMessage, Replica};
 use raft_storage::Formation;
 
-use super::Violation;
 use super::ledger::Ledger;
-use super::{Step, Verdict, writes_in};
+use super::{Step, Verdict, Violation, writes_in};
 use crate::node::index_of;
 
 const CONFIRMED: &str = "What a disk confirmed is there after a crash";
@@ -215,12 +214,13 @@ impl Disks {
         }
     }
 
-    /// A server starts from its disk. If that `has_lost` something, and confirmed entries are missing, the server must know
+    /// A server starts from its disk, with this `log` after its snapshot. If the disk `has_lost` something, and confirmed entries are missing, the server must know
     /// up to where. `ledger` has what is committed.
     pub(crate) fn recovered<M: raft_node::StateMachine, W>(
         &mut self,
         node: usize,
         replica: &Replica<M, W>,
+        log: &[Entry],
         has_lost: bool,
         ledger: &Ledger,
     ) -> Result<(), Violation> {
@@ -235,7 +235,11 @@ impl Disks {
             return Ok(());
         };
         let covered = raft.snapshot().map_or(LogPosition::ORIGIN, |snapshot| snapshot.last);
-        let found: Vec<Entry> = raft.log().range(covered.index.next(), raft.log().last_index()).cloned().collect();
+        let found = log.to_vec();
+        let configured = found.iter().rfind(|entry| matches!(entry.payload, raft_core::Payload::Configuration(_)));
+        if let Some(entry) = configured.filter(|entry| entry.position.index != raft.configuration_index()) {
+            return Err(Violation::new(CONFIRMED, format!("n{} has forgotten the configuration of {entry}", node + 1)));
+        }
         let hard_state = raft.hard_state();
         let is_lacking = has_lost && raft.is_recovering();
         // Without its snapshot a server may need an older part of the log than before.

@@ -38,6 +38,8 @@ pub(crate) struct Ledger {
     committed_in: Vec<Term>,
     /// Up to where each server was compared.
     compared: Vec<LogIndex>,
+    /// The log that each server has started with. It may commit entries that it has never had in memory.
+    logs_at_start: BTreeMap<usize, Vec<raft_core::Entry>>,
     /// Applies all of it, and compacts nothing.
     reference: KvStore,
     /// Applies all of it as servers do, with compactions.
@@ -92,6 +94,7 @@ impl Ledger {
             entries: Vec::new(),
             committed_in: Vec::new(),
             compared: vec![LogIndex(0); nodes],
+            logs_at_start: BTreeMap::new(),
             reference: KvStore::new(Limits::default()),
             replica: KvStore::new(Limits::default()),
             marks: Vec::new(),
@@ -164,6 +167,16 @@ impl Ledger {
         from_prefix.filter_map(|key| self.reference.get_at(key, revision)).collect()
     }
 
+    pub(crate) fn note_log_at_start(&mut self, node: usize, log: Vec<raft_core::Entry>) {
+        self.logs_at_start.insert(node, log);
+    }
+
+    fn evicted(&self, node: usize, position: LogPosition) -> Option<raft_core::Entry> {
+        let log = self.logs_at_start.get(&node)?;
+        let entry = log.get(log.partition_point(|entry| entry.position.index < position.index));
+        entry.filter(|entry| entry.position == position).cloned()
+    }
+
     pub(crate) fn observe(&mut self, step: &Step<'_>, coverage: &mut Coverage) -> Verdict {
         let Some(raft) = step.raft() else { return Ok(()) };
         let commit = raft.commit_index();
@@ -174,9 +187,16 @@ impl Ledger {
         }
         for index in compared.max(base.index).0 + 1..=commit.0 {
             let index = LogIndex(index);
+            let evicted = raft.log().position(index).filter(|_| raft.log().is_evicted(index));
+            if let Some(position) = evicted.filter(|_| raft.snapshot().is_some_and(|of| index <= of.last.index)) {
+                self.check_covered(step.node, position)?;
+                continue;
+            }
+            let evicted = evicted.and_then(|position| self.evicted(step.node, position));
             let entry = raft
                 .log()
                 .entry(index)
+                .or(evicted.as_ref())
                 .ok_or_else(|| format!("n{} commits {index} without having it", step.node + 1))?;
             let position = usize::try_from(index.0 - 1).unwrap_or(usize::MAX);
             match self.entries.get(position) {

@@ -83,7 +83,7 @@ impl Membership {
 
 fn check_function_of_log(node: usize, raft: &Raft) -> Verdict {
     let log = raft.log();
-    let in_log = (log.base().index.0 + 1..=log.last_index().0).rev().find_map(|index| {
+    let in_log = (log.last_evicted().0 + 1..=log.last_index().0).rev().find_map(|index| {
         match &log.entry(LogIndex(index))?.payload {
             Payload::Configuration(configuration) => Some((LogIndex(index), configuration)),
             Payload::Command(_) | Payload::Noop => None,
@@ -91,8 +91,8 @@ fn check_function_of_log(node: usize, raft: &Raft) -> Verdict {
     });
     let is_so = match in_log {
         Some((index, configuration)) => raft.configuration_index() == index && raft.configuration() == configuration,
-        // It is from the compacted part of the log, or the one the cluster was formed with.
-        None => raft.configuration_index() <= log.base().index,
+        // It is from the compacted or evicted part of the log, or the one the cluster was formed with.
+        None => raft.configuration_index() <= log.last_evicted(),
     };
     if is_so {
         return Ok(());

@@ -47,7 +47,7 @@ impl Slices {
             count_within(step, coverage);
         }
         // An iteration ends with a flush that has no actions, and one look per iteration is enough.
-        if !step.actions.is_empty() {
+        if !step.actions.is_empty() || replica.is_restoring() {
             return Ok(());
         }
         coverage.count(Count::BetweenSlices);
@@ -65,7 +65,7 @@ fn check_visible(store: &KvStore, applied: LogIndex, ledger: &Ledger) -> Verdict
     // The first operation moves an empty store to revision 1 before it runs, and that changes no key.
     let is_unchanged = revision == before.revision || (before.revision, revision) == (Revision(0), Revision(1));
     if !is_unchanged && !(before.revision..after.revision).contains(&revision) {
-        return Err(format!("is at revision {revision}, on the way from {} to {}", before.revision, after.revision));
+        return Err(format!("is at revision {revision}, between {} and {}", before.revision, after.revision));
     }
     let keys = Keys::Prefix(table::PREFIX.into());
     let expected = ledger.table.within(&keys, revision);

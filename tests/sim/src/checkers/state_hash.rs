@@ -20,8 +20,8 @@ impl StateHashes {
             return Err(format!("n{} says: {wakeup}", step.node + 1));
         }
         let replica = step.server.replica();
-        if replica.machine().store().is_applying() {
-            // Its state is that of no index. `slices` checks what it shows.
+        if replica.machine().store().is_applying() || replica.is_restoring() {
+            // Its state is that of no index, or is dropped. `slices` checks what it shows.
             return Ok(());
         }
         let applied = replica.applied_index();

@@ -1,4 +1,4 @@
-//! The work of disks: jobs for the log and for snapshots, side by side, each in order.
+//! The work of disks: jobs for the log and for snapshots, side by side, each in order; and reads of the log.
 
 use raft_node::DiskCompletion;
 use raft_storage::WriteError;
@@ -134,6 +134,29 @@ impl World {
             self.coverage.count(Count::CrashInWrite);
         }
         self.lose_power(node, restart_after);
+    }
+
+    // --- reads of the log -----------------------------------------------------------------------------------------
+
+    pub(crate) fn begin_log_reads(&mut self, node: usize, process: &mut Process) {
+        for read in process.server.replica_mut().take_log_reads() {
+            let settings = &self.scenario.settings;
+            let latency = (settings.disk_latency + self.random.below(2 * settings.disk_jitter + 1)) / 2;
+            process.log_reads.push(read);
+            self.schedule(self.now + latency, Event::LogRead { node, process: process.number });
+        }
+    }
+
+    pub(crate) fn finish_log_read(&mut self, node: usize, number: u64) {
+        let (stalled_until, choice) = (self.node(node).stalled_until, self.random.bits());
+        if stalled_until > self.now {
+            return self.schedule(stalled_until, Event::LogRead { node, process: number });
+        }
+        let Some(process) = self.node_mut(node).process_mut(number) else { return };
+        let Some(place) = choice.checked_rem(process.log_reads.len() as u64) else { return };
+        let done = process.log_reads.swap_remove(usize::try_from(place).unwrap_or(0)).run(&mut process.log_reader);
+        self.coverage.count(Count::LogRead);
+        self.arrive(node, number, ProcessEvent::LogRead(done));
     }
 
     // --- snapshots -----------------------------------------------------------------------------------------------

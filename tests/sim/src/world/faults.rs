@@ -409,7 +409,8 @@ impl World {
             }
             if let Some(process) = self.node(node).process.as_ref() {
                 // The same for its other work.
-                let number = process.number;
+                let (number, reads) = (process.number, process.log_reads.len());
+                (0..reads).for_each(|_| self.schedule(now, Event::LogRead { node, process: number }));
                 self.schedule(now, Event::SnapshotDone { node, process: number });
                 self.schedule(now, Event::SpaceSought { node, process: number });
             }

@@ -63,6 +63,8 @@ pub(crate) enum Event {
     DiskCompletion { node: usize, process: u64 },
     /// One job for snapshots is finished.
     SnapshotDone { node: usize, process: u64 },
+    /// One read of the log is finished.
+    LogRead { node: usize, process: u64 },
     /// A server checks a full disk for space.
     SpaceSought { node: usize, process: u64 },
     /// The disk was idle.
@@ -255,6 +257,7 @@ impl World {
             Event::Wake { node, process } => self.wake(node, process),
             Event::Resume { node } => self.resume(node),
             Event::DiskCompletion { node, process } => self.disk_done(node, process),
+            Event::LogRead { node, process } => self.finish_log_read(node, process),
             Event::SnapshotDone { node, process } => self.snapshot_done(node, process),
             Event::SpaceSought { node, process } => self.seek_space(node, process),
             Event::DiskIdle { node, process, round } => self.disk_idle(node, process, round),
@@ -288,6 +291,7 @@ const fn event_number(event: &Event) -> u64 {
         Event::Resume { node } => 0x30 + *node as u64,
         Event::DiskCompletion { node, .. } => 0x40 + *node as u64,
         Event::SnapshotDone { node, .. } => 0x48 + *node as u64,
+        Event::LogRead { node, .. } => 0x68 + *node as u64,
         Event::SpaceSought { node, .. } => 0x58 + *node as u64,
         Event::DiskIdle { node, .. } => 0x50 + *node as u64,
         Event::Arrive { node, .. } => 0x60 + *node as u64,

@@ -1,9 +1,9 @@
 //! The power of machines: their processes start and end, and their disks keep what was synced; the seed decides about the rest.
 
 use kv_service::{ClientService, KvMachine, ServiceLimits};
-use raft_core::DiskId;
+use raft_core::{DiskId, Entry, LogIndex, Raft};
 use raft_node::{DiskQueue, FeatureLevels, PeerIdentity, Randomness, RecoveredServer, StartError};
-use raft_storage::{Corruption, OpenError, Unsynced};
+use raft_storage::{Corruption, LogReader, OpenError, Unsynced};
 
 use super::rot::HARD_STATE;
 use super::{Event, World};
@@ -43,10 +43,12 @@ impl World {
             let calls = self.random.below(60);
             self.node(node).disk.fail_after(calls);
         }
+        let is_log_on_disk = self.scenario.settings.is_log_on_disk;
+        let recover = if is_log_on_disk { KvServer::recover_with_log_on_disk } else { KvServer::recover };
         let machine = self.node_mut(node);
         let disk = SimDisk::new(machine.disk.clone(), misdirected.clone());
         let program = KvMachine::new().supporting(FeatureLevels::up_to(machine.supported_level));
-        let recovered = KvServer::recover(&machine.config, disk, randomness, program, service);
+        let recovered = recover(&machine.config, disk.clone(), randomness, program, service);
         let has_misread = was_to_misread && misdirected.is_over();
         misdirected.end();
         if has_misread {
@@ -57,13 +59,18 @@ impl World {
                 if may_be_interrupted {
                     self.node(node).disk.heal();
                 }
-                self.begin_process(node, recovered);
+                self.begin_process(node, recovered, disk);
             }
             Err(error) => self.note_refused_start(node, &error),
         }
     }
 
-    fn begin_process(&mut self, node: usize, recovered: RecoveredServer<SimDisk, KvMachine, ClientService>) {
+    fn begin_process(
+        &mut self,
+        node: usize,
+        recovered: RecoveredServer<SimDisk, KvMachine, ClientService>,
+        disk: SimDisk,
+    ) {
         let RecoveredServer { storage, snapshots, mut server, torn, damage } = recovered;
         let id = self.node(node).id;
         self.trace.line(self.now, || format!("{id} starts, incarnation {}", storage.incarnation().0));
@@ -84,8 +91,16 @@ impl World {
         self.require(
             verdict.map_err(|what| Violation::new("No server receives what its version does not support", what)),
         );
-        let checkers = &mut self.checkers;
-        let verdict = checkers.disks.recovered(node, server.replica(), has_lost, &checkers.ledger);
+        let log = server.replica().raft().map(|raft| whole_log(raft, LogReader::new(disk.clone(), storage.identity())));
+        let log = log.transpose().unwrap_or_else(|error| {
+            self.require(Err(Violation::new("A log that was recovered can be read", format!("{id}: {error}"))));
+            None
+        });
+        let is_in_memory = |raft: &Raft| raft.log().last_evicted() == raft.log().base().index;
+        self.coverage.add(Count::StartWithEvicted, (!server.replica().raft().is_none_or(is_in_memory)).into());
+        let (checkers, log) = (&mut self.checkers, log.unwrap_or_default());
+        let verdict = checkers.disks.recovered(node, server.replica(), &log, has_lost, &checkers.ledger);
+        checkers.ledger.note_log_at_start(node, log);
         self.require(verdict);
         self.checkers.begin(node);
         let identity = PeerIdentity { id, disk: storage.identity().disk, incarnation: storage.incarnation() };
@@ -116,6 +131,8 @@ impl World {
             snapshots,
             snapshot_jobs: std::collections::VecDeque::new(),
             is_busy_with_snapshots: false,
+            log_reader: LogReader::new(disk, storage.identity()),
+            log_reads: Vec::new(),
             restores: 0,
             late_comparisons: Vec::new(),
             held_clock: None,
@@ -256,4 +273,20 @@ impl World {
         let at = self.now + restart_after;
         self.plan_start(node, at);
     }
+}
+
+/// The entries after a server's snapshot, from its disk as far as they are not in its memory.
+fn whole_log(raft: &Raft, mut reader: LogReader<SimDisk>) -> Result<Vec<Entry>, OpenError> {
+    let (log, covered) = (raft.log(), raft.snapshot().map_or(LogIndex(0), |snapshot| snapshot.last.index));
+    let mut entries = Vec::new();
+    for (mut first, last) in log.terms().collect::<Vec<_>>().into_iter().rev() {
+        first.index = first.index.max(covered.next());
+        while first.index <= last.index.min(log.last_evicted()) {
+            let read = reader.read(first, last.index.min(log.last_evicted()), usize::MAX)?;
+            first.index.0 += read.len() as u64;
+            entries.extend(read);
+        }
+    }
+    entries.extend(log.range(covered.next(), log.last_index()).cloned());
+    Ok(entries)
 }

@@ -136,6 +136,7 @@ impl World {
                     }
                     server.handle_snapshot(now, done);
                 }
+                ProcessEvent::LogRead(done) => server.replica_mut().handle_log_read(now, done),
                 ProcessEvent::Derived(derived) => server.with_service(|service, _| service.handle_derived(derived)),
                 ProcessEvent::Peer { from, frame } => match PeerMessage::from_frame(frame) {
                     Ok(message) => {
@@ -245,6 +246,7 @@ impl World {
         self.hash_password(node, process);
         self.work_disk(node, process);
         self.work_on_snapshots(node, process);
+        self.begin_log_reads(node, process);
     }
 
     /// The first iteration of a process: nothing has arrived, but time has passed.

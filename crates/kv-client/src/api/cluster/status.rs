@@ -4,13 +4,12 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use kv_store::api::{Consistency, LeaderChange, NodeStatus, RequestBody, RequestErrorKind, Response, ResponseBody};
-use kv_store::{Details, LevelStatus, NodeStatistics, Query, ReadOptions, Revision, StateHash};
+use kv_store::{Details, LevelStatus, NodeMemory, NodeStatistics, Query, ReadOptions, Revision, StateHash};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
 use crate::api::Detailed;
-use crate::call::request::CallRequest;
-use crate::call::request::When;
+use crate::call::request::{CallRequest, When};
 use crate::client::{Client, unexpected};
 use crate::error::{Error, ErrorKind};
 
@@ -83,9 +82,18 @@ impl Client {
     /// # Errors
     /// As [`Client::status`].
     pub async fn status_with_feature_level(&self) -> Result<Detailed<ClusterStatus>, Error> {
+        Ok(self.status_with_memory().await?.0)
+    }
+
+    /// The same with the memory of each node, by ID. Nodes of earlier releases send none.
+    ///
+    /// # Errors
+    /// As [`Client::status`].
+    pub async fn status_with_memory(&self) -> Result<(Detailed<ClusterStatus>, BTreeMap<u64, NodeMemory>), Error> {
         let found = self.survey().await?;
         let details = feature_level(&found).map(|level| Details::default().with_feature_level(level));
-        Ok(Detailed { found: summary(found), details })
+        let memory = found.iter().filter_map(|(id, view)| Some((*id, *view.memory.as_deref()?))).collect();
+        Ok((Detailed { found: summary(found), details }, memory))
     }
 
     /// The same with the main metrics of each node, by ID. Embedded nodes and those of earlier releases send none.
@@ -238,9 +246,11 @@ impl Client {
         while let Some(response) = requests.join_next().await {
             match response {
                 Ok((address, Ok((ResponseBody::NodeStatus(status), details)))) => {
-                    let Details { members, feature_level, statistics, .. } = details.unwrap_or_default();
+                    let Details { members, feature_level, statistics, memory, .. } = details.unwrap_or_default();
                     let peers = members.into_iter().map(|member| (member.id, member.peers)).collect();
-                    statuses.found.insert(status.id, NodeView { address, status, peers, feature_level, statistics });
+                    statuses
+                        .found
+                        .insert(status.id, NodeView { address, status, peers, feature_level, statistics, memory });
                 }
                 Ok((
                     address,
@@ -298,6 +308,7 @@ struct NodeView {
     /// As this node knows it; `None` if it is of the first release.
     feature_level: Option<LevelStatus>,
     statistics: Option<Box<NodeStatistics>>,
+    memory: Option<Box<NodeMemory>>,
 }
 
 /// The responses to a round of requests.

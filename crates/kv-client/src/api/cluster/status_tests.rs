@@ -20,7 +20,14 @@ fn status(id: u64, term: u64, leader: Option<u64>, members: &[(u64, Option<&str>
             .map(|(id, address)| MemberAddress { id: *id, address: address.map(Into::into) })
             .collect(),
     };
-    NodeView { address: format!("seed:{id}"), status, peers: BTreeMap::new(), feature_level: None, statistics: None }
+    NodeView {
+        address: format!("seed:{id}"),
+        status,
+        peers: BTreeMap::new(),
+        feature_level: None,
+        statistics: None,
+        memory: None,
+    }
 }
 
 fn found(views: Vec<NodeView>) -> NodeViews {

@@ -104,6 +104,8 @@ impl Membership {
                 // A server that lost its leadership in this very step answers in `answer_changes`.
                 ChangeRefusal::TermNotCommitted | ChangeRefusal::HandingOver { .. } | ChangeRefusal::NotLeader { .. },
             ) => {}
+            // An operator cannot know when the leader raises the feature level.
+            Err(ChangeRefusal::UnderWay { index }) if self.levels.last_raise == Some(index) => {}
             // The server may have been started, or stopped, a moment ago.
             Err(obstacle @ (ChangeRefusal::NotReached { .. } | ChangeRefusal::StillAlive { .. })) => {
                 change.obstacle = Some(obstacle);
@@ -222,7 +224,7 @@ impl Membership {
 
 /// Whether the requested change is in effect and committed.
 fn is_done(raft: &Raft, wanted: &MemberRequest, position: LogPosition) -> bool {
-    let was_overwritten = raft.log().entry(position.index).is_some_and(|entry| entry.position != position);
+    let was_overwritten = raft.log().position(position.index).is_some_and(|ours| ours != position);
     if raft.commit_index() < position.index || was_overwritten {
         return false;
     }

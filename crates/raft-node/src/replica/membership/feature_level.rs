@@ -12,8 +12,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use raft_core::{
-    ChangeRefusal, Configuration, DiskId, Entry, Incarnation, Member, MemberChange, MemberRole, NodeId, Payload,
-    PeerIdentity,
+    ChangeRefusal, Configuration, DiskId, Entry, Incarnation, LogIndex, Member, MemberChange, MemberRole, NodeId,
+    Payload, PeerIdentity,
 };
 use raft_net::Announcement;
 
@@ -39,6 +39,8 @@ pub(super) struct Levels {
     doubted: BTreeSet<NodeId>,
     /// The level for which that was decided.
     doubted_at: u32,
+    /// The index of the last raise that this server has begun.
+    pub(super) last_raise: Option<LogIndex>,
 }
 
 /// A member that keeps the cluster from a higher feature level.
@@ -230,7 +232,7 @@ impl Membership {
 
     /// Raises the level after all states were found equal, if this server leads and nothing prevents it. A rejected
     /// raise is retried after the next comparison.
-    pub(in crate::replica) fn raise_level(&self, shared: &mut Shared) {
+    pub(in crate::replica) fn raise_level(&mut self, shared: &mut Shared) {
         let Some(configuration) = shared.configuration() else { return };
         let wanted = |(id, member): (NodeId, &Member)| self.level_wanted_by(shared.id(), id, member.disk).0;
         let level = configuration.members().map(wanted).min().unwrap_or(0);
@@ -240,7 +242,9 @@ impl Membership {
         let now = shared.now;
         shared.step_with(|raft, effects| {
             // Whatever prevents it is over by the next comparison, or prevents that one.
-            let _ = raft.raise_feature_level(now, level, effects);
+            if raft.raise_feature_level(now, level, effects).is_ok() {
+                self.levels.last_raise = Some(raft.configuration_index());
+            }
         });
     }
 

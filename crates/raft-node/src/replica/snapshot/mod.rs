@@ -6,9 +6,10 @@ pub(super) mod copy;
 
 use std::time::Duration;
 
-use raft_core::{Instant, LogIndex, LogPosition};
+use raft_core::{Instant, LogIndex, LogPosition, Raft};
 
 use self::copy::Copies;
+use super::IMMEDIATELY;
 use super::shared::Shared;
 use crate::jobs::SnapshotJob;
 use crate::machine::StateMachine;
@@ -17,17 +18,21 @@ use crate::machine::StateMachine;
 /// millisecond.
 const CHUNK_BYTES: usize = 64 << 10;
 /// How many chunks may wait for the disk. At the limit the machine pauses.
-const MAX_WAITING_CHUNKS: usize = 4;
+const MAX_WAITING_CHUNKS: usize = 16;
 /// What a batch adds to the log's growth besides its entries. Each takes at least 4 KiB on disk, so the file of the log
 /// is at most eight times as large as the growth that triggers a snapshot.
 const BATCH_BYTES: usize = 512;
-/// The log grows to so many times the last snapshot before the next one (§5.1.2). The dissertation suggests 4, for a log
-/// that costs only disk space. Here it is in memory too.
+/// The log grows to so many times the last snapshot before the next one (§5.1.2). The dissertation suggests 4, which
+/// would write a tenth less, but make a start take almost twice as long.
 const EXPANSION_FACTOR: u64 = 2;
 /// The usual write rate of a snapshot, low enough to hardly affect the writes of clients.
 const BYTES_PER_SECOND: u64 = 32 << 20;
 /// The longest time to write a snapshot. A larger state is written faster.
 const LONGEST_SECONDS: u64 = 30;
+/// A machine keeps what is overwritten during its snapshot. So the snapshot hurries, to be complete before the log has grown by
+/// this share of its size, or by this many bytes if that is more.
+const OVERLAP_SHARE: u64 = 4;
+const LEAST_OVERLAP_BYTES: u64 = 32 << 20;
 /// Writes count as paused if there were hardly any for this long.
 const QUIET_AFTER: Duration = Duration::from_secs(5);
 /// How long to wait after a failed snapshot.
@@ -37,6 +42,8 @@ pub(super) struct Snapshots<M: StateMachine> {
     in_progress: Option<SnapshotInProgress<M>>,
     /// The size of the entries applied since the last snapshot was begun.
     applied_bytes: u64,
+    /// How much the machine has freed since then, in idle moments.
+    freed_bytes: u64,
     /// When writes paused, and `applied_bytes` at that time.
     quiet_since: (Instant, u64),
     /// The size of the latest snapshot; 0 if there is none.
@@ -56,6 +63,8 @@ pub(super) struct Snapshots<M: StateMachine> {
 struct SnapshotInProgress<M: StateMachine> {
     view: M::Snapshot,
     waiting_chunks: usize,
+    /// The size of all chunks so far.
+    size_bytes: u64,
     /// The last included index.
     last: LogIndex,
     /// Whether the machine has returned all chunks.
@@ -80,6 +89,7 @@ impl<M: StateMachine> Snapshots<M> {
         Self {
             in_progress: None,
             applied_bytes: 0,
+            freed_bytes: 0,
             quiet_since: (now, 0),
             last_size_bytes: 0,
             retry_at: now,
@@ -121,15 +131,20 @@ impl<M: StateMachine> Snapshots<M> {
         self.applied_bytes = self.applied_bytes.saturating_add(size_bytes as u64);
     }
 
+    /// A few small entries can delete most of the state, which the next start would still load.
+    pub(super) const fn note_freed(&mut self, size_bytes: u64) {
+        self.freed_bytes = self.freed_bytes.saturating_add(size_bytes);
+    }
+
     /// Adds the block that each batch takes on disk, however small it is.
     pub(super) fn note_batch(&mut self) {
         self.note_applied(BATCH_BYTES);
     }
 
     /// The growth of the log that triggers a snapshot (§5.1): the threshold, or `factor` times the size of the last
-    /// snapshot if that is larger. But it stays low enough to keep the log in memory below its limit.
+    /// snapshot if that is larger. A log that is all in memory must stay below its limit.
     fn growth(&self, shared: &Shared, factor: u64) -> u64 {
-        let limit = shared.config.protocol.max_log_bytes as u64 / 8 * 3;
+        let limit = if shared.is_log_on_disk { u64::MAX } else { shared.config.protocol.max_log_bytes as u64 / 8 * 3 };
         shared.config.snapshot_threshold_bytes.max(self.last_size_bytes.saturating_mul(factor).min(limit))
     }
 
@@ -139,7 +154,7 @@ impl<M: StateMachine> Snapshots<M> {
         let growth = self.growth(shared, EXPANSION_FACTOR);
         let has_grown =
             self.applied_bytes >= growth && self.applied_bytes >= growth.saturating_add(stagger_bytes(shared));
-        let is_quiet = self.applied_bytes >= self.growth(shared, 1) / 4
+        let is_quiet = self.applied_bytes.saturating_add(self.freed_bytes) >= self.growth(shared, 1) / 4
             && self.applied_bytes > 0
             && shared.now >= self.quiet_since.0.after(QUIET_AFTER);
         let is_required = self.required.is_some_and(|index| index <= shared.applied);
@@ -166,9 +181,11 @@ impl<M: StateMachine> Snapshots<M> {
         let Some(in_progress) = &mut self.in_progress else { return };
         if let Some(chunk) = machine.snapshot_chunk(&mut in_progress.view, CHUNK_BYTES) {
             in_progress.waiting_chunks += 1;
+            in_progress.size_bytes += chunk.len() as u64;
             // Scheduled from when this chunk was due, so that a late timer does not slow the snapshot down, unless it
             // is very late.
-            in_progress.next_chunk = in_progress.next_chunk.max(shared.now.before(8 * interval)).after(interval);
+            in_progress.next_chunk =
+                in_progress.next_chunk.clamp(shared.now.before(8 * interval), shared.now).after(interval);
             self.jobs.push(SnapshotJob::Append(chunk));
         } else {
             in_progress.is_complete = true;
@@ -177,17 +194,19 @@ impl<M: StateMachine> Snapshots<M> {
     }
 
     fn begin(&mut self, shared: &Shared, machine: &mut M) {
-        let Some(snapshot) = shared.raft().and_then(|raft| raft.describe_snapshot(shared.applied)) else { return };
+        let describe = |raft: &Raft| raft.describe_snapshot_with(shared.applied, shared.applied_stamp);
+        let Some(snapshot) = shared.raft().and_then(describe) else { return };
         let (view, last) = (machine.begin_snapshot(), snapshot.last.index);
         self.in_progress = Some(SnapshotInProgress {
             view,
             waiting_chunks: 1,
+            size_bytes: 0,
             last,
             is_complete: false,
             is_finishing: false,
             next_chunk: shared.now,
         });
-        (self.applied_bytes, self.quiet_since, self.required) = (0, (shared.now, 0), None);
+        (self.applied_bytes, self.freed_bytes, self.quiet_since, self.required) = (0, 0, (shared.now, 0), None);
         self.jobs.push(SnapshotJob::Begin(snapshot));
     }
 
@@ -209,7 +228,11 @@ impl<M: StateMachine> Snapshots<M> {
     /// When the next chunk is due, if it waits only for time.
     pub(super) fn wakeup(&self) -> Option<Instant> {
         let in_progress = self.in_progress.as_ref()?;
-        (!in_progress.is_complete && in_progress.waiting_chunks < MAX_WAITING_CHUNKS).then_some(in_progress.next_chunk)
+        let overlap_bytes = LEAST_OVERLAP_BYTES.max(self.last_size_bytes / OVERLAP_SHARE);
+        let is_behind = u128::from(in_progress.size_bytes) * u128::from(overlap_bytes)
+            < u128::from(self.applied_bytes) * u128::from(self.last_size_bytes);
+        let due = if is_behind { IMMEDIATELY } else { in_progress.next_chunk };
+        (!in_progress.is_complete && in_progress.waiting_chunks < MAX_WAITING_CHUNKS).then_some(due)
     }
 
     /// The time per chunk at the current write rate.
@@ -238,14 +261,14 @@ impl<M: StateMachine> Snapshots<M> {
         self.require(shared.applied);
     }
 
-    /// Abandons the snapshot in progress, as its state is wrong.
+    /// Abandons the snapshot in progress, as its state is wrong or about to be replaced.
     pub(super) fn abandon(&mut self) {
         self.in_progress = None;
     }
 
     /// Abandons the snapshot in progress, as its state was replaced.
     pub(super) fn handle_restored(&mut self, now: Instant) {
-        (self.in_progress, self.applied_bytes, self.quiet_since) = (None, 0, (now, 0));
+        (self.in_progress, self.applied_bytes, self.freed_bytes, self.quiet_since) = (None, 0, 0, (now, 0));
     }
 
     /// Checks a snapshot that another server could not use or store.
