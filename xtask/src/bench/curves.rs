@@ -42,7 +42,14 @@ const fn steps(part: Part) -> &'static [u64] {
         Part::Keys => &[10_000, 100_000, 1_000_000, 10_000_000],
         Part::Values => &[16, 128, 1_024, 16_384, 131_072, 1_048_576],
         Part::Followers => &[0, 1, 2],
-        Part::Put | Part::Get | Part::Local | Part::Mix | Part::Failover | Part::FailoverEqual | Part::Million => &[],
+        Part::Put
+        | Part::Get
+        | Part::Local
+        | Part::Mix
+        | Part::Failover
+        | Part::FailoverEqual
+        | Part::Million
+        | Part::Memory => &[],
     }
 }
 
@@ -79,7 +86,14 @@ fn setup(part: Part, at: u64) -> Result<Setup> {
         // More of the largest would exceed the limit on uncommitted bytes, and be rejected.
         Part::Values => Setup { value_bytes: at, keys: 100, in_flight: 8, ..usual },
         Part::Followers => Setup { followers: followers(at), ..usual },
-        Part::Put | Part::Get | Part::Local | Part::Mix | Part::Failover | Part::FailoverEqual | Part::Million => usual,
+        Part::Put
+        | Part::Get
+        | Part::Local
+        | Part::Mix
+        | Part::Failover
+        | Part::FailoverEqual
+        | Part::Million
+        | Part::Memory => usual,
     })
 }
 

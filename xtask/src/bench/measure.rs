@@ -17,7 +17,7 @@ use crate::child::bound_to_us;
 /// Requests in flight, over 16 connections.
 const IN_FLIGHT: [u64; 5] = [1, 16, 64, 256, 1_024];
 /// The usual size of a cluster.
-const NODES: usize = 3;
+pub(crate) const NODES: usize = 3;
 /// How long writes pause before the memory of a million keys is measured: until the servers have taken their snapshots.
 const SETTLE: Duration = Duration::from_secs(30);
 /// How long after the first write a leader is killed.
@@ -47,27 +47,32 @@ pub(crate) struct Bench {
 }
 
 impl Bench {
+    /// The programs of the systems that `part` applies to.
+    pub(crate) fn programs_for(&self, part: Part) -> impl Iterator<Item = &Programs> {
+        self.programs.iter().filter(move |programs| programs.system.has(part))
+    }
+
     /// Estimates how long `parts` take.
     pub(crate) fn estimate(&self, parts: &[Part]) -> Duration {
         let Effort { rounds, kills, window_ms, warm_up_ms, .. } = self.effort;
-        let seconds = |part: &Part, system: System| match (part, system) {
-            (Part::Put | Part::Get | Part::Local | Part::Mix, System::Raftd | System::Etcd) => {
+        let seconds = |part: Part, system: System| match part {
+            Part::Put | Part::Get | Part::Local | Part::Mix => {
                 rounds * (IN_FLIGHT.len() as u64 * (window_ms + warm_up_ms + 200) / 1_000 + 2)
             }
-            (Part::Failover, System::Etcd) => kills * 5,
-            (Part::Failover | Part::FailoverEqual, System::Raftd | System::Etcd) => kills * 3,
-            (Part::Million, System::Raftd) => 20 + rounds * 8,
-            (Part::Million, System::Etcd) => 50 + rounds * 50,
-            (Part::Nodes | Part::Connections | Part::Keys | Part::Values | Part::Followers, System::Raftd) => {
+            Part::Failover if system == System::Etcd => kills * 5,
+            Part::Failover | Part::FailoverEqual => kills * 3,
+            Part::Million if system == System::Etcd => 70 + rounds * 20,
+            Part::Million => 40 + rounds * 4,
+            Part::Memory => 270,
+            Part::Nodes | Part::Connections | Part::Keys | Part::Values | Part::Followers => {
                 // Filling the largest store takes longer than measuring it.
-                let steps = self.steps(*part);
-                let filling = if *part == Part::Keys { steps.iter().sum::<u64>() / 100_000 } else { 0 };
+                let steps = self.steps(part);
+                let filling = if part == Part::Keys { steps.iter().sum::<u64>() / 100_000 } else { 0 };
                 steps.len() as u64 * (rounds * (window_ms + warm_up_ms) / 1_000 + 4) + filling
             }
-            (Part::Nodes | Part::Connections | Part::Keys | Part::Values | Part::Followers, System::Etcd) => 0,
         };
-        let systems = || self.programs.iter().map(|programs| programs.system);
-        Duration::from_secs(parts.iter().flat_map(|part| systems().map(move |system| seconds(part, system))).sum())
+        let of_part = |&part: &Part| self.programs_for(part).map(move |programs| seconds(part, programs.system));
+        Duration::from_secs(parts.iter().flat_map(of_part).sum())
     }
 
     /// Measures those of `parts` that are a load. Reads go first, since many writes slow them down in a system that keeps history.
@@ -79,11 +84,12 @@ impl Bench {
             if chosen.contains(&Part::Put) {
                 points.push((Part::Put, Point { who: "floor".to_owned(), at: 1, figures: self.floor()? }));
             }
-            for programs in &self.programs {
+            for programs in self.programs.iter().filter(|programs| chosen.iter().any(|part| programs.system.has(*part)))
+            {
                 let nodes = Nodes::start(programs, &self.folder, NODES, Timers::Default)?;
                 let leader = nodes.leader()?;
                 nodes.measure(&["fill"], leader)?;
-                for part in &chosen {
+                for part in chosen.iter().filter(|part| programs.system.has(**part)) {
                     for at in IN_FLIGHT {
                         let figures = self.measure(&nodes, leader, *part, at)?;
                         let ops = figures.0.get("ops_per_s").copied().unwrap_or_default();
@@ -122,7 +128,7 @@ impl Bench {
     /// Measures how long a writer waits when the leader is killed with SIGKILL. Each leader catches up before the next one is killed.
     pub(crate) fn failover(&self, timers: Timers) -> Result<Vec<Point>> {
         let mut points = Vec::new();
-        for programs in &self.programs {
+        for programs in self.programs_for(Part::Failover) {
             let mut nodes = Nodes::start(programs, &self.folder, NODES, timers)?;
             // Longer than every gap: a window that ends within one would cut it short.
             let window_ms = if programs.system == System::Etcd && timers == Timers::Default { 3_500 } else { 1_500 };
@@ -144,7 +150,7 @@ impl Bench {
     pub(crate) fn million(&self) -> Result<Vec<Point>> {
         const KEYS: u64 = 1_000_000;
         let mut points = Vec::new();
-        for programs in &self.programs {
+        for programs in self.programs_for(Part::Million) {
             let name = programs.system.name();
             let mut note = |figures: Figures| {
                 eprintln!("{name}, a million keys: {:?}", figures.0);
@@ -155,10 +161,12 @@ impl Bench {
             note(Figures::one("fill_ms", filled));
             // A usual log has single writes after the last snapshot.
             nodes.measure(&["fill", "--at-once", "1", "--keys", "100000"], nodes.leader()?)?;
-            // Both systems release memory when writes pause.
+            // The systems release memory when writes pause.
             std::thread::sleep(SETTLE);
             note(nodes.measure(&["run", "--kind", "get", "--window-ms", "500"], nodes.leader()?)?.of_a("read"));
-            note(nodes.measure(&["back-up"], nodes.leader()?)?.of_a("backup"));
+            if programs.system != System::Valkey {
+                note(nodes.measure(&["back-up"], nodes.leader()?)?.of_a("backup"));
+            }
             for round in 1..=self.effort.rounds {
                 let marker = format!("follower {round}");
                 let follower = nodes.leader()? % NODES + 1;
@@ -207,8 +215,8 @@ fn while_writing(mut loader: Command, work: impl FnOnce() -> Result<()>) -> Resu
 }
 
 /// Waits until node `id` has every write before this call.
-fn wait_until_caught_up(nodes: &Nodes<'_>, id: usize, marker: &str) -> Result<()> {
-    nodes.measure(&["mark", marker], id % NODES + 1)?;
+pub(crate) fn wait_until_caught_up(nodes: &Nodes<'_>, id: usize, marker: &str) -> Result<()> {
+    nodes.measure(&["mark", marker], nodes.leader()?)?;
     nodes.measure(&["until-served", "marker", marker], id)?;
     Ok(())
 }

@@ -1,11 +1,11 @@
-//! `cargo xtask bench`: raftd, and etcd for comparison, under the same load on this machine.
+//! `cargo xtask bench`: raftd, and etcd and Valkey for comparison, under the same load on this machine.
 //!
 //! | file | does |
 //! |---|---|
 //! | `part` | the parts of the benchmark |
 //! | `system` | builds each system and knows its flags |
 //! | `nodes` | starts a cluster for a measurement |
-//! | `measure` | measures both systems |
+//! | `measure`, `memory` | measure all systems |
 //! | `curves` | measures raftd alone while one quantity grows |
 //! | `results`, `setting` | the stored results, with machine and versions |
 //! | `page`, `plot`, `why` | `docs/operate/benchmarks.md`, its charts and its explanations |
@@ -14,6 +14,7 @@
 
 mod curves;
 mod measure;
+mod memory;
 mod nodes;
 mod page;
 mod part;
@@ -27,10 +28,9 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::{Context, Result};
-use raftd_local::cargo::{target_directory, workspace_root};
-
 use measure::{Bench, Effort};
 use part::Part;
+use raftd_local::cargo::{target_directory, workspace_root};
 use results::{Point, Results, Section};
 use setting::Setting;
 use system::{System, Timers};
@@ -41,9 +41,9 @@ const MISSING_PROGRAM: u8 = 3;
 /// The arguments of `cargo xtask bench`.
 #[derive(clap::Args)]
 pub(crate) struct Arguments {
-    /// Also measure this system, in alternation with raftd
-    #[arg(long, value_name = "SYSTEM")]
-    against: Option<System>,
+    /// Also measure these systems, in alternation with raftd
+    #[arg(long, value_delimiter = ',', value_name = "SYSTEM,..")]
+    against: Vec<System>,
     /// Measure only these parts, and keep the results of the others
     #[arg(long, value_delimiter = ',', value_name = "PART,..")]
     only: Vec<Part>,
@@ -70,7 +70,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let file = kept.join("results.json");
     let mut results = Results::read(&file)?;
     if !arguments.render {
-        let systems: Vec<System> = arguments.against.into_iter().chain([System::Raftd]).collect();
+        let systems: Vec<System> = arguments.against.iter().copied().chain([System::Raftd]).collect();
         if let Some(missing) = systems.iter().find_map(|system| system.missing()) {
             eprintln!("error: {missing}");
             return Ok(ExitCode::from(MISSING_PROGRAM));
@@ -98,7 +98,8 @@ fn measure(
     } else {
         Effort { rounds: arguments.rounds, kills: 10, window_ms: 2_000, warm_up_ms: 500, steps: usize::MAX }
     };
-    let parts = if arguments.only.is_empty() { Part::ALL.to_vec() } else { arguments.only.clone() };
+    let usual = Part::ALL.into_iter().filter(|part| !arguments.quick || *part != Part::Memory);
+    let parts = if arguments.only.is_empty() { usual.collect() } else { arguments.only.clone() };
     let setting = Setting::of_this_run(&programs, command())?;
     let bench = Bench { programs, folder, effort };
     eprintln!("this takes about {} s", bench.estimate(&parts).as_secs());
@@ -117,6 +118,7 @@ fn measure(
             Part::Failover => bench.failover(Timers::Default)?,
             Part::FailoverEqual => bench.failover(Timers::Equal)?,
             Part::Million => bench.million()?,
+            Part::Memory => bench.memory()?,
             Part::Nodes | Part::Connections | Part::Keys | Part::Values | Part::Followers => bench.curve(part)?,
             Part::Put | Part::Get | Part::Local | Part::Mix => continue,
         };

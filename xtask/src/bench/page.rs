@@ -18,31 +18,16 @@ pub(crate) const FOLDER: &str = "benchmarks";
 
 const HEAD: &str = "# Benchmarks
 
-This page compares raftd with etcd. `cargo xtask bench --against etcd` takes the measurements and writes the page; `--only PART` repeats one part, and
-`--render` rewrites the page from the stored results. [Performance](../internals/performance.md) explains what limits these figures.
+This page compares raftd with etcd and Valkey. `cargo xtask bench --against etcd,valkey` takes the measurements and writes the page; `--only PART`
+repeats one part, and `--render` rewrites the page from the stored results. [Performance](../internals/performance.md) explains what limits these figures.
 
-Each system runs as three nodes on one machine and acknowledges a write after `fdatasync` on a majority. One load generator (`tests/bench/load`) drives both,
-each through its own client library. The systems take turns, and the figures are the medians over all `--rounds`. Unless a section says otherwise, the store
-holds 100,000 keys of 16 bytes with values of 128 bytes, and all requests go to the leader over 16 connections.
+Each system runs as three nodes on one machine and acknowledges a write after `fdatasync` on two of them. For Valkey that is a primary and two replicas
+with `appendfsync always`, and `WAITAOF 1 1` after each batch of writes; it has no consensus and no history. One load generator (`tests/bench/load`) drives
+all three. The systems take turns, and the figures are the medians over all `--rounds`. Unless a section says otherwise, the store holds 100,000 keys of
+16 bytes with values of 128 bytes, and all requests go to the leader over 16 connections.
 
 In the tables, CPU time and bytes to disk are per operation, and cover all servers together. Memory is the resident size of the largest server. A ratio is
-raftd's figure divided by etcd's. The sections were measured on different machines, so compare figures only within a section.
-";
-
-/// Shown while reads are compared with etcd 3.4. The figures of 3.6 are from a separate run, which the kept results do not include.
-const ABOUT_OLD_READS: &str = "
-**Linearizable reads are about 15 times as fast as those of etcd 3.6.** The read ratios on this page are higher because their baseline is etcd 3.4,
-which reads slowly after it has been filled by transactions. A separate run of the same generator measured these rates with 256 requests in flight
-(two rounds, raftd 0.1.1, 2 cores of AMD EPYC):
-
-| | linearizable reads per second |
-|---|---|
-| raftd | 166,000 and 204,000 |
-| etcd 3.6.4 | 11,600 and 12,000 |
-| etcd 3.4.23, filled by single puts | 7,000 |
-| etcd 3.4.23, filled by transactions as on this page | 4,400 and 5,000 |
-
-Local reads, the mixed load and the latency of a single read were not measured against etcd 3.6. Its writes are no faster than those of 3.4.
+raftd's figure divided by the other system's.
 ";
 
 /// A column of a table: its name, the figure, the divisor for its unit, and the number of decimals.
@@ -76,6 +61,10 @@ etcd's backup comes from the leader. raftd's comes from a follower whose snapsho
 have to write another, at 32 MiB per second.
 ";
 
+const ABOUT_MEMORY: &str = "
+raftd's figures include its history, which is 256 MiB under load. Valkey's leave out the process that it forks to rewrite its file.
+";
+
 const ABOUT_FAILOVER: &str = "
 The table shows the longest gap between acknowledged writes when the leader's process is killed. raftd's followers notice that the process has exited, and
 do not wait for their election timeout. If the leader's machine or network fails instead, they have to wait for it.
@@ -92,19 +81,23 @@ This section uses 100 keys and 8 requests in flight, so its rates are lower than
 /// Writes the page and the charts into `folder`.
 pub(crate) fn write(results: &Results, folder: &Path) -> Result<()> {
     let mut page = HEAD.to_owned();
-    if Part::ALL.into_iter().any(|part| has_slow_baseline(results, part)) {
-        page += ABOUT_OLD_READS;
+    // A run names its machine once, unless single parts were repeated elsewhere.
+    let mut settings: Vec<&Setting> = results.0.values().map(|section| &section.setting).collect();
+    settings.dedup();
+    if let [only] = settings[..] {
+        write!(page, "\nAll figures are from one run: {}", setting(only))?;
     }
     for part in Part::ALL {
         let Some(section) = results.0.get(&part) else { continue };
-        write!(page, "\n## {}\n\n{}\n", part.title(), setting(section))?;
-        if has_slow_baseline(results, part) {
-            page += "These ratios overstate raftd's lead over a current etcd: [see above](#benchmarks).\n\n";
+        write!(page, "\n## {}\n\n", part.title())?;
+        if settings.len() > 1 {
+            writeln!(page, "{}", setting(&section.setting))?;
         }
         page += &match part {
             Part::Failover => gaps(section) + ABOUT_FAILOVER,
             Part::FailoverEqual => gaps(section) + ABOUT_EQUAL_TIMERS,
             Part::Million => table(part, section, MILLION) + ABOUT_MILLION,
+            Part::Memory => memory(section) + ABOUT_MEMORY,
             Part::Values => table(part, section, LOAD) + ABOUT_VALUES + &why(part, section),
             Part::Put
             | Part::Get
@@ -128,23 +121,17 @@ fn write_file(path: &Path, text: &str) -> Result<()> {
     std::fs::write(path, text).with_context(|| format!("cannot write {}", path.display()))
 }
 
-/// Whether a part compares reads with etcd 3.4, which is far slower at them than later versions.
-fn has_slow_baseline(results: &Results, part: Part) -> bool {
-    let is_old =
-        |section: &Section| section.setting.versions.values().any(|version| version.contains("etcd Version: 3.4."));
-    matches!(part, Part::Get | Part::Local | Part::Mix) && results.0.get(&part).is_some_and(is_old)
-}
-
 /// Where and how a part was measured.
-fn setting(section: &Section) -> String {
-    let Setting { machine, kernel, file_system, commit, versions, command } = &section.setting;
+fn setting(setting: &Setting) -> String {
+    let Setting { machine, kernel, file_system, commit, versions, command } = setting;
     let versions: Vec<&str> = versions.values().map(String::as_str).collect();
     let versions = versions.join(", ");
     format!("{machine}; {file_system}, {kernel}; {versions} (commit {commit}). `{command}`\n")
 }
 
-fn has_results(section: &Section, system: System) -> bool {
-    section.points.iter().any(|point| point.who == system.name())
+/// The systems that have results.
+fn measured(section: &Section) -> impl Iterator<Item = System> {
+    System::ALL.into_iter().filter(|system| section.points.iter().any(|point| point.who == system.name()))
 }
 
 /// A row for each system at each step, and the ratio of their medians.
@@ -153,8 +140,7 @@ fn table(part: Part, section: &Section, columns: &[Column]) -> String {
     let mut text =
         format!("| {} | | {} |\n|---|---|{}\n", part.varied(), names.join(" | "), "---|".repeat(columns.len()));
     for at in section.steps() {
-        let systems = [System::Raftd, System::Etcd].into_iter().filter(|system| has_results(section, *system));
-        for system in systems.clone() {
+        for system in measured(section) {
             let cells = columns.iter().map(|(_, figure, unit, digits)| {
                 section
                     .median(system.name(), at, figure)
@@ -162,16 +148,29 @@ fn table(part: Part, section: &Section, columns: &[Column]) -> String {
             });
             text += &row(&step(part, at), system.name(), cells);
         }
-        if systems.count() == 2 {
+        for peer in measured(section).filter(|system| *system != System::Raftd) {
             let cells = columns.iter().map(|(_, figure, ..)| {
                 let median = |system: System| section.median(system.name(), at, figure);
-                match (median(System::Raftd), median(System::Etcd)) {
+                match (median(System::Raftd), median(peer)) {
                     (Some(ours), Some(theirs)) if ours > 0.0 && theirs > 0.0 => ratio(ours / theirs),
                     (Some(_) | None, Some(_) | None) => "–".to_owned(),
                 }
             });
-            text += &row(&step(part, at), "ratio", cells);
+            text += &row(&step(part, at), &format!("ratio to {}", peer.name()), cells);
         }
+    }
+    text
+}
+
+/// A row for each figure, and a column for each system.
+fn memory(section: &Section) -> String {
+    let names: Vec<&str> = measured(section).map(System::name).collect();
+    let mut text = format!("| | {} |\n|---|{}\n", names.join(" | "), "---|".repeat(names.len()));
+    for (what, figure, unit) in super::memory::ROWS {
+        let cell = |name: &&str| {
+            section.median(name, 1, figure).map_or_else(|| "–".to_owned(), |value| number(value / unit, 0))
+        };
+        text += &format!("| {what} | {} |\n", names.iter().map(cell).collect::<Vec<_>>().join(" | "));
     }
     text
 }
@@ -234,7 +233,7 @@ fn chart_title(part: Part) -> String {
 }
 
 fn draw_part(part: Part, section: &Section) -> String {
-    let lines = [System::Raftd, System::Etcd].map(|system| {
+    let lines = System::ALL.map(|system| {
         let value = |at: u64| section.median(system.name(), at, "ops_per_s");
         #[expect(clippy::cast_precision_loss, reason = "the steps are far below 2^52")]
         let points = section.steps().into_iter().filter_map(|at| Some((at as f64, value(at)?))).collect();
@@ -278,20 +277,8 @@ mod tests {
         assert_eq!(
             table(Part::Get, &section, &[("per second", "ops_per_s", 1.0, 0)]),
             "| requests in flight | | per second |\n|---|---|---|\n\
-             | 1,024 | raftd | 90,000 |\n| 1,024 | etcd | 9,000 |\n| 1,024 | ratio | 10.0 × |\n"
+             | 1,024 | raftd | 90,000 |\n| 1,024 | etcd | 9,000 |\n| 1,024 | ratio to etcd | 10.0 × |\n"
         );
-    }
-
-    #[test]
-    fn only_reads_against_etcd_3_4_have_a_slow_baseline() {
-        let is_slow = |part: Part, version: &str| {
-            let mut section = section("ops_per_s", &[("raftd", 256, 170_000.0), ("etcd", 256, 5_000.0)]);
-            section.setting.versions.insert("etcd".to_owned(), format!("etcd Version: {version}"));
-            has_slow_baseline(&Results([(part, section)].into()), part)
-        };
-        assert!(is_slow(Part::Get, "3.4.23"));
-        assert!(!is_slow(Part::Get, "3.6.4"));
-        assert!(!is_slow(Part::Put, "3.4.23"));
     }
 
     #[test]

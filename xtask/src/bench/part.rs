@@ -20,6 +20,8 @@ pub(crate) enum Part {
     FailoverEqual,
     /// Restarts, memory and a backup with a million keys
     Million,
+    /// Memory at rest, after a deletion, and at its peak under load
+    Memory,
     /// Writes by number of members; this and the following parts measure raftd alone
     Nodes,
     /// Writes by number of connections, each with one request in flight
@@ -34,7 +36,7 @@ pub(crate) enum Part {
 
 impl Part {
     /// All parts.
-    pub(crate) const ALL: [Self; 12] = [
+    pub(crate) const ALL: [Self; 13] = [
         Self::Put,
         Self::Get,
         Self::Local,
@@ -42,6 +44,7 @@ impl Part {
         Self::Failover,
         Self::FailoverEqual,
         Self::Million,
+        Self::Memory,
         Self::Nodes,
         Self::Connections,
         Self::Keys,
@@ -57,6 +60,7 @@ impl Part {
             Self::Mix => "Nine linearizable reads for each write",
             Self::Failover => "The leader is killed, default timers",
             Self::FailoverEqual => "The leader is killed, equal timers",
+            Self::Memory => "Memory",
             Self::Million => "One million keys",
             Self::Nodes => "Writes by cluster size",
             Self::Connections => "Writes by number of connections",
@@ -76,6 +80,7 @@ impl Part {
             Self::Failover
             | Self::FailoverEqual
             | Self::Million
+            | Self::Memory
             | Self::Nodes
             | Self::Connections
             | Self::Keys
@@ -89,7 +94,7 @@ impl Part {
         match self {
             Self::Put | Self::Get | Self::Local | Self::Mix => "requests in flight",
             Self::Failover | Self::FailoverEqual => "kills",
-            Self::Million | Self::Keys => "keys",
+            Self::Million | Self::Memory | Self::Keys => "keys",
             Self::Nodes => "members",
             Self::Connections => "connections",
             Self::Values => "bytes",
@@ -108,7 +113,7 @@ impl Part {
             Self::Connections => Some("connections"),
             Self::Keys => Some("keys"),
             Self::Values => Some("values"),
-            Self::Failover | Self::FailoverEqual | Self::Million | Self::Followers => None,
+            Self::Failover | Self::FailoverEqual | Self::Million | Self::Memory | Self::Followers => None,
         }
     }
 }

@@ -7,6 +7,7 @@ use anyhow::{Context, Result, bail};
 use raftd_local::cargo::{build, build_programs, cargo, target_directory, workspace_root};
 use serde::{Deserialize, Serialize};
 
+use super::part::Part;
 use crate::child::bound_to_us;
 
 /// A system that is measured.
@@ -17,6 +18,7 @@ pub(crate) enum System {
     #[value(skip)]
     Raftd,
     Etcd,
+    Valkey,
 }
 
 /// The election timeout and the heartbeat interval.
@@ -48,10 +50,27 @@ pub(crate) struct Address {
 const NEEDED_FOR_ETCD: [(&str, &str); 2] = [("etcd", "etcd-server"), ("protoc", "protobuf-compiler")];
 
 impl System {
+    /// In the order of the page.
+    pub(crate) const ALL: [Self; 3] = [Self::Raftd, Self::Etcd, Self::Valkey];
+
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Raftd => "raftd",
             Self::Etcd => "etcd",
+            Self::Valkey => "valkey",
+        }
+    }
+
+    /// Whether it is measured in `part`. Valkey has no linearizable reads and no failover of its own, and etcd's data is not in
+    /// its memory.
+    pub(crate) const fn has(self, part: Part) -> bool {
+        match part {
+            Part::Put | Part::Local | Part::Million => true,
+            Part::Get | Part::Mix | Part::Failover | Part::FailoverEqual => !matches!(self, Self::Valkey),
+            Part::Memory => !matches!(self, Self::Etcd),
+            Part::Nodes | Part::Connections | Part::Keys | Part::Values | Part::Followers => {
+                matches!(self, Self::Raftd)
+            }
         }
     }
 
@@ -60,6 +79,7 @@ impl System {
         let needed: &[(&str, &str)] = match self {
             Self::Raftd => &[],
             Self::Etcd => &NEEDED_FOR_ETCD,
+            Self::Valkey => &[("valkey-server", "valkey-server")],
         };
         let absent = |program: &str| version_of(Path::new(program)).is_err();
         let missing: Vec<&(&str, &str)> = needed.iter().filter(|(program, _)| absent(program)).collect();
@@ -81,6 +101,10 @@ impl System {
                 command.args(["build", "--release", "--target-dir"]).arg(target_directory()?.join("load-etcd"));
                 command.current_dir(workspace_root().join("tests/bench/load/etcd"));
                 (PathBuf::from("etcd"), build(&mut command)?.find("raftd-load-etcd")?)
+            }
+            Self::Valkey => {
+                let built = build_programs(&["raftd", "raftd-load"], true)?;
+                (PathBuf::from("valkey-server"), built.find("raftd-load-valkey")?)
             }
         };
         Ok(Programs { system: self, version: version_of(&server)?, server, loader })
@@ -115,8 +139,30 @@ impl Programs {
                     command.args(["--election-timeout", "200", "--heartbeat-interval", "20"]);
                 }
             }
+            System::Valkey => {
+                let (host, port) = own.client.rsplit_once(':').context("an address has a port")?;
+                command.args([
+                    "--bind",
+                    host,
+                    "--port",
+                    port,
+                    "--save",
+                    "",
+                    "--appendonly",
+                    "yes",
+                    "--appendfsync",
+                    "always",
+                ]);
+                // The first node is the primary. Its replicas begin at once, and are not dropped when they fall behind.
+                command.args(["--repl-diskless-sync-delay", "0", "--client-output-buffer-limit", "replica 0 0 0"]);
+                let primary = nodes.first().filter(|_| id > 1).and_then(|primary| primary.client.rsplit_once(':'));
+                command.args(primary.into_iter().flat_map(|(host, port)| ["--replicaof", host, port]));
+            }
         }
-        command.arg("--data-dir").arg(folder).stdin(Stdio::null());
+        command
+            .arg(if self.system == System::Valkey { "--dir" } else { "--data-dir" })
+            .arg(folder)
+            .stdin(Stdio::null());
         Ok(command)
     }
 }

@@ -49,7 +49,14 @@ pub(crate) fn why(part: Part, section: &Section) -> String {
             figure("p50_us", 1) / 1_000.0,
             figure("p50_us", 2) / 1_000.0,
         ),
-        Part::Put | Part::Get | Part::Local | Part::Mix | Part::Failover | Part::FailoverEqual | Part::Million => {
+        Part::Put
+        | Part::Get
+        | Part::Local
+        | Part::Mix
+        | Part::Failover
+        | Part::FailoverEqual
+        | Part::Million
+        | Part::Memory => {
             return String::new();
         }
     };

@@ -13,7 +13,7 @@ use crate::Target;
 use crate::closed_loop::{self, Data, Plan};
 use crate::floor::Echoes;
 use crate::moments::{self, Served};
-use crate::usage::Server;
+use crate::usage::{Server, Usage};
 
 /// Puts load on a running cluster and prints what it measures, as a line of JSON
 #[derive(Parser)]
@@ -62,6 +62,12 @@ enum What {
     },
     /// Make a backup
     BackUp,
+    /// Delete all keys
+    DeleteAll,
+    /// Compact all of the history
+    Compact,
+    /// Print the memory of the servers
+    Usage,
     /// Measure the lower bound of a durable write on this machine, without a cluster
     Floor {
         /// A folder on the disk to measure
@@ -105,6 +111,9 @@ async fn execute<T: Target>(what: What, endpoints: &[String], servers: &[Server]
         What::Mark { value } => moments::mark::<T>(endpoints, value).await,
         What::UntilServed { served, value } => moments::until_served::<T>(endpoints, served, value).await,
         What::BackUp => print(&moments::back_up::<T>(endpoints, servers).await?),
+        What::DeleteAll => T::connect(endpoints).await?.delete_all().await,
+        What::Compact => T::connect(endpoints).await?.compact().await,
+        What::Usage => print(&Usage::of(servers).map(|now| now.since(&now, 1))?),
         What::Floor { .. } => Ok(()),
     }
 }

@@ -11,7 +11,7 @@
 //! | `moments` | measures single events: a failover, a restart, a backup |
 //! | [`writers`] | measures how long a change of leader stalls writes |
 //! | [`floor`] | measures the lower bound of a replicated durable write on this machine |
-//! | `raftd` | implements [`Target`] for raftd |
+//! | `raftd`, `valkey` | implement [`Target`] for raftd and for Valkey |
 
 mod closed_loop;
 mod command;
@@ -19,6 +19,7 @@ pub mod floor;
 mod moments;
 mod raftd;
 mod usage;
+mod valkey;
 pub mod writers;
 
 use std::future::Future;
@@ -28,6 +29,7 @@ use bytes::Bytes;
 
 pub use command::main;
 pub use raftd::Raftd;
+pub use valkey::Valkey;
 pub use writers::Writers;
 
 /// The consistency of a read.
@@ -64,4 +66,10 @@ pub trait Target: Clone + Send + Sync + 'static {
 
     /// Makes a backup. Returns its size in bytes.
     fn back_up(&self) -> impl Future<Output = Result<u64>> + Send;
+
+    /// Deletes all keys.
+    fn delete_all(&self) -> impl Future<Output = Result<()>> + Send;
+
+    /// Compacts all of the history.
+    fn compact(&self) -> impl Future<Output = Result<()>> + Send;
 }

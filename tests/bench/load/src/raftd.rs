@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use bytes::Bytes;
-use kv_client::{Client, ClientConfig, Consistency, Operation, Transaction};
+use kv_client::{Client, ClientConfig, Consistency, Keys, Operation, Transaction};
 
 use crate::{Read, Target};
 
@@ -54,5 +54,17 @@ impl Target for Raftd {
             bytes += piece.data.len() as u64;
         }
         Ok(bytes)
+    }
+
+    async fn delete_all(&self) -> Result<()> {
+        self.0.delete_keys(Keys::Prefix(Bytes::new())).await?;
+        Ok(())
+    }
+
+    async fn compact(&self) -> Result<()> {
+        // The latest revision is never compacted, and may be a large one.
+        let latest = self.0.set("compacted", "").await?.revision;
+        self.0.compact(latest).await?;
+        Ok(())
     }
 }

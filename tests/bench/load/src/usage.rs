@@ -45,6 +45,8 @@ pub(crate) struct Usage {
     log_files: BTreeMap<PathBuf, u64>,
     /// The memory of the server that uses the most.
     resident_bytes: u64,
+    /// The most that any has had since its start.
+    peak_resident_bytes: u64,
 }
 
 /// The resources that all servers together used per operation.
@@ -63,6 +65,8 @@ pub(crate) struct Spent {
     filled_ahead_bytes_per_op: f64,
     /// The memory of the server that uses the most.
     resident_bytes: u64,
+    /// The most that any has had since its start.
+    peak_resident_bytes: u64,
 }
 
 impl Usage {
@@ -78,6 +82,8 @@ impl Usage {
                 of_threads(&process, "snapshot", |thread| number_after(&thread.join("io"), "write_bytes:"))?;
             let resident = number_after(&process.join("status"), "VmRSS:")? * 1_024;
             usage.resident_bytes = usage.resident_bytes.max(resident);
+            let peak = number_after(&process.join("status"), "VmHWM:")? * 1_024;
+            usage.peak_resident_bytes = usage.peak_resident_bytes.max(peak);
             usage.log_files.extend(log_files(&server.folder)?);
         }
         if let Some(server) = servers.first() {
@@ -102,6 +108,7 @@ impl Usage {
             snapshot_bytes_per_op: per(snapshot_bytes, operations),
             filled_ahead_bytes_per_op: per(filled_bytes, operations),
             resident_bytes: self.resident_bytes,
+            peak_resident_bytes: self.peak_resident_bytes,
         }
     }
 }

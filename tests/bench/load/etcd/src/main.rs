@@ -1,12 +1,12 @@
 //! The load generator for etcd, through the crate `etcd-client`.
 
-use std::sync::Arc;
+use std::sync::{Arc};
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::Duration;
+use std::time::{Duration};
 
 use anyhow::{Context, Result};
-use bytes::Bytes;
-use etcd_client::{Client, GetOptions, Txn, TxnOp};
+use bytes::{Bytes};
+use etcd_client::{Client, DeleteOptions, GetOptions, Txn, TxnOp};
 use raftd_load::{Read, Target};
 use tokio::time::{sleep, timeout};
 
@@ -94,6 +94,17 @@ impl Target for Etcd {
             bytes += piece.blob().len() as u64;
         }
         Ok(bytes)
+    }
+
+    async fn delete_all(&self) -> Result<()> {
+        self.first().delete("", Some(DeleteOptions::new().with_all_keys())).await?;
+        Ok(())
+    }
+
+    async fn compact(&self) -> Result<()> {
+        let written = self.first().put("compacted", "", None).await?;
+        self.first().compact(written.header().context("a response has a header")?.revision(), None).await?;
+        Ok(())
     }
 }
 

@@ -1,0 +1,130 @@
+//! Valkey as a target, with writes as durable as raftd's: `WAITAOF 1 1` waits until the primary and one replica have synced them.
+//!
+//! That command blocks its connection. So the writes that are waiting on a connection are sent together and share one, which is
+//! the fastest way to use it, and one that general client libraries do not take.
+
+use anyhow::{Context, Result, bail, ensure};
+use bytes::Bytes;
+use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
+use tokio::net::TcpStream;
+use tokio::sync::{mpsc, oneshot};
+
+use crate::{Read, Target};
+
+/// More than the requests in flight on one connection.
+const MAX_WAITING: usize = 1 << 14;
+
+/// A connection to Valkey.
+#[derive(Clone, Debug)]
+pub struct Valkey(mpsc::Sender<Request>);
+
+#[derive(Debug)]
+struct Request {
+    words: Vec<Bytes>,
+    is_write: bool,
+    reply: oneshot::Sender<Option<Bytes>>,
+}
+
+impl Valkey {
+    async fn call(&self, command: &'static str, arguments: impl IntoIterator<Item = Bytes>) -> Result<Option<Bytes>> {
+        let (reply, replied) = oneshot::channel();
+        let words = [command.into()].into_iter().chain(arguments).collect();
+        let is_sent = self.0.send(Request { words, is_write: matches!(command, "SET" | "MSET"), reply }).await.is_ok();
+        replied.await.ok().filter(|_| is_sent).with_context(|| format!("{command} has failed"))
+    }
+
+    async fn info(&self, section: &'static str) -> Result<String> {
+        Ok(String::from_utf8(self.call("INFO", [section.into()]).await?.unwrap_or_default().into())?)
+    }
+}
+
+impl Target for Valkey {
+    const NAME: &'static str = "valkey";
+
+    async fn connect(endpoints: &[String]) -> Result<Self> {
+        let stream = TcpStream::connect(endpoints.first().context("no endpoints given")?).await?;
+        stream.set_nodelay(true)?;
+        let (requests, waiting) = mpsc::channel(MAX_WAITING);
+        tokio::spawn(serve(BufReader::new(stream), waiting));
+        Ok(Self(requests))
+    }
+
+    async fn put(&self, key: Bytes, value: Bytes) -> Result<()> {
+        self.call("SET", [key, value]).await.map(drop)
+    }
+
+    async fn put_all(&self, pairs: Vec<(Bytes, Bytes)>) -> Result<()> {
+        self.call("MSET", pairs.into_iter().flat_map(<[Bytes; 2]>::from)).await.map(drop)
+    }
+
+    async fn get(&self, key: Bytes, _: Read) -> Result<Option<Bytes>> {
+        self.call("GET", [key]).await
+    }
+
+    async fn put_with_retries(&self, key: Bytes, value: Bytes) -> Result<()> {
+        // The primary never changes.
+        self.put(key, value).await
+    }
+
+    async fn leader(endpoints: &[String]) -> Result<Option<String>> {
+        let replication = Self::connect(endpoints).await?.info("replication").await?;
+        Ok(endpoints.first().filter(|_| replication.matches("state=online").count() + 1 == endpoints.len()).cloned())
+    }
+
+    async fn back_up(&self) -> Result<u64> {
+        bail!("Valkey writes its backups to its own disk")
+    }
+
+    async fn delete_all(&self) -> Result<()> {
+        self.call("FLUSHALL", []).await.map(drop)
+    }
+
+    async fn compact(&self) -> Result<()> {
+        // There is no history.
+        Ok(())
+    }
+}
+
+/// Sends the waiting requests together. An error ends the connection, and with it all of them.
+async fn serve(mut stream: BufReader<TcpStream>, mut waiting: mpsc::Receiver<Request>) -> Result<()> {
+    let (mut batch, mut out) = (Vec::new(), Vec::new());
+    while waiting.recv_many(&mut batch, usize::MAX).await > 0 {
+        let has_writes = batch.iter().any(|request| request.is_write);
+        batch.iter().for_each(|request| encode(&request.words, &mut out));
+        if has_writes {
+            encode(&["WAITAOF", "1", "1", "0"].map(Bytes::from), &mut out);
+        }
+        stream.write_all(&out).await?;
+        out.clear();
+        let mut replies = Vec::with_capacity(batch.len());
+        // The reply to `WAITAOF` is a list of two numbers.
+        for _ in 0..batch.len() + if has_writes { 3 } else { 0 } {
+            replies.push(read_reply(&mut stream).await?);
+        }
+        batch.drain(..).zip(replies).for_each(|(request, reply)| _ = request.reply.send(reply));
+    }
+    Ok(())
+}
+
+fn encode(words: &[Bytes], out: &mut Vec<u8>) {
+    let head = |kind: char, count: usize, out: &mut Vec<u8>| out.extend(format!("{kind}{count}\r\n").bytes());
+    head('*', words.len(), out);
+    for word in words {
+        head('$', word.len(), out);
+        out.extend_from_slice(word);
+        out.extend_from_slice(b"\r\n");
+    }
+}
+
+/// Reads one item of a reply, and returns it if it is a string of any length.
+async fn read_reply(stream: &mut BufReader<TcpStream>) -> Result<Option<Bytes>> {
+    let mut line = String::new();
+    ensure!(stream.read_line(&mut line).await? > 0 && !line.starts_with('-'), "the server says {line:?}");
+    let Some(Ok(length)) = line.strip_prefix('$').map(|length| length.trim_end().parse::<usize>()) else {
+        return Ok(None);
+    };
+    let mut value = vec![0; length + 2];
+    stream.read_exact(&mut value).await?;
+    value.truncate(length);
+    Ok(Some(value.into()))
+}
