@@ -206,6 +206,34 @@ fn local_read_waits_for_a_snapshot_to_be_restored() {
     assert!(cluster.replica(follower).status().counters.snapshots_installed > 0);
 }
 
+/// A machine may drop its state as soon as the restore begins.
+#[test]
+fn local_read_of_any_revision_waits_while_a_snapshot_is_restored() {
+    let mut cluster = Cluster::new(3, 1);
+    cluster.snapshot_threshold_bytes = 300;
+    cluster.start_all();
+    cluster.settle();
+    let (leader, follower) = (cluster.leader(), cluster.follower());
+    cluster.isolate(follower);
+    let writes: Vec<Request> = (0..100).map(|_| propose_and_wait(&mut cluster, leader)).collect();
+    cluster.run_for(Duration::from_secs(1));
+    cluster.heal();
+    let until = cluster.now.after(Duration::from_secs(60));
+    while !cluster.replica(follower).is_restoring() {
+        assert!(cluster.now < until, "no snapshot arrives");
+        if !cluster.step() {
+            cluster.pass_time_to(until);
+        }
+    }
+    cluster.stalled.insert(follower);
+    let read = cluster.read_local(follower, 0);
+    cluster.run_for(Duration::from_millis(50));
+    assert_eq!(cluster.answer(read), None);
+    cluster.stalled.clear();
+    assert_eq!(cluster.wait_for_answer(read), Answer::ReadReady);
+    assert!(!cluster.read_result(read).is_empty() && writes.starts_with(cluster.read_result(read)));
+}
+
 #[test]
 fn pending_local_reads_are_limited_and_answered_when_the_server_stops() {
     const LIMIT: u64 = 65_536;
