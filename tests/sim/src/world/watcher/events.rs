@@ -63,14 +63,14 @@ impl World {
         let event = self.checkers.ledger.reference().events(change.revision).find(|event| event.key() == change.key);
         let expected = event.map(|event| KeyChange { last: change.last, ..event.to_change(previous) });
         if expected.as_ref() != Some(&change) {
-            let what = format!("watcher {watcher} is told {change:?} instead of {expected:?}");
+            let what = format!("watcher {watcher} receives {change:?} instead of {expected:?}");
             self.require_property("Watches are ordered and complete", Err(what));
         }
         if let Some(previewed) = self.watcher(watcher).preview.pop_front() {
             self.coverage.count(Count::Previewed);
             let is_all = self.watcher(watcher).preview.is_empty();
             if previewed != change || is_all != change.last {
-                let what = format!("watcher {watcher} is told {change:?} after the preview {previewed:?}");
+                let what = format!("watcher {watcher} receives {change:?} after the preview {previewed:?}");
                 self.require_property("Watches are ordered and complete", Err(what));
             }
         }
@@ -83,7 +83,7 @@ impl World {
     pub(super) fn progress_is_answered(&mut self, watcher: usize, revision: Revision) {
         self.coverage.count(Count::ProgressAnswered);
         if let Some(next) = self.watcher(watcher).next.filter(|next| next.revision > revision.next()) {
-            let what = format!("watcher {watcher} is told that it has nothing beyond {revision}, and is at {next:?}");
+            let what = format!("watcher {watcher} learns that it has nothing beyond {revision}, and is at {next:?}");
             self.require_property("Watches are ordered and complete", Err(what));
         }
         self.watch_progresses(watcher, revision);
@@ -131,7 +131,7 @@ impl World {
             std::mem::take(&mut this.orders).into_iter().map(|order| (order, this.expected(ledger, next, order)));
         let (right, wrong): (Vec<_>, Vec<_>) = orders.partition(|(_, (expected, _))| expected.as_ref() == Some(event));
         let Some(&(_, (_, after))) = right.first() else {
-            let what = format!("watcher {watcher} is told {event:?} instead of {wrong:?}");
+            let what = format!("watcher {watcher} receives {event:?} instead of {wrong:?}");
             return self.require_property("Watches are ordered and complete", Err(what));
         };
         this.orders = right.iter().map(|(order, _)| *order).collect();
@@ -150,7 +150,7 @@ impl World {
         let (missed, _) = this.expected(&self.checkers.ledger, next, Order::Keys);
         if let Some(missed) = missed.filter(|missed| missed.revision <= revision) {
             let what =
-                format!("watcher {watcher} is told that it has everything up to {revision}, and lacks {missed:?}");
+                format!("watcher {watcher} learns that it has everything up to {revision}, and lacks {missed:?}");
             self.require_property("Watches are ordered and complete", Err(what));
         } else if is_new {
             self.watcher(watcher).next = Some(Position { revision: revision.next(), delivered: 0 });
@@ -171,9 +171,7 @@ impl World {
         self.coverage.count(Count::WatchCompacted);
         let is_so = asked < oldest && oldest <= forgotten;
         let verdict = is_so.then_some(()).ok_or_else(|| {
-            format!(
-                "watcher {watcher} at {asked} is told that history begins at {oldest}, and it begins at {forgotten}"
-            )
+            format!("watcher {watcher} at {asked} learns that history begins at {oldest}, and it begins at {forgotten}")
         });
         self.require_property("Only compacted revisions are reported as compacted", verdict);
         if let (Some(store), None) = (self.store_of(link.node), self.scenario.settings.pinned_bytes) {
