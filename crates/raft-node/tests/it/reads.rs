@@ -188,8 +188,8 @@ fn local_read_waits_for_a_restarted_server_to_replay_its_log() {
     assert_eq!(cluster.read_result(read), [write]);
 }
 
-#[test]
-fn local_read_waits_for_a_snapshot_to_be_restored() {
+/// A cluster, its isolated follower, and the writes that this one has missed.
+fn with_follower_behind_a_snapshot() -> (Cluster, NodeId, Vec<Request>) {
     let mut cluster = Cluster::new(3, 1);
     cluster.snapshot_threshold_bytes = 300;
     cluster.start_all();
@@ -198,6 +198,12 @@ fn local_read_waits_for_a_snapshot_to_be_restored() {
     cluster.isolate(follower);
     let writes: Vec<Request> = (0..100).map(|_| propose_and_wait(&mut cluster, leader)).collect();
     cluster.run_for(Duration::from_secs(1));
+    (cluster, follower, writes)
+}
+
+#[test]
+fn local_read_waits_for_a_snapshot_to_be_restored() {
+    let (mut cluster, follower, writes) = with_follower_behind_a_snapshot();
     let read = cluster.read_local(follower, 100);
     assert_eq!(cluster.answer(read), None);
     cluster.heal();
@@ -209,14 +215,7 @@ fn local_read_waits_for_a_snapshot_to_be_restored() {
 /// A machine may drop its state as soon as the restore begins.
 #[test]
 fn local_read_of_any_revision_waits_while_a_snapshot_is_restored() {
-    let mut cluster = Cluster::new(3, 1);
-    cluster.snapshot_threshold_bytes = 300;
-    cluster.start_all();
-    cluster.settle();
-    let (leader, follower) = (cluster.leader(), cluster.follower());
-    cluster.isolate(follower);
-    let writes: Vec<Request> = (0..100).map(|_| propose_and_wait(&mut cluster, leader)).collect();
-    cluster.run_for(Duration::from_secs(1));
+    let (mut cluster, follower, writes) = with_follower_behind_a_snapshot();
     cluster.heal();
     let until = cluster.now.after(Duration::from_secs(60));
     while !cluster.replica(follower).is_restoring() {
