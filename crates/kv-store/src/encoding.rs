@@ -28,6 +28,14 @@ impl<'a> Reader<'a> {
         Some(*taken)
     }
 
+    /// Skips so many varints, without checking their sizes.
+    pub(crate) fn skip_varints(&mut self, count: usize) -> Option<()> {
+        for _ in 0..count {
+            self.take(self.rest.iter().position(|byte| *byte < 0x80)? + 1)?;
+        }
+        Some(())
+    }
+
     /// A varint, as postcard writes it.
     pub(crate) fn varint(&mut self) -> Option<u64> {
         let (number, rest) = postcard::take_from_bytes(self.rest).ok()?;

@@ -230,8 +230,9 @@ fn decode_header<'a>(bytes: &Bytes, part: &'a [u8]) -> Result<(SessionHeader, Pr
 
 /// The bytes of the [`Command`] in an envelope; `None` if it holds none.
 pub(super) fn command_of(envelope: &[u8]) -> Option<&[u8]> {
-    let mut reader = Reader { rest: envelope.strip_prefix(&[ENVELOPE_VERSION])? };
-    session(&mut reader)?;
+    let mut reader = Reader { rest: envelope };
+    reader.array::<FIXED_BYTES>().filter(|[version, ..]| *version == ENVELOPE_VERSION)?;
+    reader.skip_varints(3)?;
     let principal_bytes = usize::try_from(reader.varint()?).ok()?;
     reader.rest.get(principal_bytes..)
 }

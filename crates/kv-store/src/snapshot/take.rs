@@ -15,7 +15,7 @@ use crate::session::Sessions;
 use crate::store::{Key, Store, Versions, View};
 
 /// How many keys are loaded ahead, and for how many bytes of a piece one of their versions is.
-const KEYS_AHEAD: usize = 16;
+const KEYS_AHEAD: usize = 32;
 const BYTES_A_VERSION_AHEAD: usize = 64;
 /// A piece is allocated at once: for its budget up to this size, and for a small version beyond it.
 const MAX_RESERVED_BYTES: usize = 1 << 20;

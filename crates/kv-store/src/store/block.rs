@@ -23,7 +23,7 @@ use crate::model::{LeaseId, Revision};
 /// With more bytes of key and value a block is large. Copying and hashing more would cost more than the rest of a write.
 const MAX_SMALL_BYTES: usize = 1 << 10;
 /// The eight numbers of a block at their longest.
-const MAX_NUMBER_BYTES: usize = 8 * 10;
+const MAX_NUMBER_BYTES: usize = 8 * 9;
 /// The size of the largest small block.
 pub(super) const MAX_SMALL_BLOCK_BYTES: usize = MAX_SMALL_BYTES + MAX_NUMBER_BYTES;
 
@@ -73,7 +73,7 @@ pub(super) struct Links {
 impl Block {
     /// The first version of a key.
     pub(crate) fn unlinked(key: &[u8], version: Version<'_>) -> Self {
-        Record { key, version, links: Links::default() }.to_block(&mut Vec::new())
+        Record { key, version, links: Links::default() }.to_block(&mut Vec::with_capacity(MAX_SMALL_BLOCK_BYTES))
     }
 
     pub(super) fn as_ref(&self) -> BlockRef<'_> {
@@ -108,14 +108,15 @@ impl<'a> BlockRef<'a> {
         self.fields().key()
     }
 
-    #[inline]
+    // Most callers need only a few fields, and the others are not decoded once this is inlined.
+    #[inline(always)]
     pub(super) fn record(self) -> Record<'a> {
         let mut fields = self.fields();
         let (key, mod_revision, depth) = (fields.key(), fields.number(), fields.number());
         let (previous, further) = if depth == 0 { (0, 0) } else { (fields.number(), fields.number()) };
         let became = NonZeroU64::new(fields.number()).map(|version| Value {
             version: version.get(),
-            create_revision: Revision(mod_revision - fields.number()),
+            create_revision: Revision(mod_revision.wrapping_sub(fields.number())),
             lease: NonZeroU64::new(fields.number()).map(LeaseId),
             bytes: match self {
                 Self::Small(_) => ValueBytes::Plain(fields.0),
@@ -189,14 +190,21 @@ impl Record<'_> {
     }
 }
 
-/// Writes seven bits per byte, the lowest first, and sets the top bit of all bytes but the last.
+/// The most bits that a number of up to eight bytes has.
+const MAX_SHORT_BITS: u32 = 56;
+
+/// Writes seven bits per byte, like a common varint, but the size comes first: as so many trailing zeros of the first byte as
+/// further bytes follow. So a number is read in one step, whatever its size. After a zero byte come all 64 bits.
 #[inline]
-fn put_number(buffer: &mut Vec<u8>, mut number: u64) {
-    while number >= 0x80 {
-        buffer.push(number.to_le_bytes()[0] | 0x80);
-        number >>= 7;
+fn put_number(buffer: &mut Vec<u8>, number: u64) {
+    if number >> MAX_SHORT_BITS != 0 {
+        buffer.push(0);
+        return buffer.extend_from_slice(&number.to_le_bytes());
     }
-    buffer.push(number.to_le_bytes()[0]);
+    let further = (number | 1).ilog2() / 7;
+    let end = buffer.len() + 1 + further as usize;
+    buffer.extend_from_slice(&((number << 1 | 1) << further).to_le_bytes());
+    buffer.truncate(end);
 }
 
 /// The rest of a block. It was written by this process, so it is not validated.
@@ -205,15 +213,23 @@ struct Fields<'a>(&'a [u8]);
 impl<'a> Fields<'a> {
     #[inline]
     fn number(&mut self) -> u64 {
-        let (mut number, mut shift) = (0, 0_u32);
-        while let Some(&byte) = self.0.split_off_first() {
-            number |= u64::from(byte & 0x7f).wrapping_shl(shift);
-            if byte < 0x80 {
-                break;
-            }
-            shift = shift.wrapping_add(7);
-        }
+        let word = self.word();
+        let size_bytes = word.trailing_zeros() + 1;
+        let (size_bytes, number) = match size_bytes {
+            ..=8 => (size_bytes as usize, word << (64 - 8 * size_bytes) >> (64 - 7 * size_bytes)),
+            _ => (9, Self(self.0.get(1..).unwrap_or_default()).word()),
+        };
+        self.0 = self.0.get(size_bytes..).unwrap_or_default();
         number
+    }
+
+    /// The next eight bytes, with zeros for those after the end.
+    #[inline]
+    fn word(&self) -> u64 {
+        match self.0.first_chunk() {
+            Some(bytes) => u64::from_le_bytes(*bytes),
+            None => self.0.iter().rev().fold(0, |word, byte| word << 8 | u64::from(*byte)),
+        }
     }
 
     #[inline]
@@ -230,7 +246,8 @@ mod tests {
     #[test]
     fn a_block_says_what_was_written_at_every_size_of_its_numbers_and_bytes() {
         let filler = vec![7; 2 * MAX_SMALL_BYTES];
-        let numbers = [1, 0x7f, 0x80, 0x3fff, 0x4000, 1 << 32, u64::MAX];
+        let numbers =
+            [1, 0x7f, 0x80, 0x3fff, 0x4000, 1 << 32, (1 << MAX_SHORT_BITS) - 1, 1 << MAX_SHORT_BITS, u64::MAX];
         let sizes = [(1, 0), (128, 128), (1, MAX_SMALL_BYTES - 1), (1, MAX_SMALL_BYTES), (2 * MAX_SMALL_BYTES, 0)];
         for (number, (key_bytes, value_bytes)) in numbers.into_iter().flat_map(|n| sizes.map(|size| (n, size))) {
             let (bytes, lease) = (ValueBytes::Plain(&filler[..value_bytes]), NonZeroU64::new(number - 1).map(LeaseId));

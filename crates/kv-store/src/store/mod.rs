@@ -6,7 +6,7 @@
 //! | file | content |
 //! |---|---|
 //! | `block`, `version` | one version of a key: in memory, and as its readers see it |
-//! | `table`, `index` | the latest version of each key; the tree that lists and counts them |
+//! | `table`, `index`, `hints` | the latest version of each key; the tree that lists and counts them; a shortcut to single ones |
 //! | `undo_log`, `history` | the versions that each revision replaced; the links between those of one key |
 //! | `notes`, `event` | what watches learn of a revision |
 //! | `reading`, `writing` | reads at any revision; changes, which become visible as one revision |
@@ -16,6 +16,7 @@
 mod block;
 mod event;
 mod hash;
+mod hints;
 mod history;
 mod index;
 mod key;

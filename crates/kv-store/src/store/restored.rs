@@ -1,9 +1,14 @@
 //! The keys of a snapshot, as they are added to a store (rule 9).
 //!
 //! A snapshot has its versions key by key, and the undo log needs them revision by revision. So each key begins with its version
-//! at the base, and the later ones are replayed once all are there. Does not own: reading and validating the stream (`snapshot`).
+//! at the base, and the later ones are replayed once all are there. Until then they wait in spans of consecutive revisions: a span
+//! fits the processor's caches, and once it is replayed, the log takes over its memory.
+//!
+//! Does not own: reading and validating the stream (`snapshot`).
 
-use super::block::{Block, Record};
+use std::collections::BTreeMap;
+
+use super::block::{Block, BlockRef, Record};
 use super::history::next_links;
 use super::table::{KeyTable, overwrite};
 use super::undo_log::UndoLog;
@@ -11,42 +16,69 @@ use super::writing::log_creation;
 use super::{Store, cost, live_bytes};
 use crate::model::Revision;
 
+/// How many revisions a span has.
+const SPAN_REVISIONS: u64 = 1 << 14;
+/// For how many changes the memory is loaded at once.
+const CHANGES_AHEAD: usize = 32;
+
 /// The keys so far, in order.
 #[derive(Debug)]
 pub(crate) struct RestoredKeys {
     oldest: Revision,
     /// The first version of each key.
     rows: Vec<Block>,
-    /// The changes since the oldest revision, key by key.
+    /// The changes since the oldest revision, by the quotient of their revision and [`SPAN_REVISIONS`].
+    spans: BTreeMap<u64, Span>,
+}
+
+/// The changes of some consecutive revisions, key by key.
+#[derive(Debug)]
+struct Span {
     changes: Vec<Change>,
+    /// The versions that they have made, in chunks of the size that the store's log needs.
+    blocks: UndoLog,
 }
 
 #[derive(Debug)]
 struct Change {
     revision: Revision,
     row: usize,
-    /// What it made of the key; `None` if that is the key's first version.
-    block: Option<Block>,
+    /// Where its version is among the span's blocks; 0 if that is the first one of the key, which is in the row.
+    position: u64,
 }
 
 impl RestoredKeys {
     /// No keys yet, of a store that can be read from `oldest` on.
     pub(crate) const fn since(oldest: Revision) -> Self {
-        Self { oldest, rows: Vec::new(), changes: Vec::new() }
+        Self { oldest, rows: Vec::new(), spans: BTreeMap::new() }
     }
 
     /// Adds the next version of the last key, or the first one of the next key.
     pub(crate) fn push(&mut self, block: Block) {
         let revision = block.version().mod_revision;
-        if self.rows.last().is_some_and(|last| last.key() == block.key()) {
-            return self.changes.push(Change { revision, row: self.rows.len() - 1, block: Some(block) });
+        let is_first = self.rows.last().is_none_or(|last| last.key() != block.key());
+        if is_first && revision < self.oldest {
+            return self.rows.push(block);
         }
-        self.changes.extend((revision >= self.oldest).then_some(Change {
-            revision,
-            row: self.rows.len(),
-            block: None,
-        }));
-        self.rows.push(block);
+        let new_span = || Span { changes: Vec::new(), blocks: UndoLog::starting_at(revision) };
+        let span = self.spans.entry(revision.0 / SPAN_REVISIONS).or_insert_with(new_span);
+        let position = if is_first { 0 } else { span.blocks.next_position() };
+        if is_first {
+            self.rows.push(block);
+        } else {
+            span.blocks.push_block(block, false, 0);
+        }
+        span.changes.push(Change { revision, row: self.rows.len() - 1, position });
+    }
+}
+
+impl Span {
+    /// Loads the blocks that these changes need into the processor's caches.
+    fn prefetch(&self, changes: &[Change], rows: &[Block]) {
+        let replaced = changes.iter().filter_map(|change| rows.get(change.row)).map(Block::as_ref);
+        let blocks: Vec<_> =
+            replaced.chain(changes.iter().filter_map(|change| self.blocks.get(change.position))).collect();
+        blocks.into_iter().for_each(BlockRef::prefetch);
     }
 }
 
@@ -69,28 +101,38 @@ impl Store {
 
     /// Adds all keys of a snapshot. `false` unless each revision of the history has changed one, and no other revision has.
     pub(crate) fn restore(&mut self, keys: RestoredKeys) -> bool {
-        let RestoredKeys { mut rows, mut changes, .. } = keys;
-        changes.sort_unstable_by_key(|change| (change.revision, change.row));
-        let (mut changes, mut buffer) = (changes.into_iter().peekable(), Vec::new());
-        for revision in (self.log.first_revision().0..=self.revision.0).map(Revision) {
-            while let Some(Change { row, block, .. }) = changes.next_if(|change| change.revision == revision) {
-                let row = rows.get_mut(row).expect("the key came before its changes");
-                self.history_bytes += replay(&mut self.log, row, block.as_ref(), &mut buffer);
+        let (RestoredKeys { mut rows, spans, .. }, mut buffer) = (keys, Vec::new());
+        let mut open = self.log.first_revision();
+        for mut span in spans.into_values() {
+            span.changes.sort_unstable_by_key(|change| (change.revision, change.row));
+            for changes in span.changes.chunks(CHANGES_AHEAD) {
+                span.prefetch(changes, &rows);
+                for change in changes {
+                    if change.revision == open.next() && !self.log.open().is_empty() {
+                        self.log.finish_revision();
+                        open = open.next();
+                    }
+                    if change.revision != open {
+                        return false;
+                    }
+                    let row = rows.get_mut(change.row).expect("the key came before its changes");
+                    self.history_bytes += replay(&mut self.log, row, span.blocks.get(change.position), &mut buffer);
+                }
             }
-            if self.log.open().is_empty() {
-                return false;
-            }
+        }
+        if !self.log.open().is_empty() {
             self.log.finish_revision();
+            open = open.next();
         }
         self.table = KeyTable::from_sorted(rows);
-        changes.next().is_none()
+        open == self.revision.next()
     }
 }
 
 /// Adds a change of `row` to the log, and returns its cost.
-fn replay(log: &mut UndoLog, row: &mut Block, next: Option<&Block>, buffer: &mut Vec<u8>) -> u64 {
+fn replay(log: &mut UndoLog, row: &mut Block, next: Option<BlockRef<'_>>, buffer: &mut Vec<u8>) -> u64 {
     let old = row.record();
-    let Some(next) = next.map(Block::record) else {
+    let Some(next) = next.map(BlockRef::record) else {
         let cost = cost(old.key, 0);
         log_creation(log, old.key, cost);
         return cost;

@@ -3,22 +3,18 @@
 //! Owns: the row of each key. A deleted key keeps its row, as a tombstone, until its deletion is swept. Does not own: earlier
 //! versions (`undo_log`).
 //!
-//! To find a key in a tree takes a dozen cache misses, one after the other. A hint names the rows of the last two keys with
-//! this hash. A row has its key, and if both are other ones, the tree decides. So hash values, and keys that a client chooses to
-//! collide, affect only the time, and never the longest one.
+//! To find a key in a tree takes a dozen cache misses, one after the other, so `hints` are asked first. A row has its key, and if no
+//! hint is right, the tree decides. So hash values, and keys that a client chooses to collide, affect only the time, and never the
+//! longest one.
 
-use xxhash_rust::xxh3::xxh3_64;
-
-use super::block::{Block, Record};
+use super::block::{Block, BlockRef, Record};
+use super::hints::{Hints, KeyPrint};
 use super::index::{Entry, Index};
 use super::undo_log::Replaced;
 use crate::model::Revision;
 
-/// Enough for all but a few keys to be named by their hint.
-const HINTS_PER_ROW: usize = 2;
-/// With more than four million keys some share a hint: the store stops while the table grows, 21 ms for the last time.
-const MAX_HINTS: usize = 1 << 23;
-
+/// How many keys a server loads ahead at a time.
+const USUAL_PREFETCH: usize = 32;
 /// The capacity that is never given back.
 const LEAST_ROOM: usize = 4_096;
 
@@ -28,8 +24,7 @@ pub(super) struct KeyTable {
     /// In no order. The last one takes the place of one that is removed.
     rows: Vec<Block>,
     index: Index,
-    /// The likely rows of a key, by the last bits of its hash. As many as [`hints_for`] returns, or more.
-    hints: Vec<[u32; 2]>,
+    hints: Hints,
     /// The size of all blocks.
     block_bytes: usize,
     /// Scratch space for a new block.
@@ -50,7 +45,7 @@ impl KeyTable {
             let since = version.became.map_or(version.mod_revision, |value| value.create_revision);
             Entry { row, exists: version.became.is_some(), since }
         });
-        let (index, hints) = (Index::from_sorted(&rows, entries), vec![[0; 2]; hints_for(rows.len())]);
+        let (index, hints) = (Index::from_sorted(&rows, entries), Hints::for_rows(rows.len()));
         let block_bytes = rows.iter().map(|block| block.as_ref().size_bytes()).sum();
         let mut table = Self { rows, index, hints, block_bytes, buffer: Vec::new() };
         for row in 0..table.next_row() {
@@ -61,7 +56,7 @@ impl KeyTable {
 
     /// About how much memory it takes.
     pub(super) fn size_bytes(&self) -> usize {
-        self.block_bytes + self.rows.len() * (size_of::<Block>() + size_of::<Entry>()) + size_of_val(&*self.hints)
+        self.block_bytes + self.rows.len() * (size_of::<Block>() + size_of::<Entry>()) + self.hints.size_bytes()
     }
 
     // --- reading -------------------------------------------------------------------------------------------------
@@ -88,10 +83,13 @@ impl KeyTable {
     /// Reads the hints of all keys, then their rows, then their blocks: within each step no address depends on a cache miss, so
     /// the processor waits for them together.
     pub(super) fn prefetch<'a>(&self, keys: impl Iterator<Item = &'a [u8]>) {
-        let places: Vec<usize> = keys.map(|key| self.hint_index(key)).collect();
-        let hints: Vec<[u32; 2]> = places.iter().filter_map(|place| self.hints.get(*place).copied()).collect();
-        let rows = hints.as_flattened().iter().filter_map(|row| self.rows.get(*row as usize));
-        rows.map(Block::as_ref).collect::<Vec<_>>().iter().for_each(|block| block.prefetch());
+        let mut prints = Vec::with_capacity(USUAL_PREFETCH);
+        prints.extend(keys.map(KeyPrint::of));
+        prints.iter().for_each(|print| self.hints.prefetch(*print));
+        let mut blocks = Vec::with_capacity(prints.len());
+        let rows = prints.iter().map(|print| self.hints.rows(*print).next()).collect::<Vec<_>>().into_iter().flatten();
+        blocks.extend(rows.filter_map(|row| self.rows.get(row as usize)).map(Block::as_ref));
+        blocks.into_iter().for_each(BlockRef::prefetch);
     }
 
     // --- writing -------------------------------------------------------------------------------------------------
@@ -102,10 +100,7 @@ impl KeyTable {
         self.block_bytes += block.as_ref().size_bytes();
         self.rows.push(block);
         self.index.insert(&self.rows, Entry { row, exists: true, since: record.version.mod_revision });
-        if self.hints.len() < hints_for(self.rows.len()) {
-            // One more bit of each hash counts, and either way the hint is where it was.
-            self.hints.extend_from_within(..);
-        }
+        self.hints.grow_for(self.rows.len());
         self.leave_hint(row);
         row
     }
@@ -137,8 +132,7 @@ impl KeyTable {
         }
         if self.rows.capacity() > LEAST_ROOM && self.rows.len() < self.rows.capacity() / 4 {
             self.rows.shrink_to(self.rows.capacity() / 2);
-            self.hints.truncate(hints_for(self.rows.capacity()));
-            self.hints.shrink_to_fit();
+            self.hints.shrink_for(self.rows.capacity());
         }
     }
 
@@ -147,18 +141,11 @@ impl KeyTable {
     /// The row of a key, if its hint is right.
     fn hinted(&self, key: &[u8]) -> Option<u32> {
         let has_key = |row: &u32| self.rows.get(*row as usize).is_some_and(|block| block.key() == key);
-        self.hints.get(self.hint_index(key))?.iter().copied().find(has_key)
+        self.hints.rows(KeyPrint::of(key)).find(has_key)
     }
 
     fn leave_hint(&mut self, row: u32) {
-        let place = self.hint_index(self.row(row).key());
-        if let Some([last, before]) = self.hints.get_mut(place) {
-            *before = std::mem::replace(last, row);
-        }
-    }
-
-    fn hint_index(&self, key: &[u8]) -> usize {
-        xxh3_64(key) as usize & (self.hints.len() - 1)
+        self.hints.leave(KeyPrint::of(self.row(row).key()), row);
     }
 
     /// The row of the next new key.
@@ -183,11 +170,6 @@ pub(super) fn overwrite(block: &mut Block, record: Record<'_>, buffer: &mut Vec<
         Block::Small(old) => keep(Replaced::Small(&old)),
         Block::Large(old) => keep(Replaced::Large(old)),
     }
-}
-
-/// How many hints there are for so many rows: a power of two.
-fn hints_for(rows: usize) -> usize {
-    (HINTS_PER_ROW * rows).next_power_of_two().min(MAX_HINTS)
 }
 
 #[cfg(test)]
@@ -249,10 +231,13 @@ mod tests {
         let names: Vec<Vec<u8>> = (0..1 << 15).map(|number: u32| format!("{number:016}").into_bytes()).collect();
         let mut table =
             KeyTable::from_sorted(names.iter().map(|name| record(name, 1).to_block(&mut Vec::new())).collect());
-        assert_eq!(table.hints.len(), HINTS_PER_ROW * names.len(), "the table is as full as it gets");
+        assert!(
+            Hints::for_rows(names.len() + 1).size_bytes() > table.hints.size_bytes(),
+            "they are as full as they get"
+        );
         assert!(names.iter().rev().all(|name| table.find_to_write(name).is_some()));
         let missed = names.iter().filter(|name| table.hinted(name).is_none()).count();
-        assert!(missed < names.len() / 25, "{missed} of {}", names.len());
+        assert!(missed < names.len() / 100, "{missed} of {}", names.len());
     }
 
     #[test]
@@ -261,6 +246,7 @@ mod tests {
         let names: Vec<Vec<u8>> = (0..100_000_u32).map(|number| number.to_be_bytes().to_vec()).collect();
         names.iter().for_each(|name| _ = table.insert(record(name, 1)));
         names.iter().for_each(|name| table.remove(table.find(name).unwrap()));
-        assert!(table.rows.capacity() <= LEAST_ROOM && table.hints.capacity() <= 2 * HINTS_PER_ROW * LEAST_ROOM);
+        assert!(table.rows.capacity() <= LEAST_ROOM);
+        assert!(table.hints.size_bytes() <= Hints::for_rows(2 * LEAST_ROOM).size_bytes());
     }
 }

@@ -11,13 +11,16 @@
 use std::collections::VecDeque;
 use std::ops::Range;
 
-use super::block::{BlockRef, LargeBlock, MAX_SMALL_BLOCK_BYTES};
+use super::block::{Block, BlockRef, LargeBlock, MAX_SMALL_BLOCK_BYTES};
 use crate::model::Revision;
 
 /// Each chunk is twice as large as the one before it, within these limits, so that a small store stays small.
 const CHUNK_BYTES: Range<usize> = MAX_SMALL_BLOCK_BYTES.next_power_of_two()..256 << 10;
 /// Large blocks do not fill a chunk, so their number ends it.
 const MAX_LARGE_BLOCKS: usize = 1 << 10;
+/// The distance of the positions whose chunks are noted. It is small enough that most positions are in the same chunk as the
+/// last noted one.
+const STRIDE: u64 = 128;
 /// The capacity of a queue that is never given back.
 const LEAST_ROOM: usize = 4_096;
 
@@ -25,6 +28,10 @@ const LEAST_ROOM: usize = 4_096;
 #[derive(Clone, Debug)]
 pub(super) struct UndoLog {
     chunks: VecDeque<Chunk>,
+    swept_chunks: usize,
+    /// For each [`STRIDE`] positions, how many chunks were before that of the first one, including the swept ones. A snapshot
+    /// looks up every version, and a binary search among the chunks would be half of its time.
+    strides: VecDeque<usize>,
     /// The positions that are not swept.
     kept: Range<u64>,
     first_revision: Revision,
@@ -73,8 +80,17 @@ pub(super) enum Replaced<'a> {
 impl UndoLog {
     /// No changes yet; the first one will be of `first_revision`, which is not 0.
     pub(super) fn starting_at(first_revision: Revision) -> Self {
-        let (chunks, revisions) = (VecDeque::new(), VecDeque::new());
-        Self { chunks, kept: 1..1, first_revision, first_start: 1, revisions, open_cost: 0, size_bytes: 0 }
+        Self {
+            chunks: VecDeque::new(),
+            swept_chunks: 0,
+            strides: VecDeque::from([0]),
+            kept: 1..1,
+            first_revision,
+            first_start: 1,
+            revisions: VecDeque::new(),
+            open_cost: 0,
+            size_bytes: 0,
+        }
     }
 
     /// How much memory its blocks and their places take.
@@ -96,9 +112,20 @@ impl UndoLog {
             Replaced::Large(large) => (0, BlockRef::Large(large).size_bytes()),
         };
         self.chunk_with_room(chunk_bytes).push(replaced, deletes);
+        if self.kept.end.is_multiple_of(STRIDE) {
+            self.strides.push_back(self.swept_chunks + self.chunks.len() - 1);
+        }
         self.kept.end += 1;
         self.open_cost += cost;
         self.size_bytes += size_of::<Change>() + size_bytes;
+    }
+
+    /// The same for a block that is not needed afterwards.
+    pub(super) fn push_block(&mut self, block: Block, deletes: bool, cost: u64) {
+        match block {
+            Block::Small(bytes) => self.push(Replaced::Small(&bytes), deletes, cost),
+            Block::Large(large) => self.push(Replaced::Large(large), deletes, cost),
+        }
     }
 
     fn chunk_with_room(&mut self, size_bytes: usize) -> &mut Chunk {
@@ -123,11 +150,14 @@ impl UndoLog {
     // --- reading -------------------------------------------------------------------------------------------------
 
     /// The block that the change at `position` has replaced, unless it is swept.
+    #[inline]
     pub(super) fn get(&self, position: u64) -> Option<BlockRef<'_>> {
         if !self.kept.contains(&position) {
             return None;
         }
-        let chunk = self.chunks.get(self.chunks.partition_point(|chunk| chunk.start <= position) - 1)?;
+        let stride = usize::try_from(position / STRIDE - self.kept.start / STRIDE).ok()?;
+        let first = self.strides.get(stride)?.saturating_sub(self.swept_chunks);
+        let chunk = (first..).map_while(|place| self.chunks.get(place)).find(|chunk| position < chunk.end())?;
         chunk.block(chunk.change(position))
     }
 
@@ -183,8 +213,13 @@ impl UndoLog {
             chunk.large.get_mut(number as usize).and_then(Option::take);
         }
         self.kept.start += 1;
-        if self.kept.start == chunk.start + chunk.changes.len() as u64 {
+        if self.kept.start == chunk.end() {
             self.chunks.pop_front();
+            self.swept_chunks += 1;
+        }
+        if self.kept.start.is_multiple_of(STRIDE) {
+            self.strides.pop_front();
+            give_back_room(&mut self.strides);
         }
         if self.revisions.pop_front_if(|first| first.end == self.kept.start).is_some() {
             (self.first_revision, self.first_start) = (self.first_revision.next(), self.kept.start);
@@ -215,6 +250,11 @@ impl Chunk {
         }
     }
 
+    /// The position after its last change.
+    const fn end(&self) -> u64 {
+        self.start + self.changes.len() as u64
+    }
+
     fn change(&self, position: u64) -> Change {
         let place = usize::try_from(position - self.start).unwrap_or(usize::MAX);
         *self.changes.get(place).expect("the position is in this chunk")
@@ -240,7 +280,6 @@ pub(super) fn give_back_room<T>(queue: &mut VecDeque<T>) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::store::block::Block;
     use crate::store::version::Version;
 
     /// Every seventh key is so long that its block is large, and so are all of some thousands.
@@ -255,10 +294,11 @@ mod tests {
         let mut log = UndoLog::starting_at(Revision(1));
         for position in 1..=CHANGES {
             assert_eq!(log.next_position(), position);
-            match Block::unlinked(&key(position), Version::tombstone(Revision(0))) {
-                Block::Small(bytes) => log.push(Replaced::Small(&bytes), position.is_multiple_of(2), 5),
-                Block::Large(large) => log.push(Replaced::Large(large), position.is_multiple_of(2), 5),
-            }
+            log.push_block(
+                Block::unlinked(&key(position), Version::tombstone(Revision(0))),
+                position.is_multiple_of(2),
+                5,
+            );
             if position.is_multiple_of(3) {
                 assert_eq!(log.open(), position - 2..position + 1);
                 log.finish_revision();
@@ -274,6 +314,8 @@ mod tests {
             log.pop(|key| deleted = Some(key.to_vec()));
             assert_eq!(deleted, position.is_multiple_of(2).then(|| key(position)));
             assert!(log.get(position).is_none());
+            let mut ahead = [1, STRIDE - 1, STRIDE].map(|distance| position + distance).into_iter();
+            assert!(ahead.all(|position| position > CHANGES || log.key(position) == key(position)));
         }
         assert!(log.chunks.is_empty() && log.size_bytes() <= LEAST_ROOM * size_of::<Finished>());
     }

@@ -5,7 +5,7 @@ use bytes::Bytes;
 
 use super::block::{Block, Links, Record};
 use super::history::next_links;
-use super::undo_log::{Replaced, UndoLog};
+use super::undo_log::UndoLog;
 use super::version::{Value, ValueBytes, Version};
 use super::{Store, cost, live_bytes};
 use crate::model::{Keys, LeaseId, MAX_KEY_BYTES, Revision};
@@ -100,8 +100,5 @@ impl Store {
 
 /// Adds the change that creates `key` where it had no version.
 pub(super) fn log_creation(log: &mut UndoLog, key: &[u8], cost: u64) {
-    match Block::unlinked(key, Version::tombstone(Revision(0))) {
-        Block::Small(bytes) => log.push(Replaced::Small(&bytes), false, cost),
-        Block::Large(large) => log.push(Replaced::Large(large), false, cost),
-    }
+    log.push_block(Block::unlinked(key, Version::tombstone(Revision(0))), false, cost);
 }

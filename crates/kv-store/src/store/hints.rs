@@ -1,0 +1,84 @@
+//! The likely row of a key, by its hash (ADR 0027). A hint may be missing or wrong: the table checks it.
+
+use std::hint::black_box;
+
+use xxhash_rust::xxh3::xxh3_64;
+
+/// With more than eight million keys many have no hint. The store stops while the hints grow, 21 ms for the last time.
+const MAX_BUCKETS: usize = 1 << 22;
+/// The lower bits of a hint are a row. The others are bits of the key's hash, so that the rows of other keys are rarely visited.
+const ROW_MASK: u32 = (1 << 26) - 1;
+
+/// The hints of the last four keys whose hashes end in the same bits, the latest first.
+type Bucket = [u32; 4];
+
+/// A bucket for each row, or more: enough for more than 99 in 100 keys to have a hint.
+#[derive(Clone, Debug)]
+pub(super) struct Hints(Vec<Bucket>);
+
+/// The hash of a key.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct KeyPrint(u64);
+
+impl KeyPrint {
+    pub(super) fn of(key: &[u8]) -> Self {
+        Self(xxh3_64(key))
+    }
+
+    /// The bits that are stored with its row.
+    const fn tag(self) -> u32 {
+        (self.0 >> 32) as u32 & !ROW_MASK
+    }
+}
+
+impl Hints {
+    pub(super) fn for_rows(rows: usize) -> Self {
+        Self(vec![Bucket::default(); buckets_for(rows)])
+    }
+
+    pub(super) const fn size_bytes(&self) -> usize {
+        self.0.capacity() * size_of::<Bucket>()
+    }
+
+    /// The rows that the key may be in, the most likely first.
+    pub(super) fn rows(&self, key: KeyPrint) -> impl Iterator<Item = u32> {
+        let hints = self.0.get(self.place(key)).copied().unwrap_or_default().into_iter();
+        hints.filter(move |hint| hint & !ROW_MASK == key.tag()).map(|hint| hint & ROW_MASK)
+    }
+
+    /// Loads the key's bucket into the processor's caches.
+    pub(super) fn prefetch(&self, key: KeyPrint) {
+        black_box(self.0.get(self.place(key)).copied());
+    }
+
+    /// Notes the row of a key, in place of the oldest hint of its bucket.
+    pub(super) fn leave(&mut self, key: KeyPrint, row: u32) {
+        let place = self.place(key);
+        if let Some(bucket) = self.0.get_mut(place) {
+            let [first, second, third, _] = *bucket;
+            *bucket = [key.tag() | row & ROW_MASK, first, second, third];
+        }
+    }
+
+    /// Makes room for a table that has grown by one row.
+    pub(super) fn grow_for(&mut self, rows: usize) {
+        if self.0.len() < buckets_for(rows) {
+            // One more bit of each hash counts, and either way the hint is in the key's bucket.
+            self.0.extend_from_within(..);
+        }
+    }
+
+    pub(super) fn shrink_for(&mut self, rows: usize) {
+        self.0.truncate(buckets_for(rows));
+        self.0.shrink_to_fit();
+    }
+
+    const fn place(&self, key: KeyPrint) -> usize {
+        key.0 as usize & (self.0.len() - 1)
+    }
+}
+
+/// A power of two.
+fn buckets_for(rows: usize) -> usize {
+    rows.next_power_of_two().min(MAX_BUCKETS)
+}
