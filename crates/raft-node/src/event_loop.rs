@@ -46,6 +46,9 @@ use crate::service::{Replies, Service};
 
 /// The maximum number of events per iteration.
 const MAX_EVENTS_PER_ITERATION: usize = 1_024;
+/// How many of them may be events of clients. The followers work on one batch while the leader reads the next; with larger
+/// batches they would take turns.
+const MAX_CLIENT_EVENTS_PER_ITERATION: usize = 256;
 /// The minimum number per iteration of snapshot reports, requests of this program and events of clients.
 const MIN_EVENTS_PER_ITERATION: usize = 16;
 /// How long a stopping node waits for pending requests, and then for clients to read their last responses.
@@ -206,7 +209,9 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
         }
         // One reading of the clock serves all: no connection runs meanwhile, so all have arrived before it.
         let now = self.now();
-        for event in std::iter::from_fn(|| inbox.clients.try_recv().ok()).take(left) {
+        for event in
+            std::iter::from_fn(|| inbox.clients.try_recv().ok()).take(left.min(MAX_CLIENT_EVENTS_PER_ITERATION))
+        {
             self.handle_client_event(now, event);
         }
         Ok(())

@@ -63,9 +63,12 @@ use crate::machine::StateMachine;
 use crate::peer_message::PeerMessage;
 use crate::recorder::{Observation, Recorder};
 
-/// How much work is applied in one iteration of the event loop ([`StateMachine::last_effort`]), and how much is read: a
-/// few milliseconds each.
+/// How much work a slice of a command does ([`StateMachine::last_effort`]), and how much is read in one iteration of the
+/// event loop: a few milliseconds each.
 pub(crate) const MAX_EFFORT_PER_ITERATION: usize = 1_000;
+/// After this much work an iteration applies no further command. So the clients handle the first replies of a large batch while
+/// the rest is applied.
+const APPLY_BUDGET: usize = 256;
 /// How many bytes of a reply count as one unit of work.
 pub(crate) const REPLY_BYTES_PER_EFFORT: usize = 4 << 10;
 /// The wakeup time of work that is due now.
@@ -231,7 +234,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             scrubbing: Scrubbing::new(now, shared.config.scrub_interval),
             leader_changes: LeaderChanges::default(),
             voted_disks: None,
-            apply_budget: MAX_EFFORT_PER_ITERATION,
+            apply_budget: APPLY_BUDGET,
             slice_effort: MAX_EFFORT_PER_ITERATION,
             is_lease_used: false,
             expire_at: now,
@@ -291,7 +294,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     /// Begins an iteration of the event loop, which limits how much is applied until the driver looks for new events
     /// again.
     pub fn begin_iteration(&mut self) {
-        self.apply_budget = MAX_EFFORT_PER_ITERATION;
+        self.apply_budget = APPLY_BUDGET;
     }
 
     /// Makes batches of what has come in since the last call, and returns what is to be done. To be called until that

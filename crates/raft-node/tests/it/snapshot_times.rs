@@ -20,7 +20,7 @@ fn snapshots_taken(cluster: &Cluster) -> Vec<u64> {
 }
 
 #[test]
-fn under_load_the_log_grows_to_twice_the_last_snapshot() {
+fn under_load_the_log_grows_to_three_times_the_last_snapshot() {
     let mut cluster = Cluster::new(1, 1);
     cluster.snapshot_threshold_bytes = 1;
     cluster.start_all();
@@ -36,7 +36,7 @@ fn under_load_the_log_grows_to_twice_the_last_snapshot() {
     });
     let [(last, _), (before, size_bytes), ..] = taken.collect::<Vec<_>>()[..] else { panic!("too few snapshots") };
     // An entry with its batch counts as 552 bytes.
-    assert_eq!(last - before, (2 * size_bytes).div_ceil(552));
+    assert_eq!(last - before, (3 * size_bytes).div_ceil(552));
 }
 
 #[test]

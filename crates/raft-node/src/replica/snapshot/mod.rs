@@ -23,8 +23,8 @@ const MAX_WAITING_CHUNKS: usize = 16;
 /// is at most eight times as large as the growth that triggers a snapshot.
 const BATCH_BYTES: usize = 512;
 /// The log grows to so many times the last snapshot before the next one (§5.1.2). The dissertation suggests 4, which
-/// would write a tenth less, but make a start take almost twice as long.
-const EXPANSION_FACTOR: u64 = 2;
+/// would write a twenty-fifth less, but give a start a third more log to apply.
+const EXPANSION_FACTOR: u64 = 3;
 /// The usual write rate of a snapshot, low enough to hardly affect the writes of clients.
 const BYTES_PER_SECOND: u64 = 32 << 20;
 /// The longest time to write a snapshot. A larger state is written faster.
