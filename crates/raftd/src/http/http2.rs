@@ -45,7 +45,8 @@ impl Server {
         while let Some((request, responder)) = self.0.accept().await.transpose()? {
             let (head, frames) = request.into_parts();
             let (body, gathering) = body::gather(frames);
-            let response = respond(head, body);
+            // Boxed, since each future that it is passed to would have room for a copy of its kilobytes.
+            let response = Box::pin(respond(head, body));
             tokio::spawn(async move {
                 let gather_forever = async {
                     gathering.await;

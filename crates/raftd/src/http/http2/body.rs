@@ -18,21 +18,25 @@ type Piece = Result<Bytes, h2::Error>;
 /// The reader's end. What waits for it counts toward the windows of the stream and of the connection.
 pub(in crate::http) struct Gathered {
     first: Option<Piece>,
-    /// `None` if the first frame was the last, as in most calls.
+    second: Option<Piece>,
+    /// `None` if those were all frames, as in most calls.
     rest: Option<mpsc::Receiver<Piece>>,
     window: FlowControl,
 }
 
 /// Returns the body, and a future that must run for it to proceed.
 pub(super) fn gather(mut frames: RecvStream) -> (Gathered, impl Future<Output = ()>) {
-    let (first, window) = (frames.data().now_or_never().flatten(), frames.flow_control().clone());
+    let mut arrived = || frames.data().now_or_never().flatten();
+    // Some clients end a request with an empty frame.
+    let (first, second) = (arrived(), arrived().filter(|piece| !piece.as_ref().is_ok_and(Bytes::is_empty)));
     let (pieces, rest) = (!frames.is_end_stream()).then(|| mpsc::channel(1)).unzip();
+    let window = frames.flow_control().clone();
     let gathering = async move {
         if let Some(pieces) = pieces {
             forward(frames, &pieces).await;
         }
     };
-    (Gathered { first, rest, window }, gathering)
+    (Gathered { first, second, rest, window }, gathering)
 }
 
 async fn forward(mut frames: RecvStream, pieces: &mpsc::Sender<Piece>) {
@@ -60,8 +64,8 @@ impl Body for Gathered {
     type Error = h2::Error;
 
     fn poll_frame(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, h2::Error>>> {
-        let Self { first, rest, window } = self.get_mut();
-        let piece = match (first.take(), rest) {
+        let Self { first, second, rest, window } = self.get_mut();
+        let piece = match (first.take().or_else(|| second.take()), rest) {
             (None, Some(rest)) => ready!(rest.poll_recv(context)),
             (first, _) => first,
         };
