@@ -1,0 +1,62 @@
+//! Lease reads (`--read lease`).
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use kv_store::Query;
+use kv_store::api::{Consistency, RequestBody};
+use raft_node::{Actions, ConnectionId, NodeConfig};
+
+use crate::cluster::Cluster;
+
+const LEASE: Duration = Duration::from_secs(1);
+
+/// A single node, which has a lease.
+fn leading() -> Cluster {
+    let mut cluster = Cluster::formed(1, |config| NodeConfig { read_lease: Some(LEASE), ..config });
+    cluster.run_until(|cluster| cluster.nodes[0].server.replica().lease(cluster.now).is_some());
+    cluster
+}
+
+fn ask(cluster: &mut Cluster) {
+    let body = RequestBody::Read { query: Query::Get { key: "k".into() }, consistency: Consistency::Lease };
+    cluster.send(0, ConnectionId(1), body, Bytes::new());
+}
+
+/// Executes the node's actions. Returns the number of responses, and of all reads that were confirmed by a majority.
+fn settle(cluster: &mut Cluster) -> (usize, u64) {
+    let node = &mut cluster.nodes[0];
+    node.settle(cluster.now);
+    (std::mem::take(&mut node.frames).len(), node.server.replica().counters().reads)
+}
+
+/// A process may be paused right after it has read the value, long enough for others to elect a leader and to write. So
+/// the lease is checked with a clock that is read afterwards.
+#[test]
+fn a_paused_server_does_not_answer_by_an_expired_lease() {
+    let mut cluster = leading();
+    ask(&mut cluster);
+    assert_eq!(settle(&mut cluster), (1, 0), "a valid lease needs no majority");
+
+    ask(&mut cluster);
+    cluster.now = cluster.now.after(2 * LEASE);
+    assert_eq!(settle(&mut cluster), (1, 1), "the lease had expired before the response was sent");
+}
+
+/// Under load every iteration commits something, before a read and after it.
+#[test]
+fn a_commit_in_the_same_iteration_does_not_send_lease_reads_to_the_majority() {
+    let mut cluster = leading();
+    cluster.now = cluster.now.after(LEASE * 3 / 4);
+    ask(&mut cluster);
+    // In the same iteration the leader writes an entry that extends its lease.
+    let Actions { jobs, replies, .. } = cluster.nodes[0].server.flush(cluster.now);
+    assert_eq!((replies.frames.len(), jobs.len()), (1, 1));
+    ask(&mut cluster);
+    let node = &mut cluster.nodes[0];
+    for done in node.queue.run_jobs(&mut node.storage, jobs).unwrap() {
+        node.server.handle_disk(cluster.now, done);
+    }
+    ask(&mut cluster);
+    assert_eq!(settle(&mut cluster), (2, 0));
+}
