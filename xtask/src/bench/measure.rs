@@ -88,7 +88,8 @@ impl Bench {
             {
                 let nodes = Nodes::start(programs, &self.folder, NODES, Timers::Default)?;
                 let leader = nodes.leader()?;
-                nodes.measure(&["fill"], leader)?;
+                // Before version 3.6, etcd reads much more slowly once it has been filled by transactions.
+                nodes.measure(&["fill", "--at-once", "1"], leader)?;
                 for part in chosen.iter().filter(|part| programs.system.has(**part)) {
                     for at in IN_FLIGHT {
                         let figures = self.measure(&nodes, leader, *part, at)?;

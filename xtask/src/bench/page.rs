@@ -75,8 +75,8 @@ Here both systems have election timeouts of 200 to 400 ms, and send a heartbeat 
 ";
 
 const ABOUT_READS: &str = "
-etcd 3.4 and 3.5 read slowly after they were filled by transactions, as here. In a separate run with 256 requests in flight, raftd 0.1.1 served about
-15 times as many linearizable reads as etcd 3.6.4.
+The store was filled by single writes, since etcd before 3.6 reads more slowly after large transactions. In a separate run with 256 requests in flight,
+raftd 0.1.1 served about 15 times as many linearizable reads as etcd 3.6.4.
 ";
 
 const ABOUT_VALUES: &str = "

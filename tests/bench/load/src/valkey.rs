@@ -2,6 +2,12 @@
 //!
 //! That command blocks its connection. So the writes that are waiting on a connection are sent together and share one, which is
 //! the fastest way to use it, and one that general client libraries do not take.
+//!
+//! `WAITAOF` asks the replicas only once. One that gets the question together with the write answers before it has synced, and
+//! then reports that only when it is asked again, or up to a second later. So unless another connection is writing, `WAIT 1` goes
+//! first: once a replica has the write, it syncs before it reads the next question.
+
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use anyhow::{Context, Result, bail, ensure};
 use bytes::Bytes;
@@ -13,6 +19,9 @@ use crate::{Read, Target};
 
 /// More than the requests in flight on one connection.
 const MAX_WAITING: usize = 1 << 14;
+
+/// How many connections are waiting for their writes.
+static WRITING: AtomicUsize = AtomicUsize::new(0);
 
 /// A connection to Valkey.
 #[derive(Clone, Debug)]
@@ -91,16 +100,23 @@ async fn serve(mut stream: BufReader<TcpStream>, mut waiting: mpsc::Receiver<Req
     while waiting.recv_many(&mut batch, usize::MAX).await > 0 {
         let has_writes = batch.iter().any(|request| request.is_write);
         batch.iter().for_each(|request| encode(&request.words, &mut out));
+        let mut reply_count = batch.len();
         if has_writes {
+            if WRITING.fetch_add(1, Ordering::Relaxed) == 0 {
+                encode(&["WAIT", "1", "0"].map(Bytes::from), &mut out);
+                reply_count += 1;
+            }
+            // Its reply is a list of two numbers.
             encode(&["WAITAOF", "1", "1", "0"].map(Bytes::from), &mut out);
+            reply_count += 3;
         }
         stream.write_all(&out).await?;
         out.clear();
-        let mut replies = Vec::with_capacity(batch.len());
-        // The reply to `WAITAOF` is a list of two numbers.
-        for _ in 0..batch.len() + if has_writes { 3 } else { 0 } {
+        let mut replies = Vec::with_capacity(reply_count);
+        for _ in 0..reply_count {
             replies.push(read_reply(&mut stream).await?);
         }
+        WRITING.fetch_sub(has_writes.into(), Ordering::Relaxed);
         batch.drain(..).zip(replies).for_each(|(request, reply)| _ = request.reply.send(reply));
     }
     Ok(())
