@@ -13,7 +13,7 @@ use crate::encoding::Reader;
 use crate::machine::{KvStore, Restored};
 use crate::model::{ClientId, Limits, MAX_LEASES, Revision, Stamp, StateHash};
 use crate::session::{Session, Sessions};
-use crate::store::{Block, Leases, RestoredKeys, Store};
+use crate::store::{Leases, RestoredKeys, Store, Version};
 
 /// The state in a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -141,8 +141,8 @@ struct OpenSession {
 
 /// A key that misses some of its versions.
 struct OpenKey {
-    /// The last one so far.
-    latest: Option<Block>,
+    /// The last one so far, without its value.
+    latest: Option<Version<'static>>,
     versions_left: u64,
 }
 
@@ -283,13 +283,16 @@ impl Contents {
             }
             self.leases_left -= 1;
         } else if let Some(open) = &mut self.open_key {
-            let (revision, before) = open.take_version(reader, &self.last_key, &self.store)?;
+            let is_first = open.latest.is_none();
+            let version = open.take_version(reader, &self.store)?;
             match checked_keys {
-                None => before.into_iter().for_each(|before| self.keys.push(before)),
-                Some(_) if revision >= self.store.oldest() => self.changed.insert(revision),
+                None => self.keys.push(&self.last_key, version, is_first),
+                Some(_) if version.mod_revision >= self.store.oldest() => self.changed.insert(version.mod_revision),
                 Some(_) => {}
             }
-            self.close_key(checked_keys)?;
+            if open.versions_left == 0 {
+                self.close_key(version, checked_keys)?;
+            }
         } else {
             self.open_key(&KeyItem::decode(reader, self.store.has_had_long_keys())?)?;
         }
@@ -331,19 +334,16 @@ impl Contents {
         Ok(())
     }
 
-    fn close_key(&mut self, checked_keys: &mut Option<u64>) -> Result<(), Damage> {
-        let Some(open) = self.open_key.take_if(|open| open.versions_left == 0) else { return Ok(()) };
-        let latest = open.latest.expect("no key without a version is opened");
-        let lease = latest.version().became.and_then(|value| value.lease);
+    fn close_key(&mut self, latest: Version<'_>, checked_keys: &mut Option<u64>) -> Result<(), Damage> {
+        self.open_key = None;
+        let lease = latest.became.and_then(|value| value.lease);
         if let Some(id) = lease.filter(|id| self.store.leases().get(*id).is_none()) {
             return Err(Damage::NoSuchLease { id });
         }
-        let exists = self.store.check_key(&latest);
-        if let Some(keys) = checked_keys {
-            *keys += u64::from(exists);
-        } else {
-            self.store.restore_key(&latest);
-            self.keys.push(latest);
+        self.store.check_key(&self.last_key, latest);
+        match checked_keys {
+            Some(keys) => *keys += u64::from(latest.became.is_some()),
+            None => self.store.restore_key(&self.last_key, latest),
         }
         Ok(())
     }
@@ -376,19 +376,14 @@ impl OpenSession {
 }
 
 impl OpenKey {
-    /// Reads the next version of `key`. Returns its revision, and the version before it.
-    fn take_version(
-        &mut self,
-        reader: &mut Reader<'_>,
-        key: &[u8],
-        store: &Store,
-    ) -> Result<(Revision, Option<Block>), Stop> {
+    fn take_version<'a>(&mut self, reader: &mut Reader<'a>, store: &Store) -> Result<Version<'a>, Stop> {
         let version = decode_version(reader, store.has_ops())?;
         let revision = version.mod_revision;
-        if revision > store.revision() || !version.can_follow(self.latest.as_ref().map(Block::version), store.base()) {
+        if revision > store.revision() || !version.can_follow(self.latest, store.base()) {
             return Err(Damage::VersionOrder { revision: revision.0 }.into());
         }
         self.versions_left -= 1;
-        Ok((revision, self.latest.replace(Block::unlinked(key, version))))
+        self.latest = Some(version.without_bytes());
+        Ok(version)
     }
 }

@@ -29,14 +29,14 @@ pub(super) const MAX_SMALL_BLOCK_BYTES: usize = MAX_SMALL_BYTES + MAX_NUMBER_BYT
 
 /// A version of a key.
 #[derive(Clone, Debug)]
-pub(crate) enum Block {
+pub(super) enum Block {
     Small(Box<[u8]>),
     Large(Box<LargeBlock>),
 }
 
 /// A block whose value lies apart, so that results can share it, and the undo log can take it without a copy.
 #[derive(Clone, Debug)]
-pub(crate) struct LargeBlock {
+pub(super) struct LargeBlock {
     /// The block without its value.
     head: Box<[u8]>,
     value: Bytes,
@@ -71,11 +71,6 @@ pub(super) struct Links {
 }
 
 impl Block {
-    /// The first version of a key.
-    pub(crate) fn unlinked(key: &[u8], version: Version<'_>) -> Self {
-        Record { key, version, links: Links::default() }.to_block(&mut Vec::with_capacity(MAX_SMALL_BLOCK_BYTES))
-    }
-
     pub(super) fn as_ref(&self) -> BlockRef<'_> {
         match self {
             Self::Small(bytes) => BlockRef::Small(bytes),
@@ -87,11 +82,13 @@ impl Block {
         self.as_ref().key()
     }
 
+    #[inline(always)]
     pub(super) fn record(&self) -> Record<'_> {
         self.as_ref().record()
     }
 
-    pub(crate) fn version(&self) -> Version<'_> {
+    #[inline(always)]
+    pub(super) fn version(&self) -> Version<'_> {
         self.record().version
     }
 }
@@ -114,15 +111,18 @@ impl<'a> BlockRef<'a> {
         let mut fields = self.fields();
         let (key, mod_revision, depth) = (fields.key(), fields.number(), fields.number());
         let (previous, further) = if depth == 0 { (0, 0) } else { (fields.number(), fields.number()) };
-        let became = NonZeroU64::new(fields.number()).map(|version| Value {
-            version: version.get(),
-            create_revision: Revision(mod_revision.wrapping_sub(fields.number())),
-            lease: NonZeroU64::new(fields.number()).map(LeaseId),
-            bytes: match self {
-                Self::Small(_) => ValueBytes::Plain(fields.0),
-                Self::Large(large) => ValueBytes::Shared(&large.value),
-            },
-        });
+        let became = match fields.number() {
+            0 => None,
+            version => Some(Value {
+                version,
+                create_revision: Revision(mod_revision.wrapping_sub(fields.number())),
+                lease: NonZeroU64::new(fields.number()).map(LeaseId),
+                bytes: match self {
+                    Self::Small(_) => ValueBytes::Plain(fields.0),
+                    Self::Large(large) => ValueBytes::Shared(&large.value),
+                },
+            }),
+        };
         let version = Version { mod_revision: Revision(mod_revision), became };
         Record { key, version, links: Links { depth, previous, further } }
     }
@@ -150,20 +150,27 @@ impl<'a> BlockRef<'a> {
     }
 }
 
-impl Record<'_> {
+impl<'a> Record<'a> {
+    /// A version without links to earlier ones.
+    pub(super) fn unlinked(key: &'a [u8], version: Version<'a>) -> Self {
+        Self { key, version, links: Links::default() }
+    }
+
     pub(super) fn is_small(&self) -> bool {
         self.key.len() + self.version.value_bytes() <= MAX_SMALL_BYTES
     }
 
     /// Allocates its block. `buffer` is scratch space.
     pub(super) fn to_block(self, buffer: &mut Vec<u8>) -> Block {
-        if self.is_small() {
-            return Block::Small(self.encode(buffer).into());
-        }
-        // The buffer is kept, so it must not grow to the size of a long key.
+        if self.is_small() { Block::Small(self.encode(buffer).into()) } else { Block::Large(self.to_large_block()) }
+    }
+
+    /// Allocates its block, which is not small.
+    pub(super) fn to_large_block(self) -> Box<LargeBlock> {
+        // Scratch space is kept, so it must not grow to the size of a long key.
         let head = self.encode(&mut Vec::new()).into();
         let value = self.version.became.map(|value| value.bytes.to_bytes()).unwrap_or_default();
-        Block::Large(Box::new(LargeBlock { head, value, hash: KeyHash::of(self.key, self.version) }))
+        Box::new(LargeBlock { head, value, hash: KeyHash::of(self.key, self.version) })
     }
 
     /// Returns the bytes of a small block, or the head of a large one.

@@ -34,7 +34,6 @@ use std::ops::Bound;
 
 use bytes::Bytes;
 
-pub(crate) use self::block::Block;
 pub use self::event::Event;
 use self::hash::KeyHash;
 pub(crate) use self::hash::RecentHashes;

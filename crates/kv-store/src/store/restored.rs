@@ -9,9 +9,11 @@
 use std::collections::BTreeMap;
 
 use super::block::{Block, BlockRef, Record};
+use super::hash::KeyHash;
 use super::history::next_links;
 use super::table::{KeyTable, overwrite};
 use super::undo_log::UndoLog;
+use super::version::Version;
 use super::writing::log_creation;
 use super::{Store, cost, live_bytes};
 use crate::model::Revision;
@@ -29,6 +31,8 @@ pub(crate) struct RestoredKeys {
     rows: Vec<Block>,
     /// The changes since the oldest revision, by the quotient of their revision and [`SPAN_REVISIONS`].
     spans: BTreeMap<u64, Span>,
+    /// Scratch space for a new block.
+    buffer: Vec<u8>,
 }
 
 /// The changes of some consecutive revisions, key by key.
@@ -50,23 +54,23 @@ struct Change {
 impl RestoredKeys {
     /// No keys yet, of a store that can be read from `oldest` on.
     pub(crate) const fn since(oldest: Revision) -> Self {
-        Self { oldest, rows: Vec::new(), spans: BTreeMap::new() }
+        Self { oldest, rows: Vec::new(), spans: BTreeMap::new(), buffer: Vec::new() }
     }
 
-    /// Adds the next version of the last key, or the first one of the next key.
-    pub(crate) fn push(&mut self, block: Block) {
-        let revision = block.version().mod_revision;
-        let is_first = self.rows.last().is_none_or(|last| last.key() != block.key());
-        if is_first && revision < self.oldest {
-            return self.rows.push(block);
+    /// Adds the first version of the next key, or else the next version of the last one.
+    pub(crate) fn push(&mut self, key: &[u8], version: Version<'_>, is_first: bool) {
+        let (record, revision) = (Record::unlinked(key, version), version.mod_revision);
+        if is_first {
+            self.rows.push(record.to_block(&mut self.buffer));
+            if revision < self.oldest {
+                return;
+            }
         }
         let new_span = || Span { changes: Vec::new(), blocks: UndoLog::starting_at(revision) };
         let span = self.spans.entry(revision.0 / SPAN_REVISIONS).or_insert_with(new_span);
         let position = if is_first { 0 } else { span.blocks.next_position() };
-        if is_first {
-            self.rows.push(block);
-        } else {
-            span.blocks.push_block(block, false, 0);
+        if !is_first {
+            span.blocks.push_record(record, 0);
         }
         span.changes.push(Change { revision, row: self.rows.len() - 1, position });
     }
@@ -75,25 +79,22 @@ impl RestoredKeys {
 impl Span {
     /// Loads the blocks that these changes need into the processor's caches.
     fn prefetch(&self, changes: &[Change], rows: &[Block]) {
-        let replaced = changes.iter().filter_map(|change| rows.get(change.row)).map(Block::as_ref);
-        let blocks: Vec<_> =
-            replaced.chain(changes.iter().filter_map(|change| self.blocks.get(change.position))).collect();
+        let mut blocks = Vec::with_capacity(2 * CHANGES_AHEAD);
+        blocks.extend(changes.iter().filter_map(|change| rows.get(change.row)).map(Block::as_ref));
+        blocks.extend(changes.iter().filter_map(|change| self.blocks.get(change.position)));
         blocks.into_iter().for_each(BlockRef::prefetch);
     }
 }
 
 impl Store {
-    /// Adds the latest version of a key in a snapshot to the state hash. Returns whether the key exists.
-    pub(crate) fn check_key(&mut self, latest: &Block) -> bool {
-        let record = latest.record();
-        self.hash = self.hash.plus(latest.as_ref().hash(&record));
-        record.version.became.is_some()
+    /// Adds the latest version of a key in a snapshot to the state hash.
+    pub(crate) fn check_key(&mut self, key: &[u8], latest: Version<'_>) {
+        self.hash = self.hash.plus(KeyHash::of(key, latest));
     }
 
     /// Adds it to its lease and to the cost of the keys. The keys themselves are added all at once ([`Self::restore`]).
-    pub(crate) fn restore_key(&mut self, latest: &Block) {
-        let Record { key, version, .. } = latest.record();
-        if let Some(value) = version.became {
+    pub(crate) fn restore_key(&mut self, key: &[u8], latest: Version<'_>) {
+        if let Some(value) = latest.became {
             self.live_bytes += live_bytes(key, value.bytes.len());
             self.leases.move_key(key, None, value.lease);
         }
@@ -101,7 +102,7 @@ impl Store {
 
     /// Adds all keys of a snapshot. `false` unless each revision of the history has changed one, and no other revision has.
     pub(crate) fn restore(&mut self, keys: RestoredKeys) -> bool {
-        let (RestoredKeys { mut rows, spans, .. }, mut buffer) = (keys, Vec::new());
+        let RestoredKeys { mut rows, spans, mut buffer, .. } = keys;
         let mut open = self.log.first_revision();
         for mut span in spans.into_values() {
             span.changes.sort_unstable_by_key(|change| (change.revision, change.row));
@@ -131,12 +132,12 @@ impl Store {
 
 /// Adds a change of `row` to the log, and returns its cost.
 fn replay(log: &mut UndoLog, row: &mut Block, next: Option<BlockRef<'_>>, buffer: &mut Vec<u8>) -> u64 {
-    let old = row.record();
-    let Some(next) = next.map(BlockRef::record) else {
-        let cost = cost(old.key, 0);
-        log_creation(log, old.key, cost);
+    let Some(next) = next else {
+        let (key, cost) = (row.key(), cost(row.key(), 0));
+        log_creation(log, key, cost);
         return cost;
     };
+    let (old, next) = (row.record(), next.record());
     let (cost, deletes) = (cost(old.key, old.version.value_bytes()), next.version.became.is_none());
     let record = Record { links: next_links(old.links, log), ..next };
     overwrite(row, record, buffer, |replaced| log.push(replaced, deletes, cost));

@@ -40,18 +40,19 @@ impl Default for KeyTable {
 impl KeyTable {
     /// Adds keys in order, all at once: that takes much less time than one by one.
     pub(super) fn from_sorted(rows: Vec<Block>) -> Self {
+        let mut block_bytes = 0;
+        let mut prints = Vec::with_capacity(rows.len());
         let entries = rows.iter().zip(0..u32::MAX).map(|(block, row)| {
-            let version = block.version();
+            let Record { key, version, .. } = block.record();
+            block_bytes += block.as_ref().size_bytes();
+            prints.push(KeyPrint::of(key));
             let since = version.became.map_or(version.mod_revision, |value| value.create_revision);
             Entry { row, exists: version.became.is_some(), since }
         });
-        let (index, hints) = (Index::from_sorted(&rows, entries), Hints::for_rows(rows.len()));
-        let block_bytes = rows.iter().map(|block| block.as_ref().size_bytes()).sum();
-        let mut table = Self { rows, index, hints, block_bytes, buffer: Vec::new() };
-        for row in 0..table.next_row() {
-            table.leave_hint(row);
-        }
-        table
+        let (index, mut hints) = (Index::from_sorted(&rows, entries), Hints::for_rows(rows.len()));
+        // Each hint is a cache miss. In a loop of their own the processor waits for many of them together.
+        prints.into_iter().zip(0..u32::MAX).for_each(|(print, row)| hints.leave(print, row));
+        Self { rows, index, hints, block_bytes, buffer: Vec::new() }
     }
 
     /// About how much memory it takes.

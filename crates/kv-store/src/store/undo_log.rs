@@ -11,7 +11,7 @@
 use std::collections::VecDeque;
 use std::ops::Range;
 
-use super::block::{Block, BlockRef, LargeBlock, MAX_SMALL_BLOCK_BYTES};
+use super::block::{BlockRef, LargeBlock, MAX_SMALL_BLOCK_BYTES, Record};
 use crate::model::Revision;
 
 /// Each chunk is twice as large as the one before it, within these limits, so that a small store stays small.
@@ -41,6 +41,8 @@ pub(super) struct UndoLog {
     /// The cost of the open revision so far.
     open_cost: u64,
     size_bytes: usize,
+    /// Scratch space for a new block.
+    buffer: Vec<u8>,
 }
 
 /// A finished revision.
@@ -90,6 +92,7 @@ impl UndoLog {
             revisions: VecDeque::new(),
             open_cost: 0,
             size_bytes: 0,
+            buffer: Vec::new(),
         }
     }
 
@@ -120,12 +123,14 @@ impl UndoLog {
         self.size_bytes += size_of::<Change>() + size_bytes;
     }
 
-    /// The same for a block that is not needed afterwards.
-    pub(super) fn push_block(&mut self, block: Block, deletes: bool, cost: u64) {
-        match block {
-            Block::Small(bytes) => self.push(Replaced::Small(&bytes), deletes, cost),
-            Block::Large(large) => self.push(Replaced::Large(large), deletes, cost),
+    /// The same for a version that has no block yet, and deletes nothing.
+    pub(super) fn push_record(&mut self, record: Record<'_>, cost: u64) {
+        if !record.is_small() {
+            return self.push(Replaced::Large(record.to_large_block()), false, cost);
         }
+        let mut buffer = std::mem::take(&mut self.buffer);
+        self.push(Replaced::Small(record.encode(&mut buffer)), false, cost);
+        self.buffer = buffer;
     }
 
     fn chunk_with_room(&mut self, size_bytes: usize) -> &mut Chunk {
@@ -280,6 +285,7 @@ pub(super) fn give_back_room<T>(queue: &mut VecDeque<T>) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::store::block::Block;
     use crate::store::version::Version;
 
     /// Every seventh key is so long that its block is large, and so are all of some thousands.
@@ -294,11 +300,11 @@ mod tests {
         let mut log = UndoLog::starting_at(Revision(1));
         for position in 1..=CHANGES {
             assert_eq!(log.next_position(), position);
-            log.push_block(
-                Block::unlinked(&key(position), Version::tombstone(Revision(0))),
-                position.is_multiple_of(2),
-                5,
-            );
+            let block = Record::unlinked(&key(position), Version::tombstone(Revision(0))).to_block(&mut Vec::new());
+            match block {
+                Block::Small(bytes) => log.push(Replaced::Small(&bytes), position.is_multiple_of(2), 5),
+                Block::Large(large) => log.push(Replaced::Large(large), position.is_multiple_of(2), 5),
+            }
             if position.is_multiple_of(3) {
                 assert_eq!(log.open(), position - 2..position + 1);
                 log.finish_revision();

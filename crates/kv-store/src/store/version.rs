@@ -74,6 +74,15 @@ impl<'a> Version<'a> {
         Some(Present { mod_revision: self.mod_revision, value: self.became? })
     }
 
+    /// The same with an empty value, which is enough to check the next version ([`Self::can_follow`]).
+    pub(crate) fn without_bytes(self) -> Version<'static> {
+        let became = self.became.map(|value| {
+            let Value { create_revision, version, lease, .. } = value;
+            Value { bytes: ValueBytes::Plain(&[]), create_revision, version, lease }
+        });
+        Version { mod_revision: self.mod_revision, became }
+    }
+
     /// The size of its value.
     pub(crate) fn value_bytes(&self) -> usize {
         self.became.map_or(0, |value| value.bytes.len())

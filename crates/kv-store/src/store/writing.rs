@@ -3,7 +3,7 @@
 
 use bytes::Bytes;
 
-use super::block::{Block, Links, Record};
+use super::block::Record;
 use super::history::next_links;
 use super::undo_log::UndoLog;
 use super::version::{Value, ValueBytes, Version};
@@ -57,7 +57,7 @@ impl Store {
     /// Adds a key that has no row.
     fn create(&mut self, key: &[u8], value: Value<'_>) {
         let version = Version { mod_revision: self.revision.next(), became: Some(value) };
-        let record = Record { key, version, links: Links::default() };
+        let record = Record::unlinked(key, version);
         let cost = self.count_change(key, 0);
         log_creation(&mut self.log, key, cost);
         let row = self.table.insert(record);
@@ -100,5 +100,5 @@ impl Store {
 
 /// Adds the change that creates `key` where it had no version.
 pub(super) fn log_creation(log: &mut UndoLog, key: &[u8], cost: u64) {
-    log.push_block(Block::unlinked(key, Version::tombstone(Revision(0))), false, cost);
+    log.push_record(Record::unlinked(key, Version::tombstone(Revision(0))), cost);
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::*;
+use crate::store::block::Record;
 use crate::store::version::Version;
 
 /// Each key's row is its number.
@@ -16,7 +17,8 @@ fn name(number: u32) -> Vec<u8> {
 }
 
 fn rows() -> Vec<Block> {
-    (0..KEYS).map(|row| Block::unlinked(&name(row), Version::tombstone(Revision(0)))).collect()
+    let block = |row| Record::unlinked(&name(row), Version::tombstone(Revision(0))).to_block(&mut Vec::new());
+    (0..KEYS).map(block).collect()
 }
 
 fn leaves(node: &Node) -> usize {
