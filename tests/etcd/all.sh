@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs the scripts named, or all of them, and prints a table. The output of a script is shown only if it fails.
 set -uo pipefail
-(($# > 0)) || set -- etcdctl python npm tooz traefik seaweedfs juicefs patroni go-client-tests
+(($# > 0)) || set -- etcdctl python npm tooz traefik seaweedfs juicefs patroni kubernetes go-client-tests
 
 declare -A total=([passed]=0 [failed]=0 [skipped]=0)
 for name; do

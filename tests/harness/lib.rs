@@ -12,6 +12,7 @@ pub mod disks;
 pub mod etcd;
 pub mod etcd_bulk;
 pub mod etcd_calls;
+pub mod etcdctl;
 pub mod http;
 pub mod load;
 pub mod node;

@@ -15,6 +15,7 @@
 //! | `depth` | the limit on nesting, in both encodings |
 //! | `grpc`, `status` | gRPC's frames and errors |
 //! | `client` | a client of one server |
+//! | `snapshot` | the files of `etcdctl snapshot save` |
 
 mod client;
 mod depth;
@@ -23,6 +24,8 @@ mod json;
 mod messages;
 mod method;
 mod number;
+#[doc(hidden)]
+pub mod snapshot;
 mod status;
 
 pub use client::{Client, Responses};

@@ -28,6 +28,7 @@ enums! {
     compare_target { VERSION = 0, CREATE = 1, MOD = 2, VALUE = 3, LEASE = 4 }
     watch_filter { NOPUT = 0, NODELETE = 1 }
     alarm_action { GET = 0, ACTIVATE = 1, DEACTIVATE = 2 }
+    alarm_type { NONE = 0, NOSPACE = 1, CORRUPT = 2 }
     permission_type { READ = 0, WRITE = 1, READWRITE = 2 }
     serving_status { UNKNOWN = 0, SERVING = 1, NOT_SERVING = 2, SERVICE_UNKNOWN = 3 }
 }
@@ -243,6 +244,44 @@ messages! {
     MemberListResponse {
         header: Option<ResponseHeader> [message, optional, tag = 1],
         members: Vec<Member> [message, repeated, tag = 2],
+    }
+    /// Adds a member that has not started yet.
+    MemberAddRequest {
+        peer_urls: Vec<String> [string, repeated, tag = 1] as "peerURLs",
+        is_learner: bool [bool, tag = 2] as "isLearner",
+    }
+    /// That member, and all of them.
+    MemberAddResponse {
+        header: Option<ResponseHeader> [message, optional, tag = 1],
+        member: Option<Member> [message, optional, tag = 2],
+        members: Vec<Member> [message, repeated, tag = 3],
+    }
+    /// Names a member to remove or to promote, or changes its URLs.
+    MemberRequest {
+        id: u64 [uint64, tag = 1] as "ID",
+        peer_urls: Vec<String> [string, repeated, tag = 2] as "peerURLs",
+    }
+    /// A piece of a snapshot.
+    SnapshotResponse {
+        header: Option<ResponseHeader> [message, optional, tag = 1],
+        remaining_bytes: u64 [uint64, tag = 2],
+        blob: Bytes [bytes = "bytes", tag = 3],
+    }
+    /// An [`AlarmRequest`] with the alarm that it is about.
+    AlarmChange {
+        action: i32 [int32, tag = 1] in alarm_action::NAMES,
+        member_id: u64 [uint64, tag = 2] as "memberID",
+        alarm: i32 [int32, tag = 3] in alarm_type::NAMES,
+    }
+    /// An alarm of a member.
+    AlarmMember {
+        member_id: u64 [uint64, tag = 1] as "memberID",
+        alarm: i32 [int32, tag = 2] in alarm_type::NAMES,
+    }
+    /// The alarms that are raised, or the one that was changed.
+    AlarmResponse {
+        header: Option<ResponseHeader> [message, optional, tag = 1],
+        alarms: Vec<AlarmMember> [message, repeated, tag = 2],
     }
     /// Transfers the leadership.
     MoveLeaderRequest { target_id: u64 [uint64, tag = 1] as "targetID" }

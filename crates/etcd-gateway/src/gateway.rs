@@ -1,13 +1,14 @@
 //! From an HTTP request to the handler of its method.
 
 use std::error::Error;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use etcd_api::{Code, Message, Method, Status};
 use http_body_util::BodyExt;
-use hyper::body::Body;
+use hyper::body::{Body, Frame};
 use hyper::header::{ALLOW, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Response, StatusCode};
@@ -15,9 +16,10 @@ use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
 use crate::memory::{Account, Pool};
+use crate::meter::{Meter, Observer};
 use crate::node::{Caller, Connect, Identity, LocalNode};
 use crate::reading::long::WithReads;
-use crate::serve::{Answer, Call, auth, cluster, election, health, kv, lease, watch};
+use crate::serve::{Answer, Call, auth, election, health, kv, lease, maintenance, members, snapshot, watch};
 use crate::translate::auth::names_a_user;
 use crate::translate::errors;
 use crate::transport::{Encoding, RequestBody, RequestStream, ResponseBody, Sink, is_grpc};
@@ -29,6 +31,7 @@ const FAILURE_PAUSE: Duration = Duration::from_millis(250);
 pub struct Gateway {
     node: Arc<LocalNode>,
     pool: Arc<Pool>,
+    observer: Option<Arc<dyn Observer>>,
 }
 
 /// What the calls on one HTTP connection share: their [`Caller`], and their budget of memory.
@@ -54,7 +57,7 @@ impl Gateway {
     /// compatibility.
     #[doc(hidden)]
     pub fn with_stream_slots(connect: Connect, slots: Arc<Semaphore>) -> Self {
-        Self { node: LocalNode::new(connect, slots), pool: Arc::default() }
+        Self { node: LocalNode::new(connect, slots), pool: Arc::default(), observer: None }
     }
 
     /// The same gateway, whose calls together may hold this much memory. For `raftd` too.
@@ -62,6 +65,14 @@ impl Gateway {
     #[must_use]
     pub fn with_max_bytes(self, max_bytes: usize) -> Self {
         Self { pool: Arc::new(Pool::new(max_bytes)), ..self }
+    }
+
+    /// The same gateway, which prepares snapshots in `directory`, and reports its calls to `observer`. For `raftd` too.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn serving(self, directory: PathBuf, observer: Option<Arc<dyn Observer>>) -> Self {
+        self.node.spool.get_or_init(|| directory);
+        Self { observer, ..self }
     }
 
     /// The state of a new connection. Its streams end once `stopping` is cancelled.
@@ -84,14 +95,26 @@ impl Gateway {
             response.headers_mut().insert(ALLOW, HeaderValue::from_static("POST"));
             return response;
         }
-        let body = body.map_err(|error| error.into()).boxed();
+        let meter = self.observer.as_ref().and_then(|observer| Some(Meter::start(observer, method_of(request).ok()?)));
+        let observer = self.observer.clone();
+        let count = move |frame: &Frame<Bytes>| {
+            observer.iter().for_each(|to| to.received(frame.data_ref().map_or(0, Bytes::len)))
+        };
+        let body = body
+            .map_frame(move |frame| {
+                count(&frame);
+                frame
+            })
+            .map_err(|error| error.into())
+            .boxed();
         let failure = match self.try_respond(request, body, connection).await {
-            Ok(response) => return response,
+            Ok(response) => return response.map(|body| body.metered(meter, Ok(()))),
             Err(failure) => failure,
         };
         // Go's client logs in before each stream, and takes a failure of that for one of the stream.
         let opens_watches = matches!(method_of(request), Ok(Method::Watch | Method::Authenticate));
-        encoding.failure(&if opens_watches { errors::resumable(failure, needs_leader(request)) } else { failure })
+        let failure = if opens_watches { errors::resumable(failure, needs_leader(request)) } else { failure };
+        encoding.failure(&failure).map(|body| body.metered(meter, Err(&failure)))
     }
 
     async fn try_respond(
@@ -129,9 +152,6 @@ impl Gateway {
 }
 
 async fn dispatch(method: Method, call: Call, exchange: Exchange<'_>) -> Result<Response<ResponseBody>, Status> {
-    let instead = |command| {
-        Status::new(Code::Unimplemented, format!("raftd does not serve this method; use `raftctl {command}`"))
-    };
     match method {
         Method::DeleteRange => exchange.unary_with_reads(call, kv::delete_range).await,
         Method::RangeStream => Ok(exchange.stream(call, kv::range_stream)),
@@ -149,12 +169,12 @@ async fn dispatch(method: Method, call: Call, exchange: Exchange<'_>) -> Result<
         Method::Leader => exchange.unary(call, election::leader).await,
         Method::Resign => exchange.unary(call, election::resign).await,
         Method::Observe => Ok(exchange.stream(call, election::observe)),
-        Method::MemberList => exchange.unary(call, cluster::members).await,
-        Method::Alarm => exchange.unary(call, cluster::alarm).await,
-        Method::Status => exchange.unary(call, cluster::status).await,
-        Method::Defragment => exchange.unary(call, cluster::defragment).await,
-        Method::Hash | Method::HashKv => exchange.unary(call, cluster::hash).await,
-        Method::MoveLeader => exchange.unary(call, cluster::move_leader).await,
+        Method::MemberList => exchange.unary(call, members::list).await,
+        Method::Alarm => exchange.unary(call, maintenance::alarm).await,
+        Method::Status => exchange.unary(call, maintenance::status).await,
+        Method::Defragment => exchange.unary(call, maintenance::defragment).await,
+        Method::Hash | Method::HashKv => exchange.unary(call, maintenance::hash).await,
+        Method::MoveLeader => exchange.unary(call, maintenance::move_leader).await,
         Method::HealthCheck => exchange.unary(call, health::check).await,
         Method::HealthWatch => Ok(exchange.stream(call, health::watch)),
         Method::AuthEnable => exchange.unary(call, auth::enable).await,
@@ -174,11 +194,14 @@ async fn dispatch(method: Method, call: Call, exchange: Exchange<'_>) -> Result<
         Method::RoleDelete => exchange.unary(call, auth::delete_role).await,
         Method::RoleGrantPermission => exchange.unary(call, auth::grant_permission).await,
         Method::RoleRevokePermission => exchange.unary(call, auth::revoke_permission).await,
-        Method::MemberAdd | Method::MemberRemove | Method::MemberUpdate | Method::MemberPromote => {
-            Err(instead("member"))
+        Method::MemberAdd => exchange.unary(call, members::add).await,
+        Method::MemberRemove => exchange.unary(call, members::remove).await,
+        Method::MemberUpdate => exchange.unary(call, members::update).await,
+        Method::MemberPromote => exchange.unary(call, members::promote).await,
+        Method::Snapshot => Ok(exchange.stream(call, snapshot::save)),
+        Method::Range | Method::Put | Method::Txn | _ => {
+            Err(Status::new(Code::Unimplemented, "raftd does not serve this method; use `raftctl help`"))
         }
-        Method::Snapshot => Err(instead("backup")),
-        Method::Range | Method::Put | Method::Txn | _ => Err(instead("help")),
     }
 }
 

@@ -22,12 +22,17 @@
 //! | `websocket` | how a call in JSON travels over a WebSocket |
 //! | `node` | which native client a call uses; what is known of the node |
 //! | `memory` | how much requests and unread responses may hold |
+//! | `meter` | when a call counts in the metrics |
+//! | `snapshot` | how the state becomes a snapshot of etcd, and the reverse |
 
 mod gateway;
 mod memory;
+mod meter;
 mod node;
 mod reading;
 mod serve;
+#[doc(hidden)]
+pub mod snapshot;
 pub mod translate;
 mod transport;
 #[doc(hidden)]
@@ -35,7 +40,11 @@ pub mod websocket;
 
 pub use gateway::{Connection, Gateway, is_call};
 pub use memory::{MAX_CONNECTION_BYTES, MAX_NODE_BYTES, max_connection_bytes};
+#[doc(hidden)]
+pub use meter::{Ending, Observer};
 pub use node::{Caller, Connect};
+#[doc(hidden)]
+pub use translate::members::member_id;
 #[doc(hidden)]
 pub use transport::pieces::MAX_RESPONSE_BYTES;
 pub use transport::{MAX_REQUEST_BYTES, ResponseBody, STREAM_WINDOW_BYTES, is_grpc, reject};

@@ -2,7 +2,8 @@
 
 use std::collections::HashMap;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::thread::ThreadId;
 use std::time::Duration;
 
@@ -88,6 +89,10 @@ pub(crate) struct LocalNode {
     /// Held while the node is asked, so that many calls share one request.
     asking: tokio::sync::Mutex<()>,
     remainders: Mutex<Remainders>,
+    /// Where a snapshot is prepared, if not among the system's temporary files.
+    pub(crate) spool: OnceLock<PathBuf>,
+    /// Held while a snapshot is prepared and sent.
+    pub(crate) exporting: tokio::sync::Mutex<()>,
 }
 
 impl LocalNode {
@@ -102,6 +107,8 @@ impl LocalNode {
             view: Mutex::default(),
             asking: tokio::sync::Mutex::default(),
             remainders: Mutex::default(),
+            spool: OnceLock::new(),
+            exporting: tokio::sync::Mutex::default(),
         })
     }
 

@@ -113,6 +113,7 @@ impl Error {
             | Refusal::AuthChange(_)
             | Refusal::NoSuchKey
             | Refusal::LeaseExists { .. }
+            | Refusal::ImpossibleRevisions
             | Refusal::FutureRevision { .. } => ErrorKind::Invalid,
             Refusal::NoSuchLease { .. } => ErrorKind::NoSuchLease,
             Refusal::NoSpace { .. } => ErrorKind::NoSpace,

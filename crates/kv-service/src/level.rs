@@ -1,7 +1,7 @@
 //! Nothing is proposed above the feature level that this node has applied (rule 14).
 
 use kv_store::api::{RequestError, RequestErrorKind};
-use kv_store::ops::OPS_LEVEL;
+use kv_store::ops::{OPS_LEVEL, Write};
 use kv_store::protocol::AnyWrite;
 use raft_node::LevelBlockedReason;
 
@@ -12,7 +12,13 @@ use crate::errors::rejection;
 pub(crate) fn check_write(write: &AnyWrite, node: &mut Node<'_>) -> Result<(), RequestError> {
     let level = write.level();
     check_level(level.min(OPS_LEVEL), "operations and etcd clients", node)?;
-    check_level(level, "transactions of this size or form", node).map_err(|error| match write.pin() {
+    let is_special = matches!(write, AnyWrite::Model(Write::Import(_) | Write::Roster(_)));
+    let features = if is_special {
+        "imports, alarms and changes of members by the etcd API"
+    } else {
+        "transactions of this size or form"
+    };
+    check_level(level, features, node).map_err(|error| match write.pin() {
         // Its client has an older form of it, and sends that at once after this kind, as it does for a server that is older.
         Some(_) => RequestError { kind: RequestErrorKind::Invalid, ..error },
         None => error,

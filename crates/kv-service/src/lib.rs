@@ -44,6 +44,7 @@ mod machine;
 mod maintenance;
 mod members;
 mod memory;
+mod orders;
 mod passwords;
 mod pins;
 mod reads;

@@ -142,7 +142,7 @@ impl StateMachine for KvMachine {
     }
 
     fn state_hash(&self) -> Option<u128> {
-        Some(self.store.state_hash().0.wrapping_add(self.store.auth().hash()))
+        Some(self.store.state_hash().0.wrapping_add(self.store.auth().hash()).wrapping_add(self.store.roster().hash()))
     }
 
     fn begin_snapshot(&mut self) -> SnapshotCursor {

@@ -98,7 +98,7 @@ impl Maintenance {
 }
 
 /// Until then a new leader does not know the cluster's quota.
-fn has_applied_earlier_terms(node: &Node<'_>) -> bool {
+pub(crate) fn has_applied_earlier_terms(node: &Node<'_>) -> bool {
     let has_applied = |raft: &Raft| {
         let next = raft.log().position(node.replica.applied_index().next());
         next.is_none_or(|next| next.term == raft.term())

@@ -4,6 +4,7 @@ use bytes::Bytes;
 use kv_store::api::{
     LeaderChange, MemberAddress, MemberChange, Members, NodeStatus, RequestError, RequestErrorKind, ResponseBody,
 };
+use kv_store::protocol::ClusterNotes;
 use kv_store::{Details, LevelBlocker, LevelStatus, MemberAddresses, NodeMemory, NodeStatistics, ReadOptions};
 use raft_core::{Configuration, NodeId, RoleName};
 use raft_node::{LevelBlocked, MemberRequest, MemberRole, Status};
@@ -30,9 +31,19 @@ pub(crate) fn reply_status(
         let mut details = details(context.node);
         details.statistics = statistics.cloned().map(Box::new);
         details.memory = memory.map(Box::new);
+        details.notes = Some(Box::new(notes(memory, context.node)));
         details.to_payload()
     });
     context.reply_with(id, Ok(ResponseBody::NodeStatus(node_status(context.node))), details.unwrap_or_default());
+}
+
+fn notes(memory: Option<NodeMemory>, node: &Node<'_>) -> ClusterNotes {
+    let store = node.machine().store();
+    ClusterNotes {
+        roster: store.roster().clone(),
+        learners: node.members().learners.into_iter().map(NodeId::as_u64).collect(),
+        is_full: store.is_full() || node.replica.is_disk_full() || memory.is_some_and(|memory| memory.is_short),
+    }
 }
 
 fn details(node: &Node<'_>) -> Details {

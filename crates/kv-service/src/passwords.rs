@@ -4,6 +4,9 @@
 //! client key, masked by a MAC of its expiry under the stored key. Every node can unmask and verify it. Its holder lacks
 //! the stored key, so it cannot change the expiry. The reader of a backup lacks the client key, so it cannot make a
 //! token. A new password or a new user has another salt, which ends all tokens.
+//!
+//! A password from etcd's snapshot keeps its hash of bcrypt, so that it can go back. Its client key follows from what is stored, so
+//! the reader of a backup of raftd can make a token for it. The reader of etcd's snapshot cannot: it lacks the random bytes.
 
 use std::fmt;
 
@@ -15,6 +18,10 @@ use kv_store::auth::{Password, PasswordHash, Token};
 
 /// The lifetime of a token in cluster time: an hour.
 pub(crate) const TOKEN_LIFETIME_NS: u64 = 3_600_000_000_000;
+
+const BCRYPT_COSTS: std::ops::Range<u32> = 4..32;
+/// bcrypt ignores the rest.
+const BCRYPT_PASSWORD_BYTES: usize = 72;
 
 const STORED_KEY_LABEL: &[u8] = b"raftd stored key";
 
@@ -39,6 +46,9 @@ impl PasswordJob {
     /// If the cost is invalid.
     pub fn run_with(self, fresh: PasswordHash) -> Result<DerivedKey, String> {
         let (mut hash, mut client_key) = (self.stored.unwrap_or(fresh), [0; 32]);
+        if hash.is_of_bcrypt() {
+            return derive_with_bcrypt(&self.password, hash);
+        }
         Params::new(hash.memory_kib, hash.passes, 1, None)
             .map(|cost| Argon2::new(Algorithm::Argon2id, Version::V0x13, cost))
             .and_then(|argon2| argon2.hash_password_into(self.password.expose(), &hash.salt, &mut client_key))
@@ -57,6 +67,16 @@ impl PasswordJob {
         getrandom::fill(&mut fresh.salt).map_err(|error| format!("cannot get random numbers for a salt: {error}"))?;
         self.run_with(fresh)
     }
+}
+
+fn derive_with_bcrypt(password: &Password, mut hash: PasswordHash) -> Result<DerivedKey, String> {
+    if !BCRYPT_COSTS.contains(&hash.passes) {
+        return Err(format!("cannot hash the password: bcrypt has no cost {}", hash.passes));
+    }
+    let terminated: Vec<u8> = password.expose().iter().copied().chain([0]).take(BCRYPT_PASSWORD_BYTES).collect();
+    let derived = bcrypt::bcrypt(hash.passes, hash.salt, &terminated);
+    hash.stored_key.iter_mut().zip(derived).take(PasswordHash::BCRYPT_BYTES).for_each(|(stored, byte)| *stored = byte);
+    Ok(DerivedKey { client_key: hash.stored_key, hash })
 }
 
 impl DerivedKey {
@@ -95,7 +115,13 @@ pub(crate) fn fingerprint(user: &str, given: &Password, stored: Option<&Password
 
 /// Compares in constant time.
 fn is_key_of(client_key: &[u8; 32], stored: &PasswordHash) -> bool {
-    mac(client_key, STORED_KEY_LABEL).verify_slice(&stored.stored_key).is_ok()
+    let of_key = |key| mac(key, STORED_KEY_LABEL);
+    let expected = if stored.is_of_bcrypt() {
+        of_key(&stored.stored_key).finalize().into_bytes().into()
+    } else {
+        stored.stored_key
+    };
+    of_key(client_key).verify_slice(&expected).is_ok()
 }
 
 fn masked(mut key: [u8; 32], expires: Stamp, stored: &PasswordHash) -> [u8; 32] {

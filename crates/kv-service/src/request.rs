@@ -9,7 +9,7 @@ use raft_core::Instant;
 use raft_node::ConnectionId;
 
 use crate::audit::Audit;
-use crate::latencies::Receipt;
+use crate::latencies::{CallKind, Receipt};
 
 /// A request. A watch has the ID of the request that started it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -22,7 +22,7 @@ pub(crate) struct RequestId {
 /// What the node is working on for this service.
 #[derive(Debug)]
 pub enum Waiting {
-    /// A client's request.
+    /// A client's request, or one that a client has left in the roster.
     Client(ClientRequest),
     /// A maintenance command.
     Upkeep,
@@ -50,6 +50,12 @@ pub struct ClientRequest {
 }
 
 impl ClientRequest {
+    pub(crate) fn of_order(now: Instant, node: u64) -> Self {
+        let (receipt, id) =
+            (Receipt { operation: CallKind::Other, at: now }, RequestId { connection: ConnectionId(0), number: 0 });
+        Self { read: Some(PendingRead::Order(node)), ..Self::new(receipt, id, Duration::ZERO) }
+    }
+
     pub(crate) fn new(receipt: Receipt, id: RequestId, timeout: Duration) -> Self {
         let (deadline, early_deadline) = (receipt.at.after(timeout), receipt.at.after(timeout * 9 / 10));
         Self {
@@ -80,6 +86,8 @@ pub(crate) enum PendingRead {
     Rights(Box<ApiCall>),
     /// The users and roles, for this call.
     Users(Box<UserCall>),
+    /// Nothing is read, and no client waits: the request carries out the order for this node in the roster.
+    Order(u64),
 }
 
 impl PendingRead {
@@ -90,7 +98,7 @@ impl PendingRead {
             Self::Rights(call) => call.right(),
             Self::Users(call) => call.right(),
             Self::Events(_) => Right::User,
-            Self::Members | Self::Backup => Right::Root,
+            Self::Members | Self::Backup | Self::Order(_) => Right::Root,
             // Its keys are with the pending watch, which checks them.
             Self::Watch => Right::None,
         }
@@ -101,7 +109,7 @@ impl PendingRead {
         match self {
             Self::Store(read) => read.is_short(),
             Self::Events(_) => false,
-            Self::Members | Self::Watch | Self::Backup | Self::Rights(_) | Self::Users(_) => true,
+            Self::Members | Self::Watch | Self::Backup | Self::Rights(_) | Self::Users(_) | Self::Order(_) => true,
         }
     }
 }

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use kv_store::api::Request;
 use kv_store::auth::PasswordHash;
-use kv_store::protocol::ApiCall;
+use kv_store::protocol::{ApiCall, Profile};
 use kv_store::{NodeMemory, NodeStatistics, Policy};
 use raft_core::Instant;
 use raft_net::{Frame, FrameKind};
@@ -24,6 +24,7 @@ use crate::latencies::{CallKind, Latencies, Receipt};
 use crate::lease_reads::LeaseReads;
 use crate::machine::KvMachine;
 use crate::maintenance::Maintenance;
+use crate::orders::Orders;
 use crate::passwords::{DerivedKey, PasswordJob};
 use crate::pins::Pins;
 use crate::reads::OwnState;
@@ -49,6 +50,7 @@ pub struct ClientService {
     lease_reads: LeaseReads,
     own_state: OwnState,
     maintenance: Maintenance,
+    orders: Orders,
     latencies: Latencies,
     /// What is sent with the status; `None` in a node that is not monitored.
     statistics: Option<Box<NodeStatistics>>,
@@ -71,6 +73,7 @@ impl ClientService {
             lease_reads: LeaseReads::default(),
             own_state: OwnState::default(),
             maintenance: Maintenance::default(),
+            orders: Orders::default(),
             latencies: Latencies::default(),
             statistics: None,
             memory: None,
@@ -91,6 +94,14 @@ impl ClientService {
     #[must_use]
     pub const fn with_former_policy(mut self, policy: Option<Policy>) -> Self {
         self.maintenance.former_policy = policy;
+        self
+    }
+
+    /// Sets how this node is listed in the roster.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_profile(mut self, profile: Option<Profile>) -> Self {
+        self.orders.profile = profile;
         self
     }
 
@@ -179,6 +190,9 @@ impl Service<KvMachine> for ClientService {
         replies: &mut Replies,
     ) {
         let request = match waiter {
+            Waiting::Client(ClientRequest { read: Some(PendingRead::Order(id)), .. }) => {
+                return self.orders.handle_answer(now, id, &answer);
+            }
             Waiting::Client(request) => request,
             Waiting::Upkeep => return self.maintenance.handle_answer(now, &answer),
         };
@@ -225,7 +239,9 @@ impl Service<KvMachine> for ClientService {
         // A new context, which has no outcome of a watch.
         let mut context = Context::new(now, node, replies);
         has_requested |= self.users.advance(&mut self.latencies, &mut context);
-        if let Some(entry) = self.users.due_initialization(&mut context) {
+        let (entries, has_ordered) = self.orders.advance(now, context.node);
+        has_requested |= has_ordered;
+        for entry in entries.into_iter().chain(self.users.due_initialization(&mut context)) {
             self.maintenance.propose(now, entry, context.node);
             has_requested = true;
         }

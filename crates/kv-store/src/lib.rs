@@ -57,7 +57,7 @@
 //! | 1 | the session of a client that writes once expires after a second ([`SessionHeader::only`]); a history may begin with a revision that changed no key ([`KvStore::begin_new_history`]) |
 //! | 2 | users and roles ([`auth`]); entries that name their sender |
 //! | 3 | operations ([`ops`]): ranges, nested transactions, leases in transactions, values of 1.5 MiB |
-//! | 4 | a request is one revision, however many keys it deletes or compares; small replies to transactions that read; long keys |
+//! | 4 | a request is one revision, however many keys it deletes or compares; small replies to transactions that read; long keys; imported keys; the roster of members |
 //!
 //! # Limits
 //! `model/limits.rs` has the limits of the store, each with its reason and what happens there.
@@ -102,6 +102,8 @@ pub use protocol::{
 pub use snapshot::{
     Damage, RestoringStore, SNAPSHOT_VERSION, SnapshotCheck, SnapshotCursor, SnapshotError, SnapshotSummary,
 };
+#[doc(hidden)]
+pub use snapshot::{SnapshotReader, SnapshotRest};
 pub use store::{Event, MemoryUse};
 pub use v1::{
     Answer, Command, Comparison, Effect, Found, Item, Operation, OperationResult, Outcome, Query, RevisionError,

@@ -31,6 +31,7 @@ pub struct HandshakeView {
     /// The feature level of its log.
     level: u32,
     accepts_plaintext: bool,
+    leader_priority: Option<u8>,
 }
 
 /// The identity that a dialling peer claims; `None` if its node ID is 0.
@@ -73,12 +74,14 @@ impl HandshakeView {
             levels: FeatureLevels::default(),
             level: 0,
             accepts_plaintext: false,
+            leader_priority: None,
         }
     }
 
     pub(crate) fn renew<M: crate::StateMachine, W>(&mut self, replica: &Replica<M, W>) {
         self.cluster_time = replica.cluster_time();
         self.accepts_plaintext = replica.accepts_plaintext();
+        self.leader_priority = replica.leader_priority();
         (self.levels, self.level) = (replica.supported_feature_levels(), replica.feature_level());
         let leader = replica.leader().and_then(|id| Some((id, replica.client_address(id)?)));
         if self.leader.as_ref().map(|(id, address)| (*id, address.as_str())) != leader {
@@ -189,6 +192,7 @@ impl HandshakeView {
     pub fn announcement(&self) -> Announcement {
         let mut announcement = Announcement::of_level(self.levels.supported).with_raise_to(self.levels.raise_to);
         announcement.accepts_plaintext = self.accepts_plaintext;
+        announcement.leader_priority = self.leader_priority;
         announcement
     }
 
@@ -247,6 +251,7 @@ mod tests {
             levels: FeatureLevels::up_to(2).held_at(Some(1)),
             level: 1,
             accepts_plaintext: false,
+            leader_priority: None,
         };
         assert_eq!(view.announcement_to(id(2)).to_disk, Some(0xB));
         assert_eq!(view.announcement_to(id(3)).to_disk, None, "no member");

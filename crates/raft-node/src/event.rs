@@ -173,6 +173,11 @@ pub enum NodeEvent {
         /// The cluster's level.
         level: u32,
     },
+    /// This leader transfers its leadership to a voter with a higher priority.
+    PrefersLeader {
+        /// That voter.
+        to: NodeId,
+    },
 }
 
 impl std::fmt::Display for NodeEvent {
@@ -198,6 +203,7 @@ impl std::fmt::Display for NodeEvent {
                 )
             }
             Self::Moved { id, from, to } => write!(f, "{id} has moved from {from} to {to}: its address in the configuration is updated"),
+            Self::PrefersLeader { to } => write!(f, "transferring the leadership to {to}, which has a higher priority"),
             Self::CannotForm { with, reason } => write!(f, "cannot form a cluster with {with}: it {reason}"),
             Self::Protocol { effect, .. } => effect.fmt(f),
             Self::SnapshotTaken { last, size_bytes } => write!(f, "took a snapshot at {last}: {size_bytes} bytes"),

@@ -319,9 +319,9 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
                 }
             }
             PeerEvent::Announced { from, announced } => self.server.handle_announcement(from, announced),
-            PeerEvent::Message { from, message } => {
+            PeerEvent::Message { from, message, size_bytes } => {
                 let now = self.now();
-                self.collector.note_received(now, from.id, &message);
+                self.collector.note_received(now, from.id, &message, size_bytes);
                 self.server.handle_peer(now, from, message, &mut draw);
             }
             PeerEvent::LinkLost { peer, link } => self.server.handle_peer_link_lost(peer, link),

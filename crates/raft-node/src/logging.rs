@@ -112,6 +112,7 @@ const fn is_warning(event: &NodeEvent) -> bool {
         | NodeEvent::Formed { .. }
         | NodeEvent::AsksToJoin { .. }
         | NodeEvent::Moved { .. }
+        | NodeEvent::PrefersLeader { .. }
         | NodeEvent::SnapshotTaken { .. }
         | NodeEvent::Healed { .. }
         | NodeEvent::DiskHasSpace => false,

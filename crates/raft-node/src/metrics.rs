@@ -44,6 +44,8 @@ pub struct PeerMetrics {
     pub round_trip: Histogram,
     /// The size of the frames that were queued for it.
     pub sent_bytes: u64,
+    /// The size of the frames that have arrived from it.
+    pub received_bytes: u64,
     /// Messages that were dropped because a link was down or full.
     pub send_failures: u64,
     /// The entries of this leader's log that it has not acknowledged; `None` if this node is not the leader.

@@ -71,7 +71,10 @@ impl MetricsCollector {
         }
     }
 
-    pub(crate) fn note_received(&mut self, now: Instant, from: NodeId, message: &PeerMessage) {
+    pub(crate) fn note_received(&mut self, now: Instant, from: NodeId, message: &PeerMessage, size_bytes: usize) {
+        if let Some(peer) = self.peers.get_mut(&from) {
+            peer.totals.received_bytes += size_bytes as u64;
+        }
         let PeerMessage::Raft(Message { term, body }) = message else { return };
         if let Body::HeartbeatReply { round } = *body {
             // The response to a later heartbeat means that the timed one was lost.
@@ -157,6 +160,7 @@ mod tests {
             Instant(at_ms * 1_000_000),
             PEER,
             &PeerMessage::Raft(Message { term: Term(term), body }),
+            0,
         );
     }
 
@@ -187,7 +191,7 @@ mod tests {
             (Body::InstallSnapshot { last, offset: 0, data: bytes::Bytes::new(), done: false }, 100),
             (Body::AppendEntries { prev: last, entries: Vec::new(), commit: LogIndex(207) }, 200),
         ] {
-            collector.note_received(Instant(0), PEER, &PeerMessage::Raft(Message { term: Term(1), body }));
+            collector.note_received(Instant(0), PEER, &PeerMessage::Raft(Message { term: Term(1), body }), 0);
             assert_eq!(collector.lag_entries(LogIndex(10), LogIndex(7)), lag);
         }
     }

@@ -62,7 +62,15 @@ pub(crate) fn start<M: StateMachine, S: Service<M>>(
     machine: M,
     service: S,
 ) -> Result<Started<M, S>, StartError> {
-    let Network { router, mut router_listener, peer_encryption, authenticates_peers, is_behind_proxy } = network;
+    let Network {
+        router,
+        mut router_listener,
+        mut client_listeners,
+        peer_encryption,
+        authenticates_peers,
+        leader_priority,
+        is_behind_proxy,
+    } = network;
     let clock = MonotonicClock::start();
     let logger = Logger::new(clock);
     let disk = FsDisk::open(&config.data_dir).map_err(StartError::from)?;
@@ -76,7 +84,7 @@ pub(crate) fn start<M: StateMachine, S: Service<M>>(
         Ok::<_, StartError>(Bound {
             client,
             peer,
-            idle: listeners.into_sockets(serves_clients, router_listener.take()),
+            idle: listeners.into_sockets(serves_clients, router_listener.take(), std::mem::take(&mut client_listeners)),
         })
     };
     // A router answers probes during recovery. An address in use is reported after a locked directory, which says more.
@@ -96,6 +104,7 @@ pub(crate) fn start<M: StateMachine, S: Service<M>>(
     }
     let bound = early.map_or_else(bind, Ok)?;
     server.make_inquiries();
+    server.replica_mut().set_leader_priority(leader_priority);
     server.replica_mut().record_start(clock.now(), clock.unix_origin());
     server.set_own_address(with_port(config.peer_address(), bound.peer));
     let is_exposed = is_behind_proxy || !bound.peer.ip().to_canonical().is_loopback();

@@ -6,7 +6,7 @@
 //! | [`verify`] | `raftd verify` | reports it, and continues with the next file |
 //! | [`survey`] | `raftd recover` | reads past it |
 
-use raft_core::{Entry, HardState, Incarnation, LogIndex, LogPosition, Snapshot};
+use raft_core::{Entry, HardState, Incarnation, LogIndex, LogPosition, NodeId, Snapshot};
 
 use crate::directory::{self, Directory};
 use crate::disk::{Disk, DiskFile};
@@ -62,6 +62,14 @@ pub fn read_log<D: Disk>(mut disk: D) -> Result<Contents, OpenError> {
 pub fn feature_level<D: Disk>(mut disk: D) -> Result<u32, OpenError> {
     let slot = if_readable(hard_state::read(&mut disk))?.flatten();
     Ok(slot.map_or(0, |slot| slot.feature_level))
+}
+
+/// The node that the directory belongs to; `None` if no server has run there.
+///
+/// # Errors
+/// [`OpenError`].
+pub fn owner<D: Disk>(mut disk: D) -> Result<Option<NodeId>, OpenError> {
+    Ok(identity_file::read(&mut disk)?.map(|identity| identity.node))
 }
 
 /// Whether the directory belongs to a server whose cluster has formed.

@@ -85,7 +85,7 @@ pub use formation::Formation;
 pub use former_names::{Damage, Scrubbed, Stretch, give_up_snapshot};
 pub use fs_disk::{FsDisk, FsFile};
 pub use identity::Identity;
-pub use inspect::{Contents, Survey, Verified, VerifiedLog, feature_level, is_formed, read_log, survey, verify};
+pub use inspect::{Contents, Survey, Verified, VerifiedLog, feature_level, is_formed, owner, read_log, survey, verify};
 pub use log::batch::{MAX_BATCH_BYTES, MAX_ENTRY_BYTES};
 pub use log::lookup::LogReader;
 pub use log::recovery::TornTail;

@@ -4,11 +4,12 @@ use std::path::Path;
 use std::sync::Arc;
 
 use rustls::client::Resumption;
+use rustls::crypto::CryptoProvider;
 use rustls::server::NoServerSessionStorage;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{ClientConfig, ServerConfig};
 
-use crate::algorithms::provider;
+use crate::ciphers::provider_with;
 use crate::files::{Files, LoadError};
 use crate::pem::PemFile;
 use crate::problem::Problem;
@@ -66,13 +67,16 @@ impl Certificates {
             trust.map(|trust| Arc::new(Verifier::new(trust, files.allowed_names.clone(), purpose == Purpose::Peers)));
         // One file may have been given for several settings.
         unused.dedup();
+        let provider = provider_with(files.tls12_ciphers.as_deref());
         Ok(Self {
             files: files.clone(),
             purpose,
             chain: chain.unwrap_or_default(),
             unused,
-            dialing: verifier.clone().map(|verifier| dialing(purpose, verifier, identity.clone())),
-            accepting: identity.and_then(|identity| accepting(purpose, verifier.clone(), identity)),
+            dialing: verifier
+                .clone()
+                .map(|verifier| dialing(Arc::clone(&provider), purpose, verifier, identity.clone())),
+            accepting: identity.and_then(|identity| accepting(provider, purpose, verifier.clone(), identity)),
             verifier,
         })
     }
@@ -153,8 +157,13 @@ pub(crate) fn of_trusted(path: &Path, title: &str, problem: &Problem) -> LoadErr
     LoadError::new(path, format!("contains the certificate of {title:?}, which {problem}"))
 }
 
-fn dialing(purpose: Purpose, verifier: Arc<Verifier>, identity: Option<Arc<SingleCertAndKey>>) -> Arc<ClientConfig> {
-    let builder = ClientConfig::builder_with_provider(provider()).with_safe_default_protocol_versions();
+fn dialing(
+    provider: Arc<CryptoProvider>,
+    purpose: Purpose,
+    verifier: Arc<Verifier>,
+    identity: Option<Arc<SingleCertAndKey>>,
+) -> Arc<ClientConfig> {
+    let builder = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
     let builder = builder.expect("ring supports them").dangerous().with_custom_certificate_verifier(verifier);
     let mut config = match identity {
         Some(identity) => builder.with_client_cert_resolver(identity),
@@ -169,11 +178,12 @@ fn dialing(purpose: Purpose, verifier: Arc<Verifier>, identity: Option<Arc<Singl
 }
 
 fn accepting(
+    provider: Arc<CryptoProvider>,
     purpose: Purpose,
     verifier: Option<Arc<Verifier>>,
     identity: Arc<SingleCertAndKey>,
 ) -> Option<Arc<ServerConfig>> {
-    let builder = ServerConfig::builder_with_provider(provider()).with_safe_default_protocol_versions();
+    let builder = ServerConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
     let builder = builder.expect("ring supports them");
     let builder = match (verifier, purpose) {
         (Some(verifier), _) => builder.with_client_cert_verifier(verifier),

@@ -8,6 +8,8 @@ pub struct Files {
     pub(crate) identity: Option<(PathBuf, PathBuf)>,
     pub(crate) trusted_ca: Option<PathBuf>,
     pub(crate) allowed_names: Vec<String>,
+    /// `None` allows all.
+    pub(crate) tls12_ciphers: Option<Vec<&'static str>>,
 }
 
 impl Files {
@@ -24,10 +26,18 @@ impl Files {
     }
 
     /// Trusts only certificates with one of these names, as common name or alternative name. None allows any.
-    /// `*.db.example` stands for itself and for each alternative name that it covers.
+    /// `*.db.example` stands for itself and for each alternative name that it covers. After `CN=` a
+    /// name must be the common name, and after `SAN=` an alternative name.
     #[must_use]
     pub fn with_allowed_names(self, allowed_names: Vec<String>) -> Self {
         Self { allowed_names, ..self }
+    }
+
+    /// Allows only those of [`TLS12_CIPHERS`](crate::TLS12_CIPHERS) that are named here. Without any, only TLS 1.3 is spoken.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_tls12_ciphers(self, allowed: &[&'static str]) -> Self {
+        Self { tls12_ciphers: Some(allowed.to_vec()), ..self }
     }
 
     /// Returns the same files by paths that survive a change of directory, or `None` if one of them cannot be read

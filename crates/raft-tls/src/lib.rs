@@ -22,6 +22,7 @@
 
 mod algorithms;
 mod certificates;
+mod ciphers;
 mod context;
 mod files;
 mod key;
@@ -37,6 +38,8 @@ mod verifier;
 mod x509;
 
 pub use certificates::{Certificates, Purpose};
+#[doc(hidden)]
+pub use ciphers::TLS12_CIPHERS;
 pub use context::{Accepted, ClientHello, Context};
 pub use files::{Files, LoadError};
 #[doc(hidden)]

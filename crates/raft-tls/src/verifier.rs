@@ -50,8 +50,12 @@ impl Verifier {
         }
         let (common_name, hosts) = (leaf.common_name(), leaf.hosts());
         // A common name is a user's name, which name constraints do not cover, so no wildcard matches it.
-        let has_name = |allowed: &String| {
-            common_name.as_ref() == Some(allowed) || hosts.iter().any(|host| host.is_allowed_by(allowed))
+        let is_common_name = |allowed: &str| common_name.as_deref() == Some(allowed);
+        let is_host = |allowed: &str| hosts.iter().any(|host| host.is_allowed_by(allowed));
+        let has_name = |allowed: &String| match allowed.split_once('=') {
+            Some(("CN", name)) => is_common_name(name),
+            Some(("SAN", name)) => is_host(name),
+            _ => is_common_name(allowed) || is_host(allowed),
         };
         if self.allowed_names.iter().any(has_name) {
             return Ok(());

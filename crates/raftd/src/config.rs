@@ -10,6 +10,7 @@
 //! | `row`, `names` | what a row means, and the lookup of a row by its name |
 //! | `syntax`, `address`, `lists`, `log` | how values are written |
 //! | `flags`, `environment`, `file`, `embedded` | the sources, which `source` merges and `reader` parses |
+//! | `etcd` | one more source: the translation of etcd's command line |
 //! | `rules`, `warning` | what is invalid, or suspicious, about several settings together |
 //! | `valid`, `network` | the result, a [`Config`] |
 //! | `budget` | how much memory the process may use, and the limits that follow |
@@ -22,6 +23,7 @@ mod compat;
 mod embedded;
 mod environment;
 mod error;
+pub(crate) mod etcd;
 mod file;
 mod flags;
 mod lists;
@@ -56,6 +58,7 @@ pub use source::Origin;
 pub use valid::{Config, Limits, Timers};
 pub use warning::Warning;
 
+use self::etcd::Translation;
 use self::reader::Reader;
 use self::source::Values;
 use self::table::{ROWS, TABLE};
@@ -71,6 +74,7 @@ pub struct Loaded {
     values: Values,
     /// The values as `--check-config` prints them.
     printed: BTreeMap<&'static str, String>,
+    translation: Option<Translation>,
 }
 
 impl Loaded {
@@ -79,7 +83,12 @@ impl Loaded {
         let mut reader = Reader::new(&values);
         let config = Config::read(&mut reader)?;
         let printed = reader.printed;
-        Ok(Self { config, values, printed })
+        Ok(Self { config, values, printed, translation: None })
+    }
+
+    /// What there is to say about the flags of etcd.
+    pub(crate) fn notes(&self) -> &[String] {
+        self.translation.as_ref().map_or(&[], |translation| &translation.notes)
     }
 
     /// Loads a configuration from flags and the text of a file.
@@ -102,6 +111,8 @@ pub(crate) struct Inputs {
     /// `--config`.
     config_file: Option<PathBuf>,
     variables: Vec<(OsString, OsString)>,
+    /// All other sources override it, so that an operator can reach the settings that etcd has no flag for.
+    translation: Option<Translation>,
 }
 
 impl Inputs {
@@ -110,7 +121,12 @@ impl Inputs {
         config_file: Option<PathBuf>,
         variables: impl IntoIterator<Item = (OsString, OsString)>,
     ) -> Self {
-        Self { flags, config_file, variables: variables.into_iter().collect() }
+        Self { flags, config_file, variables: variables.into_iter().collect(), translation: None }
+    }
+
+    /// The inputs of `raftd etcd`.
+    pub(crate) fn translated(translation: Translation, variables: Vec<(OsString, OsString)>) -> Self {
+        Self { flags: Values::new(), config_file: None, variables, translation: Some(translation) }
     }
 
     /// Reads and checks the configuration.
@@ -121,6 +137,8 @@ impl Inputs {
         let environment = environment::read(self.variables.iter().cloned())?;
         let path = self.config_file.as_ref().or(environment.config_file.as_ref());
         let file = path.map(|path| file::read(path)).transpose()?.unwrap_or_default();
-        Loaded::from_sources([self.flags.clone(), environment.values, file])
+        let translation = self.translation.clone();
+        let translated = translation.as_ref().map(|translation| translation.values.clone()).unwrap_or_default();
+        Ok(Loaded { translation, ..Loaded::from_sources([self.flags.clone(), environment.values, file, translated])? })
     }
 }

@@ -10,9 +10,11 @@
 //! | `memory` | whether the process is within its budget |
 //! | `readiness` | whether the node is ready |
 //! | `catalog`, `families` | the names of the metrics, and their text |
+//! | `etcd` | the metrics under etcd's names |
 //! | `top` | what `raftctl top` receives |
 
 mod catalog;
+mod etcd;
 mod families;
 mod memory;
 mod node;
@@ -28,6 +30,7 @@ use std::sync::{Arc, OnceLock};
 use bytes::Bytes;
 use raft_node::metrics::Limit;
 
+use self::etcd::EtcdCalls;
 pub(crate) use self::families::Format;
 use self::memory::MemoryWatch;
 use self::node::{NodeHandle, NodeSample};
@@ -49,6 +52,8 @@ pub(crate) struct Monitor {
     memory: MemoryWatch,
     connections: Arc<ConnectionCounts>,
     tls: Tls,
+    /// Present if etcd's metrics are served.
+    etcd_calls: OnceLock<Arc<EtcdCalls>>,
     /// The limits that neither the node nor the router knows.
     limits: Box<dyn Fn() -> Vec<Limit> + Send + Sync>,
 }
@@ -82,6 +87,7 @@ impl Monitor {
             memory: MemoryWatch::new(budget),
             connections,
             tls,
+            etcd_calls: OnceLock::new(),
             limits: Box::new(limits),
         });
         let this = Arc::clone(&monitor);
@@ -90,6 +96,11 @@ impl Monitor {
             this.sampler.run(|| this.sample_node(), is_waiting_for_disk).await;
         });
         Ok(monitor)
+    }
+
+    /// Serves etcd's metrics too, and returns what counts the calls of its API.
+    pub(crate) fn serve_etcd_metrics(&self) -> Arc<dyn etcd_gateway::Observer> {
+        self.etcd_calls.get_or_init(Arc::default).clone()
     }
 
     /// Observes the node, now that it has recovered. Returns after the first sample of it.
@@ -116,14 +127,16 @@ impl Monitor {
             Format::Prometheus => &sample.prometheus,
         };
         let families = || {
-            catalog::all(
+            let mut all = catalog::all(
                 sample.node.as_ref(),
                 self.is_live(),
                 &self.system,
                 &self.connections,
                 &self.tls,
                 &(self.limits)(),
-            )
+            );
+            self.etcd_calls.get().inspect(|calls| calls.add_to(&mut all, sample.node.as_ref().ok()));
+            all
         };
         text.get_or_init(|| families().encode(format).into()).clone()
     }

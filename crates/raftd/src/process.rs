@@ -18,7 +18,7 @@ mod systemd;
 use std::ffi::OsString;
 
 use self::cli::{Invocation, ServerFlags};
-use crate::config::{Inputs, Loaded};
+use crate::config::{Inputs, Loaded, etcd};
 use crate::exit::{ExitStatus, RunError, report};
 use crate::net::Tls;
 use crate::{logging, offline, server};
@@ -46,16 +46,29 @@ fn run(
 ) -> Result<(), RunError> {
     match cli::parse(arguments)? {
         Invocation::Server(ServerFlags { settings, config, check_config }) => {
-            let inputs = Inputs::new(settings, config, variables);
-            if check_config { check(&inputs) } else { daemon::run(inputs) }
+            serve(Inputs::new(settings, config, variables), check_config)
+        }
+        Invocation::Etcd(arguments) => {
+            let variables: Vec<_> = variables.into_iter().collect();
+            match etcd::read(arguments, &variables, server::stored_id)? {
+                etcd::Request::Serve { translation, check_config } => {
+                    serve(Inputs::translated(translation, variables), check_config)
+                }
+                etcd::Request::Show(text) => print(&text),
+            }
         }
         Invocation::Offline(tool) => offline::run(&tool),
         Invocation::Show(text) => print(&text),
     }
 }
 
+fn serve(inputs: Inputs, check_config: bool) -> Result<(), RunError> {
+    if check_config { check(&inputs) } else { daemon::run(inputs) }
+}
+
 fn check(inputs: &Inputs) -> Result<(), RunError> {
     let loaded = inputs.load()?;
+    server::refuse_data_of_etcd(loaded.config.data_dir())?;
     server::initial_root(&loaded.config)?;
     let mut text = loaded.to_toml();
     text.extend(Tls::load(&loaded.config)?.warnings().iter().map(|warning| format!("# warning: {warning}\n")));

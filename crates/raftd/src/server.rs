@@ -12,6 +12,7 @@
 //! | `reload`, `password_thread`, `threads` | the work that would block the others |
 //! | `embedded` | [`Server`] and [`ServerBuilder`] |
 
+mod data_dir;
 mod embedded;
 mod node;
 mod password_thread;
@@ -20,6 +21,7 @@ mod running;
 mod startup;
 mod threads;
 
+pub(crate) use self::data_dir::{refuse_data_of_etcd, stored_id};
 pub use self::embedded::{Server, ServerBuilder};
 pub use self::node::Database;
 pub(crate) use self::node::{initial_root, start_node};

@@ -3,6 +3,8 @@
 mod backups;
 mod configuration_file;
 mod embedded_server;
+mod etcd_flags;
+mod etcd_members;
 mod live_view;
 mod log_output;
 mod memory;
@@ -12,6 +14,7 @@ mod probes_and_metrics;
 mod resource_limits;
 mod shared_port;
 mod signals;
+mod sites;
 mod systemd;
 
 use raftd_tests::{Cluster, Ctl, Node, raftd};

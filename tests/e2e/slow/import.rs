@@ -1,6 +1,6 @@
 //! `raftctl import`, from a real etcd.
 
-use std::io::{BufRead, BufReader, Write};
+use std::io::{BufRead, BufReader};
 use std::process::{ChildStdout, Command, Stdio};
 
 use raftd_local::certificates;
@@ -8,6 +8,7 @@ use raftd_local::ports::Ports;
 use raftd_local::process::Process;
 use raftd_local::skips::has_or_skips;
 use raftd_tests::Cluster;
+use raftd_tests::etcdctl::Etcdctl;
 use raftd_tests::patience::{PATIENCE, until};
 use raftd_tests::programs::{folder, programs};
 use raftd_tests::shorthand::{done, ended, text};
@@ -68,17 +69,9 @@ impl Etcd {
 
     #[track_caller]
     fn ctl_with_input(&self, line: &str, input: &str) -> Value {
-        let mut command = Command::new("etcdctl");
-        command.args(["--endpoints", &self.url(), "--dial-timeout=60s", "--command-timeout=60s", "--write-out=json"]);
-        if self.has_tls {
-            command.args(["--cacert=ca.pem", "--cert=root.pem", "--key=root-key.pem"]);
-        }
-        command.args(line.split(' ')).current_dir(&self.folder);
-        let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-        child.stdin.take().unwrap().write_all(input.as_bytes()).unwrap();
-        let output = child.wait_with_output().unwrap();
-        assert!(output.status.success(), "{line}: {output:?}");
-        serde_json::from_slice(&output.stdout).unwrap_or_default()
+        let ctl = Etcdctl::new(&self.url(), self.folder.path());
+        let ctl = if self.has_tls { ctl.with("--cacert=ca.pem --cert=root.pem --key=root-key.pem") } else { ctl };
+        ctl.done_with_input(line, input)
     }
 
     /// Writes so many keys in one revision.
@@ -87,9 +80,11 @@ impl Etcd {
         self.ctl_with_input("txn", &format!("\n{puts}\n\n"));
     }
 
-    fn put_leased(&self, key: &str) {
+    /// Returns the lease, as `etcdctl` names it.
+    fn put_leased(&self, key: &str) -> String {
         let id = self.ctl("lease grant 3600")["ID"].as_i64().unwrap();
         self.ctl(&format!("put {key} leased --lease={id:x}"));
+        format!("{id:x}")
     }
 
     fn revision(&self) -> Value {
@@ -126,18 +121,22 @@ impl Following {
         self.process.signal(signal).unwrap();
     }
 
-    fn interrupt(mut self) -> Value {
-        self.signal(Signal::INT);
+    fn end(mut self, signal: Signal, code: i32) -> Value {
+        self.signal(signal);
         self.signal(Signal::CONT);
         let status = self.process.wait(PATIENCE).unwrap().expect("it catches up");
         let answer = self.answer();
-        assert!(status.success(), "{answer}");
+        assert_eq!(status.code(), Some(code), "{answer}");
         answer
+    }
+
+    fn interrupt(self) -> Value {
+        self.end(Signal::INT, 0)
     }
 }
 
 #[test]
-fn an_import_copies_keys_without_a_lease_into_an_empty_prefix() {
+fn an_import_copies_keys_into_an_empty_prefix() {
     let Some(etcd) = Etcd::start(false) else { return };
     let cluster = Cluster::start(1);
     let (ctl, import) = (cluster.ctl(), format!("import etcd {} --once", etcd.url()));
@@ -150,15 +149,15 @@ fn an_import_copies_keys_without_a_lease_into_an_empty_prefix() {
     done(&ctl, "set mine 1");
 
     let copied = done(&ctl, &format!("{import} --prefix app/"));
-    assert_eq!([&copied["keys"], &copied["leased"]], [3_000, 1]);
+    assert_eq!([&copied["keys"], &copied["leased"]], [3_001, 0]);
     assert_eq!(copied["etcd_revision"], etcd.revision());
-    assert_eq!(text(&ctl, "count\nget app/2999"), "3001\n2999\n");
+    assert_eq!(text(&ctl, "count\nget app/2999"), "3002\n2999\n");
     let refused = ended(&ctl, &import, 6);
     assert_eq!((&refused["error"], &refused["maybe_applied"]), (&json!("conflict"), &json!(false)));
     done(&ctl, &format!("{import} --merge"));
-    assert_eq!(text(&ctl, "count\nget mine"), "3004\n1\n");
+    assert_eq!(text(&ctl, "count\nget mine"), "3005\n1\n");
     done(&ctl, &format!("{import} --replace"));
-    assert_eq!(text(&ctl, "count\ncount mine"), "3003\n0\n");
+    assert_eq!(text(&ctl, "count\ncount mine"), "3004\n0\n");
 
     etcd.ctl_with_input("put big/3", &"x".repeat((3 << 19) + 1));
     etcd.ctl(&format!("put long/{} 1", "k".repeat(4_096)));
@@ -174,14 +173,15 @@ fn an_import_follows_etcd_through_a_restart_and_catches_up_at_ctrl_c() {
     let ctl = cluster.ctl();
     etcd.ctl("put old 1");
     let import = Following::start(&cluster, &etcd, &[]);
+    let next = done(&ctl, "get old")["revision"].as_u64().unwrap() + 1;
     etcd.fill("pair/", 2);
-    let pair = text(&ctl, "watch --prefix pair/ --from 1 --count 2");
+    let pair = text(&ctl, &format!("watch --prefix pair/ --from {next} --count 2"));
     let revisions: Vec<_> = pair.lines().map(|event| event.split(' ').next()).collect();
     assert_eq!(revisions[0], revisions[1], "one revision there is one here");
 
     etcd.restart();
     etcd.ctl("put after 1");
-    text(&ctl, "watch after --from 1 --count 1");
+    text(&ctl, &format!("watch after --from {next} --count 1"));
     // These changes are still to be applied at Ctrl-C.
     import.signal(Signal::STOP);
     etcd.fill("many/", 2_000);
@@ -194,8 +194,87 @@ fn an_import_follows_etcd_through_a_restart_and_catches_up_at_ctrl_c() {
     etcd.ctl("del --prefix long/");
     let last = import.interrupt();
     assert_eq!(last["etcd_revision"], etcd.revision());
-    assert_eq!([&last["changes"], &last["leased"], &last["split_revisions"]], [2_010, 1, 1]);
-    assert_eq!(text(&ctl, "count many/\nscan --from n --keys"), "2000\npair/0001\n");
+    assert_eq!([&last["changes"], &last["leased"], &last["split_revisions"]], [2_011, 0, 2]);
+    assert_eq!(text(&ctl, "count many/\nscan --from n --keys"), "2000\nold\npair/0001\n");
+}
+
+#[test]
+fn an_import_keeps_revisions_and_leases_and_the_cluster_continues_above_etcd() {
+    let Some(etcd) = Etcd::start(false) else { return };
+    let cluster = Cluster::start(1);
+    let ours = Etcdctl::new(&cluster.address(1), cluster.folder());
+    ["put job/z 1", "put job/a 1", "put job/z 2"].into_iter().for_each(|line| _ = etcd.ctl(line));
+    let (lease, revoked) = (etcd.put_leased("lock"), etcd.put_leased("gone"));
+    let without_keys = format!("{:x}", etcd.ctl("lease grant 3600")["ID"].as_i64().unwrap());
+    let import = Following::start(&cluster, &etcd, &[]);
+    let left = |lease: &str| ours.done(&format!("lease timetolive {lease}"))["ttl"].as_i64().unwrap();
+    assert!(left(&lease) > 3_600, "its owner renews it only at etcd");
+    etcd.ctl("put job/a 2");
+    etcd.ctl(&format!("lease revoke {revoked}"));
+    let later = etcd.put_leased("later");
+    assert_eq!(import.interrupt()["exact"], true);
+
+    assert_eq!(ours.done("get a --from-key")["kvs"], etcd.ctl("get a --from-key")["kvs"]);
+    assert!(
+        [&lease, &later, &without_keys].iter().all(|lease| (3_000..=3_600).contains(&left(lease)))
+            && left(&revoked) <= 0
+    );
+    let seen = etcd.revision().as_u64().unwrap();
+    assert!(done(&cluster.ctl(), "set new 1")["revision"].as_u64() > Some(seen));
+    assert_eq!(ended(&cluster.ctl(), &format!("watch new --from {}", seen + 1), 6)["error"], "compacted");
+}
+
+#[test]
+fn an_import_without_feature_level_4_or_the_role_root_copies_only_keys_without_a_lease() {
+    let Some(etcd) = Etcd::start(false) else { return };
+    etcd.ctl("put a 1");
+    etcd.put_leased("lock");
+    let (held, with_users) = (Cluster::start_with(1, &["--max-feature-level", "3"]), Cluster::start(1));
+    let admin = Etcdctl::new(&with_users.address(1), with_users.folder());
+    for line in [
+        "user add root:secret",
+        "user grant-role root root",
+        "user add app:secret",
+        "role add app",
+        "role grant-permission app readwrite a --from-key",
+        "user grant-role app app",
+        "auth enable",
+    ] {
+        admin.done(line);
+    }
+    let password = with_users.folder().join("password");
+    std::fs::write(&password, "secret").unwrap();
+    let app = with_users.ctl().with("--user", "app").with("--password-file", password.to_str().unwrap());
+    for ctl in [held.ctl(), app] {
+        for (prefix, expected) in [("a", [1, 0]), ("l", [0, 1])] {
+            let copied = done(&ctl, &format!("import etcd {} --once --prefix {prefix}", etcd.url()));
+            assert!(copied["exact"] == false && [&copied["keys"], &copied["leased"]] == expected, "{copied}");
+        }
+    }
+}
+
+#[test]
+fn an_import_passes_over_a_learner() {
+    let Some(etcd) = Etcd::start(false) else { return };
+    let cluster = Cluster::start(1);
+    etcd.ctl("put a 1");
+    let [own_peer, url, peer] = [2, 3, 4].map(|number| format!("http://{}", etcd.ports.address(number)));
+    etcd.ctl(&format!("member add second --learner --peer-urls={peer}"));
+    let mut command = Command::new("etcd");
+    command.args([
+        "--name=second",
+        "--listen-client-urls",
+        &url,
+        "--advertise-client-urls",
+        &url,
+        "--listen-peer-urls",
+        &peer,
+    ]);
+    command.args(["--initial-advertise-peer-urls", &peer, "--initial-cluster-state=existing", "--initial-cluster"]);
+    command.arg(format!("default={own_peer},second={peer}")).current_dir(&etcd.folder);
+    let _learner = Process::start(command.stdout(Stdio::null()).stderr(Stdio::null())).unwrap();
+    Etcdctl::new(&url, etcd.folder.path()).done("endpoint status");
+    assert_eq!(done(&cluster.ctl(), &format!("import etcd {url},{} --once", etcd.url()))["keys"], 1);
 }
 
 #[test]
@@ -227,6 +306,59 @@ fn an_import_of_a_prefix_resumes_unless_etcd_has_compacted_its_changes() {
     assert!(failed["error"] == "compacted" && failed["message"].as_str().unwrap().contains("--replace"), "{failed}");
     etcd.kill();
     assert_eq!(ended(&ctl, &resume, 3)["error"], "unavailable");
+}
+
+#[test]
+fn an_import_succeeds_only_if_the_copy_equals_etcd() {
+    let Some(etcd) = Etcd::start(false) else { return };
+    let cluster = Cluster::start(1);
+    // The first page has 16 keys.
+    etcd.fill("k", 20);
+    for (change, error) in [
+        ("del k0003", "the key k0003 is missing here"),
+        ("del k0015", "the key k0015 is missing here"),
+        ("set k0019 other", "the key k0019 has another value here"),
+        ("set k0015a 1", "the key k0015a is only here"),
+        ("set z 1", "the key z is only here"),
+    ] {
+        let import = Following::start(&cluster, &etcd, &["--replace"]);
+        done(&cluster.ctl(), change);
+        let failed = import.end(Signal::INT, 6);
+        assert!(failed["error"] == "conflict" && failed["message"].as_str().unwrap().contains(error), "{failed}");
+    }
+}
+
+/// Before 3.5.18, etcd sends neither an event nor an error for that deletion.
+#[test]
+fn an_import_does_not_keep_a_key_that_was_deleted_at_the_compacted_revision() {
+    let Some(mut etcd) = Etcd::start(false) else { return };
+    let cluster = Cluster::start(1);
+    etcd.ctl("put doomed 1");
+    let mut import = Following::start(&cluster, &etcd, &["--merge"]);
+    import.signal(Signal::STOP);
+    etcd.restart();
+    for line in ["del doomed", "compact --physical 3", "put later 1"] {
+        etcd.ctl(line);
+    }
+    import.signal(Signal::INT);
+    import.signal(Signal::CONT);
+    let answer = import.answer();
+    if answer["ok"] == true {
+        assert_eq!(text(&cluster.ctl(), "scan --keys"), "later\n");
+    } else {
+        assert!(answer["message"].as_str().unwrap().contains("in etcd is 1, but its changes lead to 2"), "{answer}");
+    }
+}
+
+#[test]
+fn an_import_as_a_service_has_a_user_that_etcd_does_not_need_and_is_ended_by_sigterm() {
+    let Some(etcd) = Etcd::start(false) else { return };
+    let (cluster, password) = (Cluster::start(1), etcd.folder.path().join("password"));
+    std::fs::write(&password, "unused\n").unwrap();
+    let flags = ["--etcd-user", "app", "--etcd-password-file", password.to_str().unwrap()];
+    let import = Following::start(&cluster, &etcd, &flags);
+    etcd.ctl("put a 1");
+    assert_eq!(import.end(Signal::TERM, 0)["changes"], 1);
 }
 
 #[test]

@@ -6,8 +6,10 @@
 mod any_size;
 mod crate_packages;
 mod durability;
+mod etcd_administration;
 mod etcd_differential;
 mod etcd_locks_under_faults;
+mod etcd_snapshots;
 mod etcd_watches_at_scale;
 mod failing_disks;
 mod import;

@@ -9,6 +9,7 @@
 //! | `peers` | what other servers send | frames and messages are written again as they were read; a server goes on |
 //! | `clients` | what clients send, and servers answer | the same; each request is answered once |
 //! | `etcd` | requests of etcd's clients; operations | both encodings agree; a store that has applied them is restored the same |
+//! | `etcd_snapshot` | a snapshot of etcd | what is accepted is a sound store |
 //! | `log` | a segment of the log | reading and opening agree; what was opened is in order, and takes entries |
 //! | `damage` | sectors that a disk has lost | what is read is what was written, or the floor tells that more was |
 //! | `snapshot` | the file of a snapshot, the state in it | what is taken for whole is the same when it is written again |
@@ -19,6 +20,7 @@
 mod clients;
 mod damage;
 mod etcd;
+mod etcd_snapshot;
 mod foreign;
 mod log;
 mod numbers;
@@ -33,6 +35,7 @@ mod wire;
 pub use clients::client_frames;
 pub use damage::damage;
 pub use etcd::etcd;
+pub use etcd_snapshot::etcd_snapshot;
 pub use foreign::foreign;
 pub use log::log;
 pub use peers::peer_frames;
@@ -44,11 +47,12 @@ pub use users::users;
 pub type Body = fn(&[u8]);
 
 /// All targets by name. `fuzz/fuzz_targets` has a file for each.
-pub const TARGETS: [(&str, Body); 12] = [
+pub const TARGETS: [(&str, Body); 13] = [
     ("client_frames", client_frames),
     ("configuration", configuration),
     ("damage", damage),
     ("etcd", etcd),
+    ("etcd_snapshot", etcd_snapshot),
     ("foreign", foreign),
     ("log", log),
     ("peer_frames", peer_frames),

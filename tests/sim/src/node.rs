@@ -33,6 +33,7 @@ pub(crate) struct Node {
     pub(crate) config: NodeConfig,
     /// The highest feature level of the program that starts next.
     pub(crate) supported_level: u32,
+    pub(crate) leader_priority: Option<u8>,
     /// How many keys it applies in one slice of a command, unless that is the default.
     pub(crate) slice_keys: Option<usize>,
     pub(crate) disk: MemDisk,
@@ -245,6 +246,7 @@ impl Node {
             id,
             config,
             supported_level: settings.supported_levels.get(index).copied().unwrap_or(LATEST_LEVEL),
+            leader_priority: settings.leader_priorities.get(index).copied(),
             slice_keys: settings.slice_keys.get(index).copied().flatten(),
             disk: empty_disk(index),
             process: None,

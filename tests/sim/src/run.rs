@@ -92,6 +92,7 @@ fn play_phases(world: &mut World) {
     converge(world);
     serve(world);
     reach_level(world);
+    prefer_leader(world);
     if world.scenario.seed % 4 == 1 {
         rotate_leadership(world);
     }
@@ -162,6 +163,28 @@ fn reach_level(world: &mut World) {
             return;
         }
         world.run_until(world.now + 50 * MILLIS);
+    }
+}
+
+/// A voter with the highest priority must become the leader and stay it, if the network is fast enough for a transfer.
+fn prefer_leader(world: &mut World) {
+    let timeout = world.scenario.settings.election_timeout_ms * MILLIS;
+    if world.scenario.settings.leader_priorities.is_empty() || world.longest_transfer() >= timeout / 2 {
+        return;
+    }
+    // The longest pause after failed transfers is eighty maximum election timeouts, and a voter must be steady for ten.
+    let (limit, mut since) = (world.now + patience(&world.scenario) + 300 * timeout, world.now);
+    while world.violation.is_none() && world.now < since + 30 * timeout {
+        let priority = |index: usize| world.node(index).leader_priority;
+        let (best, leader) = (voters(world).into_iter().filter_map(priority).max(), world.leader());
+        if leader.and_then(priority) != best {
+            since = world.now;
+            if world.now >= limit {
+                let what = format!("the leader has priority {:?}, and a voter has {best:?}", leader.and_then(priority));
+                world.require(Err(Violation::new("The preferred voter leads", what)));
+            }
+        }
+        world.run_until(world.now + timeout);
     }
 }
 

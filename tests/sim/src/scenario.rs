@@ -75,6 +75,8 @@ pub(crate) struct Settings {
     pub(crate) is_one_disk_slower: bool,
     /// The lease duration of each server as leader, in milliseconds; none at all in half of the runs.
     pub(crate) read_leases_ms: Vec<Option<u64>>,
+    /// The leader priority of each server; empty if none has one.
+    pub(crate) leader_priorities: Vec<u8>,
     /// The highest feature level of each server's first program.
     pub(crate) supported_levels: Vec<u32>,
     /// The pause between an arrival and the iteration that takes it.
@@ -227,6 +229,7 @@ impl Scenario {
         if joining_nodes > 0 {
             faults.extend(draw_changes(&mut of_members));
         }
+        settings.leader_priorities = draw_priorities(seed, nodes + joining_nodes);
         let mut of_versions = Random::new(seed, 11);
         settings.supported_levels = draw_levels(&mut of_versions, nodes + joining_nodes);
         let is_upgraded = settings.supported_levels.iter().any(|level| *level < LATEST_LEVEL);
@@ -319,6 +322,7 @@ impl Settings {
             step: random.pick(&[0, MILLIS / 100, MILLIS / 5, MILLIS]),
             clock_rates: (0..nodes).map(|_| rate(random)).collect(),
             read_leases_ms: Vec::new(),
+            leader_priorities: Vec::new(),
             supported_levels: Vec::new(),
             pinned_bytes: None,
             slice_keys: Vec::new(),
@@ -358,6 +362,12 @@ fn draw_leases(random: &mut Random, nodes: usize, election_timeout_ms: u64) -> V
         2 => vec![random.pick(&lengths[..3]); nodes],
         _ => (0..nodes).map(|_| random.pick(&lengths)).collect(),
     }
+}
+
+/// In a quarter of the runs. Not in those that rotate the leadership at their end, which priorities would undo.
+fn draw_priorities(seed: u64, servers: usize) -> Vec<u8> {
+    let mut random = Random::new(seed, 40);
+    (0..servers).filter(|_| seed % 4 == 2).map(|_| random.pick(&[0, 0, 1, 2, 3])).collect()
 }
 
 /// All of the latest version; or all of an earlier one, as before an upgrade; or some of each, as during one.

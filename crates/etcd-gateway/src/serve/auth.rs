@@ -122,11 +122,7 @@ pub(crate) async fn roles(call: Call, _: Empty) -> Result<AuthRolesResponse, Sta
 
 pub(crate) async fn role(call: Call, request: RoleName) -> Result<AuthRoleGetResponse, Status> {
     let perm = match directory(&call).await?.roles.into_iter().find(|role| role.name == request.role) {
-        Some(role) => role
-            .permissions
-            .iter()
-            .map(|(keys, permission)| auth::granted(keys, *permission))
-            .collect::<Result<_, _>>()?,
+        Some(role) => auth::all_granted(&role.permissions)?,
         None if request.role == ROOT => vec![auth::granted(&Keys::Prefix("".into()), Permission::ReadWrite)?],
         None => return Err(errors::ROLE_NOT_FOUND),
     };

@@ -1,18 +1,21 @@
 //! The handlers: the native requests of each method.
 
 pub(crate) mod auth;
-pub(crate) mod cluster;
 pub(crate) mod election;
 pub(crate) mod health;
 pub(crate) mod kv;
 pub(crate) mod lease;
+pub(crate) mod maintenance;
+pub(crate) mod members;
+pub(crate) mod snapshot;
 pub(crate) mod watch;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use etcd_api::{Code, HeaderResponse, ResponseHeader, Status};
-use kv_client::{Client, Op, Revision, Txn};
+use kv_client::{Client, Detailed, Details, NodeStatus, Op, Revision, Txn};
+use kv_store::protocol::ClusterNotes;
 
 use crate::memory::Account;
 use crate::node::{Caller, Identity, LocalNode, NodeView};
@@ -40,7 +43,21 @@ pub(crate) struct Answer<R> {
     pub(crate) has_written: bool,
 }
 
+/// What the node knows now, without asking the leader.
+struct Local {
+    status: NodeStatus,
+    details: Details,
+    notes: ClusterNotes,
+}
+
 impl Call {
+    async fn local(&self) -> Result<Local, Status> {
+        let Detailed { found, details, .. } =
+            self.node.shared_client(&Identity::Anonymous)?.node_status().await.map_err(errors::of)?;
+        let mut details = details.unwrap_or_default();
+        Ok(Local { status: found, notes: *details.notes.take().unwrap_or_default(), details })
+    }
+
     /// The client for keys and leases. An empty store first moves to revision 1, since etcd's clients take 0 for none.
     async fn client(&self) -> Result<Client, Status> {
         let client = self.node.shared_client(&self.identity)?;
@@ -104,7 +121,6 @@ impl Call {
 
     /// The header of a response that has no revision of its own.
     async fn present_header(&self) -> Result<Option<ResponseHeader>, Status> {
-        let status = self.node.shared_client(&Identity::Anonymous)?.node_status().await.map_err(errors::of)?;
-        Ok(self.header(status.found.revision))
+        Ok(self.header(self.local().await?.status.revision))
     }
 }

@@ -1,5 +1,7 @@
 //! Tokens and permissions.
 
+use std::collections::BTreeMap;
+
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use bytes::Bytes;
 use etcd_api::{Code, Status, permission_type};
@@ -35,6 +37,14 @@ pub(crate) fn permission(perm_type: i32) -> Result<Permission, Status> {
         permission_type::READWRITE => Ok(Permission::ReadWrite),
         _ => Err(Status::new(Code::InvalidArgument, "invalid permType: expected READ, WRITE or READWRITE")),
     }
+}
+
+/// The permissions of a role in the order of their keys, as etcd has them.
+pub(crate) fn all_granted(permissions: &BTreeMap<Keys, Permission>) -> Result<Vec<etcd_api::Permission>, Status> {
+    let mut all =
+        permissions.iter().map(|(keys, permission)| granted(keys, *permission)).collect::<Result<Vec<_>, _>>()?;
+    all.sort_by(|one, other| one.key.cmp(&other.key));
+    Ok(all)
 }
 
 pub(crate) fn granted(keys: &Keys, permission: Permission) -> Result<etcd_api::Permission, Status> {

@@ -2,6 +2,7 @@
 
 pub(crate) mod auth;
 pub(crate) mod errors;
+pub(crate) mod members;
 pub(crate) mod queue;
 pub mod range;
 pub(crate) mod results;

@@ -14,6 +14,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 
 use super::{Encoding, STREAM_WINDOW_BYTES};
 use crate::memory::{Account, Charge};
+use crate::meter::{Ending, Meter};
 use crate::translate::errors;
 
 /// How many responses of a stream may wait for the connection, if they are small.
@@ -59,7 +60,7 @@ impl Encoding {
     }
 
     fn response(self, content: Content) -> Response<ResponseBody> {
-        let mut response = Response::new(ResponseBody(content));
+        let mut response = Response::new(ResponseBody { content, meter: None });
         let media_type = if self == Self::Grpc { grpc::CONTENT_TYPE } else { "application/json" };
         response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
         response
@@ -136,13 +137,14 @@ impl Streamed {
         Poll::Ready(Some(first.charge.hold(first.data)))
     }
 
-    fn poll_frame(&mut self, context: &mut Context<'_>) -> Poll<Option<Frame<Bytes>>> {
+    fn poll_frame(&mut self, context: &mut Context<'_>, meter: &mut Option<Box<Meter>>) -> Poll<Option<Frame<Bytes>>> {
         if let Some(data) = ready!(self.poll_data(context)) {
             return Poll::Ready(Some(Frame::data(data)));
         }
         let Some(result) = &mut self.result else { return Poll::Ready(None) };
         let result = ready!(Pin::new(result).poll(context)).unwrap_or(Err(errors::STOPPED));
         self.result = None;
+        meter.iter_mut().for_each(|meter| meter.ending = Ending::of(result.as_ref().copied()));
         Poll::Ready(match self.encoding {
             Encoding::Grpc => Some(Frame::trailers(Status::trailers(result.as_ref().copied()))),
             Encoding::Json => result.err().map(|status| Frame::data(status.to_json_line().into())),
@@ -152,7 +154,10 @@ impl Streamed {
 
 /// The body of a response.
 #[derive(Debug)]
-pub struct ResponseBody(Content);
+pub struct ResponseBody {
+    content: Content,
+    meter: Option<Box<Meter>>,
+}
 
 #[derive(Debug)]
 enum Content {
@@ -161,7 +166,15 @@ enum Content {
 }
 
 impl ResponseBody {
-    pub(crate) const EMPTY: Self = Self(Content::Whole { data: None, trailers: None });
+    pub(crate) const EMPTY: Self = Self { content: Content::Whole { data: None, trailers: None }, meter: None };
+
+    /// The same body, at whose end the call is reported. `result` is that of the call, unless it goes on as a stream.
+    pub(crate) fn metered(self, mut meter: Option<Box<Meter>>, result: Result<(), &Status>) -> Self {
+        if let (Some(meter), Content::Whole { .. }) = (&mut meter, &self.content) {
+            meter.ending = Ending::of(result);
+        }
+        Self { meter, ..self }
+    }
 }
 
 impl Body for ResponseBody {
@@ -172,21 +185,25 @@ impl Body for ResponseBody {
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
-        let frame = match &mut self.0 {
+        let Self { content, meter } = &mut *self;
+        let frame = match content {
             Content::Whole { data, trailers } => {
                 data.take().map(Frame::data).or_else(|| trailers.take().map(Frame::trailers))
             }
-            Content::Stream(streamed) => ready!(streamed.poll_frame(context)),
+            Content::Stream(streamed) => ready!(streamed.poll_frame(context, meter)),
         };
+        if let Some((meter, data)) = meter.as_ref().zip(frame.as_ref().and_then(Frame::data_ref)) {
+            meter.observer.sent(data.len());
+        }
         Poll::Ready(frame.map(Ok))
     }
 
     fn is_end_stream(&self) -> bool {
-        matches!(self.0, Content::Whole { data: None, trailers: None })
+        matches!(self.content, Content::Whole { data: None, trailers: None })
     }
 
     fn size_hint(&self) -> SizeHint {
-        match &self.0 {
+        match &self.content {
             Content::Whole { data: Some(data), trailers: None } => SizeHint::with_exact(data.len() as u64),
             Content::Whole { .. } | Content::Stream(_) => SizeHint::default(),
         }

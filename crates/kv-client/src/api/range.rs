@@ -151,6 +151,12 @@ impl Client {
         Range { pages, revision: at, count: 0 }
     }
 
+    /// Writes keys and leases of another store with their metadata. Returns the store's revision. For `raftctl import`.
+    #[doc(hidden)]
+    pub async fn import(&self, import: kv_store::protocol::Import) -> Result<Revision, Error> {
+        Ok(self.write_op(Write::Import(Box::new(import))).await?.revision)
+    }
+
     /// Compacts the history before `revision`. Returns the store's revision. Needs the role `root`.
     pub async fn compact(&self, revision: Revision) -> Result<Revision, Error> {
         let mut reached = None;

@@ -85,7 +85,7 @@ impl Client {
 /// The general form.
 impl Client {
     /// Sends a write whose outcome is all that it returns.
-    pub(super) async fn write_op(&self, write: Write) -> Result<Outcome, Error> {
+    pub(crate) async fn write_op(&self, write: Write) -> Result<Outcome, Error> {
         match self.call(CallRequest::write_op(write), self.deadline()).await? {
             (ResponseBody::Written(Ok(outcome)), _) => Ok(outcome),
             (other, _) => Err(unexpected(&other).in_doubt(true)),

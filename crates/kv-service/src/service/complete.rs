@@ -80,7 +80,13 @@ impl ClientService {
             }
             Some(PendingRead::Rights(_)) => return Err(unconfirmed()),
             Some(PendingRead::Watch) => self.watches.cancel_pending(request.id),
-            Some(PendingRead::Store(_) | PendingRead::Members | PendingRead::Backup | PendingRead::Events(_))
+            Some(
+                PendingRead::Store(_)
+                | PendingRead::Members
+                | PendingRead::Backup
+                | PendingRead::Events(_)
+                | PendingRead::Order(_),
+            )
             | None => {}
         }
         Err(request_error(failure))
@@ -113,6 +119,7 @@ impl ClientService {
             PendingRead::Events(wanted) => {
                 self.last_effort = recording::reply(&request, wanted, &mut self.users, context)?;
             }
+            PendingRead::Order(_) => unreachable!("an order is no read"),
             PendingRead::Watch => self.watches.start_pending(&request, &self.users.callers, context)?,
             PendingRead::Backup => context.node.copy_state(context.now, Waiting::Client(request), None),
         }

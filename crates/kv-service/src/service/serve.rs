@@ -48,7 +48,7 @@ impl ClientService {
         match call {
             ApiCall::Write { envelope, encoded } => {
                 level::check_write(&envelope.write, context.node)?;
-                memory::check_room(self.memory.as_ref(), &envelope.write)?;
+                memory::check_room(self.memory.as_ref(), context.store(), &envelope.write)?;
                 let entry = self.users.attribute(&request, &envelope.principal, encoded, context)?;
                 self.limits.sizes().check_entry(entry.len())?;
                 request.audit.check_room()?;

@@ -90,7 +90,7 @@ impl Index {
             Access::Value(_) => Ok(()),
             // Also to attach a key: a foreign one would keep the lease's holder from renewing and revoking it.
             Access::Lease(id) => write.lease(id, leases),
-            Access::History => Err(Denial::Root),
+            Access::Cluster => Err(Denial::Root),
         })
     }
 }

@@ -24,7 +24,8 @@ impl Write {
         match self {
             Self::Op(op) => Counter { store, left: COUNTED_RANGES, reads: true }.op(op),
             Self::Outlined(op, _) => Counter { store, left: COUNTED_RANGES, reads: false }.op(op),
-            Self::GrantLease { .. } => 1,
+            Self::GrantLease { .. } | Self::Roster(_) => 1,
+            Self::Import(import) => import.keys.len() + import.leases.len(),
             Self::Compact(_) => COMPACTED_KEYS_PER_COMMAND,
         }
     }

@@ -9,6 +9,7 @@
 //! | `draft`, `edits` | the writes of a transaction until it is decided, and their way into the store |
 //! | `list`, `page` | the pages of long reads, and how much one response may return |
 //! | `rules` | the quota, the limits of leases, and the arithmetic |
+//! | `import` | how keys and leases of another store are taken over |
 //! | `maintenance` | compaction, expiry and setting the quota |
 //! | `cost` | how many keys a write will visit, estimated before it is applied |
 
@@ -16,6 +17,7 @@ mod compare;
 mod cost;
 mod draft;
 mod edits;
+mod import;
 mod lease;
 mod list;
 mod maintenance;
@@ -27,6 +29,7 @@ mod set;
 mod task;
 mod write;
 
+pub(crate) use self::import::import;
 pub(crate) use self::lease::{grant_lease, renew_lease};
 pub(crate) use self::maintenance::maintain;
 pub(crate) use self::operations::{Origin, Rules};

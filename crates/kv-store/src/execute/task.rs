@@ -33,6 +33,8 @@ pub(crate) enum Written {
         keys: u64,
         more: bool,
     },
+    /// Whether a write that has no other result was possible.
+    Stored(bool),
     /// So many revisions were compacted. Below feature level 4 there may be `more`.
     Compacted {
         revisions: u64,

@@ -1,5 +1,6 @@
 //! What a write does.
 
+use super::import::import;
 use super::lease::{Endings, remove_batch};
 use super::operations::{Origin, Rules};
 use super::rules::{check_lease_count, check_revision, ttl_ns};
@@ -17,6 +18,8 @@ pub(crate) fn write(store: &mut Store, write: Write, now: Stamp, level: u32) -> 
         Write::Outlined(op, _) => (op, true),
         Write::GrantLease { id, ttl_ms } => return grant(store, id, ttl_ms, now).map(Begun::Done),
         Write::Compact(revision) => return compact(store, revision, level),
+        Write::Import(part) => return import(store, &part, now).map(|()| Begun::Done(Written::Stored(true))),
+        Write::Roster(change) => return Ok(Begun::Done(Written::Stored(store.roster_mut().change(*change)))),
     };
     op.validate_at(level)?;
     Ok(Begun::Task(Task::run(op, Rules { defers_reads, ..Rules::of(Origin::Model, level) })))

@@ -125,7 +125,7 @@ impl KvStore {
                 AnyWrite::V1(command) => command.expected_keys(&self.store),
             },
             Ok(LogEntry::ChangeUsers { .. } | LogEntry::InitialRoot { .. }) => AUTH_CHANGE_KEYS,
-            Ok(LogEntry::Maintenance(_)) | Err(_) => 1,
+            Ok(LogEntry::Maintenance(_) | LogEntry::Roster(_)) | Err(_) => 1,
         }
     }
 
@@ -148,6 +148,10 @@ impl KvStore {
             LogEntry::ChangeUsers { sender, session, change } => self.apply_change(sender, &session, &change)?,
             LogEntry::InitialRoot { .. } if self.auth.was_enabled() => Reply::done(self.revision()),
             LogEntry::InitialRoot { hash, .. } => self.change_users(Change::Enable { password: Some(hash) }),
+            LogEntry::Roster(change) => {
+                self.store.roster_mut().change(*change);
+                Reply::done(self.revision())
+            }
             LogEntry::Maintenance(command) => {
                 match execute::maintain(&mut self.store, &command, self.latest_stamp, self.feature_level) {
                     Some(task) => return Ok(self.advance(task, Recipient::Leader)),
@@ -204,6 +208,9 @@ impl KvStore {
 
     /// Makes the reply to a write, and keeps it for a retry.
     fn reply(&mut self, session: Option<&SessionHeader>, done: Result<(Effect, Bytes), Refusal>) -> Step {
+        if matches!(done, Err(Refusal::NoSpace { .. })) {
+            self.store.note_full();
+        }
         let reply = Reply::of(done, self.store.revision());
         if let Some(session) = session {
             self.sessions.keep(session, &reply);

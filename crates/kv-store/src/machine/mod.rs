@@ -1,8 +1,9 @@
 //! The state machine: its parts, and what can be seen of them. `apply` changes it, `read` serves reads, `readers` keeps the
-//! past for those that take long, and `memory` frees it.
+//! past for those that take long, `memory` frees it, and `loading` fills a new one.
 
 mod apply;
 mod details;
+mod loading;
 mod memory;
 mod read;
 mod readers;
@@ -10,7 +11,9 @@ mod readers;
 use self::apply::Unfinished;
 use crate::auth::Auth;
 use crate::compaction::{self, Timeline};
-use crate::model::{ClusterCommand, HISTORY_KEPT_NS, Limits, NEW_HISTORY_DISTANCE, Policy, Revision, Stamp, StateHash};
+use crate::model::{
+    ClusterCommand, HISTORY_KEPT_NS, Limits, NEW_HISTORY_DISTANCE, Policy, Revision, Roster, Stamp, StateHash,
+};
 use crate::session::Sessions;
 use crate::store::{Event, Store};
 
@@ -84,12 +87,11 @@ impl KvStore {
     /// Makes the state the beginning of another cluster, whose members are all of feature level 1 or higher. It misses the later changes of
     /// the old cluster, and clients must not mistake new changes for those: revisions and leases continue
     /// [`NEW_HISTORY_DISTANCE`] higher, and everything before is compacted. Keys keep their own revisions.
-    ///
-    /// # Panics
-    /// If a snapshot is in progress.
     pub fn begin_new_history(&mut self) {
         self.store.begin_history(Revision(self.revision().0 + NEW_HISTORY_DISTANCE));
+        self.store.sweep(usize::MAX);
         self.store.leases_mut().skip(NEW_HISTORY_DISTANCE);
+        *self.store.roster_mut() = Roster::default();
     }
 
     /// The maintenance command that the leader must propose at `now` ([`ClusterCommand::encode`]); mostly none.
@@ -187,6 +189,18 @@ impl KvStore {
     /// The users and roles.
     pub const fn auth(&self) -> &Auth {
         &self.auth
+    }
+
+    /// The roster of the members.
+    #[doc(hidden)]
+    pub const fn roster(&self) -> &Roster {
+        self.store.roster()
+    }
+
+    /// Whether this process has refused a write for the quota, and there is no more room since.
+    #[doc(hidden)]
+    pub fn is_full(&self) -> bool {
+        self.store.is_full()
     }
 
     /// Whether requests need a user.

@@ -14,8 +14,8 @@ pub(crate) enum Access<'a> {
     Value(&'a [u8]),
     /// It renews or revokes this lease, or attaches a key to it.
     Lease(LeaseId),
-    /// It discards the history of all keys.
-    History,
+    /// It concerns the whole cluster, such as its members or the history of all keys.
+    Cluster,
 }
 
 /// A write that can list its accesses.
@@ -29,7 +29,14 @@ impl Accesses for Write {
         match self {
             Self::Op(op) | Self::Outlined(op, _) => op.check_each(check),
             Self::GrantLease { .. } => Ok(()),
-            Self::Compact(_) => check(Access::History),
+            Self::Compact(_) | Self::Roster(_) => check(Access::Cluster),
+            Self::Import(import) => {
+                check(Access::Cluster)?;
+                import.keys.iter().try_for_each(|(key, value)| {
+                    check(Access::Write(KeysRef::Key(key)))?;
+                    value.iter().try_for_each(|value| check(Access::Value(&value.bytes)))
+                })
+            }
         }
     }
 }

@@ -39,6 +39,12 @@ impl Write {
                 id.map_or(Ok(()), |id| write!(f, " lease={id}"))
             }
             Self::Compact(revision) => write!(f, "op=compact revision={revision}"),
+            Self::Import(import) => {
+                write!(f, "op=import source_revision={} leases={}", import.source_revision, import.leases.len())?;
+                let verb = |value: &Option<_>| if value.is_some() { "set" } else { "del" };
+                import.keys.iter().try_for_each(|(key, value)| write!(f, " ({} key={})", verb(value), Quoted(key)))
+            }
+            Self::Roster(change) => write!(f, "{change}"),
         }
     }
 
@@ -59,6 +65,8 @@ impl Write {
             Self::Op(Op::Get(_) | Op::GetAt(..) | Op::Txn(_)) | Self::Outlined(..) => Summary::named("txn"),
             Self::GrantLease { .. } => Summary::named("grant"),
             Self::Compact(_) => Summary::named("compact"),
+            Self::Import(_) => Summary::named("import"),
+            Self::Roster(_) => Summary::named("roster"),
         }
     }
 }

@@ -6,7 +6,8 @@ pub const AUTH_LEVEL: u32 = 2;
 /// The feature level that brings operations.
 pub const OPS_LEVEL: u32 = 3;
 
-/// The feature level from which a request is one revision, however many keys it deletes or compares.
+/// The feature level from which a request is one revision, however many keys it deletes or compares. It also brings imports
+/// and the roster.
 pub const ANY_SIZE_LEVEL: u32 = 4;
 
 /// The highest [feature level](crate#feature-levels) that this crate knows.

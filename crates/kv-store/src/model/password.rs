@@ -85,14 +85,24 @@ impl fmt::Debug for Password {
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct PasswordHash {
-    /// The memory of the computation, in KiB.
+    /// The memory of the computation, in KiB. It is 0 for a hash of bcrypt, from the backup of another program.
     pub memory_kib: u32,
-    /// The passes over that memory.
+    /// The passes over that memory, or the cost of bcrypt.
     pub passes: u32,
     /// Random bytes.
     pub salt: [u8; 16],
-    /// The hash of the derived key.
+    /// The hash of the derived key; or the 23 bytes of bcrypt's hash, followed by random ones.
     pub stored_key: [u8; 32],
+}
+
+#[doc(hidden)]
+impl PasswordHash {
+    /// How many bytes a hash of bcrypt has.
+    pub const BCRYPT_BYTES: usize = 23;
+
+    pub const fn is_of_bcrypt(&self) -> bool {
+        self.memory_kib == 0
+    }
 }
 
 impl fmt::Debug for PasswordHash {

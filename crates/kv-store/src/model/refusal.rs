@@ -111,6 +111,9 @@ pub enum Refusal {
         /// The revision of the latest change.
         current: Revision,
     },
+    /// An imported key has numbers that no store can have given it.
+    #[error("the revisions and the version of an imported key contradict each other")]
+    ImpossibleRevisions,
 }
 
 /// What has a limit.

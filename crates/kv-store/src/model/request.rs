@@ -3,7 +3,9 @@
 use bytes::Bytes;
 use serde::Serialize;
 
-use super::{ANY_SIZE_LEVEL, At, Get, Keys, LeaseId, Listing, OPS_LEVEL, Op, PinId, Revision, Span};
+use super::{
+    ANY_SIZE_LEVEL, At, Get, Import, Keys, LeaseId, Listing, OPS_LEVEL, Op, PinId, Revision, RosterChange, Span,
+};
 
 /// A change of the store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -25,6 +27,12 @@ pub enum Write {
     /// revision before it, so that the client can read from the history.
     #[doc(hidden)]
     Outlined(Op, PinId),
+    /// Writes keys and leases of another store. Its effect is [`Set`](crate::Effect::Set).
+    #[doc(hidden)]
+    Import(Box<Import>),
+    /// Changes the roster. Its effect is [`Set`](crate::Effect::Set), and says whether that was possible.
+    #[doc(hidden)]
+    Roster(Box<RosterChange>),
 }
 
 /// A read of the store.
@@ -63,7 +71,7 @@ impl Write {
         match self {
             Self::Op(op) => op.level(),
             Self::GrantLease { .. } | Self::Compact(_) => OPS_LEVEL,
-            Self::Outlined(..) => ANY_SIZE_LEVEL,
+            Self::Outlined(..) | Self::Import(_) | Self::Roster(_) => ANY_SIZE_LEVEL,
         }
     }
 
@@ -71,7 +79,9 @@ impl Write {
     pub(crate) fn returns_keys(&self) -> bool {
         match self {
             Self::Op(op) => op.returns_keys(),
-            Self::GrantLease { .. } | Self::Compact(_) | Self::Outlined(..) => false,
+            Self::GrantLease { .. } | Self::Compact(_) | Self::Outlined(..) | Self::Import(_) | Self::Roster(_) => {
+                false
+            }
         }
     }
 
@@ -80,7 +90,8 @@ impl Write {
         match self {
             Self::Op(op) | Self::Outlined(op, _) => op.adds_data(),
             Self::GrantLease { .. } => true,
-            Self::Compact(_) => false,
+            Self::Import(import) => import.keys.values().any(Option::is_some),
+            Self::Compact(_) | Self::Roster(_) => false,
         }
     }
 
@@ -88,7 +99,7 @@ impl Write {
     pub(crate) fn pin(&self) -> Option<(PinId, Option<Revision>)> {
         match self {
             Self::Outlined(op, pin) => Some((*pin, op.oldest_revision())),
-            Self::Op(_) | Self::GrantLease { .. } | Self::Compact(_) => None,
+            Self::Op(_) | Self::GrantLease { .. } | Self::Compact(_) | Self::Import(_) | Self::Roster(_) => None,
         }
     }
 }

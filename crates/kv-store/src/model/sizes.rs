@@ -47,7 +47,7 @@ impl SizeLimits {
         write.check_each(&mut |access| match access {
             Access::Read(keys) | Access::Write(keys) => self.check_keys(keys),
             Access::Value(value) => SizeError::check_bytes("the value", value.len(), self.value_bytes),
-            Access::Lease(_) | Access::History => Ok(()),
+            Access::Lease(_) | Access::Cluster => Ok(()),
         })
     }
 
@@ -84,7 +84,8 @@ impl Write {
     pub(crate) fn check_sizes(&self, limits: &SizeLimits) -> Result<(), SizeError> {
         match self {
             Self::Op(op) | Self::Outlined(op, _) => op.check_sizes(limits),
-            Self::GrantLease { .. } | Self::Compact(_) => Ok(()),
+            Self::Import(_) => limits.of_operations().check_accesses(self),
+            Self::GrantLease { .. } | Self::Compact(_) | Self::Roster(_) => Ok(()),
         }
     }
 }

@@ -143,7 +143,7 @@ impl Attributed {
             Ok(LogEntry::Write { sender, envelope }) => (sender?, Action::of(envelope)),
             Ok(LogEntry::ChangeUsers { sender, session, change }) => (sender, Action::Change(session, change)),
             Ok(LogEntry::InitialRoot { sender, hash }) => (sender, Action::Initialize(hash)),
-            Ok(LogEntry::Maintenance(_)) => return None,
+            Ok(LogEntry::Maintenance(_) | LogEntry::Roster(_)) => return None,
             Err(error) => return entry.starts_with(&[SENDER_VERSION]).then_some(Err(error)),
         };
         Some(Ok(Self { identity, action }))

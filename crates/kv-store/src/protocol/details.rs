@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{NodeMemory, NodeStatistics};
 use crate::encoding::encoded;
-use crate::model::LeaseId;
+use crate::model::{LeaseId, Roster};
 
 /// What a request wants beside its result.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,6 +56,21 @@ pub struct Details {
     /// The memory of the responding node. Only with its status.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub memory: Option<Box<NodeMemory>>,
+    /// For a gateway. Only with the node's status.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub notes: Option<Box<ClusterNotes>>,
+}
+
+/// What a node knows of its cluster without asking the leader.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClusterNotes {
+    /// The roster.
+    pub roster: Roster,
+    /// The members without a vote.
+    pub learners: Vec<u64>,
+    /// Whether the node rejects writes because the quota, its memory or its disk is full.
+    pub is_full: bool,
 }
 
 /// A cluster's feature level: what all its members support, and use.
@@ -151,7 +166,12 @@ impl Details {
     /// The payload of a response.
     #[must_use]
     pub fn to_payload(&self) -> Bytes {
-        encoded(self)
+        // Only the last fields can be omitted.
+        match (&self.memory, &self.notes) {
+            (_, None) => encoded(self),
+            (None, Some(_)) => encoded(&(self, &self.memory, &self.notes)),
+            (Some(_), Some(_)) => encoded(&(self, &self.notes)),
+        }
     }
 
     /// Reads the payload of a response; `None` if the server sent no details.
@@ -161,8 +181,9 @@ impl Details {
         // Earlier versions do not send these fields.
         let (feature_level, later) = postcard::take_from_bytes(later).unwrap_or_default();
         let (statistics, later) = postcard::take_from_bytes(later).unwrap_or_default();
-        let memory = postcard::from_bytes(later).unwrap_or_default();
-        Some(Self { expiries, lease_keys, members, feature_level, statistics, memory })
+        let (memory, later) = postcard::take_from_bytes(later).unwrap_or_default();
+        let notes = postcard::from_bytes(later).unwrap_or_default();
+        Some(Self { expiries, lease_keys, members, feature_level, statistics, memory, notes })
     }
 }
 
@@ -220,6 +241,10 @@ mod tests {
         };
         let details = Details { memory: Some(Box::new(memory)), ..details };
         assert_eq!(details.to_payload()[..], *[&payload[..], &[1, 1, 1, 2, 3, 4, 5, 1]].concat());
-        assert_eq!(Details::from_payload(&details.to_payload()), Some(details));
+        let notes = Some(Box::new(ClusterNotes { learners: vec![4], ..ClusterNotes::default() }));
+        let with_notes = Details { notes, ..details.clone() };
+        for details in [details, Details { memory: None, ..with_notes.clone() }, with_notes] {
+            assert_eq!(Details::from_payload(&details.to_payload()), Some(details));
+        }
     }
 }

@@ -5,6 +5,7 @@
 //! | 1, 4 | the rest of a client's envelope (`envelope`) |
 //! | 2 | a [`ClusterCommand`] in postcard; it has no session, and is never retried |
 //! | 3 | the sender, as two varints: the ID of the user, and the number of the password that it gave or 0. Then an action |
+//! | 5 | a [`RosterChange`] that a node proposes, in postcard; it has no session either |
 //!
 //! | first byte of an action | what follows |
 //! |---|---|
@@ -19,10 +20,11 @@ use bytes::Bytes;
 use super::envelope::decode_whole;
 use super::{AnyEnvelope, EnvelopeError, SessionHeader};
 use crate::encoding::encoded;
-use crate::model::{AUTH_LEVEL, Change, ClusterCommand, Identity, PasswordHash};
+use crate::model::{ANY_SIZE_LEVEL, AUTH_LEVEL, Change, ClusterCommand, Identity, PasswordHash, RosterChange};
 
 pub(super) const MAINTENANCE_VERSION: u8 = 2;
 pub(super) const SENDER_VERSION: u8 = 3;
+const ROSTER_VERSION: u8 = 5;
 
 const CHANGE: u8 = 2;
 const INITIAL_ROOT: u8 = 3;
@@ -58,6 +60,8 @@ pub enum LogEntry {
     },
     /// What the leader proposes for the cluster.
     Maintenance(ClusterCommand),
+    /// What a node reports about itself, or as the leader about an order.
+    Roster(Box<RosterChange>),
 }
 
 impl LogEntry {
@@ -69,6 +73,7 @@ impl LogEntry {
     pub fn decode(bytes: &Bytes) -> Result<Self, EnvelopeError> {
         let (sender, envelope) = match **bytes {
             [MAINTENANCE_VERSION, ref rest @ ..] => return decode_whole(rest).map(Self::Maintenance),
+            [ROSTER_VERSION, ref rest @ ..] => return decode_whole(rest).map(Self::Roster),
             [SENDER_VERSION, ..] => match split_sender(bytes) {
                 Some((sender, [CHANGE, rest @ ..])) => {
                     return decode_whole(rest).map(|(session, change)| Self::ChangeUsers { sender, session, change });
@@ -92,6 +97,7 @@ impl LogEntry {
             Self::ChangeUsers { sender, session, change } => sender.attribute(&encoded(&(CHANGE, session, change))),
             Self::InitialRoot { sender, hash } => sender.attribute(&encoded(&(INITIAL_ROOT, hash))),
             Self::Maintenance(command) => command.encode(),
+            Self::Roster(change) => encoded(&(ROSTER_VERSION, change)),
         }
     }
 
@@ -105,6 +111,7 @@ impl LogEntry {
             Self::Maintenance(
                 ClusterCommand::Compact { .. } | ClusterCommand::Expire | ClusterCommand::SetQuota { .. },
             ) => 0,
+            Self::Roster(_) => ANY_SIZE_LEVEL,
         }
     }
 

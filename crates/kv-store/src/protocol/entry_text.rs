@@ -34,6 +34,7 @@ impl fmt::Display for EntryText<'_> {
                 f.write_str("op=auth_initialize")
             }
             Ok(LogEntry::Maintenance(command)) => command.fmt_log(f),
+            Ok(LogEntry::Roster(change)) => change.fmt(f),
             // Its bytes are left out, as they may have a password hash.
             Err(error) if self.0.starts_with(&[SENDER_VERSION]) => write!(f, "op=unreadable why=\"{error}\""),
             Err(error) => write!(f, "op=unreadable why=\"{error}\" {}", Shortened { name: "payload", bytes: self.0 }),
@@ -60,6 +61,7 @@ impl LogEntry {
             Self::Write { envelope, .. } => envelope.write.summary(),
             Self::ChangeUsers { .. } | Self::InitialRoot { .. } => Summary::named("users"),
             Self::Maintenance(command) => command.summary(),
+            Self::Roster(_) => Summary::named("roster"),
         }
     }
 }

@@ -35,7 +35,7 @@ pub use self::any::{AnyRead, AnyWrite};
 pub use self::auth_request::{AuthRequest, AuthResponse, AuthStatus, Token};
 pub use self::call::{ApiCall, UserCall};
 pub use self::compat::{Action, Attributed, Entry, Envelope, OpEnvelope};
-pub use self::details::{Details, Expiry, LevelBlocker, LevelStatus, MemberAddresses, ReadOptions};
+pub use self::details::{ClusterNotes, Details, Expiry, LevelBlocker, LevelStatus, MemberAddresses, ReadOptions};
 pub use self::entry::LogEntry;
 pub use self::entry_text::EntryText;
 pub use self::envelope::{AnyEnvelope, ENVELOPE_VERSION, EnvelopeError, MAX_ENVELOPE_BYTES, Principal, SessionHeader};
@@ -50,8 +50,9 @@ pub use self::wire::{
     ResponseBody,
 };
 pub use crate::model::{
-    ANY_SIZE_LEVEL, At, Direction, EventOrder, LISTED_BYTES, Listed, ListedItem, Listing, MAX_LARGE_OP_DEPTH,
-    MAX_LARGE_OP_PARTS, MAX_LISTED_SPANS, MAX_LONG_KEY_BYTES, Outline, PinId, Quoted, Shortened, SizeLimits, Span,
-    Summary, Trail, Wanted,
+    ANY_SIZE_LEVEL, At, Direction, EventOrder, Import, ImportedLease, ImportedValue, LISTED_BYTES, Listed, ListedItem,
+    Listing, MAX_LARGE_OP_DEPTH, MAX_LARGE_OP_PARTS, MAX_LISTED_SPANS, MAX_LONG_KEY_BYTES, MemberRecord, Order,
+    Outline, PinId, Profile, Quoted, Rejection, Roster, RosterChange, Shortened, SizeLimits, Span, Summary, Trail,
+    Wanted,
 };
 pub use crate::store::Footprint;

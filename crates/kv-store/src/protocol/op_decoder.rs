@@ -43,6 +43,8 @@ impl<'a> Decoder<'a> {
             1 => Write::GrantLease { id: self.value()?, ttl_ms: self.value()? },
             2 => Write::Compact(self.value()?),
             3 => Write::Outlined(self.op()?, self.value()?),
+            4 => Write::Import(self.value()?),
+            5 => Write::Roster(self.value()?),
             _ => return Err(postcard::Error::DeserializeBadEnum),
         })
     }
@@ -98,7 +100,7 @@ impl<'a> Decoder<'a> {
 mod tests {
     use super::*;
     use crate::encoding::encoded;
-    use crate::model::{Get, Keys, PinId, Revision};
+    use crate::model::{Get, Keys, PinId, Revision, RosterChange};
 
     /// The decoder matches on numbers. This matches on variants, so that the compiler asks for an example of a new one.
     fn next_example(write: &Write) -> Option<Write> {
@@ -114,7 +116,9 @@ mod tests {
             Write::Op(op @ Op::GetAt(..)) => Write::Outlined(op.clone(), PinId(3)),
             Write::Outlined(..) => Write::GrantLease { id: None, ttl_ms: 1 },
             Write::GrantLease { .. } => Write::Compact(Revision(1)),
-            Write::Compact(_) => return None,
+            Write::Compact(_) => Write::Import(Box::default()),
+            Write::Import(_) => Write::Roster(Box::new(RosterChange::Forget(1))),
+            Write::Roster(_) => return None,
         })
     }
 

@@ -20,7 +20,7 @@ use crate::model::{
 };
 use crate::protocol::Reply;
 use crate::session::{CachedReply, Session};
-use crate::store::{Lease, RecentHashes, Value, ValueBytes, Version};
+use crate::store::{Lease, RecentHashes, Store, Value, ValueBytes, Version};
 
 /// The size of a key's item without the key.
 pub(super) const KEY_OVERHEAD_BYTES: usize = 10;
@@ -28,6 +28,8 @@ pub(super) const KEY_OVERHEAD_BYTES: usize = 10;
 const REMOVED: u8 = 0;
 const PRESENT: u8 = 1;
 const LEASED: u8 = 2;
+/// Added to one of the last two.
+const IMPORTED: u8 = 4;
 
 /// Stands for no quota.
 const NO_QUOTA: u64 = u64::MAX;
@@ -36,7 +38,7 @@ const NO_QUOTA: u64 = u64::MAX;
 ///
 /// | bytes | field |
 /// |---|---|
-/// | | what versions 4 and 5 add: [`HeadNotes`] |
+/// | | what versions 4 to 6 add: [`HeadNotes`] |
 /// | 1 | format version 3, only if users or roles were ever changed |
 /// | 4 | a, their size; only in version 3 |
 /// | a | users and roles, in postcard; only in version 3 |
@@ -346,7 +348,8 @@ impl<'a> KeyItem<'a> {
 /// | bytes | field |
 /// |---|---|
 /// | 8 | mod_revision |
-/// | 1 | 0: deleted, and nothing follows; 1: a value; 2: a value with a lease |
+/// | 1 | 0: deleted, and nothing follows; 1: a value; 2: a value with a lease; 5, 6: the same, imported |
+/// | 8 | its revision in the other store, not 0; only if it is imported |
 /// | 8 | create_revision |
 /// | 8 | version |
 /// | 8 | lease, not 0; only if there is one |
@@ -358,7 +361,13 @@ pub(super) fn encode_version(version: Version<'_>, out: &mut Vec<u8>) {
         out.put_u8(REMOVED);
         return;
     };
-    out.put_u8(if value.lease.is_some() { LEASED } else { PRESENT });
+    let kind = if value.lease.is_some() { LEASED } else { PRESENT };
+    if value.is_imported() {
+        out.put_u8(kind | IMPORTED);
+        out.put_u64_le(value.origin.0);
+    } else {
+        out.put_u8(kind);
+    }
     out.put_u64_le(value.create_revision.0);
     out.put_u64_le(value.version);
     if let Some(lease) = value.lease {
@@ -368,9 +377,14 @@ pub(super) fn encode_version(version: Version<'_>, out: &mut Vec<u8>) {
     out.put_slice(&value.bytes);
 }
 
-pub(super) fn decode_version<'a>(reader: &mut Reader<'a>, has_ops: bool) -> Result<Version<'a>, Stop> {
+pub(super) fn decode_version<'a>(reader: &mut Reader<'a>, store: &Store) -> Result<Version<'a>, Stop> {
     let mod_revision = Revision(number(reader)?);
-    let [kind] = array(reader)?;
+    let (kind, origin) = match array(reader)? {
+        [kind] if store.has_imported() && matches!(kind ^ IMPORTED, PRESENT | LEASED) => {
+            (kind ^ IMPORTED, NonZeroU64::new(number(reader)?).ok_or(Damage::VersionKind { found: kind })?.get())
+        }
+        [kind] => (kind, 0),
+    };
     let became = match kind {
         REMOVED => None,
         PRESENT | LEASED => {
@@ -381,9 +395,10 @@ pub(super) fn decode_version<'a>(reader: &mut Reader<'a>, has_ops: bool) -> Resu
                 None
             };
             let size = array(reader).map(u32::from_le_bytes)?;
-            let size_bytes = bounded(size, if has_ops { MAX_PUT_BYTES } else { MAX_VALUE_BYTES })
+            let size_bytes = bounded(size, if store.has_ops() { MAX_PUT_BYTES } else { MAX_VALUE_BYTES })
                 .ok_or(Damage::ValueSize { size_bytes: size })?;
-            Some(Value { bytes: ValueBytes::Plain(content(reader, size_bytes)?), create_revision, version, lease })
+            let bytes = ValueBytes::Plain(content(reader, size_bytes)?);
+            Some(Value { bytes, create_revision, version, lease, origin: Revision(origin) })
         }
         found => return Err(Damage::VersionKind { found }.into()),
     };

@@ -27,6 +27,7 @@
 //! Each item is checked against those before it, and no memory is allocated for announced numbers alone; at the
 //! end the checksum must be that of the bytes, and the state hash of the restored keys (rule 10) that of the head.
 
+mod contents;
 mod fields;
 mod layout;
 mod notes;
@@ -35,13 +36,17 @@ mod take;
 
 use crate::model::{LeaseId, Limits, StateHash};
 
+pub use contents::{SnapshotReader, SnapshotRest};
 pub use restore::{RestoringStore, SnapshotCheck, SnapshotSummary};
 pub use take::SnapshotCursor;
 
-/// The latest version: of a store that has had a key longer than 4 KiB, which takes feature level 4.
+/// The latest version: of a store that has a roster or has imported keys, which takes feature level 4.
 /// This crate reads the versions before it, too, and writes the oldest that can hold the state: so programs of
 /// earlier releases can check and restore most backups of today.
-pub const SNAPSHOT_VERSION: u8 = 5;
+pub const SNAPSHOT_VERSION: u8 = 6;
+
+/// Of a store that has had a key longer than 4 KiB, which takes feature level 4.
+const LONG_KEYS_VERSION: u8 = 5;
 
 /// Of a store that has applied an operation, which takes feature level 3.
 const OPS_VERSION: u8 = 4;
@@ -256,4 +261,7 @@ pub enum Damage {
     /// They are out of order, outside the history, or of an unknown kind.
     #[error("the ends of leases are invalid")]
     LeaseEnds,
+    /// The roster cannot be read.
+    #[error("the roster of the members cannot be read")]
+    Roster,
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use bytes::Bytes;
 use xxhash_rust::xxh3::Xxh3;
 
 use super::fields::Stop;
@@ -11,9 +12,9 @@ use crate::auth::Auth;
 use crate::compaction::Timeline;
 use crate::encoding::Reader;
 use crate::machine::{KvStore, Restored};
-use crate::model::{ClientId, Limits, MAX_LEASES, Revision, Stamp, StateHash};
+use crate::model::{ClientId, KeyChange, Limits, MAX_LEASES, Revision, Stamp, StateHash};
 use crate::session::{Session, Sessions};
-use crate::store::{Leases, RestoredKeys, Store, Version};
+use crate::store::{Leases, RestoredKeys, Store, Version, key_value};
 
 /// The state in a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,7 +34,7 @@ pub struct SnapshotCheck(RestoringStore);
 impl SnapshotCheck {
     /// Expects a snapshot taken under these limits.
     pub fn new(limits: Limits) -> Self {
-        Self(RestoringStore { checked_keys: Some(0), ..RestoringStore::new(limits) })
+        Self(RestoringStore::checking(limits, None))
     }
 
     /// Adds the next bytes of the stream, split anywhere.
@@ -57,7 +58,7 @@ impl SnapshotCheck {
     /// # Errors
     /// As [`RestoringStore::finish`].
     pub fn finish(self) -> Result<SnapshotSummary, SnapshotError> {
-        let keys = self.0.checked_keys.unwrap_or_default();
+        let keys = self.0.checked_keys.as_ref().map_or(0, |checked| checked.count);
         let machine = self.0.finish()?;
         Ok(SnapshotSummary { revision: machine.revision(), state_hash: machine.state_hash(), keys })
     }
@@ -74,9 +75,29 @@ pub struct RestoringStore {
     offset: u64,
     /// Of all items so far, without the last one, which contains it.
     checksum: Xxh3,
-    /// How many keys there were so far, if they are only checked.
-    checked_keys: Option<u64>,
+    /// Present if the keys are only checked.
+    checked_keys: Option<CheckedKeys>,
     stage: Stage,
+}
+
+/// What is kept of keys that are not stored.
+struct CheckedKeys {
+    count: u64,
+    /// Those that the caller has not taken yet, if it wants them.
+    listed: Option<Vec<KeyChange>>,
+}
+
+impl CheckedKeys {
+    fn add(&mut self, key: &[u8], latest: Version<'_>, store_revision: Revision) {
+        self.count += u64::from(latest.became.is_some());
+        let is_wanted = latest.became.is_some() || latest.mod_revision == store_revision;
+        if let Some(listed) = self.listed.as_mut().filter(|_| is_wanted) {
+            let current = latest.present().map(|present| key_value(key, &present, false));
+            let revision = current.as_ref().map_or(store_revision, |current| current.mod_revision);
+            let key = Bytes::copy_from_slice(key);
+            listed.push(KeyChange { key, revision, current, previous: None, lease_end: None, last: true });
+        }
+    }
 }
 
 enum Stage {
@@ -150,6 +171,15 @@ impl RestoringStore {
     /// Expects a snapshot taken under these limits.
     pub fn new(limits: Limits) -> Self {
         Self { limits, pending: Vec::new(), offset: 0, checksum: Xxh3::new(), checked_keys: None, stage: Stage::Head }
+    }
+
+    /// The same without storing the keys. They are added to `listed`, if there is one.
+    pub(super) fn checking(limits: Limits, listed: Option<Vec<KeyChange>>) -> Self {
+        Self { checked_keys: Some(CheckedKeys { count: 0, listed }), ..Self::new(limits) }
+    }
+
+    pub(super) fn take_listed(&mut self) -> Vec<KeyChange> {
+        self.checked_keys.as_mut().and_then(|checked| checked.listed.as_mut()).map(std::mem::take).unwrap_or_default()
     }
 
     /// Adds the next bytes of the stream. The last ones are accepted only if checksum and state hash are right.
@@ -255,7 +285,7 @@ impl Contents {
             timeline: head.timeline,
             leases_left: head.leases,
             store: Store::restoring(head.revision, head.oldest, head.first_change, hashes, leases, head.quota_bytes)
-                .with_notes(head.notes.lease_ends, head.notes.has_had_long_keys),
+                .with_extras(head.notes.0),
             keys_left: head.keys,
             last_key: Vec::new(),
             open_key: None,
@@ -269,7 +299,7 @@ impl Contents {
         all_sessions && self.leases_left == 0 && self.keys_left == 0 && self.open_key.is_none()
     }
 
-    fn take_item(&mut self, reader: &mut Reader<'_>, checked_keys: &mut Option<u64>) -> Result<(), Stop> {
+    fn take_item(&mut self, reader: &mut Reader<'_>, checked_keys: &mut Option<CheckedKeys>) -> Result<(), Stop> {
         if let Some(open) = &mut self.open_session {
             open.take_reply(reader, &self.store)?;
             self.close_session();
@@ -334,7 +364,7 @@ impl Contents {
         Ok(())
     }
 
-    fn close_key(&mut self, latest: Version<'_>, checked_keys: &mut Option<u64>) -> Result<(), Damage> {
+    fn close_key(&mut self, latest: Version<'_>, checked_keys: &mut Option<CheckedKeys>) -> Result<(), Damage> {
         self.open_key = None;
         let lease = latest.became.and_then(|value| value.lease);
         if let Some(id) = lease.filter(|id| self.store.leases().get(*id).is_none()) {
@@ -342,7 +372,7 @@ impl Contents {
         }
         self.store.check_key(&self.last_key, latest);
         match checked_keys {
-            Some(keys) => *keys += u64::from(latest.became.is_some()),
+            Some(checked) => checked.add(&self.last_key, latest, self.store.revision()),
             None => self.store.restore_key(&self.last_key, latest),
         }
         Ok(())
@@ -377,7 +407,7 @@ impl OpenSession {
 
 impl OpenKey {
     fn take_version<'a>(&mut self, reader: &mut Reader<'a>, store: &Store) -> Result<Version<'a>, Stop> {
-        let version = decode_version(reader, store.has_ops())?;
+        let version = decode_version(reader, store)?;
         let revision = version.mod_revision;
         if revision > store.revision() || !version.can_follow(self.latest, store.base()) {
             return Err(Damage::VersionOrder { revision: revision.0 }.into());

@@ -137,7 +137,7 @@ impl SnapshotCursor {
     ) -> Self {
         let keys = store.history_count() as u64;
         let head = Head {
-            notes: HeadNotes { has_had_long_keys: store.has_had_long_keys(), lease_ends: store.lease_ends() },
+            notes: HeadNotes(store.extras()),
             auth: auth.clone(),
             applied_index,
             latest_stamp,

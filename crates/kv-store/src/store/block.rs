@@ -4,10 +4,12 @@
 //!
 //! | field | present |
 //! |---|---|
-//! | size of the key, key, mod revision, depth | always |
+//! | size of the key, key, mod revision, depth and whether it is imported | always |
 //! | previous, further ([`Links`]) | unless the depth is 0 |
 //! | version, which is 0 in a tombstone | always |
-//! | mod revision minus create revision, lease or 0, value | unless it is a tombstone |
+//! | mod revision minus create revision, lease or 0 | unless it is a tombstone |
+//! | origin | if it is imported |
+//! | value | unless it is a tombstone |
 //!
 //! Numbers are varints, so all of them together take 8 to 20 bytes in most blocks.
 
@@ -22,8 +24,8 @@ use crate::model::{LeaseId, Revision};
 
 /// With more bytes of key and value a block is large. Copying and hashing more would cost more than the rest of a write.
 const MAX_SMALL_BYTES: usize = 1 << 10;
-/// The eight numbers of a block at their longest.
-const MAX_NUMBER_BYTES: usize = 8 * 9;
+/// The nine numbers of a block at their longest.
+const MAX_NUMBER_BYTES: usize = 9 * 9;
 /// The size of the largest small block.
 pub(super) const MAX_SMALL_BLOCK_BYTES: usize = MAX_SMALL_BYTES + MAX_NUMBER_BYTES;
 
@@ -110,6 +112,7 @@ impl<'a> BlockRef<'a> {
     pub(super) fn record(self) -> Record<'a> {
         let mut fields = self.fields();
         let (key, mod_revision, depth) = (fields.key(), fields.number(), fields.number());
+        let (depth, is_imported) = (depth >> 1, depth & 1 == 1);
         let (previous, further) = if depth == 0 { (0, 0) } else { (fields.number(), fields.number()) };
         let became = match fields.number() {
             0 => None,
@@ -117,6 +120,7 @@ impl<'a> BlockRef<'a> {
                 version,
                 create_revision: Revision(mod_revision.wrapping_sub(fields.number())),
                 lease: NonZeroU64::new(fields.number()).map(LeaseId),
+                origin: Revision(if is_imported { fields.number() } else { 0 }),
                 bytes: match self {
                     Self::Small(_) => ValueBytes::Plain(fields.0),
                     Self::Large(large) => ValueBytes::Shared(&large.value),
@@ -180,7 +184,7 @@ impl<'a> Record<'a> {
         put_number(buffer, key.len() as u64);
         buffer.extend_from_slice(key);
         put_number(buffer, mod_revision.0);
-        put_number(buffer, links.depth);
+        put_number(buffer, links.depth << 1 | u64::from(became.is_some_and(|value| value.is_imported())));
         if links.depth > 0 {
             put_number(buffer, links.previous);
             put_number(buffer, links.further);
@@ -189,6 +193,9 @@ impl<'a> Record<'a> {
         if let Some(value) = became {
             put_number(buffer, mod_revision.0 - value.create_revision.0);
             put_number(buffer, value.lease.map_or(0, |lease| lease.0.get()));
+            if value.is_imported() {
+                put_number(buffer, value.origin.0);
+            }
             if self.is_small() {
                 buffer.extend_from_slice(&value.bytes);
             }
@@ -258,8 +265,9 @@ mod tests {
         let sizes = [(1, 0), (128, 128), (1, MAX_SMALL_BYTES - 1), (1, MAX_SMALL_BYTES), (2 * MAX_SMALL_BYTES, 0)];
         for (number, (key_bytes, value_bytes)) in numbers.into_iter().flat_map(|n| sizes.map(|size| (n, size))) {
             let (bytes, lease) = (ValueBytes::Plain(&filler[..value_bytes]), NonZeroU64::new(number - 1).map(LeaseId));
-            let value = Value { bytes, create_revision: Revision(1), version: number, lease };
-            let linked = Links { depth: number, previous: number, further: number - 1 };
+            let value =
+                Value { bytes, create_revision: Revision(1), version: number, lease, origin: Revision(number - 1) };
+            let linked = Links { depth: number.div_ceil(2).min(u64::MAX >> 1), previous: number, further: number - 1 };
             for (became, links) in [(Some(value), linked), (Some(value), Links::default()), (None, linked)] {
                 let version = Version { mod_revision: Revision(number), became };
                 let record = Record { key: &filler[..key_bytes], version, links };

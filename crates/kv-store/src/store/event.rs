@@ -7,7 +7,7 @@ use bytes::Bytes;
 use super::history::KeyHistory;
 use super::undo_log::UndoLog;
 use super::{Store, key_value};
-use crate::model::{EventOrder, KeyChange, Keys, LeaseEnd, Revision};
+use crate::model::{EventOrder, KeyChange, KeyValue, Keys, LeaseEnd, Revision};
 
 /// A change of one key by one revision, read from the store on demand.
 #[derive(Clone, Copy, Debug)]
@@ -47,7 +47,8 @@ impl<'a> Event<'a> {
     /// All about it, as the last change of its revision. What the key was before is included if `previous`.
     pub fn to_change(&self, previous: bool) -> KeyChange {
         let at = |revision| self.history.at(revision).map(|present| key_value(self.key(), &present, false));
-        let current = at(self.revision);
+        // Watches resume from this number, so an imported key does not show its own.
+        let current = at(self.revision).map(|current| KeyValue { mod_revision: self.revision, ..current });
         KeyChange {
             key: current.as_ref().map_or_else(|| Bytes::copy_from_slice(self.key()), |current| current.key.clone()),
             revision: self.revision,

@@ -21,7 +21,7 @@ use std::collections::VecDeque;
 use bytes::BufMut;
 use xxhash_rust::xxh3::{Xxh3, xxh3_128};
 
-use super::version::Version;
+use super::version::{Present, Version};
 use crate::model::{KEPT_HASHES, Revision, StateHash};
 
 /// Up to this size the parts are copied into one buffer and hashed at once, which takes less time.
@@ -34,7 +34,7 @@ pub(crate) struct KeyHash(u128);
 impl KeyHash {
     /// A deleted key has no share.
     pub(crate) fn of(key: &[u8], version: Version<'_>) -> Self {
-        let Version { mod_revision, became: Some(value) } = version else { return Self(0) };
+        let Some(Present { mod_revision, value }) = version.present() else { return Self(0) };
         let lease = value.lease.map_or(0, |lease| lease.0.get());
         let sizes = [key.len() as u64, value.bytes.len() as u64].map(u64::to_le_bytes);
         let numbers = [value.create_revision.0, mod_revision.0, value.version, lease].map(u64::to_le_bytes);
@@ -125,6 +125,7 @@ mod tests {
                 create_revision: Revision(2),
                 version: 3,
                 lease: Some(lease),
+                origin: Revision(0),
             };
             let mut documented =
                 [&3_u64.to_le_bytes()[..], b"key", &u64::from(value_bytes).to_le_bytes(), &bytes].concat();

@@ -109,6 +109,15 @@ impl Leases {
         assert!(before.is_none(), "lease {id} is granted once");
     }
 
+    /// Adds a lease of another store, or gives the one with its ID these times.
+    pub(crate) fn adopt(&mut self, id: LeaseId, ttl_ns: u64, ends: Stamp, is_of_key: bool) {
+        let known = self.by_id.remove(&id).inspect(|known| _ = self.by_end.remove(&(known.ends, id)));
+        self.granted += u64::from(known.is_none());
+        self.by_end.insert((ends, id));
+        self.by_id
+            .insert(id, Lease { ttl_ns, ends, is_of_key, keys: known.map(|known| known.keys).unwrap_or_default() });
+    }
+
     /// Starts the TTL of a lease again at `now`. `false` if it is unknown.
     pub(crate) fn keep_alive(&mut self, id: LeaseId, now: Stamp) -> bool {
         let Some(lease) = self.by_id.get_mut(&id).filter(|lease| lease.ends > now) else { return false };

@@ -40,7 +40,7 @@ pub(crate) use self::hash::RecentHashes;
 pub(crate) use self::history::Versions;
 pub(crate) use self::key::Key;
 pub(crate) use self::lease::{Lease, Leases, NS_PER_MS};
-pub(crate) use self::notes::{LeaseEnds, Notes};
+pub(crate) use self::notes::{Extras, LeaseEnds, Notes};
 pub(crate) use self::reading::{Count, Visit, key_value};
 pub(crate) use self::restored::RestoredKeys;
 use self::retention::Holds;
@@ -49,7 +49,7 @@ pub use self::retention::{Footprint, MemoryUse};
 use self::table::KeyTable;
 use self::undo_log::UndoLog;
 pub(crate) use self::version::{Present, Value, ValueBytes, Version};
-use crate::model::{EventOrder, Keys, Revision, StateHash, VERSION_OVERHEAD_BYTES};
+use crate::model::{EventOrder, Keys, Revision, Roster, StateHash, VERSION_OVERHEAD_BYTES};
 
 /// All keys with their histories.
 #[derive(Clone, Debug)]
@@ -71,10 +71,14 @@ pub(crate) struct Store {
     /// Of the revisions that this process has applied, those that wrote out of key order.
     orders: Notes<EventOrder>,
     has_had_long_keys: bool,
+    has_imported: bool,
+    roster: Roster,
     /// The cost of the existing keys, in replicated bytes.
     live_bytes: u64,
     /// The quota for `live_bytes`.
     quota_bytes: Option<u64>,
+    /// How much room was left when this process last refused a write for the quota.
+    room_when_full: Option<u64>,
     /// How many keys the present slice of a command has touched.
     touched_keys: usize,
     /// How many it should touch at most.
@@ -98,6 +102,7 @@ impl PartialEq for Store {
         let live = |store: &Self| (store.live_bytes, store.quota_bytes);
         numbers(self) == numbers(other)
             && live(self) == live(other)
+            && (self.has_imported, &self.roster) == (other.has_imported, &other.roster)
             && self.leases == other.leases
             && self.lease_ends() == other.lease_ends()
             && self.latest().eq(other.latest())
@@ -112,6 +117,8 @@ impl Store {
     /// A slice of a command begins, which should touch about so many keys.
     pub(crate) fn begin_slice(&mut self, keys: usize) {
         (self.touched_keys, self.slice_keys) = (0, keys.max(1));
+        // The room that was made may be used up again without a refusal.
+        self.room_when_full = self.room_when_full.filter(|_| self.is_full());
     }
 
     /// How many more keys the present slice may touch.
@@ -222,6 +229,20 @@ impl Store {
         self.quota_bytes = quota_bytes;
     }
 
+    fn room_bytes(&self) -> Option<u64> {
+        self.quota_bytes.map(|quota_bytes| quota_bytes.saturating_sub(self.live_bytes))
+    }
+
+    /// A write was refused for the quota.
+    pub(crate) fn note_full(&mut self) {
+        self.room_when_full = self.room_bytes();
+    }
+
+    /// Whether that is still so.
+    pub(crate) fn is_full(&self) -> bool {
+        self.room_bytes().zip(self.room_when_full).is_some_and(|(now, then)| now <= then)
+    }
+
     /// Whether there is room for `key` with a value of this size, whatever it has now.
     pub(crate) fn has_room_for(&self, key: &[u8], value_bytes: usize) -> bool {
         self.quota_bytes.is_none_or(|quota_bytes| self.live_bytes + live_bytes(key, value_bytes) <= quota_bytes)
@@ -232,6 +253,16 @@ impl Store {
         let new = live_bytes(key, value_bytes);
         let old = self.value(key).map_or(0, |value| live_bytes(key, value.bytes.len()));
         new.cast_signed() - old.cast_signed()
+    }
+
+    // --- the roster ----------------------------------------------------------------------------------------------
+
+    pub(crate) const fn roster(&self) -> &Roster {
+        &self.roster
+    }
+
+    pub(crate) const fn roster_mut(&mut self) -> &mut Roster {
+        &mut self.roster
     }
 
     // --- restoring a snapshot ------------------------------------------------------------------------------------
@@ -259,6 +290,9 @@ impl Store {
             lease_ends: None,
             orders: Notes::default(),
             has_had_long_keys: false,
+            has_imported: false,
+            roster: Roster::default(),
+            room_when_full: None,
             live_bytes: 0,
             quota_bytes,
             touched_keys: 0,

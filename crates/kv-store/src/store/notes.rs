@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use super::Store;
 use super::undo_log::give_back_room;
-use crate::model::{EventOrder, LeaseEnd, Revision};
+use crate::model::{EventOrder, LeaseEnd, Revision, Roster};
 
 /// A note for some revisions, in their order.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -13,6 +13,14 @@ pub(crate) struct Notes<T>(pub(crate) VecDeque<(Revision, T)>);
 
 /// How the revisions that deleted the keys of a lease came about.
 pub(crate) type LeaseEnds = Notes<LeaseEnd>;
+
+/// What only a store that uses later features has. It decides the version of a snapshot.
+pub(crate) struct Extras {
+    pub(crate) lease_ends: Option<LeaseEnds>,
+    pub(crate) has_had_long_keys: bool,
+    pub(crate) has_imported: bool,
+    pub(crate) roster: Roster,
+}
 
 impl<T> Default for Notes<T> {
     fn default() -> Self {
@@ -67,9 +75,23 @@ impl Store {
         self.has_had_long_keys
     }
 
-    /// The same store with the notes of a snapshot.
-    pub(crate) fn with_notes(self, lease_ends: Option<LeaseEnds>, has_had_long_keys: bool) -> Self {
-        Self { lease_ends, has_had_long_keys, ..self }
+    /// Whether keys or leases of another store were ever imported.
+    pub(crate) const fn has_imported(&self) -> bool {
+        self.has_imported
+    }
+
+    pub(crate) const fn note_import(&mut self) {
+        self.has_imported = true;
+    }
+
+    pub(crate) fn extras(&self) -> Extras {
+        let Self { has_had_long_keys, has_imported, .. } = *self;
+        Extras { lease_ends: self.lease_ends(), has_had_long_keys, has_imported, roster: self.roster.clone() }
+    }
+
+    /// The same store with those of a snapshot.
+    pub(crate) fn with_extras(self, Extras { lease_ends, has_had_long_keys, has_imported, roster }: Extras) -> Self {
+        Self { lease_ends, has_had_long_keys, has_imported, roster, ..self }
     }
 
     /// The latest revision has deleted the keys of leases.

@@ -31,6 +31,8 @@ pub(crate) struct RestoredKeys {
     rows: Vec<Block>,
     /// The changes since the oldest revision, by the quotient of their revision and [`SPAN_REVISIONS`].
     spans: BTreeMap<u64, Span>,
+    /// The latest revision in the history that has imported a key.
+    last_import: Revision,
     /// Scratch space for a new block.
     buffer: Vec<u8>,
 }
@@ -54,7 +56,7 @@ struct Change {
 impl RestoredKeys {
     /// No keys yet, of a store that can be read from `oldest` on.
     pub(crate) const fn since(oldest: Revision) -> Self {
-        Self { oldest, rows: Vec::new(), spans: BTreeMap::new(), buffer: Vec::new() }
+        Self { oldest, rows: Vec::new(), spans: BTreeMap::new(), last_import: Revision(0), buffer: Vec::new() }
     }
 
     /// Adds the first version of the next key, or else the next version of the last one.
@@ -65,6 +67,9 @@ impl RestoredKeys {
             if revision < self.oldest {
                 return;
             }
+        }
+        if version.became.is_some_and(|value| value.is_imported()) {
+            self.last_import = self.last_import.max(revision);
         }
         let new_span = || Span { changes: Vec::new(), blocks: UndoLog::starting_at(revision) };
         let span = self.spans.entry(revision.0 / SPAN_REVISIONS).or_insert_with(new_span);
@@ -102,7 +107,7 @@ impl Store {
 
     /// Adds all keys of a snapshot. `false` unless each revision of the history has changed one, and no other revision has.
     pub(crate) fn restore(&mut self, keys: RestoredKeys) -> bool {
-        let RestoredKeys { mut rows, spans, mut buffer, .. } = keys;
+        let RestoredKeys { mut rows, spans, last_import, mut buffer, .. } = keys;
         let mut open = self.log.first_revision();
         for mut span in spans.into_values() {
             span.changes.sort_unstable_by_key(|change| (change.revision, change.row));
@@ -125,7 +130,7 @@ impl Store {
             self.log.finish_revision();
             open = open.next();
         }
-        self.table = KeyTable::from_sorted(rows);
+        self.table = KeyTable::from_sorted(rows, last_import);
         open == self.revision.next()
     }
 }

@@ -86,15 +86,10 @@ impl Store {
         self.oldest = self.oldest.next();
     }
 
-    /// Compacts all changes, and continues at `revision`, which changes no key.
-    ///
-    /// # Panics
-    /// If a snapshot in progress needs the changes.
+    /// Compacts all changes, and continues at `revision`, which changes no key. Snapshots in progress are not disturbed, but watches
+    /// and readers of the earlier revisions end.
     pub(crate) fn begin_history(&mut self, revision: Revision) {
-        while self.oldest <= self.revision {
-            self.compact_oldest();
-        }
-        self.sweep(usize::MAX);
+        self.compacted_bytes += std::mem::take(&mut self.history_bytes);
         (self.revision, self.oldest) = (revision, revision);
         self.log.skip_to(revision.next());
         self.recent_hashes = RecentHashes::starting_at(revision, self.hash);
@@ -106,11 +101,10 @@ impl Store {
             if !self.has_garbage() {
                 break;
             }
-            let revision = self.log.first_revision();
             self.touched_keys += 1;
-            self.log.pop(|deleted| {
+            self.log.pop(|deleted, position| {
                 // The key may have been created again since.
-                let is_tombstone = |row: &u32| self.table.row(*row).version().mod_revision == revision;
+                let is_tombstone = |row: &u32| self.table.row(*row).record().links.previous == position;
                 self.table.find(deleted).filter(is_tombstone).into_iter().for_each(|row| self.table.remove(row));
             });
         }
@@ -120,7 +114,7 @@ impl Store {
 
     /// Whether [`Self::sweep`] would free anything.
     pub(crate) fn has_garbage(&self) -> bool {
-        self.log.first_revision() < self.oldest && !self.holds.need(self.log.first_revision())
+        self.log.first_revision() < self.first_change() && !self.holds.need(self.log.first_revision())
     }
 
     /// Moves the keys and their history to another store, to be dropped. Nothing may be read or written here afterwards.
@@ -135,7 +129,7 @@ impl Store {
 
     /// The oldest change that can be read, now or later: a revision before it that is not compacted has changed no key.
     pub(crate) fn first_change(&self) -> Revision {
-        self.log.first_revision().max(self.oldest)
+        self.log.first_whole_revision().max(self.oldest)
     }
 
     /// The oldest state that is still in memory with all changes since, whether it is compacted or not.

@@ -33,20 +33,21 @@ pub(super) struct KeyTable {
 
 impl Default for KeyTable {
     fn default() -> Self {
-        Self::from_sorted(Vec::new())
+        Self::from_sorted(Vec::new(), Revision(0))
     }
 }
 
 impl KeyTable {
-    /// Adds keys in order, all at once: that takes much less time than one by one.
-    pub(super) fn from_sorted(rows: Vec<Block>) -> Self {
+    /// Adds keys in order, all at once: that takes much less time than one by one. An imported key has arrived later than it
+    /// was created, and none has after `last_import`.
+    pub(super) fn from_sorted(rows: Vec<Block>, last_import: Revision) -> Self {
         let mut block_bytes = 0;
         let mut prints = Vec::with_capacity(rows.len());
         let entries = rows.iter().zip(0..u32::MAX).map(|(block, row)| {
             let Record { key, version, .. } = block.record();
             block_bytes += block.as_ref().size_bytes();
             prints.push(KeyPrint::of(key));
-            let since = version.became.map_or(version.mod_revision, |value| value.create_revision);
+            let since = version.became.map_or(version.mod_revision, |value| value.create_revision.max(last_import));
             Entry { row, exists: version.became.is_some(), since }
         });
         let (index, mut hints) = (Index::from_sorted(&rows, entries), Hints::for_rows(rows.len()));
@@ -186,7 +187,13 @@ mod tests {
 
     fn record(key: &[u8], revision: u64) -> Record<'_> {
         let mod_revision = Revision(revision);
-        let value = Value { bytes: ValueBytes::Plain(b""), create_revision: mod_revision, version: 1, lease: None };
+        let value = Value {
+            bytes: ValueBytes::Plain(b""),
+            create_revision: mod_revision,
+            version: 1,
+            lease: None,
+            origin: Revision(0),
+        };
         Record { key, version: Version { mod_revision, became: Some(value) }, links: Links::default() }
     }
 
@@ -223,15 +230,17 @@ mod tests {
                 check(&table, &expected);
             }
         }
-        check(&KeyTable::from_sorted(all(&table).cloned().collect()), &expected);
+        check(&KeyTable::from_sorted(all(&table).cloned().collect(), Revision(0)), &expected);
     }
 
     /// A write of any other key searches the tree.
     #[test]
     fn nearly_all_keys_are_found_by_their_hints() {
         let names: Vec<Vec<u8>> = (0..1 << 15).map(|number: u32| format!("{number:016}").into_bytes()).collect();
-        let mut table =
-            KeyTable::from_sorted(names.iter().map(|name| record(name, 1).to_block(&mut Vec::new())).collect());
+        let mut table = KeyTable::from_sorted(
+            names.iter().map(|name| record(name, 1).to_block(&mut Vec::new())).collect(),
+            Revision(0),
+        );
         assert!(
             Hints::for_rows(names.len() + 1).size_bytes() > table.hints.size_bytes(),
             "they are as full as they get"

@@ -35,6 +35,8 @@ pub(super) struct UndoLog {
     /// The positions that are not swept.
     kept: Range<u64>,
     first_revision: Revision,
+    /// The revision after the last [`Self::skip_to`]. The changes before it only wait to be swept.
+    resumed_at: Revision,
     /// The first position of that revision. It is swept in several steps if it is large.
     first_start: u64,
     revisions: VecDeque<Finished>,
@@ -88,6 +90,7 @@ impl UndoLog {
             strides: VecDeque::from([0]),
             kept: 1..1,
             first_revision,
+            resumed_at: first_revision,
             first_start: 1,
             revisions: VecDeque::new(),
             open_cost: 0,
@@ -200,18 +203,20 @@ impl UndoLog {
 
     /// The first revision of which nothing is swept.
     pub(super) fn first_whole_revision(&self) -> Revision {
-        if self.kept.start == self.first_start { self.first_revision } else { self.first_revision.next() }
+        let is_whole = self.kept.start == self.first_start;
+        self.resumed_at.max(if is_whole { self.first_revision } else { self.first_revision.next() })
     }
 
     // --- sweeping ------------------------------------------------------------------------------------------------
 
-    /// Removes the first change, which is of a finished revision. If it has deleted a key, `on_deletion` gets that key first.
-    pub(super) fn pop(&mut self, on_deletion: impl FnOnce(&[u8])) {
+    /// Removes the first change, which is of a finished revision. If it has deleted a key, `on_deletion` first gets that
+    /// key, and the position of the change.
+    pub(super) fn pop(&mut self, on_deletion: impl FnOnce(&[u8], u64)) {
         let chunk = self.chunks.front_mut().expect("a revision has a change");
         let change = chunk.change(self.kept.start);
         let block = chunk.block(change).expect("the change is kept");
         if let Change::Small { deletes: true, .. } | Change::Large { deletes: true, .. } = change {
-            on_deletion(block.key());
+            on_deletion(block.key(), self.kept.start);
         }
         self.size_bytes -= size_of::<Change>() + block.size_bytes();
         if let Change::Large { number, .. } = change {
@@ -232,10 +237,10 @@ impl UndoLog {
         }
     }
 
-    /// Continues with `revision`, once all changes are swept. Positions go on, so that no old link leads to a new change.
+    /// Continues with `revision`. The changes so far are renumbered to end just before it, so that revisions stay consecutive. Their
+    /// numbers only rise, so whatever holds them back from being swept still does.
     pub(super) fn skip_to(&mut self, revision: Revision) {
-        assert!(self.kept.is_empty(), "a snapshot in progress needs the changes");
-        self.first_revision = revision;
+        (self.first_revision, self.resumed_at) = (Revision(revision.0 - self.revisions.len() as u64), revision);
     }
 }
 
@@ -317,7 +322,7 @@ mod tests {
             assert_eq!(log.positions(revision), if is_whole { position..position + 3 } else { 0..0 });
             assert_eq!((log.first_revision(), log.cost(revision)), (revision, if is_whole { 15 } else { 0 }));
             let mut deleted = None;
-            log.pop(|key| deleted = Some(key.to_vec()));
+            log.pop(|key, _| deleted = Some(key.to_vec()));
             assert_eq!(deleted, position.is_multiple_of(2).then(|| key(position)));
             assert!(log.get(position).is_none());
             let mut ahead = [1, STRIDE - 1, STRIDE].map(|distance| position + distance).into_iter();

@@ -4,7 +4,7 @@ use std::ops::Deref;
 
 use bytes::Bytes;
 
-use crate::model::{LeaseId, Revision};
+use crate::model::{self, LeaseId, Revision};
 
 /// What a revision made of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,6 +28,8 @@ pub(crate) struct Value<'a> {
     pub(crate) create_revision: Revision,
     pub(crate) version: u64,
     pub(crate) lease: Option<LeaseId>,
+    /// If it is imported, the revision that wrote it in the other store; else 0. Clients see that one.
+    pub(crate) origin: Revision,
 }
 
 /// The bytes of a value.
@@ -36,6 +38,12 @@ pub(crate) enum ValueBytes<'a> {
     Plain(&'a [u8]),
     /// A large value of the store, which results share with it.
     Shared(&'a Bytes),
+}
+
+impl Value<'_> {
+    pub(crate) const fn is_imported(&self) -> bool {
+        self.origin.0 > 0
+    }
 }
 
 impl ValueBytes<'_> {
@@ -71,14 +79,15 @@ impl<'a> Version<'a> {
     }
 
     pub(crate) fn present(self) -> Option<Present<'a>> {
-        Some(Present { mod_revision: self.mod_revision, value: self.became? })
+        let value = self.became?;
+        Some(Present { mod_revision: if value.is_imported() { value.origin } else { self.mod_revision }, value })
     }
 
     /// The same with an empty value, which is enough to check the next version ([`Self::can_follow`]).
     pub(crate) fn without_bytes(self) -> Version<'static> {
         let became = self.became.map(|value| {
-            let Value { create_revision, version, lease, .. } = value;
-            Value { bytes: ValueBytes::Plain(&[]), create_revision, version, lease }
+            let Value { create_revision, version, lease, origin, .. } = value;
+            Value { bytes: ValueBytes::Plain(&[]), create_revision, version, lease, origin }
         });
         Version { mod_revision: self.mod_revision, became }
     }
@@ -90,10 +99,11 @@ impl<'a> Version<'a> {
 
     /// Whether a valid snapshot with a history since `base` can have this version after `before`. A chain begins with a first
     /// value, or with the value that the key had at the base; each further one continues it or begins again, and a tombstone
-    /// follows a value.
+    /// follows a value. An imported value may follow anything.
     pub(crate) fn can_follow(&self, before: Option<Version<'_>>, base: Revision) -> bool {
         let rises = before.map_or(Revision(0), |before| before.mod_revision.max(base)) < self.mod_revision;
         let follows = match (before.and_then(|before| before.became), &self.became) {
+            (_, Some(next)) if next.is_imported() => next.origin < self.mod_revision && is_possible(next.origin, next),
             (Some(last), Some(next)) => {
                 let counts_on =
                     next.create_revision == last.create_revision && next.version.checked_sub(1) == Some(last.version);
@@ -113,11 +123,6 @@ fn is_first(mod_revision: Revision, value: &Value<'_>) -> bool {
     value.create_revision == mod_revision && value.version == 1
 }
 
-/// Whether this revision can have written a value, whatever was before it: each version takes a revision.
 fn is_possible(mod_revision: Revision, value: &Value<'_>) -> bool {
-    let Some(since_creation) = mod_revision.0.checked_sub(value.create_revision.0) else { return false };
-    let later_versions = value.version.wrapping_sub(1);
-    value.create_revision > Revision(0)
-        && later_versions <= since_creation
-        && (later_versions == 0) == (since_creation == 0)
+    model::is_possible(value.create_revision, mod_revision, value.version)
 }

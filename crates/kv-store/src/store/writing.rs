@@ -30,12 +30,21 @@ impl Store {
     /// Writes a value: the next version of the key, or the first one if the key does not exist, or is `recreated`. Key
     /// and value are copied here, so that they never keep a receive buffer in memory. Keys must come in order.
     pub(crate) fn put(&mut self, key: &[u8], bytes: &[u8], lease: Option<LeaseId>, recreated: bool) {
-        let value = Value { bytes: ValueBytes::Plain(bytes), create_revision: self.revision.next(), version: 1, lease };
+        let (bytes, create_revision) = (ValueBytes::Plain(bytes), self.revision.next());
+        let value = Value { bytes, create_revision, version: 1, lease, origin: Revision(0) };
         match self.table.find_to_write(key) {
             Some(row) => self.replace(row, key, |old| match old.filter(|_| !recreated) {
                 Some(old) => Some(Value { create_revision: old.create_revision, version: old.version + 1, ..value }),
                 None => Some(value),
             }),
+            None => self.create(key, value),
+        }
+    }
+
+    /// Writes a value with the metadata that it has in another store. Keys must come in order.
+    pub(crate) fn put_imported(&mut self, key: &[u8], value: Value<'_>) {
+        match self.table.find_to_write(key) {
+            Some(row) => self.replace(row, key, |_| Some(value)),
             None => self.create(key, value),
         }
     }

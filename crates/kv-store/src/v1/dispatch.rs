@@ -53,6 +53,7 @@ impl Effect {
                 (_, _) => unreachable!("only transactions and deletions of a prefix run as operations"),
             },
             Written::Granted { id, ttl_ms } => Self::Leased { id, ttl_ms },
+            Written::Stored(set) => Self::Set { set },
             Written::Ended { keys, more } => Self::Revoked { keys, more },
             Written::Compacted { revisions, more } => Self::Deleted { keys: revisions, more },
         };

@@ -251,7 +251,7 @@ fn replies() {
     assert_variants::<Effect>(8);
     assert_variants::<OperationResult>(4);
     // The last eight are in `golden_auth` and `golden_ops`.
-    assert_variants::<Refusal>(21);
+    assert_variants::<Refusal>(22);
     assert_variants::<Limit>(3);
     assert_variants::<NotAnInteger>(2);
     assert_variants::<Part>(2);

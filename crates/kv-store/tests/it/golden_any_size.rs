@@ -2,13 +2,16 @@
 
 use kv_store::api::Consistency;
 use kv_store::ops::{Get, KeyChange, Op, OpEnvelope, OpRequest, Read, WatchPush, Write};
-use kv_store::protocol::{ANY_SIZE_LEVEL, At, Direction, Listed, Listing, Outline, PinId, Span, Wanted};
-use kv_store::{Limits, MAX_KEY_BYTES, Principal, Revision, Stamp};
+use kv_store::protocol::{
+    ANY_SIZE_LEVEL, At, Direction, Import, ImportedLease, ImportedValue, Listed, Listing, LogEntry, Order, Outline,
+    PinId, Profile, Rejection, RosterChange, Span, Wanted,
+};
+use kv_store::{Limits, MAX_KEY_BYTES, Principal, Refusal, Revision, Stamp};
 
 use crate::auth::prefix;
 use crate::golden::{Golden, assert_variants};
 use crate::golden_ops::{item, range};
-use crate::ops::{all_of, get, put};
+use crate::ops::{all_of, get, lease, put};
 use crate::support::{Shop, bytes, header, restore, snapshot};
 
 #[test]
@@ -54,6 +57,53 @@ fn requests_of_any_size() {
     assert_variants::<Direction>(2);
 
     shop.op(put(&"k".repeat(MAX_KEY_BYTES + 1), "v")).unwrap();
+    let mut restored =
+        restore(Limits::default(), golden.check_bytes("snapshot", &snapshot(&shop.store)).chunks(1)).unwrap();
+    restored.raise_feature_level(ANY_SIZE_LEVEL);
+    assert_eq!(restored, shop.store);
+    golden.end();
+}
+
+#[test]
+fn imports_and_the_roster() {
+    let (mut golden, mut shop) = (Golden::new("import.txt", include_str!("golden/import.txt")), Shop::of_any_size());
+    let (create_revision, mod_revision) = (Revision(2), Revision(9));
+    let value = ImportedValue { bytes: bytes("v"), create_revision, mod_revision, version: 3, lease: Some(lease(7)) };
+    let import = Import {
+        source_revision: Revision(300),
+        leases: [(lease(7), ImportedLease { ttl_ms: 5_000, left_ms: 20, is_of_key: false })].into(),
+        keys: [(bytes("a"), Some(value)), (bytes("b"), None)].into(),
+    };
+    let (address, urls) = (|| "b:1".to_owned(), vec!["http://b:1".to_owned()]);
+    let join = RosterChange::Order(2, Order::Join { address: address(), becomes_voter: true }, urls.clone());
+    for (sequence, (name, write)) in
+        (1..).zip([("import", Write::Import(Box::new(import))), ("join", Write::Roster(Box::new(join)))])
+    {
+        let envelope = OpEnvelope { session: header(1, sequence), principal: Principal::nobody(), write };
+        let entry = golden.check_bytes(name, &envelope.encode());
+        assert_eq!(OpEnvelope::decode(&entry), Some(Ok(envelope)));
+        shop.entry(1, &entry).unwrap();
+    }
+    let profile = Profile { name: "a".to_owned(), peer_urls: urls, client_urls: vec!["http://a:2".to_owned()] };
+    for (name, change) in [
+        ("describe", RosterChange::Describe(1, profile)),
+        ("promote", RosterChange::Order(1, Order::Promote, Vec::new())),
+        ("settle", RosterChange::Settle(1, Order::Promote, Some(Rejection::NotCaughtUp))),
+        ("move", RosterChange::Order(3, Order::Move { address: address() }, Vec::new())),
+        ("leave", RosterChange::Order(3, Order::Leave, Vec::new())),
+        ("forget", RosterChange::Forget(4)),
+        ("alarm", RosterChange::Alarm(5, true)),
+    ] {
+        let entry = LogEntry::Roster(Box::new(change));
+        let fixture = golden.check_bytes(name, &entry.encode());
+        assert_eq!(LogEntry::decode(&fixture), Ok(entry));
+        shop.entry(1, &fixture).unwrap();
+    }
+    golden.check("impossible_revisions", &Refusal::ImpossibleRevisions);
+    assert_variants::<RosterChange>(5);
+    assert_variants::<Order>(4);
+    assert_variants::<Rejection>(4);
+
     let mut restored =
         restore(Limits::default(), golden.check_bytes("snapshot", &snapshot(&shop.store)).chunks(1)).unwrap();
     restored.raise_feature_level(ANY_SIZE_LEVEL);

@@ -12,6 +12,7 @@ mod golden_any_size;
 mod golden_auth;
 mod golden_ops;
 mod hashes;
+mod import;
 mod leases;
 mod listings;
 mod maintenance;

@@ -341,8 +341,8 @@ fn check(expected: &Damage, change: impl FnOnce(&mut Parts)) {
 #[test]
 fn unknown_format_version_is_named_in_the_error() {
     let (_, mut parts) = parts();
-    parts.version = 6;
-    assert_eq!(restore(LIMITS, [&*parts.encode()]), Err(SnapshotError::UnknownVersion { found: 6 }));
+    parts.version = 7;
+    assert_eq!(restore(LIMITS, [&*parts.encode()]), Err(SnapshotError::UnknownVersion { found: 7 }));
 }
 
 #[test]
@@ -454,7 +454,7 @@ fn errors_say_what_to_do() {
     let text = |stream: &[u8]| restore(LIMITS, [stream]).unwrap_err().to_string();
     assert_eq!(
         text(&sealed(vec![9])),
-        "the snapshot has version 9, this server reads versions up to 5; upgrade this server, or take the snapshot from one of \
+        "the snapshot has version 9, this server reads versions up to 6; upgrade this server, or take the snapshot from one of \
          its own version"
     );
     assert_eq!(text(&[1]), "the snapshot ends after 1 bytes, before its checksum; push the rest, or fetch it again");

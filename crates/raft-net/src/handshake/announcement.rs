@@ -11,7 +11,7 @@ use crate::frame::{Frame, FrameKind};
 
 /// What a process supports, and other fields that the handshake has gained since the first release. That release
 /// announces the [`Default`].
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Announcement {
     /// The highest feature level that the process supports.
@@ -21,16 +21,28 @@ pub struct Announcement {
     /// The server's limit for the cluster's feature level, whatever the members support.
     pub raise_to: Option<u32>,
     /// Whether the server accepts peers without TLS on an address other than loopback.
-    // Only the last field can be omitted.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub accepts_plaintext: bool,
+    /// How much the server is preferred as the leader, if its operator has said so.
+    pub leader_priority: Option<u8>,
+}
+
+/// The last fields are omitted while they have their defaults, so the bytes of earlier releases stay the same.
+impl Serialize for Announcement {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let first = (self.feature_level, self.to_disk, self.raise_to);
+        match (self.accepts_plaintext, self.leader_priority) {
+            (false, None) => first.serialize(serializer),
+            (true, None) => (first, true).serialize(serializer),
+            (accepts_plaintext, priority) => (first, accepts_plaintext, priority).serialize(serializer),
+        }
+    }
 }
 
 impl Announcement {
     /// Announces support for all feature levels up to `feature_level`.
     #[must_use]
     pub const fn of_level(feature_level: u32) -> Self {
-        Self { feature_level, to_disk: None, raise_to: None, accepts_plaintext: false }
+        Self { feature_level, to_disk: None, raise_to: None, accepts_plaintext: false, leader_priority: None }
     }
 
     /// Adds the disk that the dialling server expects.
@@ -63,6 +75,7 @@ impl Announcement {
             to_disk: next_field(&mut bytes),
             raise_to: next_field(&mut bytes),
             accepts_plaintext: next_field(&mut bytes),
+            leader_priority: next_field(&mut bytes),
         }
     }
 }
@@ -89,6 +102,9 @@ mod tests {
         let open = Announcement { accepts_plaintext: true, ..whole };
         assert_eq!(postcard::to_allocvec(&open).unwrap(), [0xAC, 0x02, 1, 7, 1, 2, 1]);
         assert_eq!(Announcement::read(&[0xAC, 0x02, 1, 7, 1, 2, 1]), open);
+        let preferred = Announcement { leader_priority: Some(9), ..whole };
+        assert_eq!(postcard::to_allocvec(&preferred).unwrap(), [0xAC, 0x02, 1, 7, 1, 2, 0, 1, 9]);
+        assert_eq!(Announcement::read(&[0xAC, 0x02, 1, 7, 1, 2, 0, 1, 9]), preferred);
     }
 
     #[test]

@@ -16,7 +16,7 @@ pub(crate) enum PeerEvent {
     /// The handshake of a peer's link has shown what its process supports.
     Announced { from: PeerIdentity, announced: Announcement },
     /// A message has arrived.
-    Message { from: PeerIdentity, message: PeerMessage },
+    Message { from: PeerIdentity, message: PeerMessage, size_bytes: usize },
     /// A link that a peer opened is lost.
     LinkLost { peer: NodeId, link: LinkKind },
     /// The result of an inquiry at the address where `id` is expected; `None` if no server responds that accepts peers.

@@ -58,11 +58,14 @@ impl Listeners {
         self,
         serves_clients: bool,
         of_router: Option<std::net::TcpListener>,
+        for_clients: Vec<std::net::TcpListener>,
     ) -> Vec<(std::net::TcpListener, Serves)> {
         let main = (self.main, Serves { clients: serves_clients, peers: self.peers.is_none() });
         let peers = self.peers.map(|socket| (socket, Serves { clients: false, peers: true }));
         let of_router = of_router.map(|socket| (socket, Serves { clients: false, peers: false }));
-        [main].into_iter().chain(peers).chain(of_router).collect()
+        let for_clients =
+            for_clients.into_iter().map(|socket| (socket, Serves { clients: serves_clients, peers: false }));
+        [main].into_iter().chain(peers).chain(of_router).chain(for_clients).collect()
     }
 
     /// The address where clients connect.

@@ -18,12 +18,16 @@ pub struct Network {
     pub router: Option<Arc<dyn Router>>,
     /// A further socket, for the router's own protocols alone.
     pub router_listener: Option<std::net::TcpListener>,
+    /// Further sockets for clients.
+    pub client_listeners: Vec<std::net::TcpListener>,
     /// Encrypts the connections to peers.
     pub peer_encryption: Option<Arc<dyn Encryption>>,
     /// Whether the router admits only peers that have proven who they are.
     pub authenticates_peers: bool,
     /// Whether other machines reach the node through a proxy, even if it listens on loopback.
     pub is_behind_proxy: bool,
+    /// What the node announces to its peers as its [leader priority](crate::Replica::set_leader_priority).
+    pub leader_priority: Option<u8>,
 }
 
 /// Decides what becomes of accepted connections. It runs on the thread that accepts them, never on the event loop.

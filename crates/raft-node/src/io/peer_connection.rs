@@ -45,9 +45,10 @@ pub(super) async fn serve(connection: StreamConnection, hello: &PeerHello, conte
 async fn listen(connection: StreamConnection, from: PeerIdentity, link: LinkKind, context: &AcceptContext) {
     let (mut reader, _writer) = Reader::split(connection, MAX_PEER_FRAME_BYTES, &context.logger);
     while let Some(frame) = reader.next_frame(&from.id).await {
+        let size_bytes = frame.size_bytes();
         match PeerMessage::from_frame(frame) {
             Ok(message) => {
-                if context.peers.send(PeerEvent::Message { from, message }).await.is_err() {
+                if context.peers.send(PeerEvent::Message { from, message, size_bytes }).await.is_err() {
                     return;
                 }
             }

@@ -117,7 +117,7 @@ impl DiskFull {
         self.is_full || !has_majority(shared, 1 + self.count_with_space(shared.now, &other_voters(shared)))
     }
 
-    fn is_peer_full(&self, now: Instant, peer: NodeId) -> bool {
+    pub(super) fn is_peer_full(&self, now: Instant, peer: NodeId) -> bool {
         self.full_peers.get(&peer).is_some_and(|until| now < *until)
     }
 

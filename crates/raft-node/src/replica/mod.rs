@@ -20,6 +20,7 @@ mod log_repair;
 mod membership;
 mod peers;
 mod pending;
+mod priority;
 mod recording;
 mod requests;
 mod scrub;
@@ -49,6 +50,7 @@ use self::membership::Membership;
 pub use self::membership::{Inquiry, LevelBlocked, LevelBlockedReason, MemberRequest};
 pub(crate) use self::pending::MAX_PENDING_READS;
 use self::pending::Pending;
+use self::priority::Priorities;
 use self::requests::Requests;
 use self::scrub::Scrubbing;
 use self::shared::{Formed, Shared};
@@ -146,6 +148,7 @@ pub struct Replica<M: StateMachine, W> {
     log_repair: LogRepair,
     scrubbing: Scrubbing,
     leader_changes: LeaderChanges,
+    priorities: Priorities,
     /// Tells the storage which disks this server's votes are for.
     voted_disks: Option<VotedDisks>,
     /// How much more work may be applied in this iteration.
@@ -233,6 +236,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             log_repair,
             scrubbing: Scrubbing::new(now, shared.config.scrub_interval),
             leader_changes: LeaderChanges::default(),
+            priorities: Priorities::default(),
             voted_disks: None,
             apply_budget: APPLY_BUDGET,
             slice_effort: MAX_EFFORT_PER_ITERATION,
@@ -284,6 +288,8 @@ impl<M: StateMachine, W> Replica<M, W> {
             self.snapshots.submit(SnapshotJob::Scrub);
         }
         self.membership.tick(&mut self.shared);
+        let is_sound = |id| !self.state_check.has_missed(id) && !self.disk_full.is_peer_full(now, id);
+        self.priorities.tick(&mut self.shared, is_sound, |id, member| self.membership.leader_priority_of(id, member));
         self.sweep();
         if now >= self.expire_at {
             self.expire_requests();

@@ -211,6 +211,16 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.membership.set_accepts_plaintext(accepts_plaintext);
     }
 
+    /// Sets how much this server is preferred as the leader. The default is 1, and with 0 it leads only while no other voter can.
+    /// Peers learn it in the handshakes of their links, so it must be set before the first one.
+    pub const fn set_leader_priority(&mut self, priority: Option<u8>) {
+        self.priorities.own = priority;
+    }
+
+    pub(crate) const fn leader_priority(&self) -> Option<u8> {
+        self.priorities.own
+    }
+
     pub(crate) const fn accepts_plaintext(&self) -> bool {
         self.membership.accepts_plaintext()
     }

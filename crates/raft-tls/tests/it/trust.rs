@@ -113,6 +113,10 @@ async fn an_allowed_name_may_be_a_wildcard() {
         ("*.db.test", "short-wildcard", false),
         ("*", "version-1", false),
         ("version-1", "version-1", true),
+        ("CN=version-1", "version-1", true),
+        ("SAN=version-1", "version-1", false),
+        ("CN=*.test", "plain", false),
+        ("SAN=*.test", "plain", true),
     ] {
         let server = Context::new(load(&files("plain", "ca").with_allowed_names(vec![allowed.to_owned()])));
         let accepted = connect(&context(name, "ca"), &server, HOST).await.1;

@@ -1,9 +1,8 @@
-//! `import etcd`: copies the keys of a running etcd at one revision, then applies its changes until Ctrl-C.
-//!
-//! Keys with a lease are skipped: their owners keep them alive at etcd, so here they would outlive their owners or expire
-//! under them.
+//! `import etcd`: copies the keys of a running etcd at one revision, then applies its changes until Ctrl-C, and compares
+//! the result with etcd.
 
 mod error;
+mod leases;
 mod plan;
 mod source;
 mod tally;
@@ -11,13 +10,14 @@ mod target;
 
 use std::time::Duration;
 
-use etcd_api::{Code, Event, KeyValue, event_type};
+use etcd_api::{Event, KeyValue, event_type};
 use kv_client::{Client, Keys};
 use tokio::sync::Notify;
 
 use self::error::ImportError;
+use self::leases::Leases;
 use self::plan::{Plan, Start};
-use self::source::{Goal, Source};
+use self::source::{Goal, Pager, Source};
 use self::tally::{Imported, Phase, SharedTally};
 use self::target::{Change, Target};
 use crate::error::CommandError;
@@ -48,9 +48,12 @@ pub(super) const COMMANDS: &[Spec] = &[Spec {
     ],
     notes: "ENDPOINT is HOST:PORT or a URL; separate several members by commas.\n\
                 To switch over, stop the clients of etcd and press Ctrl-C: the import catches up\n\
-                and prints etcd's last revision. A second Ctrl-C aborts it.\n\
-                Keys with a lease are skipped. Revisions, versions, history and users are not copied.\n\
-                Each revision of etcd is applied atomically, up to 1,023 keys and 2 MiB.\n\
+                and prints etcd's last revision. A second Ctrl-C aborts it. SIGTERM works like Ctrl-C.\n\
+                Before it succeeds, it compares every key with etcd.\n\
+                Keys keep their revisions, versions and leases, and the cluster continues above etcd's\n\
+                revision, which compacts its history. That needs the role root and feature level 4;\n\
+                otherwise keys with a lease are skipped. History and users are not copied.\n\
+                Each revision of etcd is applied atomically, up to 1,024 keys and 2 MiB.\n\
                 Without --replace, --merge or --from, no key here may begin with P.",
     examples: &[
         "import etcd 127.0.0.1:2379",
@@ -60,11 +63,6 @@ pub(super) const COMMANDS: &[Spec] = &[Spec {
     parse: |arguments| Ok(Box::new(Plan::parse(arguments)?)),
     ..Spec::DEFAULT
 }];
-
-/// The size of a page that the number of its keys aims at. etcd limits only that number.
-const PAGE_BYTES: usize = 8 << 20;
-/// The fewest and most keys of a page. etcd walks all further keys for each page, so small pages are slow.
-const PAGE_KEYS: (usize, usize) = (16, 10_000);
 
 impl Command for Plan {
     type Report = Imported;
@@ -82,17 +80,19 @@ impl Report for Imported {
     fn text(&self, _: bool) -> Text {
         let Self { is_following, keys, size_bytes, leased, changes, split_revisions, etcd_revision, .. } = *self;
         let copied = format!("copied {} ({})", counted(keys, "key"), units::size(size_bytes));
-        if is_following {
-            return Text::note(format!(
-                "{copied}, skipped {leased} with a lease; following etcd after its revision {etcd_revision}\n\
-                 to switch over, stop the clients of etcd, then press Ctrl-C"
-            ));
-        }
-        let changes = counted(changes, "change");
-        let text =
-            Text::line(format!("{copied} and {changes}, skipped {leased} with a lease; etcd revision {etcd_revision}"));
+        let skipped = if self.is_exact { String::new() } else { format!(", skipped {leased} with a lease") };
         let split = format!("revisions of etcd that were too large to apply atomically: {split_revisions}");
-        Text { note: if split_revisions > 0 { split } else { String::new() }, ..text }
+        let inexact = "revisions and leases are not kept: that needs the role root and feature level 4";
+        let mut notes = Vec::from_iter((!self.is_exact).then_some(inexact));
+        if is_following {
+            let following = format!("{copied}{skipped}; following etcd after its revision {etcd_revision}");
+            notes.extend([&following, "to switch over, stop the clients of etcd, then press Ctrl-C"]);
+            return Text::note(notes.join("\n"));
+        }
+        notes.extend((split_revisions > 0).then_some(&*split));
+        let text =
+            Text::line(format!("{copied} and {}{skipped}; etcd revision {etcd_revision}", counted(changes, "change")));
+        Text { note: notes.join("\n"), ..text }
     }
 
     fn json(&self) -> Json {
@@ -100,7 +100,7 @@ impl Report for Imported {
             "ok": true, "op": "import", "following": self.is_following,
             "keys": self.keys, "bytes": self.size_bytes, "leased": self.leased,
             "changes": self.changes, "split_revisions": self.split_revisions,
-            "etcd_revision": self.etcd_revision, "revision": self.revision,
+            "etcd_revision": self.etcd_revision, "revision": self.revision, "exact": self.is_exact,
         })
     }
 }
@@ -117,7 +117,7 @@ async fn import(
         // Before Ctrl-C is caught, as it may prompt for a password.
         let source = Source::new(plan, timeout, &tally)?;
         let target = Target::new(client, &tally);
-        let import = Import { source, target, tally: &tally, etcd_keys: 0 };
+        let import = Import { source, target, tally: &tally, etcd_keys: 0, leases: Leases::default() };
         tokio::select! {
             // Ctrl-C is caught before the first key is written.
             biased;
@@ -137,6 +137,7 @@ struct Import<'a> {
     tally: &'a SharedTally,
     /// How many keys etcd had at the applied revision, those with a lease included.
     etcd_keys: i64,
+    leases: Leases,
 }
 
 impl Import<'_> {
@@ -149,6 +150,7 @@ impl Import<'_> {
         let (revision, count) = self.source.count(resumed).await?;
         self.etcd_keys = count;
         // Only now that etcd has shown that it can be read.
+        self.target.continue_above(revision).await?;
         if plan.start == Start::Replace {
             self.target.delete(keys).await?;
         }
@@ -157,40 +159,63 @@ impl Import<'_> {
         }
         self.tally.change(|tally| (tally.phase, tally.imported.etcd_revision) = (Phase::Following, revision));
         match (plan.is_once, resumed) {
-            (true, Some(_)) => self.catch_up().await,
-            (true, None) => Ok(()),
+            (true, Some(_)) => self.catch_up().await?,
+            (true, None) => {}
             (false, _) => {
                 Progress::clear();
                 copied(Imported { is_following: true, ..self.tally.read().imported });
-                self.follow(stop).await
+                self.follow(stop).await?;
             }
         }
+        self.compare(plan).await?;
+        if self.target.is_exact() {
+            if plan.prefix.is_empty() {
+                self.leases.note(self.source.lease_ids().await?);
+            }
+            self.leases.release(&mut self.source, &self.target).await?;
+        }
+        Ok(())
     }
 
     async fn copy(&mut self, plan: &Plan, revision: i64) -> Result<(), ImportError> {
         self.tally.change(|tally| (tally.phase, tally.total_keys) = (Phase::Copying, self.etcd_keys));
-        let (mut from, mut limit) = (plan.prefix.clone(), PAGE_KEYS.0);
-        loop {
-            let page = match self.source.page(&from, limit, revision).await {
-                Err(ImportError::Etcd(status)) if status.code == Code::ResourceExhausted && limit > PAGE_KEYS.0 => {
-                    limit = PAGE_KEYS.0;
-                    continue;
-                }
-                page => page?,
-            };
-            let unleased = page.kvs.iter().filter(|item| item.lease == 0);
-            let changes: Vec<_> = unleased.map(|item| Change::set(revision, item)).collect::<Result<_, _>>()?;
+        let mut pager = Pager::new(plan, revision);
+        while let Some((_, items)) = pager.next(&mut self.source).await? {
+            self.leases.hold(items.iter().map(|item| item.lease).collect(), &mut self.source, &self.target).await?;
+            let taken = items.iter().filter(|item| self.target.takes(item));
+            let changes: Vec<_> = taken.map(|item| Change::set(revision, item)).collect::<Result<_, _>>()?;
             self.target.apply(&changes).await?;
             self.tally.change(|tally| {
                 tally.imported.keys += changes.len() as u64;
                 tally.imported.size_bytes += changes.iter().map(Change::size_bytes).sum::<usize>() as u64;
-                tally.imported.leased += (page.kvs.len() - changes.len()) as u64;
+                tally.imported.leased += (items.len() - changes.len()) as u64;
             });
-            let Some(last) = page.kvs.last().filter(|_| page.more) else { return Ok(()) };
-            from = [&last.key[..], &[0]].concat().into();
-            let size_bytes: usize = page.kvs.iter().map(|item| item.key.len() + item.value.len()).sum();
-            limit = (PAGE_BYTES / (1 + size_bytes / page.kvs.len())).min(4 * limit).clamp(PAGE_KEYS.0, PAGE_KEYS.1);
         }
+        Ok(())
+    }
+
+    /// Checks that the keys here are those of etcd at the applied revision. A watch is no proof of that: etcd before 3.4.36 and
+    /// 3.5.18 is silent about a deletion at exactly the compacted revision.
+    async fn compare(&mut self, plan: &Plan) -> Result<(), ImportError> {
+        self.tally.change(|tally| (tally.phase, tally.total_keys) = (Phase::Comparing, self.etcd_keys));
+        // Keys that were here before the import stay. A resumed one does not know whether there were any.
+        let allows_others = matches!(plan.start, Start::Merge | Start::From(_));
+        let (mut pager, mut keys) = (Pager::new(plan, self.applied()), 0);
+        while let Some((range, items)) = pager.next(&mut self.source).await? {
+            let taken: Vec<&KeyValue> = items.iter().filter(|item| self.target.takes(item)).collect();
+            self.target.compare(range, taken, allows_others).await?;
+            self.leases.note(items.iter().map(|item| item.lease));
+            keys += items.len() as i64;
+            self.tally.change(|tally| tally.compared_keys = keys);
+        }
+        // So only the count shows a missed deletion then.
+        if keys != self.etcd_keys {
+            return Err(ImportError::Differs(format!(
+                "the number of keys in etcd is {keys}, but its changes lead to {}",
+                self.etcd_keys
+            )));
+        }
+        Ok(())
     }
 
     async fn follow(&mut self, stop: &Notify) -> Result<(), ImportError> {
@@ -233,13 +258,15 @@ impl Import<'_> {
             return if self.reach(&goal) { Ok(()) } else { Err(ImportError::Compacted) };
         }
         let (events, revision) = events?;
+        let leases = events.iter().filter_map(|event| Some(event.kv.as_ref()?.lease)).collect();
+        self.leases.hold(leases, &mut self.source, &self.target).await?;
         let (mut changes, mut leased) = (Vec::new(), 0);
         for Event { kind, kv, .. } in &events {
-            let Some(item @ KeyValue { mod_revision, version, lease, .. }) = kv else { continue };
+            let Some(item @ KeyValue { mod_revision, version, .. }) = kv else { continue };
             let is_deleted = *kind == event_type::DELETE;
             self.etcd_keys += if is_deleted { -1 } else { i64::from(*version == 1) };
-            leased += u64::from(*lease != 0);
-            if is_deleted || *lease != 0 {
+            leased += u64::from(!self.target.takes(item));
+            if is_deleted || !self.target.takes(item) {
                 changes.extend(Change::delete(*mod_revision, item));
             } else {
                 changes.push(Change::set(*mod_revision, item)?);

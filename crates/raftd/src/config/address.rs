@@ -101,6 +101,15 @@ impl HostPort {
         self.ip().is_some_and(|ip| ip.is_unspecified())
     }
 
+    /// The same port on the loopback address of the same family.
+    pub(super) fn on_loopback(&self) -> Self {
+        let host = match self.host {
+            Host::V6(..) => Host::V6(Ipv6Addr::LOCALHOST, None),
+            Host::Name(_) | Host::V4(_) => Host::V4(Ipv4Addr::LOCALHOST),
+        };
+        Self { host, port: self.port }
+    }
+
     /// Whether only this machine reaches the address.
     pub(crate) fn is_loopback(&self) -> bool {
         matches!(&self.host, Host::Name(name) if name.eq_ignore_ascii_case("localhost"))

@@ -26,6 +26,15 @@ pub(super) fn read(path: &Path) -> Result<Values, FileError> {
 
 /// Reads `bytes`, the content of the file at `path`.
 pub(super) fn parse(path: &Path, bytes: &[u8]) -> Result<Values, FileError> {
+    Source { path, text: decode(path, bytes)? }.settings()
+}
+
+/// Reads a configuration file of any syntax.
+pub(super) fn read_text(path: &Path) -> Result<String, FileError> {
+    decode(path, &read_bytes(path)?).map(str::to_owned)
+}
+
+fn decode<'a>(path: &Path, bytes: &'a [u8]) -> Result<&'a str, FileError> {
     // With a byte-order mark, or without one: then every other byte of what is ASCII is zero, which TOML has nowhere.
     if let [0xFF, 0xFE, ..] | [0xFE, 0xFF, ..] | [1..=0xFF, 0, ..] | [0, 1..=0xFF, ..] = bytes {
         return Err(FileError::Utf16 { path: path.to_owned() });
@@ -38,7 +47,7 @@ pub(super) fn parse(path: &Path, bytes: &[u8]) -> Result<Values, FileError> {
             return Err(FileError::NotUnicode { path: path.to_owned(), line });
         }
     };
-    Source { path, text: text.strip_prefix('\u{feff}').unwrap_or(text) }.settings()
+    Ok(text.strip_prefix('\u{feff}').unwrap_or(text))
 }
 
 fn read_bytes(path: &Path) -> Result<Vec<u8>, FileError> {

@@ -19,6 +19,8 @@ pub(crate) struct NetworkConfig {
     pub(crate) peer_files: Option<Files>,
     pub(crate) peer_names: Vec<String>,
     pub(crate) peer_tls: TlsMode,
+    pub(crate) allows_shared_ca: bool,
+    pub(crate) also_listen: Vec<HostPort>,
     pub(crate) http_listen: Option<HostPort>,
     /// `None` without `--protocols`.
     pub(crate) protocols: Option<Protocols>,
@@ -69,6 +71,10 @@ impl fmt::Display for TlsMode {
 
 impl NetworkConfig {
     pub(super) fn of(settings: &Settings) -> Self {
+        let files = |certificate, key, ca| {
+            let files = files(certificate, key, ca)?;
+            Some(settings.tls12_ciphers.iter().fold(files, |files, allowed| files.with_tls12_ciphers(allowed)))
+        };
         let client_files = files(&settings.cert_file, &settings.key_file, &settings.trusted_ca_file);
         let peer_files = files(&settings.peer_cert_file, &settings.peer_key_file, &settings.peer_trusted_ca_file);
         let default_mode = |files: &Option<Files>| if files.is_some() { TlsMode::Require } else { TlsMode::Off };
@@ -79,6 +85,8 @@ impl NetworkConfig {
             peer_tls: settings.peer_tls.unwrap_or(default_mode(&peer_files)),
             peer_files,
             peer_names: settings.peer_cert_allowed_name.clone(),
+            allows_shared_ca: settings.allow_shared_ca,
+            also_listen: settings.also_listen.clone(),
             http_listen: settings.http_listen.clone(),
             protocols: settings.protocols.as_deref().map(Protocols::of),
             allowed_hosts: settings.allowed_hosts.clone(),

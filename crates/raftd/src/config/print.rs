@@ -17,10 +17,13 @@ impl Loaded {
     /// Returns the configuration as TOML.
     #[must_use]
     pub fn to_toml(&self) -> String {
-        let mut text =
-            String::from("# The merged configuration: flags, then RAFTD_* variables, then the file, then defaults.\n");
+        let order = match self.translation {
+            Some(_) => "RAFTD_* variables, then their file, then etcd's flags",
+            None => "flags, then RAFTD_* variables, then the file",
+        };
+        let mut text = format!("# The merged configuration: {order}, then defaults.\n");
         for row in ROWS {
-            let (name, source) = (row.name, self.values.get(row.name).map(|value| source(row, &value.origin)));
+            let (name, source) = (row.name, self.values.get(row.name).map(|value| self.source(row, &value.origin)));
             // Writing to a String cannot fail.
             let _ = match (source, self.printed.get(row.name)) {
                 (Some(source), Some(value)) => writeln!(text, "{name} = {}  # {source}", toml_value(row, value)),
@@ -35,10 +38,23 @@ impl Loaded {
                 },
             };
         }
+        for note in self.notes() {
+            let _ = writeln!(text, "# note: {note}");
+        }
         for warning in self.config.warnings() {
             let _ = writeln!(text, "# warning: {warning}");
         }
         text
+    }
+
+    fn source(&self, row: &Row, origin: &Origin) -> String {
+        let translated = self.translation.as_ref().and_then(|translation| translation.sources.get(row.name));
+        match origin {
+            Origin::Flag => translated.cloned().unwrap_or_else(|| format!("--{}", row.name)),
+            Origin::Environment => row.variable(),
+            Origin::File { path, line } => format!("{}:{line}", shorten(&path.display().to_string())),
+            Origin::Default => "default".to_owned(),
+        }
     }
 
     /// What a new cluster gets for a setting whose default follows from the memory.
@@ -53,13 +69,4 @@ impl Loaded {
 
 fn toml_value(row: &Row, value: &str) -> String {
     if matches!(row.kind, Kind::Number | Kind::Switch) { value.to_owned() } else { Value::from(value).to_string() }
-}
-
-fn source(row: &Row, origin: &Origin) -> String {
-    match origin {
-        Origin::Flag => format!("--{}", row.name),
-        Origin::Environment => row.variable(),
-        Origin::File { path, line } => format!("{}:{line}", shorten(&path.display().to_string())),
-        Origin::Default => "default".to_owned(),
-    }
 }

@@ -171,7 +171,10 @@ fn parse_path(text: &OsStr) -> Option<PathBuf> {
 pub(super) const LISTEN_ADDRESS: Syntax<HostPort> = address(|text| Ok(text.parse()?));
 
 /// An address to listen on whose port is reported nowhere, and therefore must not be 0.
-pub(super) const FIXED_LISTEN_ADDRESS: Syntax<HostPort> = address(|text| Ok(text.parse::<HostPort>()?.dialable()?));
+pub(super) const FIXED_LISTEN_ADDRESS: Syntax<HostPort> = address(parse_fixed_address);
+
+pub(super) const FIXED_LISTEN_ADDRESSES: Syntax<Vec<HostPort>> =
+    list("HOST:PORT,..", |text| parse_list(text, parse_fixed_address));
 
 /// An address that others connect to.
 pub(super) const DESTINATION: Syntax<HostPort> = address(parse_destination);
@@ -194,12 +197,33 @@ pub(super) const HOST_NAMES: Syntax<Vec<String>> = list("NAME,..", |text| parse_
 
 pub(super) const NETWORKS: Syntax<Vec<IpNet>> = list("CIDR,..", |text| parse_list(text, parse_network));
 
+pub(super) const MEMBER_NAME: Syntax<String> = word("NAME", |text| {
+    let is_name =
+        (1..=256).contains(&text.len()) && !text.contains(|letter: char| letter.is_control() || ",=".contains(letter));
+    is_name
+        .then(|| text.to_owned())
+        .ok_or(Problem::Expected("a name of at most 256 bytes, without commas and equals signs"))
+});
+
+pub(super) const URLS: Syntax<Vec<String>> = list("URL,..", |text| {
+    let urls = parse_list(text, |url| {
+        let address = ["http://", "https://"].iter().find_map(|scheme| url.strip_prefix(scheme));
+        address.ok_or(Problem::Expected("URLs such as https://10.0.0.1:2379"))?.parse::<HostPort>()?;
+        Ok(url.to_owned())
+    })?;
+    if urls.len() <= 8 { Ok(urls) } else { Err(Problem::Expected("at most 8 URLs")) }
+});
+
 const fn address(parse: fn(&str) -> Result<HostPort, Problem>) -> Syntax<HostPort> {
     Syntax::new(Kind::Text, "HOST:PORT", parse, HostPort::to_string)
 }
 
 const fn list<T: ToString>(placeholder: &'static str, parse: fn(&str) -> Result<Vec<T>, Problem>) -> Syntax<Vec<T>> {
     Syntax::new(Kind::RepeatableList, placeholder, parse, |items| print_list(items))
+}
+
+fn parse_fixed_address(text: &str) -> Result<HostPort, Problem> {
+    Ok(text.parse::<HostPort>()?.dialable()?)
 }
 
 fn parse_host_name(text: &str) -> Result<String, Problem> {
@@ -226,6 +250,13 @@ pub(super) const PEER_TLS_MODE: Syntax<TlsMode> = word("accept|dial|require", |t
 
 pub(super) const PROTOCOLS: Syntax<Vec<&'static str>> =
     list("NAME,..", |text| parse_list(text, |name| one_of(["view", "etcd", "none"], name, "view, etcd or none")));
+
+pub(super) const TLS12_CIPHERS: Syntax<Vec<&'static str>> = list("NAME,..", |text| {
+    let expected = "none, or suites with ECDHE and with GCM or ChaCha20, such as TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384";
+    text.split(',')
+        .map(|name| one_of(raft_tls::TLS12_CIPHERS.into_iter().chain(["none"]), name.trim(), expected))
+        .collect()
+});
 
 pub(super) const LOG_FORMAT: Syntax<LogFormat> = word("pretty|json", |text| Ok(text.parse()?));
 

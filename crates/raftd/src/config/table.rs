@@ -137,4 +137,23 @@ settings! {
     allowed_hosts: Vec<String> = "allowed-hosts", HOST_NAMES, Optional;
     /// Addresses or networks of load balancers that send the PROXY protocol
     trusted_proxies: Vec<IpNet> = "trusted-proxies", NETWORKS, Optional;
+
+    /// Further addresses to listen on for clients
+    also_listen: Vec<HostPort> = "also-listen", FIXED_LISTEN_ADDRESSES, Optional;
+    /// Cipher suites allowed for TLS 1.2, by default all; none allows only TLS 1.3
+    tls12_ciphers: Option<Vec<&'static str>> = "tls12-ciphers", TLS12_CIPHERS, Optional;
+    /// Start even if clients and peers share a CA and peers may have any name, so that any client can act as a peer
+    allow_shared_ca: bool = "allow-shared-ca", SWITCH, Optional;
+
+    /// Preference for this node as the leader, by default 1; with 0 it leads only while no other voter can
+    leader_priority: Option<u64> = "leader-priority", NUMBER in 0..=u64::from(u8::MAX), Optional;
+
+    /// Name under which the etcd API lists this member
+    etcd_name: Option<String> = "etcd-name", MEMBER_NAME, Optional;
+    /// URLs for clients that the etcd API lists for this member, by default its advertised address
+    etcd_client_urls: Vec<String> = "etcd-client-urls", URLS, Optional, needs ["etcd-name"];
+    /// URLs for peers that the etcd API lists for this member until they are updated there
+    etcd_peer_urls: Vec<String> = "etcd-peer-urls", URLS, Optional, needs ["etcd-name"];
+    /// Also serve the metrics that etcd's dashboard and alerts use
+    etcd_metrics: bool = "etcd-metrics", SWITCH, Optional;
 }

@@ -237,6 +237,15 @@ impl Settings {
         self.peer_listen.as_ref().unwrap_or(&self.listen)
     }
 
+    /// An address for clients that other machines can reach, if there is one; else `listen`.
+    pub(crate) fn most_exposed(&self) -> &HostPort {
+        [&self.listen]
+            .into_iter()
+            .chain(&self.also_listen)
+            .find(|address| !address.is_loopback())
+            .unwrap_or(&self.listen)
+    }
+
     /// This node's address in `--cluster`.
     pub(crate) fn own_cluster_address(&self) -> Option<&HostPort> {
         self.cluster.as_ref()?.get(&self.id)

@@ -117,7 +117,7 @@ pub(super) fn all(settings: &Settings, network: &NetworkConfig) -> Vec<Warning> 
 
 /// Warns if the data can be reached without a certificate.
 fn exposure(settings: &Settings, network: &NetworkConfig) -> Vec<Warning> {
-    let (listen, for_peers) = (settings.listen.clone(), settings.listen_for_peers());
+    let (listen, for_peers) = (settings.most_exposed().clone(), settings.listen_for_peers());
     let peers = (network.peer_tls < TlsMode::Require).then(|| Warning::OpenToPeers { listen: for_peers.clone() });
     if network.client_tls >= TlsMode::Require {
         peers.into_iter().collect()

@@ -127,10 +127,17 @@ impl Routes {
         let listed = config.settings().own_cluster_address();
         let own =
             [Some(&advertised), Some(config.listen()), network.http_listen.as_ref(), config.advertise_peer(), listed];
-        let hosts = own.into_iter().flatten().map(ToString::to_string).chain(network.allowed_hosts.clone()).collect();
-        let is_local = config.listen().is_loopback() && network.trusted_proxies.is_empty();
+        let hosts = own
+            .into_iter()
+            .flatten()
+            .chain(&network.also_listen)
+            .map(ToString::to_string)
+            .chain(network.allowed_hosts.clone())
+            .collect();
+        let is_local = config.settings().most_exposed().is_loopback() && network.trusted_proxies.is_empty();
         let protocols = network.protocols.or(is_local.then_some(Protocols::ALL));
-        let etcd = local_clients.etcd_gateway();
+        let observer = config.settings().etcd_metrics.then(|| monitor.serve_etcd_metrics());
+        let etcd = local_clients.etcd_gateway().serving(config.data_dir().to_owned(), observer);
         Self { monitor, hosts, tls, rejections: RejectionLog::default(), local_clients, etcd, protocols }
     }
 

@@ -26,7 +26,7 @@ use super::pace::Pacer;
 use super::policy::{self, Proof, Restriction};
 use super::protocol::{Protocol, read_proxy_header};
 use super::tls::Tls;
-use crate::config::{NetworkConfig, TlsMode};
+use crate::config::{HostPort, NetworkConfig, TlsMode};
 
 /// Routes the connections of one server.
 pub(crate) struct ProtocolRouter {
@@ -67,10 +67,12 @@ impl ProtocolRouter {
     /// Returns the network of a node behind this router. May block on a name server.
     pub(crate) fn into_network(self) -> Result<Network, StartError> {
         let mut network = Network::default();
-        if let Some(address) = self.config.http_listen.as_ref().map(ToString::to_string) {
-            network.router_listener =
-                Some(raft_net::listen(&address).map_err(|source| StartError::Listen { address, source })?);
-        }
+        let listen = |address: &HostPort| {
+            let address = address.to_string();
+            raft_net::listen(&address).map_err(|source| StartError::Listen { address, source })
+        };
+        network.router_listener = self.config.http_listen.as_ref().map(listen).transpose()?;
+        network.client_listeners = self.config.also_listen.iter().map(listen).collect::<Result<_, _>>()?;
         let dialing = self.tls.peers.clone().filter(|_| self.config.peer_tls >= TlsMode::Dial);
         network.peer_encryption = dialing.map(|context| Arc::new(context) as Arc<dyn Encryption>);
         network.authenticates_peers = self.config.peer_tls == TlsMode::Require;

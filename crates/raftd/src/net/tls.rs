@@ -87,7 +87,9 @@ fn load(config: &NetworkConfig) -> Result<[Option<Certificates>; 2], TlsError> {
     let peer_files = config.peer_files.clone().map(|files| files.with_allowed_names(config.peer_names.clone()));
     let peers = peer_files.map(|files| Certificates::load(&files, Purpose::Peers)).transpose()?;
     match [clients, peers] {
-        [Some(clients), Some(peers)] if peers.admits_all_from_a_ca_of(&clients) => Err(TlsError::SharedCa),
+        [Some(clients), Some(peers)] if !config.allows_shared_ca && peers.admits_all_from_a_ca_of(&clients) => {
+            Err(TlsError::SharedCa)
+        }
         loaded => Ok(loaded),
     }
 }

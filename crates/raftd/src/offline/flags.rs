@@ -61,7 +61,7 @@ pub struct VerifyFlags {
 /// The flags of `raftd restore`.
 #[derive(Debug, Args)]
 pub struct RestoreFlags {
-    /// Backup file, written by `raftctl backup`
+    /// Backup file, written by `raftctl backup` or by `etcdctl snapshot save`
     #[arg(long, value_name = "FILE")]
     pub from: PathBuf,
     /// Data directory of the new node; created if missing, otherwise it must be empty

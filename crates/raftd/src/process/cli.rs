@@ -2,10 +2,10 @@
 //! the file get the same checks and errors.
 
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::error::ErrorKind;
-use clap::{Args, CommandFactory, Parser};
+use clap::{Args, CommandFactory, Parser, Subcommand};
 
 use crate::config::SettingFlags;
 use crate::exit::RunError;
@@ -19,7 +19,20 @@ struct Cli {
     #[command(flatten)]
     server: ServerFlags,
     #[command(subcommand)]
-    command: Option<Tool>,
+    command: Option<Command>,
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    #[command(flatten)]
+    Tool(Tool),
+    /// Serve the etcd API with etcd's flags, variables and configuration file
+    #[command(disable_help_flag = true)]
+    Etcd {
+        /// Flags of etcd; see raftd etcd --help
+        #[arg(value_name = "FLAGS", trailing_var_arg = true, allow_hyphen_values = true)]
+        arguments: Vec<OsString>,
+    },
 }
 
 const AFTER_HELP: &str = "\
@@ -49,6 +62,8 @@ pub struct ServerFlags {
 #[derive(Debug)]
 pub(crate) enum Invocation {
     Server(ServerFlags),
+    /// The server, with these arguments of etcd.
+    Etcd(Vec<OsString>),
     Offline(Tool),
     /// `--help` or `--version`, with the text to print.
     Show(String),
@@ -76,6 +91,10 @@ pub fn command_line() -> clap::Command {
 
 /// Parses a command line that begins with the program's name.
 pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Invocation, UsageError> {
+    let mut arguments = arguments.into_iter().peekable();
+    if arguments.next_if(|program| Path::new(program).ends_with("etcd")).is_some() {
+        return Ok(Invocation::Etcd(arguments.collect()));
+    }
     let cli = match Cli::try_parse_from(arguments) {
         Ok(cli) => cli,
         Err(error) if matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion) => {
@@ -91,10 +110,11 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Inv
     };
     match cli.command {
         None => Ok(Invocation::Server(cli.server)),
-        Some(Tool::Replay(flags)) if flags.diff.is_some() && flags.show.is_some() => {
+        Some(Command::Tool(Tool::Replay(flags))) if flags.diff.is_some() && flags.show.is_some() => {
             Err(UsageError { message: "--diff compares whole states; omit get and scan".to_owned() })
         }
-        Some(command) => Ok(Invocation::Offline(command)),
+        Some(Command::Tool(tool)) => Ok(Invocation::Offline(tool)),
+        Some(Command::Etcd { arguments }) => Ok(Invocation::Etcd(arguments)),
     }
 }
 

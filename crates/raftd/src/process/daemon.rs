@@ -29,6 +29,7 @@ pub(super) fn run(inputs: Inputs) -> Result<(), RunError> {
     let tls = Tls::load(&config)?;
     logging::start_with(config.log_format(), &config.settings().log_filter);
     logging::report_panics();
+    loaded.notes().iter().for_each(|note| warn!("{note}"));
     let reloads = start_reloading(&config, tls.clone(), move || reload::reload_config(&inputs, &loaded))?;
     // If a request is waiting already, it will read the latest file.
     block_on(serve(&config, tls, |reloading| drop(reloads.try_send(reloading))))

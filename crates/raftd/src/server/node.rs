@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use kv_service::{ClientService, KvMachine, ServiceLimits};
 use kv_store::Policy;
 use kv_store::auth::{Password, PasswordError, PasswordHash};
+use kv_store::protocol::Profile;
 use raft_core::NodeId;
 use raft_node::{Limits, Node, NodeConfig, StartError};
 
@@ -54,7 +55,10 @@ pub(super) fn service(config: &Config, budget: Option<Budget>) -> ClientService 
     // A detected budget does not change a cluster that was formed without one.
     let former_policy = (sizing.is_some() && settings.memory.is_none()).then(|| config.policy());
     let history_age = Some(settings.history_age).filter(|age| !age.is_zero());
-    ClientService::new(service_limits(config, policy)).with_former_policy(former_policy).with_history_age(history_age)
+    let (peer_urls, client_urls) = (settings.etcd_peer_urls.clone(), settings.etcd_client_urls.clone());
+    let profile = settings.etcd_name.clone().map(|name| Profile { name, peer_urls, client_urls });
+    let service = ClientService::new(service_limits(config, policy)).with_former_policy(former_policy);
+    service.with_history_age(history_age).with_profile(profile)
 }
 
 fn service_limits(config: &Config, policy: Policy) -> ServiceLimits {

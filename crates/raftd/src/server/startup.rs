@@ -7,6 +7,7 @@ use raft_node::Node;
 use tokio_util::sync::DropGuard;
 use tracing::{info, warn};
 
+use super::data_dir::refuse_data_of_etcd;
 use super::node::{initial_root, node_config, service, start_error, start_node};
 use super::running::Running;
 use super::threads::on_a_thread;
@@ -33,6 +34,7 @@ pub(crate) struct Startup<'a> {
 impl<'a> Startup<'a> {
     /// Connects the parts of a server. The current runtime samples its metrics, and must last as long as the server.
     pub(crate) fn prepare(config: &'a Config, tls: Tls) -> Result<Self, RunError> {
+        refuse_data_of_etcd(config.data_dir())?;
         for warning in config.warnings() {
             warn!(node = config.id().as_u64(), "{warning}");
         }
@@ -84,8 +86,10 @@ impl<'a> Startup<'a> {
         } = self;
         let (node_config, machine) =
             (node_config(config, budget), KvMachine::new().held_at(config.max_feature_level()));
+        let leader_priority = config.settings().leader_priority.and_then(|priority| priority.try_into().ok());
         let recovery = on_a_thread("raftd-start", move || {
-            let network = router.into_network()?;
+            let mut network = router.into_network()?;
+            network.leader_priority = leader_priority;
             start_node(node_config, service, |config, service| Node::start_behind(network, config, machine, service))
         })?;
         let node = recovery.await.map_err(RunError::failed)?.map_err(start_error)?;

@@ -24,7 +24,7 @@ fn invalid_requests_and_foreign_pages_are_rejected_with_a_reason() {
         ("/v3/kv/txn", &[], &too_long, 400, "too many operations"),
         ("/v3/kv/txn", &[], &too_deep, 400, "recursion limit"),
         ("/v3/kv/puts", &[], put, 404, "unknown method /v3/kv/puts"),
-        ("/v3/maintenance/snapshot", &[], "{}", 501, "raftctl backup"),
+        ("/v3/maintenance/alarm", &[], r#"{"action":"ACTIVATE","alarm":"CORRUPT"}"#, 501, "quarantined"),
         ("/v3/kv/put", &["Origin: http://other.example", "Content-Type: application/json"], put, 403, "foreign Origin"),
         ("/v3/kv/put", &[&own, "Content-Type: text/plain"], put, 403, "application/json"),
         ("/v3/watch", &[], "{]", 200, r#"{"error":{"#),
@@ -57,7 +57,7 @@ async fn every_method_has_a_response() {
         let failure = client.call::<Empty>(*method, &Empty {}).await.err();
         unserved.extend(failure.filter(|failure| failure.code == Code::Unimplemented).map(|_| format!("{method:?}")));
     }
-    assert_eq!(unserved, ["MemberAdd", "MemberRemove", "MemberUpdate", "MemberPromote", "Snapshot"]);
+    assert_eq!(unserved, [""; 0]);
 }
 
 #[tokio::test]

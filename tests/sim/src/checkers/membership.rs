@@ -1,6 +1,6 @@
 //! The configuration is a function of the log (§4.1), changes one step at a time (§4.3, rule 12), and leaders are members.
 
-use raft_core::{Configuration, Half, LogIndex, NodeId, Payload, Raft, RoleName};
+use raft_core::{Configuration, Half, LogIndex, MemberRole, NodeId, Payload, Raft, RoleName};
 
 use super::ledger::Ledger;
 use super::{Step, Verdict};
@@ -18,11 +18,13 @@ pub(crate) struct Membership {
     /// The last one in the ledger, and up to where that was read.
     committed: Option<Configuration>,
     read: usize,
+    /// The servers that the operator has ever wanted as voters, besides the founders.
+    pub(crate) promotable: Vec<NodeId>,
 }
 
 impl Membership {
     pub(crate) fn new(nodes: usize) -> Self {
-        Self { seen: vec![None; nodes], steps: 0, committed: None, read: 0 }
+        Self { seen: vec![None; nodes], steps: 0, committed: None, read: 0, promotable: Vec::new() }
     }
 
     /// A server's disk was replaced, and its configuration is lost.
@@ -74,7 +76,9 @@ impl Membership {
             self.read += 1;
             let Payload::Configuration(next) = &entry.payload else { continue };
             if let Some(before) = self.committed.replace(next.clone()) {
-                check_step(&before, next).map_err(|what| format!("{}: {what}", entry.position))?;
+                check_step(&before, next)
+                    .and_then(|()| check_standing(&before, next, &self.promotable))
+                    .map_err(|what| format!("{}: {what}", entry.position))?;
             }
         }
         Ok(())
@@ -140,4 +144,14 @@ fn check_step(before: &Configuration, next: &Configuration) -> Verdict {
         return Err(format!("{next} begins before {before} is over"));
     }
     if settles_on == begins_with { Ok(()) } else { Err(format!("after {before} comes {next}")) }
+}
+
+/// A learner that was added to stay one does so, also with a new disk, until the operator promotes it.
+fn check_standing(before: &Configuration, next: &Configuration, promotable: &[NodeId]) -> Verdict {
+    let standing = MemberRole::Learner { becomes_voter: false };
+    let has_risen = |id: &NodeId| {
+        before.member_role(*id) == Some(&standing) && next.member_role(*id).is_some_and(|role| *role != standing)
+    };
+    let risen = before.learners().filter(has_risen).find(|id| !promotable.contains(id));
+    risen.map_or(Ok(()), |id| Err(format!("nobody has promoted {id}, and after {before} comes {next}")))
 }

@@ -131,6 +131,9 @@ impl World {
                 becomes_voter: choice.chance(700),
             },
         };
+        if matches!(change, MemberChange::Promote { .. } | MemberChange::Add { becomes_voter: true, .. }) {
+            self.checkers.membership.promotable.push(id);
+        }
         self.operator.changes_until = self.operator.changes_until.max(self.now + patience + SECONDS);
         self.send_as_operator(asked, RequestBody::ChangeMembers { change }, patience);
     }

@@ -74,6 +74,7 @@ impl World {
         let RecoveredServer { storage, snapshots, mut server, torn, damage } = recovered;
         let id = self.node(node).id;
         self.trace.line(self.now, || format!("{id} starts, incarnation {}", storage.incarnation().0));
+        server.replica_mut().set_leader_priority(self.node(node).leader_priority);
         if let Some(keys) = self.node(node).slice_keys {
             server.replica_mut().set_slice_effort(keys);
         }

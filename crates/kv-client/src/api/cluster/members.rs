@@ -1,7 +1,9 @@
 //! Leadership and members of the cluster.
 
-use kv_store::Details;
 use kv_store::api::{Leadership, MemberChange, Members, ResponseBody};
+use kv_store::ops::Write;
+use kv_store::protocol::RosterChange;
+use kv_store::{Details, Effect};
 
 use crate::api::Detailed;
 use crate::call::request::CallRequest;
@@ -30,6 +32,12 @@ impl Client {
             (ResponseBody::Members(found), payload) => Ok(Detailed { found, details: Details::from_payload(&payload) }),
             (other, _) => Err(unexpected(&other)),
         }
+    }
+
+    /// Changes the roster, and returns whether that was possible. For the gateway.
+    #[doc(hidden)]
+    pub async fn change_roster(&self, change: RosterChange) -> Result<bool, Error> {
+        Ok(self.write_op(Write::Roster(Box::new(change))).await?.effect == Effect::Set { set: true })
     }
 
     /// Changes the members (§4), one change at a time, and returns the new ones. It is no error if the change was made before,

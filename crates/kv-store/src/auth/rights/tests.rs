@@ -20,7 +20,7 @@ impl Index {
         let op = match wanted {
             Write::Op(op) | Write::Outlined(op, _) => op,
             Write::GrantLease { .. } => return Ok(()),
-            Write::Compact(_) => return Err(Denial::Root),
+            Write::Compact(_) | Write::Import(_) | Write::Roster(_) => return Err(Denial::Root),
         };
         op.parts().try_for_each(|op| match op {
             Op::Put(Put { key, lease: PutLease::Granted(id), .. }) => write.key(key).and(write.lease(*id, leases)),

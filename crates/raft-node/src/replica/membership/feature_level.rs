@@ -120,6 +120,11 @@ impl Membership {
         self.levels.accepts_plaintext
     }
 
+    /// The priority that a member's process has announced, if any.
+    pub(in crate::replica) fn leader_priority_of(&self, id: NodeId, member: &Member) -> Option<u8> {
+        self.levels.announced_by(id, member.disk).and_then(|announced| announced.leader_priority)
+    }
+
     pub(in crate::replica) fn members_accepting_plaintext(&self, shared: &Shared) -> Vec<NodeId> {
         let may_accept = |(id, member): &(NodeId, &Member)| match *id == shared.id() {
             true => self.levels.accepts_plaintext,

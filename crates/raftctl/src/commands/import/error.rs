@@ -17,6 +17,8 @@ pub(super) enum ImportError {
         "etcd has compacted a revision that the import needs; pause or slow its compaction, and repeat with --replace"
     )]
     Compacted,
+    #[error("the copy differs from etcd: {0}; make sure that nothing else writes here, and repeat with --replace")]
+    Differs(String),
     #[error("cannot import the key {key}: {reason}")]
     TooLarge { key: String, reason: String },
     #[error("{0}")]
@@ -30,7 +32,7 @@ impl ImportError {
         let of_kind = |kind| CommandError::new(kind, "");
         let mut failed = match &self {
             Self::Usage(_) => of_kind(FailureKind::Usage),
-            Self::NotEmpty => of_kind(FailureKind::Conflict),
+            Self::NotEmpty | Self::Differs(_) => of_kind(FailureKind::Conflict),
             Self::Etcd(status) if is_denial(status) => CommandError { is_denied: true, ..of_kind(FailureKind::Usage) },
             Self::Etcd(Status { code: Code::Unavailable, .. }) => of_kind(FailureKind::Unavailable),
             Self::Etcd(_) => of_kind(FailureKind::Server),
@@ -41,10 +43,10 @@ impl ImportError {
         };
         let next = tally.imported.etcd_revision + 1;
         let advice = match (&self, tally.phase) {
-            (Self::Compacted, _) => String::new(),
+            (Self::Compacted | Self::Differs(_), _) => String::new(),
             // Resuming would meet the same key again.
             (Self::TooLarge { .. }, _) => "; shrink or delete it in etcd, and repeat with --replace".to_owned(),
-            (_, Phase::Following | Phase::CatchingUp) => {
+            (_, Phase::Following | Phase::CatchingUp | Phase::Comparing) => {
                 failed.resume = Some(next.cast_unsigned());
                 format!("; resume with --from {next}")
             }

@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use etcd_api::{
-    AuthenticateResponse, Client, Code, Event, Login, Method, RangeRequest, RangeResponse, Responses, Status,
+    AuthenticateResponse, Client, Code, Empty, Event, KeyValue, LeaseLeasesResponse, LeaseTimeToLiveRequest,
+    LeaseTimeToLiveResponse, Login, Message, Method, RangeRequest, RangeResponse, Responses, Status,
     WatchCreateRequest, WatchRequest, WatchResponse, sort_order, sort_target,
 };
 use kv_client::Keys;
@@ -28,6 +29,10 @@ const RETRY_PAUSE: Duration = Duration::from_millis(250);
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
 /// How long the revisions that have arrived are collected for one transaction, at most.
 const COLLECTING: Duration = Duration::from_millis(2);
+/// The size of a page that the number of its keys aims at. etcd limits only that number.
+const PAGE_BYTES: usize = 8 << 20;
+/// The fewest and most keys of a page. etcd walks all further keys for each page, so small pages are slow.
+const PAGE_KEYS: (usize, usize) = (16, 10_000);
 
 pub(super) struct Source<'a> {
     plan: &'a Plan,
@@ -68,6 +73,44 @@ impl Goal {
     }
 }
 
+/// Reads all keys of one revision, a page at a time.
+pub(super) struct Pager {
+    revision: i64,
+    /// `None` after the last page.
+    from: Option<Bytes>,
+    limit: usize,
+}
+
+impl Pager {
+    pub(super) fn new(plan: &Plan, revision: i64) -> Self {
+        Self { revision, from: Some(plan.prefix.clone()), limit: PAGE_KEYS.0 }
+    }
+
+    /// Returns the next range, and the keys in it. The ranges leave no gaps.
+    pub(super) async fn next(&mut self, source: &mut Source<'_>) -> Result<Option<(Keys, Vec<KeyValue>)>, ImportError> {
+        let Some(from) = self.from.take() else { return Ok(None) };
+        let RangeResponse { kvs, more, .. } = loop {
+            let request = RangeRequest { revision: self.revision, limit: self.limit as i64, ..source.keys_from(&from) };
+            match source.range(request).await {
+                Err(ImportError::Etcd(status))
+                    if status.code == Code::ResourceExhausted && self.limit > PAGE_KEYS.0 =>
+                {
+                    self.limit = PAGE_KEYS.0;
+                }
+                page => break page?,
+            }
+        };
+        if let Some(last) = kvs.last().filter(|_| more) {
+            self.from = Some([&last.key[..], &[0]].concat().into());
+            let size_bytes: usize = kvs.iter().map(|item| item.key.len() + item.value.len()).sum();
+            self.limit =
+                (PAGE_BYTES / (1 + size_bytes / kvs.len())).min(4 * self.limit).clamp(PAGE_KEYS.0, PAGE_KEYS.1);
+        }
+        let to = self.from.clone().or_else(|| Keys::Prefix(source.plan.prefix.clone()).end());
+        Ok(Some((Keys::Range { from, to }, kvs)))
+    }
+}
+
 impl<'a> Source<'a> {
     /// Reads the certificates and the password.
     pub(super) fn new(plan: &'a Plan, timeout: Duration, tally: &'a SharedTally) -> Result<Self, ImportError> {
@@ -80,15 +123,6 @@ impl<'a> Source<'a> {
         let keys = self.keys_from(&self.plan.prefix);
         let response = self.range(RangeRequest { revision: at.unwrap_or(0), count_only: true, ..keys }).await?;
         Ok((at.unwrap_or_else(|| revision_of(&response)), response.count))
-    }
-
-    pub(super) async fn page(
-        &mut self,
-        from: &Bytes,
-        limit: usize,
-        revision: i64,
-    ) -> Result<RangeResponse, ImportError> {
-        self.range(RangeRequest { revision, limit: limit as i64, ..self.keys_from(from) }).await
     }
 
     /// Describes the keys as they are now.
@@ -213,12 +247,26 @@ impl<'a> Source<'a> {
         RangeRequest { key, range_end, ..RangeRequest::default() }
     }
 
-    async fn range(&mut self, request: RangeRequest) -> Result<RangeResponse, ImportError> {
+    /// A lease that has ended has a TTL of -1.
+    pub(super) async fn lease(&mut self, id: i64) -> Result<LeaseTimeToLiveResponse, ImportError> {
+        self.call(Method::LeaseTimeToLive, &LeaseTimeToLiveRequest { id, keys: false }).await
+    }
+
+    pub(super) async fn lease_ids(&mut self) -> Result<Vec<i64>, ImportError> {
+        let response: LeaseLeasesResponse = self.call(Method::LeaseLeases, &Empty {}).await?;
+        Ok(response.leases.into_iter().map(|lease| lease.id).collect())
+    }
+
+    /// Calls a method until it succeeds, or fails for good.
+    async fn call<R: Message>(&mut self, method: Method, request: &impl Message) -> Result<R, ImportError> {
         let mut patience = self.timeout;
-        let response = loop {
+        loop {
             let began = Instant::now();
-            match self.try_range(&request, patience).await {
-                Ok(response) => break response,
+            match self.try_call(method, request, patience).await {
+                Ok(response) => {
+                    self.tally.change(|tally| tally.outage = None);
+                    return Ok(response);
+                }
                 Err(status) => {
                     // A large read may need longer than the timeout.
                     if self.client.is_some() && began.elapsed() >= patience {
@@ -227,22 +275,30 @@ impl<'a> Source<'a> {
                     self.recover(status).await?;
                 }
             }
-        };
+        }
+    }
+
+    async fn range(&mut self, request: RangeRequest) -> Result<RangeResponse, ImportError> {
+        let response: RangeResponse = self.call(Method::Range, &request).await?;
         let cluster_id = response.header.as_ref().map_or(0, |header| header.cluster_id);
         if *self.cluster_id.get_or_insert(cluster_id) != cluster_id {
             let message = format!("{} belongs to another cluster than before", self.endpoint());
             return Err(ImportError::Etcd(Status::new(Code::FailedPrecondition, message)));
         }
-        self.tally.change(|tally| tally.outage = None);
         Ok(response)
     }
 
-    async fn try_range(&mut self, request: &RangeRequest, patience: Duration) -> Result<RangeResponse, Status> {
+    async fn try_call<R: Message>(
+        &mut self,
+        method: Method,
+        request: &impl Message,
+        patience: Duration,
+    ) -> Result<R, Status> {
         let client = match self.client.clone() {
             Some(client) => client,
             None => within(self.timeout, self.connect()).await?,
         };
-        within(patience, self.client.insert(client).call(Method::Range, request)).await
+        within(patience, self.client.insert(client).call(method, request)).await
     }
 
     /// Prepares another attempt, at the next endpoint, if one may succeed.
@@ -252,7 +308,9 @@ impl<'a> Source<'a> {
         }
         let is_transient =
             matches!(status.code, Code::Unavailable | Code::Unauthenticated | Code::Unknown | Code::Internal)
-                || status.message.contains("revision of auth store is old");
+                || ["revision of auth store is old", "not supported for learner"]
+                    .iter()
+                    .any(|text| status.message.contains(text));
         let reason = format!("{}: {status}", self.endpoint());
         if !is_transient || (self.cluster_id.is_none() && self.failures + 1 >= self.plan.endpoints.len()) {
             return Err(ImportError::Etcd(Status::new(status.code, reason)));
@@ -273,8 +331,12 @@ impl<'a> Source<'a> {
         // A member without a leader then ends the watch, instead of staying silent.
         let client = Client::over(stream, address, self.tls.is_some()).await?.with_metadata("hasleader", "true")?;
         let Some(login) = &self.login else { return Ok(client) };
-        let AuthenticateResponse { token, .. } = client.call(Method::Authenticate, login).await?;
-        client.with_metadata("token", &token)
+        match client.call(Method::Authenticate, login).await {
+            Ok(AuthenticateResponse { token, .. }) => client.with_metadata("token", &token),
+            // etcd's own client goes on too, so that one command serves clusters with and without users.
+            Err(status) if status.message.contains("authentication is not enabled") => Ok(client),
+            Err(status) => Err(status),
+        }
     }
 
     async fn open(&self, address: &str) -> io::Result<Stream> {

@@ -20,6 +20,8 @@ const PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_sec
 pub(crate) struct Imported {
     /// Whether the import goes on.
     pub(crate) is_following: bool,
+    /// Whether revisions, versions and leases are copied too.
+    pub(crate) is_exact: bool,
     /// The keys of the copy.
     pub(crate) keys: u64,
     /// Their size, with their values.
@@ -43,6 +45,7 @@ pub(super) enum Phase {
     Copying,
     Following,
     CatchingUp,
+    Comparing,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -51,8 +54,9 @@ pub(super) struct Tally {
     pub(super) phase: Phase,
     /// Whether a write was sent.
     pub(super) has_written: bool,
-    /// The keys that the copy will have seen.
+    /// The keys that the copy or the comparison will have seen.
     pub(super) total_keys: i64,
+    pub(super) compared_keys: i64,
     /// The revision of etcd when it last had changes to send.
     pub(super) busy_revision: i64,
     /// Why etcd cannot be reached at present.
@@ -88,26 +92,30 @@ impl Tally {
             }
             (None, Phase::Following) => format!("following: {following}"),
             (None, Phase::CatchingUp) => format!("catching up: {following}"),
+            (None, Phase::Comparing) => format!("comparing: {} of {} keys", self.compared_keys, self.total_keys),
         }
     }
 }
 
-/// Shows the progress. Ctrl-C while following notifies `stop`; at any other time it returns.
+/// Shows the progress. Ctrl-C or SIGTERM while following notifies `stop`; at any other time it returns.
 pub(super) async fn supervise(tally: &SharedTally, stop: &Notify) {
-    let mut interrupts = signal(SignalKind::interrupt()).ok();
+    let [mut interrupts, mut terminations] =
+        [SignalKind::interrupt(), SignalKind::terminate()].map(|kind| signal(kind).ok());
     let mut progress = Progress::new();
     let pause = if progress.is_terminal() { PAUSES.0 } else { PAUSES.1 };
     let (mut shown_at, mut shown) = (Instant::now(), Imported::default());
     loop {
-        tokio::select! {
-            () = sleep(pause) => {}
-            Some(()) = async { interrupts.as_mut()?.recv().await } => {
-                if tally.read().phase != Phase::Following {
-                    return;
-                }
-                tally.change(|tally| tally.phase = Phase::CatchingUp);
-                stop.notify_one();
+        let is_signalled = tokio::select! {
+            () = sleep(pause) => false,
+            Some(()) = async { interrupts.as_mut()?.recv().await } => true,
+            Some(()) = async { terminations.as_mut()?.recv().await } => true,
+        };
+        if is_signalled {
+            if tally.read().phase != Phase::Following {
+                return;
             }
+            tally.change(|tally| tally.phase = Phase::CatchingUp);
+            stop.notify_one();
         }
         let now = tally.read();
         let line = now.line(&shown, shown_at.elapsed());

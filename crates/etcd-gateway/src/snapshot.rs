@@ -1,0 +1,13 @@
+//! Between raftd's state and etcd's snapshots (ADR 0047). For `raftd`, and not covered by the promise of compatibility.
+//!
+//! Both directions keep keys with their revisions and versions, leases, roles and users. Neither keeps the history.
+
+mod export;
+mod password;
+mod restore;
+
+pub use self::export::Export;
+pub use self::restore::restore;
+
+#[cfg(test)]
+mod tests;

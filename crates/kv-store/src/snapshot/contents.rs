@@ -1,0 +1,52 @@
+//! Reading the present state from a snapshot without building a store, to write it in another format.
+
+use std::collections::BTreeMap;
+
+use super::SnapshotError;
+use super::restore::RestoringStore;
+use crate::auth::Auth;
+use crate::model::{ImportedLease, KeyChange, LeaseId, Limits, Revision};
+
+/// Reads a snapshot as [`SnapshotCheck`](super::SnapshotCheck) does, and hands out its keys.
+pub struct SnapshotReader(RestoringStore);
+
+/// What a snapshot has besides its keys.
+#[derive(Debug)]
+pub struct SnapshotRest {
+    /// The store's revision.
+    pub revision: Revision,
+    /// Its leases.
+    pub leases: BTreeMap<LeaseId, ImportedLease>,
+    /// Its users and roles.
+    pub auth: Auth,
+}
+
+impl SnapshotReader {
+    /// Expects a snapshot taken under these limits.
+    pub fn new(limits: Limits) -> Self {
+        Self(RestoringStore::checking(limits, Some(Vec::new())))
+    }
+
+    /// Adds the next bytes. Returns the last change of each key that they complete, if the key exists or the latest revision has
+    /// deleted it. They can be trusted only once [`Self::finish`] has succeeded.
+    ///
+    /// # Errors
+    /// As [`RestoringStore::push`].
+    pub fn push(&mut self, chunk: &[u8]) -> Result<Vec<KeyChange>, SnapshotError> {
+        self.0.push(chunk)?;
+        Ok(self.0.take_listed())
+    }
+
+    /// The rest, if the snapshot is complete.
+    ///
+    /// # Errors
+    /// As [`RestoringStore::finish`].
+    pub fn finish(self) -> Result<SnapshotRest, SnapshotError> {
+        let machine = self.0.finish()?;
+        let leases = machine.store().leases().iter().map(|(id, lease)| {
+            let info = lease.info(id, machine.latest_stamp());
+            (id, ImportedLease { ttl_ms: info.ttl_ms, left_ms: info.left_ms, is_of_key: lease.is_of_key })
+        });
+        Ok(SnapshotRest { revision: machine.revision(), leases: leases.collect(), auth: machine.auth().clone() })
+    }
+}

@@ -1,0 +1,92 @@
+//! etcd's command line, translated to the settings of raftd (ADR 0045).
+//!
+//! Owns: what each flag of etcd means here. Does not own: whether the resulting settings are valid together (`rules`).
+//!
+//! | file | content |
+//! |---|---|
+//! | `flags` | every flag of etcd, and whether it is translated, ignored or refused; start here |
+//! | `given`, `yaml` | the command line, the variables and the file |
+//! | `translate` | timers, storage and logging, and the order of it all |
+//! | `members`, `security` | URLs, names and the initial cluster; TLS and host names |
+
+mod flags;
+mod given;
+mod members;
+mod security;
+#[cfg(test)]
+mod tests;
+mod translate;
+mod yaml;
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::path::Path;
+
+use raft_core::NodeId;
+
+use self::given::Given;
+use super::source::Values;
+use crate::exit::RunError;
+
+/// What `raftd etcd` is asked to do.
+#[derive(Debug)]
+pub(crate) enum Request {
+    Serve { translation: Translation, check_config: bool },
+    Show(String),
+}
+
+/// The settings that stand for a command line of etcd.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Translation {
+    pub(super) values: Values,
+    /// What each of them follows from, for `--check-config`.
+    pub(super) sources: BTreeMap<&'static str, String>,
+    /// What the operator should know about the flags that have no effect, or another one than in etcd.
+    pub(super) notes: Vec<String>,
+}
+
+/// Why a command line of etcd is refused.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub(crate) struct Refusal(String);
+
+impl From<Refusal> for RunError {
+    fn from(Refusal(message): Refusal) -> Self {
+        Self::Usage(message)
+    }
+}
+
+const HELP: &str = "\
+Serve the etcd API with etcd's flags, ETCD_* variables and configuration file
+
+Usage: raftd etcd [FLAGS OF ETCD] [--check-config]
+
+The program does the same when it is named etcd. Flags without a meaning here are named once in the log. A flag that
+restricts access is either honoured or refused. --check-config prints the resulting settings, which RAFTD_* variables
+override. docs/operate/etcd-flags.md lists every flag.
+";
+
+/// Reads the arguments after `etcd`, and the variables. `stored_id` returns the ID in a data directory, if there is one.
+pub(crate) fn read(
+    arguments: Vec<OsString>,
+    variables: &[(OsString, OsString)],
+    stored_id: impl FnOnce(&Path) -> Option<NodeId>,
+) -> Result<Request, RunError> {
+    let mut given = Given::from_arguments(arguments)?;
+    if given.take_switch("help")? | given.take_switch("h")? {
+        return Ok(Request::Show(HELP.to_owned()));
+    }
+    if given.take_switch("version")? {
+        // Scripts read the first line.
+        let (etcd, own) = (etcd_gateway::ETCD_VERSION, env!("CARGO_PKG_VERSION"));
+        return Ok(Request::Show(format!("etcd Version: {etcd}\nraftd Version: {own}\n")));
+    }
+    let check_config = given.take_switch("check-config")?;
+    given.add_variables(variables);
+    if let Some(path) = given.take("config-file") {
+        let path = Path::new(&path.text);
+        let text = super::file::read_text(path).map_err(super::ConfigError::from)?;
+        given = given.replaced_by(yaml::parse(path, &text)?)?;
+    }
+    Ok(Request::Serve { translation: translate::all(given, stored_id)?, check_config })
+}

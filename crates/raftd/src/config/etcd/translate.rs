@@ -1,0 +1,117 @@
+//! From the flags of etcd to the settings of raftd.
+
+use std::ffi::OsString;
+use std::path::Path;
+use std::time::Duration;
+
+use raft_core::NodeId;
+
+use super::given::{Flag, Given};
+use super::{Refusal, Translation, members, security};
+use crate::config::row::Row;
+use crate::config::source::{Origin, Value};
+use crate::config::table::TABLE;
+
+pub(super) fn all(mut given: Given, stored_id: impl FnOnce(&Path) -> Option<NodeId>) -> Result<Translation, Refusal> {
+    given.check_refused()?;
+    let mut settings = Translation::default();
+    let name = given.take_or("name", "default");
+    let data_dir = given.take_or("data-dir", format!("{}.etcd", name.as_text()));
+    settings.copy(&TABLE.data_dir, &data_dir);
+    let schemes = members::translate(&mut given, &name, stored_id(Path::new(&data_dir.text)), &mut settings)?;
+    security::translate(&mut given, schemes, &mut settings)?;
+    timers(&mut given, &mut settings)?;
+    storage(&mut given, &mut settings)?;
+    logging(&mut given, &mut settings)?;
+    settings.copy(&TABLE.etcd_name, &name);
+    settings.set(&TABLE.protocols, "etcd", "raftd etcd");
+    settings.set(&TABLE.etcd_metrics, "true", "raftd etcd");
+    let ignored = given.finish()?;
+    if !ignored.is_empty() {
+        settings.notes.push(format!("these settings of etcd have no effect here: {}", ignored.join(", ")));
+    }
+    Ok(settings)
+}
+
+impl Translation {
+    pub(super) fn set(&mut self, row: &Row, text: impl Into<OsString>, source: &str) {
+        self.values.insert(row.name, Value { text: text.into(), origin: Origin::Flag });
+        self.sources.insert(row.name, source.to_owned());
+    }
+
+    /// Gives a setting the value of a flag.
+    pub(super) fn copy(&mut self, row: &Row, flag: &Flag) {
+        self.set(row, &flag.text, &flag.source);
+    }
+}
+
+/// etcd draws its timeouts from [T, 2T] too. Its defaults stay, since the network may need them.
+fn timers(given: &mut Given, settings: &mut Translation) -> Result<(), Refusal> {
+    let milliseconds =
+        |flag: &Flag| flag.as_text().parse::<u32>().map(u64::from).map_err(|_| flag.refusal("expected milliseconds"));
+    let (heartbeat, election) = (given.take_or("heartbeat-interval", "100"), given.take_or("election-timeout", "1000"));
+    settings.set(&TABLE.heartbeat_interval, format!("{}ms", milliseconds(&heartbeat)?), &heartbeat.source);
+    let least = milliseconds(&election)?;
+    settings.set(&TABLE.election_timeout, format!("{least}ms..{}ms", 2 * least), &election.source);
+    Ok(())
+}
+
+fn storage(given: &mut Given, settings: &mut Translation) -> Result<(), Refusal> {
+    let quota = given.take_or("quota-backend-bytes", "0");
+    // In etcd, 0 asks for the default, and less for no quota.
+    match quota.as_text().parse::<i64>().map_err(|_| quota.refusal("expected a number of bytes"))? {
+        0 => {}
+        bytes => settings.set(&TABLE.quota_bytes, bytes.max(0).to_string(), &quota.source),
+    }
+
+    let mode = given.take_or("auto-compaction-mode", "periodic");
+    let retention = given.take_or("auto-compaction-retention", "0");
+    let age = match mode.as_text().as_str() {
+        "periodic" => parse_retention(&retention.as_text())
+            .ok_or_else(|| retention.refusal("expected a number of hours, or a duration such as 30m"))?,
+        "revision" => {
+            let note = "the history is limited by its size here, and not by a number of revisions";
+            settings.notes.push(format!("{}: {note}; RAFTD_HISTORY_BYTES sets that size", mode.source));
+            Duration::ZERO
+        }
+        _ => return Err(mode.refusal("expected periodic or revision")),
+    };
+    let seconds = age.as_secs().saturating_add(u64::from(age.subsec_nanos() > 0));
+    settings.set(&TABLE.history_age, format!("{seconds}s"), &retention.source);
+    Ok(())
+}
+
+/// A whole number of hours, or a duration of Go such as `1h30m` or `0.5h`.
+fn parse_retention(mut text: &str) -> Option<Duration> {
+    if let Ok(hours) = text.parse::<u32>() {
+        return Some(Duration::from_secs(3_600) * hours);
+    }
+    let (is_of_number, mut sum) = (|c: char| c.is_ascii_digit() || c == '.', Duration::ZERO);
+    while !text.is_empty() {
+        let (number, rest) = text.split_at(text.find(|c| !is_of_number(c))?);
+        let (unit, rest) = rest.split_at(rest.find(is_of_number).unwrap_or(rest.len()));
+        let units = [("h", 3_600.0), ("m", 60.0), ("s", 1.0), ("ms", 1e-3), ("us", 1e-6), ("µs", 1e-6), ("ns", 1e-9)];
+        let (_, seconds) = units.into_iter().find(|(name, _)| *name == unit)?;
+        sum = sum.checked_add(Duration::try_from_secs_f64(number.parse::<f64>().ok()? * seconds).ok()?)?;
+        text = rest;
+    }
+    Some(sum)
+}
+
+fn logging(given: &mut Given, settings: &mut Translation) -> Result<(), Refusal> {
+    if let Some(level) = given.take("log-level") {
+        match level.as_text().to_ascii_lowercase().as_str() {
+            same @ ("debug" | "info" | "warn" | "error") => settings.set(&TABLE.log_filter, same, &level.source),
+            "dpanic" | "panic" | "fatal" => settings.set(&TABLE.log_filter, "error", &level.source),
+            _ => return Err(level.refusal("expected debug, info, warn, error, panic or fatal")),
+        }
+    }
+    if let Some(format) = given.take("log-format") {
+        match format.as_text().as_str() {
+            "json" => settings.set(&TABLE.log_format, "json", &format.source),
+            "console" => settings.set(&TABLE.log_format, "pretty", &format.source),
+            _ => return Err(format.refusal("expected json or console")),
+        }
+    }
+    Ok(())
+}
