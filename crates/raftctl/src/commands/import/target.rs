@@ -94,9 +94,7 @@ impl<'a> Target<'a> {
                 self.tally.change(|tally| (tally.imported.revision, tally.imported.is_exact) = (reached.0, true))
             }
             // Servers that do not know the request, or not yet its feature level, call it invalid or not ready.
-            Err(error)
-                if error.is_denied()
-                    || matches!(error.kind(), ErrorKind::Invalid | ErrorKind::Server | ErrorKind::Conflict) => {}
+            Err(error) if error.is_denied() || matches!(error.kind(), ErrorKind::Invalid | ErrorKind::Server) => {}
             Err(error) => return Err(error.into()),
         }
         self.is_exact = self.tally.read().imported.is_exact;
