@@ -24,6 +24,7 @@ mod arguments;
 mod commands;
 mod compat;
 mod error;
+mod extra;
 mod feed;
 pub mod flags;
 pub mod output;

@@ -6,6 +6,7 @@ use clap::{Arg, ArgAction, ValueHint};
 
 use crate::arguments::Arguments;
 use crate::error::CommandError;
+use crate::extra;
 use crate::output::json::{Json, json};
 use crate::output::text::Text;
 use crate::output::{Report, Sink};
@@ -88,6 +89,7 @@ pub fn overview() -> String {
         // Writing to a string cannot fail.
         let _ = writeln!(text, "  {:11} {}", spec.name, spec.summary);
     }
+    text.push_str(&extra::overview());
     text.push_str(
         "\n`help COMMAND` shows its flags and examples.\n\
          Quote arguments as in a shell; $'\\x00' stands for any byte; `--` ends the flags.\n",

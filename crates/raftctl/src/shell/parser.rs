@@ -10,6 +10,7 @@ use std::os::unix::ffi::OsStringExt;
 use crate::arguments::Arguments;
 use crate::commands::{self, help};
 use crate::error::CommandError;
+use crate::extra;
 use crate::flags::Flags;
 use crate::spec::{Invocation, Spec};
 use crate::words::{MAX_PRINTED, printable};
@@ -131,6 +132,7 @@ fn unknown_command(name: &str) -> CommandError {
         Some(near) => format!("did you mean `{near}`?"),
         None => "`help` lists the commands".to_owned(),
     };
+    let hint = extra::hint(name).unwrap_or(&hint);
     let message = format!("unknown command {}; {hint}", printable(name.as_bytes()));
     // A line of binary data may begin with a word of megabytes.
     CommandError { op: name.chars().take(MAX_PRINTED).collect(), ..CommandError::usage(message) }
@@ -220,6 +222,14 @@ pub(crate) mod tests {
     #[test]
     fn a_line_of_a_session_cannot_have_a_global_flag() {
         assert_usage("get k --read lease", "--read applies to the whole session; pass it when you start raftctl");
+    }
+
+    #[test]
+    fn the_commands_of_a_local_cluster_point_to_their_place() {
+        assert_usage("kill leader", "only at the prompt of a local cluster");
+        assert_usage("HEAL", "only at the prompt of a local cluster");
+        assert_usage("view", "open a node's address in a browser");
+        assert_usage("remove 2", "`member remove`");
     }
 
     #[test]

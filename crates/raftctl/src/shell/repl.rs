@@ -42,7 +42,7 @@ use crate::output::escape::harmless;
 use crate::output::{self, Finished, Outcome, Output, Terminal};
 use crate::session::Session;
 use crate::spec::{Invocation, Mode};
-use crate::words;
+use crate::{extra, words};
 
 /// The maximum number of lines in the history file.
 const HISTORY_LINES: usize = 1_000;
@@ -180,6 +180,10 @@ impl<'a> Repl<'a> {
         command: &[u8],
         output: &mut Output<Out, Notes>,
     ) -> io::Result<ControlFlow<()>> {
+        if let Some(result) = extra::run(command) {
+            result.or_else(|error| output.write_error(&error).map(drop))?;
+            return Ok(ControlFlow::Continue(()));
+        }
         match parse_line(command) {
             Ok(None) => {}
             Ok(Some(invocation)) => match invocation.downcast() {

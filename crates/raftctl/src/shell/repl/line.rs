@@ -1,8 +1,8 @@
 //! Analysis of a partially typed line: completions, hints and colours, all from the table of commands.
 
-use crate::commands;
 use crate::spec::{FlagSpec, Spec};
 use crate::words::{self, SplitError};
+use crate::{commands, extra};
 
 /// The kind of a part of the line, for its colour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -83,11 +83,11 @@ pub(super) fn expected(line: &str) -> (usize, Expected) {
     let begins =
         |names: Vec<&'static str>| Expected::Words(names.into_iter().filter(|name| name.starts_with(word)).collect());
     let Some((&command, arguments)) = earlier.split_first() else {
-        return (start, begins(commands::all().map(|spec| spec.name).collect()));
+        return (start, begins(command_names().collect()));
     };
     let Some(spec) = commands::find(command) else { return (start, Expected::Anything) };
     if spec.name == "help" && arguments.is_empty() {
-        return (start, begins(commands::all().map(|spec| spec.name).collect()));
+        return (start, begins(command_names().collect()));
     }
     let place = Place::after(spec, arguments);
     let expected = match place {
@@ -101,13 +101,17 @@ pub(super) fn expected(line: &str) -> (usize, Expected) {
     (start, expected)
 }
 
+fn command_names() -> impl Iterator<Item = &'static str> {
+    commands::all().map(|spec| spec.name).chain(extra::names())
+}
+
 /// Returns the rest of the command's name, or of its usage, to show after the cursor.
 pub(super) fn hint(line: &str) -> Option<String> {
     let spans = spans(line);
     let (&(begin, end), rest) = spans.split_first()?;
     let name = line.get(begin..end)?;
     if !ends_blank(line) && rest.is_empty() {
-        let mut longer = commands::all().map(|spec| spec.name).filter(|known| known.starts_with(name));
+        let mut longer = command_names().filter(|known| known.starts_with(name));
         return match (longer.next(), longer.next()) {
             (Some(only), None) if only != name => only.get(name.len()..).map(str::to_owned),
             _ => None,
@@ -157,6 +161,7 @@ pub(super) fn parts(line: &str) -> Vec<(&str, Part)> {
 fn part_of(word: &str, place: usize, spec: Option<&Spec>, is_whole: bool) -> Part {
     match spec {
         Some(_) if place == 0 => Part::Command,
+        None if place == 0 && extra::find(word.as_bytes()).is_some() => Part::Command,
         // Still being typed, it may become a command.
         None if place == 0 && is_whole => Part::Unknown,
         Some(spec) if word.starts_with("--") && word.len() > 2 => {
