@@ -53,6 +53,9 @@ enum Task {
     /// Internal: runs the supervisor of a cluster
     #[command(name = cluster::SUPERVISE, hide = true)]
     Supervise(cluster::SuperviseArguments),
+    /// Internal: executes a line that was typed at the prompt of a cluster
+    #[command(name = cluster::PROMPT, hide = true)]
+    Prompt(cluster::PromptArguments),
     /// Internal: becomes a server that ends with its parent
     #[command(name = child::SERVE, hide = true)]
     Serve(child::ServeArguments),
@@ -71,6 +74,7 @@ fn main() -> ExitCode {
         Task::Bench(arguments) => bench::run(&arguments),
         Task::Package(arguments) => package::run(&arguments),
         Task::Supervise(arguments) => cluster::supervise(&arguments),
+        Task::Prompt(arguments) => cluster::run_line(&arguments),
         Task::Serve(arguments) => child::serve(&arguments),
     };
     match outcome {

@@ -202,6 +202,9 @@ pub enum Fault {
     Cut,
     Heal,
     Delay,
+    DropHeartbeat,
+    DropAppend,
+    DropAck,
 }
 
 impl Event {

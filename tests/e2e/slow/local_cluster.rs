@@ -5,6 +5,7 @@ use std::os::fd::{AsFd as _, OwnedFd};
 use std::path::PathBuf;
 use std::process::{ChildStdout, Command, Output, Stdio};
 
+use expectrl::{ControlCode, Expect, Regex, Session};
 use raftd_local::Process;
 use raftd_local::cargo::{target_directory, workspace_root};
 use raftd_local::wait::wait_readable;
@@ -279,6 +280,36 @@ fn another_terminal_controls_the_cluster() {
 }
 
 #[test]
+fn the_prompt_controls_the_cluster() {
+    let local = Local::new("prompt");
+    let mut command = local.command(&["up", "--programs"]);
+    command.arg(programs().raftd.parent().unwrap()).stdin(Stdio::inherit());
+    command.env("XDG_STATE_HOME", local.file("state")).env("NO_COLOR", "1").env("TERM", "xterm");
+    let mut terminal = Session::spawn(command).unwrap();
+    terminal.set_expect_timeout(Some(PATIENCE));
+    terminal.expect("raftctl> ").unwrap();
+    let mut answers = |line: &str, answer: &str| {
+        terminal.send(format!("{line}\r")).unwrap();
+        let found = terminal.expect(Regex(answer)).unwrap_or_else(|error| panic!("{line}: no {answer:?}: {error}"));
+        terminal.expect("raftctl> ").unwrap();
+        found.get(1).map(|group| String::from_utf8_lossy(group).into_owned())
+    };
+    answers("help", r"In this local cluster:\s+view +print the address");
+    answers("help cut", "Usage: cut <A-B>");
+    answers("view", r"http://127\.0\.0\.1:\d+/#control=\d+&token=");
+    answers("set k 1", "set, revision 1");
+    let killed = answers("KILL leader", r"node \d killed; restart it on its data with `restart (\d)`").unwrap();
+    answers(&format!("restart {killed}"), "started");
+    answers("cut 1>2", "messages from node 1 to node 2 are lost; restore all links with `heal`");
+    assert!(local.done(&["status"]).ends_with("  cut: 1>2\n"));
+    answers("heal", "all links restored");
+    answers("pause 4", "unknown node 4");
+    answers("iso\t", "required arguments");
+    terminal.send(ControlCode::EndOfTransmission).unwrap();
+    terminal.expect(expectrl::Eof).unwrap();
+}
+
+#[test]
 fn an_isolated_leader_is_replaced_and_follows_once_healed() {
     let local = Local::new("cuts");
     let front = local.up();
@@ -387,4 +418,5 @@ fn a_cluster_with_tls_keeps_it_and_says_how_to_connect() {
             ctl.with(&format!("--{flag}"), workspace_root().join(file).to_str().unwrap())
         });
     ctl.run(&["set", "color", "green"]).done();
+    assert!(local.rejected(&["drop", "heartbeat", "1>2"]).contains("TLS hides single messages"));
 }

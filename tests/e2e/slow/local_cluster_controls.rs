@@ -195,6 +195,31 @@ fn a_page_cuts_delays_and_heals_links() {
 }
 
 #[test]
+fn a_page_drops_single_messages() {
+    let local = Local::new("page-drops");
+    let _front = local.up();
+    let page = Page::open(&local);
+    assert!(page.rejected(json!({"do": "drop", "message": "ack", "link": [1, 4]})).contains("unknown node 4"));
+    // With only two nodes, a write succeeds only if the lost message is made up for.
+    page.done(json!({"do": "kill", "id": 3}));
+    for (message, fault) in [("append", "DropAppend"), ("ack", "DropAck"), ("heartbeat", "DropHeartbeat")] {
+        // Either node may lead.
+        for link in [[1, 2], [2, 1]] {
+            page.done(json!({"do": "drop", "message": message, "link": link}));
+        }
+        let is_dropped = |_| {
+            page.ctl(&[1, 2]).run(&["incr", "k"]).done();
+            faults(&page.state()).iter().any(|words| words.starts_with(fault))
+        };
+        assert!((0..CHECKS).any(is_dropped), "no {message} was dropped");
+        assert_eq!(page.done(json!({"do": "heal"}))["dropping"], json!([]));
+    }
+    local.done(&["drop", "ack", "3>1"]);
+    assert_eq!(page.state()["dropping"], json!([[3, 1, "ack"]]));
+    assert!(local.done(&["status"]).ends_with("  drops the next ack: 3>1\n"));
+}
+
+#[test]
 fn the_controls_need_the_token_of_this_start_and_a_page_of_this_cluster() {
     let local = Local::new("page-guards");
     let _front = local.up();

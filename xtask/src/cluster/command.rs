@@ -1,49 +1,14 @@
-//! The commands for a cluster that another terminal has started.
+//! The commands that show and delete a cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Result, bail};
 
-use super::Target;
-use super::control::{self, NodeReport, ProcessState, Reply, Report, Request};
+use super::control::{self, NodeReport, ProcessState, Report};
 use super::folder::{Folder, shown};
-use super::links::{self, Link, Selection};
+use super::links::{self, Link};
 use super::view::{self, View};
-
-/// Sends a request to the supervisor and prints what was done.
-///
-/// # Errors
-/// As [`control::ask`].
-pub(crate) fn ask_node(folder: &Folder, request: Request) -> Result<ExitCode> {
-    if let Reply::Done { message } | Reply::Added { message, .. } = control::ask(folder, request)? {
-        println!("{message}");
-    }
-    Ok(ExitCode::SUCCESS)
-}
-
-/// Kills a node.
-///
-/// # Errors
-/// If the node is unknown, or there is no leader.
-pub(crate) fn kill(folder: &Folder, target: Target) -> Result<ExitCode> {
-    ask_node(folder, Request::Kill { id: find(folder, target)? })
-}
-
-/// Cuts all links of a node.
-///
-/// # Errors
-/// If the node is unknown, or there is no leader.
-pub(crate) fn isolate(folder: &Folder, target: Target) -> Result<ExitCode> {
-    ask_node(folder, Request::Cut { cut: Selection::Around(find(folder, target)?) })
-}
-
-fn find(folder: &Folder, target: Target) -> Result<u64> {
-    match target {
-        Target::Id(id) => Ok(id),
-        Target::Leader => view::look(&control::report(folder)?)?.leader.context("the cluster has no leader"),
-    }
-}
 
 /// Prints a table of the nodes.
 ///
@@ -92,24 +57,26 @@ pub(crate) fn describe(folder: &Folder, report: &Report, view: &View) -> String 
         let flags = raftd_local::certificates::client_flags(shown(certificates).as_ref(), "root");
         text += &format!("  for raftctl and curl: {}\n", flags.join(" "));
     }
-    text + &describe_live_view(report) + &describe_links(report)
+    if let Some(address) = live_view(report) {
+        text += &format!("  live view: {address}\n");
+    }
+    text + &describe_links(report)
 }
 
 /// The address of the page with its controls, at a running node. The token is in the fragment, which a browser sends to no server.
-fn describe_live_view(report: &Report) -> String {
-    let running = report.nodes.iter().find(|node| node.is_running());
-    let Some((node, controls)) = running.zip(report.controls.as_ref()) else { return String::new() };
+pub(crate) fn live_view(report: &Report) -> Option<String> {
+    let (node, controls) = report.nodes.iter().find(|node| node.is_running()).zip(report.controls.as_ref())?;
     let page = format!("{}/#control={}&token={}", node.address, controls.port, controls.token);
-    let Some(certificates) = &report.certificates else { return format!("  live view: http://{page}\n") };
+    let Some(certificates) = &report.certificates else { return Some(format!("http://{page}")) };
     let tls = shown(certificates);
-    format!(
-        "  live view: https://{page}\n    \
+    Some(format!(
+        "https://{page}\n    \
          the browser must trust the CA {tls}/ca.pem, and import the client certificate that this creates:\n    \
-         openssl pkcs12 -export -in {tls}/root.pem -inkey {tls}/root-key.pem -out {tls}/root.p12\n"
-    )
+         openssl pkcs12 -export -in {tls}/root.pem -inkey {tls}/root-key.pem -out {tls}/root.p12"
+    ))
 }
 
-/// A line for each delay, and one for the cuts.
+/// A line for each pending drop and each delay, and one for the cuts.
 fn describe_links(report: &Report) -> String {
     let mut delays: BTreeMap<u32, BTreeSet<Link>> = BTreeMap::new();
     for (link, ms) in &report.delayed {
@@ -117,7 +84,9 @@ fn describe_links(report: &Report) -> String {
     }
     let delays = delays.iter().map(|(ms, links)| (format!("delayed by {ms} ms"), links));
     let lines = delays.chain([("cut".to_owned(), &report.cut)]);
-    lines.filter_map(|(what, links)| Some(format!("  {what}: {}\n", links::in_words(links)?))).collect()
+    let drops =
+        report.dropping.iter().map(|(Link { from, to }, message)| format!("  drops the next {message}: {from}>{to}\n"));
+    drops.chain(lines.filter_map(|(what, links)| Some(format!("  {what}: {}\n", links::in_words(links)?)))).collect()
 }
 
 /// Deletes the cluster and its data.

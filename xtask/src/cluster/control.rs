@@ -17,6 +17,7 @@ use serde::{Deserialize, Serialize};
 use super::faults::FaultEvent;
 use super::folder::Folder;
 use super::links::{Link, Selection};
+use super::sieve::MessageKind;
 
 /// The socket's name in the cluster's folder.
 const SOCKET: &str = "control.sock";
@@ -45,7 +46,7 @@ pub(crate) enum Request {
     Cut {
         cut: Selection,
     },
-    /// End the cuts and delays of these links, or of all.
+    /// End the cuts, delays and pending drops of these links, or of all.
     Heal {
         links: Option<Selection>,
     },
@@ -53,6 +54,11 @@ pub(crate) enum Request {
     Delay {
         ms: u32,
         links: Option<Selection>,
+    },
+    /// Drop the next message of this kind on this link.
+    Drop {
+        message: MessageKind,
+        link: Link,
     },
     /// Start a new node. It becomes a voter after the response.
     Add,
@@ -89,6 +95,9 @@ pub(crate) struct Report {
     /// The links that are delayed, each with its milliseconds.
     #[serde(default)]
     pub(crate) delayed: Vec<(Link, u32)>,
+    /// The links that will drop their next message of some kind.
+    #[serde(default)]
+    pub(crate) dropping: Vec<(Link, MessageKind)>,
     /// The latest faults, oldest first.
     #[serde(default)]
     pub(crate) faults: Vec<FaultEvent>,

@@ -19,6 +19,9 @@ pub(crate) enum Fault {
     Cut { peer: u64 },
     Heal { peer: u64 },
     Delay { peer: u64, ms: u32 },
+    DropHeartbeat { peer: u64 },
+    DropAppend { peer: u64 },
+    DropAck { peer: u64 },
 }
 
 /// A fault, and when and where it happened.
@@ -53,7 +56,8 @@ impl Faults {
         if self.events.len() == MAX_EVENTS {
             self.events.pop_front();
         }
-        self.events.push_back(FaultEvent { t, node, fault });
+        // A dropped message is reported some time after the fact.
+        self.events.insert(self.events.partition_point(|event| event.t <= t), FaultEvent { t, node, fault });
     }
 
     /// The events, oldest first.

@@ -17,7 +17,7 @@ use super::control::{self, Event, ProcessState, Reply, Report, Request};
 use super::folder::Folder;
 use super::signals::Signals;
 use super::view::{self, View};
-use super::{SUPERVISE, command};
+use super::{SUPERVISE, command, prompt};
 use crate::child::itself;
 
 const PROGRAMS: [&str; 2] = ["raftd", "raftctl"];
@@ -47,12 +47,14 @@ pub(crate) fn up(folder: &Folder, options: &UpOptions) -> Result<ExitCode> {
     }
     let events = control::events(folder)?;
     print(&format!(
-        "from another terminal: cargo xtask cluster status|kill|restart|pause|resume|cut|isolate|delay|heal|add|remove|down{}\n",
+        "from another terminal: cargo xtask cluster status|view|kill|restart|pause|resume|cut|isolate|delay|drop|heal|add|remove|down{}\n",
         folder.name_flag()
     ));
     if stdin().is_terminal() {
-        print("Ctrl-D stops the nodes and keeps their data\n");
-        repl(&report, &signals, events)?;
+        print(
+            "at the prompt: `kill leader`, `cut 1-2`, `heal`, `view` and more; Ctrl-D stops the nodes and keeps their data\n",
+        );
+        repl(folder, &report, &signals, events)?;
     } else {
         print("SIGINT or SIGTERM stops the nodes and keeps their data\n");
         stay(&signals, events)?;
@@ -203,9 +205,10 @@ fn next_event(events: &UnixStream) -> Result<Option<Event>> {
 }
 
 /// Runs the REPL on this terminal until the user leaves it, and reports nodes that end unexpectedly. Ctrl-C belongs to the REPL.
-fn repl(report: &Report, signals: &Signals, events: UnixStream) -> Result<()> {
+fn repl(folder: &Folder, report: &Report, signals: &Signals, events: UnixStream) -> Result<()> {
     let terminal = rustix::termios::tcgetattr(stdin()).ok();
     let mut command = view::raftctl(report);
+    command.envs([prompt::offer(folder)]);
     let mut repl = Process::start(&mut command).with_context(|| format!("cannot run {}", report.raftctl.display()))?;
     let mut events = Some(events);
     loop {

@@ -40,15 +40,26 @@ impl Lane {
         self.chunks.front().map(|chunk| chunk.read_at + delay)
     }
 
-    /// Reads once, through `buffer`. An error ends the stream.
-    pub(crate) fn read(&mut self, mut from: impl Read, buffer: &mut [u8], now: Instant) {
+    /// Reads once, through `buffer`, and keeps what `sift` lets pass. An error ends the stream.
+    pub(crate) fn read(
+        &mut self,
+        mut from: impl Read,
+        buffer: &mut [u8],
+        now: Instant,
+        sift: impl FnOnce(&[u8]) -> Vec<u8>,
+    ) {
         let count = match from.read(buffer) {
             Ok(count) => count,
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => return,
             Err(_) => 0,
         };
-        self.size_bytes += size_of::<Chunk>() + count;
-        self.chunks.push_back(Chunk { read_at: now, bytes: buffer.split_at(count).0.to_vec() });
+        let bytes = sift(buffer.split_at(count).0);
+        // An empty chunk would end the stream.
+        if bytes.is_empty() && count > 0 {
+            return;
+        }
+        self.size_bytes += size_of::<Chunk>() + bytes.len();
+        self.chunks.push_back(Chunk { read_at: now, bytes });
     }
 
     /// Writes what is due, until `to` would block.
@@ -87,7 +98,7 @@ mod tests {
         let (mut lane, start, delay) = (Lane::default(), Instant::now(), 40 * MS);
         for (ms, text) in [(0, "a"), (1, "b"), (30, "c"), (35, "")] {
             assert!(lane.has_room(delay) && !lane.has_ended());
-            lane.read(text.as_bytes(), &mut [0; 8], start + ms * MS);
+            lane.read(text.as_bytes(), &mut [0; 8], start + ms * MS, <[u8]>::to_vec);
         }
         assert!(lane.has_ended());
         let mut written = Vec::new();
@@ -99,11 +110,18 @@ mod tests {
     }
 
     #[test]
+    fn a_chunk_that_is_sifted_out_is_not_the_end() {
+        let mut lane = Lane::default();
+        lane.read(&b"lost"[..], &mut [0; 8], Instant::now(), |_| Vec::new());
+        assert_eq!((lane.has_ended(), lane.due(MS)), (false, None));
+    }
+
+    #[test]
     fn memory_is_bounded_whatever_the_size_of_the_chunks() {
         for chunk_bytes in [1, 65_536] {
             let (mut lane, now, mut buffer) = (Lane::default(), Instant::now(), vec![0; chunk_bytes]);
             while lane.has_room(MS) {
-                lane.read(io::repeat(7), &mut buffer, now);
+                lane.read(io::repeat(7), &mut buffer, now, <[u8]>::to_vec);
             }
             assert_eq!(lane.chunks.len(), WINDOW_BYTES.div_ceil(size_of::<Chunk>() + chunk_bytes));
             lane.write(io::sink(), MS, now + MS).unwrap();
@@ -114,7 +132,7 @@ mod tests {
     #[test]
     fn without_a_delay_one_chunk_is_held_until_all_of_it_is_written() {
         let (mut lane, now) = (Lane::default(), Instant::now());
-        lane.read(&b"abcd"[..], &mut [0; 8], now);
+        lane.read(&b"abcd"[..], &mut [0; 8], now, <[u8]>::to_vec);
         for expected in [b"ab", b"cd"] {
             assert!(!lane.has_room(Duration::ZERO));
             let mut narrow = [0; 2];

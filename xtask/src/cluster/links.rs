@@ -1,4 +1,4 @@
-//! The links between the nodes, and which of them are cut or delayed.
+//! The links between the nodes, and which of them are cut, delayed or about to drop a message.
 //!
 //! A server dials each of its peers and sends only on links that it dialled (ADR 0006). With `--dial`, each of these directed links goes
 //! through a proxy of its own ([`super::proxy`]), so that each direction can be cut by itself, without root. Clients reach the nodes
@@ -10,12 +10,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::str::FromStr;
+use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
 use serde::{Deserialize, Serialize};
 
 use super::formation::Formation;
 use super::proxy::{Condition, Proxy};
+use super::sieve::MessageKind;
 
 /// Far beyond an election timeout; a longer delay would show nothing new.
 pub(crate) const MAX_DELAY_MS: u32 = 1000;
@@ -104,6 +106,17 @@ impl FromStr for Selection {
     }
 }
 
+impl FromStr for Link {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let Selection::OneWay(link) = text.parse()? else {
+            return Err("expected one direction: `'1>2'` (in quotes) for what 1 sends to 2".to_owned());
+        };
+        Ok(link)
+    }
+}
+
 /// Links as arguments of `cut`; `None` if there are none.
 pub(crate) fn in_words(links: &BTreeSet<Link>) -> Option<String> {
     let word = |link: &Link| {
@@ -122,7 +135,7 @@ pub(crate) fn in_words(links: &BTreeSet<Link>) -> Option<String> {
 #[derive(Clone, Copy)]
 pub(crate) enum LinkChange {
     Cut,
-    /// Ends a cut and a delay.
+    /// Ends a cut and a delay, and cancels a pending drop.
     Heal,
     Delay {
         ms: u32,
@@ -172,7 +185,10 @@ impl Links {
         for (link, proxy) in self.proxies.iter_mut().filter(|(link, _)| links.contains(link)) {
             let condition = match change {
                 LinkChange::Cut => Condition { is_cut: true, ..proxy.condition() },
-                LinkChange::Heal => Condition::default(),
+                LinkChange::Heal => {
+                    proxy.trap().awaited = None;
+                    Condition::default()
+                }
                 LinkChange::Delay { ms } => Condition { delay_ms: ms, ..proxy.condition() },
             };
             if condition != proxy.condition() {
@@ -181,6 +197,23 @@ impl Links {
             }
         }
         changed.into_iter().map(|(link, proxy)| proxy.confirm().map(|()| link)).collect()
+    }
+
+    /// Makes a link drop its next message of a kind, instead of any that it was to drop before.
+    pub(crate) fn drop_next(&self, link: Link, message: MessageKind) {
+        if let Some(proxy) = self.proxies.get(&link) {
+            proxy.trap().awaited = Some(message);
+        }
+    }
+
+    /// The links that wait for a message to drop.
+    pub(crate) fn all_dropping(&self) -> Vec<(Link, MessageKind)> {
+        self.proxies.iter().filter_map(|(link, proxy)| Some((*link, proxy.trap().awaited?))).collect()
+    }
+
+    /// Returns the messages that were dropped since the last call.
+    pub(crate) fn take_dropped(&self) -> Vec<(Link, (MessageKind, Instant))> {
+        self.proxies.iter().filter_map(|(link, proxy)| Some((*link, proxy.trap().caught.take()?))).collect()
     }
 
     /// The links that are cut.
@@ -214,6 +247,7 @@ mod tests {
         for bad in ["", "1", "1-", "-2", ">", "1-2-3", "1->2", "1>>2", "1<2", "a-b", "leader-2", "1 - 2", "1,2"] {
             assert!(bad.parse::<Selection>().unwrap_err().contains("expected two node IDs"), "{bad:?}");
         }
+        assert!("1-3".parse::<Link>().unwrap_err().contains("expected one direction"));
         for same in ["2-2", "2>2"] {
             assert!(same.parse::<Selection>().unwrap_err().contains("no link to itself"), "{same:?}");
         }

@@ -5,15 +5,16 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Instant;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use raftd_local::ports::is_free;
 
 use super::control::NodeReport;
 use super::faults::{Fault, FaultEvent, Faults};
 use super::folder::Folder;
 use super::formation::Formation;
-use super::links::{LinkChange, Links, Selection};
+use super::links::{Link, LinkChange, Links, Selection};
 use super::server::{End, Server};
+use super::sieve::MessageKind;
 
 /// The nodes of a running cluster. Dropping it kills the servers.
 pub(crate) struct Nodes {
@@ -151,6 +152,32 @@ impl Nodes {
             self.faults.record(at, link.from, fault);
         }
         Ok(())
+    }
+
+    /// Makes a link drop its next message of a kind.
+    ///
+    /// # Errors
+    /// If the link is unknown or encrypted.
+    pub(crate) fn drop_next(&self, link: Link, message: MessageKind) -> Result<()> {
+        Selection::resolve(Some(&Selection::OneWay(link)), &self.formation)?;
+        ensure!(
+            self.folder.certificates().is_none(),
+            "TLS hides single messages from the proxies; cut the link instead"
+        );
+        self.links.drop_next(link, message);
+        Ok(())
+    }
+
+    /// Records the messages that the proxies have dropped.
+    pub(crate) fn record_drops(&mut self) {
+        for (Link { from, to: peer }, (message, at)) in self.links.take_dropped() {
+            let fault = match message {
+                MessageKind::Heartbeat => Fault::DropHeartbeat { peer },
+                MessageKind::Append => Fault::DropAppend { peer },
+                MessageKind::Ack => Fault::DropAck { peer },
+            };
+            self.faults.record(at, from, fault);
+        }
     }
 
     /// Starts a new server, which requests to join. Returns its ID.

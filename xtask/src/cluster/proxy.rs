@@ -13,12 +13,15 @@
 //!
 //! **Delayed** is what the dialling server sends. Its peer sends its own messages on the reverse link.
 //!
+//! **Dropped** is a single message of the dialling server ([`super::sieve`]). Neither side notices, and the connection continues.
+//!
 //! Bounds: [`MAX_CONNECTIONS`] with a bounded lane in either direction, and as many that the latest cut has silenced.
 
 use std::io::{self, Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
 use std::os::fd::AsFd;
 use std::os::unix::net::UnixStream;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
@@ -27,6 +30,7 @@ use rustix::event::{PollFd, PollFlags};
 use socket2::{SockFilter, SockRef};
 
 use super::lane::Lane;
+use super::sieve::{Sieve, Trap};
 
 /// How much is read at once.
 const CHUNK_BYTES: usize = 64 * 1024;
@@ -63,6 +67,7 @@ pub(crate) struct Proxy {
     /// Each command is a new condition; a byte back confirms it.
     commands: UnixStream,
     condition: Condition,
+    trap: Arc<Mutex<Trap>>,
 }
 
 impl Proxy {
@@ -75,11 +80,13 @@ impl Proxy {
         listener.set_nonblocking(true).context("cannot set up a listener")?;
         let address = listener.local_addr().context("a listener has no address")?;
         let (commands, received) = UnixStream::pair().context("out of file descriptors")?;
+        let trap = Arc::default();
         let forwarder = Forwarder {
             listener,
             target,
             commands: received,
             delay: Duration::ZERO,
+            trap: Arc::clone(&trap),
             connections: Vec::new(),
             silenced: Vec::new(),
         };
@@ -89,7 +96,7 @@ impl Proxy {
             Err(_) | Ok(()) => {}
         };
         std::thread::Builder::new().name(name).spawn(run).context("cannot start a thread")?;
-        Ok(Self { address, commands, condition: Condition::default() })
+        Ok(Self { address, commands, condition: Condition::default(), trap })
     }
 
     /// The address to dial.
@@ -99,6 +106,11 @@ impl Proxy {
 
     pub(crate) fn condition(&self) -> Condition {
         self.condition
+    }
+
+    /// The message that the link is to lose, or has lost.
+    pub(crate) fn trap(&self) -> MutexGuard<'_, Trap> {
+        lock(&self.trap)
     }
 
     /// Begins to change the link's condition. [`Proxy::confirm`] must follow; in between, other links can change at the same time.
@@ -119,12 +131,17 @@ impl Proxy {
     }
 }
 
+fn lock(trap: &Mutex<Trap>) -> MutexGuard<'_, Trap> {
+    trap.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
 /// The thread's end.
 struct Forwarder {
     listener: TcpListener,
     target: SocketAddr,
     commands: UnixStream,
     delay: Duration,
+    trap: Arc<Mutex<Trap>>,
     connections: Vec<Connection>,
     /// The sockets that the latest cut has silenced. Closing them would notify both sides.
     silenced: Vec<TcpStream>,
@@ -163,7 +180,7 @@ impl Forwarder {
             let has_new = self.connections.len() < MAX_CONNECTIONS && next();
             self.connections.retain_mut(|connection| {
                 let readable = connection.readers(self.delay).map(|reader| reader.is_some() && next());
-                connection.forward(readable, self.delay, buffer).is_ok()
+                connection.forward(readable, self.delay, &self.trap, buffer).is_ok()
             });
             if has_new {
                 self.accept();
@@ -224,6 +241,8 @@ struct Connection {
     forth: Lane,
     /// Read from `far`, not written to `near` yet.
     back: Lane,
+    /// Follows what is read from `near`.
+    sieve: Sieve,
 }
 
 impl Connection {
@@ -233,7 +252,7 @@ impl Connection {
             stream.set_nodelay(true)?;
             stream.set_nonblocking(true)?;
         }
-        Ok(Self { near, far, forth: Lane::default(), back: Lane::default() })
+        Ok(Self { near, far, forth: Lane::default(), back: Lane::default(), sieve: Sieve::new() })
     }
 
     /// The sockets to read from, back first. Once a side has ended, only its remaining bytes pass.
@@ -252,14 +271,20 @@ impl Connection {
 
     /// Reads in the directions that have bytes, and writes what is due. Back first: a rejection passes before the end of the server
     /// that sent it.
-    fn forward(&mut self, [back, forth]: [bool; 2], delay: Duration, buffer: &mut [u8]) -> io::Result<()> {
+    fn forward(
+        &mut self,
+        [back, forth]: [bool; 2],
+        delay: Duration,
+        trap: &Mutex<Trap>,
+        buffer: &mut [u8],
+    ) -> io::Result<()> {
         let now = Instant::now();
         if back {
-            self.back.read(&self.far, buffer, now);
+            self.back.read(&self.far, buffer, now, <[u8]>::to_vec);
         }
         self.back.write(&self.near, Duration::ZERO, now)?;
         if forth {
-            self.forth.read(&self.near, buffer, now);
+            self.forth.read(&self.near, buffer, now, |bytes| self.sieve.sift(bytes, &mut lock(trap), now));
         }
         self.forth.write(&self.far, delay, now)
     }

@@ -251,6 +251,7 @@ impl Supervisor {
         let (stream, _) = self.listener.accept().ok()?;
         // A connection without a request only checks that the supervisor is running.
         let caller = Caller { request: control::read_request(&stream).ok()?, stream };
+        self.nodes.record_drops();
         let result = match caller.request {
             Request::Down => return Some(caller.stream),
             Request::Events => {
@@ -276,6 +277,9 @@ impl Supervisor {
             Request::Cut { ref cut } => self.cut(cut),
             Request::Heal { ref links } => self.heal(links.as_ref()),
             Request::Delay { ms, ref links } => self.delay(ms, links.as_ref()),
+            Request::Drop { message, link } => self.nodes.drop_next(link, message).map(|()| {
+                done(format!("the next {message} from node {} to node {} will be dropped", link.from, link.to))
+            }),
             Request::Add => self.add(),
         };
         self.respond(&caller, result);
@@ -387,6 +391,7 @@ impl Supervisor {
             nodes: self.nodes.reports(),
             cut: self.nodes.links().all_cut(),
             delayed: self.nodes.links().all_delayed(),
+            dropping: self.nodes.links().all_dropping(),
             faults: self.nodes.faults(),
             controls: Some(self.gateway.controls()),
         }

@@ -7,6 +7,7 @@ use super::Ask;
 use super::message::{Response, Status};
 use crate::cluster::control::{NodeReport, ProcessState, Reply, Report, Request};
 use crate::cluster::links::{Link, Selection};
+use crate::cluster::sieve::MessageKind;
 
 /// The body of a request. Unknown fields are errors: with a misspelt `links`, `heal` and `delay` would apply to all links.
 #[derive(Deserialize)]
@@ -22,6 +23,7 @@ enum Action {
     Cut { links: Vec<(u64, u64)> },
     Heal { links: Option<Vec<(u64, u64)>> },
     Delay { ms: u32, links: Option<Vec<(u64, u64)>> },
+    Drop { message: MessageKind, link: (u64, u64) },
 }
 
 impl From<Action> for Request {
@@ -38,6 +40,7 @@ impl From<Action> for Request {
             Action::Cut { links } => Self::Cut { cut: select(links) },
             Action::Heal { links } => Self::Heal { links: links.map(select) },
             Action::Delay { ms, links } => Self::Delay { ms, links: links.map(select) },
+            Action::Drop { message, link: (from, to) } => Self::Drop { message, link: Link { from, to } },
         }
     }
 }
@@ -77,6 +80,7 @@ fn state(report: &Report, added: Option<u64>) -> Value {
         ("nodes", report.nodes.iter().map(node).collect()),
         ("cut", report.cut.iter().map(|link| json!([link.from, link.to])).collect()),
         ("delayed", report.delayed.iter().map(|(link, ms)| json!([link.from, link.to, ms])).collect()),
+        ("dropping", report.dropping.iter().map(|(link, message)| json!([link.from, link.to, message])).collect()),
         ("faults", json!(report.faults)),
     ];
     fields.into_iter().chain(added.map(|id| ("added", json!(id)))).collect()

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::*;
 use crate::cluster::control::{NodeReport, ProcessState, Report};
 use crate::cluster::links::{Link, Selection};
+use crate::cluster::sieve::MessageKind;
 
 const PAGE: &str = "http://127.0.0.1:7001";
 const STATUS: &str = r#"{"do":"status"}"#;
@@ -36,6 +37,7 @@ fn reply_to(request: &Request) -> Result<Reply> {
             nodes: vec![node(1, ProcessState::Paused { pid: 7 }), node(2, ProcessState::Ended { how: String::new() })],
             cut: [Link { from: 1, to: 2 }].into(),
             delayed: vec![(Link { from: 2, to: 1 }, 40)],
+            dropping: vec![(Link { from: 2, to: 1 }, MessageKind::Ack)],
             faults: Vec::new(),
             controls: None,
         })
@@ -131,7 +133,7 @@ fn each_action_becomes_a_request_and_is_answered_with_the_state() {
             {"id": 1, "address": "127.0.0.1:7001", "process": "paused"},
             {"id": 2, "address": "127.0.0.1:7002", "process": "down"},
         ],
-        "cut": [[1, 2]], "delayed": [[2, 1, 40]], "faults": [],
+        "cut": [[1, 2]], "delayed": [[2, 1, 40]], "dropping": [[2, 1, "ack"]], "faults": [],
     });
     let links = || Selection::Links([Link { from: 2, to: 1 }].into());
     for (body, request) in [
@@ -145,6 +147,10 @@ fn each_action_becomes_a_request_and_is_answered_with_the_state() {
         (r#"{"do":"heal","links":[[2,1]]}"#, Request::Heal { links: Some(links()) }),
         (r#"{"do":"delay","ms":40}"#, Request::Delay { ms: 40, links: None }),
         (r#"{"do":"delay","ms":0,"links":[[2,1]]}"#, Request::Delay { ms: 0, links: Some(links()) }),
+        (
+            r#"{"do":"drop","message":"ack","link":[2,1]}"#,
+            Request::Drop { message: MessageKind::Ack, link: Link { from: 2, to: 1 } },
+        ),
     ] {
         assert_eq!(setup.post(body).body, state, "{body}");
         assert_eq!(setup.take_requests(), [request, Request::Status]);
@@ -171,6 +177,7 @@ fn invalid_bodies_do_not_reach_the_supervisor() {
         r#"{"do":"cut","links":[[1,2,3]]}"#,
         r#"{"do":"heal","link":[[1,2]]}"#,
         r#"{"do":"delay","ms":0.5}"#,
+        r#"{"do":"drop","message":"all","link":[1,2]}"#,
     ] {
         assert_eq!(setup.post(body).status_and_reader(), (400, Some(PAGE)), "{body}");
     }
