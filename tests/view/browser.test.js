@@ -14,12 +14,35 @@ import { Cluster } from './support/cluster.js';
 const HEALTHY = /^n(\d) leads term (\d+)\. Its heartbeats/;
 const HOSTILE = '</script><!--<img src=x>';
 
+const LAPTOP = { width: 1366, height: 768 };
+
 const STORIES = {
+  'A write': /have the same log again, and so the same value, B/,
   'An election': /came back in term \d+, learned of a later one/,
   'A split vote': /Term \d+ never had a leader/,
   'A minority refuses': /a read through it returns C/,
-  'A log is repaired': /replaced everything after it/,
+  'A log is repaired': /replaced everything after the last entry on which both logs agreed/,
   'A member is added': /has 3 voters again/,
+};
+
+/** What the page must show where a story holds its replay, by the button that continues it. */
+const HOLDS = {
+  async 'Let it arrive'({ page }) {
+    const count = (name) => page.getByRole('button', { name }).count();
+    assert.equal(await page.locator('#client').getAttribute('aria-label'), 'client, waiting');
+    assert.equal(await count(/^n\d, (leader|follower|paused), .*, story=A$/), 3);
+    assert.equal(await count(/^n\d, entry \d+, term \d+, story=B(, unsynced)?$/), 1);
+    assert.equal(await page.locator('#servers .paused .pause-sign').count(), 1);
+    assert.equal(
+      await page.locator('#sentence .tile.committed, #traffic rect.shape:not(.hollow, .client *)').count(),
+      0,
+    );
+  },
+
+  async 'Replace the entry'(reader) {
+    assert.match(await reader.text('#sentence'), /^The logs conflict/);
+    assert.match(await reader.page.locator('#logs .struck').first().getAttribute('aria-label'), /story=D, struck out$/);
+  },
 };
 
 describe('the page', NEEDS_BROWSER, () => {
@@ -50,6 +73,8 @@ describe('the page', NEEDS_BROWSER, () => {
 
   /** Returns the live sentence's match, after whatever replay has begun. */
   async function seesLive(reader, pattern) {
+    // The buttons are disabled with the next frame.
+    await reader.text('#faults');
     await reader.page.locator('#faults [aria-disabled=true]').first().waitFor({ state: 'detached' });
     await reader.click('Live');
     return reader.sees('#sentence', pattern);
@@ -79,8 +104,29 @@ describe('the page', NEEDS_BROWSER, () => {
     assert.match(sentences, new RegExp(`n${killed},? is killed`));
     assert.match(sentences, /logs “no leader for \d+ ms”/);
     assert.match(sentences, new RegExp(`n${next} leads term ${term}.*logs “a majority voted for it”`));
+    await reader.page.getByLabel('Server', { exact: true }).selectOption(`n${killed}`);
+    await reader.click('Write and follow');
+    await reader.sees('#remark', /is down”\. It was not applied/);
     await reader.click(`Restart n${killed}`);
     await seesLive(reader, HEALTHY);
+  });
+
+  test('drops a heartbeat, and makes followers time out', async (t) => {
+    const reader = await openLive(t);
+    await reader.page
+      .getByRole('button', { name: /^n\d, match index \d+, next index \d+/ })
+      .first()
+      .waitFor();
+    await reader.click('Drop a message');
+    await reader.click('Drop a heartbeat');
+    await seesLive(reader, HEALTHY);
+    await reader.page.keyboard.press('Escape');
+    await reader.click('Force a timeout');
+    await seesLive(reader, HEALTHY);
+    const sentences = (await reader.readAll()).join('\n');
+    assert.match(sentences, /drops a heartbeat from n\d to n\d/);
+    assert.match(sentences, /no longer reach n\d and n\d.*The election timer of n\d runs out/s);
+    assert.deepEqual((await cluster.control({ do: 'status' })).cut, []);
   });
 
   test('is read-only without the token, outlives its server, and reconnects', async (t) => {
@@ -97,7 +143,7 @@ describe('the page', NEEDS_BROWSER, () => {
     const reader = await openLive(t);
     await reader.write(HOSTILE, '"><b>secret', 'n2');
     await reader.click('Live');
-    await reader.sees('#explanation', /finds "><b>secret on n1, "><b>secret on n2 and "><b>secret on n3/);
+    await reader.sees('#explanation', /finds "><b>secret on n1, n2 and n3\./);
     // From here on, the live page's recording no longer grows.
     await reader.page.context().setOffline(true);
     await reader.sees('#trouble', /^No server has responded/);
@@ -163,22 +209,40 @@ describe('the page', NEEDS_BROWSER, () => {
     await reader.sees('#clock', /^live/);
   });
 
-  test('fits a phone', async (t) => {
-    const { page } = await openLive(t, cluster.url, { viewport: { width: 360, height: 740 } });
+  test('fits a phone, where a long key gives way to its value', async (t) => {
+    const reader = await openLive(t, cluster.url, { viewport: { width: 360, height: 740 } });
+    const { page } = reader;
+    await reader.write('a/long/key', '7', 'n1');
+    await reader.click('Live');
+    const isWhole = (value) => {
+      const [own, cell] = [value, value.closest('.cell')].map((one) => one.getBoundingClientRect());
+      return value.scrollWidth <= value.clientWidth && own.left >= cell.left && own.right <= cell.right;
+    };
+    assert.ok(await page.locator('#logs').getByText('=7', { exact: true }).first().evaluate(isWhole));
     assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 360);
   });
 
   for (const [title, conclusion] of Object.entries(STORIES)) {
-    test(`tells the story “${title}” to its end`, async (t) => {
-      const reader = await openLive(t);
+    test(`tells the story “${title}” to its end, on the screen of a laptop`, async (t) => {
+      const reader = await openLive(t, cluster.url, { viewport: LAPTOP });
+      const holds = [];
       await reader.click(title);
       for (;;) {
         const panel = reader.page.locator('#story:is([data-state=asking], [data-state=done], [data-state=failed])');
-        if ((await panel.getAttribute('data-state')) !== 'asking') break;
+        const state = await panel.getAttribute('data-state');
+        assert.equal(await reader.page.evaluate(() => document.documentElement.scrollHeight), LAPTOP.height);
+        if (state !== 'asking') break;
+        const button = await reader.text('#story .primary');
+        if (button in HOLDS) {
+          await reader.hurryToHold();
+          await HOLDS[button](reader);
+          holds.push(button);
+        }
         await panel.locator('.primary').click();
         await reader.text('#story');
       }
       assert.match(await reader.text('#story'), conclusion);
+      assert.equal(holds.length, Number(['A write', 'A log is repaired'].includes(title)));
       const { nodes, cut, delayed } = await cluster.control({ do: 'status' });
       assert.deepEqual([nodes.map((node) => node.process), cut, delayed], [['running', 'running', 'running'], [], []]);
     });

@@ -1,12 +1,14 @@
 // The film, and the playhead on it.
 
 import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { Film } from '../../crates/raft-view/page/model/film.js';
+import { fromLines } from '../../crates/raft-view/page/model/format.js';
 import { motionAt } from '../../crates/raft-view/page/model/motion.js';
 import { Player } from '../../crates/raft-view/page/model/player.js';
 import { Recording } from '../../crates/raft-view/page/model/recording.js';
-import { ELECTION, START } from './support/events.js';
+import { delivered, ELECTION, fault, MEMBERS, START, send, state } from './support/events.js';
 
 const recording = Recording.of([...START, ...ELECTION]);
 
@@ -61,6 +63,46 @@ test('a replay on a live page ends in the present', () => {
   player.replay(200_000, 200_100);
   for (let frame = 0; frame < 1_000; frame++) player.advance(0.05);
   assert.equal(player.mode, 'live');
+});
+
+test('a replay can hold at its end, also after a pause on the way', () => {
+  const player = new Player(recording, true);
+  player.replay(1_000, 201_050, true);
+  player.advance(0.05);
+  player.toggle();
+  play(player);
+  assert.deepEqual([player.mode, player.t], ['paused', 201_050]);
+});
+
+test('a recording opens once its first members have reported, and before anything notable', () => {
+  const opening = (...events) => new Player(Recording.of(events), false).t;
+  const first = MEMBERS.voters.map((node) => state((node - 1) * 1_000, node));
+  assert.equal(opening(...first), 2_000);
+  assert.equal(opening(...first, state(500_000, 4)), 2_000, 'a server that joins');
+  assert.equal(opening(...first, fault(1_500, 1, 'kill')), 1_499);
+});
+
+test('each recording of the documentation opens before its first chapter', () => {
+  const directory = new URL('../../docs/internals/recordings/', import.meta.url);
+  for (const name of readdirSync(directory)) {
+    const [, lines] = readFileSync(new URL(name, directory), 'utf8').match(/application\/x-ndjson">([^<]*)/);
+    const whole = Recording.of(fromLines(lines));
+    assert.ok(new Player(whole, false).t < whole.history.moments.find(({ mark }) => mark).t, name);
+  }
+});
+
+test('a dropped message is in sight as lost while its sentence is shown', () => {
+  const heartbeat = (round) => ({ kind: 'Heartbeat', term: 1, round, commit: 1 });
+  const dropped = [send(30_000, 1, 2, heartbeat(1)), fault(31_000, 1, 'drop_heartbeat', 2)];
+  const lossy = Recording.of([...START, ...dropped, ...delivered(60_000, 1, 2, heartbeat(2))]);
+  const player = new Player(lossy, false);
+  player.step(1);
+  assert.equal(player.moment.mark, 'heartbeat dropped');
+  const { flights } = motionAt(lossy, lossy.history.worldAt(player.t), player.t, false);
+  assert.deepEqual(
+    flights.map(({ message, progress, loss }) => [message.body.round, progress >= 1, loss]),
+    [[1, true, 'it was dropped']],
+  );
 });
 
 test('a message is in flight between its two ends', () => {

@@ -3,9 +3,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Recording } from '../../crates/raft-view/page/model/recording.js';
+import { explain } from '../../crates/raft-view/page/text/explanations.js';
 import { html } from '../../crates/raft-view/page/text/markup.js';
 import { summary } from '../../crates/raft-view/page/text/summary.js';
-import { ELECTION, fault, historyOf, plain, role, run, START } from './support/events.js';
+import { append, applied, ELECTION, entry, fault, historyOf, plain, role, run, START, send } from './support/events.js';
 
 const told = (...events) => historyOf(...events).moments.map(plain);
 const ISOLATE_N3 = [1, 2].flatMap((peer) => [fault(10, 3, 'cut', peer), fault(10, peer, 'cut', 3)]);
@@ -48,6 +49,52 @@ test('a minority says why it fails a write', () => {
   );
 });
 
+test('a leader and a follower deny a pre-vote for their own reasons', () => {
+  const denial = { kind: 'PreVoteReply', term: 1, cause: 'hears_leader', reason: '' };
+  assert.match(told(send(1, 1, 3, denial))[0], /^n1 denies n3 its pre-vote: it is the leader itself/);
+  assert.match(told(send(1, 2, 3, denial))[0], /^n2 denies n3 its pre-vote: it still hears from the leader/);
+});
+
+test('the no-ops of an idle leader are told once, and not as the start of a term', () => {
+  const minutes = [2, 3].flatMap((index) => [
+    append(index * 60e6, 1, entry(index, 'no-op')),
+    { t: index * 60e6 + 500, node: 1, type: 'commit', index },
+  ]);
+  const sentences = told(...minutes);
+  assert.equal(sentences.length, 1);
+  assert.match(sentences[0], /^n1 has nothing to write.*records the cluster’s time/);
+});
+
+test('each entry is explained by its purpose', () => {
+  const purposes = [
+    ['no-op', /a new leader appends/],
+    ['no-op', /no-op of an idle leader/],
+    ['compact', /discards old versions of keys/],
+    ['expire', /ends the leases/],
+    ['quota', /how much data/],
+    ['txn', /request to run a transaction/],
+    ['keep-alive', /request to renew a lease/],
+  ];
+  const history = historyOf(...applied(1, ...purposes.map(([operation], i) => entry(i + 1, operation))));
+  for (const [i, [, purpose]] of purposes.entries())
+    assert.match(plain(explain(`entry:2:${i + 1}:${i + 1}`, { history, world: history.world, t: 1 })), purpose);
+});
+
+test('withheld heartbeats are told as such, and so is a server that resumes and catches up', () => {
+  assert.match(told(fault(1, 1, 'cut', 2))[0], /^The messages of the leader, n1, no longer reach n2\. /);
+  const [leader, , late] = applied(30, run(1, 1), run(2, 1));
+  assert.match(told(fault(10, 3, 'pause'), fault(20, 3, 'resume'), leader, late).at(-1), /caught up to entry 2/);
+});
+
+test('a follower that reports success is not said to have applied the write', () => {
+  const call = (node) => [
+    { t: 10, node, type: 'request', id: 7, kind: 'write', count: 1 },
+    { t: 20, node, type: 'response', id: 7, count: 1 },
+  ];
+  assert.match(told(...call(1)).at(-1), /^n1 has applied the entry/);
+  assert.match(told(...call(2)).at(-1), /^n2 has heard from the leader/);
+});
+
 test('a crowd of writes becomes a rate', () => {
   const batches = Array.from({ length: 250 }, (_, i) => ({
     t: (i + 1) * 10_000,
@@ -64,5 +111,6 @@ test('the summary says whether writes can succeed', () => {
   const after = (...events) => plain(summary(Recording.of([...START, ...events]), 100));
   assert.match(after(fault(1, 2, 'kill')), /without n2. 2 of 3 servers are a majority/);
   assert.match(after(fault(1, 2, 'kill'), fault(2, 3, 'pause')), /reaches no majority/);
+  assert.match(after(fault(1, 1, 'pause')), /^The leader, n1, is paused/);
   assert.match(after(fault(1, 1, 'kill'), fault(2, 3, 'kill')), /no leader, so writes fail/);
 });

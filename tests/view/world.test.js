@@ -5,9 +5,8 @@ import { test } from 'node:test';
 import { columnsOf } from '../../crates/raft-view/page/model/columns.js';
 import { firstConflict, lastIndex } from '../../crates/raft-view/page/model/log.js';
 import { lookOf } from '../../crates/raft-view/page/model/world.js';
-import { ELECTION, fault, historyOf, run, state } from './support/events.js';
+import { append, ELECTION, fault, historyOf, run, state } from './support/events.js';
 
-const append = (t, node, ...entries) => ({ t, node, type: 'append', entries });
 const looks = (world) => world.shown().map(lookOf);
 
 test('the world at each time of an election', () => {
@@ -70,8 +69,8 @@ test('an entry that is replaced was never committed', () => {
     index: 2,
   });
   assert.deepEqual(
-    proposals.map(({ isCommitted }) => isCommitted),
-    [false, true],
+    proposals.map(({ committed }) => committed),
+    [undefined, 4],
   );
 });
 

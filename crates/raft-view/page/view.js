@@ -1,5 +1,6 @@
 // Draws the page for the player's time, and again whenever something changes or moves.
 
+/** @import {Followed} from '#model/following' */
 /** @import {Player} from '#model/player' */
 /** @import {Recording} from '#model/recording' */
 /** @import {World} from '#model/world' */
@@ -9,6 +10,7 @@ import { drawLogs } from '#draw/logs';
 import { drawServers, drawTimers } from '#draw/ring';
 import { Timeline } from '#draw/timeline';
 import { drawTraffic } from '#draw/traffic';
+import { callAt } from '#model/following';
 import { motionAt, Stroboscope } from '#model/motion';
 import { explain, explainKey } from '#text/explanations';
 import { html } from '#text/markup';
@@ -25,7 +27,7 @@ const REST_AFTER_MS = 5 * 60_000;
 export class View {
   /** What the reader has clicked, as `explain` takes it. */
   picked = '';
-  /** The key whose entries are marked. @type {string | undefined} */
+  /** The key whose entries, values and client are drawn. @type {Followed | undefined} */
   followed;
   /** Draws the parts that only a live page has. */
   drawExtras = () => {};
@@ -34,6 +36,8 @@ export class View {
   timeline = new Timeline();
   #stroboscope = new Stroboscope();
   #reducedMotion = matchMedia('(prefers-reduced-motion: reduce)');
+  /** The style sheet has the same query. */
+  #shortWindow = matchMedia('(min-width: 1000px) and (max-height: 959px)');
   #widths = { figure: 0, logs: 0, film: 0 };
   #isStale = true;
   #isScheduled = false;
@@ -49,7 +53,8 @@ export class View {
       this.refresh();
     });
     observer.observe(element('film'));
-    this.#reducedMotion.addEventListener('change', () => this.refresh());
+    for (const query of [this.#reducedMotion, this.#shortWindow])
+      query.addEventListener('change', () => this.refresh());
   }
 
   /** Draws everything with the next frame. */
@@ -91,12 +96,13 @@ export class View {
     return layOut(
       world.shown().map(({ id }) => id),
       this.#widths.figure,
+      this.#shortWindow.matches,
     );
   }
 
   /** @param {World} world @param {number} now */
   #drawMotion(world, now) {
-    const { player, recording, picked } = this;
+    const { player, recording, picked, followed } = this;
     const layout = this.#layout(world);
     // A still sample has its requests half way.
     const cycles = this.#isStill(now) ? Math.floor(now / SAMPLE_MS) + 0.2 : now / SAMPLE_MS;
@@ -105,7 +111,9 @@ export class View {
         ? this.#stroboscope.motion(recording, cycles)
         : motionAt(recording, world, player.t, player.mode === 'playing' && !player.jumps);
     show('timers', drawTimers(motion.timers, layout));
-    show('traffic', drawTraffic(motion, layout, { picked, hasLabels: element('labels', HTMLInputElement).checked }));
+    const hasLabels = element('labels', HTMLInputElement).checked;
+    const client = followed && { call: callAt(followed, recording.history, player.t) };
+    show('traffic', drawTraffic(motion, layout, { picked, hasLabels, client }));
   }
 
   /** @param {World} world */
@@ -113,17 +121,14 @@ export class View {
     const { player, picked, followed } = this;
     const layout = this.#layout(world);
     element('ring').setAttribute('height', String(layout.height));
-    show('servers', drawServers(world, layout, { picked, isLive: player.mode === 'live' }));
+    show('servers', drawServers(world, layout, { picked, followed, isLive: player.mode === 'live' }));
 
     const isNarrow = this.#widths.logs < 480;
-    const options = {
-      count: isNarrow ? 8 : 10,
-      digits: isNarrow ? 4 : 7,
-      isCompact: isNarrow || layout.places.size > 4,
-    };
-    element('logs').style.setProperty('--columns', String(options.count));
-    element('logs').classList.toggle('compact', options.isCompact);
-    show('logs', drawLogs(world, { ...options, picked, followed }));
+    const [count, digits] = isNarrow ? [5, 4] : [this.#widths.logs < 600 ? 6 : 8, 7];
+    const strikes = player.mode === 'live' ? undefined : player.moment?.strikes;
+    element('logs').style.setProperty('--columns', String(count));
+    element('logs').classList.toggle('compact', isNarrow || layout.places.size > 3);
+    show('logs', drawLogs(world, { count, digits, picked, followed, strikes }));
 
     this.#drawSentence(world);
     this.#drawExplanation(world);

@@ -86,10 +86,18 @@ export class Reader {
     }
   }
 
+  /** Plays a replay at the highest speed, up to where it holds. */
+  async hurryToHold() {
+    await this.page.locator('#speed').selectOption('1/10');
+    await this.page.emulateMedia({ reducedMotion: 'no-preference' });
+    await this.sees('#play', /Play/);
+    await this.page.emulateMedia({ reducedMotion: 'reduce' });
+  }
+
   /** Writes with the page's form, again if an election comes in between. */
   async write(key, value, node) {
     await this.page.getByLabel('Key', { exact: true }).fill(key);
-    await this.page.getByLabel('Value').fill(value);
+    await this.page.getByLabel('Value', { exact: true }).fill(value);
     await this.page.getByLabel('Server', { exact: true }).selectOption(node);
     for (let attempt = 0; attempt < 20; attempt++) {
       await this.click('Write and follow');

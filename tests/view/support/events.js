@@ -28,6 +28,17 @@ export const role = (t, node, from, role, term, cause) => ({
   reason: cause,
 });
 
+export const append = (t, node, ...entries) => ({ t, node, type: 'append', entries });
+
+/** A single entry of term 1 with its command. */
+export const entry = (index, operation, key, value) => ({ ...run(index, 1), command: { operation, key, value } });
+
+/** All three servers have applied a log. */
+export const applied = (t, ...log) => {
+  const { index } = log.at(-1);
+  return MEMBERS.voters.map((node) => state(t, node, { log, synced: index, commit: index, applied: index }));
+};
+
 /** Both ends of a message. */
 export const delivered = (t, from, to, message, transit = 100) => [
   send(t, from, to, message),

@@ -10,17 +10,24 @@ export const TIMER_GAP = 8;
 /** The room for a server's two lines of text. */
 const CAPTION = { width: 124, height: 52 };
 
-/** @param {number[]} ids @param {number} width @returns {Layout} */
-export function layOut(ids, width) {
-  const isSmall = width < 420;
+/** The ring of three servers on a phone, on a laptop, and on a large screen. More servers get smaller discs. */
+const SIZES = {
+  narrow: { radius: 28, shrink: 1.6, height: 284, growth: 26, reach: 172 },
+  short: { radius: 36, shrink: 2.6, height: 364, growth: 14, reach: 150 },
+  full: { radius: 42, shrink: 3.2, height: 424, growth: 14, reach: 172 },
+};
+
+/** @param {number[]} ids @param {number} width @param {boolean} isShort whether the window is @returns {Layout} */
+export function layOut(ids, width, isShort) {
+  const size = SIZES[width < 420 ? 'narrow' : isShort ? 'short' : 'full'];
   const more = Math.min(6, Math.max(0, ids.length - 3));
-  const radius = isSmall ? 28 - more * 1.6 : 42 - more * 3.2;
-  const height = (isSmall ? 284 : 424) + Math.min(more, 3) * (isSmall ? 26 : 14);
+  const radius = size.radius - more * size.shrink;
+  const height = size.height + Math.min(more, 3) * size.growth;
   // An even number of servers has none on top, so that none is hidden behind a link.
   const turn = ids.length % 2 === 0 ? -0.5 : 0;
   const angles = ids.map((_, i) => ((i + turn) / ids.length) * 2 * Math.PI);
   const [xs, ys] = [angles.map(Math.sin), angles.map((angle) => -Math.cos(angle))];
-  const reach = Math.min(width / 2 - CAPTION.width / 2, 172 + more * 10) / Math.max(0.01, ...xs);
+  const reach = Math.min(width / 2 - CAPTION.width / 2, size.reach + more * 10) / Math.max(0.01, ...xs);
   const [highest, lowest, margin] = [Math.min(...ys), Math.max(...ys), radius + CAPTION.height];
   const places = ids.map((id, i) => {
     const share = lowest - highest < 0.01 ? 0.5 : (ys[i] - highest) / (lowest - highest);

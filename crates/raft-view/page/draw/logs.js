@@ -1,19 +1,29 @@
 // The logs: one row for each server, one column for each index, so that a difference is one within a column.
 
 /** @import {Column} from '#model/columns' */
-/** @import {Run} from '#model/format' */
+/** @import {Followed} from '#model/following' */
 /** @import {Server, World} from '#model/world' */
 import { columnsOf } from '#model/columns';
-import { lastIndex, runAt } from '#model/log';
+import { isIdle, lastIndex, runAt } from '#model/log';
 import { isDown, lookOf } from '#model/world';
+import { shorthand } from '#text/commands';
 import { classes, html } from '#text/markup';
-import { chip, colour, shorthand } from '#text/words';
+import { chip, colour } from '#text/words';
 
-/** @typedef {{count: number, isCompact: boolean, digits: number, picked: string, followed?: string}} Options */
+/**
+ * @typedef {object} Options
+ * @property {number} count of the columns
+ * @property {number} digits how much of an index fits above a column
+ * @property {string} picked
+ * @property {Followed} [followed]
+ * @property {{node: number, index: number}} [strikes] the entries that are about to be discarded
+ */
 
 const EMPTY = html`<span></span>`;
+/** How much of an index fits after "match" or "next". */
+const PROGRESS_DIGITS = 4;
 
-/** @param {World} world @param {Options} options `count` columns, with up to `digits` of their index */
+/** @param {World} world @param {Options} options */
 export function drawLogs(world, options) {
   const servers = world.shown();
   if (servers.length === 0) return html``;
@@ -24,14 +34,20 @@ export function drawLogs(world, options) {
     last: next + i,
   }));
   const all = [...columns, ...future];
+  const latestWrite = options.followed && latestWriteOf(options.followed, servers);
   const rows = servers.map((server) => [
     chip(server),
     drawEarlier(server, all[0].first - 1, options),
-    all.map((column) => drawCell(server, column, world, options)),
+    all.map((column) => drawCell(server, column, world, { ...options, latestWrite })),
+    drawProgress(server, world, options),
   ]);
   const headings = all.map((column) => html`<span class="index">${heading(column, options.digits)}</span>`);
-  return html`${EMPTY}${EMPTY}${headings}${rows}`;
+  return html`${EMPTY}${EMPTY}${headings}${EMPTY}${rows}`;
 }
+
+/** Only the latest entry of the followed key is marked. @param {Followed} followed @param {Server[]} servers */
+const latestWriteOf = ({ key }, servers) =>
+  Math.max(...servers.map(({ log }) => log.findLast(({ command }) => command?.key === key)?.index ?? 0));
 
 /** @param {Column} column @param {number} digits */
 function heading({ first, last }, digits) {
@@ -49,7 +65,12 @@ function drawEarlier(server, last, { picked }) {
   return html`<button type="button" class="${style}" data-pick="${pick}" aria-label="${label}"></button>`;
 }
 
-/** @param {Server} server @param {Column} column @param {World} world @param {Options} options */
+/**
+ * @param {Server} server
+ * @param {Column} column
+ * @param {World} world
+ * @param {Options & {latestWrite?: number}} options
+ */
 function drawCell(server, { first, last }, world, options) {
   const index = Math.min(last, lastIndex(server));
   if (index < first) return EMPTY;
@@ -63,18 +84,41 @@ function drawCell(server, { first, last }, world, options) {
     index <= server.applied && !isStale && 'applied',
   ].filter(Boolean);
   const command = world.commandAt(server, index);
-  const isFollowed = options.followed !== undefined && command?.key === options.followed;
-  const content = first < index ? `×${index - first + 1}` : contentOf({ ...run, command });
-  const marks = [isStale && 'stale', isFollowed && 'followed', pick === options.picked && 'picked'];
+  const isFollowed = index === options.latestWrite && command?.key === options.followed?.key;
+  const isStruck = options.strikes?.node === server.id && index >= options.strikes.index;
+  const [subject, value] = contentOf(server, first, index, world);
+  const isDimmed = isStale || server.process === 'paused';
+  const marks = [
+    isDimmed && 'stale',
+    isFollowed && 'followed',
+    isStruck && 'struck',
+    pick === options.picked && 'picked',
+  ];
   const style = classes('cell', colour(run.term), ...progress, ...marks);
-  const label = [`n${server.id}`, `entry ${index}`, `term ${run.term}`, content, ...progress].filter(Boolean);
-  const lines = options.isCompact ? [run.term] : [run.term, content || '\u00a0'];
-  return html`<button type="button" class="${style}" data-pick="${pick}"
-    aria-label="${label.join(', ')}">${lines.map((line) => html`<span>${line}</span>`)}</button>`;
+  const place = [`n${server.id}`, `entry ${index}`, `term ${run.term}`];
+  const label = [...place, subject + value, ...progress, isStruck && 'struck out'].filter(Boolean);
+  return html`<button type="button" class="${style}" data-pick="${pick}" aria-label="${label.join(', ')}">
+    <span class="term">${run.term}</span>
+    <span class="content"><span class="subject">${subject || '\u00a0'}</span><span>${value}</span></span></button>`;
 }
 
-/** @param {Run} run */
-function contentOf({ command, members }) {
-  if (members) return members.old_voters ? 'joint' : 'config';
-  return command ? shorthand(command) : '';
+/** @param {Server} server @param {number} first @param {number} index @param {World} world */
+function contentOf(server, first, index, world) {
+  const count = first < index ? `×${index - first + 1}` : '';
+  if (isIdle(server, first, index)) return ['idle', count && `\u00a0${count}`];
+  if (count) return [count, ''];
+  const [members, command] = [runAt(server, index)?.members, world.commandAt(server, index)];
+  if (members) return [members.old_voters ? 'joint' : 'config', ''];
+  return command ? shorthand(command) : ['', ''];
+}
+
+/** What the leader knows of a follower's log. @param {Server} server @param {World} world @param {Options} options */
+function drawProgress({ id }, world, { picked }) {
+  const { match, next } = world.leader()?.followers.get(id) ?? {};
+  if (match === undefined || next === undefined) return EMPTY;
+  const pick = `progress:${id}`;
+  const short = (/** @type {number} */ index) => heading({ first: index, last: index }, PROGRESS_DIGITS);
+  return html`<button type="button" class="${classes('progress', pick === picked && 'picked')}" data-pick="${pick}"
+    aria-label="n${id}, match index ${match}, next index ${next}">
+    match ${short(match)}<br>next ${short(next)}</button>`;
 }

@@ -1,16 +1,20 @@
 // The servers, their links and their election timers.
 
 /** @import {Layout, Point} from '#draw/layout' */
+/** @import {Followed} from '#model/following' */
 /** @import {Server, World} from '#model/world' */
 /** @import {Markup} from '#text/markup' */
 import { onTheWay, TIMER_GAP } from '#draw/layout';
+import { square } from '#draw/shapes';
+import { valueOn } from '#model/following';
 import { direction } from '#model/format';
 import { clamp } from '#model/sorted';
-import { idsOf, lookOf, majorityOf, votersOf } from '#model/world';
+import { idsOf, isDown, lookOf, majorityOf, votersOf } from '#model/world';
+import { tagText } from '#text/commands';
 import { classes, html } from '#text/markup';
 import { colour } from '#text/words';
 
-/** @typedef {{picked: string, isLive: boolean}} Options */
+/** @typedef {{picked: string, isLive: boolean, followed?: Followed}} Options */
 
 /** Servers are this small on a phone, or if there are more than seven. */
 const SMALL_RADIUS = 28;
@@ -59,21 +63,37 @@ function drawBarrier(from, to) {
 }
 
 /** @param {Server} server @param {World} world @param {Layout} layout @param {Options} options */
-function drawServer(server, world, { places, radius }, { picked, isLive }) {
+function drawServer(server, world, { places, radius }, { picked, isLive, followed }) {
   const { x, y, isAbove } = places.get(server.id) ?? { x: 0, y: 0, isAbove: false };
   const [look, pick] = [lookOf(server), `server:${server.id}`];
   const [role, facts] = captionOf(server, world, isLive);
   // A crowded ring has no room for all that could be said.
   const [hasRole, hasFacts] = [places.size <= 5 || role !== 'follower', places.size <= 5 || radius > SMALL_RADIUS];
   const line = isAbove ? -radius - (hasFacts ? 34 : 16) : radius + (hasFacts ? 29 : 24);
-  const style = classes('server', look, role === 'learner' && role, colour(server.term), picked === pick && 'picked');
+  const isPaused = server.process === 'paused';
+  const marks = [role === 'learner' && role, isPaused && 'paused', picked === pick && 'picked'];
+  const style = classes('server', look, colour(server.term), ...marks);
+  const value = followed && !isDown(server) && valueText(followed, server, world);
+  const tag = value && html`<g class="value" transform="translate(0 14)">${square('', value).markup}</g>`;
+  const name = html`<text class="name" y="${value ? -2 : 7}">n${server.id}</text>`;
   return html`<g class="${style}" transform="translate(${x} ${y})" data-server="${server.id}"
-    ${pickable(pick, `n${server.id}, ${role}, ${facts}`)}>
+    ${pickable(pick, [`n${server.id}`, role, facts, value].filter(Boolean).join(', '))}>
     <circle class="disc" r="${radius}"/>
-    ${look === 'candidate' ? drawVotes(server, radius) : html`<text class="name" y="7">n${server.id}</text>`}
+    ${look === 'candidate' ? drawVotes(server, radius) : [name, tag]}${isPaused && drawPauseSign(radius)}
     ${hasRole && html`<text class="role" y="${line}">${role}</text>`}
     ${hasRole && hasFacts && html`<text class="facts" y="${line + 17}">${facts}</text>`}</g>`;
 }
+
+/** @param {Followed} followed @param {Server} server @param {World} world */
+function valueText(followed, server, world) {
+  const value = valueOn(followed, server, world);
+  return value === null ? 'no value' : tagText([followed.key, `=${value ?? '?'}`]);
+}
+
+/** The two bars of a pause button, on the rim of the disc. @param {number} radius */
+const drawPauseSign = (radius) =>
+  html`<g class="pause-sign" transform="translate(${0.78 * radius} ${-0.62 * radius})"><circle r="11"/>
+    <path d="M-3 -5V5M3 -5V5"/></g>`;
 
 /** A candidate fills up with its votes, and is full at a majority. @param {Server} server @param {number} radius */
 function drawVotes({ id, grants, members }, radius) {

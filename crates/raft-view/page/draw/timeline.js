@@ -3,7 +3,7 @@
 /** @import {History} from '#model/history' */
 /** @import {Message} from '#model/messages' */
 import { element, show, widthOf } from '#draw/dom';
-import { square } from '#draw/traffic';
+import { square } from '#draw/shapes';
 import { countOf } from '#model/log';
 import { lossOf } from '#model/messages';
 import { UNTIMED } from '#model/motion';
@@ -16,7 +16,7 @@ const SCALE = 5;
 const LEFT = 30;
 const RIGHT = 3;
 /** Above the lanes are two rows of labels. */
-const TOP = 48;
+const TOP = 44;
 /** The least distance between two rounds of heartbeats, in pixels. */
 const ROUTINE_SPACING = 7;
 
@@ -36,7 +36,7 @@ class Window {
     const shown = [this.from, this.to].flatMap((t) => history.worldAt(t).shown());
     const changing = [...history.lanes].filter(([, lane]) => between(lane, this.from, this.to).length > 0);
     this.ids = [...new Set([...shown.map(({ id }) => id), ...changing.map(([id]) => id)])].sort((a, b) => a - b);
-    this.spacing = this.ids.length > 3 ? 21 : 32;
+    this.spacing = this.ids.length > 3 ? 18 : 26;
     this.bottom = TOP + this.spacing * Math.max(0, this.ids.length - 1);
   }
 
@@ -80,6 +80,7 @@ export class Timeline {
         : old;
     if (history.end !== this.#end || view !== old) show('terms', drawTerms(history));
     this.#end = history.end;
+    show('proposals', html`${drawProposals(view, t)}`);
     element('playhead').setAttribute('d', `M${view.x(t).toFixed(1)} ${TOP - 12}V${view.bottom + 12}`);
   }
 
@@ -94,7 +95,7 @@ export class Timeline {
       html`<g>${drawFolds(view)}</g><g>${drawFlights(view)}</g><g>${drawLanes(view)}</g>
         <rect class="margin" width="${LEFT}" height="100%"/>
         <rect class="margin" x="${width - RIGHT}" width="${RIGHT}" height="100%"/>
-        <g>${names}</g><g>${drawProposals(view)}</g><g>${drawMarks(view)}</g>`,
+        <g>${names}</g><g>${drawMarks(view)}</g>`,
     );
     return view;
   }
@@ -155,13 +156,13 @@ function lineOf(message, view) {
   return `${start}l${((UNTIMED * view.scale) / 2).toFixed(1)} ${rise.toFixed(1)}m-2.5 -2.5l5 5m0 -5l-5 5`;
 }
 
-/** A hollow entry is not committed, or never was. @param {Window} view */
-function drawProposals(view) {
+/** An entry is hollow until the playhead has passed its commit. @param {Window} view @param {number} now */
+function drawProposals(view, now) {
   let free = LEFT;
-  return between(view.history.proposals, view.from, view.to).map(({ t, node, run, isCommitted }) => {
+  return between(view.history.proposals, view.from, view.to).map(({ t, node, run, committed = Infinity }) => {
     if (view.x(t) < free || !view.ids.includes(node)) return undefined;
     const { markup, reach } = square(
-      isCommitted ? '' : 'hollow',
+      committed <= now ? '' : 'hollow',
       countOf([run]) > 1 ? `${run.index}…` : String(run.index),
     );
     const x = view.x(t) + reach - 4;
@@ -183,7 +184,7 @@ function drawMarks(view) {
     const row = free.findIndex((end) => end < Math.min(x, left));
     if (row < 0) return [];
     free[row] = Math.max(x, left + width) + 6;
-    return [{ mark, x, left, top: row * 16 }];
+    return [{ mark, x, left, top: row * 15 }];
   });
   return [
     marks.map(({ x, top }) => html`<path class="leader-line" d="M${x} ${top + 2}V${TOP - 10}"/>`),

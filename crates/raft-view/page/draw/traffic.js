@@ -1,30 +1,33 @@
-// Messages and clients' requests on the ring. A square carries entries, a circle asks or replies, a dot is a heartbeat.
+// Messages on the ring. A square carries entries, a circle asks or replies, a dot is a heartbeat.
 
 /** @import {Box, Layout, Point} from '#draw/layout' */
+/** @import {Shape} from '#draw/shapes' */
+/** @import {Call} from '#model/following' */
 /** @import {Body} from '#model/format' */
-/** @import {Errand, Flight, Motion} from '#model/motion' */
-/** @import {Markup} from '#text/markup' */
+/** @import {Flight, Motion} from '#model/motion' */
+import { clientBox, drawClient, drawErrand } from '#draw/client';
 import { widthOf } from '#draw/dom';
 import { boxAround, boxesOf, onTheWay, overlap, TIMER_GAP } from '#draw/layout';
 import { pickable } from '#draw/ring';
+import { circle, square } from '#draw/shapes';
 import { isGrant, isHeartbeat } from '#model/format';
-import { countOf } from '#model/log';
-import { clamp } from '#model/sorted';
+import { countOf, endOf } from '#model/log';
 import { pickOf } from '#text/explanations';
 import { html } from '#text/markup';
-import { colour, colourOf, shorthand } from '#text/words';
+import { colour, colourOf } from '#text/words';
 
-/** @typedef {{markup: Markup, reach: number}} Shape `reach` is half its width */
+/** @typedef {{picked: string, hasLabels: boolean, client?: {call?: Call}}} Options `client` writes the followed key */
 
 const YES = html`<path class="sign" d="M-4 0L-1 3L4 -3"/>`;
 const NO = html`<path class="sign" d="M-3 -3L3 3M3 -3L-3 3"/>`;
 const QUESTION = html`<text class="sign" y="4.5">?</text>`;
 const LABEL_HEIGHT = 17;
 
-/** @param {Motion} motion @param {Layout} layout @param {{picked: string, hasLabels: boolean}} options */
-export function drawTraffic({ flights, errands }, layout, { picked, hasLabels }) {
+/** @param {Motion} motion @param {Layout} layout @param {Options} options */
+export function drawTraffic({ flights, errands }, layout, { picked, hasLabels, client }) {
   const located = flights.flatMap((flight) => locate(flight, layout) ?? []);
   const taken = [...boxesOf(layout), ...located.map(({ place, shape }) => boxAround(place, Math.min(shape.reach, 9)))];
+  if (client) taken.push(clientBox(layout));
   const named = new Set();
   const messages = located.map(({ flight: { message, progress, loss }, place, shape }) => {
     const { body, from, to } = message;
@@ -39,9 +42,11 @@ export function drawTraffic({ flights, errands }, layout, { picked, hasLabels })
       <circle class="reach" r="7"/>${shape.markup}
       ${box && html`<text class="label" x="${box.left - place.x}" y="${box.top - place.y + 13}">${words}</text>`}</g>`;
   });
+  const own = errands.filter(({ event }) => event === client?.call?.request || event === client?.call?.response);
   // One tag for each server, or they would cover each other.
-  const latest = new Map(errands.map((errand) => [errand.event.node, errand]));
-  return html`${messages}${[...latest.values()].map((errand) => drawErrand(errand, layout))}`;
+  const others = new Map(errands.filter((one) => !own.includes(one)).map((errand) => [errand.event.node, errand]));
+  const tags = [...others.values()].map((errand) => drawErrand(errand, layout));
+  return html`${messages}${tags}${client && drawClient(client.call, own.at(-1), layout)}`;
 }
 
 /** @param {Flight} flight @param {Layout} layout */
@@ -54,17 +59,6 @@ function locate(flight, { places, radius }) {
   return { flight, place, shape: loss && progress >= 1 ? circle('hollow', NO) : shapeOf(message.body) };
 }
 
-/** @type {(style: string, sign: Markup) => Shape} */
-const circle = (style, sign) => ({ markup: html`<circle class="shape ${style}" r="8"/>${sign}`, reach: 8 });
-
-/** @param {string} style @param {string} text @returns {Shape} */
-export function square(style, text) {
-  const reach = Math.max(9, widthOf(text, '12px') / 2 + 4);
-  const markup = html`<rect class="shape ${style}" x="${-reach}" y="-9" width="${2 * reach}" height="18"/>
-    <text class="sign" y="4">${text}</text>`;
-  return { markup, reach };
-}
-
 /** @param {Body} body @returns {Shape} */
 function shapeOf(body) {
   if (isHeartbeat(body))
@@ -73,7 +67,9 @@ function shapeOf(body) {
     case 'AppendEntries': {
       const [count, last] = [countOf(body.entries), body.entries.at(-1)];
       if (!last) return square('hollow', '');
-      const { markup, reach } = square('', count === 1 && last.index < 10_000 ? String(last.index) : `×${count}`);
+      const text = count === 1 && last.index < 10_000 ? String(last.index) : `×${count}`;
+      // As in the logs, only committed entries are filled.
+      const { markup, reach } = square(endOf(last) <= body.commit ? '' : 'hollow', text);
       return { markup: html`<g class="${colour(last.term)}">${markup}</g>`, reach };
     }
     case 'AppendEntriesReply':
@@ -138,26 +134,4 @@ function placeLabel(words, { x, y, heading }, reach, layout, taken) {
     .find((one) => one.left >= 0 && one.right <= layout.width && !taken.some((other) => overlap(one, other)));
   if (box) taken.push(box);
   return box;
-}
-
-/**
- * A request on its way in, or a response on its way out. No term has given it a colour.
- * @param {Errand} errand
- * @param {Layout} layout
- */
-function drawErrand({ event, progress }, { places, radius, width }) {
-  const place = places.get(event.node);
-  if (!place) return undefined;
-  const isRequest = event.type === 'request';
-  const what = isRequest ? (event.command ? shorthand(event.command) : event.kind) : event.error ? 'failed' : 'ok';
-  const { markup, reach } = square(
-    '',
-    event.count > 1 ? `${isRequest ? event.kind : what} ×${event.count}` : what.slice(0, 14),
-  );
-  const side = place.x < width / 2 - 1 ? -1 : 1;
-  const way = radius + TIMER_GAP + reach + 2 + 24 * (isRequest ? 1 - progress : progress);
-  const x = clamp(place.x + side * way, reach, width - reach);
-  // Where the edge of the figure is in the way, it comes from the side without a caption.
-  const y = place.y + (place.isAbove ? 1 : -1) * Math.min(radius + 20, Math.abs(place.x + side * way - x) * 2);
-  return html`<g class="client" transform="translate(${x} ${y})">${markup}</g>`;
 }

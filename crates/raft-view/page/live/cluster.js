@@ -61,13 +61,19 @@ export class Cluster {
   }
 
   /**
-   * Returns the failure of a write, if any.
+   * Returns the failure of a write, if any. Call `now` first, to learn whether the server is there.
    * @param {number} id
    * @param {string} key
    * @param {string} value
    * @param {number} timeoutMs
    */
   async write(id, key, value, timeoutMs) {
+    // A browser does not reveal whether a failed request was ever sent, so none goes to a server that is gone.
+    const source = this.feed.sources.get(id);
+    if (source && this.control?.processOf(source.address) === 'down')
+      return new Failure(`n${id} is down`, undefined, false);
+    if (source?.failure && source.failure.status === undefined)
+      return new Failure(`n${id} is unreachable`, undefined, false);
     try {
       await this.nodes.write(this.addressOf(id), key, value, timeoutMs);
       return undefined;
@@ -101,11 +107,24 @@ export class Cluster {
     return isInStep && followers.length > leader.members.voters.length / 2 ? leader : undefined;
   }
 
+  /** Whether there is a leader, and all servers in its reach have applied an entry. @param {number} index */
+  hasSpread(index) {
+    const leader = this.world.leader();
+    return leader && this.world.reachedBy(leader).every((id) => this.world.server(id).applied >= index);
+  }
+
   /** Replays the sentences after a time, up to the present or up to `to`. @param {number} from */
   replay(from, to = Infinity) {
     const { film, moments } = this.history;
     const told = between(moments, from, to).filter(({ isRoutine }) => !isRoutine);
     if (told.length > 0) this.view.player.replay(told[0].t, film.timeAt(film.at(told[told.length - 1].t) + TAIL));
+    this.view.refresh();
+  }
+
+  /** Replays from the first sentence after a time, and stays at `until`. @param {number} from @param {number} until */
+  replayAndHold(from, until) {
+    const first = between(this.history.moments, from, until).find(({ isRoutine }) => !isRoutine);
+    this.view.player.replay(first?.t ?? until, until, true);
     this.view.refresh();
   }
 }

@@ -4,17 +4,20 @@
 import { post } from '#live/nodes';
 
 /** @typedef {[from: number, to: number]} Link */
+/** @typedef {'heartbeat' | 'append' | 'ack'} MessageKind */
 /**
  * @typedef {{do: 'status' | 'add'}
  *   | {do: 'kill' | 'restart' | 'pause' | 'resume' | 'remove', id: number}
  *   | {do: 'cut' | 'heal', links?: Link[]}
- *   | {do: 'delay', ms: number, links?: Link[]}} Action
+ *   | {do: 'delay', ms: number, links?: Link[]}
+ *   | {do: 'drop', message: MessageKind, link: Link}} Action
  */
 /**
  * @typedef {object} Status
  * @property {{id: number, address: string, process: 'running' | 'paused' | 'down'}[]} nodes
  * @property {Link[]} cut
  * @property {[from: number, to: number, ms: number][]} delayed
+ * @property {[from: number, to: number, message: MessageKind][]} [dropping] absent with an older supervisor
  * @property {Event[]} faults the latest, also those made from a terminal
  * @property {number} [added]
  */
@@ -35,6 +38,9 @@ export const linksBetween = (group, others) =>
           ]),
       ),
   );
+
+/** Whether `heal` has anything to do. @type {(status: Status) => boolean} */
+export const hasLinkFaults = ({ cut, delayed, dropping = [] }) => cut.length + delayed.length + dropping.length > 0;
 
 export class Control {
   /** Absent until the first response, and while there is none. @type {Status | undefined} */

@@ -26,9 +26,9 @@ export function goLive(view) {
   const cluster = new Cluster(view, feed, nodes, control);
   const [faults, writeBox, guide] = [new Faults(cluster), new WriteBox(cluster), new Guide(cluster)];
   view.drawExtras = () => {
-    // A fault or a write from elsewhere would spoil a story.
-    faults.draw(!guide.isTelling);
-    writeBox.draw(!guide.isTelling);
+    // A fault or a write from elsewhere would spoil a story, whose panel also needs their room.
+    faults.draw(!guide.isOpen);
+    writeBox.draw(!guide.isOpen);
     guide.draw();
     drawLogin(cluster);
     show('trouble', html`${troubleOf(cluster)}`);

@@ -6,6 +6,8 @@ import { html } from '#text/markup';
 import { quoted } from '#text/words';
 
 const TIMEOUT_MS = 3_000;
+/** The replay does not wait longer for a slow follower. */
+const MAX_ROUNDS = 10;
 
 export class WriteBox {
   #cluster;
@@ -39,13 +41,14 @@ export class WriteBox {
   /** @param {number} id @param {string} key @param {string} value */
   async #write(id, key, value) {
     const cluster = this.#cluster;
-    Object.assign(cluster.view, { picked: '', followed: key });
+    Object.assign(cluster.view, { picked: '', followed: { key } });
     show('remark', html`<p>Writing through n${id}…</p>`);
     const from = await cluster.now();
     const failure = await cluster.write(id, key, value, TIMEOUT_MS);
-    // The followers learn of the commit with the next heartbeat.
-    const written = await cluster.now();
-    await cluster.until(() => cluster.history.end > written + 2 * cluster.view.recording.timing.heartbeat, 10);
+    await cluster.now();
+    const index = cluster.world.leader()?.commit ?? 0;
+    // The followers learn of the commit with the next heartbeat, or later if a message is lost.
+    await cluster.until(() => failure || cluster.hasSpread(index), MAX_ROUNDS);
 
     const request = cluster
       .eventsSince('request', from)

@@ -6,14 +6,14 @@
 /** @import {Look, Server} from '#model/world' */
 import { Film } from '#model/film';
 import { direction, isHeartbeat, SECOND } from '#model/format';
-import { runAt } from '#model/log';
+import { endOf, runAt } from '#model/log';
 import { Messages } from '#model/messages';
 import { countUntil } from '#model/sorted';
-import { lookOf, World } from '#model/world';
+import { idsOf, lookOf, World } from '#model/world';
 import { Narrator } from '#text/narrator';
 
 /** @typedef {{t: number, look: Look, term: number, isInterrupted: boolean}} Phase a server's state from a time on */
-/** @typedef {{t: number, node: number, run: Run, isCommitted: boolean}} Proposal entries that a leader has appended */
+/** @typedef {{t: number, node: number, run: Run, committed?: number}} Proposal a leader's entries and their commit */
 
 /** So many events are applied, at most, to get the world at some time. */
 const CHECKPOINT_EVERY = 256;
@@ -57,10 +57,15 @@ export class History {
     return this.film.start;
   }
 
-  /** The time by which the servers that are there from the start have all reported their state. */
+  /** The time by which the first members have all reported their state, unless something notable happens earlier. */
   get opening() {
-    const firsts = [...this.lanes.values()].map((lane) => lane.find(({ look }) => look !== 'unknown')?.t ?? Infinity);
-    return Math.max(this.start, ...firsts.filter((t) => t < this.start + FIRST_POLLS));
+    const first = this.events.find((event) => event.type === 'state');
+    const reports = (first ? idsOf(first.members) : []).map(
+      (id) => this.lanes.get(id)?.find(({ look }) => look !== 'unknown')?.t ?? Infinity,
+    );
+    const reported = Math.max(this.start, ...reports.filter((t) => t < this.start + FIRST_POLLS));
+    const notable = this.moments.find(({ mark }) => mark)?.t ?? Infinity;
+    return Math.max(this.start, Math.min(reported, notable - 1));
   }
 
   get end() {
@@ -104,6 +109,8 @@ export class History {
     this.#followLane(event.t, server);
     if (event.type === 'gone') this.#followLane(event.t, this.world.server(event.peer));
 
+    const prelude = this.#narrator.foretell(event, before, this.world);
+    if (prelude) this.film.mark(prelude.t);
     const moment = this.#narrator.tell(event, before, this.world);
     if (moment) this.film.mark(moment.t);
     // Without a leader, a client retries many times a second.
@@ -130,7 +137,10 @@ export class History {
       if (!message.isRoutine) this.#highlight(event);
     }
     if (event.type === 'lost') this.#messages.lose(event);
-    if (event.type === 'fault') this.#messages.forgetRoutine();
+    if (event.type === 'fault') {
+      this.#messages.forgetRoutine();
+      for (const { t } of this.#messages.drop(event)) this.film.mark(t);
+    }
     // A killed server takes its unread events with it.
     const isKilled = event.type === 'fault' && event.fault === 'kill';
     if (event.type === 'gap' || isKilled) this.#messages.overlook(event.node);
@@ -149,16 +159,16 @@ export class History {
   /** @param {Event} event @param {Server} before @param {Server} server */
   #followProposals(event, before, server) {
     if (event.type === 'append' && server.role === 'leader' && event.entries.length > 0) {
-      const proposal = { t: event.t, node: event.node, run: event.entries[0], isCommitted: false };
+      const proposal = { t: event.t, node: event.node, run: event.entries[0] };
       this.proposals.push(proposal);
       this.#undecided.push(proposal);
     }
     if (server.commit <= before.commit) return;
-    for (const proposal of this.#undecided.filter(({ run }) => run.index <= server.commit)) {
-      const { index, term } = proposal.run;
-      proposal.isCommitted = (runAt(server, index)?.term ?? server.base.term) === term;
+    for (const proposal of this.#undecided.filter(({ run }) => endOf(run) <= server.commit)) {
+      const { run } = proposal;
+      if ((runAt(server, endOf(run))?.term ?? server.base.term) === run.term) proposal.committed = event.t;
     }
-    this.#undecided = this.#undecided.filter(({ run }) => run.index > server.commit);
+    this.#undecided = this.#undecided.filter(({ run }) => endOf(run) > server.commit);
   }
 
   /** @param {number} t @param {Server} server */

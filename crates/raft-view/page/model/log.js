@@ -22,6 +22,22 @@ export function lastIndex({ base, log }) {
 /** Returns the run with an entry, if it is recorded. @type {(server: Log, index: number) => Run | undefined} */
 export const runAt = ({ log }, index) => log.findLast((run) => run.index <= index && index <= endOf(run));
 
+/** Returns the term of an entry, if it is recorded. @type {(server: Log, index: number) => number | undefined} */
+export const termAt = (server, index) => (index === server.base.index ? server.base : runAt(server, index))?.term;
+
+/**
+ * Whether all entries in a range are no-ops of an idle leader. The no-op that opens a term is not one of those.
+ * @param {Log} server
+ * @param {number} first
+ */
+export function isIdle(server, first, last = first) {
+  for (let index = last; index >= first; index--) {
+    const run = runAt(server, index);
+    if (run?.command?.operation !== 'no-op' || termAt(server, index - 1) !== run.term) return false;
+  }
+  return true;
+}
+
 /**
  * Returns the first entry at whose index the leader has another. Each retry of a write is appended again, so later
  * entries may lie beyond the end of the leader's log.

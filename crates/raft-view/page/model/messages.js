@@ -14,6 +14,7 @@ import { isDown, lookOf } from '#model/world';
  * @property {Body} body
  * @property {number} [received]
  * @property {string} [obstacle] why it is lost, unless it is received after all
+ * @property {number} [dropped] when a fault dropped it, unless it is received after all
  * @property {boolean} [isUnobserved] whether its receiver was not recorded when it may have arrived
  * @property {boolean} isRoutine whether it only repeats the last of its kind on its link
  */
@@ -24,6 +25,13 @@ const USUAL_TRANSIT = 100;
 const MAX_TRANSIT = 3 * SECOND;
 /** A server reads its clock once for a batch of inputs, so an arrival can have an earlier time than its departure. */
 const MAX_INVERSION = 20 * MILLISECOND;
+
+/** The kind of message that each of these faults has dropped. */
+const DROPPED = new Map([
+  ['drop_heartbeat', 'Heartbeat'],
+  ['drop_append', 'AppendEntries'],
+  ['drop_ack', 'AppendEntriesReply'],
+]);
 
 /** What is known of one direction of a link. */
 class Link {
@@ -80,7 +88,8 @@ export class Messages {
     if (!isHeartbeat(body) || lookOf(world.server(to)) !== 'unknown') message.isRoutine = link.repeats(body, content);
     if (world.isCut(from, to)) message.obstacle = 'the link is cut';
     else if (isDown(world.server(to))) message.obstacle = `n${to} is down`;
-    else if (world.server(to).gap) message.isUnobserved = true;
+    // A paused server reads its messages when it resumes.
+    else if (world.server(to).gap || world.server(to).process === 'paused') message.isUnobserved = true;
     link.keepOpen(content, message);
     this.all.push(message);
     return message;
@@ -117,6 +126,19 @@ export class Messages {
     const age = (/** @type {Message} */ one) => (one.received === undefined ? t - one.t : Infinity);
     const message = this.#link(node, peer).take(JSON.stringify(body), age);
     if (message) message.obstacle ??= reason;
+  }
+
+  /**
+   * Returns the messages that a fault may have dropped. It names only their kind, but all except one will arrive.
+   * @param {EventOf<'fault'>} event
+   */
+  drop({ t, node, peer = 0, fault }) {
+    if (!DROPPED.has(fault)) return [];
+    const open = this.#link(node, peer).open.map(({ message }) => message);
+    const suspects = open.filter(
+      (one) => one.body.kind === DROPPED.get(fault) && one.received === undefined && !one.obstacle && !one.isUnobserved,
+    );
+    return suspects.map((one) => Object.assign(one, { obstacle: 'it was dropped', dropped: t, isRoutine: false }));
   }
 
   /** Notes that some of a server's latest events may be missing. @param {number} node */

@@ -1,5 +1,6 @@
 // What is moving at one time: messages on their way, clients' requests, and election timers.
 
+/** @import {Film} from '#model/film' */
 /** @import {EventOf} from '#model/format' */
 /** @import {Message} from '#model/messages' */
 /** @import {Recording} from '#model/recording' */
@@ -18,6 +19,8 @@ import { lookOf } from '#model/world';
 export const UNTIMED = 1.6;
 /** The progress up to which a lost message stays in sight. */
 const LINGER = 1.6;
+/** How long in the film a dropped message takes for a progress of 1, after it is dropped. */
+const DROP_SLOWNESS = 8;
 /** More messages than these would be a blur. */
 const MAX_FLIGHTS = 32;
 /** So many of the latest messages may still be on their way. */
@@ -25,6 +28,14 @@ const CANDIDATES = 400;
 
 /** @type {(server: Server) => boolean} */
 const hasTimer = (server) => !['leader', 'down', 'unknown'].includes(lookOf(server));
+
+/** @param {Message} message @param {Film} film @param {number} x the place of the playhead */
+function progressOf({ t, received, dropped }, film, x) {
+  const [start, end] = [film.at(t), received ?? dropped];
+  if (end === undefined) return (x - start) / UNTIMED;
+  // A message that was dropped on purpose stays in sight for the sentence about it.
+  return x < film.at(end) ? (x - start) / (film.at(end) - start) : 1 + (x - film.at(end)) / DROP_SLOWNESS;
+}
 
 /**
  * @param {Recording} recording
@@ -42,8 +53,7 @@ export function motionAt({ history, timing }, world, t, isPlaying) {
     // While quiet time rushes past, single heartbeats would only flicker.
     if (isRoutine && (received === undefined || (isPlaying && to.t - from.t > QUIET))) return [];
     if (received !== undefined && received <= t) return [];
-    const [start, loss] = [film.at(message.t), lossOf(message, history.end)];
-    const progress = (x - start) / (received === undefined ? UNTIMED : film.at(received) - start);
+    const [progress, loss] = [progressOf(message, film, x), lossOf(message, history.end)];
     return progress < (loss ? LINGER : 1) ? [{ message, progress, loss }] : [];
   });
 

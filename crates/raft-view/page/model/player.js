@@ -26,6 +26,8 @@ export class Player {
   #t = 0;
   /** Where playing ends. */
   #until = Infinity;
+  /** Whether the playhead then stays there. */
+  #holds = false;
   #sinceJump = 0;
   #recording;
   #isLive;
@@ -60,15 +62,16 @@ export class Player {
     else this.seek(this.#recording.history.end);
   }
 
-  /** Plays a stretch, and then goes to the end. @param {number} from @param {number} until */
-  replay(from, until) {
-    [this.mode, this.#t, this.#until, this.#sinceJump] = ['playing', from, until, 0];
+  /** Plays a stretch, and then goes to the end unless it `holds`. @param {number} from @param {number} until */
+  replay(from, until, holds = false) {
+    [this.mode, this.#t, this.#until, this.#holds, this.#sinceJump] = ['playing', from, until, holds, 0];
   }
 
   toggle() {
     const { opening, end } = this.#recording.history;
     if (this.mode !== 'paused') this.seek(this.t);
-    else if (this.t < end) this.replay(this.t, this.t < this.#until ? this.#until : Infinity);
+    else if (this.t < Math.min(end, this.#until)) this.replay(this.t, this.#until, this.#holds);
+    else if (this.t < end) this.replay(this.t, Infinity);
     else if (this.#isLive) this.goToEnd();
     else this.replay(opening, Infinity);
   }
@@ -98,7 +101,9 @@ export class Player {
     else this.#t = this.slowdown ? this.#afterSlowedTime(seconds) : this.#afterReading(seconds);
     const { film } = this.#recording.history;
     // The film of a live recording keeps growing by a little, so its very end is never reached.
-    if (this.mode === 'playing' && film.at(this.#t) >= film.at(this.#until) - 0.01) this.goToEnd();
+    if (film.at(this.#t) < film.at(this.#until) - 0.01) return;
+    if (this.#holds) this.seek(this.#until);
+    else this.goToEnd();
   }
 
   /** @param {number} seconds */

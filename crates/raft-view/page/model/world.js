@@ -1,8 +1,10 @@
 // The state of a cluster at one time, and how an event changes it.
 
 /** @import {Event, EventOf, Members, Position, Role, Run} from '#model/format' */
+/** @import {Followers} from '#model/progress' */
 import { direction, isGrant } from '#model/format';
-import { appended, compacted, runAt } from '#model/log';
+import { appended, compacted, runAt, termAt } from '#model/log';
+import { initialProgress, progressAfter } from '#model/progress';
 
 /**
  * A server is replaced, never changed, so that copies of a world can share it.
@@ -11,6 +13,7 @@ import { appended, compacted, runAt } from '#model/log';
  * @property {number} [incarnation] absent until its first state
  * @property {'running' | 'paused' | 'killed' | 'exited'} process `exited` is only what a peer has concluded
  * @property {number} [pausedAt]
+ * @property {number} [resumedAt]
  * @property {string} [gap] why its events are missing at present
  * @property {Role} role
  * @property {string} [reason] of its last role change
@@ -20,6 +23,7 @@ import { appended, compacted, runAt } from '#model/log';
  * @property {number} [leader]
  * @property {boolean} [isLeaderGone] whether that leader's host has refused a connection
  * @property {number[]} grants who has granted it a vote in the current round
+ * @property {Followers} followers what it knows of their logs, while it leads
  * @property {{t: number, us: number}} [timer]
  * @property {Position} base
  * @property {Run[]} log
@@ -40,6 +44,7 @@ const unknownServer = (id) => ({
   role: 'follower',
   term: 0,
   grants: [],
+  followers: new Map(),
   base: { index: 0, term: 0 },
   log: [],
   synced: 0,
@@ -123,6 +128,15 @@ export class World {
     return copies.find((run) => run?.command && run.term === term)?.command;
   }
 
+  /** Whether any server knows that an entry is committed. @param {Position} entry */
+  isCommitted({ index, term }) {
+    // Of the entries in a snapshot, only those of its last term can be told from others with the same index.
+    const isInSnapshot = (/** @type {Server} */ { base }) => index < base.index && term === base.term;
+    return [...this.servers.values()].some(
+      (one) => index <= one.commit && (termAt(one, index) === term || isInSnapshot(one)),
+    );
+  }
+
   /** Returns the voters that a server can exchange messages with, itself included. @param {Server} server */
   reachedBy({ id, members }) {
     const isLinked = (/** @type {number} */ peer) => !this.isCut(id, peer) && !this.isCut(peer, id);
@@ -150,7 +164,7 @@ export class World {
     // It stays down until its first event.
     if (fault === 'restart' && isDown(server)) this.#change(node, { process: 'exited' });
     if (fault === 'pause') this.#change(node, { process: 'paused', pausedAt: t });
-    if (fault === 'resume' && server.process === 'paused') this.#change(node, { process: 'running' });
+    if (fault === 'resume' && server.process === 'paused') this.#change(node, { process: 'running', resumedAt: t });
     if (fault === 'cut') this.cuts.add(link);
     if (fault === 'heal') this.cuts.delete(link);
     if (fault === 'heal' || fault === 'delay') this.delays.delete(link);
@@ -220,8 +234,10 @@ function changesBy(event, server) {
       return { members: event.members };
     case 'snapshot':
       return { base: event.base, log: compacted(server.log, event.base.index) };
+    case 'send':
     case 'receive':
-      return changesByVote(event, server);
+      if (server.role === 'leader') return { followers: progressAfter(event, server) };
+      return event.type === 'receive' ? changesByVote(event, server) : undefined;
     default:
       return undefined;
   }
@@ -230,7 +246,8 @@ function changesBy(event, server) {
 /** @param {EventOf<'state'>} event @param {Server} server @returns {Partial<Server>} */
 function changesByState(event, server) {
   const { incarnation, role, term, vote, leader, base, log, synced, commit, applied, members } = event;
-  const state = { incarnation, role, term, vote, leader, base, log, synced, commit, applied, members, gap: undefined };
+  const recorded = { incarnation, role, term, vote, leader, base, log, synced, commit, applied, members };
+  const state = { ...recorded, gap: undefined, followers: new Map() };
   const isRestarted = incarnation !== server.incarnation;
   if (!isRestarted && term === server.term && role === server.role) return state;
   const unknown = { reason: undefined, candidacy: undefined, timer: undefined, pendingWrite: undefined };
@@ -246,6 +263,7 @@ function changesByRole({ t, from, role, term, reason }, server) {
     vote: term === server.term ? server.vote : undefined,
     candidacy: from === 'follower' && role !== 'follower' ? { t, reason } : server.candidacy,
     grants: role === 'leader' ? server.grants : [server.id],
+    followers: role === 'leader' ? initialProgress(server, idsOf(server.members)) : new Map(),
     timer: role === 'leader' ? undefined : server.timer,
   };
 }

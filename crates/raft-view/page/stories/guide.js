@@ -7,6 +7,7 @@ import { election, splitVote } from '#stories/elections';
 import { newMember } from '#stories/membership';
 import { minority, repair } from '#stories/partitions';
 import { Stage } from '#stories/stage';
+import { firstWrite } from '#stories/write';
 import { html } from '#text/markup';
 
 /**
@@ -14,6 +15,7 @@ import { html } from '#text/markup';
  * @type {[string, (stage: Stage) => Promise<Markup>][]}
  */
 const STORIES = [
+  ['A write', firstWrite],
   ['An election', election],
   ['A split vote', splitVote],
   ['A minority refuses', minority],
@@ -41,8 +43,8 @@ export class Guide {
     }
   }
 
-  get isTelling() {
-    return this.#current !== undefined && this.#current.outcome === undefined;
+  get isOpen() {
+    return this.#current !== undefined;
   }
 
   draw() {
@@ -70,6 +72,7 @@ export class Guide {
   #close() {
     this.#current?.stage.leave();
     this.#current = undefined;
+    this.#cluster.view.followed = undefined;
     this.#cluster.view.player.goToEnd();
   }
 
@@ -78,7 +81,7 @@ export class Guide {
     this.#close();
     const current = { index, stage: new Stage(this.#cluster) };
     this.#current = current;
-    Object.assign(this.#cluster.view, { picked: '', followed: undefined });
+    this.#cluster.view.picked = '';
     show('remark', html``);
     this.#previous = this.#previous.then(async () => {
       Object.assign(current, { outcome: await tell(STORIES[index][1], current.stage) });

@@ -21,10 +21,11 @@ export async function newMember(stage) {
   const joint = await stage.expect('the joint configuration', () =>
     cluster.eventsSince('members', from).find((one) => one.members.old_voters && one.members.voters.includes(id)),
   );
-  const { term } = cluster.history.worldAt(joint.t).server(joint.node);
+  const then = cluster.history.worldAt(joint.t);
+  const entry = tile({ index: joint.index, term: then.server(joint.node).term }, then);
   cluster.replay(from);
   await stage.ask(
-    html`${stage.chip(id)} joined as a learner and copied the log. Then ${tile({ index: joint.index, term })} made the
+    html`${stage.chip(id)} joined as a learner and copied the log. Then ${entry} made the
       configuration joint, and the next entry ended that. A majority is now ${majorityOf(members.voters)} of
       ${members.voters.length}. Below is the replay. A removal takes the same two steps.`,
     `Remove n${id} again`,

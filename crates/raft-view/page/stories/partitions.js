@@ -4,12 +4,12 @@
 /** @import {Stage} from '#stories/stage' */
 import { linksBetween } from '#live/control';
 import { firstConflict, lastIndex, runAt } from '#model/log';
+import { between } from '#model/sorted';
 import { majorityOf } from '#model/world';
+import { KEY } from '#stories/stage';
 import { html, listed } from '#text/markup';
-import { quoted, tile } from '#text/words';
+import { quoted, struckTile, tile } from '#text/words';
 
-/** The only key that the stories write. */
-const KEY = 'story';
 /** How long a write without a majority waits. */
 const FUTILE_MS = 1_000;
 
@@ -21,7 +21,7 @@ function minorityWith({ id, members: { voters } }) {
 /** @param {Stage} stage */
 export async function minority(stage) {
   const { cluster } = stage;
-  const { voters } = cluster.world.members();
+  const { voters } = (await stage.followKey()).members;
   const needed = `${majorityOf(voters)} of ${voters.length}`;
   await stage.ask(
     html`A write counts only once a <em>majority</em> has it on disk: ${needed} servers. Any two majorities share a
@@ -58,7 +58,7 @@ export async function minority(stage) {
 
   const accepted = await cluster.now();
   await stage.write(leader.id, KEY, 'C');
-  await cluster.feed.next();
+  await stage.agreement();
   cluster.replay(accepted);
   await stage.ask(
     html`That succeeded: ${needed} servers have ${quoted('C')} on disk. The log of
@@ -83,6 +83,7 @@ export async function minority(stage) {
 /** @param {Stage} stage */
 export async function repair(stage) {
   const { cluster } = stage;
+  await stage.followKey();
   await stage.ask(
     html`A leader that is cut off does not know it at first, and still appends what clients send. This cuts the leader
       off, and at once asks it to set ${quoted(KEY)} to ${quoted('D')}.`,
@@ -104,15 +105,15 @@ export async function repair(stage) {
   const leader = await stage.leader();
   cluster.replay(from);
   await stage.ask(
-    html`${stage.chip(old.id)} appended ${tile(stray)} but could not commit it, and its client got no success. Meanwhile
-      ${stage.chip(leader.id)} was elected, and put another entry at index ${stray.index}: the logs conflict. Below is
-      the replay.`,
+    html`${stage.chip(old.id)} appended ${tile(stray, cluster.world)} but could not commit it, and its client got no
+      success. Meanwhile ${stage.chip(leader.id)} was elected, and put another entry at index ${stray.index}: the logs
+      conflict. Below is the replay.`,
     `Write through n${leader.id}`,
   );
 
   const written = await cluster.now();
   await stage.write(leader.id, KEY, 'E');
-  await cluster.feed.next();
+  await stage.agreement();
   cluster.replay(written);
   await stage.ask(
     html`The majority has committed ${quoted('E')}. Compare the logs at index ${stray.index}: the same index, but
@@ -126,8 +127,19 @@ export async function repair(stage) {
     const server = cluster.world.server(old.id);
     return lastIndex(server) >= stray.index && runAt(server, stray.index)?.term !== stray.term;
   });
-  cluster.replay(healed);
-  return html`The leader found the last entry on which both logs agree, and ${stage.chip(old.id)} replaced everything
-    after it. ${tile(stray)} is gone. That is safe: it was never committed, so no client was told that it had
-    succeeded.`;
+  await stage.agreement();
+  // A busy server may not have recorded that step.
+  const conflict = between(cluster.history.moments, healed, Infinity).find(({ strikes }) => strikes?.node === old.id);
+  if (conflict) {
+    cluster.replayAndHold(healed, conflict.t);
+    await stage.ask(
+      html`The leader finds the last entry on which its log and that of ${stage.chip(old.id)} agree, and sends what
+        follows. The replay stops just before the repair, with ${struckTile(stray)} struck out. Its cell was never
+        filled: it was never committed, and no server has applied ${quoted('D')}.`,
+      'Replace the entry',
+    );
+  }
+  cluster.replay(conflict?.t ?? healed);
+  return html`${stage.chip(old.id)} replaced everything after the last entry on which both logs agreed, and
+    ${struckTile(stray)} is gone. That is safe: it was never committed, so no client was told that it had succeeded.`;
 }

@@ -4,10 +4,14 @@
 /** @import {Action} from '#live/control' */
 /** @import {Server} from '#model/world' */
 /** @import {Markup} from '#text/markup' */
+import { hasLinkFaults } from '#live/control';
 import { html } from '#text/markup';
 import { chip } from '#text/words';
 
 /** @typedef {{text: Markup, button?: string, proceed?: () => void}} Prompt */
+
+/** The only key that the stories write. */
+export const KEY = 'story';
 
 /** About a minute. Only a cluster in real trouble takes that long. */
 const PATIENCE_ROUNDS = 240;
@@ -87,9 +91,9 @@ export class Stage {
 
   /** Ends all faults. */
   async endFaults() {
-    const { nodes, cut, delayed } = await this.cluster.act({ do: 'status' });
-    if (cut.length + delayed.length > 0) await this.cluster.act({ do: 'heal' });
-    for (const { id, process } of nodes) {
+    const status = await this.cluster.act({ do: 'status' });
+    if (hasLinkFaults(status)) await this.cluster.act({ do: 'heal' });
+    for (const { id, process } of status.nodes) {
       if (process !== 'running') await this.cluster.act({ do: process === 'down' ? 'restart' : 'resume', id });
     }
   }
@@ -118,6 +122,21 @@ export class Stage {
       this.say(html`This time ${miss}. That is chance, so the story tries again: attempt ${attempt + 1}…`);
     }
     throw new Error(`in ${MAX_ATTEMPTS} attempts, ${miss}`);
+  }
+
+  /** Has the page draw the client and each server's value of the stories' key. Returns the leader. */
+  async followKey() {
+    // The key may have been written before the entries that the page has.
+    const value = await this.read((await this.leader()).id, KEY);
+    const leader = await this.leader();
+    this.cluster.view.followed = { key: KEY, known: { index: leader.commit, value } };
+    return leader;
+  }
+
+  /** Waits until all servers in the leader's reach have applied what is committed by now. */
+  async agreement() {
+    const index = (await this.leader()).commit;
+    await this.expect('the replication', () => this.cluster.hasSpread(index));
   }
 
   /** Writes until it succeeds. @param {number} id @param {string} key @param {string} value */

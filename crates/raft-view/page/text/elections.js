@@ -52,11 +52,11 @@ const ROLE_CHANGES = {
     mark: `election, term ${term}`,
   }),
 
-  election_won: ({ node, term }, { me, server }) => ({
+  election_won: ({ node, term }, { me, server, world }) => ({
     section: '§ 3.6.2',
     text: html`With ${server.grants.length} of ${votersOf(server.members).length} votes, ${me} leads term ${term}. It
-      appends a no-op, ${tile({ index: lastIndex(server) + 1, term })}: once that is committed, so is everything before
-      it.`,
+      appends a no-op, ${tile({ index: lastIndex(server) + 1, term }, world)}: once that is committed, so is everything
+      before it.`,
     mark: `n${node} leads term ${term}`,
   }),
 
@@ -128,18 +128,23 @@ export function tellVote({ peer, message }, { me, server, world }) {
   const { kind, cause, term, reason } = message;
   const [candidate, isPreVote] = [chip(world.server(peer)), kind === 'PreVoteReply'];
   const once = `${kind} ${cause} ${peer} ${term}`;
+  const isLeader = server.role === 'leader';
   if (isGrant(message)) {
+    const silence = isLeader ? 'has lost contact with its majority' : 'hears no leader either';
     const text = isPreVote
-      ? html`${me} hears no leader either, and would vote for ${candidate}. That promises nothing yet.`
+      ? html`${me} ${silence}, and would vote for ${candidate}. That promises nothing yet.`
       : html`${me} grants its only vote of term ${term} to ${candidate}, whose log is at least as up-to-date as its
         own.`;
     return { section: isPreVote ? '§ 9.6' : '§ 3.6.1', text, once };
   }
   const denies = html`${me} denies ${candidate} its ${isPreVote ? 'pre-vote' : 'vote'}`;
   const chosen = server.vote === server.id ? 'itself' : chip(world.server(server.vote ?? 0));
+  const contact = isLeader
+    ? html`it is the leader itself, and a majority still follows it.`
+    : html`it still hears from the leader. One server’s timeout cannot depose a leader that works.`;
   /** @type {Map<string, Sentence>} */
   const denials = new Map([
-    ['hears_leader', { section: '§ 4.2.3', text: html`${denies}: it has heard from a leader too recently.` }],
+    ['hears_leader', { section: '§ 4.2.3', text: html`${denies}: ${contact}` }],
     ['stale_term', { section: '§ 3.3', text: html`${denies}: term ${term} has already begun.` }],
     ['voted', { section: '§ 3.4', text: html`${denies}: it has one vote in term ${term}, and gave it to ${chosen}.` }],
     [

@@ -1,17 +1,20 @@
 // What the note says about the thing that was clicked, or about the key that is followed.
 
+/** @import {Followed} from '#model/following' */
 /** @import {Body} from '#model/format' */
 /** @import {History} from '#model/history' */
 /** @import {Message} from '#model/messages' */
 /** @import {Server, World} from '#model/world' */
 /** @import {Sentence} from '#text/narrator' */
+import { valueOn } from '#model/following';
 import { direction, isGrant, SECOND } from '#model/format';
-import { lastIndex, runAt } from '#model/log';
+import { isIdle, lastIndex, runAt } from '#model/log';
 import { lossOf } from '#model/messages';
 import { between } from '#model/sorted';
 import { isDown, lookOf } from '#model/world';
+import { IDLE_PURPOSE, purposeOf } from '#text/commands';
 import { html, listed } from '#text/markup';
-import { chip, configuration, deed, duration, entries, quoted, tile } from '#text/words';
+import { chip, configuration, duration, entries, quoted, tile } from '#text/words';
 
 /** @typedef {{history: History, world: World, t: number}} Context */
 
@@ -30,6 +33,7 @@ export function explain(pick, context) {
   if (kind === 'server') return explainServer(server, context);
   if (kind === 'link') return explainLink(a, b, context);
   if (kind === 'entry') return explainEntry(server, b, c, context);
+  if (kind === 'progress') return explainProgress(server, context);
   if (kind === 'earlier') return explainEarlier(server);
   const message = kind === 'message' && between(context.history.messages, c - 1, c).find((one) => pickOf(one) === pick);
   return message ? explainMessage(message, context) : undefined;
@@ -50,7 +54,7 @@ function explainServer(server, { t }) {
   let rule = left !== undefined && `It asks for votes in ${duration(left)}, unless it hears from a leader first.`;
   if (role === 'leader') rule = 'It steps down if it learns of a later term, or loses contact with a majority.';
   if (isLearner) rule = 'It gets the log, but has no vote.';
-  if (server.process === 'paused') rule = 'Its process is paused.';
+  if (server.process === 'paused') rule = 'Its process is paused: it sends nothing, and notices nothing.';
   return {
     section: isLearner ? '§ 4.2.1' : '§ 3.4',
     text: html`${chip(server)} is a ${isLearner ? 'learner' : role} in term
@@ -90,18 +94,38 @@ function explainEntry(server, first, index, { world }) {
   const run = runAt(server, index);
   if (!run) return undefined;
   const holders = world.shown().filter((one) => runAt(one, index)?.term === run.term);
-  const isCommitted = holders.some((one) => one.commit >= index);
-  const command = world.commandAt(server, index);
-  let content = command && html`: ${command.key === undefined ? command.operation : deed(command)}`;
-  if (command?.operation === 'no-op') content = html`: a no-op, which a leader appends to commit what came before`;
-  if (run.members) content = html`: a configuration with ${configuration(run.members)}`;
+  const isCommitted = world.isCommitted({ index, term: run.term });
   let fate = 'Not committed: another leader may replace it.';
   const though = index > server.commit ? `, though n${server.id} does not know yet` : '';
   if (isCommitted) fate = `Committed${though}: every later leader has it.`;
+  const content = contentOf(server, first, index, world);
   return {
     section: isCommitted ? '§ 3.6.1' : '§ 3.5',
-    text: html`${first < index ? `Entries from ${first} up to` : 'Entry'} ${tile({ index, term: run.term })} of term
-      ${run.term}${first === index && content}. In the log of ${listed(holders.map(chip))}. ${fate}`,
+    text: html`${first < index ? `Entries from ${first} up to` : 'Entry'} ${tile({ index, term: run.term }, world)} of
+      term ${run.term}${content ? html`: ${content}` : '.'} In the log of ${listed(holders.map(chip))}. ${fate}`,
+  };
+}
+
+/** @param {Server} server @param {number} first @param {number} index @param {World} world */
+function contentOf(server, first, index, world) {
+  if (isIdle(server, first, index))
+    return html`${first < index ? 'each is a' : 'a'} no-op of an idle leader. ${IDLE_PURPOSE}`;
+  if (first < index) return undefined;
+  const [members, command] = [runAt(server, index)?.members, world.commandAt(server, index)];
+  if (members) return html`a configuration with ${configuration(members)}.`;
+  return command && html`${purposeOf(command)}.`;
+}
+
+/** @param {Server} follower @param {Context} context @returns {Sentence | undefined} */
+function explainProgress(follower, { world }) {
+  const leader = world.leader();
+  const { match, next } = leader?.followers.get(follower.id) ?? {};
+  if (!leader || match === undefined || next === undefined) return undefined;
+  return {
+    section: '§ 3.5',
+    text: html`${chip(leader)} knows that ${chip(follower)} has its log up to index ${match} on disk: the <em>match
+      index</em>, which counts towards a majority. It will send entry ${next} next: the <em>next index</em>, a guess
+      that it lowers when ${chip(follower)} rejects entries.`,
   };
 }
 
@@ -121,7 +145,7 @@ function explainMessage(message, { history, world }) {
   const loss = lossOf(message, history.end);
   let fate = loss ? `lost: ${loss}` : 'its arrival is not recorded';
   if (received !== undefined) fate = `delivered in ${duration(received - t)}`;
-  const { section, text } = meaningOf(body);
+  const { section, text } = meaningOf(body, world);
   return {
     section,
     text: html`${body.kind} from ${chip(world.server(from))} to
@@ -129,25 +153,25 @@ function explainMessage(message, { history, world }) {
   };
 }
 
-/** @param {Body} body @returns {Sentence} */
-function meaningOf(body) {
+/** @param {Body} body @param {World} world @returns {Sentence} */
+function meaningOf(body, world) {
   switch (body.kind) {
     case 'PreVote':
       return {
         section: '§ 9.6',
-        text: html`My log ends with ${tile(body.last)}. Would you vote for me in term ${body.term + 1}?`,
+        text: html`My log ends with ${tile(body.last, world)}. Would you vote for me in term ${body.term + 1}?`,
       };
     case 'RequestVote':
-      return { section: '§ 3.4', text: html`My log ends with ${tile(body.last)}. I request your vote.` };
+      return { section: '§ 3.4', text: html`My log ends with ${tile(body.last, world)}. I request your vote.` };
     case 'PreVoteReply':
       return { section: '§ 9.6', text: isGrant(body) ? html`I would vote for you.` : html`Pre-vote ${body.reason}.` };
     case 'RequestVoteReply':
       return { section: '§ 3.6.1', text: html`Vote ${body.reason}.` };
     case 'AppendEntries': {
-      const then = body.entries.length > 0 ? html`append ${entries(body.entries)}` : 'acknowledge it';
+      const then = body.entries.length > 0 ? html`append ${entries(body.entries, world)}` : 'acknowledge it';
       return {
         section: '§ 3.5',
-        text: html`If you have ${tile(body.prev)} of term ${body.prev.term}, ${then}. My commit index is
+        text: html`If you have ${tile(body.prev, world)} of term ${body.prev.term}, ${then}. My commit index is
           ${body.commit}.`,
       };
     }
@@ -164,7 +188,10 @@ function meaningOf(body) {
     case 'HeartbeatReply':
       return { section: '§ 6.2', text: html`I received your heartbeat. My term is ${body.term}.` };
     case 'InstallSnapshot':
-      return { section: '§ 5.1', text: html`Here is my snapshot up to ${tile(body.last)}, from byte ${body.offset}.` };
+      return {
+        section: '§ 5.1',
+        text: html`Here is my snapshot up to ${tile(body.last, world)}, from byte ${body.offset}.`,
+      };
     case 'InstallSnapshotReply':
       return { section: '§ 5.1', text: html`Continue at byte ${body.offset}.` };
     case 'SnapshotRequest':
@@ -185,21 +212,21 @@ function meaningOf(body) {
 }
 
 /**
- * Says where the latest write of a key has been applied.
- * @param {string} key
+ * Says which value of a key each server has applied.
+ * @param {Followed} followed
  * @param {World} world
  * @returns {Sentence}
  */
-export function explainKey(key, world) {
+export function explainKey(followed, world) {
   const running = world.shown().filter((server) => !isDown(server));
-  const writes = running
-    .flatMap(({ log }) => log.filter(({ command }) => command?.operation === 'set' && command.key === key))
-    .sort((a, b) => a.index - b.index);
-  if (writes.length === 0) return { text: html`None of the latest entries sets ${quoted(key)}.` };
-  const reads = running.map((server) => {
-    const last = writes.findLast(({ index, term }) => index <= server.applied && runAt(server, index)?.term === term);
-    const value = last ? quoted(last.command?.value ?? '…') : 'its earlier state';
-    return html`${value} on ${chip(server)}`;
+  const values = running.map((server) => valueOn(followed, server, world));
+  if (values.every((value) => value === undefined))
+    return { text: html`The latest entries do not show the value of ${quoted(followed.key)}.` };
+  const reads = [...new Set(values)].map((value) => {
+    const found = value === undefined ? 'an unknown value' : value === null ? 'nothing' : quoted(value);
+    return html`${found} on ${listed(running.filter((_, i) => values[i] === value).map(chip))}`;
   });
-  return { text: html`A local read of ${quoted(key)} finds ${listed(reads)}.` };
+  return {
+    text: html`A local read of ${quoted(followed.key)} finds ${reads.map((read, i) => [i > 0 && '; ', read])}.`,
+  };
 }

@@ -8,9 +8,10 @@ import { html, listed } from '#text/markup';
 import { chip, names } from '#text/words';
 
 /** @param {EventOf<'fault'>} event @param {Scene} scene @returns {Sentence | undefined} */
-export function tellFault({ node, fault, ms }, { me, before, world }) {
+export function tellFault({ node, fault, peer = 0, ms }, { me, before, world }) {
   const isLeader = before.role === 'leader';
   const who = isLeader ? html`The leader, ${me},` : me;
+  const other = chip(world.server(peer));
   switch (fault) {
     case 'kill':
       return {
@@ -42,6 +43,27 @@ export function tellFault({ node, fault, ms }, { me, before, world }) {
       const text = ms ? html`Messages on the marked links now take ${ms} ms longer.` : html`The delay ends.`;
       return { text, mark: ms ? `${ms} ms delay` : undefined, replaces: 'delay' };
     }
+    case 'drop_heartbeat':
+      return {
+        section: '§ 3.4',
+        text: html`The network drops a heartbeat from ${me} to ${other}. An election timeout lasts for several
+          heartbeats, so that one lost heartbeat does no harm.`,
+        mark: 'heartbeat dropped',
+      };
+    case 'drop_append':
+      return {
+        section: '§ 3.5',
+        text: html`The network drops the entries that ${me} has sent to ${other}. Neither is told. The leader will find
+          out when ${other} rejects what should follow them.`,
+        mark: 'entry dropped',
+      };
+    case 'drop_ack':
+      return {
+        section: '§ 3.5',
+        text: html`The network drops an acknowledgement of ${me}. It has the entries, but ${other} cannot count them:
+          its match index stays behind until the next acknowledgement.`,
+        mark: 'ack dropped',
+      };
     default:
       return undefined;
   }
@@ -50,6 +72,17 @@ export function tellFault({ node, fault, ms }, { me, before, world }) {
 /** @param {World} world @returns {Sentence} */
 function tellCuts(world) {
   const { voters } = world.members();
+  const leader = world.leader();
+  const unheard = voters.filter((id) => leader && world.isCut(leader.id, id));
+  if (leader && unheard.length > 0 && unheard.length === world.cuts.size) {
+    const [servers, timers] = [unheard.map((id) => chip(world.server(id))), unheard.length > 1 ? 'timers' : 'timer'];
+    return {
+      section: '§ 3.4',
+      text: html`The messages of the leader, ${chip(leader)}, no longer reach ${listed(servers)}. Without heartbeats,
+        nothing resets the election ${timers}.`,
+      mark: `no heartbeats for ${names(unheard)}`,
+    };
+  }
   const hasMajority = (/** @type {number} */ id) =>
     voters.filter((peer) => !world.isCut(id, peer) && !world.isCut(peer, id)).length >= majorityOf(voters);
   const minority = voters.filter((id) => !hasMajority(id));

@@ -8,7 +8,7 @@ import { MILLISECOND } from '#model/format';
 import { tellGone, tellRole, tellVote } from '#text/elections';
 import { tellFault, tellRestart } from '#text/faults';
 import { html } from '#text/markup';
-import { tellLogMessage, tellMembers, tellRepair, tellSnapshot } from '#text/replication';
+import { tellBacklog, tellConflict, tellLogMessage, tellMembers, tellRepair, tellSnapshot } from '#text/replication';
 import { Requests } from '#text/requests';
 import { chip } from '#text/words';
 
@@ -20,6 +20,7 @@ import { chip } from '#text/words';
  * @property {string} [mark] its label in the timeline
  * @property {boolean} [isRoutine] whether a replay may end before it
  * @property {string} [once] sentences with the same value are told once, until the next fault
+ * @property {{node: number, index: number}} [strikes] this server's entries from this index on are drawn struck out
  * @property {string} [replaces] it replaces a sentence with the same value just before it
  */
 /** @typedef {Sentence & {t: number}} Moment */
@@ -54,6 +55,23 @@ export class Narrator {
     this.#start = start;
   }
 
+  /**
+   * Returns the moment that an event adds just before itself, if any. A conflict is gone once it is repaired, so it can
+   * be shown only then.
+   * @param {Event} event
+   * @param {Server} before
+   * @param {World} world
+   */
+  foretell(event, before, world) {
+    const sentence = event.type === 'append' && tellConflict(event, new Scene(before, world));
+    if (!sentence) return undefined;
+    const place = this.moments.findLastIndex(({ t }) => t < event.t) + 1;
+    // Each sentence needs an instant of its own.
+    const moment = { ...sentence, t: Math.max(event.t - 1, ((this.moments[place - 1]?.t ?? -Infinity) + event.t) / 2) };
+    this.moments.splice(place, 0, moment);
+    return moment;
+  }
+
   /** Returns the moment that an event adds, if any. @param {Event} event @param {Server} before @param {World} world */
   tell(event, before, world) {
     if (event.type === 'fault' && event.t === this.#start) return undefined;
@@ -75,7 +93,7 @@ export class Narrator {
   #sentence(event, scene) {
     switch (event.type) {
       case 'state':
-        return tellRestart(event, scene);
+        return tellRestart(event, scene) ?? tellBacklog(event, scene);
       case 'fault':
         return tellFault(event, scene);
       case 'gone':

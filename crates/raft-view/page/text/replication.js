@@ -1,25 +1,68 @@
 // The sentences about logs that differ: rejections, repairs and snapshots. And those about configurations.
 
 /** @import {EventOf} from '#model/format' */
+/** @import {Server} from '#model/world' */
 /** @import {Scene, Sentence} from '#text/narrator' */
+import { SECOND } from '#model/format';
 import { countOf, endOf, lastIndex, runAt } from '#model/log';
 import { idsOf, majorityOf } from '#model/world';
 import { html, listed } from '#text/markup';
-import { chip, entries, names, tile } from '#text/words';
+import { chip, entries, names, struckTile, tile } from '#text/words';
+
+/** A server that resumes has worked through its backlog within this time. */
+const BACKLOG = SECOND;
+
+/** Returns the first entry that an append replaces. @param {EventOf<'append'>} event @param {Server} before */
+function replacedBy({ entries: [run] }, before) {
+  const own = run && runAt(before, run.index);
+  return own && own.term !== run.term ? { index: run.index, term: own.term } : undefined;
+}
+
+/**
+ * Describes the logs just before an append that replaces entries.
+ * @param {EventOf<'append'>} event
+ * @param {Scene} scene
+ * @returns {Sentence | undefined}
+ */
+export function tellConflict(event, { me, before, world }) {
+  const [own, [run]] = [replacedBy(event, before), event.entries];
+  if (!own) return undefined;
+  const what = lastIndex(before) > own.index ? 'its own from there on' : 'its own';
+  const text = html`The logs conflict: ${me} has ${struckTile(own)} of term ${own.term}, but the leader has
+    ${tile(run, world)} of term ${run.term}. The leader’s log wins, so ${me} strikes out ${what}.`;
+  return { section: '§ 3.5', text, mark: 'log repaired', strikes: { node: event.node, index: own.index } };
+}
 
 /** @param {EventOf<'append'>} event of a follower @param {Scene} scene @returns {Sentence | undefined} */
-export function tellRepair({ node, entries: runs }, scene) {
-  const [[run], { before, server, world }] = [runs, scene];
-  if (!run) return undefined;
-  const replaced = runAt(before, run.index);
-  if (replaced && replaced.term !== run.term) {
-    const text = html`The logs match up to index ${run.index - 1}. ${scene.me} replaces its
-      ${tile({ ...run, term: replaced.term })} with the leader’s ${tile(run)}. What it discards was never committed.`;
-    return { section: '§ 3.5', text, mark: 'log repaired' };
+export function tellRepair(event, { me, before, server, world }) {
+  const { node, entries: runs } = event;
+  if (runs.length === 0) return undefined;
+  const own = replacedBy(event, before);
+  if (own) {
+    const text = html`${me} appends the leader’s ${entries(runs, world)} instead. That is safe: ${struckTile(own)} was
+      never committed, so no client was told that it had succeeded.`;
+    return { section: '§ 3.5', text };
   }
-  if (countOf(runs) === 1 || endOf(runs[runs.length - 1]) > world.server(server.leader ?? node).commit)
-    return undefined;
-  const text = html`${scene.me} catches up: it appends ${entries(runs)}, which were committed without it.`;
+  // A single entry often arrives just after its commit. It is late only if another follower knows of that already.
+  const witnesses = world.shown().filter(({ id, commit }) => id !== node && commit >= endOf(runs[runs.length - 1]));
+  const isSingle = countOf(runs) === 1;
+  if (witnesses.length < (isSingle ? 2 : 1)) return undefined;
+  const text = html`${me} catches up: it appends ${entries(runs, world)}, which ${isSingle ? 'was' : 'were'} committed
+    without it.`;
+  return { section: '§ 3.5', text, mark: `n${node} catches up`, once: `catches up ${node} ${server.term}` };
+}
+
+/**
+ * A server that resumes has more messages waiting than it records, so only its next state shows what it has appended.
+ * @param {EventOf<'state'>} event
+ * @param {Scene} scene
+ * @returns {Sentence | undefined}
+ */
+export function tellBacklog({ t, node }, { me, before, server, world }) {
+  const last = runAt(server, lastIndex(server));
+  if (t > (before.resumedAt ?? -Infinity) + BACKLOG || !last || endOf(last) <= lastIndex(before)) return undefined;
+  const text = html`${me} has worked through the messages that were waiting for it, and has caught up to entry
+    ${tile({ index: endOf(last), term: last.term }, world)}.`;
   return { section: '§ 3.5', text, mark: `n${node} catches up`, once: `catches up ${node} ${server.term}` };
 }
 
@@ -29,7 +72,7 @@ export function tellLogMessage({ node, peer, message }, scene) {
   const other = world.server(peer);
   if (message.kind === 'InstallSnapshot' && other.process === 'running' && !world.isCut(node, peer)) {
     const text = html`${chip(other)} needs entries that ${scene.me} has compacted. It gets a snapshot, up to
-      ${tile(message.last)}.`;
+      ${tile(message.last, world)}.`;
     return { section: '§ 5.1', text, mark: `snapshot to n${peer}`, once: `snapshot ${peer} ${message.last.index}` };
   }
   if (message.kind === 'TimeoutNow') {
@@ -42,24 +85,27 @@ export function tellLogMessage({ node, peer, message }, scene) {
   // A rejection waits for the disk, and the entry may have come meanwhile.
   if (own?.term === prev.term) return undefined;
   const length = lastIndex(server) > 0 ? `ends at index ${lastIndex(server)}` : 'is empty';
-  const why = own ? html`its own ${tile({ ...prev, term: own.term })} is of term ${own.term}` : `its log ${length}`;
+  const why = own
+    ? html`its own ${tile({ ...prev, term: own.term }, world)} is of term ${own.term}`
+    : `its log ${length}`;
   return {
     section: '§ 3.5',
-    text: html`${scene.me} rejects what should follow ${tile(prev)}: ${why}. ${chip(other)} will retry further back.`,
+    text: html`${scene.me} rejects what should follow ${tile(prev, world)}: ${why}. ${chip(other)} lowers its next
+      index, and retries further back.`,
     once: `rejects ${node} ${message.term} ${message.hint?.index}`,
   };
 }
 
 /** @param {EventOf<'snapshot'>} event @param {Scene} scene @returns {Sentence | undefined} */
-export function tellSnapshot({ base, installed }, { me }) {
+export function tellSnapshot({ base, installed }, { me, world }) {
   if (!installed) return undefined;
-  return { section: '§ 5.1', text: html`${me} installs the snapshot in place of its log up to ${tile(base)}.` };
+  return { section: '§ 5.1', text: html`${me} installs the snapshot in place of its log up to ${tile(base, world)}.` };
 }
 
 /** @param {EventOf<'members'>} event @param {Scene} scene @returns {Sentence | undefined} */
 export function tellMembers({ index, members }, { me, before, server, world }) {
   if (server.role !== 'leader') return undefined;
-  const entry = tile({ index, term: server.term });
+  const entry = tile({ index, term: server.term }, world);
   const { voters, old_voters: old } = members;
   if (old) {
     const text = html`${me} appends ${entry}, a joint configuration. Every decision now needs two majorities:

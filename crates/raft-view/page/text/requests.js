@@ -1,13 +1,14 @@
 // The sentences about clients' requests. One at a time is told from the request to the response; where they crowd, a
 // few examples are, and then only a rate.
 
-/** @import {Command, EventOf, Run} from '#model/format' */
+/** @import {EventOf, Run} from '#model/format' */
 /** @import {Scene, Sentence} from '#text/narrator' */
 import { MILLISECOND, SECOND } from '#model/format';
-import { lastIndex, runAt } from '#model/log';
-import { majorityOf } from '#model/world';
+import { isIdle, lastIndex, runAt } from '#model/log';
+import { idsOf, majorityOf } from '#model/world';
+import { deed, IDLE_PURPOSE, isInternal } from '#text/commands';
 import { html } from '#text/markup';
-import { chip, deed, duration, entries, roughly, tile } from '#text/words';
+import { chip, duration, entries, roughly, tile } from '#text/words';
 
 /** A request is always told after so long without another of its kind. */
 const CALM = 300 * MILLISECOND;
@@ -19,9 +20,6 @@ const EXAMPLE_SPACING = 100 * MILLISECOND;
 const OVERLAP = 5 * MILLISECOND;
 /** A later response is one to another request with the same ID, after a restart. */
 const MAX_DURATION = 5 * SECOND;
-
-/** Whether a server has proposed a command by itself. @type {(command?: Command) => boolean} */
-const isInternal = (command) => ['quota', 'compact', 'expire'].includes(command?.operation ?? '');
 
 export class Requests {
   /** The request that is being told. @type {EventOf<'request'> | undefined} */
@@ -86,7 +84,10 @@ export class Requests {
       return { section: '§ 6.4', text };
     }
     if (error === undefined) {
-      return { section: '§ 3.5', text: html`Only now does ${me} report success to the client, after ${took}.` };
+      // A follower that has forwarded a write may respond before it has applied it.
+      const cause = server.role === 'leader' ? 'has applied the entry to its data' : 'has heard from the leader';
+      const text = html`${me} ${cause}. Only now does it report success to the client, after ${took}.`;
+      return { section: '§ 3.5', text };
     }
     const [{ voters }, reached] = [server.members, world.reachedBy(server).length];
     const failure = { logged: `the client gets “${error}”`, once: `fails ${node} ${kind}` };
@@ -101,6 +102,11 @@ export class Requests {
   tellProposal({ t, entries: runs }, scene) {
     const [run] = runs;
     if (!run || run.members || isInternal(run.command)) return undefined;
+    const { me, server, world } = scene;
+    if (isIdle(server, run.index)) {
+      const text = html`${me} has nothing to write, and appends a no-op, ${tile(run, world)}. ${IDLE_PURPOSE}`;
+      return { text, isRoutine: true, once: 'idle' };
+    }
     // The election has a sentence of its own.
     if (run.command?.operation === 'no-op') {
       this.#entry = run;
@@ -110,12 +116,11 @@ export class Requests {
     this.#awaitsEntry = false;
     if (!isAwaited && !this.#admits('write', t)) return this.#tellRate(t, scene);
     this.#entry = run;
-    const { me, server, world } = scene;
-    const text =
-      world.reachedBy(server).length < majorityOf(server.members.voters)
-        ? html`${me} appends ${entries(runs)}, but cannot get it to a majority. It stays uncommitted.`
-        : html`${me} appends ${entries(runs)} and sends it to the followers. It is not committed yet.`;
-    return { section: '§ 3.5', text };
+    const appends = html`${me} appends ${entries(runs, world)} to its log`;
+    if (world.reachedBy(server).length < majorityOf(server.members.voters))
+      return { section: '§ 3.5', text: html`${appends}, but cannot commit that without a majority.` };
+    const sends = idsOf(server.members).length > 1 && ', and sends a copy to each follower';
+    return { section: '§ 3.5', text: html`${appends}${sends}. Until that is committed, the client waits.` };
   }
 
   /** Tells the rate again only if it has halved or doubled. @param {number} t @param {Scene} scene */
@@ -136,30 +141,30 @@ export class Requests {
     const entry = this.#entry;
     if (!entry || run?.index !== entry.index || run.term !== entry.term) return undefined;
     if (entry.command?.operation === 'no-op') return undefined;
-    const text = html`The entry before ${tile(run)} matches the leader’s, so ${scene.me} appends it. It acknowledges
-      once the entry is on its disk.`;
+    const text = html`The log of ${scene.me} matches the leader’s so far, so it appends ${tile(run, scene.world)} too.
+      It acknowledges once the entry is on its disk.`;
     return { section: '§ 3.5', text, once: `copy ${run.index}` };
   }
 
   /** @param {EventOf<'commit'>} event @param {Scene} scene @returns {Sentence | undefined} */
   tellCommit({ index }, scene) {
-    const [entry, { before, server }] = [this.#entry, scene];
+    const [entry, { before, server, world }] = [this.#entry, scene];
     if (!entry || before.commit >= entry.index || index < entry.index) return undefined;
     if (runAt(server, entry.index)?.term !== entry.term) return undefined;
     if (server.role !== 'leader') {
       this.#entry = undefined;
-      const text = html`The leader’s next message carries its commit index. So ${scene.me} learns that ${tile(entry)}
-        is committed, and applies it.`;
+      const text = html`The leader’s next message carries its commit index. So ${scene.me} learns that
+        ${tile(entry, world)} is committed, and applies it to its own copy of the data.`;
       return { section: '§ 3.5', text };
     }
     if (entry.command?.operation === 'no-op') {
-      const text = html`${tile(entry)} is on the disks of a majority: committed, and with it everything before.
+      const text = html`${tile(entry, world)} is on the disks of a majority: committed, and with it everything before.
         ${scene.me} now serves reads and writes.`;
       return { section: '§ 3.6.2', text };
     }
     const { voters } = server.members;
-    const text = html`${tile(entry)} is on the disks of a majority, ${majorityOf(voters)} of ${voters.length}. That
-      makes it committed: every later leader will have it.`;
+    const text = html`${tile(entry, world)} is on the disks of a majority, ${majorityOf(voters)} of ${voters.length}.
+      That makes it committed: every later leader will have it.`;
     return { section: '§ 3.5', text };
   }
 }

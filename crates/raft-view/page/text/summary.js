@@ -57,6 +57,12 @@ function withoutLeader(world) {
   if (unknown.length > 0) {
     return { text: html`No leader is in sight. There are no events from ${listed(unknown.map(chip))}.` };
   }
+  const paused = servers.find(({ role, process }) => role === 'leader' && process === 'paused');
+  if (paused && largest >= majorityOf(voters)) {
+    const text = html`The leader, ${chip(paused)}, is paused. The server whose election timer runs out first will ask
+      for votes.`;
+    return { section: '§ 3.4', text };
+  }
   const text =
     largest < majorityOf(voters)
       ? html`There is no leader, so writes fail. An election needs ${majorityOf(voters)} of ${voters.length} servers

@@ -1,12 +1,12 @@
-// How servers, entries, commands and times are written. In a sentence they look as they do in the figure.
+// How servers, entries and times are written. In a sentence they look as they do in the figure.
 
-/** @import {Body, Command, Members, Position, Run} from '#model/format' */
+/** @import {Body, Members, Position, Run} from '#model/format' */
 /** @import {Recording} from '#model/recording' */
-/** @import {Server} from '#model/world' */
+/** @import {Server, World} from '#model/world' */
 import { MILLISECOND, SECOND } from '#model/format';
 import { countOf, endOf } from '#model/log';
 import { lookOf } from '#model/world';
-import { html } from '#text/markup';
+import { classes, html } from '#text/markup';
 
 /** The sections of Ongaro's dissertation that the page cites. */
 const SECTIONS = {
@@ -41,17 +41,25 @@ export const cited = (section) => `${section} ${SECTIONS[section]}`;
 export const colour = (term) => `term-${term % 4}`;
 
 /** @param {Server} server */
-export const chip = (server) =>
-  html`<span class="chip ${lookOf(server)} ${colour(server.term)}" data-server="${server.id}">n${server.id}</span>`;
+export function chip(server) {
+  const style = classes('chip', lookOf(server), colour(server.term), server.process === 'paused' && 'paused');
+  return html`<span class="${style}" data-server="${server.id}">n${server.id}</span>`;
+}
 
-/** @param {Position} entry */
-export const tile = ({ index, term }) => html`<span class="tile ${colour(term)}">${index}</span>`;
+/** Like a cell, it is filled only if the entry is committed. @param {Position} entry @param {World} world */
+export function tile(entry, world) {
+  const style = classes('tile', colour(entry.term), world.isCommitted(entry) && 'committed');
+  return html`<span class="${style}">${entry.index}</span>`;
+}
 
-/** Returns "entry 5" or "entries 5 to 9". @param {Run[]} runs not empty */
-export function entries(runs) {
+/** @param {Position} entry that is being discarded */
+export const struckTile = ({ index, term }) => html`<span class="tile ${colour(term)} struck">${index}</span>`;
+
+/** Returns "entry 5" or "entries 5 to 9". @param {Run[]} runs not empty @param {World} world */
+export function entries(runs, world) {
   const last = runs[runs.length - 1];
-  if (countOf(runs) === 1) return html`entry ${tile(last)}`;
-  return html`entries ${tile(runs[0])} to ${tile({ index: endOf(last), term: last.term })}`;
+  if (countOf(runs) === 1) return html`entry ${tile(last, world)}`;
+  return html`entries ${tile(runs[0], world)} to ${tile({ index: endOf(last), term: last.term }, world)}`;
 }
 
 /** @param {string} text from outside */
@@ -59,21 +67,6 @@ export function quoted(text) {
   const characters = [...text];
   const shown = characters.length > MAX_QUOTED ? `${characters.slice(0, MAX_QUOTED).join('')}…` : text;
   return html`<bdi class="data">${shown || '“”'}</bdi>`;
-}
-
-/** Returns what follows "asks to". @param {Command} [command] */
-export function deed(command) {
-  if (command?.key === undefined) return html`write`;
-  const { operation, key, value } = command;
-  if (operation === 'set') return html`set ${quoted(key)}${value !== undefined && html` to ${quoted(value)}`}`;
-  return html`${operation === 'del' ? 'delete' : 'change'} ${quoted(key)}`;
-}
-
-/** Returns the few characters that stand for a command. @param {Command} command */
-export function shorthand({ operation, key, value }) {
-  if (key === undefined) return operation === 'configuration' ? 'config' : operation;
-  if (operation !== 'set') return `${operation} ${key}`;
-  return value === undefined ? key : `${key}=${value}`;
 }
 
 /** @type {(ids: number[]) => string} */
