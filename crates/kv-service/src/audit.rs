@@ -18,6 +18,7 @@ use kv_store::protocol::ApiCall;
 use kv_store::{Effect, LeaseId, Outcome};
 
 use self::description::Description;
+pub(crate) use self::parts::beginning;
 use crate::errors::rejection;
 
 /// The log that receives the audit lines. They are events of `tracing`; this is what the service must know beyond that.
@@ -122,7 +123,7 @@ impl Record {
             });
         } else {
             // Anybody can send a request that is rejected, so it must cost little.
-            self.log_line(&parts::beginning(&self.request), None, verdict);
+            self.log_line(&beginning(&self.request, parts::MAX_PART_BYTES), None, verdict);
         }
     }
 

@@ -34,6 +34,11 @@ impl<'a, 'n> Context<'a, 'n> {
         }
     }
 
+    /// How the request that was just handled has ended, if it has received its response.
+    pub(crate) const fn outcome(&self) -> Option<Outcome> {
+        self.outcome
+    }
+
     pub(crate) fn store(&self) -> &KvStore {
         self.node.machine().store()
     }

@@ -37,6 +37,7 @@ impl CallKind {
             ApiCall::Watch { .. }
             | ApiCall::Unwatch(_)
             | ApiCall::Progress
+            | ApiCall::Inquiry(_)
             | ApiCall::Status(_)
             | ApiCall::Events(_)
             | ApiCall::StateHash(_)

@@ -11,8 +11,7 @@ use raft_core::Term;
 
 use crate::context::Context;
 use crate::latencies::Latencies;
-use crate::pins::Pins;
-use crate::reads::request_read;
+use crate::reads::{StoreReader, request_read};
 use crate::request::{ClientRequest, PendingRead};
 
 /// The number of keys that lease reads examine in one iteration. An iteration has at most a thousand requests, so this
@@ -36,14 +35,14 @@ struct LeaseRead {
 
 impl LeaseReads {
     /// Reads the store if this node has a lease; otherwise the read becomes a linearizable one.
-    pub(crate) fn read(&mut self, request: ClientRequest, pins: &mut Pins, context: &mut Context<'_, '_>) {
+    pub(crate) fn read(&mut self, request: ClientRequest, reader: StoreReader<'_>, context: &mut Context<'_, '_>) {
         let term = context.node.use_lease(context.now).filter(|_| self.examined < MAX_KEYS_EXAMINED);
         // Taking the lease applies entries, which may revoke the right.
         let is_allowed = |read: &&PendingRead| context.store().auth().check(request.identity, read.right()).is_ok();
         let (Some(term), Some(PendingRead::Store(read))) = (term, request.read.as_ref().filter(is_allowed)) else {
             return request_read(request, Consistency::Lease, context.node);
         };
-        let result = pins.read(read, context);
+        let result = reader.read(&request, read, context);
         self.examined += result.visited;
         self.unconfirmed.push(LeaseRead { request, result, term });
     }

@@ -27,13 +27,14 @@
 //! | `members`, `backup` | the answers about members, and the pieces of a backup |
 //! | `recording` | who sees how much of the protocol's events |
 //! | `maintenance` | when the leader proposes compactions, expiries and the quota |
-//! | `latencies` | what is measured |
+//! | `latencies`, `clients`, `slow_log`, `waits` | what is measured: of all requests, of each connection, and of a slow request |
 //! | `request`, `context`, `response`, `errors` | what all of them work with: a request in progress, the node, and the answers |
 //!
 //! Items that this documentation does not show are public only for `raftd` and the simulator, and may change in any release.
 
 mod audit;
 mod backup;
+mod clients;
 mod context;
 mod errors;
 #[doc(hidden)]
@@ -54,12 +55,16 @@ mod response;
 mod sender_network;
 mod service;
 mod settings;
+mod slow_log;
 mod users;
+mod waits;
 mod watch;
 mod watch_requests;
 
 #[doc(hidden)]
 pub use audit::AuditLog;
+#[doc(hidden)]
+pub use clients::ForeignClients;
 pub use machine::{KvMachine, Reply};
 #[doc(hidden)]
 pub use passwords::{DerivedKey, PasswordJob, hash_password};

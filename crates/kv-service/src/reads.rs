@@ -1,12 +1,16 @@
 //! Reads of the store.
 
 use kv_store::api::{Consistency, RequestError, RequestErrorKind};
+use kv_store::protocol::{AnyRead, ReadResponse};
 use kv_store::{KvStore, Revision};
 use raft_core::LogIndex;
 
-use crate::context::Node;
+use crate::clients::Clients;
+use crate::context::{Context, Node};
 use crate::errors::rejection;
+use crate::pins::Pins;
 use crate::request::{ClientRequest, Waiting};
+use crate::slow_log::SlowLog;
 
 /// Whether this node has a state that local reads may see. A stale one will do, but not an empty store that only waits for
 /// its log: that would call every key absent.
@@ -41,6 +45,22 @@ impl OwnState {
         let message =
             "this node has no state yet: it is joining, or waits for a leader to replay its log; use another node";
         Err(rejection(RequestErrorKind::NoLeader, message.to_owned()))
+    }
+}
+
+/// All that must know of a read of the store.
+pub(crate) struct StoreReader<'a> {
+    pub(crate) pins: &'a mut Pins,
+    pub(crate) clients: &'a mut Clients,
+    pub(crate) slow_log: &'a mut SlowLog,
+}
+
+impl StoreReader<'_> {
+    pub(crate) fn read(self, request: &ClientRequest, read: &AnyRead, context: &Context<'_, '_>) -> ReadResponse {
+        let response = self.pins.read(read, context);
+        self.clients.note_read(request.id.connection, response.visited);
+        self.slow_log.note_read(request.arrival(), read, &response, context.now);
+        response
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use bytes::Bytes;
 use kv_store::auth::{Identity, Right};
 use kv_store::protocol::{AnyRead, ApiCall, PinId, UserCall};
 use kv_store::{ReadOptions, Revision};
@@ -10,6 +11,7 @@ use raft_node::ConnectionId;
 
 use crate::audit::Audit;
 use crate::latencies::{CallKind, Receipt};
+use crate::waits::{Arrival, Waited};
 
 /// A request. A watch has the ID of the request that started it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -21,6 +23,7 @@ pub(crate) struct RequestId {
 
 /// What the node is working on for this service.
 #[derive(Debug)]
+#[expect(clippy::large_enum_variant, reason = "nearly all are of clients, and a box would cost each an allocation")]
 pub enum Waiting {
     /// A client's request, or one that a client has left in the roster.
     Client(ClientRequest),
@@ -36,7 +39,7 @@ pub struct ClientRequest {
     pub(crate) deadline: Instant,
     /// Before the deadline, so that the client still receives the reason of a timeout.
     pub(crate) early_deadline: Instant,
-    /// `None` if the request is not a read.
+    /// `None` if nothing but a response is left to do once the node has answered.
     pub(crate) read: Option<PendingRead>,
     /// For a local read, the revision that the client has seen.
     pub(crate) seen: Option<Revision>,
@@ -47,6 +50,8 @@ pub struct ClientRequest {
     /// The sender. It stays known if the client closes its half of the connection.
     pub(crate) identity: Identity,
     pub(crate) audit: Audit,
+    /// What the node had waited for when the request arrived.
+    pub(crate) waited: Waited,
 }
 
 impl ClientRequest {
@@ -69,7 +74,12 @@ impl ClientRequest {
             options: ReadOptions::default(),
             identity: Identity::ANONYMOUS,
             audit: Audit::default(),
+            waited: Waited::default(),
         }
+    }
+
+    pub(crate) const fn arrival(&self) -> Arrival {
+        Arrival { connection: self.id.connection, at: self.receipt.at, waited: self.waited }
     }
 }
 
@@ -88,6 +98,8 @@ pub(crate) enum PendingRead {
     Users(Box<UserCall>),
     /// Nothing is read, and no client waits: the request carries out the order for this node in the roster.
     Order(u64),
+    /// Nothing is read: the request is the write with this envelope, which the log of slow requests may need.
+    Write(Bytes),
 }
 
 impl PendingRead {
@@ -97,7 +109,7 @@ impl PendingRead {
             Self::Store(read) => read.right(),
             Self::Rights(call) => call.right(),
             Self::Users(call) => call.right(),
-            Self::Events(_) => Right::User,
+            Self::Events(_) | Self::Write(_) => Right::User,
             Self::Members | Self::Backup | Self::Order(_) => Right::Root,
             // Its keys are with the pending watch, which checks them.
             Self::Watch => Right::None,
@@ -109,7 +121,13 @@ impl PendingRead {
         match self {
             Self::Store(read) => read.is_short(),
             Self::Events(_) => false,
-            Self::Members | Self::Watch | Self::Backup | Self::Rights(_) | Self::Users(_) | Self::Order(_) => true,
+            Self::Members
+            | Self::Watch
+            | Self::Backup
+            | Self::Rights(_)
+            | Self::Users(_)
+            | Self::Order(_)
+            | Self::Write(_) => true,
         }
     }
 }

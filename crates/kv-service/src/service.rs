@@ -7,6 +7,7 @@ mod complete;
 mod metrics;
 mod serve;
 
+use std::sync::Arc;
 use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
@@ -19,6 +20,7 @@ use raft_net::{Frame, FrameKind};
 use raft_node::{Answer, Caller, ConnectionId, Failure, Replies, Service};
 
 use crate::audit::{Audit, AuditLog};
+use crate::clients::{Clients, ForeignClients};
 use crate::context::{Context, Node};
 use crate::latencies::{CallKind, Latencies, Receipt};
 use crate::lease_reads::LeaseReads;
@@ -30,6 +32,7 @@ use crate::pins::Pins;
 use crate::reads::OwnState;
 use crate::request::{ClientRequest, PendingRead, RequestId, Waiting};
 use crate::settings::ServiceLimits;
+use crate::slow_log::SlowLog;
 use crate::users::Users;
 use crate::watch_requests::WatchRequests;
 
@@ -52,6 +55,9 @@ pub struct ClientService {
     maintenance: Maintenance,
     orders: Orders,
     latencies: Latencies,
+    clients: Clients,
+    slow_log: SlowLog,
+    backups: u64,
     /// What is sent with the status; `None` in a node that is not monitored.
     statistics: Option<Box<NodeStatistics>>,
     /// The latest measurement, if the driver makes any.
@@ -75,6 +81,9 @@ impl ClientService {
             maintenance: Maintenance::default(),
             orders: Orders::default(),
             latencies: Latencies::default(),
+            clients: Clients::default(),
+            slow_log: SlowLog::default(),
+            backups: 0,
             statistics: None,
             memory: None,
             last_effort: 1,
@@ -102,6 +111,22 @@ impl ClientService {
     #[must_use]
     pub fn with_profile(mut self, profile: Option<Profile>) -> Self {
         self.orders.profile = profile;
+        self
+    }
+
+    /// Logs the reads and writes that take this long.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn with_slow_log(mut self, threshold: Option<Duration>) -> Self {
+        self.slow_log.threshold = threshold;
+        self
+    }
+
+    /// Lists these connections among the node's own.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_foreign_clients(mut self, clients: Arc<dyn ForeignClients>) -> Self {
+        self.clients.foreign = Some(clients);
         self
     }
 
@@ -166,6 +191,12 @@ impl Service<KvMachine> for ClientService {
         // Only what travels as a write can be malformed.
         let receipt = Receipt { operation: call.as_ref().map_or(CallKind::Write, CallKind::of), at: now };
         let mut request = ClientRequest::new(receipt, id, timeout);
+        request.waited = self.slow_log.waited(now);
+        self.clients.note_request(
+            connection,
+            now,
+            if receipt.operation == CallKind::Write { payload_bytes } else { 0 },
+        );
         let mut context = Context::new(now, node, replies);
         let callers = &mut self.users.callers;
         request.identity = callers.sender(connection, context.store().auth(), context.cluster_time());
@@ -202,9 +233,14 @@ impl Service<KvMachine> for ClientService {
         let answer = if is_late { Answer::Failed(Failure::Timeout) } else { answer };
         let (id, receipt, mut context) = (request.id, request.receipt, Context::new(now, node, replies));
         let audit = request.audit.clone();
+        let is_slow = self.slow_log.is_slow(receipt.at, now);
+        let slow = is_slow.then(|| Some((request.arrival(), complete::subject(&request, &answer)?))).flatten();
         if let Err(error) = self.complete(request, answer, &mut context) {
             audit.log(Err(&error));
             context.reply(id, Err(error));
+        }
+        if let (Some((arrival, subject)), Some(outcome)) = (slow, context.outcome()) {
+            self.slow_log.note_slow(arrival, subject, outcome.name(), now);
         }
         context.record_response(receipt, &mut self.latencies);
     }
@@ -219,7 +255,10 @@ impl Service<KvMachine> for ClientService {
     }
 
     fn handle_left(&mut self, connection: ConnectionId, replies: &mut Replies) {
+        self.slow_log.end_connection(connection);
+        self.slow_log.write(&self.users.callers);
         self.users.callers.remove(connection);
+        self.clients.remove(connection);
         self.watches.end_connection(connection, replies);
     }
 
@@ -235,6 +274,8 @@ impl Service<KvMachine> for ClientService {
             self.watches.give_up_before(context.store().oldest_revision());
         }
         self.own_state.observe(context.node);
+        self.slow_log.end_iteration(now, context.node);
+        self.slow_log.write(&self.users.callers);
         let mut has_requested = self.lease_reads.confirm(&mut self.latencies, &mut context);
         // A new context, which has no outcome of a watch.
         let mut context = Context::new(now, node, replies);

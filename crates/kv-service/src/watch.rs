@@ -135,6 +135,10 @@ impl Watches {
         self.watches.len() + self.pending.len()
     }
 
+    pub(crate) fn count_of(&self, connection: ConnectionId) -> usize {
+        self.watches.range(all_of(connection)).count()
+    }
+
     pub(crate) fn limits(&self) -> impl Iterator<Item = Limit> {
         let ranges = Limit::new("range_watches", MAX_RANGE_WATCHES).with_use(self.ranges);
         self.backlogs.limits().into_iter().chain([Limit::new("watches", MAX_WATCHES).with_use(self.len()), ranges])

@@ -168,6 +168,10 @@ impl WatchRequests {
         self.watches.give_up_before(oldest);
     }
 
+    pub(crate) fn count_of(&self, connection: ConnectionId) -> usize {
+        self.watches.count_of(connection)
+    }
+
     pub(crate) fn limits(&self) -> impl Iterator<Item = Limit> {
         self.watches.limits()
     }

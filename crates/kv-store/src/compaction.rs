@@ -68,6 +68,23 @@ impl Timeline {
         mark.map_or(Revision(0), |(_, revision)| *revision)
     }
 
+    /// The time of `revision`, or rather that of the last mark before it, if there is one.
+    pub(crate) fn time_of(&self, revision: Revision, latest: Revision) -> Option<Stamp> {
+        let later = self.marks.partition_point(|(_, marked)| *marked <= revision);
+        let (stamp, _) = self.marks.get(later.checked_sub(1)?)?;
+        Some(if revision == latest { self.last_change } else { *stamp })
+    }
+
+    /// The latest revision whose [time](Self::time_of) is at most `then`.
+    pub(crate) fn revision_at(&self, then: Stamp, latest: Revision) -> Option<Revision> {
+        if self.last_change <= then {
+            return Some(latest);
+        }
+        let later = self.marks.partition_point(|(stamp, _)| *stamp <= then);
+        let first_later = self.marks.get(later).map_or(latest, |(_, revision)| *revision);
+        (later > 0).then(|| first_later.previous())
+    }
+
     pub(crate) const fn last_change(&self) -> Stamp {
         self.last_change
     }

@@ -13,6 +13,7 @@
 //! reject a token lower than the highest it has seen. If the resource is a key of this store, compare the holder's key in the
 //! same transaction ([`Lock::guard`]): then the store itself does nothing for a former holder.
 
+use std::pin::pin;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -22,7 +23,7 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, sleep_until};
 
-use crate::api::kv::SetOptions;
+use crate::api::kv::{GetResponse, SetOptions};
 use crate::api::range::ScanRequest;
 use crate::client::Client;
 use crate::error::{Error, ErrorKind};
@@ -67,15 +68,35 @@ impl Client {
     /// [`ErrorKind::NoSuchLease`] if the cluster could not be reached for `ttl` while it waited; otherwise as
     /// [`Client::grant_lease`] and [`Client::set_with`].
     pub async fn lock(&self, name: impl AsRef<[u8]>, value: impl Into<Bytes>, ttl: Duration) -> Result<Lock, Error> {
-        let name = name.as_ref();
+        let lock = self.lock_unless(name.as_ref(), value.into(), ttl, std::future::pending()).await?;
+        Ok(lock.expect("it never gives up"))
+    }
+
+    /// The same, unless `give_up` is ready while another client has the lock. Then it leaves the queue at once, and returns `None`.
+    /// For `raftctl lock`.
+    #[doc(hidden)]
+    pub async fn lock_unless(
+        &self,
+        name: &[u8],
+        value: Bytes,
+        ttl: Duration,
+        give_up: impl Future<Output = ()>,
+    ) -> Result<Option<Lock>, Error> {
         let lease = KeptLease::grant(self, ttl).await?;
         let key = [name, format!("/{:016x}", lease.id.0).as_bytes()].concat();
         let key = Bytes::from(key);
         let options = SetOptions::on_lease(lease.id).only_if_absent();
         let token = self.set_with(key.clone(), value, options).await?.revision;
         let lock = Lock { client: self.clone(), lease, key, token };
-        while !lock.is_first(name).await? {}
-        Ok(lock)
+        let mut give_up = pin!(give_up);
+        while let Some((before, revision)) = lock.predecessor(name).await? {
+            tokio::select! {
+                () = self.wait_for_delete(before, revision.next()) => {}
+                () = lock.lost() => {}
+                () = &mut give_up => return lock.release().await.map(|()| None),
+            }
+        }
+        Ok(Some(lock))
     }
 
     /// Returns the key of the client that holds the lock `name`: its value is the holder's, its `create_revision` the token.
@@ -149,6 +170,35 @@ impl Lock {
         let _ = self.lease.expires.clone().wait_for(Option::is_none).await;
     }
 
+    /// Returns once the lock is lost, its key is deleted, or its lease has less than `margin` left. For `raftctl lock`.
+    #[doc(hidden)]
+    pub async fn endangered(&self, margin: Duration) {
+        let mut expires = self.lease.expires.clone();
+        let expiring = async {
+            while let Some(at) = { *expires.borrow_and_update() } {
+                tokio::select! {
+                    () = sleep_until(at.checked_sub(margin).unwrap_or(at)) => return,
+                    _ = expires.changed() => {}
+                }
+            }
+        };
+        let deleted = async {
+            loop {
+                match self.client.get(self.key.clone(), Consistency::Linearizable).await {
+                    Ok(GetResponse { item: None, .. }) => return,
+                    Ok(found) => self.client.wait_for_delete(self.key.clone(), found.revision.next()).await,
+                    // The lease decides how long the cluster may be unreachable.
+                    Err(_) => {}
+                }
+                sleep(RETRY_PAUSE).await;
+            }
+        };
+        tokio::select! {
+            () = expiring => {}
+            () = deleted => {}
+        }
+    }
+
     /// Releases the lock at once.
     ///
     /// # Errors
@@ -160,27 +210,20 @@ impl Lock {
         }
     }
 
-    /// Whether its key is the oldest. If not, waits until the key before it is deleted, or until that cannot be told.
-    async fn is_first(&self, name: &[u8]) -> Result<bool, Error> {
-        let (claims, revision) = match self.client.claims(name).await {
-            Ok(claims) => claims,
-            // While the lease lives, so does its key.
-            Err(error) if is_temporary(&error) && !self.is_lost() => {
-                sleep(RETRY_PAUSE).await;
-                return Ok(false);
+    /// The key before its own in the queue, and the revision at which it was there. `None` if its own is the oldest.
+    async fn predecessor(&self, name: &[u8]) -> Result<Option<(Bytes, Revision)>, Error> {
+        let (claims, revision) = loop {
+            match self.client.claims(name).await {
+                // While the lease lives, so does its key.
+                Err(error) if is_temporary(&error) && !self.is_lost() => sleep(RETRY_PAUSE).await,
+                claims => break claims?,
             }
-            Err(error) => return Err(error),
         };
         if self.is_lost() || !claims.iter().any(|claim| claim.key == self.key) {
             return Err(Error::new(ErrorKind::NoSuchLease, "the lease expired while waiting for the lock; retry"));
         }
         let before = claims.into_iter().filter(|claim| claim.create_revision < self.token);
-        let Some(before) = before.max_by_key(|claim| claim.create_revision) else { return Ok(true) };
-        tokio::select! {
-            () = self.client.wait_for_delete(before.key, revision.next()) => {}
-            () = self.lost() => {}
-        }
-        Ok(false)
+        Ok(before.max_by_key(|claim| claim.create_revision).map(|before| (before.key, revision)))
     }
 }
 

@@ -7,6 +7,7 @@
 //! |---|---|
 //! | `kv` | get, set, delete, compare-and-swap, increment |
 //! | `range` | reading many keys page by page; compacting the history |
+//! | `survey` | the history of keys with its times; the state of many leases |
 //! | `txn` | transactions and single operations |
 //! | `lease`, `lock` | leases; locks and elections, which are built on leases and watches |
 //! | `cluster/` | members, leadership, status, state hashes and protocol events |
@@ -22,6 +23,7 @@ pub(crate) mod pages;
 pub(crate) mod range;
 pub(crate) mod run;
 mod send;
+mod survey;
 pub(crate) mod txn;
 mod users;
 

@@ -44,6 +44,7 @@ impl Description {
             | ApiCall::Watch { .. }
             | ApiCall::Unwatch(_)
             | ApiCall::Progress
+            | ApiCall::Inquiry(_)
             | ApiCall::Status(_)
             | ApiCall::Events(_)
             | ApiCall::StateHash(_)
@@ -52,7 +53,7 @@ impl Description {
     }
 
     fn other(words: impl fmt::Display) -> Option<Self> {
-        Some(Self::Other(parts::beginning(&words)))
+        Some(Self::Other(parts::beginning(&words, parts::MAX_PART_BYTES)))
     }
 
     /// Whether the request changes keys or leases.

@@ -4,7 +4,7 @@ use std::fmt::{self, Write};
 
 /// The most words in a line. Only a single operation can exceed it: a range between two binary keys of the largest size
 /// takes twice as much, which is still below the 48 KiB at which journald splits a line.
-const MAX_PART_BYTES: usize = 16 << 10;
+pub(super) const MAX_PART_BYTES: usize = 16 << 10;
 
 /// Splits a description between the operations of its transaction, so that a search finds each key whole.
 pub(super) fn split(text: &str) -> Vec<&str> {
@@ -33,22 +33,25 @@ fn operation_ends(text: &str) -> impl Iterator<Item = usize> {
     spaces.filter(move |place| text.get(*place..).is_some_and(starts_operation)).chain([text.len()])
 }
 
-/// Formats as much as fits into one line. A longer text ends in `..`.
-pub(super) fn beginning(words: &impl fmt::Display) -> String {
-    let mut text = Bounded(String::new());
-    if write!(text, "{words}").is_err() {
-        text.0.push_str("..");
+/// Formats at most `max_bytes`. A longer text ends in `..`.
+pub(crate) fn beginning(words: &impl fmt::Display, max_bytes: usize) -> String {
+    let mut bounded = Bounded { text: String::new(), max_bytes };
+    if write!(bounded, "{words}").is_err() {
+        bounded.text.push_str("..");
     }
-    text.0
+    bounded.text
 }
 
-/// A text that fails to grow beyond [`MAX_PART_BYTES`].
-struct Bounded(String);
+/// A text that fails to grow beyond its limit.
+struct Bounded {
+    text: String,
+    max_bytes: usize,
+}
 
 impl Write for Bounded {
     fn write_str(&mut self, more: &str) -> fmt::Result {
-        let fitting = more.floor_char_boundary(MAX_PART_BYTES - self.0.len());
-        self.0.extend(more.get(..fitting));
+        let fitting = more.floor_char_boundary(self.max_bytes - self.text.len());
+        self.text.extend(more.get(..fitting));
         if fitting == more.len() { Ok(()) } else { Err(fmt::Error) }
     }
 }
@@ -75,8 +78,11 @@ mod tests {
     #[test]
     fn a_short_description_is_one_line_and_a_beginning_is_bounded() {
         let short = r#"op=txn then_set="a" else_del="b""#;
-        assert_eq!((split(short), beginning(&short)), (vec![short], short.to_owned()));
+        assert_eq!((split(short), beginning(&short, MAX_PART_BYTES)), (vec![short], short.to_owned()));
         let long = "ä".repeat(MAX_PART_BYTES);
-        assert_eq!(beginning(&format_args!("x{long}")), format!("x{}..", "ä".repeat(MAX_PART_BYTES / 2 - 1)));
+        assert_eq!(
+            beginning(&format_args!("x{long}"), MAX_PART_BYTES),
+            format!("x{}..", "ä".repeat(MAX_PART_BYTES / 2 - 1))
+        );
     }
 }

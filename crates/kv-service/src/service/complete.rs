@@ -5,13 +5,14 @@ use kv_store::api::{Leadership, RequestError, RequestErrorKind, ResponseBody};
 use kv_store::auth::Right;
 use kv_store::protocol::Outline;
 use kv_store::{Refusal, Reply};
-use raft_node::{Answer, Failure};
+use raft_node::{Answer, Failure, StateCopy};
 
 use super::ClientService;
 use crate::context::Context;
 use crate::errors::request_error;
-use crate::reads::behind;
+use crate::reads::{StoreReader, behind};
 use crate::request::{ClientRequest, PendingRead, Waiting};
+use crate::slow_log::Subject;
 use crate::users::{self, Rights};
 use crate::{backup, members, recording};
 
@@ -50,6 +51,7 @@ impl ClientService {
             }
             Answer::State(copy) => {
                 self.users.callers.check(&request, Right::Root, context.store().auth())?;
+                self.backups += u64::from(matches!(copy, StateCopy::Piece { next: None, .. }));
                 ResponseBody::Backup(backup::body(copy))
             }
             Answer::Failed(failure) => return self.handle_failure(request, failure, context),
@@ -85,7 +87,8 @@ impl ClientService {
                 | PendingRead::Members
                 | PendingRead::Backup
                 | PendingRead::Events(_)
-                | PendingRead::Order(_),
+                | PendingRead::Order(_)
+                | PendingRead::Write(_),
             )
             | None => {}
         }
@@ -106,7 +109,8 @@ impl ClientService {
                     context.node.read_local(Waiting::Client(request), revision.0, deadline);
                     return Ok(());
                 }
-                let response = self.pins.read(&read, context);
+                let Self { pins, clients, slow_log, .. } = self;
+                let response = StoreReader { pins, clients, slow_log }.read(&request, &read, context);
                 self.last_effort = response.visited;
                 context.reply_with(id, response.body, response.payload);
             }
@@ -119,11 +123,23 @@ impl ClientService {
             PendingRead::Events(wanted) => {
                 self.last_effort = recording::reply(&request, wanted, &mut self.users, context)?;
             }
-            PendingRead::Order(_) => unreachable!("an order is no read"),
+            PendingRead::Order(_) | PendingRead::Write(_) => unreachable!("orders and writes wait for other answers"),
             PendingRead::Watch => self.watches.start_pending(&request, &self.users.callers, context)?,
             PendingRead::Backup => context.node.copy_state(context.now, Waiting::Client(request), None),
         }
         Ok(())
+    }
+}
+
+/// What the log of slow requests says of one that has this answer. It learns of successful reads when they are served.
+pub(super) fn subject(request: &ClientRequest, answer: &Answer) -> Option<Subject> {
+    match (request.read.as_ref()?, answer) {
+        (PendingRead::Write(envelope), Answer::Applied(reply)) => {
+            Some(Subject::Write(envelope.clone(), Reply::decode(reply).map_or(0, |reply| reply.deleted_keys())))
+        }
+        (PendingRead::Write(envelope), _) => Some(Subject::Write(envelope.clone(), 0)),
+        (PendingRead::Store(read), Answer::Failed(_)) => Some(Subject::Read(read.clone())),
+        (_, _) => None,
     }
 }
 

@@ -14,6 +14,11 @@ impl ClientService {
         &self.latencies
     }
 
+    /// How many backups this node has sent to their end.
+    pub const fn backups(&self) -> u64 {
+        self.backups
+    }
+
     /// Sets what is sent with this node's status. The service cannot measure the process or the disk itself.
     pub fn set_statistics(&mut self, statistics: NodeStatistics) {
         self.statistics = Some(Box::new(statistics));

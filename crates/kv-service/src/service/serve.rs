@@ -1,14 +1,14 @@
 //! The first half of a request: it is checked, and then answered at once or passed to the node.
 
 use kv_store::api::{BackupPart, Consistency, RequestError, ResponseBody};
-use kv_store::protocol::ApiCall;
+use kv_store::protocol::{ApiCall, Findings, Inquiry, disguise};
 use raft_core::NodeId;
 use raft_node::Failure;
 
 use super::ClientService;
 use crate::context::Context;
 use crate::errors::request_error;
-use crate::reads::request_read;
+use crate::reads::{StoreReader, request_read};
 use crate::request::{ClientRequest, PendingRead, Waiting};
 use crate::users::Rights;
 use crate::watch::Filter;
@@ -49,6 +49,7 @@ impl ClientService {
             ApiCall::Write { envelope, encoded } => {
                 level::check_write(&envelope.write, context.node)?;
                 memory::check_room(self.memory.as_ref(), context.store(), &envelope.write)?;
+                request.read = Some(PendingRead::Write(encoded.clone()));
                 let entry = self.users.attribute(&request, &envelope.principal, encoded, context)?;
                 self.limits.sizes().check_entry(entry.len())?;
                 request.audit.check_room()?;
@@ -62,7 +63,8 @@ impl ClientService {
                 self.own_state.check(consistency, context.node)?;
                 request.read = Some(PendingRead::Store(read));
                 if consistency == Consistency::Lease {
-                    self.lease_reads.read(request, &mut self.pins, context);
+                    let Self { lease_reads, pins, clients, slow_log, .. } = self;
+                    lease_reads.read(request, StoreReader { pins, clients, slow_log }, context);
                 } else {
                     request_read(request, consistency, context.node);
                 }
@@ -82,6 +84,10 @@ impl ClientService {
             }
             ApiCall::Unwatch(number) => self.watches.end(&request, number, context),
             ApiCall::Progress => self.watches.request_progress(id),
+            ApiCall::Inquiry(inquiry) => {
+                let payload = self.findings(inquiry, &request, context).to_payload();
+                context.reply_with(id, Ok(disguise::acknowledgement(context.store().revision())), payload);
+            }
             ApiCall::Users(call) => self.users.handle_request(request, call, context)?,
             ApiCall::Status(options) => {
                 members::reply_status(id, options, self.statistics.as_deref(), self.memory, context)
@@ -112,5 +118,15 @@ impl ClientService {
             }
         }
         Ok(())
+    }
+
+    fn findings(&self, inquiry: Inquiry, request: &ClientRequest, context: &Context<'_, '_>) -> Findings {
+        match inquiry {
+            Inquiry::Readable => Findings::Readable(context.store().auth().readable(request.identity)),
+            Inquiry::Clients => {
+                let open = self.users.callers.iter().map(|(id, caller)| (id, caller, self.watches.count_of(id)));
+                Findings::Clients(self.clients.list(open, context.now))
+            }
+        }
     }
 }

@@ -52,7 +52,7 @@ impl Route {
             ApiCall::Read(_, Linearizable | Lease)
             | ApiCall::Members(_)
             | ApiCall::Backup(BackupPart::Begin { consistency: Linearizable | Lease }) => Self::Linearizable,
-            ApiCall::Read(_, Local | LocalFrom { .. }) | ApiCall::StateHash(_) => Self::Local,
+            ApiCall::Read(_, Local | LocalFrom { .. }) | ApiCall::StateHash(_) | ApiCall::Inquiry(_) => Self::Local,
             ApiCall::ReadAt(..) | ApiCall::Watch { .. } => Self::History,
             ApiCall::Backup(_) => Self::Snapshot,
             ApiCall::ChangeMembers(..) => Self::Leader,

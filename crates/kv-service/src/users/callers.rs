@@ -66,6 +66,10 @@ impl Callers {
         self.connections.remove(&connection);
     }
 
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (ConnectionId, &Caller)> {
+        self.connections.iter().map(|(connection, known)| (*connection, &known.caller))
+    }
+
     /// Who is on a connection; `None` if it is closed, or the store has never had users.
     pub(crate) fn identity(&mut self, connection: ConnectionId, auth: &Auth) -> Option<Identity> {
         if auth.version() == 0 {

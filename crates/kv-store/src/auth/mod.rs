@@ -7,6 +7,7 @@ mod rights;
 mod spans;
 mod tables;
 
+use bytes::Bytes;
 use xxhash_rust::xxh3::xxh3_128;
 
 use self::rights::Index;
@@ -102,6 +103,15 @@ impl Auth {
     /// The same for all that a write may touch.
     pub(crate) fn check_write(&self, sender: Identity, write: &impl Accesses, leases: &Leases) -> Result<(), Denial> {
         if self.is_enabled() { self.index.check_write(sender, write, leases) } else { Ok(()) }
+    }
+
+    /// The keys that `identity` may read, in order.
+    #[doc(hidden)]
+    pub fn readable(&self, identity: Identity) -> Vec<Keys> {
+        self.is_enabled()
+            .then(|| self.index.readable(identity))
+            .flatten()
+            .unwrap_or_else(|| vec![Keys::Prefix(Bytes::new())])
     }
 
     /// Applies a change, or refuses it and changes nothing.

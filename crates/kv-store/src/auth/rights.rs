@@ -82,6 +82,13 @@ impl Index {
         }
     }
 
+    /// The keys that `identity` may read, in order; `None` if it may read all.
+    pub(super) fn readable(&self, identity: Identity) -> Option<Vec<Keys>> {
+        let Ok(rights) = self.limited(identity) else { return Some(Vec::new()) };
+        let of_roles: Vec<Keys> = rights?.read.roles.iter().flat_map(|spans| spans.keys()).collect();
+        Some(Spans::of(of_roles.iter()).keys().collect())
+    }
+
     pub(super) fn check_write(&self, sender: Identity, wanted: &impl Accesses, leases: &Leases) -> Result<(), Denial> {
         let Some(Rights { read, write, .. }) = self.limited(sender)? else { return Ok(()) };
         wanted.check_each(&mut |access| match access {

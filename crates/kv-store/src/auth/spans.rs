@@ -46,6 +46,13 @@ impl Spans {
         Self(spans)
     }
 
+    pub(super) fn keys(&self) -> impl Iterator<Item = Keys> {
+        self.0.iter().map(|(start, end)| {
+            let end = if let End::Before(end) = end { Some(end.clone().into()) } else { None };
+            Keys::range(start.clone().into(), end)
+        })
+    }
+
     /// The end of the range that contains `key`.
     pub(super) fn reach(&self, key: &[u8]) -> Option<&End> {
         let after = self.0.partition_point(|(start, _)| start.as_slice() <= key);

@@ -8,6 +8,7 @@
 //! | `operations`, `compare` | what each operation does: get, put, delete, increment and transaction |
 //! | `draft`, `edits` | the writes of a transaction until it is decided, and their way into the store |
 //! | `list`, `page` | the pages of long reads, and how much one response may return |
+//! | `survey` | the history of keys, and the age of revisions |
 //! | `rules` | the quota, the limits of leases, and the arithmetic |
 //! | `import` | how keys and leases of another store are taken over |
 //! | `maintenance` | compaction, expiry and setting the quota |
@@ -26,6 +27,7 @@ mod page;
 mod read;
 mod rules;
 mod set;
+mod survey;
 mod task;
 mod write;
 

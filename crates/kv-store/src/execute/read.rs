@@ -7,6 +7,8 @@ use bytes::Bytes;
 use super::list::list;
 use super::operations::{Evaluation, Origin, Rules};
 use super::page::{Budget, check_results};
+use super::survey::survey;
+use crate::compaction::Timeline;
 use crate::encoding::encoded;
 use crate::model::{LeaseId, LeasePage, Op, OpResult, Outline, Read, Refusal, Stamp};
 use crate::store::Store;
@@ -20,8 +22,9 @@ pub(crate) struct Results {
 }
 
 /// Reads the store. Also returns how many keys it visited.
-pub(crate) fn read(store: &Store, read: &Read, now: Stamp) -> (Result<Results, Refusal>, usize) {
-    let mut budget = if matches!(read, Read::List { .. }) { Budget::OF_LISTINGS } else { Budget::OF_OP };
+pub(crate) fn read(store: &Store, timeline: &Timeline, read: &Read, now: Stamp) -> (Result<Results, Refusal>, usize) {
+    let mut budget =
+        if matches!(read, Read::List { .. } | Read::Survey(_)) { Budget::OF_LISTINGS } else { Budget::OF_OP };
     let last = |results: Vec<OpResult>| {
         Ok(Results { payload: check_results(OpResult::to_payload(&results))?, continues: false })
     };
@@ -39,6 +42,9 @@ pub(crate) fn read(store: &Store, read: &Read, now: Stamp) -> (Result<Results, R
             let complete = pages.iter().zip(listings).filter(|(page, listing)| page.completes(listing)).count();
             Results { payload: encoded(&pages), continues: *keeps_pin || complete < listings.len() }
         }),
+        Read::Survey(wanted) => {
+            Ok(Results { payload: encoded(&survey(store, timeline, wanted, now, &mut budget)), continues: false })
+        }
     };
     (results, budget.visited.max(1))
 }

@@ -14,7 +14,7 @@ impl KvStore {
     pub fn respond(&self, read: &AnyRead, now: Stamp) -> ReadResponse {
         match read {
             AnyRead::Model(read) => {
-                let (results, visited) = execute::read(&self.store, read, now.max(self.latest_stamp));
+                let (results, visited) = execute::read(&self.store, &self.timeline, read, now.max(self.latest_stamp));
                 ReadResponse::of_model(results, self.revision(), visited)
             }
             AnyRead::V1 { query, details: false } => ReadResponse::of_v1(Ok(self.query_counted(query))),
@@ -31,7 +31,7 @@ impl KvStore {
     /// Serves a read of [`crate::ops`] at cluster time `now`. Returns its results
     /// ([`OpResult::from_payload`](crate::ops::OpResult::from_payload)), and how many keys it visited.
     pub fn read(&self, read: &Read, now: Stamp) -> (Result<Bytes, Refusal>, usize) {
-        let (results, visited) = execute::read(&self.store, read, now.max(self.latest_stamp));
+        let (results, visited) = execute::read(&self.store, &self.timeline, read, now.max(self.latest_stamp));
         (results.map(|results| results.payload), visited)
     }
 

@@ -1,8 +1,8 @@
-//! Writes in words, for three readers: the audit log, `raftd log` and the live view.
+//! Requests in words: for the audit log, the log of slow requests, `raftd log` and the live view.
 
 use std::fmt;
 
-use super::{ClusterCommand, Op, Put, PutLease, Quoted, Shortened, Txn, Write};
+use super::{ClusterCommand, Listing, Op, Put, PutLease, Quoted, Read, Shortened, Survey, Txn, Write};
 
 /// What the live view shows of an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -67,6 +67,23 @@ impl Write {
             Self::Compact(_) => Summary::named("compact"),
             Self::Import(_) => Summary::named("import"),
             Self::Roster(_) => Summary::named("roster"),
+        }
+    }
+}
+
+impl Read {
+    pub(crate) fn fmt_log(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Op(op) | Self::Outlined(op, _) => write!(f, "op=").and_then(|()| fmt_op(f, op)),
+            Self::Past(get, revision) => write!(f, "op=get {} revision={revision}", get.keys),
+            Self::Lease { id, .. } => write!(f, "op=lease_show lease={id}"),
+            Self::List { listings, .. } => {
+                f.write_str("op=get")?;
+                listings.iter().flat_map(Listing::keys).try_for_each(|keys| write!(f, " {keys}"))
+            }
+            Self::Survey(Survey::History(history)) => write!(f, "op=history {}", history.keys),
+            Self::Survey(Survey::RevisionAgo(age_ms)) => write!(f, "op=revision_ago age_ms={age_ms}"),
+            Self::Survey(Survey::Leases(ids)) => write!(f, "op=lease_show leases={}", ids.len()),
         }
     }
 }

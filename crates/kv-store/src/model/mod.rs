@@ -7,6 +7,7 @@
 //! | `request`, `op`, `keys`, `builders` | writes and reads, the operations in them, their keys, and short ways to write them |
 //! | `result`, `refusal` | what comes of them |
 //! | `listing`, `outline`, `overlay` | reading page by page; the small reply to a transaction; its writes as a layer over the store |
+//! | `survey` | the history of keys with its times, and the state of many leases |
 //! | `access`, `right`, `denial` | what each one touches, and so which rights it needs |
 //! | `limits`, `sizes`, `level` | the fixed limits of the store; the settings of one node; feature levels |
 //! | `describe`, `quoted` | their words in logs and in the live view |
@@ -36,6 +37,7 @@ mod result;
 mod right;
 mod roster;
 mod sizes;
+mod survey;
 mod user_change;
 mod users;
 
@@ -76,6 +78,7 @@ pub(crate) use self::roster::MAX_ROSTER_BYTES;
 pub use self::roster::{MemberRecord, Order, Profile, Rejection, Roster, RosterChange};
 pub(crate) use self::sizes::SizeError;
 pub use self::sizes::SizeLimits;
+pub use self::survey::{AgedChange, History, HistoryPage, HistoryPlace, Survey, Surveyed};
 pub(crate) use self::user_change::validate_name;
 pub use self::user_change::{Change, Permission};
 pub use self::users::{Directory, Identity, ROOT, RoleInfo, UserInfo};

@@ -46,6 +46,11 @@ impl Outline {
         Self::new(results.to_vec(), Vec::new(), !results.iter().all(is_idle))
     }
 
+    /// The results of everything but reads and puts.
+    pub(crate) fn facts(&self) -> &[OpResult] {
+        &self.facts
+    }
+
     pub(crate) fn to_payload(&self) -> Bytes {
         encoded(&(MARK, self))
     }

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use serde::Serialize;
 
 use super::{
-    ANY_SIZE_LEVEL, At, Get, Import, Keys, LeaseId, Listing, OPS_LEVEL, Op, PinId, Revision, RosterChange, Span,
+    ANY_SIZE_LEVEL, At, Get, Import, Keys, LeaseId, Listing, OPS_LEVEL, Op, PinId, Revision, RosterChange, Span, Survey,
 };
 
 /// A change of the store.
@@ -63,6 +63,9 @@ pub enum Read {
         /// Whether the reader needs it even if this response completes all listings.
         keeps_pin: bool,
     },
+    /// Reads the history, or many leases ([`Surveyed`](super::Surveyed)).
+    #[doc(hidden)]
+    Survey(Survey),
 }
 
 impl Write {
@@ -113,7 +116,7 @@ impl Read {
                 listings.len() <= 1
                     && listings.iter().all(|listing| matches!(*listing.spans, [Span::Stored(Keys::Key(_), _)]))
             }
-            Self::Past(..) | Self::Lease { .. } | Self::Outlined(..) => false,
+            Self::Past(..) | Self::Lease { .. } | Self::Outlined(..) | Self::Survey(_) => false,
         }
     }
 
@@ -124,7 +127,7 @@ impl Read {
             Self::List { listings, pin, .. } => {
                 Some((*pin, listings.iter().flat_map(Listing::moments).filter_map(At::revision).min()))
             }
-            Self::Op(_) | Self::Past(..) | Self::Lease { .. } => None,
+            Self::Op(_) | Self::Past(..) | Self::Lease { .. } | Self::Survey(_) => None,
         }
     }
 

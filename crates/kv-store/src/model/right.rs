@@ -1,6 +1,6 @@
 //! The rights that requests need. Those of a write follow from its accesses, and are checked when it is applied.
 
-use super::{Change, Keys, Listing, Op, Read};
+use super::{Change, Keys, Listing, Op, Read, Survey};
 
 /// What a request needs while users are enabled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,7 +41,10 @@ impl<'a> Right<'a> {
             Read::Op(op) | Read::Outlined(op, _) => Self::ReadOp(op),
             Read::List { listings, .. } => Self::ReadListings(listings.as_slice()),
             Read::Past(get, _) => Self::ReadKeys(&get.keys),
-            Read::Lease { keys_from: None, .. } => Self::User,
+            Read::Survey(Survey::History(history)) => Self::ReadKeys(&history.keys),
+            Read::Lease { keys_from: None, .. } | Read::Survey(Survey::RevisionAgo(_) | Survey::Leases(_)) => {
+                Self::User
+            }
             // They may be those of any user.
             Read::Lease { keys_from: Some(_), .. } => Self::Root,
         }

@@ -4,7 +4,7 @@
 
 use super::{
     Access, Accesses, KeysRef, Listing, MAX_KEY_BYTES, MAX_LARGE_OP_PARTS, MAX_LISTED_SPANS, MAX_LONG_KEY_BYTES,
-    MAX_OP_PARTS, MAX_PUT_BYTES, MAX_TRANSACTION_OPERATIONS, MAX_VALUE_BYTES, Op, Read, Write,
+    MAX_OP_PARTS, MAX_PUT_BYTES, MAX_TRANSACTION_OPERATIONS, MAX_VALUE_BYTES, Op, Read, Survey, Write,
 };
 
 /// The limits of one node.
@@ -100,6 +100,11 @@ impl Read {
                 SizeError::check_count("ranges in one request", spans, MAX_LISTED_SPANS)?;
                 let limits = limits.of_operations();
                 listings.iter().flat_map(Listing::keys).try_for_each(|keys| limits.check_keys(keys.borrowed()))
+            }
+            Self::Survey(Survey::History(history)) => limits.of_operations().check_keys(history.keys.borrowed()),
+            Self::Survey(Survey::RevisionAgo(_)) => Ok(()),
+            Self::Survey(Survey::Leases(ids)) => {
+                SizeError::check_count("leases in one request", ids.len(), MAX_LISTED_SPANS)
             }
             Self::Lease { keys_from, id: _ } => limits.check_start(keys_from.as_deref()),
         }

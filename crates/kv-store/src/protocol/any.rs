@@ -1,8 +1,11 @@
 //! A write or a read in either version. Their methods have an arm for each, so that a server needs none.
 
+use std::convert::Infallible;
 use std::fmt;
 
-use crate::model::{Access, Accesses, PinId, Read, Revision, Right, SizeError, SizeLimits, Summary, Write};
+use crate::model::{
+    Access, Accesses, PinId, Quoted, Read, Revision, Right, SizeError, SizeLimits, Summary, Survey, Write,
+};
 use crate::v1::{Command, Query};
 
 /// A write of either version.
@@ -29,6 +32,16 @@ impl AnyWrite {
             Self::Model(write) => write.pin(),
             Self::V1(_) => None,
         }
+    }
+
+    /// How many keys it may set.
+    pub fn value_count(&self) -> u64 {
+        let mut count = 0;
+        let Ok(()) = self.check_each::<Infallible>(&mut |access| {
+            count += u64::from(matches!(access, Access::Value(_)));
+            Ok(())
+        });
+        count
     }
 
     /// Whether it only renews a lease.
@@ -124,6 +137,18 @@ impl AnyRead {
         }
     }
 
+    /// Its words in a log: the keys that it reads.
+    pub fn words(&self) -> impl fmt::Display {
+        fmt::from_fn(move |f| match self {
+            Self::Model(read) => read.fmt_log(f),
+            Self::V1 { query, .. } | Self::V1At(query, _) => match query {
+                Query::Get { key } => write!(f, "op=get key={}", Quoted(key)),
+                Query::Scan { prefix, .. } => write!(f, "op=get prefix={}", Quoted(prefix)),
+                Query::Leases { .. } => f.write_str("op=lease_list"),
+            },
+        })
+    }
+
     /// The pin that its client may need, and the oldest past revision that it reads.
     pub fn pin(&self) -> Option<(PinId, Option<Revision>)> {
         match self {
@@ -135,7 +160,7 @@ impl AnyRead {
     /// Whether its result says anything about leases, which have no history.
     pub(crate) fn reads_leases(&self) -> bool {
         match self {
-            Self::Model(read) => matches!(**read, Read::Lease { .. }),
+            Self::Model(read) => matches!(**read, Read::Lease { .. } | Read::Survey(Survey::Leases(_))),
             Self::V1 { details: true, .. } => true,
             Self::V1 { query, .. } | Self::V1At(query, _) => matches!(query, Query::Leases { .. }),
         }

@@ -4,8 +4,9 @@ use bytes::Bytes;
 
 use super::envelope::decode_whole;
 use super::{
-    AnyEnvelope, AnyRead, AuthRequest, BackupPart, Consistency, EnvelopeError, MemberChange, OpRequest, ReadOptions,
-    RequestBody, RequestError, RequestErrorKind, SessionHeader, Token, WatchFormat, auth_request, read_request,
+    AnyEnvelope, AnyRead, AuthRequest, BackupPart, Consistency, EnvelopeError, Inquiry, MemberChange, OpRequest,
+    ReadOptions, RequestBody, RequestError, RequestErrorKind, SessionHeader, Token, WatchFormat, auth_request,
+    read_request,
 };
 use crate::model::{Change, Keys, Password, Revision, Right, SizeError, SizeLimits};
 
@@ -43,6 +44,8 @@ pub enum ApiCall {
     Unwatch(u64),
     /// Returns a revision up to which all watches of the connection have received everything.
     Progress,
+    /// Returns what the node knows of its clients.
+    Inquiry(Inquiry),
     /// Is about users.
     Users(UserCall),
     /// Returns the node's status.
@@ -130,6 +133,7 @@ impl ApiCall {
                     Self::Watch { keys, from, previous, format: WatchFormat::Model }
                 }
                 OpRequest::Progress => Self::Progress,
+                OpRequest::Inquiry(inquiry) => Self::Inquiry(inquiry),
             },
             _ => Self::Write { envelope: AnyEnvelope::decode(&payload, &payload)?, encoded: payload },
         })
@@ -143,8 +147,9 @@ impl ApiCall {
             Self::Users(call) => call.right(),
             // They reveal no more than the revision.
             Self::Unwatch(_) | Self::Progress | Self::Status(_) => Right::None,
-            Self::Write { .. } | Self::Events(_) => Right::User,
+            Self::Write { .. } | Self::Events(_) | Self::Inquiry(Inquiry::Readable) => Right::User,
             Self::StateHash(_)
+            | Self::Inquiry(Inquiry::Clients)
             | Self::Members(_)
             | Self::ChangeMembers(..)
             | Self::TransferLeadership(_)
@@ -170,6 +175,7 @@ impl ApiCall {
             Self::Users(_) => SizeError::check_bytes("the request", payload_bytes, MAX_USER_CALL_BYTES),
             Self::Unwatch(_)
             | Self::Progress
+            | Self::Inquiry(_)
             | Self::Status(_)
             | Self::Events(_)
             | Self::StateHash(_)

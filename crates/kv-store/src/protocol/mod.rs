@@ -10,7 +10,7 @@
 //! | `any` | [`AnyWrite`] and [`AnyRead`], which are in those |
 //! | [`disguise`] | the requests that travel under the name of another one |
 //! | `response`, `reply` | responses and watch messages in each version; the store's reply to an entry |
-//! | `wire`, `envelope`, `read_request`, `auth_request`, `details`, `statistics` | the formats (rule 11) |
+//! | `wire`, `envelope`, `read_request`, `auth_request`, `details`, `statistics`, `inquiry` | the formats (rule 11) |
 //! | `op_decoder` | reading nested operations within limits |
 //! | `compat` | the released types for decoded entries |
 
@@ -23,6 +23,7 @@ pub mod disguise;
 mod entry;
 mod entry_text;
 mod envelope;
+mod inquiry;
 mod only_key;
 mod op_decoder;
 mod read_request;
@@ -39,6 +40,7 @@ pub use self::details::{ClusterNotes, Details, Expiry, LevelBlocker, LevelStatus
 pub use self::entry::LogEntry;
 pub use self::entry_text::EntryText;
 pub use self::envelope::{AnyEnvelope, ENVELOPE_VERSION, EnvelopeError, MAX_ENVELOPE_BYTES, Principal, SessionHeader};
+pub use self::inquiry::{ClientInfo, ClientList, Findings, Inquiry};
 pub(crate) use self::only_key::only_key;
 pub use self::read_request::{OpRequest, WatchPush};
 pub use self::reply::Reply;
@@ -50,9 +52,9 @@ pub use self::wire::{
     ResponseBody,
 };
 pub use crate::model::{
-    ANY_SIZE_LEVEL, At, Direction, EventOrder, Import, ImportedLease, ImportedValue, LISTED_BYTES, Listed, ListedItem,
-    Listing, MAX_LARGE_OP_DEPTH, MAX_LARGE_OP_PARTS, MAX_LISTED_SPANS, MAX_LONG_KEY_BYTES, MemberRecord, Order,
-    Outline, PinId, Profile, Quoted, Rejection, Roster, RosterChange, Shortened, SizeLimits, Span, Summary, Trail,
-    Wanted,
+    ANY_SIZE_LEVEL, AgedChange, At, Direction, EventOrder, History, HistoryPage, HistoryPlace, Import, ImportedLease,
+    ImportedValue, LISTED_BYTES, Listed, ListedItem, Listing, MAX_LARGE_OP_DEPTH, MAX_LARGE_OP_PARTS, MAX_LISTED_SPANS,
+    MAX_LONG_KEY_BYTES, MemberRecord, Order, Outline, PinId, Profile, Quoted, Rejection, Roster, RosterChange,
+    Shortened, SizeLimits, Span, Summary, Survey, Surveyed, Trail, Wanted,
 };
 pub use crate::store::Footprint;

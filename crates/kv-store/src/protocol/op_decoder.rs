@@ -56,6 +56,7 @@ impl<'a> Decoder<'a> {
             2 => Read::Lease { id: self.value()?, keys_from: self.value()? },
             3 => Read::Outlined(self.op()?, self.value()?),
             4 => Read::List { listings: self.list(Self::listing)?, pin: self.value()?, keeps_pin: self.value()? },
+            5 => Read::Survey(self.value()?),
             _ => return Err(postcard::Error::DeserializeBadEnum),
         })
     }

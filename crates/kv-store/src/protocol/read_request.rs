@@ -4,7 +4,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::op_decoder::Decoder;
-use super::{Consistency, EnvelopeError, RequestError};
+use super::{Consistency, EnvelopeError, Inquiry, RequestError};
 use crate::encoding::encoded;
 use crate::model::{KeyChange, Keys, Read, Revision};
 
@@ -42,6 +42,9 @@ pub enum OpRequest {
         /// Whether a revision that takes several pushes is first sent as [`WatchPush::Preview`].
         previews: bool,
     },
+    /// Asks the node about its clients.
+    #[doc(hidden)]
+    Inquiry(Inquiry),
 }
 
 impl OpRequest {
@@ -84,6 +87,7 @@ impl Decoder<'_> {
                 let (keys, from, previous, previews) = self.value()?;
                 OpRequest::RelayedWatch { keys, from, previous, previews }
             }
+            4 => OpRequest::Inquiry(self.value()?),
             _ => return Err(postcard::Error::DeserializeBadEnum),
         })
     }

@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 
-use crate::model::{Refusal, Revision};
-use crate::v1::{Effect, Outcome};
+use crate::model::{OpResult, Outline, Refusal, Revision};
+use crate::v1::{Effect, OperationResult, Outcome};
 
 /// The reply to a command, the same for every retry.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,6 +33,25 @@ impl Reply {
     /// The reply to an entry that is not a client's write.
     pub(crate) fn done(revision: Revision) -> Self {
         Ok(Outcome { revision, effect: Effect::Kept }).into()
+    }
+
+    /// How many keys the write has deleted. Unlike those that it sets, the request does not name them.
+    #[doc(hidden)]
+    pub fn deleted_keys(&self) -> u64 {
+        let sum = |results: &[OpResult]| -> u64 {
+            results.iter().map(|result| if let OpResult::Deleted { keys, .. } = result { *keys } else { 0 }).sum()
+        };
+        match self.outcome.as_ref().map(|outcome| &outcome.effect) {
+            Ok(Effect::Deleted { keys, .. } | Effect::Revoked { keys, .. }) => *keys,
+            Ok(Effect::Transacted { results, .. }) => match Outline::from_payload(&self.results) {
+                Some(outline) => sum(outline.facts()),
+                None => {
+                    let of_v1 = || results.iter().filter_map(OperationResult::to_model).collect();
+                    sum(&OpResult::from_payload(&self.results).unwrap_or_else(of_v1))
+                }
+            },
+            Ok(_) | Err(_) => 0,
+        }
     }
 
     /// Its encoded size, which is the same on every replica, unlike its size in memory.

@@ -43,10 +43,7 @@ impl SnapshotReader {
     /// As [`RestoringStore::finish`].
     pub fn finish(self) -> Result<SnapshotRest, SnapshotError> {
         let machine = self.0.finish()?;
-        let leases = machine.store().leases().iter().map(|(id, lease)| {
-            let info = lease.info(id, machine.latest_stamp());
-            (id, ImportedLease { ttl_ms: info.ttl_ms, left_ms: info.left_ms, is_of_key: lease.is_of_key })
-        });
+        let leases = machine.store().leases().iter().map(|(id, lease)| (id, lease.exported(machine.latest_stamp())));
         Ok(SnapshotRest { revision: machine.revision(), leases: leases.collect(), auth: machine.auth().clone() })
     }
 }

@@ -69,6 +69,12 @@ impl<'a> KeyHistory<'a> {
         (found.and_then(|record| record.version.present()), visited)
     }
 
+    /// The latest revision up to `until` that has changed the key, as far as its versions are retained.
+    pub(crate) fn last_change(&self, until: Revision) -> Option<Revision> {
+        let revision = self.search(|record| record.version.mod_revision > until)?.version.mod_revision;
+        (revision > Revision(0)).then_some(revision)
+    }
+
     /// The versions after `base` and up to `until`, oldest first, preceded by the one at `base`: all that a
     /// read at a revision in between can return.
     pub(crate) fn versions(self, base: Revision, until: Revision) -> Versions<'a> {

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU64;
 
 use super::key::Key;
-use crate::model::{LeaseId, LeaseInfo, Stamp};
+use crate::model::{ImportedLease, LeaseId, LeaseInfo, Stamp};
 
 /// All leases.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -37,8 +37,16 @@ pub(crate) const NS_PER_MS: u64 = 1_000_000;
 impl Lease {
     /// What clients see of it at cluster time `now`.
     pub(crate) fn info(&self, id: LeaseId, now: Stamp) -> LeaseInfo {
-        let (ttl_ms, left_ms) = (self.ttl_ns / NS_PER_MS, self.ends.0.saturating_sub(now.0) / NS_PER_MS);
-        LeaseInfo { id, ttl_ms, left_ms, keys: self.keys.len() as u64 }
+        LeaseInfo { id, ttl_ms: self.ttl_ns / NS_PER_MS, left_ms: self.left_ms(now), keys: self.keys.len() as u64 }
+    }
+
+    /// What another store needs to continue it from cluster time `now` on.
+    pub(crate) fn exported(&self, now: Stamp) -> ImportedLease {
+        ImportedLease { ttl_ms: self.ttl_ns / NS_PER_MS, left_ms: self.left_ms(now), is_of_key: self.is_of_key }
+    }
+
+    const fn left_ms(&self, now: Stamp) -> u64 {
+        self.ends.0.saturating_sub(now.0) / NS_PER_MS
     }
 }
 

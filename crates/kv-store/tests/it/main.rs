@@ -29,4 +29,5 @@ mod snapshot_corruption;
 mod snapshot_model;
 mod store_model;
 mod support;
+mod surveys;
 mod transactions;

@@ -1,5 +1,5 @@
 //! Requests about the cluster itself: its members, their status, and their protocol events.
 
 mod members;
-mod recording;
+mod one_node;
 pub(crate) mod status;
