@@ -108,6 +108,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses more than 80 % of its limit {{ $labels.limit }}. Reduce the load, or raise the limit."
 
+      # Any node may serve a backup, and its count restarts with it. A cluster younger than the window is spared.
+      - alert: RaftdBackupsStopped
+        expr: >-
+          sum by (job) (increase(raftd_server_backups_total[26h])) == 0
+          and count by (job) (last_over_time(raftd_server_backups_total[7d] offset 26h)) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "No node of {{ $labels.job }} has sent a backup for 26 hours. Check the backup job."
+
       - alert: RaftdCertificateExpiring
         expr: >-
           raftd_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400

@@ -204,3 +204,18 @@ tests:
             exp_annotations: {summary: "A certificate of a expires within 14 days. Replace it, and send SIGHUP."}
           - exp_labels: {severity: warning, job: raftd, instance: c}
             exp_annotations: {summary: "A certificate of c expires within 14 days. Replace it, and send SIGHUP."}
+
+  # The other cluster has a backup from one node, which restarts afterwards.
+  - interval: 1h
+    input_series:
+      - {series: 'raftd_server_backups_total{job="raftd",instance="a"}', values: '0 1x30'}
+      - {series: 'raftd_server_backups_total{job="raftd-other",instance="b"}', values: '0x31'}
+      - {series: 'raftd_server_backups_total{job="raftd-other",instance="c"}', values: '4x20 5 0x9'}
+    alert_rule_test:
+      - alertname: RaftdBackupsStopped
+        eval_time: 10h
+      - alertname: RaftdBackupsStopped
+        eval_time: 30h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd}
+            exp_annotations: {summary: "No node of raftd has sent a backup for 26 hours. Check the backup job."}

@@ -142,7 +142,8 @@ impl Ctl {
         Script { child, input, output }
     }
 
-    fn command(&self, words: &[&str]) -> Command {
+    /// The process for a command, with pipes for its input and output.
+    pub fn command(&self, words: &[&str]) -> Command {
         let mut command = Command::new(self.program.as_ref().unwrap_or_else(|| &programs().raftctl));
         for (name, _) in std::env::vars_os() {
             if name.to_str().is_some_and(|name| name.starts_with("RAFTCTL_")) {

@@ -8,12 +8,42 @@ use std::time::Duration;
 /// Only to fail instead of hanging.
 const PATIENCE: Duration = Duration::from_secs(60);
 
+/// A response.
+#[derive(Debug)]
+pub struct Response {
+    /// Its status.
+    pub status: u16,
+    head: String,
+    /// Its body, unless the caller reads that.
+    pub body: Vec<u8>,
+}
+
+impl Response {
+    /// The value of a header, by its name in lower case; empty if there is none.
+    pub fn header(&self, name: &str) -> &str {
+        self.head.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(": ")).unwrap_or_default()
+    }
+
+    /// The body as JSON.
+    ///
+    /// # Panics
+    /// If it is something else.
+    pub fn json(&self) -> serde_json::Value {
+        serde_json::from_slice(&self.body)
+            .unwrap_or_else(|error| panic!("{error}: {}", String::from_utf8_lossy(&self.body)))
+    }
+
+    fn into_text(self) -> io::Result<(u16, String)> {
+        Ok((self.status, String::from_utf8(self.body).map_err(io::Error::other)?))
+    }
+}
+
 /// Requests `path`, and returns the status and the body.
 ///
 /// # Errors
 /// If there is no HTTP response.
 pub fn get(address: &str, path: &str) -> io::Result<(u16, String)> {
-    exchange(address, &format!("GET {path} HTTP/1.0\r\nHost: {address}\r\n\r\n"))
+    request(address, "GET", path, &[], b"")?.into_text()
 }
 
 /// Sends `body` to `path`, with further headers.
@@ -21,7 +51,7 @@ pub fn get(address: &str, path: &str) -> io::Result<(u16, String)> {
 /// # Errors
 /// As [`get`].
 pub fn post(address: &str, path: &str, headers: &[&str], body: &str) -> io::Result<(u16, String)> {
-    exchange(address, &post_request(address, path, headers, body))
+    request(address, "POST", path, headers, body.as_bytes())?.into_text()
 }
 
 /// Sends `body` to `path`, and returns the status and the body, which the caller reads at its own pace.
@@ -29,29 +59,42 @@ pub fn post(address: &str, path: &str, headers: &[&str], body: &str) -> io::Resu
 /// # Errors
 /// As [`get`].
 pub fn post_streaming(address: &str, path: &str, body: &str) -> io::Result<(u16, BufReader<TcpStream>)> {
-    send(address, &post_request(address, path, &[], body))
+    request_streaming(address, "POST", path, &[], body.as_bytes()).map(|(response, body)| (response.status, body))
 }
 
-fn post_request(address: &str, path: &str, headers: &[&str], body: &str) -> String {
-    let (headers, length) = (headers.iter().flat_map(|header| [header, "\r\n"]).collect::<String>(), body.len());
-    format!("POST {path} HTTP/1.0\r\nHost: {address}\r\n{headers}Content-Length: {length}\r\n\r\n{body}")
+/// Sends any request. It gets `Host` and `Content-Length` unless they are among the `headers`.
+///
+/// # Errors
+/// As [`get`].
+pub fn request(address: &str, method: &str, path: &str, headers: &[&str], body: &[u8]) -> io::Result<Response> {
+    let (mut response, mut rest) = request_streaming(address, method, path, headers, body)?;
+    rest.read_to_end(&mut response.body)?;
+    Ok(response)
 }
 
-fn exchange(address: &str, request: &str) -> io::Result<(u16, String)> {
-    let ((status, mut response), mut body) = (send(address, request)?, String::new());
-    response.read_to_string(&mut body)?;
-    Ok((status, body))
-}
-
-/// Sends a request, and reads the head of the response.
-fn send(address: &str, request: &str) -> io::Result<(u16, BufReader<TcpStream>)> {
+/// The same, but reads only the head of the response.
+///
+/// # Errors
+/// As [`get`].
+pub fn request_streaming(
+    address: &str,
+    method: &str,
+    path: &str,
+    headers: &[&str],
+    body: &[u8],
+) -> io::Result<(Response, BufReader<TcpStream>)> {
+    let usual = [("Host:", address.to_owned()), ("Content-Length:", body.len().to_string())];
+    let usual = usual.iter().filter(|(name, _)| !headers.iter().any(|header| header.starts_with(name)));
+    let usual = usual.map(|(name, value)| format!("{name} {value}\r\n"));
+    let headers: String = usual.chain(headers.iter().map(|header| format!("{header}\r\n"))).collect();
     let mut stream = TcpStream::connect(address)?;
     stream.set_read_timeout(Some(PATIENCE))?;
-    stream.write_all(request.as_bytes())?;
-    let (mut response, mut head) = (BufReader::new(stream), String::new());
-    while !head.ends_with("\r\n\r\n") && response.read_line(&mut head)? > 0 {}
+    stream.write_all(&[format!("{method} {path} HTTP/1.0\r\n{headers}\r\n").as_bytes(), body].concat())?;
+    let (mut rest, mut head) = (BufReader::new(stream), String::new());
+    while !head.ends_with("\r\n\r\n") && rest.read_line(&mut head)? > 0 {}
     let status = head.split(' ').nth(1).and_then(|status| status.parse().ok()).filter(|_| head.ends_with("\r\n\r\n"));
-    Ok((status.ok_or_else(|| io::Error::other(format!("not an HTTP response: {head:?}")))?, response))
+    let status = status.ok_or_else(|| io::Error::other(format!("not an HTTP response: {head:?}")))?;
+    Ok((Response { status, head, body: Vec::new() }, rest))
 }
 
 /// Scrapes a server, and returns the value of each series: `raftd_limit{limit="clients"}`.

@@ -8,7 +8,8 @@ use std::fmt::Write;
 use crate::event::{Event, to_lines};
 
 const TEMPLATE: &str = include_str!("../page/index.html");
-const STYLE: &str = include_str!("../page/style.css");
+/// The page's style sheet, for other pages of the same server.
+pub const STYLE: &str = include_str!("../page/style.css");
 
 macro_rules! modules {
     ($($name:literal),* $(,)?) => { &[$(($name, include_str!(concat!("../page/", $name, ".js")))),*] };
@@ -74,7 +75,15 @@ const MODULES: &[(&str, &str)] = modules![
 /// [`content_security_policy`] for the same `nonce`.
 #[must_use]
 pub fn live_page(nonce: &str) -> String {
-    document("Raft in slow motion", nonce, "")
+    live_page_with_link(nonce, None)
+}
+
+/// The same, with the name and the address of another page beside its title.
+#[must_use]
+pub fn live_page_with_link(nonce: &str, link: Option<(&str, &str)>) -> String {
+    let anchor =
+        |(name, address)| format!("<a class=\"soft\" href=\"{}\">{}</a>", escape_html(address), escape_html(name));
+    document("Raft in slow motion", nonce, &link.map(anchor).unwrap_or_default(), "")
 }
 
 /// Returns the `Content-Security-Policy` of [`live_page`]. `nonce` is base64, and random for each response.
@@ -95,11 +104,11 @@ pub fn content_security_policy(nonce: &str) -> String {
 pub fn recording_page(title: &str, events: &[Event]) -> String {
     // JSON has a `<` only in strings. Without one, nothing can end the element or start a comment. The line break tells
     // a recording without events from a live page.
-    document(title, "", &format!("\n{}", to_lines(events).replace('<', "\\u003c")))
+    document(title, "", "", &format!("\n{}", to_lines(events).replace('<', "\\u003c")))
 }
 
 /// Fills the template in one pass, so that a value is never searched for placeholders.
-fn document(title: &str, nonce: &str, events: &str) -> String {
+fn document(title: &str, nonce: &str, link: &str, events: &str) -> String {
     let (title, nonce) = (escape_html(title), escape_html(nonce));
     let sources: usize = MODULES.iter().map(|(_, source)| source.len()).sum();
     // A server makes one for each request, so it is allocated once. Escapes add less than a quarter to the sources.
@@ -109,6 +118,7 @@ fn document(title: &str, nonce: &str, events: &str) -> String {
         match name {
             "title" => document.push_str(&title),
             "nonce" => document.push_str(&nonce),
+            "link" => document.push_str(link),
             "style" => document.push_str(STYLE),
             "imports" => write_import_map(&mut document),
             "events" => document.push_str(events),

@@ -11,18 +11,24 @@
 
 pub(crate) mod backup;
 pub(crate) mod bench;
+mod clients;
 mod compact;
 pub(crate) mod completions;
+mod du;
 pub(crate) mod help;
+mod history;
 mod import;
 pub(crate) mod kv;
 pub(crate) mod lease;
+mod lock;
 pub(crate) mod member;
 pub(crate) mod range;
 mod record;
 pub(crate) mod repl;
+mod revert;
 pub(crate) mod status;
 pub(crate) mod top;
+mod transfer;
 pub(crate) mod txn;
 mod user;
 pub(crate) mod watch;
@@ -36,13 +42,19 @@ pub(crate) const GROUPS: &[&[Spec]] = &[
     txn::COMMANDS,
     watch::COMMANDS,
     lease::COMMANDS,
+    lock::COMMANDS,
+    history::COMMANDS,
+    revert::COMMANDS,
     compact::COMMANDS,
     status::COMMANDS,
     top::COMMANDS,
+    du::COMMANDS,
+    clients::COMMANDS,
     record::COMMANDS,
     member::COMMANDS,
     user::COMMANDS,
     backup::COMMANDS,
+    transfer::export::COMMANDS,
     import::COMMANDS,
     bench::COMMANDS,
     help::COMMANDS,
@@ -54,7 +66,9 @@ pub(crate) fn all() -> impl Iterator<Item = &'static Spec> {
     GROUPS.iter().copied().flatten()
 }
 
-/// Returns the command with this name or alias.
+/// Returns the command with this name or alias, in any letter case.
 pub(crate) fn find(name: &str) -> Option<&'static Spec> {
-    all().find(|spec| spec.name == name || spec.aliases.contains(&name))
+    // It is no alias, as those are completed in shells, where it is a pattern.
+    let name = if name == "?" { "help" } else { name };
+    all().find(|spec| [spec.name].iter().chain(spec.aliases).any(|known| known.eq_ignore_ascii_case(name)))
 }

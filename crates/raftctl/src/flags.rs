@@ -81,10 +81,16 @@ impl Flags {
     /// The consistency of reads.
     #[must_use]
     pub const fn consistency(&self) -> Consistency {
-        match self.read {
-            Read::Linearizable => Consistency::Linearizable,
-            Read::Lease => Consistency::Lease,
-            Read::Local => Consistency::Local,
+        self.read.consistency()
+    }
+}
+
+impl Read {
+    pub(crate) const fn consistency(self) -> Consistency {
+        match self {
+            Self::Linearizable => Consistency::Linearizable,
+            Self::Lease => Consistency::Lease,
+            Self::Local => Consistency::Local,
         }
     }
 }

@@ -21,6 +21,7 @@
 //! literally.
 
 mod arguments;
+mod batches;
 mod commands;
 mod compat;
 mod error;

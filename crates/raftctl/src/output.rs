@@ -50,6 +50,10 @@ pub(crate) trait Report: Any + Send {
         false
     }
 
+    fn exit(&self) -> Exit {
+        if self.is_negative() { Exit::NEGATIVE } else { Exit::DONE }
+    }
+
     /// Whether the text form is written even with `--output json`.
     fn is_always_text(&self) -> bool {
         false
@@ -149,7 +153,7 @@ impl<Out: Write, Notes: Write> Output<Out, Notes> {
         } else {
             self.write_json(&report.json())?;
         }
-        Ok(if report.is_negative() { Exit::NEGATIVE } else { Exit::DONE })
+        Ok(report.exit())
     }
 
     pub(crate) fn write_error(&mut self, error: &CommandError) -> io::Result<Exit> {

@@ -34,7 +34,7 @@ fn run_line(line: &CommandLine) -> io::Result<Exit> {
         return execute(line, None, &mut output);
     }
     match parser::parse(&line.words, Origin::CommandLine) {
-        Ok(invocation) if matches!(invocation.mode(), Mode::WritesData(_)) => {
+        Ok(invocation) if matches!(invocation.mode(), Mode::WritesData(_) | Mode::Converts(_)) => {
             let mut notes = Output::new(line.flags.output, terminal(&io::stderr()), io::stderr(), io::stderr());
             execute(line, Some(invocation), &mut notes)
         }
@@ -61,9 +61,9 @@ fn execute<Out: Write + Send, Notes: Write + Send>(
         return ended;
     }
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let run = |invocation, output: &mut Output<Out, Notes>| match caution::check(&invocation, caution::ask) {
-        Ok(()) => runtime.block_on(invocation.run(&session, output)),
-        Err(declined) => Ok(Err(declined)),
+    let run = |invocation, output: &mut Output<Out, Notes>| {
+        let ask = |_: &mut _, question: &str| caution::ask(question);
+        caution::run(&invocation, output, ask, |output, invocation| runtime.block_on(invocation.run(&session, output)))
     };
     let ended = match invocation {
         Some(invocation) => run(invocation, output).and_then(|outcome| output.write_outcome(&outcome)),
@@ -76,7 +76,8 @@ fn execute<Out: Write + Send, Notes: Write + Send>(
 
 fn open_session(line: &CommandLine, invocation: Option<&Invocation>) -> Result<Session, String> {
     let config = line.flags.client_config()?;
-    let is_offline = invocation.is_some_and(|invocation| invocation.mode() == Mode::Offline);
+    let is_offline =
+        invocation.is_some_and(|invocation| matches!(invocation.mode(), Mode::Offline | Mode::Converts(_)));
     let options = if is_offline { Options::default() } else { line.security.options()? };
     Session::open(config, options, line.flags.consistency(), invocation.is_some()).map_err(|error| error.to_string())
 }

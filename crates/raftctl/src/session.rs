@@ -39,6 +39,11 @@ impl Session {
         &self.options
     }
 
+    /// The same session for a command with its own `--read`.
+    pub(crate) fn with_reads(&self, reads: Consistency) -> Self {
+        Self { client: self.client.clone(), config: self.config.clone(), options: self.options.clone(), reads }
+    }
+
     /// The consistency that `--read` has chosen.
     pub(crate) const fn reads(&self) -> Consistency {
         self.reads

@@ -8,6 +8,8 @@ use std::fmt::Debug;
 use std::io::{self, Write};
 use std::pin::Pin;
 
+use kv_client::Consistency;
+
 use crate::arguments::Arguments;
 use crate::error::CommandError;
 use crate::output::{Outcome, Output, OutputSink, Report, Sink};
@@ -115,6 +117,20 @@ pub(crate) trait Command: Any + Debug + Send + Sync {
     fn mode(&self) -> Mode {
         Mode::Ordinary
     }
+
+    /// What is left to do after this report, if the command has only made a plan. The report of that replaces it.
+    fn proposal(_report: &Self::Report) -> Option<Proposal> {
+        None
+    }
+}
+
+/// The second half of a command, which the shell runs if the user agrees.
+pub(crate) struct Proposal {
+    /// Asked on a terminal.
+    pub(crate) question: Option<String>,
+    /// The error if the answer is no.
+    pub(crate) declined: &'static str,
+    pub(crate) command: Box<dyn AnyCommand>,
 }
 
 /// How the shell must treat a command.
@@ -129,6 +145,8 @@ pub(crate) enum Mode {
     Alone(&'static str),
     /// As [`Mode::Alone`], and it writes data to standard output, so its report goes to standard error.
     WritesData(&'static str),
+    /// As [`Mode::WritesData`] and [`Mode::Offline`].
+    Converts(&'static str),
     /// It may be a costly mistake.
     Confirm(&'static Caution),
 }
@@ -137,7 +155,7 @@ impl Mode {
     /// Why the command cannot run in a script or the REPL, if it cannot.
     pub(crate) const fn only_alone(self) -> Option<&'static str> {
         match self {
-            Self::Alone(reason) | Self::WritesData(reason) => Some(reason),
+            Self::Alone(reason) | Self::WritesData(reason) | Self::Converts(reason) => Some(reason),
             Self::Ordinary | Self::Offline | Self::Stream | Self::Confirm(_) => None,
         }
     }
@@ -161,6 +179,8 @@ pub(crate) trait AnyCommand: Any + Debug + Send + Sync {
     fn run_any<'a>(&'a self, session: &'a Session, sink: &'a mut dyn Sink) -> Running<'a>;
 
     fn mode_of_any(&self) -> Mode;
+
+    fn proposal_of_any(&self, report: &dyn Report) -> Option<Proposal>;
 }
 
 impl<C: Command> AnyCommand for C {
@@ -171,6 +191,10 @@ impl<C: Command> AnyCommand for C {
     fn mode_of_any(&self) -> Mode {
         self.mode()
     }
+
+    fn proposal_of_any(&self, report: &dyn Report) -> Option<Proposal> {
+        C::proposal(report.downcast()?)
+    }
 }
 
 /// A parsed command and its row.
@@ -178,9 +202,15 @@ impl<C: Command> AnyCommand for C {
 pub(crate) struct Invocation {
     pub(crate) spec: &'static Spec,
     pub(crate) command: Box<dyn AnyCommand>,
+    /// The consistency of its reads, if that is not the session's.
+    pub(crate) reads: Option<Consistency>,
 }
 
 impl Invocation {
+    pub(crate) const fn new(spec: &'static Spec, command: Box<dyn AnyCommand>) -> Self {
+        Self { spec, command, reads: None }
+    }
+
     pub(crate) fn mode(&self) -> Mode {
         self.command.mode_of_any()
     }
@@ -200,7 +230,8 @@ impl Invocation {
         output: &mut Output<Out, Notes>,
     ) -> io::Result<Outcome> {
         let mut sink = OutputSink::new(output);
-        let outcome = self.command.run_any(session, &mut sink).await;
+        let own = self.reads.map(|reads| session.with_reads(reads));
+        let outcome = self.command.run_any(own.as_ref().unwrap_or(session), &mut sink).await;
         sink.finish()?;
         Ok(outcome.map_err(|error| self.spec.blame(error)))
     }

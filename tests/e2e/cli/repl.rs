@@ -271,3 +271,36 @@ fn lines_behind_a_question_are_not_lost() {
     terminal.send("\u{1b}[A\u{1b}[A").unwrap();
     sees(&mut terminal, "del --prefix ''");
 }
+
+#[test]
+fn commands_have_any_letter_case_and_their_own_consistency() {
+    let mut cluster = Cluster::start(2);
+    let mut terminal = repl(&cluster);
+    answers(&mut terminal, "SET Color green", "set, revision 1");
+    answers(&mut terminal, "? du", "take the most space");
+    answers(&mut terminal, "clear", "\u{1b}[H\u{1b}[J");
+    answers(&mut terminal, "snapshot save a.db", "`backup FILE`");
+    cluster.common_hash();
+    cluster.node(2).kill();
+    answers(&mut terminal, "Get Color --read local", "green");
+}
+
+#[test]
+fn revert_shows_its_steps_and_asks() {
+    let cluster = Cluster::start(1);
+    let mut terminal = repl(&cluster);
+    answers(&mut terminal, "txn 'then set a 1; set b 1'", "revision 1");
+    answers(&mut terminal, "del --all", "deleted 2");
+    let asks = |terminal: &mut Terminal| {
+        enter(terminal, "revert --all --to 1");
+        sees(terminal, "set b\t1");
+        sees(terminal, "Set 2 and delete 0, as at revision 1? [y/N] ");
+    };
+    asks(&mut terminal);
+    answers(&mut terminal, "", "nothing was reverted");
+    asks(&mut terminal);
+    cluster.ctl().run(&["set", "a", "meanwhile"]).done();
+    answers(&mut terminal, "y", "left 1 key alone that changed meanwhile");
+    answers(&mut terminal, "scan", "a\tmeanwhile\r\nb\t1");
+    answers(&mut terminal, "revert a --to 1 --yes", "set 1 and deleted 0");
+}

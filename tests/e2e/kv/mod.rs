@@ -1,13 +1,16 @@
-//! The data model, through `raftctl`, `kv-client` and the etcd API.
+//! The data model, through `raftctl`, `kv-client`, the HTTP API and the etcd API.
 
 mod basic_commands;
 mod etcd_api;
 mod history;
+mod http_api;
 mod leases;
 mod local_reads;
+mod lock_command;
 mod locks;
 mod ranges;
 mod transactions;
+mod undo;
 mod values;
 mod watches;
 

@@ -2,14 +2,13 @@
 
 use std::os::unix::fs::PermissionsExt;
 
-use base64::prelude::{BASE64_STANDARD, Engine};
 use raft_view::{Detail, Event, Header, Kind, Role};
 use raftd_tests::Cluster;
 use raftd_tests::http::{get, post, scrape};
 use raftd_tests::patience::until;
 use serde_json::{Value, json};
 
-use crate::security::users::{SECRET, password_file, secured, user};
+use crate::security::users::{SECRET, basic, password_file, secured, user};
 
 const VALUES: &str = r#"{"detail":"values"}"#;
 
@@ -18,10 +17,6 @@ fn header(lines: &str) -> Header {
         panic!("{lines}")
     };
     *header
-}
-
-fn basic(user: &str, password_of: &str) -> String {
-    format!("Authorization: Basic {}", BASE64_STANDARD.encode(format!("{user}:{SECRET}-{password_of}")))
 }
 
 fn call(address: &str, name: &str, headers: &[&str], body: &Value) -> (u16, Value) {

@@ -1,10 +1,12 @@
 //! Running servers: configuration, monitoring, backups, and the tools of an operator.
 
 mod backups;
+mod big_and_slow;
 mod configuration_file;
 mod embedded_server;
 mod etcd_flags;
 mod etcd_members;
+mod export;
 mod live_view;
 mod log_output;
 mod memory;

@@ -2,6 +2,7 @@
 
 use std::process::Command;
 
+use base64::prelude::{BASE64_STANDARD, Engine};
 use expectrl::{Expect, Session};
 use kv_client::{
     Change, Client, ClientConfig, Consistency, Credentials, Notice, Options, Password, WatchRequest, WatchTarget,
@@ -23,6 +24,11 @@ pub(crate) fn password_file(cluster: &Cluster, name: &str) -> String {
     let path = cluster.folder().join(format!("{name}.password"));
     std::fs::write(&path, format!("\u{feff}{SECRET}-{name}\r\n")).unwrap();
     path.display().to_string()
+}
+
+/// The header with which `user` logs in by the password of `password_of`.
+pub(crate) fn basic(user: &str, password_of: &str) -> String {
+    format!("Authorization: Basic {}", BASE64_STANDARD.encode(format!("{user}:{SECRET}-{password_of}")))
 }
 
 fn anonymous(cluster: &Cluster) -> Ctl {

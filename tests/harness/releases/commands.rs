@@ -27,7 +27,7 @@ const COMMANDS: &str = r#"
     echo secret > password
     raftd --id 1 --data-dir d --listen 127.0.0.1:7001 --cert-file server.pem --key-file server-key.pem --trusted-ca-file ca.pem --client-cert-auth --client-tls accept --peer-cert-file peer.pem --peer-key-file peer-key.pem --peer-trusted-ca-file peer-ca.pem --peer-cert-allowed-name peer --peer-tls dial --http-listen 127.0.0.1:7501 --protocols view --allowed-hosts db --trusted-proxies 127.0.0.9 --initial-root-password-file password --audit-log --check-config > secured.toml; settings < secured.toml
     raftd --config secured.toml --check-config | settings
-    raftd --id 1 --data-dir d --listen 127.0.0.1:7001 --also-listen 127.0.0.1:7601 --leader-priority 3 --cert-file server.pem --key-file server-key.pem --trusted-ca-file ca.pem --peer-cert-file server.pem --peer-key-file server-key.pem --peer-trusted-ca-file ca.pem --allow-shared-ca --etcd-name a --etcd-client-urls https://a:2379 --etcd-peer-urls https://a:2380 --etcd-metrics --check-config | settings
+    raftd --id 1 --data-dir d --listen 127.0.0.1:7001 --also-listen 127.0.0.1:7601 --leader-priority 3 --cert-file server.pem --key-file server-key.pem --trusted-ca-file ca.pem --peer-cert-file server.pem --peer-key-file server-key.pem --peer-trusted-ca-file ca.pem --allow-shared-ca --etcd-name a --etcd-client-urls https://a:2379 --etcd-peer-urls https://a:2380 --etcd-metrics --slow-request-threshold 2s --check-config | settings
     raftd etcd --name a --data-dir d --listen-client-urls http://127.0.0.1:7001 --listen-peer-urls http://127.0.0.1:7101 --check-config | settings
     raftctl --cacert ca.pem --cert root.pem --key root-key.pem --endpoints $NOBODY --timeout 1s get a
     start 1 2 3 --cluster 1=127.0.0.1:7001,2=127.0.0.1:7002,3=127.0.0.1:7003 --segment-size 64KiB --history-bytes 4KiB
@@ -122,6 +122,14 @@ const COMMANDS: &str = r#"
     raftctl import etcd $NOBODY --prefix r/ --once --replace --etcd-user root --etcd-password-file password --etcd-cacert ca.pem --etcd-cert root.pem --etcd-key root-key.pem
     raftctl import etcd $NOBODY --merge
     raftctl import etcd $NOBODY --from 2
+    raftctl set u/1 x > /dev/null; raftctl history --prefix u/ --limit 5 --rev 99999 --keys | shape
+    R=$(raftctl set u/1 y | sed 's/.*"revision"://; s/}//'); raftctl del u/1 > /dev/null; raftctl revert u/1 --to $R --dry-run | shape; shaped raftctl revert --prefix u/ --to $R --yes --ttl 240h
+    shaped raftctl revert --all --ago 0s
+    raftctl export --prefix u/ 2> /dev/null | tee keys.jsonl; shaped raftctl import file keys.jsonl
+    raftctl export --from-backup monday.raftd --prefix a 2> /dev/null
+    shaped raftctl du u --separator /
+    raftctl clients --limit 1 | shape
+    raftctl lock job --ttl 1h --wait 0s -- sh -c 'test "$RAFTCTL_LOCK_TOKEN" -gt 0 && test -n "$RAFTCTL_LOCK_KEY" && exit 7' 2> /dev/null
     shaped raftctl del --all
     raftctl top --interval 500ms --count 1 > /dev/null
     shaped raftctl record recording.html --seconds 2 --values

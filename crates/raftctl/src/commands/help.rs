@@ -45,7 +45,7 @@ impl Help {
 
 /// Returns the command that `COMMAND --help` stands for.
 pub(crate) fn about(spec: &Spec) -> Invocation {
-    Invocation { spec: &HELP, command: Box::new(Help { topic: Some(spec.name.to_owned()) }) }
+    Invocation::new(&HELP, Box::new(Help { topic: Some(spec.name.to_owned()) }))
 }
 
 impl Command for Help {
@@ -91,7 +91,7 @@ pub fn overview() -> String {
     }
     text.push_str(&extra::overview());
     text.push_str(
-        "\n`help COMMAND` shows its flags and examples.\n\
+        "\n`help COMMAND` shows its flags and examples; `?` is short for `help`.\n\
          Quote arguments as in a shell; $'\\x00' stands for any byte; `--` ends the flags.\n",
     );
     text

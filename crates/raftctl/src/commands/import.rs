@@ -1,5 +1,5 @@
 //! `import etcd`: copies the keys of a running etcd at one revision, then applies its changes until Ctrl-C, and compares
-//! the result with etcd.
+//! the result with etcd. `import file` shares only its row, and is in `transfer/`.
 
 mod error;
 mod leases;
@@ -20,6 +20,7 @@ use self::plan::{Plan, Start};
 use self::source::{Goal, Pager, Source};
 use self::tally::{Imported, Phase, SharedTally};
 use self::target::{Change, Target};
+use super::transfer::import::ImportFile;
 use crate::error::CommandError;
 use crate::output::json::{Json, json};
 use crate::output::progress::Progress;
@@ -31,8 +32,8 @@ use crate::spec::{Command, FlagSpec, Mode, Spec};
 
 pub(super) const COMMANDS: &[Spec] = &[Spec {
     name: "import",
-    usage: "etcd ENDPOINT [--prefix P] [--once] [--replace] [--merge] [--from REV]",
-    summary: "copy the keys of a running etcd, then follow its changes",
+    usage: "etcd ENDPOINT [--prefix P] [--once] [--replace] [--merge] [--from REV] | file FILE [--prefix P] [--replace] [--dry-run]",
+    summary: "copy the keys of a running etcd and follow its changes, or those of a file",
     words: (2, 2),
     flags: &[
         FlagSpec::valued("--prefix", "P", "only the keys that begin with P"),
@@ -40,6 +41,7 @@ pub(super) const COMMANDS: &[Spec] = &[Spec {
         FlagSpec::switch("--replace", "first delete the keys here that begin with P, or all keys"),
         FlagSpec::switch("--merge", "keep the keys here, unless etcd has the same ones"),
         FlagSpec::valued("--from", "REV", "resume an import: skip the copy, and follow from etcd's revision REV"),
+        FlagSpec::switch("--dry-run", "only check the file"),
         FlagSpec::valued("--etcd-user", "NAME", "authenticate to etcd as this user"),
         FlagSpec::valued("--etcd-password-file", "FILE", "its password; else RAFTCTL_ETCD_PASSWORD, else a prompt"),
         FlagSpec::valued("--etcd-cacert", "FILE", "use TLS, and verify etcd with this CA certificate (PEM)"),
@@ -54,13 +56,20 @@ pub(super) const COMMANDS: &[Spec] = &[Spec {
                 revision, which compacts its history. That needs the role root and feature level 4;\n\
                 otherwise keys with a lease are skipped. History and users are not copied.\n\
                 Each revision of etcd is applied atomically, up to 1,024 keys and 2 MiB.\n\
-                Without --replace, --merge or --from, no key here may begin with P.",
+                Without --replace, --merge or --from, no key here may begin with P.\n\n\
+                FILE is the output of `export` or of `consul kv export`; - is standard input.\n\
+                The whole file is checked before anything is written. Its keys overwrite those\n\
+                here, up to 10,000 keys and 1 MiB in each revision.",
     examples: &[
         "import etcd 127.0.0.1:2379",
         "import etcd https://etcd-1:2379,https://etcd-2:2379 --etcd-cacert ca.pem --prefix app/ --once",
+        "import file config.jsonl",
     ],
     writes: true,
-    parse: |arguments| Ok(Box::new(Plan::parse(arguments)?)),
+    parse: |arguments| match arguments.required(0) {
+        b"file" => ImportFile::parse(arguments),
+        _ => Ok(Box::new(Plan::parse(arguments)?)),
+    },
     ..Spec::DEFAULT
 }];
 

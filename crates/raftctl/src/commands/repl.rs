@@ -1,4 +1,4 @@
-//! The commands that control the REPL: `timing`, `unwatch` and `exit`. The REPL carries them out itself.
+//! The commands that control the REPL: `timing`, `unwatch`, `clear` and `exit`. The REPL carries them out itself.
 
 use crate::arguments::Arguments;
 use crate::error::CommandError;
@@ -6,6 +6,8 @@ use crate::output::{Finished, Sink};
 use crate::session::Session;
 use crate::spec::{Command, Parsed, Spec};
 use crate::words::printable;
+
+const ONLY_IN_THE_REPL: &str = "this command works only in the REPL";
 
 pub(super) const COMMANDS: &[Spec] = &[
     Spec {
@@ -22,6 +24,13 @@ pub(super) const COMMANDS: &[Spec] = &[
         summary: "in the REPL: end all watches, like Ctrl-C on an empty line",
         examples: &["unwatch"],
         parse: |_| Ok(Box::new(ShellCommand::Unwatch)),
+        ..Spec::DEFAULT
+    },
+    Spec {
+        name: "clear",
+        summary: "in the REPL: clear the screen, like Ctrl-L",
+        examples: &["clear"],
+        parse: |_| Ok(Box::new(Clear)),
         ..Spec::DEFAULT
     },
     Spec {
@@ -48,6 +57,10 @@ pub enum ShellCommand {
     Unwatch,
 }
 
+/// `clear`. It is no [`ShellCommand`] because programs match that exhaustively.
+#[derive(Debug)]
+pub(crate) struct Clear;
+
 fn parse_timing(arguments: &Arguments) -> Parsed {
     match arguments.required(0) {
         b"on" => Ok(Box::new(ShellCommand::Timing { on: true })),
@@ -60,6 +73,14 @@ impl Command for ShellCommand {
     type Report = Finished;
 
     async fn run(&self, _: &Session, _: &mut dyn Sink) -> Result<Finished, CommandError> {
-        Err(CommandError::usage("this command works only in the REPL"))
+        Err(CommandError::usage(ONLY_IN_THE_REPL))
+    }
+}
+
+impl Command for Clear {
+    type Report = Finished;
+
+    async fn run(&self, _: &Session, _: &mut dyn Sink) -> Result<Finished, CommandError> {
+        Err(CommandError::usage(ONLY_IN_THE_REPL))
     }
 }

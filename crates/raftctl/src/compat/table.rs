@@ -73,5 +73,5 @@ const fn named(name: &str, mut groups: &[&'static [Spec]]) -> &'static Spec {
 
 fn build(name: &str, arguments: &Arguments) -> Result<Command, String> {
     let spec = commands::find(name).expect("`named` has found it");
-    Command::of(&Invocation { spec, command: (spec.parse)(arguments)? }).map_err(|failure| failure.message)
+    Command::of(&Invocation::new(spec, (spec.parse)(arguments)?)).map_err(|failure| failure.message)
 }

@@ -1,15 +1,21 @@
 //! The progress line of a long command.
 
 use std::io::{self, IsTerminal, Write};
+use std::time::{Duration, Instant};
+
+/// The time between two updates. A command that takes less shows none.
+const UPDATE_INTERVAL: Duration = Duration::from_millis(200);
 
 /// A progress line on the terminal, removed on drop.
 pub(crate) struct Progress {
     is_terminal: bool,
+    updated: Instant,
+    is_shown: bool,
 }
 
 impl Progress {
     pub(crate) fn new() -> Self {
-        Self { is_terminal: io::stderr().is_terminal() }
+        Self { is_terminal: io::stderr().is_terminal(), updated: Instant::now(), is_shown: false }
     }
 
     /// Removes the line, so that something else can be printed.
@@ -21,7 +27,16 @@ impl Progress {
         self.is_terminal
     }
 
+    /// Shows a text, unless the last one is recent.
+    pub(crate) fn update(&mut self, text: impl FnOnce() -> String) {
+        if self.is_terminal && self.updated.elapsed() >= UPDATE_INTERVAL {
+            self.updated = Instant::now();
+            self.show(&text());
+        }
+    }
+
     pub(crate) fn show(&mut self, text: &str) {
+        self.is_shown = !text.is_empty();
         if self.is_terminal {
             let mut stderr = io::stderr().lock();
             // No command depends on its progress line.
@@ -32,6 +47,8 @@ impl Progress {
 
 impl Drop for Progress {
     fn drop(&mut self) {
-        self.show("");
+        if self.is_shown {
+            self.show("");
+        }
     }
 }

@@ -3,23 +3,39 @@
 use std::io::{self, IsTerminal, Write};
 
 use crate::error::CommandError;
-use crate::spec::{Invocation, Mode};
+use crate::output::Outcome;
+use crate::spec::{Invocation, Mode, Proposal};
 
-/// Checks whether `invocation` may run; `ask` puts a question to the user.
+/// Runs `invocation`, and then what it proposes, as far as the user agrees. Both `ask` and `run` need the `shell`.
 ///
 /// # Errors
-/// If the user says no.
-pub(crate) fn check(invocation: &Invocation, ask: impl FnOnce(&str) -> Option<String>) -> Result<(), CommandError> {
-    let Mode::Confirm(caution) = invocation.mode() else { return Ok(()) };
-    if !(io::stdin().is_terminal() && io::stderr().is_terminal()) {
-        // The command does not depend on its warning.
-        let _ = writeln!(io::stderr(), "warning: {}", caution.warning);
-        return Ok(());
+/// Those of `run`.
+pub(crate) fn run<S>(
+    invocation: &Invocation,
+    shell: &mut S,
+    ask: impl Fn(&mut S, &str) -> Option<String>,
+    mut run: impl FnMut(&mut S, &Invocation) -> io::Result<Outcome>,
+) -> io::Result<Outcome> {
+    let can_ask = io::stdin().is_terminal() && io::stderr().is_terminal();
+    let agrees = |shell: &mut S, question: &str| {
+        matches!(&*ask(shell, question).unwrap_or_default().trim().to_lowercase(), "y" | "yes")
+    };
+    let refusal = |message| Ok(Err(invocation.spec.blame(CommandError::usage(message))));
+    if let Mode::Confirm(caution) = invocation.mode() {
+        if !can_ask {
+            // The command does not depend on its warning.
+            let _ = writeln!(io::stderr(), "warning: {}", caution.warning);
+        } else if !agrees(shell, caution.question) {
+            return refusal(caution.declined);
+        }
     }
-    match ask(caution.question).unwrap_or_default().trim().to_lowercase().as_str() {
-        "y" | "yes" => Ok(()),
-        _ => Err(invocation.spec.blame(CommandError::usage(caution.declined))),
+    let outcome = run(shell, invocation)?;
+    let proposal = outcome.as_ref().ok().and_then(|report| invocation.command.proposal_of_any(&**report));
+    let Some(Proposal { question, declined, command }) = proposal else { return Ok(outcome) };
+    if question.as_deref().is_some_and(|question| can_ask && !agrees(shell, question)) {
+        return refusal(declined);
     }
+    run(shell, &Invocation::new(invocation.spec, command))
 }
 
 /// Asks on the terminal of a single command.

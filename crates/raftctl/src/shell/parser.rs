@@ -7,20 +7,34 @@
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStringExt;
 
+use clap::ValueEnum;
+use kv_client::Consistency;
+
 use crate::arguments::Arguments;
 use crate::commands::{self, help};
 use crate::error::CommandError;
 use crate::extra;
-use crate::flags::Flags;
+use crate::flags::{Flags, Read};
 use crate::spec::{Invocation, Spec};
 use crate::words::{MAX_PRINTED, printable};
+
+/// Commands that users know from etcdctl, redis-cli and Consul, and what does their job here.
+const ELSEWHERE: &[(&[&str], &str)] = &[
+    (&["snapshot", "save"], "`backup FILE` saves a snapshot, and `raftd restore` restores one"),
+    (&["restore"], "`raftd restore` starts a cluster from a backup; `revert` and `import file` restore keys"),
+    (&["keys", "list"], "`scan --keys` lists keys"),
+    (&["delete"], "`del` deletes keys"),
+    (&["undo", "rollback"], "`revert` puts keys back as they were"),
+    (&["dump"], "`export` writes keys to standard output"),
+    (&["endpoint", "info"], "`status` and `health` describe the nodes"),
+];
 
 /// Where the words come from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Origin {
     /// The arguments of the process. Global flags among them have already been applied.
     CommandLine,
-    /// A line of a script or the REPL. Its session is already open, so it cannot have global flags.
+    /// A line of a script or the REPL. Its session is already open, so it can have no global flag but `--read`.
     Session,
 }
 
@@ -56,7 +70,7 @@ pub(crate) fn usage(spec: Option<&Spec>, message: String) -> CommandError {
 }
 
 fn invocation(spec: &'static Spec, words: &[Vec<u8>], origin: Origin) -> Result<Invocation, String> {
-    let (mut arguments, mut wants_help) = (Arguments::default(), false);
+    let (mut arguments, mut wants_help, mut reads) = (Arguments::default(), false, None);
     for token in tokens(spec, words) {
         match token? {
             Token::Word(word) => arguments.words.push(word.to_vec()),
@@ -68,6 +82,7 @@ fn invocation(spec: &'static Spec, words: &[Vec<u8>], origin: Origin) -> Result<
                 }
             }
             Token::GlobalFlag { .. } if origin == Origin::CommandLine => {}
+            Token::GlobalFlag { name: "--read", value } => reads = Some(consistency(value.unwrap_or_default())?),
             Token::GlobalFlag { name, .. } => {
                 return Err(format!("{name} applies to the whole session; pass it when you start raftctl"));
             }
@@ -77,7 +92,18 @@ fn invocation(spec: &'static Spec, words: &[Vec<u8>], origin: Origin) -> Result<
         return Ok(help::about(spec));
     }
     check_count(spec, arguments.words.len())?;
-    Ok(Invocation { spec, command: (spec.parse)(&arguments)? })
+    if let Some(word) = arguments.words.first_mut()
+        && spec.subcommands().any(|subcommand| word.eq_ignore_ascii_case(subcommand.as_bytes()))
+    {
+        word.make_ascii_lowercase();
+    }
+    Ok(Invocation { reads, ..Invocation::new(spec, (spec.parse)(&arguments)?) })
+}
+
+fn consistency(text: &[u8]) -> Result<Consistency, String> {
+    let read = str::from_utf8(text).ok().and_then(|text| Read::from_str(text, true).ok());
+    read.map(Read::consistency)
+        .ok_or_else(|| format!("invalid --read {}: expected linearizable, lease or local", printable(text)))
 }
 
 /// A positional argument, or a flag with its value.
@@ -128,9 +154,12 @@ fn flag<'a>(spec: &Spec, word: &'a [u8], rest: &mut impl Iterator<Item = &'a [u8
 }
 
 fn unknown_command(name: &str) -> CommandError {
-    let hint = match nearest(&name.to_lowercase(), commands::all().map(|spec| spec.name)) {
-        Some(near) => format!("did you mean `{near}`?"),
-        None => "`help` lists the commands".to_owned(),
+    let lower = name.to_lowercase();
+    let elsewhere = ELSEWHERE.iter().find(|(names, _)| names.contains(&&*lower));
+    let hint = match (elsewhere, nearest(&lower, commands::all().map(|spec| spec.name))) {
+        (Some((_, hint)), _) => (*hint).to_owned(),
+        (None, Some(near)) => format!("did you mean `{near}`?"),
+        (None, None) => "`help` lists the commands".to_owned(),
     };
     let hint = extra::hint(name).unwrap_or(&hint);
     let message = format!("unknown command {}; {hint}", printable(name.as_bytes()));
@@ -145,7 +174,7 @@ fn unknown_flag(spec: &Spec, spelling: &[u8]) -> String {
     let hint = match nearest(&String::from_utf8_lossy(spelling), names) {
         // Users of etcdctl expect `get` to read ranges.
         _ if spec.name == "get" && matches!(spelling, b"--prefix" | b"--from-key" | b"--to-key") => {
-            "use `scan` to read several keys".to_owned()
+            "use `scan` to read several keys, as in `scan config/`".to_owned()
         }
         Some(near) => format!("did you mean {near}?"),
         None => "put `--` before a value that begins with a dash".to_owned(),
@@ -220,8 +249,19 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_line_of_a_session_cannot_have_a_global_flag() {
-        assert_usage("get k --read lease", "--read applies to the whole session; pass it when you start raftctl");
+    fn a_line_of_a_session_can_have_no_global_flag_but_read() {
+        assert_usage("get k --timeout 1s", "--timeout applies to the whole session; pass it when you start raftctl");
+        assert_eq!([parse("get k").reads, parse("get k --read lease").reads], [None, Some(Consistency::Lease)]);
+        assert_usage("get k --read fast", "expected linearizable, lease or local");
+    }
+
+    #[test]
+    fn commands_have_any_letter_case_and_keys_keep_theirs() {
+        assert_same("SET Key Value", "set Key Value");
+        assert_same("Lease GRANT 10s", "lease grant 10s");
+        assert_same("TXN 'IF absent(A) THEN SET A 1'", "txn 'if absent(A) then set A 1'");
+        assert_same("? scan", "help scan");
+        assert_ne!(format!("{:?}", parse("get A").command), format!("{:?}", parse("get a").command));
     }
 
     #[test]
@@ -235,6 +275,8 @@ pub(crate) mod tests {
     #[test]
     fn mistakes_are_explained() {
         assert_usage("sett k v", "did you mean `set`?");
+        assert_usage("snapshot save a.db", "`backup FILE` saves a snapshot");
+        assert_usage("get --prefix a", "use `scan`");
         assert_usage("scan --limt 3", "did you mean --limit?");
         assert_usage("get k --ouptut json", "did you mean --output?");
         assert_usage("scan --keys=1", "--keys takes no value");

@@ -35,7 +35,7 @@ pub use self::line::Typed;
 use self::observer::Observer;
 use super::caution;
 use super::script::parse_line;
-use crate::commands::repl::ShellCommand;
+use crate::commands::repl::{Clear, ShellCommand};
 use crate::error::{CommandError, Exit, FailureKind};
 use crate::flags::Flags;
 use crate::output::escape::harmless;
@@ -190,6 +190,9 @@ impl<'a> Repl<'a> {
                 Some(ShellCommand::Exit) => return Ok(ControlFlow::Break(())),
                 Some(ShellCommand::Timing { on }) => self.is_timing = *on,
                 Some(ShellCommand::Unwatch) => self.end_watches(),
+                None if invocation.downcast::<Clear>().is_some() => {
+                    self.editor.clear_screen().map_err(io::Error::other)?
+                }
                 None => self.execute(invocation, command, output)?,
             },
             Err(error) => {
@@ -240,14 +243,14 @@ impl<'a> Repl<'a> {
         invocation: &Invocation,
         output: &mut Output<Out, Notes>,
     ) -> io::Result<Outcome> {
-        if let Err(declined) = caution::check(invocation, |question| self.read_line(question).ok()) {
-            return Ok(Err(declined));
-        }
-        self.runtime.block_on(async {
-            tokio::select! {
-                outcome = invocation.run(&self.session, output) => outcome,
-                () = self.interrupts.next() => Ok(interrupted(invocation)),
-            }
+        let ask = |repl: &mut Self, question: &str| repl.read_line(question).ok();
+        caution::run(invocation, self, ask, |repl, invocation| {
+            repl.runtime.block_on(async {
+                tokio::select! {
+                    outcome = invocation.run(&repl.session, output) => outcome,
+                    () = repl.interrupts.next() => Ok(interrupted(invocation)),
+                }
+            })
         })
     }
 

@@ -34,13 +34,15 @@ pub(crate) struct NetworkConfig {
 pub(crate) struct Protocols {
     pub(crate) view: bool,
     pub(crate) etcd: bool,
+    /// The HTTP API, and the data browser that uses it.
+    pub(crate) kv: bool,
 }
 
 impl Protocols {
-    pub(crate) const ALL: Self = Self { view: true, etcd: true };
+    pub(crate) const ALL: Self = Self { view: true, etcd: true, kv: true };
 
     fn of(names: &[&str]) -> Self {
-        Self { view: names.contains(&"view"), etcd: names.contains(&"etcd") }
+        Self { view: names.contains(&"view"), etcd: names.contains(&"etcd"), kv: names.contains(&"kv") }
     }
 }
 

@@ -248,8 +248,9 @@ pub(super) const PEER_TLS_MODE: Syntax<TlsMode> = word("accept|dial|require", |t
     one_of([TlsMode::Accept, TlsMode::Dial, TlsMode::Require], text, "accept, dial or require")
 });
 
-pub(super) const PROTOCOLS: Syntax<Vec<&'static str>> =
-    list("NAME,..", |text| parse_list(text, |name| one_of(["view", "etcd", "none"], name, "view, etcd or none")));
+pub(super) const PROTOCOLS: Syntax<Vec<&'static str>> = list("NAME,..", |text| {
+    parse_list(text, |name| one_of(["view", "etcd", "kv", "none"], name, "view, etcd, kv or none"))
+});
 
 pub(super) const TLS12_CIPHERS: Syntax<Vec<&'static str>> = list("NAME,..", |text| {
     let expected = "none, or suites with ECDHE and with GCM or ChaCha20, such as TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384";

@@ -131,7 +131,7 @@ settings! {
 
     /// Additional address for probes and metrics, on which TLS is optional
     http_listen: Option<HostPort> = "http-listen", FIXED_LISTEN_ADDRESS, Optional;
-    /// What the port serves besides native clients, probes and metrics: view, etcd, or none
+    /// What the port serves besides native clients, probes and metrics: view, etcd, kv, or none
     protocols: Option<Vec<&'static str>> = "protocols", PROTOCOLS, Optional;
     /// Host names that HTTP requests may use besides the advertised ones; * for any
     allowed_hosts: Vec<String> = "allowed-hosts", HOST_NAMES, Optional;
@@ -156,4 +156,8 @@ settings! {
     etcd_peer_urls: Vec<String> = "etcd-peer-urls", URLS, Optional, needs ["etcd-name"];
     /// Also serve the metrics that etcd's dashboard and alerts use
     etcd_metrics: bool = "etcd-metrics", SWITCH, Optional;
+
+    /// Log reads and writes that take this long; 0ms turns that off
+    slow_request_threshold: Duration =
+        "slow-request-threshold", DURATION in Duration::ZERO..=Duration::from_secs(3_600), Default("250ms");
 }

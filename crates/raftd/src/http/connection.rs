@@ -21,10 +21,10 @@ use tokio::sync::{Notify, Semaphore};
 use tokio::time::{sleep, timeout};
 use tracing::debug;
 
-use super::http2;
 use super::request::RequestBody;
 use super::routes::{Body, ConnectionState, Routes};
 use super::view::{MAX_BODY_BYTES, Viewer};
+use super::{http2, kv};
 use crate::net::HttpConnection;
 
 /// The maximum size of a request's line and headers. Beyond it the response is 431.
@@ -73,6 +73,8 @@ pub(crate) async fn serve(routes: Arc<Routes>, connection: HttpConnection) {
     let HttpConnection { stream, is_http2, caller, probes_only, serves_clients, stopping } = connection;
     let state = Arc::new(ConnectionState {
         viewer: Viewer::new(caller.clone()),
+        sender: kv::Sender::new(caller.clone()),
+        client: routes.clients.add(caller.clone()),
         probes_only,
         serves_clients,
         stopping,
@@ -175,15 +177,15 @@ async fn wait_for_end(requested: &Notify, state: &ConnectionState, half_closable
             () = idle => {}
             () = sleep(AGE_LIMIT) => {}
         }
-        // Like a native one, the connection of an etcd client lasts: its watches may be silent for days.
-        if state.etcd.get().is_some() {
+        // Like a native one, a connection that may have watches lasts: they may be silent for days.
+        if state.may_watch() {
             std::future::pending::<()>().await;
         }
     };
     // HTTP/1 reads nothing while it responds, so a silent watch would outlive its client.
     let abandoned = async {
         let Some(socket) = half_closable else { return std::future::pending().await };
-        while state.etcd.get().is_none() || !socket.has_peer_closed() {
+        while !state.may_watch() || !socket.has_peer_closed() {
             sleep(CLOSE_CHECK_INTERVAL).await;
         }
     };

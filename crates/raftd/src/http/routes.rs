@@ -1,24 +1,30 @@
 //! The response to each request.
 
+use std::convert::Infallible;
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use etcd_api::{Code, Status};
 use etcd_gateway::{ETCD_CLUSTER_VERSION, ETCD_VERSION, websocket};
-use http_body_util::{Either, Full};
+use futures_util::StreamExt;
+use http_body_util::combinators::UnsyncBoxBody;
+use http_body_util::{BodyExt, Either, Full, StreamBody};
+use hyper::body::Frame;
 use hyper::header::{self, HeaderName, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Method, Response, StatusCode};
 use raft_tls::Context;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
+use super::clients::{HttpClient, HttpClients};
 use super::guards::{self, Known, Rejection};
 use super::probes::{self, Query};
 use super::rejection_log::RejectionLog;
 use super::request::RequestBody;
-use super::response::{json, response, text};
+use super::response::{Content, holding, json, response, text};
 use super::view::{self, Call, Viewer};
+use super::{data_page, kv};
 use crate::config::{Config, Protocols};
 use crate::metrics::{Check, Effect, Format, Monitor, VERSION};
 use crate::net::{LocalClients, Restriction};
@@ -30,6 +36,8 @@ raftd, a replicated key-value database. Read and write it with raftctl.
 /livez     200 while the server works, else 503
 /readyz    200 while it can serve clients, else 503; /readyz?verbose lists the checks
 /version   its version
+/kv/       keys and values in plain HTTP
+/data/     a page to browse and edit them
 /v3/       the etcd API in JSON";
 
 /// In every response that does not set them: no browser may store it, frame it, embed it or run it.
@@ -50,6 +58,8 @@ pub(crate) struct Routes {
     tls: Option<Context>,
     rejections: RejectionLog,
     local_clients: LocalClients,
+    pub(crate) clients: Arc<HttpClients>,
+    kv: kv::Api,
     etcd: etcd_gateway::Gateway,
     /// `None`: all of them while users are enabled.
     protocols: Option<Protocols>,
@@ -58,6 +68,8 @@ pub(crate) struct Routes {
 /// What the requests of one connection share.
 pub(super) struct ConnectionState {
     pub(super) viewer: Viewer,
+    pub(super) sender: kv::Sender,
+    pub(super) client: HttpClient,
     pub(super) serves_clients: bool,
     pub(super) probes_only: Option<Restriction>,
     pub(super) stopping: CancellationToken,
@@ -69,19 +81,13 @@ pub(super) struct ConnectionState {
     pub(super) websocket: OnceLock<Box<Parts>>,
 }
 
-pub(super) type Body = Either<Full<Bytes>, etcd_gateway::ResponseBody>;
-
-/// The body of a response, which keeps its permit until it is written.
-struct Counted {
-    body: Bytes,
-    _permit: Option<OwnedSemaphorePermit>,
-}
-
-impl AsRef<[u8]> for Counted {
-    fn as_ref(&self) -> &[u8] {
-        &self.body
+impl ConnectionState {
+    pub(super) fn may_watch(&self) -> bool {
+        self.etcd.get().is_some() || self.sender.has_stream()
     }
 }
+
+pub(super) type Body = Either<UnsyncBoxBody<Bytes, Infallible>, etcd_gateway::ResponseBody>;
 
 #[derive(Clone, Copy)]
 enum Route<'a> {
@@ -93,6 +99,8 @@ enum Route<'a> {
     Version,
     Health,
     View(Call),
+    /// With the name of a file; empty for the page.
+    Data(&'a str),
 }
 
 impl<'a> Route<'a> {
@@ -107,7 +115,9 @@ impl<'a> Route<'a> {
             "/view/events" => Some(Self::View(Call::Events)),
             "/view/write" => Some(Self::View(Call::Write)),
             "/view/read" => Some(Self::View(Call::Read)),
+            "/data" => Some(Self::Data("")),
             _ => match path.rsplit_once('/')? {
+                ("/data", name) => Some(Self::Data(name)),
                 ("/livez", check) => Some(Self::Livez(Some(check))),
                 ("/readyz", check) => Some(Self::Readyz(Some(check))),
                 _ => None,
@@ -138,19 +148,32 @@ impl Routes {
         let protocols = network.protocols.or(is_local.then_some(Protocols::ALL));
         let observer = config.settings().etcd_metrics.then(|| monitor.serve_etcd_metrics());
         let etcd = local_clients.etcd_gateway().serving(config.data_dir().to_owned(), observer);
-        Self { monitor, hosts, tls, rejections: RejectionLog::default(), local_clients, etcd, protocols }
+        let (rejections, clients, kv) = (RejectionLog::default(), Arc::default(), kv::Api::new(local_clients.clone()));
+        Self { monitor, hosts, tls, rejections, local_clients, clients, kv, etcd, protocols }
     }
 
     /// The routes of a server whose node never starts, for tests.
     pub(crate) fn without_node(monitor: Arc<Monitor>) -> Self {
         let (local_clients, _) = LocalClients::new("localhost:1".to_owned(), usize::MAX);
         let (rejections, protocols) = (RejectionLog::default(), Some(Protocols::ALL));
-        let etcd = local_clients.etcd_gateway();
-        Self { monitor, hosts: Vec::new(), tls: None, rejections, local_clients, etcd, protocols }
+        let (kv, etcd) = (kv::Api::new(local_clients.clone()), local_clients.etcd_gateway());
+        Self {
+            monitor,
+            hosts: Vec::new(),
+            tls: None,
+            rejections,
+            local_clients,
+            clients: Arc::default(),
+            kv,
+            etcd,
+            protocols,
+        }
     }
 
     pub(super) async fn respond(&self, request: &Parts, body: RequestBody, state: &ConnectionState) -> Response<Body> {
-        let mut response = if etcd_gateway::is_call(request) && request.method != Method::OPTIONS {
+        let is_etcd = etcd_gateway::is_call(request) && request.method != Method::OPTIONS;
+        state.client.note_request(is_etcd);
+        let mut response = if is_etcd {
             match self.admit_etcd(request, state) {
                 Ok(_) if websocket::is_requested(request) => {
                     let response = websocket::accept(request);
@@ -165,7 +188,7 @@ impl Routes {
             .map(Either::Right)
         } else {
             // Boxed, so that the future of each call of gRPC stays small.
-            Box::pin(self.respond_whole(request, body, state)).await.map(Either::Left)
+            Box::pin(self.respond_plain(request, body, state)).await.map(Either::Left)
         };
         if !etcd_gateway::is_grpc(request) {
             for (name, value) in HEADERS {
@@ -206,57 +229,73 @@ impl Routes {
         Ok(state.etcd.get_or_init(|| self.etcd.connection(caller(), state.stopping.clone())))
     }
 
-    async fn respond_whole(
+    /// Responds to a request that is not for the etcd API.
+    async fn respond_plain(
         &self,
         request: &Parts,
         body: RequestBody,
         state: &ConnectionState,
-    ) -> Response<Full<Bytes>> {
+    ) -> Response<UnsyncBoxBody<Bytes, Infallible>> {
         let permit = Arc::clone(&state.responses).try_acquire_owned().ok();
         let response = match permit {
             Some(_) => self.guard(request, body, state).await,
             None => {
                 text(StatusCode::TOO_MANY_REQUESTS, "too many requests on this connection; read some responses first")
+                    .map(Content::Whole)
             }
         };
-        let (mut head, body) = response.into_parts();
-        head.headers.insert(header::CONTENT_LENGTH, body.len().into());
-        let body = if request.method == Method::HEAD { Bytes::new() } else { body };
-        Response::from_parts(head, Full::new(Bytes::from_owner(Counted { body, _permit: permit })))
+        let (mut head, content) = response.into_parts();
+        let body = match content {
+            Content::Stream(pieces) => StreamBody::new(pieces.map(|piece| Ok(Frame::data(piece)))).boxed_unsync(),
+            Content::Whole(body) => {
+                if head.status != StatusCode::NOT_MODIFIED {
+                    head.headers.insert(header::CONTENT_LENGTH, body.len().into());
+                }
+                let body = if request.method == Method::HEAD { Bytes::new() } else { body };
+                Full::new(permit.into_iter().fold(body, holding)).boxed_unsync()
+            }
+        };
+        Response::from_parts(head, body)
     }
 
-    async fn guard(&self, request: &Parts, body: RequestBody, state: &ConnectionState) -> Response<Bytes> {
+    async fn guard(&self, request: &Parts, body: RequestBody, state: &ConnectionState) -> Response<Content> {
         let route = Route::of(request.uri.path());
+        let refusal = |status, reason: &str| text(status, reason).map(Content::Whole);
         // An orchestrator has no certificate, and may send any `Host`.
         if request.method == Method::OPTIONS && !matches!(route, Some(Route::View(_))) {
             // HAProxy probes with `OPTIONS /`, and etcd answers on any path. No header allows a page anything.
-            return text(StatusCode::OK, "ok");
+            return text(StatusCode::OK, "ok").map(Content::Whole);
         }
         if let Some(Route::Livez(_) | Route::Readyz(_) | Route::Health) = route {
-            return self.route(route, request, body, state).await;
+            return self.route(route, request, body, state).await.map(Content::Whole);
         }
         if let Some(restriction) = state.probes_only {
             let status = match restriction {
                 Restriction::Plaintext | Restriction::NoCertificate => StatusCode::FORBIDDEN,
                 Restriction::TooManyConnections => StatusCode::SERVICE_UNAVAILABLE,
             };
-            return text(status, &restriction.to_string());
+            return refusal(status, &restriction.to_string());
         }
-        match self.validate(request, state) {
-            Ok(origin) => {
-                let mut response = self.route(route, request, body, state).await;
-                if let Some(origin) = origin {
-                    let headers = response.headers_mut();
-                    headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, origin.clone());
-                    // A browser shows its certificate to another origin only as credentials.
-                    if let Some(Route::View(_)) = route {
-                        headers.insert(header::ACCESS_CONTROL_ALLOW_CREDENTIALS, HeaderValue::from_static("true"));
-                    }
-                }
-                response
+        let origin = match self.validate(request, state) {
+            Ok(origin) => origin,
+            Err(rejection) => return refusal(rejection.status(), &rejection.to_string()),
+        };
+        if kv::is_call(request.uri.path()) {
+            return match self.check_kv(state) {
+                Ok(()) => self.kv.respond(request, body, &state.sender, &state.stopping).await,
+                Err(reason) => refusal(StatusCode::FORBIDDEN, &reason),
+            };
+        }
+        let mut response = self.route(route, request, body, state).await;
+        if let Some(origin) = origin {
+            let headers = response.headers_mut();
+            headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, origin.clone());
+            // A browser shows its certificate to another origin only as credentials.
+            if let Some(Route::View(_)) = route {
+                headers.insert(header::ACCESS_CONTROL_ALLOW_CREDENTIALS, HeaderValue::from_static("true"));
             }
-            Err(rejection) => text(rejection.status(), &rejection.to_string()),
         }
+        response.map(Content::Whole)
     }
 
     fn validate<'r>(&self, request: &'r Parts, state: &ConnectionState) -> Result<Option<&'r HeaderValue>, Rejection> {
@@ -274,9 +313,9 @@ impl Routes {
         body: RequestBody,
         state: &ConnectionState,
     ) -> Response<Bytes> {
-        let Some(route) = route else {
-            return text(StatusCode::NOT_FOUND, "not found; this server has /metrics, /livez, /readyz and /version");
-        };
+        let not_found =
+            || text(StatusCode::NOT_FOUND, "not found; this server has /kv/, /metrics, /livez, /readyz and /version");
+        let Some(route) = route else { return not_found() };
         let [usual, other] =
             if let Route::View(_) = route { [Method::POST, Method::OPTIONS] } else { [Method::GET, Method::HEAD] };
         if request.method != usual && request.method != other {
@@ -288,8 +327,12 @@ impl Routes {
         let query = Query(request.uri.query().unwrap_or_default());
         match route {
             Route::Index => match self.check_view(state) {
-                Ok(()) => view::page(),
+                Ok(()) => view::page(self.check_kv(state).is_ok()),
                 Err(reason) => text(StatusCode::OK, &format!("{INDEX}\n\n{reason}")),
+            },
+            Route::Data(name) => match self.check_kv(state) {
+                Ok(()) => data_page::file(name).unwrap_or_else(not_found),
+                Err(reason) => text(StatusCode::FORBIDDEN, &reason),
             },
             Route::View(_) if request.method == Method::OPTIONS => view::preflight(),
             Route::View(call) => match self.check_view(state) {
@@ -318,6 +361,10 @@ impl Routes {
 
     fn check_view(&self, state: &ConnectionState) -> Result<(), String> {
         self.check_protocol(("the live view", "view"), self.protocols.map(|protocols| protocols.view), state)
+    }
+
+    fn check_kv(&self, state: &ConnectionState) -> Result<(), String> {
+        self.check_protocol(("the HTTP API", "kv"), self.protocols.map(|protocols| protocols.kv), state)
     }
 
     fn check_etcd(&self, state: &ConnectionState) -> Result<(), String> {

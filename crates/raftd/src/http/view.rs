@@ -3,19 +3,19 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use base64::prelude::{BASE64_STANDARD, Engine};
 use bytes::Bytes;
 use http_body_util::{BodyExt, Limited};
 use hyper::header::{self, HeaderMap, HeaderValue};
 use hyper::{Response, StatusCode};
-use kv_client::{Client, Consistency, Credentials, ErrorKind, Password};
+use kv_client::{Client, Consistency, Credentials, ErrorKind};
 use raft_node::Caller;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::json;
 
 use super::request::RequestBody;
-use super::response::{json, response, text};
+use super::response::{self, json, response};
+use super::{basic_auth, data_page};
 use crate::net::{LocalClientError, LocalClients};
 
 /// The maximum size of a request's body.
@@ -129,25 +129,17 @@ impl Viewer {
         if let Some(login) = last.filter(|login| login.authorization.as_ref() == authorization) {
             return Ok(login);
         }
-        let invalid =
-            || Failure::new(StatusCode::UNAUTHORIZED, "invalid Authorization; expected Basic, with user and password");
-        let credentials = authorization.map(|header| basic_credentials(header).ok_or_else(invalid)).transpose()?;
+        let credentials =
+            basic_auth::credentials(authorization).map_err(|why| Failure::new(StatusCode::UNAUTHORIZED, why))?;
         let client = local_clients.for_viewer(&self.caller, credentials.clone(), TIMEOUT)?;
         Ok(Login { authorization: authorization.cloned(), credentials, client })
     }
 }
 
-/// The page. Only scripts with this response's nonce may run in it.
-pub(super) fn page() -> Response<Bytes> {
-    let mut random = [0; 18];
-    if let Err(error) = getrandom::fill(&mut random) {
-        return text(StatusCode::SERVICE_UNAVAILABLE, &format!("cannot get random numbers: {error}"));
-    }
-    let nonce = BASE64_STANDARD.encode(random);
-    let mut page = response(StatusCode::OK, "text/html; charset=utf-8", raft_view::live_page(&nonce).into());
-    let policy = HeaderValue::try_from(raft_view::content_security_policy(&nonce)).expect("the policy is ASCII");
-    page.headers_mut().insert(header::CONTENT_SECURITY_POLICY, policy);
-    page
+/// The page, which links to the data browser if that is served.
+pub(super) fn page(has_data_page: bool) -> Response<Bytes> {
+    let link = has_data_page.then_some(("Data", data_page::PATH));
+    response::page(|nonce| (raft_view::live_page_with_link(nonce, link), raft_view::content_security_policy(nonce)))
 }
 
 /// Lets the page of another member send its requests. The guards have checked its origin.
@@ -159,14 +151,6 @@ pub(super) fn preflight() -> Response<Bytes> {
     let mut response = Response::new(Bytes::new());
     response.headers_mut().extend(headers.map(|(name, value)| (name, HeaderValue::from_static(value))));
     response
-}
-
-fn basic_credentials(header: &HeaderValue) -> Option<Credentials> {
-    let (_, encoded) =
-        header.to_str().ok()?.split_once(' ').filter(|(scheme, _)| scheme.eq_ignore_ascii_case("basic"))?;
-    let decoded = String::from_utf8(BASE64_STANDARD.decode(encoded.trim()).ok()?).ok()?;
-    let (user, password) = decoded.split_once(':')?;
-    Some(Credentials::new(user, Password::new(password).ok()?))
 }
 
 async fn receive(body: RequestBody) -> Result<Bytes, Failure> {

@@ -88,7 +88,8 @@ fn replication(all: &mut Families, node: &NodeSample) {
         .set(counters.quarantines);
 }
 
-fn requests(all: &mut Families, NodeSample { latencies, .. }: &NodeSample) {
+fn requests(all: &mut Families, NodeSample { latencies, backups, .. }: &NodeSample) {
+    all.counter("raftd_server_backups_total", "Backups that the node has sent to their end.").set(*backups);
     let durations =
         all.histogram("raftd_server_request_duration_seconds", "Time from a client's request to its response.");
     // Most combinations never occur, and each has 25 series.

@@ -16,6 +16,7 @@ pub(super) struct NodeSample {
     /// With the limits of the service and the store.
     pub(super) metrics: Metrics,
     pub(super) latencies: Latencies,
+    pub(super) backups: u64,
     pub(super) incarnation: u64,
     pub(super) feature_level: u32,
     pub(super) is_disk_full: bool,
@@ -47,6 +48,7 @@ impl NodeSample {
                 status,
                 metrics,
                 latencies: service.latencies().clone(),
+                backups: service.backups(),
                 incarnation: replica.incarnation().0,
                 feature_level: replica.feature_level(),
                 is_disk_full: replica.is_disk_full(),

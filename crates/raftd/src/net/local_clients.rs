@@ -1,4 +1,4 @@
-//! Native clients that reach this node through memory: for the live view, for the etcd API, and for a program that embeds
+//! Native clients that reach this node through memory: for the live view, for the HTTP and etcd APIs, and for a program that embeds
 //! the server. One that acts for a connection of another protocol is that connection's caller, so users, limits, the audit
 //! log and exactly-once retries work as for any client.
 
@@ -94,6 +94,22 @@ impl LocalClients {
         let slot = Arc::clone(&self.viewer_slots).try_acquire_owned().map_err(|_| self.full())?;
         let builder = self.relaying(caller.clone(), credentials, Some(slot))?;
         Ok(builder.timeout(timeout).one_shot().build()?)
+    }
+
+    /// Creates a client for a connection of the HTTP API.
+    pub(crate) fn for_http(
+        &self,
+        caller: &Caller,
+        credentials: Option<Credentials>,
+        is_one_shot: bool,
+    ) -> Result<Client, LocalClientError> {
+        let builder = self.relaying(caller.clone(), credentials, None)?;
+        Ok(if is_one_shot { builder.one_shot() } else { builder }.build()?)
+    }
+
+    /// Takes the room for one more request that waits for events, if there is any.
+    pub(crate) fn stream_slot(&self) -> Option<OwnedSemaphorePermit> {
+        Arc::clone(&self.stream_slots).try_acquire_owned().ok()
     }
 
     /// Creates the gateway of the etcd API, which gets its clients from here.

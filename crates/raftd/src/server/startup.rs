@@ -54,11 +54,13 @@ impl<'a> Startup<'a> {
         }
 
         let (counts, limited) = (Arc::new(ConnectionCounts::default()), local_clients.clone());
-        let limits = move || http::limits().into_iter().chain(limited.limits()).collect();
+        let limits =
+            move || http::limits().into_iter().chain(limited.limits()).chain([http::kv_limit(&limited)]).collect();
         let monitor = Monitor::start(config.data_dir(), budget, Arc::clone(&counts), tls.clone(), limits)
             .map_err(|error| RunError::failed_at("cannot start the thread that measures disk space", error))?;
 
         let routes = Arc::new(Routes::new(config, Arc::clone(&monitor), local_clients.clone(), tls.clients.clone()));
+        let service = service.with_foreign_clients(Arc::clone(&routes.clients) as _);
         let serve_http: ServeHttp = Box::new(move |connection| Box::pin(http::serve(Arc::clone(&routes), connection)));
         let router = ProtocolRouter::new(config.network().clone(), tls, counts, http_threads.clone(), serve_http);
         Ok(Self { config, budget, service, router, monitor, local_clients, arrivals, http_threads, http_threads_guard })

@@ -36,7 +36,10 @@ pub(super) enum Start {
 impl Plan {
     pub(crate) fn parse(arguments: &Arguments) -> Result<Self, String> {
         if arguments.word(0) != Some(b"etcd") {
-            return Err("expected import etcd ENDPOINT".to_owned());
+            return Err("expected import etcd ENDPOINT, or import file FILE".to_owned());
+        }
+        if arguments.has("--dry-run") {
+            return Err("--dry-run applies only to `import file`".to_owned());
         }
         let needs = [
             ("--etcd-password-file", "--etcd-user"),

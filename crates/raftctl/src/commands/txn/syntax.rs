@@ -125,7 +125,14 @@ impl Parser {
 
     fn is_keyword(&self, keyword: &str) -> bool {
         let token = self.peek();
-        token.kind == Kind::Bare && token.word == keyword.as_bytes()
+        // A flag stands where a key could, so only its exact spelling counts.
+        let is_flag = keyword.starts_with('-');
+        token.kind == Kind::Bare
+            && if is_flag {
+                token.word == keyword.as_bytes()
+            } else {
+                token.word.eq_ignore_ascii_case(keyword.as_bytes())
+            }
     }
 
     fn take_keyword(&mut self, keyword: &str) -> bool {

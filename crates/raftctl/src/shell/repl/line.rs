@@ -80,8 +80,9 @@ pub(super) fn expected(line: &str) -> (usize, Expected) {
         spans.last().filter(|(_, end)| *end == line.len() && !ends_blank(line)).map_or(line.len(), |(at, _)| *at);
     let word = line.get(start..).unwrap_or_default();
     let earlier: Vec<&str> = spans.iter().filter(|(at, _)| *at < start).filter_map(|&(a, b)| line.get(a..b)).collect();
-    let begins =
-        |names: Vec<&'static str>| Expected::Words(names.into_iter().filter(|name| name.starts_with(word)).collect());
+    let begins = |names: Vec<&'static str>| {
+        Expected::Words(names.into_iter().filter(|name| name.starts_with(&word.to_ascii_lowercase())).collect())
+    };
     let Some((&command, arguments)) = earlier.split_first() else {
         return (start, begins(command_names().collect()));
     };
@@ -260,7 +261,7 @@ mod tests {
     fn the_first_word_is_a_command() {
         assert_eq!(words("s"), (0, vec!["set", "scan", "status"]));
         assert_eq!(words("  st"), (2, vec!["status"]));
-        assert_eq!(words("ex"), (0, vec!["exit"]));
+        assert_eq!(words("EX"), (0, vec!["export", "exit"]));
         assert_eq!(words("wat"), (0, vec!["watch"]));
     }
 

@@ -1,0 +1,231 @@
+//! `export`: writes the keys of one revision, or of a backup, to standard output.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, IsTerminal, Read, Seek, Write};
+
+use bytes::Bytes;
+use kv_client::{Get, KeyValue, Keys, LeaseId, Revision};
+use kv_store::{Limits, SnapshotError, SnapshotReader, SnapshotRest};
+
+use super::input::{Source, off_thread};
+use super::record::Record;
+use crate::arguments::Arguments;
+use crate::commands::kv::REVISION;
+use crate::commands::range::PREFIX;
+use crate::error::CommandError;
+use crate::output::escape::harmless_json;
+use crate::output::json::{Json, json};
+use crate::output::progress::Progress;
+use crate::output::text::{Text, counted};
+use crate::output::{Report, Sink, units};
+use crate::session::Session;
+use crate::spec::{Command, FlagSpec, Mode, Parsed, Spec};
+
+const RUNS_ALONE: &str =
+    "`export` writes to standard output, which carries the results here; run `raftctl export` on its own";
+
+pub(in crate::commands) const COMMANDS: &[Spec] = &[Spec {
+    name: "export",
+    usage: "[--prefix P] [--rev R] [--from-backup FILE]",
+    summary: "write keys to standard output as JSON lines, for `import file`",
+    flags: &[
+        PREFIX,
+        REVISION,
+        FlagSpec::valued("--from-backup", "FILE", "read this backup instead of the cluster; - for standard input"),
+    ],
+    notes: "All keys are from one revision. A line is {\"key\":\"a\",\"value\":\"1\"}. Bytes that are not\n\
+            UTF-8 are in base64, under key_b64 or value_b64. A key that expires has ttl_ms, the time\n\
+            that it has left; that is 0 if its expiry has ended since the revision.\n\
+            The result goes to standard error. The export is complete only if the exit code is 0.",
+    examples: &["export --prefix config/", "export --from-backup monday.raftd --prefix config/"],
+    parse: Export::parse,
+    ..Spec::DEFAULT
+}];
+
+#[derive(Clone, Debug)]
+struct Export {
+    prefix: Bytes,
+    revision: Option<u64>,
+    backup: Option<Source>,
+}
+
+impl Export {
+    fn parse(arguments: &Arguments) -> Parsed {
+        arguments.at_most_one_of(&["--rev", "--from-backup"])?;
+        Ok(Box::new(Self {
+            prefix: Bytes::copy_from_slice(arguments.value(PREFIX.name).unwrap_or_default()),
+            revision: arguments.revision()?,
+            backup: arguments
+                .value("--from-backup")
+                .map(|name| if name == b"-" { Source::StandardInput } else { Source::file(name) }),
+        }))
+    }
+
+    async fn of_cluster(&self, session: &Session) -> Result<Exported, CommandError> {
+        let all = Get::all(Keys::Prefix(self.prefix.clone()));
+        let mut range = session.client().range(all, self.revision.map(Revision), session.reads()).await?;
+        let mut out = Writer::new(self.revision.unwrap_or(range.revision().0));
+        while out.is_read
+            && let Some(page) = range.next().await?
+        {
+            let records = with_expiries(page, session).await?;
+            out = off_thread(move || out.write(records).map(|()| out)).await?;
+        }
+        Ok(out.exported)
+    }
+
+    /// Reads the backup twice: its checksum and its leases follow its keys.
+    fn of_backup(&self, source: &Source) -> Result<Exported, CommandError> {
+        let mut file = source
+            .open(|start| SnapshotReader::new(Limits::default()).push(start).map(drop).map_err(unusable))
+            .map_err(|error| source.error(error))?;
+        let (mut progress, mut checked) = (Progress::new(), 0);
+        let rest = read_backup(&mut file, source, |keys| {
+            checked += keys.len() as u64;
+            progress.update(|| format!("checked {}", counted(checked, "key")));
+            Ok(true)
+        })?;
+        drop(progress);
+        let SnapshotRest { revision, leases, .. } = rest.expect("it was read to its end");
+        let mut out = Writer::new(revision.0);
+        let record = |KeyValue { key, value, lease, .. }| {
+            Record::new(key, value, lease.map(|id| leases.get(&id).map_or(0, |lease| lease.left_ms)))
+        };
+        let end = Keys::Prefix(self.prefix.clone()).end();
+        read_backup(&mut file, source, |keys| {
+            let is_past_the_end = keys.last().zip(end.as_ref()).is_some_and(|(last, end)| last.key >= end);
+            out.write(keys.into_iter().filter(|item| item.key.starts_with(&self.prefix)).map(record))?;
+            Ok(out.is_read && !is_past_the_end)
+        })?;
+        Ok(out.exported)
+    }
+}
+
+impl Command for Export {
+    type Report = Exported;
+
+    async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Exported, CommandError> {
+        match (self.backup.clone(), self.clone()) {
+            (Some(source), this) => off_thread(move || this.of_backup(&source)).await,
+            (None, _) => self.of_cluster(session).await,
+        }
+    }
+
+    fn mode(&self) -> Mode {
+        if self.backup.is_some() { Mode::Converts(RUNS_ALONE) } else { Mode::WritesData(RUNS_ALONE) }
+    }
+}
+
+/// Adds to each key the time that it has left now: leases have no history.
+async fn with_expiries(page: Vec<KeyValue>, session: &Session) -> Result<Vec<Record>, CommandError> {
+    let mut left_ms = times_left(&page, session).await?;
+    let mut ended = page
+        .iter()
+        .filter(|item| item.lease.is_some() && !left_ms.contains_key(&item.key))
+        .map(|item| item.key.clone());
+    if let Some(from) = ended.next() {
+        // Each write with a TTL replaces the key's lease, so the present one stands in for it.
+        let keys = Keys::range(from.clone(), Keys::Key(ended.next_back().unwrap_or(from)).end());
+        let mut now = session.client().range(Get { keys_only: true, ..Get::all(keys) }, None, session.reads()).await?;
+        while let Some(mut later) = now.next().await? {
+            later.retain(|item| {
+                !left_ms.contains_key(&item.key) && page.binary_search_by_key(&&item.key, |old| &old.key).is_ok()
+            });
+            left_ms.extend(times_left(&later, session).await?);
+        }
+    }
+    let ttl_ms = |key: &Bytes| left_ms.get(key).copied().unwrap_or(0);
+    Ok(page
+        .into_iter()
+        .map(|item| Record::new(item.key.clone(), item.value, item.lease.map(|_| ttl_ms(&item.key))))
+        .collect())
+}
+
+/// The time left for those of `items` whose leases still exist.
+async fn times_left(items: &[KeyValue], session: &Session) -> Result<BTreeMap<Bytes, u64>, CommandError> {
+    let (keys, ids): (Vec<&Bytes>, Vec<LeaseId>) =
+        items.iter().filter_map(|item| Some((&item.key, item.lease?))).unzip();
+    let states = session.client().lease_states(&ids, session.reads()).await?;
+    Ok(keys.into_iter().zip(states).filter_map(|(key, state)| Some((key.clone(), state?.left_ms))).collect())
+}
+
+/// Passes the keys of a backup to `take` for as long as that returns true. Returns the rest if it has reached the end.
+fn read_backup(
+    file: &mut File,
+    source: &Source,
+    mut take: impl FnMut(Vec<KeyValue>) -> Result<bool, CommandError>,
+) -> Result<Option<SnapshotRest>, CommandError> {
+    let (mut reader, mut chunk) = (SnapshotReader::new(Limits::default()), Vec::new());
+    file.rewind().map_err(|error| source.error(error))?;
+    loop {
+        chunk.clear();
+        if (&mut *file).take(256 << 10).read_to_end(&mut chunk).map_err(|error| source.error(error))? == 0 {
+            return reader.finish().map(Some).map_err(|error| source.error(unusable(error)));
+        }
+        let changes = reader.push(&chunk).map_err(|error| source.error(unusable(error)))?;
+        if !take(changes.into_iter().filter_map(|change| change.current).collect())? {
+            return Ok(None);
+        }
+    }
+}
+
+/// The store's messages end in advice for a server.
+fn unusable(error: SnapshotError) -> String {
+    let text = error.to_string();
+    format!("it is not an intact backup of `raftctl backup`: {}", text.split("; ").next().unwrap_or_default())
+}
+
+/// Standard output.
+struct Writer {
+    exported: Exported,
+    /// `false` once the reader is gone, as in `raftctl export | head`.
+    is_read: bool,
+    progress: Progress,
+}
+
+impl Writer {
+    fn new(revision: u64) -> Self {
+        Self { exported: Exported { keys: 0, size_bytes: 0, revision }, is_read: true, progress: Progress::new() }
+    }
+
+    fn write(&mut self, records: impl IntoIterator<Item = Record>) -> Result<(), CommandError> {
+        let (mut lines, mut out) = (Vec::new(), io::stdout().lock());
+        for record in records {
+            record.write(&mut lines);
+            self.exported.keys += 1;
+            self.exported.size_bytes += record.size_bytes() as u64;
+        }
+        if out.is_terminal() {
+            lines = String::from_utf8_lossy(&lines)
+                .lines()
+                .flat_map(|line| (harmless_json(line) + "\n").into_bytes())
+                .collect();
+        } else {
+            self.progress.update(|| format!("exported {}", counted(self.exported.keys, "key")));
+        }
+        match out.write_all(&lines).and_then(|()| out.flush()) {
+            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => self.is_read = false,
+            written => written.map_err(|error| CommandError::unwritable(&error))?,
+        }
+        Ok(())
+    }
+}
+
+#[derive(Clone, Copy)]
+struct Exported {
+    keys: u64,
+    size_bytes: u64,
+    revision: u64,
+}
+
+impl Report for Exported {
+    fn text(&self, _: bool) -> Text {
+        let Self { keys, size_bytes, revision } = *self;
+        Text::line(format!("exported {} ({}) of revision {revision}", counted(keys, "key"), units::size(size_bytes)))
+    }
+
+    fn json(&self) -> Json {
+        json!({"ok": true, "op": "export", "keys": self.keys, "bytes": self.size_bytes, "revision": self.revision})
+    }
+}

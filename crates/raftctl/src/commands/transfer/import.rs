@@ -1,0 +1,200 @@
+//! `import file`: checks a whole file, and then writes its keys.
+
+use std::fs::File;
+use std::io::{BufReader, Seek};
+
+use bytes::Bytes;
+use kv_client::Client;
+use tokio::sync::mpsc;
+
+use super::input::{Source, in_utf8, off_thread};
+use super::reader::{EXPECTED, Reader, is_filler};
+use super::record::Record;
+use crate::arguments::Arguments;
+use crate::batches::Batches;
+use crate::error::CommandError;
+use crate::output::json::{Json, json};
+use crate::output::progress::Progress;
+use crate::output::text::{Text, counted};
+use crate::output::{Report, Sink, units};
+use crate::session::Session;
+use crate::spec::{Command, Mode, Parsed};
+
+/// The flags of `import` that apply to a file.
+const FLAGS: [&str; 4] = ["--prefix", "--replace", "--merge", "--dry-run"];
+/// How many records the reading thread passes on at once, and how many bytes end such a chunk early.
+const CHUNK: (usize, usize) = (1_000, 256 << 10);
+
+#[derive(Clone, Debug)]
+pub(in crate::commands) struct ImportFile {
+    source: Source,
+    prefix: Bytes,
+    replaces: bool,
+    is_dry_run: bool,
+}
+
+impl ImportFile {
+    pub(in crate::commands) fn parse(arguments: &Arguments) -> Parsed {
+        if let Some(flag) = arguments.flags.keys().find(|flag| !FLAGS.contains(flag)) {
+            return Err(format!("{flag} applies only to `import etcd`"));
+        }
+        arguments.at_most_one_of(&["--replace", "--merge"])?;
+        if arguments.has("--replace") && arguments.value("--prefix") == Some(b"") {
+            // As in `--prefix "$APP"` with APP unset.
+            return Err(
+                "with an empty --prefix, --replace deletes every key; omit --prefix if you mean that".to_owned()
+            );
+        }
+        Ok(Box::new(Self {
+            source: if arguments.is_dash(1) { Source::StandardInput } else { Source::file(arguments.required(1)) },
+            prefix: Bytes::copy_from_slice(arguments.value("--prefix").unwrap_or_default()),
+            replaces: arguments.has("--replace"),
+            is_dry_run: arguments.has("--dry-run"),
+        }))
+    }
+
+    /// Reads the whole file. Returns it with what it holds.
+    fn check(&self) -> Result<(File, Imported), CommandError> {
+        let file = self.source.open(check_start).and_then(in_utf8).map_err(|error| self.source.error(error))?;
+        let (mut reader, mut progress) = (Reader::new(BufReader::new(&file)), Progress::new());
+        let mut found = Imported { is_dry_run: self.is_dry_run, ..Imported::default() };
+        while let Some(record) = reader.next().map_err(|reason| self.source.error(reason))? {
+            if self.takes(&record) {
+                found.keys += 1;
+                found.size_bytes += record.size_bytes() as u64;
+                found.with_flags += u64::from(record.has_flags);
+            } else {
+                found.expired += u64::from(record.key.starts_with(&self.prefix));
+            }
+            progress.update(|| format!("checked {}", counted(found.keys, "key")));
+        }
+        if self.replaces && found.keys == 0 {
+            // As when the command before the pipe has failed.
+            return Err(self
+                .source
+                .error("it has no keys to import, so --replace would only delete; use `del` for that"));
+        }
+        Ok((file, found))
+    }
+
+    fn takes(&self, record: &Record) -> bool {
+        record.key.starts_with(&self.prefix) && record.ttl_ms != Some(0)
+    }
+
+    /// Reads the file again, and passes its records on until nobody receives them.
+    fn read(&self, mut file: File, chunks: &mpsc::Sender<Vec<Record>>) -> Result<(), CommandError> {
+        file.rewind().map_err(|error| self.source.error(error))?;
+        let (mut reader, mut chunk, mut size_bytes) = (Reader::new(BufReader::new(file)), Vec::new(), 0);
+        while let Some(record) = reader.next().map_err(|reason| self.source.error(reason))? {
+            size_bytes += record.size_bytes();
+            chunk.extend(self.takes(&record).then_some(record));
+            if chunk.len() >= CHUNK.0 || size_bytes >= CHUNK.1 {
+                size_bytes = 0;
+                if chunks.blocking_send(std::mem::take(&mut chunk)).is_err() {
+                    break;
+                }
+            }
+        }
+        // The writer reports its own failure.
+        let _ = chunks.blocking_send(chunk);
+        Ok(())
+    }
+
+    async fn write(&self, file: File, total: u64, batches: &mut Batches<'_>) -> Result<(), CommandError> {
+        let ((sender, mut chunks), this, mut progress) =
+            (mpsc::channel::<Vec<Record>>(8), self.clone(), Progress::new());
+        let write = async {
+            while let Some(chunk) = chunks.recv().await {
+                for record in chunk {
+                    batches.push(record.put(), record.size_bytes()).await?;
+                }
+                progress.update(|| format!("imported {} of {}", batches.done.set, counted(total, "key")));
+            }
+            Ok(batches.flush().await?)
+        };
+        tokio::try_join!(off_thread(move || this.read(file, &sender)), write).map(drop)
+    }
+
+    async fn delete_old(&self, client: &Client) -> Result<Option<u64>, CommandError> {
+        Ok(if self.replaces { Some(client.delete_prefix(self.prefix.clone()).await?.result) } else { None })
+    }
+}
+
+/// Refuses what cannot be JSON in UTF-8 or UTF-16.
+fn check_start(start: &[u8]) -> Result<(), String> {
+    let first = start.iter().find(|byte| !is_filler(**byte) && !matches!(byte, 0 | 0xFE | 0xFF));
+    if matches!(first, Some(b'{' | b'[')) || start.iter().all(|byte| is_filler(*byte) || *byte >= 0xFE) {
+        return Ok(());
+    }
+    let hint = if start.contains(&0) { "; if this is a backup, pipe `export --from-backup FILE` in" } else { "" };
+    Err(format!("line 1: {EXPECTED}{hint}"))
+}
+
+impl Command for ImportFile {
+    type Report = Imported;
+
+    async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Imported, CommandError> {
+        let this = self.clone();
+        let checked = off_thread(move || this.check()).await;
+        let (file, found) =
+            checked.map_err(|error| CommandError { message: error.message + "; nothing was imported", ..error })?;
+        if self.is_dry_run {
+            return Ok(found);
+        }
+        let deleted = self.delete_old(session.client()).await?;
+        let mut batches = Batches::new(session.client());
+        match self.write(file, found.keys, &mut batches).await {
+            Ok(()) => Ok(Imported { keys: batches.done.set, deleted, revision: batches.done.revision, ..found }),
+            Err(error) => {
+                let message = format!(
+                    "{}; {} of {} imported before that",
+                    error.message,
+                    batches.done.set,
+                    counted(found.keys, "key")
+                );
+                let maybe_applied = error.maybe_applied || batches.done.set > 0 || deleted.is_some();
+                Err(CommandError { message, maybe_applied, ..error })
+            }
+        }
+    }
+
+    fn mode(&self) -> Mode {
+        let reason = "`import file -` reads standard input, which carries the commands here; run it on its own";
+        if self.source == Source::StandardInput { Mode::Alone(reason) } else { Mode::Ordinary }
+    }
+}
+
+#[derive(Default)]
+pub(in crate::commands) struct Imported {
+    is_dry_run: bool,
+    keys: u64,
+    size_bytes: u64,
+    /// The keys that are skipped because they had no time left.
+    expired: u64,
+    with_flags: u64,
+    /// The keys that `--replace` has deleted.
+    deleted: Option<u64>,
+    /// The revision of the last write.
+    revision: Option<u64>,
+}
+
+impl Report for Imported {
+    fn text(&self, _: bool) -> Text {
+        let verb = if self.is_dry_run { "would import" } else { "imported" };
+        let deleted = self.deleted.map(|deleted| format!("deleted {deleted}, ")).unwrap_or_default();
+        let revision = self.revision.map(|revision| format!(", revision {revision}")).unwrap_or_default();
+        let line =
+            format!("{deleted}{verb} {} ({}){revision}", counted(self.keys, "key"), units::size(self.size_bytes));
+        let expired = (self.expired > 0).then(|| format!("skipped {} with \"ttl_ms\":0", counted(self.expired, "key")));
+        let flags = (self.with_flags > 0)
+            .then(|| format!("Consul's flags of {} are not kept", counted(self.with_flags, "key")));
+        Text { note: expired.into_iter().chain(flags).collect::<Vec<_>>().join("\n"), ..Text::line(line) }
+    }
+
+    fn json(&self) -> Json {
+        json!({
+            "ok": true, "op": "import", "dry_run": self.is_dry_run, "keys": self.keys, "bytes": self.size_bytes,
+            "expired": self.expired, "deleted": self.deleted.unwrap_or(0), "revision": self.revision,
+        })
+    }
+}

@@ -1,0 +1,98 @@
+//! A file that is read twice: once to check it, and once to use it. A pipe is copied to a temporary file for that.
+
+use std::ffi::OsStr;
+use std::fs::File;
+use std::io::{self, BufReader, BufWriter, IsTerminal, Read, Seek, Write};
+use std::os::unix::ffi::OsStrExt;
+use std::path::PathBuf;
+
+use crate::error::CommandError;
+use crate::words::printable;
+
+/// Where the bytes come from.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Source {
+    File(PathBuf),
+    StandardInput,
+}
+
+impl Source {
+    pub(super) fn file(name: &[u8]) -> Self {
+        Self::File(OsStr::from_bytes(name).into())
+    }
+
+    /// An error about its contents.
+    pub(super) fn error(&self, reason: impl std::fmt::Display) -> CommandError {
+        let name = if let Self::File(path) = self {
+            printable(path.as_os_str().as_bytes())
+        } else {
+            "standard input".to_owned()
+        };
+        CommandError::usage(format!("{name}: {reason}"))
+    }
+
+    /// Opens it. `check_start` sees the first bytes, so that a pipe with something else is not copied to its end.
+    pub(super) fn open(&self, check_start: impl FnOnce(&[u8]) -> Result<(), String>) -> io::Result<File> {
+        let mut file = match self {
+            Self::File(path) => File::open(path)?,
+            Self::StandardInput if io::stdin().is_terminal() => {
+                return Err(io::Error::other("it is a terminal; pipe a file in"));
+            }
+            Self::StandardInput => std::os::fd::AsFd::as_fd(&io::stdin()).try_clone_to_owned()?.into(),
+        };
+        let can_rewind = file.metadata()?.is_file() && file.stream_position()? == 0;
+        let mut start = Vec::new();
+        (&mut file).take(64).read_to_end(&mut start)?;
+        if start.starts_with(b"\x1f\x8b") {
+            return Err(io::Error::other("it is compressed; pipe it through `gunzip`, and pass - as the file"));
+        }
+        check_start(&start).map_err(io::Error::other)?;
+        if !can_rewind {
+            let mut copy = temporary()?;
+            io::copy(&mut start.chain(file), &mut copy).map_err(no_room)?;
+            file = copy;
+        }
+        file.rewind().map(|()| file)
+    }
+}
+
+/// The same text in UTF-8, if it is in UTF-16, which Windows PowerShell writes by default.
+pub(super) fn in_utf8(mut file: File) -> io::Result<File> {
+    let mut start = Vec::new();
+    (&mut file).take(2).read_to_end(&mut start)?;
+    file.rewind()?;
+    // Also without a byte-order mark: JSON begins with an ASCII character.
+    let unit: fn([u8; 2]) -> u16 = match *start {
+        [0xFF, 0xFE] | [1..=0x7F, 0] => u16::from_le_bytes,
+        [0xFE, 0xFF] | [0, 1..=0x7F] => u16::from_be_bytes,
+        _ => return Ok(file),
+    };
+    let (count, mut text, mut copy) = (file.metadata()?.len() / 2, BufReader::new(file), BufWriter::new(temporary()?));
+    let mut read = Ok(());
+    let units = (0..count).map_while(|_| {
+        let mut bytes = [0; 2];
+        read = text.read_exact(&mut bytes);
+        read.is_ok().then(|| unit(bytes))
+    });
+    for character in char::decode_utf16(units) {
+        let character = character.map_err(|_| io::Error::other("it is not valid UTF-16; save it as UTF-8"))?;
+        copy.write_all(character.encode_utf8(&mut [0; 4]).as_bytes()).map_err(no_room)?;
+    }
+    read?;
+    let mut copy = copy.into_inner().map_err(|error| no_room(error.into_error()))?;
+    copy.rewind().map(|()| copy)
+}
+
+/// A file without a name, which only this process can read.
+fn temporary() -> io::Result<File> {
+    tempfile::tempfile().map_err(no_room)
+}
+
+fn no_room(error: io::Error) -> io::Error {
+    io::Error::other(format!("cannot copy it to a temporary file: {error}; TMPDIR says where that is"))
+}
+
+/// Runs work that blocks, so that Ctrl-C and the connections are served meanwhile.
+pub(super) async fn off_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+    tokio::task::spawn_blocking(work).await.expect("the work neither panics nor is it aborted")
+}

@@ -1,0 +1,182 @@
+// The selected key: its value, and the writes to it. Each write is conditional on the version that the user has seen.
+
+/** @import {Api, Change, Entry} from './api.js' */
+/** @import {Bytes} from './bytes.js' */
+/** @import {Format} from './value.js' */
+import { Failure } from './api.js';
+import { nameOf } from './bytes.js';
+import { button, element, setText } from './dom.js';
+import { Editor } from './editor.js';
+import { History } from './history.js';
+import { formatsOf, render } from './value.js';
+import { counted, duration, size } from './words.js';
+
+/** How much of a value is shown until the user asks for all: laying out megabytes takes seconds. */
+const SHOWN_CHARACTERS = 50_000;
+
+export class Selection {
+  #api;
+  #refresh;
+  #history;
+  /** @type {Entry | undefined} */
+  #entry;
+  /** The store's revision when the history was loaded; nothing before the first time. @type {string | undefined} */
+  #loadedAt;
+  /** Why the key cannot be read. */
+  #denial = '';
+  /** @type {Format | undefined} */
+  #format;
+  #showsAll = false;
+  /** What the value was drawn for. */
+  #drawn = '';
+  #wantsEditor;
+  /** @type {Editor | undefined} */
+  #editor;
+  #outcome = '';
+
+  /** @param {Api} api @param {Bytes} key @param {boolean} wantsEditor @param {() => void} refresh */
+  constructor(api, key, wantsEditor, refresh) {
+    this.#api = api;
+    this.key = key;
+    this.#wantsEditor = wantsEditor;
+    this.#refresh = refresh;
+    this.#history = new History(api, key, (change) => this.#restore(change));
+  }
+
+  get hasDraft() {
+    return this.#editor?.isChanged ?? false;
+  }
+
+  /** Reads the key even if nothing has changed, since renewing a lease makes no revision. @param {string} revision */
+  async load(revision) {
+    try {
+      const entry = await this.#api.get(this.key, this.#entry);
+      const isSame = entry ? entry.revision === this.#entry?.revision : !this.#entry && revision === this.#loadedAt;
+      if (!isSame || !this.#loadedAt) await this.#history.load();
+      [this.#entry, this.#loadedAt, this.#denial] = [entry, revision, ''];
+    } catch (error) {
+      if (!(error instanceof Failure && [400, 403, 413, 431].includes(error.status))) throw error;
+      this.#history = new History(this.#api, this.key, (change) => this.#restore(change));
+      [this.#entry, this.#loadedAt, this.#denial] = [undefined, undefined, error.message || 'the key is too long'];
+    }
+  }
+
+  draw() {
+    if (this.#wantsEditor && this.#loadedAt) this.edit();
+    setText(element('title'), nameOf(this.key));
+    setText(element('facts'), this.#facts());
+    setText(element('outcome'), this.#outcome);
+    element('viewer').hidden = Boolean(this.#editor) || !this.#loadedAt;
+    element('editor').hidden = !this.#editor;
+    for (const id of ['delete', 'value']) element(id).hidden = !this.#entry;
+    setText(element('edit'), this.#entry ? 'Edit' : 'Create');
+    this.#drawValue();
+    this.#editor?.draw(this.#entry);
+    this.#history.draw(this.#entry);
+  }
+
+  #facts() {
+    if (this.#denial) return `It cannot be shown: ${this.#denial}.`;
+    if (!this.#entry) return this.#loadedAt ? 'This key does not exist.' : 'Loading…';
+    const { value, revision, version, ttlMs } = this.#entry;
+    const expiry = ttlMs === undefined ? '' : `, expires in ${duration(ttlMs)}`;
+    return `${size(value.length)}, revision ${revision}, written ${counted(version, 'time')}${expiry}`;
+  }
+
+  #drawValue() {
+    const wanted = [this.#entry?.revision, this.#format, this.#showsAll].join();
+    if (wanted === this.#drawn) return;
+    this.#drawn = wanted;
+    const formats = this.#entry ? formatsOf(this.#entry.value) : [];
+    const format = formats.find((one) => one === this.#format) ?? formats[0];
+    const hadFocus = element('formats').contains(document.activeElement);
+    element('formats').replaceChildren(...formats.map((one) => this.#formatButton(one, one === format)));
+    if (hadFocus)
+      /** @type {HTMLElement | undefined} */ (element('formats').children[formats.indexOf(format)])?.focus();
+    const text = this.#entry ? render(this.#entry.value, format) : '';
+    const isCut = text.length > SHOWN_CHARACTERS && !this.#showsAll;
+    setText(element('value'), isCut ? `${text.slice(0, SHOWN_CHARACTERS)}…` : text);
+    element('value').classList.toggle('hex', format === 'Hex');
+    element('show-all').hidden = !isCut;
+    setText(element('show-all'), `Show all ${size(this.#entry?.value.length ?? 0)}`);
+  }
+
+  /** @param {Format} format @param {boolean} isChosen */
+  #formatButton(format, isChosen) {
+    const choose = () => {
+      this.#format = format;
+      this.draw();
+    };
+    const made = button('', choose, format);
+    made.setAttribute('aria-pressed', String(isChosen));
+    return made;
+  }
+
+  showAll() {
+    this.#showsAll = true;
+    this.draw();
+  }
+
+  showEarlier() {
+    this.#history.showEarlier();
+    this.#history.load().then(() => this.#refresh(), this.#refresh);
+  }
+
+  edit() {
+    const isHex = element('value').classList.contains('hex') && !this.#wantsEditor;
+    [this.#editor, this.#wantsEditor, this.#outcome] = [new Editor(this.#entry, isHex), false, ''];
+    this.draw();
+    element('draft').focus();
+  }
+
+  cancel() {
+    [this.#editor, this.#outcome] = [undefined, ''];
+    this.draw();
+  }
+
+  /** @param {boolean} overwrites whether to replace the other version that the user has been shown */
+  async save(overwrites) {
+    if (!this.#editor) return;
+    const { value, ttl, base, shown } = this.#editor;
+    if (value === undefined) {
+      this.#outcome = 'Not saved: each byte needs two hex digits.';
+      return this.draw();
+    }
+    if (await this.#write('saved', value, overwrites ? shown : base, ttl)) this.#editor = undefined;
+    this.#refresh();
+  }
+
+  async delete() {
+    const seen = this.#entry;
+    if (confirm(`Delete ${nameOf(this.key)}?`)) await this.#write('deleted', undefined, seen);
+    this.#refresh();
+  }
+
+  /** @param {Change} change */
+  async #restore({ value, revision }) {
+    const seen = this.#entry;
+    if (!confirm(`Set ${nameOf(this.key)} to its value of revision ${revision}?`)) return;
+    await this.#write('restored', value, seen, seen?.ttlMs === undefined ? '' : 'keep');
+    this.#refresh();
+  }
+
+  /**
+   * Returns whether the write was made.
+   * @param {string} done
+   * @param {Bytes | undefined} value
+   * @param {Entry | undefined} seen
+   * @param {string} [ttl]
+   */
+  async #write(done, value, seen, ttl) {
+    try {
+      await this.#api.write(this.key, value, seen, ttl);
+      this.#outcome = `The key was ${done}.`;
+      return true;
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      const reason = error.status === 412 ? 'the key has changed since you saw it' : error.message;
+      this.#outcome = `${error.maybeApplied ? 'Perhaps not' : 'Not'} ${done}: ${reason}.`;
+      return false;
+    }
+  }
+}

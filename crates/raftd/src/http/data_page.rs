@@ -1,0 +1,61 @@
+//! The data browser at `/data/`. Its files are in `page/`, and it needs nothing of the node but the HTTP API.
+
+use bytes::Bytes;
+use hyper::{Response, StatusCode};
+
+use super::response::{page, response};
+
+pub(super) const PATH: &str = "/data/";
+
+const TEMPLATE: &str = include_str!("../../page/index.html");
+const STYLE: &str = include_str!("../../page/style.css");
+
+macro_rules! modules {
+    ($($name:literal),* $(,)?) => { &[$(($name, include_str!(concat!("../../page/", $name)))),*] };
+}
+
+/// The name and the source of each module.
+const MODULES: &[(&str, &str)] = modules![
+    "api.js",
+    "bytes.js",
+    "diff.js",
+    "dom.js",
+    "editor.js",
+    "history.js",
+    "key.js",
+    "main.js",
+    "tree.js",
+    "value.js",
+    "words.js"
+];
+
+/// The page, or one of its modules; `None` if there is no such file.
+pub(super) fn file(name: &str) -> Option<Response<Bytes>> {
+    if name.is_empty() {
+        return Some(page(|nonce| {
+            let document =
+                TEMPLATE.replace("{{nonce}}", nonce).replace("{{style}}", &[raft_view::STYLE, STYLE].concat());
+            let policy = format!(
+                "default-src 'none'; script-src 'nonce-{nonce}'; style-src 'nonce-{nonce}'; img-src data:; connect-src 'self'; \
+                 base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+            );
+            (document, policy)
+        }));
+    }
+    let (_, source) = MODULES.iter().find(|(known, _)| *known == name)?;
+    Some(response(StatusCode::OK, "text/javascript; charset=utf-8", Bytes::from_static(source.as_bytes())))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_module_is_served_and_none_turns_text_into_markup() {
+        for entry in std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/page")).unwrap() {
+            let name = entry.unwrap().file_name().into_string().unwrap();
+            assert_eq!(file(&name).is_some(), name.ends_with(".js"), "{name}");
+        }
+        assert!(MODULES.iter().all(|(_, source)| !source.contains("HTML =") && !source.contains("HTML(")));
+    }
+}

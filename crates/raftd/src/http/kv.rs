@@ -1,0 +1,154 @@
+//! The HTTP API under `/kv/` (`docs/guide/http.md`). Like the etcd gateway, it is a native client that acts for each connection.
+//!
+//! | file | decides |
+//! |---|---|
+//! | `call` | what a request asks for, from its method, path and query |
+//! | `preconditions` | what `If-Match` and `If-None-Match` mean |
+//! | `key` | how one key is read, written and deleted |
+//! | `list`, `history`, `watch` | the pages of keys, the pages of a key's changes, and the stream of events |
+//! | `fields`, `failure` | the JSON of keys, and the status and the JSON of errors |
+//! | `sender` | which native client a request uses |
+
+mod call;
+mod failure;
+mod fields;
+mod history;
+mod key;
+mod list;
+mod preconditions;
+mod sender;
+mod watch;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use http_body_util::BodyExt;
+use hyper::body::Body;
+use hyper::header::{self, HeaderValue};
+use hyper::http::request::Parts;
+use hyper::{Response, StatusCode};
+use kv_client::Client;
+use kv_store::ops::MAX_PUT_BYTES;
+use raft_node::metrics::Limit;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio_util::sync::CancellationToken;
+
+use self::call::Call;
+use self::failure::Failure;
+use self::preconditions::Preconditions;
+pub(super) use self::sender::Sender;
+use super::request::RequestBody;
+use super::response::{Content, holding};
+use crate::net::LocalClients;
+
+/// The path below which the API is served.
+const PATH: &str = "/kv/";
+/// The time for the body of a request.
+const BODY_LIMIT: Duration = Duration::from_secs(30);
+
+/// Whether a request with this path is for the API.
+pub(super) fn is_call(path: &str) -> bool {
+    path.starts_with(PATH) || path == "/kv"
+}
+
+/// What the requests of all connections share.
+pub(super) struct Api {
+    local_clients: LocalClients,
+    /// One permit for each byte of the values that are being received, and of the responses that are not written yet.
+    room: Arc<Semaphore>,
+}
+
+pub(crate) fn limit(local_clients: &LocalClients) -> Limit {
+    Limit::new("kv_http_bytes", max_bytes(local_clients))
+}
+
+fn max_bytes(local_clients: &LocalClients) -> usize {
+    // The JSON of the largest value may take six times its size.
+    (local_clients.etcd_bytes / 4).max(8 * MAX_PUT_BYTES)
+}
+
+impl Api {
+    pub(super) fn new(local_clients: LocalClients) -> Self {
+        Self { room: Arc::new(Semaphore::new(max_bytes(&local_clients))), local_clients }
+    }
+
+    /// Responds to a request for which [`is_call`] holds. A stream of events ends once `stopping` is cancelled.
+    pub(super) async fn respond(
+        &self,
+        request: &Parts,
+        body: RequestBody,
+        sender: &Sender,
+        stopping: &CancellationToken,
+    ) -> Response<Content> {
+        let responded = async {
+            let call = Call::parse(&request.method, &request.uri, &request.headers)?;
+            let login = sender.login(&self.local_clients, request.headers.get(header::AUTHORIZATION))?;
+            let served = self.serve(call, request, body, (&login.client, sender), stopping).await;
+            served.map_err(|failure| if login.has_failed() { failure.of_failed_login() } else { failure })
+        };
+        let mut response =
+            responded.await.unwrap_or_else(|failure| failure.response(&request.headers).map(Content::Whole));
+        // A browser that shows a value gives it an origin of its own, so that it cannot act as the node's pages.
+        let policy = HeaderValue::from_static("default-src 'none'; frame-ancestors 'none'; sandbox");
+        response.headers_mut().insert(header::CONTENT_SECURITY_POLICY, policy);
+        response
+    }
+
+    async fn serve(
+        &self,
+        call: Call,
+        request: &Parts,
+        body: RequestBody,
+        (client, sender): (&Client, &Sender),
+        stopping: &CancellationToken,
+    ) -> Result<Response<Content>, Failure> {
+        let preconditions = || Preconditions::parse(&request.headers);
+        let read = match call {
+            Call::Put { key, lease } => {
+                let preconditions = preconditions()?;
+                let received = tokio::time::timeout(BODY_LIMIT, self.receive(body)).await;
+                let late = || Failure::new(StatusCode::REQUEST_TIMEOUT, "timeout", "the value has not arrived in time");
+                let (value, _room) = received.map_err(|_| late())??;
+                return Ok(key::put(client, key, value, lease, preconditions).await?.map(Content::Whole));
+            }
+            Call::Delete { key } => return Ok(key::delete(client, key, preconditions()?).await?.map(Content::Whole)),
+            Call::Watch(wanted) => {
+                let slot = self.local_clients.stream_slot().ok_or_else(|| Failure::busy("streams"))?;
+                let response = watch::start(client, wanted, slot, stopping.clone()).await?;
+                sender.note_stream();
+                return Ok(response);
+            }
+            Call::Get { key, when } => key::get(client, key, when, &preconditions()?).await?,
+            Call::List(wanted) => list::respond(client, &wanted).await?,
+            Call::History { wanted, consistency } => history::respond(client, wanted, consistency).await?,
+        };
+        let room = self.room_for(read.body().len())?;
+        Ok(read.map(|body| Content::Whole(holding(body, room))))
+    }
+
+    /// Receives a value. It takes room as it arrives, so that a client cannot reserve any by a header alone.
+    async fn receive(&self, mut body: RequestBody) -> Result<(Bytes, OwnedSemaphorePermit), Failure> {
+        let (mut value, mut room) = (Vec::new(), self.room_for(0)?);
+        let check_size = |size_bytes: u64| {
+            let message = format!("the value is too large; the limit is {MAX_PUT_BYTES} bytes");
+            (size_bytes <= MAX_PUT_BYTES as u64).then_some(()).ok_or_else(|| Failure::too_large(message))
+        };
+        check_size(body.size_hint().lower())?;
+        while let Some(frame) = body.frame().await {
+            let frame = frame.map_err(|error| Failure::usage(format!("cannot read the value: {error}")))?;
+            let data = frame.data_ref().map_or(&[][..], |data| data);
+            check_size((value.len() + data.len()) as u64)?;
+            room.merge(self.room_for(data.len())?);
+            value.extend_from_slice(data);
+        }
+        Ok((value.into(), room))
+    }
+
+    fn room_for(&self, size_bytes: usize) -> Result<OwnedSemaphorePermit, Failure> {
+        let permits = u32::try_from(size_bytes).unwrap_or(u32::MAX);
+        Arc::clone(&self.room)
+            .try_acquire_many_owned(permits)
+            .map_err(|_| Failure::busy("unfinished values and unread responses"))
+    }
+}

@@ -1,0 +1,67 @@
+//! How long the commands that walk over the whole store take, and the peak memory of `raftctl`:
+//! `cargo bench -p raftd-tests --bench export`, or with `-- KEYS` for another number than a million.
+//!
+//! The keys have 16 bytes and the values 128. They are imported into three nodes, exported, deleted and reverted, and each export
+//! must equal the first file.
+
+use std::fs::File;
+use std::io::{BufWriter, Write};
+use std::path::Path;
+use std::process::Stdio;
+use std::time::{Duration, Instant};
+
+use anyhow::{Result, ensure};
+use raftd_local::Process;
+use raftd_tests::{Cluster, Ctl};
+
+fn main() -> Result<()> {
+    // `cargo test --benches` only checks that a bench starts.
+    if std::env::args().any(|argument| argument == "--test") {
+        return Ok(());
+    }
+    let keys: u64 = std::env::args().find_map(|argument| argument.parse().ok()).unwrap_or(1_000_000);
+    // The deletion must stay in the history.
+    let cluster = Cluster::start_with(3, &["--history-bytes", "8GiB"]);
+    let ctl = cluster.ctl().with("--timeout", "60s");
+    let [source, output, backup] =
+        ["source", "output", "backup"].map(|name| cluster.folder().join(name).display().to_string());
+    let mut file = BufWriter::new(File::create(&source)?);
+    for number in 0..keys {
+        writeln!(file, r#"{{"key":"k/{:03}/{number:010}","value":"{number:0128}"}}"#, number * 100 / keys)?;
+    }
+    file.flush()?;
+    let run = |words: &[&str]| measure(&ctl, words, Path::new(&output));
+    let export = |words: &[&str]| {
+        run(words)?;
+        ensure!(std::fs::read(&source)? == std::fs::read(&output)?, "the export differs from the imported file");
+        Ok(())
+    };
+    run(&["import", "file", &source])?;
+    export(&["export"])?;
+    let revision = ctl.run(&["backup", &backup]).done().get("revision").cloned().unwrap_or_default();
+    export(&["export", "--from-backup", &backup])?;
+    run(&["du"])?;
+    run(&["del", "--all"])?;
+    run(&["revert", "--all", "--to", &revision.to_string()])?;
+    export(&["export"])
+}
+
+/// Runs a command, and prints its time and its peak memory.
+fn measure(ctl: &Ctl, words: &[&str], output: &Path) -> Result<()> {
+    let started = Instant::now();
+    let mut process = Process::start(ctl.command(words).stdout(File::create(output)?).stderr(Stdio::null()))?;
+    let mut peak_kib = 0;
+    let ended = loop {
+        let status = std::fs::read_to_string(format!("/proc/{}/status", process.pid().as_raw_pid()))?;
+        let peak =
+            status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.trim_end_matches("kB").trim().parse().ok());
+        peak_kib = peak.unwrap_or(peak_kib);
+        if let Some(ended) = process.wait(Duration::from_millis(10))? {
+            break ended;
+        }
+    };
+    let name = words.iter().take(2).copied().collect::<Vec<_>>().join(" ");
+    ensure!(ended.success(), "{name} has failed");
+    println!("{name:21} {:5.1} s {:4} MiB", started.elapsed().as_secs_f64(), peak_kib / 1_024_u64);
+    Ok(())
+}

@@ -1,0 +1,93 @@
+//! `raftctl lock`.
+
+use std::io::{BufRead, BufReader, Read};
+use std::process::{Child, ChildStdout};
+
+use raftd_tests::patience::until;
+use raftd_tests::shorthand::done;
+use raftd_tests::{Cluster, Ctl};
+use rustix::process::{Pid, Signal, kill_process};
+
+/// A holder whose command has started. The command prints its token and key, and then runs `rest`.
+struct Holder {
+    child: Child,
+    output: BufReader<ChildStdout>,
+    token: u64,
+    key: String,
+}
+
+impl Holder {
+    fn start(ctl: &Ctl, ttl: &str, prelude: &str, rest: &str) -> Self {
+        let script = format!("{prelude} echo $RAFTCTL_LOCK_TOKEN $RAFTCTL_LOCK_KEY; {rest}");
+        let mut child = ctl.command(&["lock", "job", "--ttl", ttl, "--", "sh", "-c", &script]).spawn().unwrap();
+        let (mut output, mut line) = (BufReader::new(child.stdout.take().unwrap()), String::new());
+        output.read_line(&mut line).unwrap();
+        let (token, key) = line
+            .trim()
+            .split_once(' ')
+            .unwrap_or_else(|| panic!("{:?}", std::io::read_to_string(child.stderr.take().unwrap())));
+        Self { child, output, token: token.parse().unwrap(), key: key.to_owned() }
+    }
+
+    /// Returns the exit status and the further output, once no process has the output open. Its input stays open until then.
+    fn end(mut self) -> (Option<i32>, String) {
+        let mut rest = String::new();
+        self.output.read_to_string(&mut rest).unwrap();
+        (self.child.wait().unwrap().code(), rest)
+    }
+}
+
+#[test]
+fn commands_take_turns_with_rising_tokens_and_keep_their_exit_status() {
+    let cluster = Cluster::start(3);
+    let ctl = cluster.ctl();
+    let mut first = Holder::start(&ctl, "1h", "", "read line; exit 7");
+    let refused = ctl.run(&["lock", "job", "--wait", "0s", "--", "echo", "ran"]);
+    assert!(
+        refused.code == 4 && refused.stdout.is_empty() && refused.stderr.contains("held by another client"),
+        "{refused:?}"
+    );
+    assert_eq!(done(&ctl, "count job/")["count"], 1, "it has left the queue");
+    let second = std::thread::scope(|scope| {
+        let second = scope.spawn(|| Holder::start(&ctl, "1h", "", "kill -9 $$"));
+        until(|| done(&ctl, "count job/")["count"].clone(), |count| *count == 2);
+        assert!(!second.is_finished());
+        drop(first.child.stdin.take());
+        second.join().unwrap()
+    });
+    assert!(second.token > first.token);
+    assert_eq!([first.end().0, second.end().0], [Some(7), Some(137)]);
+    assert_eq!(ctl.run(&["lock", "job", "--wait", "0s", "--", "no-such-program"]).code, 127);
+    assert_eq!(done(&ctl, "count")["count"], 0);
+}
+
+#[test]
+fn a_signal_reaches_the_command_and_the_lock_is_released() {
+    let cluster = Cluster::start(1);
+    let holder = Holder::start(&cluster.ctl(), "1h", "trap 'echo cleaned up; exit 3' TERM;", "read line");
+    kill_process(Pid::from_child(&holder.child), Signal::TERM).unwrap();
+    assert_eq!(holder.end(), (Some(3), "cleaned up\n".to_owned()));
+    assert_eq!(done(&cluster.ctl(), "count")["count"], 0);
+}
+
+#[test]
+fn the_command_is_asked_to_stop_when_its_key_is_deleted() {
+    let cluster = Cluster::start(1);
+    let holder = Holder::start(&cluster.ctl(), "1h", "trap 'echo cleaned up; exit' TERM;", "read line");
+    done(&cluster.ctl(), &format!("del {}", holder.key));
+    assert_eq!(holder.end(), (Some(6), "cleaned up\n".to_owned()));
+}
+
+/// `cat` has lost its parent, ignores SIGTERM, and keeps the output open for as long as it lives.
+#[test]
+fn all_its_processes_are_killed_when_the_cluster_is_out_of_reach() {
+    let mut cluster = Cluster::start(1);
+    let holder = Holder::start(
+        &cluster.ctl().with("--timeout", "3s"),
+        "5s",
+        "trap '' TERM; exec 3<&0; (cat <&3 &);",
+        "read line",
+    );
+    cluster.node(1).kill();
+    assert_eq!(holder.end(), (Some(6), String::new()));
+}

@@ -1,0 +1,126 @@
+//! `export` and `import file`.
+
+use raftd_tests::shorthand::{done, ended, text};
+use raftd_tests::{Answer, Cluster, Ctl};
+use serde_json::{Value, json};
+
+#[track_caller]
+fn export(ctl: &Ctl, flags: &[&str]) -> String {
+    let answer = ctl.run(&[&["export"], flags].concat());
+    let report: Value = serde_json::from_str(&answer.stderr).unwrap();
+    assert_eq!((answer.code, &report["keys"]), (0, &json!(answer.text().lines().count())), "{report}");
+    answer.text()
+}
+
+fn import(ctl: &Ctl, flags: &[&str], file: &[u8]) -> Answer {
+    ctl.run_with_input(&[&["import", "file", "-"], flags].concat(), file)
+}
+
+/// Each key with its time left, in hours.
+fn hours_left(export: &str) -> Vec<String> {
+    let of = |line: Value| {
+        format!("{} {:?}", line["key"].as_str().unwrap(), line["ttl_ms"].as_u64().map(|ms| ms.div_ceil(3_600_000)))
+    };
+    export.lines().map(|line| of(serde_json::from_str(line).unwrap())).collect()
+}
+
+#[test]
+fn another_cluster_gets_the_same_bytes_from_an_export_or_a_backup() {
+    let (source, target) = (Cluster::start(1), Cluster::start(3));
+    let (ctl, other) = (source.ctl().with("--timeout", "60s"), target.ctl().with("--timeout", "60s"));
+    let many: String =
+        (0..12_000).map(|number| format!("{{\"key\":\"many/{number:05}\",\"value\":\"{number}\"}}\n")).collect();
+    import(&ctl, &[], many.as_bytes()).done();
+    text(&ctl, "set $'odd/\\xff\\x00' $'\\xfe'\nset 'odd/\"ä' $'\\r\\n\\x00'\nset odd/empty ''");
+    ctl.run_with_input(&["set", "large", "-"], &vec![1; kv_store::ops::MAX_PUT_BYTES]).done();
+    let odd = "{\"key\":\"odd/\\\"ä\",\"value\":\"\\r\\n\\u0000\"}\n{\"key\":\"odd/empty\",\"value\":\"\"}\n{\"key_b64\":\"b2RkL/8A\",\"value_b64\":\"/g==\"}\n";
+    assert_eq!([export(&ctl, &["--prefix", "odd/"]), export(&ctl, &["--prefix", "many/"])], [odd, &many]);
+
+    let (all, backup) = (export(&ctl, &[]), source.folder().join("monday.raftd").display().to_string());
+    let revision = ctl.run(&["backup", &backup]).done()["revision"].to_string();
+    done(&ctl, "del --all");
+    assert!(export(&ctl, &["--rev", &revision]) == all);
+    assert_eq!(import(&other, &[], all.as_bytes()).done()["keys"], 12_004);
+    assert!(export(&other, &[]) == all);
+
+    let offline = Ctl::new("127.0.0.1:1").with("--user", "nobody");
+    assert!(export(&offline, &["--from-backup", &backup]) == all);
+    assert_eq!(export(&offline, &["--from-backup", &backup, "--prefix", "many/"]), many);
+    let mut bytes = std::fs::read(&backup).unwrap();
+    assert_eq!(offline.run_with_input(&["export", "--from-backup", "-", "--prefix", "odd/"], &bytes).text(), odd);
+    *bytes.last_mut().unwrap() ^= 1;
+    for damaged in [&bytes[..], &bytes[..bytes.len() / 2], odd.as_bytes()] {
+        let refused = offline.run_with_input(&["export", "--from-backup", "-"], damaged);
+        assert!(
+            refused.code == 2 && refused.stdout.is_empty() && refused.stderr.contains("not an intact backup"),
+            "{}",
+            refused.stderr
+        );
+    }
+}
+
+#[test]
+fn keys_keep_the_time_that_they_have_left() {
+    let cluster = Cluster::start(1);
+    let ctl = cluster.ctl();
+    text(
+        &ctl,
+        "lease grant 3h --id 7f\nset gone 1 --ttl 1h\nset held 1 --lease 7f\nset plain 1\nset renewed 1 --ttl 2h",
+    );
+    let backup = cluster.folder().join("monday.raftd").display().to_string();
+    let revision = ctl.run(&["backup", &backup]).done()["revision"].to_string();
+    assert_eq!(
+        hours_left(&export(&ctl, &["--from-backup", &backup])),
+        ["gone Some(1)", "held Some(3)", "plain None", "renewed Some(2)"]
+    );
+    text(&ctl, "del gone\nset renewed 2 --ttl 4h");
+    let past = export(&ctl, &["--rev", &revision]);
+    assert_eq!(hours_left(&past), ["gone Some(0)", "held Some(3)", "plain None", "renewed Some(4)"]);
+    let imported = import(&ctl, &["--replace"], past.as_bytes()).done();
+    assert_eq!([&imported["deleted"], &imported["keys"], &imported["expired"]], [3, 3, 1]);
+    assert_eq!(hours_left(&export(&ctl, &[])), hours_left(&past)[1..]);
+}
+
+#[test]
+fn a_file_is_checked_to_its_end_before_anything_is_written() {
+    let cluster = Cluster::start(1);
+    let ctl = cluster.ctl();
+    done(&ctl, "set kept 1");
+    let good = "{\"key\":\"a\",\"value\":\"1\"}\n".repeat(30_000);
+    for (file, wanted) in [
+        (good.clone() + "{\"key\":\"b\"}\n", "standard input: line 30001: \"value\" is missing; nothing was imported"),
+        (good.clone() + "{\"key\":\"b\",\"val", "line 30001: the object does not end"),
+        (format!("{{\"key\":\"b\",\"value\":\"{}\"}}", "v".repeat(2 << 20)), "line 1: the value"),
+        ("key,value\na,1\n".to_owned(), "line 1: expected an object"),
+        (String::new(), "--replace would only delete"),
+    ] {
+        let refused = import(&ctl, &["--replace"], file.as_bytes());
+        assert!(refused.code == 2 && refused.json()["message"].as_str().unwrap().contains(wanted), "{refused:?}");
+    }
+    assert_eq!(import(&ctl, &["--dry-run", "--replace"], good.as_bytes()).done()["keys"], 30_000);
+    assert!(
+        ended(&ctl, "import file no-such-file", 2)["message"]
+            .as_str()
+            .unwrap()
+            .starts_with("no-such-file: No such file")
+    );
+    assert_eq!(done(&ctl, "count")["revision"], 1);
+}
+
+#[test]
+fn files_of_windows_and_of_consul_are_imported() {
+    let cluster = Cluster::start(1);
+    let ctl = cluster.ctl();
+    let (ours, path) = ("{\"key\":\"c/ä\",\"value\":\"🦀\"}\n", cluster.folder().join("keys.json"));
+    let consul = r#"[{"key": "c/ä", "flags": 0, "value": "8J+mgA=="}, {"key": "elsewhere", "flags": 7, "value": ""}]"#;
+    for text in
+        [ours, consul].into_iter().flat_map(|text| [text.to_owned(), format!("\u{feff}{}", text.replace('\n', "\r\n"))])
+    {
+        let utf16 = |bytes: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(bytes).collect();
+        for file in [text.clone().into_bytes(), utf16(u16::to_le_bytes), utf16(u16::to_be_bytes)] {
+            std::fs::write(&path, file).unwrap();
+            ctl.run(&["import", "file", path.to_str().unwrap(), "--prefix", "c/", "--replace"]).done();
+            assert_eq!(export(&ctl, &[]), ours, "{text}");
+        }
+    }
+}
