@@ -68,7 +68,7 @@ describe('the data browser', NEEDS_BROWSER, () => {
 
   test('opens from the live view, pages through folders, searches, and shows changes', async (t) => {
     const reader = await Reader.open(t, browser, cluster.url);
-    await choose(reader, 'Data');
+    await reader.page.goto(await reader.page.getByRole('link', { name: 'Data' }).evaluate((link) => link.href));
     await reader.click('user/ 250 keys');
     await reader.sees('#tree', /000 0 B.*099 0 BNext/);
     await reader.click('Next');

@@ -78,11 +78,13 @@ pub fn live_page(nonce: &str) -> String {
     live_page_with_link(nonce, None)
 }
 
-/// The same, with the name and the address of another page beside its title.
+/// The same, with the name and the address of another page beside its title. That opens in a new tab, so this one keeps its events
+/// and the fault controls in its address.
 #[must_use]
 pub fn live_page_with_link(nonce: &str, link: Option<(&str, &str)>) -> String {
-    let anchor =
-        |(name, address)| format!("<a class=\"soft\" href=\"{}\">{}</a>", escape_html(address), escape_html(name));
+    let anchor = |(name, address)| {
+        format!("<a class=\"soft\" href=\"{}\" target=\"_blank\">{}</a>", escape_html(address), escape_html(name))
+    };
     document("Raft in slow motion", nonce, &link.map(anchor).unwrap_or_default(), "")
 }
 

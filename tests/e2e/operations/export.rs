@@ -51,10 +51,11 @@ fn another_cluster_gets_the_same_bytes_from_an_export_or_a_backup() {
     *bytes.last_mut().unwrap() ^= 1;
     for damaged in [&bytes[..], &bytes[..bytes.len() / 2], odd.as_bytes()] {
         let refused = offline.run_with_input(&["export", "--from-backup", "-"], damaged);
+        assert!(refused.code == 2 && refused.stderr.contains("not an intact backup"), "{}", refused.stderr);
+        let imported = import(&ctl, &[], &refused.stdout);
         assert!(
-            refused.code == 2 && refused.stdout.is_empty() && refused.stderr.contains("not an intact backup"),
-            "{}",
-            refused.stderr
+            imported.code == 2 && imported.text().contains("line 1: the export that wrote this file has failed"),
+            "{imported:?}"
         );
     }
 }

@@ -59,6 +59,9 @@ impl Locked {
             return Err("the name of the lock is empty".to_owned());
         }
         let ttl = Duration::from_millis(arguments.value("--ttl").map_or(Ok(10_000), time_to_live)?);
+        if ttl < Duration::from_secs(1) {
+            return Err("--ttl must be at least 1s, so that the lock outlasts an election".to_owned());
+        }
         let wait = arguments.value("--wait").map(|text| {
             let invalid = || format!("invalid --wait {}: expected a time such as 0s, 30s or 5m", printable(text));
             str::from_utf8(text).ok().and_then(duration).ok_or_else(invalid)

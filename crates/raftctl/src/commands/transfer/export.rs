@@ -9,7 +9,7 @@ use kv_client::{Get, KeyValue, Keys, LeaseId, Revision};
 use kv_store::{Limits, SnapshotError, SnapshotReader, SnapshotRest};
 
 use super::input::{Source, off_thread};
-use super::record::Record;
+use super::record::{INCOMPLETE, Record};
 use crate::arguments::Arguments;
 use crate::commands::kv::REVISION;
 use crate::commands::range::PREFIX;
@@ -37,7 +37,8 @@ pub(in crate::commands) const COMMANDS: &[Spec] = &[Spec {
     notes: "All keys are from one revision. A line is {\"key\":\"a\",\"value\":\"1\"}. Bytes that are not\n\
             UTF-8 are in base64, under key_b64 or value_b64. A key that expires has ttl_ms, the time\n\
             that it has left; that is 0 if its expiry has ended since the revision.\n\
-            The result goes to standard error. The export is complete only if the exit code is 0.",
+            The result goes to standard error. The export is complete only if the exit code is 0.\n\
+            If it fails, its last line is one that `import file` refuses.",
     examples: &["export --prefix config/", "export --from-backup monday.raftd --prefix config/"],
     parse: Export::parse,
     ..Spec::DEFAULT
@@ -66,7 +67,7 @@ impl Export {
         let all = Get::all(Keys::Prefix(self.prefix.clone()));
         let mut range = session.client().range(all, self.revision.map(Revision), session.reads()).await?;
         let mut out = Writer::new(self.revision.unwrap_or(range.revision().0));
-        while out.is_read
+        while out.exported.is_read
             && let Some(page) = range.next().await?
         {
             let records = with_expiries(page, session).await?;
@@ -96,7 +97,7 @@ impl Export {
         read_backup(&mut file, source, |keys| {
             let is_past_the_end = keys.last().zip(end.as_ref()).is_some_and(|(last, end)| last.key >= end);
             out.write(keys.into_iter().filter(|item| item.key.starts_with(&self.prefix)).map(record))?;
-            Ok(out.is_read && !is_past_the_end)
+            Ok(out.exported.is_read && !is_past_the_end)
         })?;
         Ok(out.exported)
     }
@@ -106,10 +107,15 @@ impl Command for Export {
     type Report = Exported;
 
     async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Exported, CommandError> {
-        match (self.backup.clone(), self.clone()) {
+        let exported = match (self.backup.clone(), self.clone()) {
             (Some(source), this) => off_thread(move || this.of_backup(&source)).await,
             (None, _) => self.of_cluster(session).await,
+        };
+        if exported.is_err() && !io::stdout().is_terminal() {
+            // The lines so far look like a whole export, and a pipe does not pass the exit code on. The error is reported anyway.
+            let _ = writeln!(io::stdout(), "{INCOMPLETE}");
         }
+        exported
     }
 
     fn mode(&self) -> Mode {
@@ -173,20 +179,24 @@ fn read_backup(
 /// The store's messages end in advice for a server.
 fn unusable(error: SnapshotError) -> String {
     let text = error.to_string();
-    format!("it is not an intact backup of `raftctl backup`: {}", text.split("; ").next().unwrap_or_default())
+    let is_foreign = matches!(error, SnapshotError::UnknownVersion { .. });
+    let reason = if is_foreign {
+        "it is another kind of file, or from a later release"
+    } else {
+        text.split("; ").next().unwrap_or_default()
+    };
+    format!("it is not an intact backup of `raftctl backup`: {reason}")
 }
 
 /// Standard output.
 struct Writer {
     exported: Exported,
-    /// `false` once the reader is gone, as in `raftctl export | head`.
-    is_read: bool,
     progress: Progress,
 }
 
 impl Writer {
     fn new(revision: u64) -> Self {
-        Self { exported: Exported { keys: 0, size_bytes: 0, revision }, is_read: true, progress: Progress::new() }
+        Self { exported: Exported { keys: 0, size_bytes: 0, revision, is_read: true }, progress: Progress::new() }
     }
 
     fn write(&mut self, records: impl IntoIterator<Item = Record>) -> Result<(), CommandError> {
@@ -205,7 +215,7 @@ impl Writer {
             self.progress.update(|| format!("exported {}", counted(self.exported.keys, "key")));
         }
         match out.write_all(&lines).and_then(|()| out.flush()) {
-            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => self.is_read = false,
+            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => self.exported.is_read = false,
             written => written.map_err(|error| CommandError::unwritable(&error))?,
         }
         Ok(())
@@ -217,15 +227,24 @@ struct Exported {
     keys: u64,
     size_bytes: u64,
     revision: u64,
+    /// `false` once the reader is gone, as in `raftctl export | head`.
+    is_read: bool,
 }
 
 impl Report for Exported {
     fn text(&self, _: bool) -> Text {
-        let Self { keys, size_bytes, revision } = *self;
+        let Self { keys, size_bytes, revision, is_read } = *self;
+        if !is_read {
+            return Text::line("the reader has closed the pipe before the end".to_owned());
+        }
         Text::line(format!("exported {} ({}) of revision {revision}", counted(keys, "key"), units::size(size_bytes)))
     }
 
     fn json(&self) -> Json {
-        json!({"ok": true, "op": "export", "keys": self.keys, "bytes": self.size_bytes, "revision": self.revision})
+        json!({"ok": true, "op": "export", "keys": self.keys, "bytes": self.size_bytes, "revision": self.revision, "complete": self.is_read})
+    }
+
+    fn is_negative(&self) -> bool {
+        !self.is_read
     }
 }

@@ -13,6 +13,9 @@ use kv_store::ops::MAX_OP_TTL_MS;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Deserializer, Serialize};
 
+/// The last line of an export that has failed.
+pub(super) const INCOMPLETE: &str = r#"{"error":"this export is incomplete"}"#;
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Record {
     pub(super) key: Bytes,
@@ -86,6 +89,9 @@ impl Record {
     /// Reads an object, and checks that a store can hold it. `is_in_list` says whether it is an element of an array.
     pub(super) fn parse(json: &[u8], is_in_list: bool) -> Result<Self, String> {
         let json = str::from_utf8(json).map_err(|_| "the text is not UTF-8; save the file as UTF-8")?;
+        if json == INCOMPLETE {
+            return Err("the export that wrote this file has failed; repeat it".to_owned());
+        }
         let Fields { key, key_b64, value, value_b64, ttl_ms, flags, .. } =
             serde_json::from_str(json).map_err(explained)?;
         let value = match (value, value_b64, flags) {
