@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use kv_store::ops::{Compare, Condition, Get, KeyValue, Op, OpResult, Read, Txn, Write};
-use kv_store::protocol::{Import, ImportedLease, ImportedValue, LogEntry, RosterChange};
+use kv_store::protocol::{At, Direction, Import, ImportedLease, ImportedValue, LogEntry, RosterChange, Span, Wanted};
 use kv_store::{
     ClusterCommand, Command, Effect, FEATURE_LEVEL, Keys, KvStore, NEW_HISTORY_DISTANCE, Refusal, Relation, Revision,
     SNAPSHOT_VERSION, Stamp, Test,
 };
 use proptest::prelude::*;
 
+use crate::listings::list;
 use crate::ops::{lease, put, restored};
 use crate::support::{Shop, bytes, snapshot};
 
@@ -42,7 +43,11 @@ fn listed(store: &KvStore, revision: Revision) -> (Vec<KeyValue>, u64) {
         let [OpResult::Got(page)] = &*results else { panic!("{results:?}") };
         page.clone()
     };
-    (page(u64::MAX).items, page(0).counted)
+    // A listing counts with the index, and visits only the keys that have come or gone since.
+    let wanted = Wanted { limit: 0, count: true, direction: Direction::Ascending, value_part: Wanted::NO_VALUES };
+    let counted = list(store, vec![Span::Stored(Keys::Prefix(Bytes::new()), At::Named(revision))], wanted).unwrap();
+    assert_eq!(counted.page.counted, page(0).counted, "at {revision}");
+    (page(u64::MAX).items, counted.page.counted)
 }
 
 fn numbers(item: &KeyValue) -> (u64, u64, u64) {
