@@ -19,7 +19,7 @@ use crate::session::Session;
 use crate::spec::{Command, FlagSpec, Mode, Parsed, Spec};
 use crate::words::printable;
 
-/// The part of the TTL that a program has to stop. Renewals are a third of it apart, so two may fail before that.
+/// The part of the TTL that a program has to stop. Renewals are a third of it apart, so one may fail without harm.
 const GRACE_SHARE: u32 = 5;
 
 pub(super) const COMMANDS: &[Spec] = &[Spec {
