@@ -76,7 +76,7 @@ impl Trap {
 pub(crate) enum Sieve {
     /// The stream has begun with so many bytes of [`MAGIC`].
     Magic { seen_bytes: usize },
-    /// The start of a frame is held back until it tells which message this is.
+    /// The start of a frame is held back until it shows which message this is.
     Head(Vec<u8>),
     /// The fate of the frame is decided.
     Rest { left_bytes: usize, is_dropped: bool },
