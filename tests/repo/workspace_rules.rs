@@ -21,6 +21,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("kv-client", &["kv-store", "raft-net", "raft-tls", "raft-view"]),
     ("etcd-api", &[]),
     ("etcd-gateway", &["etcd-api", "kv-client", "kv-store"]),
+    ("redis-resp", &[]),
     (
         "raftd",
         &[
