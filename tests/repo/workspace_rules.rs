@@ -22,6 +22,9 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("etcd-api", &[]),
     ("etcd-gateway", &["etcd-api", "kv-client", "kv-store"]),
     ("redis-resp", &[]),
+    ("redis-state", &[]),
+    ("redis-engine", &["redis-resp", "redis-script", "redis-state"]),
+    ("redis-script", &["redis-resp"]),
     (
         "raftd",
         &[

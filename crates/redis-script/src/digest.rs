@@ -1,0 +1,33 @@
+//! The name of a script.
+
+use std::fmt;
+
+/// The SHA-1 of a script's source. It is displayed in lowercase hexadecimal digits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Digest(pub [u8; 20]);
+
+impl Digest {
+    /// The digest of `source`.
+    #[must_use]
+    pub fn of(source: &[u8]) -> Self {
+        Self(sha1_smol::Sha1::from(source).digest().bytes())
+    }
+
+    /// Reads 40 hexadecimal digits of either case.
+    #[must_use]
+    pub fn parse(hex: &[u8]) -> Option<Self> {
+        let hex: &[u8; 40] = hex.try_into().ok()?;
+        let digit = |byte: u8| char::from(byte).to_digit(16);
+        let mut bytes = [0; 20];
+        for (byte, [high, low]) in bytes.iter_mut().zip(hex.as_chunks().0) {
+            *byte = (digit(*high)? << 4 | digit(*low)?) as u8;
+        }
+        Some(Self(bytes))
+    }
+}
+
+impl fmt::Display for Digest {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.iter().try_for_each(|byte| write!(formatter, "{byte:02x}"))
+    }
+}

@@ -1,0 +1,201 @@
+//! `cjson.decode`. It accepts more than JSON, such as bytes that are no UTF-8, and its errors name its tokens.
+
+use lua_types::{LuaError, LuaValue};
+use lua_vm::state::LuaState;
+
+use crate::budget;
+use crate::run::{self, JsonSettings};
+use crate::values::{Result, error, give, read_number, set, set_item, string, text_argument, until_zero};
+
+/// The value of `cjson.null`.
+pub(super) const NULL: LuaValue = LuaValue::LightUserData(std::ptr::null_mut());
+
+pub(super) fn decode(lua: &mut LuaState) -> Result<usize> {
+    let json = text_argument(lua, 1)?;
+    if let [0, _, ..] | [_, 0, ..] = json.as_bytes() {
+        return Err(error(lua, "JSON parser does not support UTF-16 or UTF-32"));
+    }
+    budget::make_room(lua, json.len())?;
+    let settings = run::with(|run| run.json);
+    let mut decoder = Decoder { lua, settings, json: until_zero(json.as_bytes()), at: 0, token_start: 0 };
+    let first = decoder.read_token()?;
+    let value = decoder.read_value(first, 0)?;
+    match decoder.read_token()? {
+        Token::End => give(lua, value),
+        token @ (Token::Mark(_) | Token::Scalar(_) | Token::Invalid(_)) => Err(decoder.unexpected("the end", token)),
+    }
+}
+
+#[derive(Clone, Copy)]
+enum Token {
+    /// A bracket, a brace, a comma or a colon.
+    Mark(u8),
+    Scalar(LuaValue),
+    Invalid(&'static str),
+    End,
+}
+
+impl Token {
+    fn is(self, mark: u8) -> bool {
+        matches!(self, Self::Mark(own) if own == mark)
+    }
+
+    fn name(self) -> &'static str {
+        match self {
+            Self::Mark(b'{') => "T_OBJ_BEGIN",
+            Self::Mark(b'}') => "T_OBJ_END",
+            Self::Mark(b'[') => "T_ARR_BEGIN",
+            Self::Mark(b']') => "T_ARR_END",
+            Self::Mark(b':') => "T_COLON",
+            Self::Mark(_) => "T_COMMA",
+            Self::Scalar(LuaValue::Str(_)) => "T_STRING",
+            Self::Scalar(LuaValue::Float(_)) => "T_NUMBER",
+            Self::Scalar(LuaValue::Bool(_)) => "T_BOOLEAN",
+            Self::Scalar(_) => "T_NULL",
+            Self::Invalid(reason) => reason,
+            Self::End => "T_END",
+        }
+    }
+}
+
+struct Decoder<'a> {
+    lua: &'a mut LuaState,
+    settings: JsonSettings,
+    json: &'a [u8],
+    at: usize,
+    /// Where the last token starts, or where it has turned out to be invalid.
+    token_start: usize,
+}
+
+impl<'a> Decoder<'a> {
+    fn rest(&self) -> &'a [u8] {
+        self.json.get(self.at..).unwrap_or_default()
+    }
+
+    fn unexpected(&self, expected: &str, found: Token) -> LuaError {
+        error(self.lua, format!("Expected {expected} but found {} at character {}", found.name(), self.token_start + 1))
+    }
+
+    fn read_value(&mut self, first: Token, depth: usize) -> Result<LuaValue> {
+        budget::step(self.lua, 0)?;
+        match first {
+            Token::Scalar(value) => Ok(value),
+            Token::Mark(b'[') => self.read_table(b']', depth + 1),
+            Token::Mark(b'{') => self.read_table(b'}', depth + 1),
+            Token::Mark(_) | Token::Invalid(_) | Token::End => Err(self.unexpected("value", first)),
+        }
+    }
+
+    fn read_table(&mut self, closer: u8, depth: usize) -> Result<LuaValue> {
+        if depth > self.settings.decode_max_depth.min(JsonSettings::MAX_DEPTH) {
+            let message = format!("Found too many nested data structures ({depth}) at character {}", self.at);
+            return Err(error(self.lua, message));
+        }
+        let (table, mut token, mut length) = (self.lua.new_table(), self.read_token()?, 0);
+        if token.is(closer) {
+            return Ok(LuaValue::Table(table));
+        }
+        loop {
+            if closer == b']' {
+                let item = self.read_value(token, depth)?;
+                length += 1;
+                set_item(self.lua, table, length, item)?;
+            } else {
+                let (key, first) = (self.read_key(token)?, self.read_token()?);
+                let value = self.read_value(first, depth)?;
+                set(self.lua, table, key, value)?;
+            }
+            token = self.read_token()?;
+            if token.is(closer) {
+                return Ok(LuaValue::Table(table));
+            }
+            if !token.is(b',') {
+                let expected = if closer == b']' { "comma or array end" } else { "comma or object end" };
+                return Err(self.unexpected(expected, token));
+            }
+            token = self.read_token()?;
+        }
+    }
+
+    fn read_key(&mut self, first: Token) -> Result<LuaValue> {
+        let Token::Scalar(key @ LuaValue::Str(_)) = first else {
+            return Err(self.unexpected("object key string", first));
+        };
+        let colon = self.read_token()?;
+        if colon.is(b':') { Ok(key) } else { Err(self.unexpected("colon", colon)) }
+    }
+
+    fn read_token(&mut self) -> Result<Token> {
+        self.at += self.rest().iter().take_while(|byte| matches!(byte, b' ' | b'\t' | b'\n' | b'\r')).count();
+        self.token_start = self.at;
+        let (token, length) = match self.rest() {
+            [] => (Token::End, 0),
+            [mark @ (b'{' | b'}' | b'[' | b']' | b',' | b':'), ..] => (Token::Mark(*mark), 1),
+            [b'"', ..] => return self.read_string(),
+            [b't', b'r', b'u', b'e', ..] => (Token::Scalar(LuaValue::Bool(true)), 4),
+            [b'f', b'a', b'l', b's', b'e', ..] => (Token::Scalar(LuaValue::Bool(false)), 5),
+            [b'n', b'u', b'l', b'l', ..] => (Token::Scalar(NULL), 4),
+            text => self.number_token(text),
+        };
+        self.at += length;
+        Ok(token)
+    }
+
+    fn number_token(&self, text: &[u8]) -> (Token, usize) {
+        let allows_unusual = self.settings.decode_invalid_numbers == 1;
+        let is_unusual = matches!(
+            text.strip_prefix(b"-").unwrap_or(text),
+            [b'+' | b'i' | b'I' | b'n' | b'N', ..] | [b'0', b'x' | b'X' | b'0'..=b'9', ..]
+        );
+        match (read_number(text), text) {
+            (Some((number, length)), [first, ..]) if *first != b'.' && (allows_unusual || !is_unusual) => {
+                (Token::Scalar(LuaValue::Float(number)), length)
+            }
+            (_, [b'-' | b'0'..=b'9', ..]) => (Token::Invalid("invalid number"), 0),
+            (_, [b'+', ..]) if allows_unusual => (Token::Invalid("invalid number"), 0),
+            _ => (Token::Invalid("invalid token"), 0),
+        }
+    }
+
+    fn read_string(&mut self) -> Result<Token> {
+        let mut text = Vec::new();
+        self.at += 1;
+        let reason = loop {
+            let rest = self.rest();
+            let (plain, rest) = rest.split_at(memchr::memchr2(b'"', b'\\', rest).unwrap_or(rest.len()));
+            text.extend_from_slice(plain);
+            self.at += plain.len();
+            let (character, length) = match rest {
+                [] => break "unexpected end of string",
+                [b'"', ..] => {
+                    self.at += 1;
+                    return string(self.lua, text).map(Token::Scalar);
+                }
+                [_, byte @ (b'"' | b'\\' | b'/'), ..] => (char::from(*byte), 2),
+                [_, b'b', ..] => ('\x08', 2),
+                [_, b'f', ..] => ('\x0c', 2),
+                [_, b'n', ..] => ('\n', 2),
+                [_, b'r', ..] => ('\r', 2),
+                [_, b't', ..] => ('\t', 2),
+                [_, b'u', ..] => match read_unicode(rest) {
+                    Some(character) => (character, 6 * character.len_utf16()),
+                    None => break "invalid unicode escape code",
+                },
+                _ => break "invalid escape code",
+            };
+            text.extend_from_slice(character.encode_utf8(&mut [0; 4]).as_bytes());
+            self.at += length;
+        };
+        self.token_start = self.at;
+        Ok(Token::Invalid(reason))
+    }
+}
+
+/// Reads one `\uXXXX`, or two that are a surrogate pair.
+fn read_unicode(text: &[u8]) -> Option<char> {
+    let units = text.as_chunks::<6>().0.iter().map_while(|escape| {
+        let mut digits = escape.strip_prefix(b"\\u")?.iter();
+        digits.try_fold(0, |unit, digit| Some(unit << 4 | char::from(*digit).to_digit(16)? as u16))
+    });
+    char::decode_utf16(units).next()?.ok()
+}

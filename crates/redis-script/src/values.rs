@@ -1,0 +1,267 @@
+//! Arguments, results and errors of functions written in Rust. Nothing here runs the collector.
+
+use lua_types::{GcRef, LuaClosure, LuaError, LuaString, LuaTable, LuaValue};
+use lua_vm::prelude::LuaTableRefExt;
+use lua_vm::state::LuaState;
+use lua_vm::{api, debug, object};
+
+pub(crate) type Result<T> = std::result::Result<T, LuaError>;
+pub(crate) type Table = GcRef<LuaTable>;
+pub(crate) type Text = GcRef<LuaString>;
+
+/// A function that Lua can call. It pushes its results and returns how many they are.
+pub(crate) type Native = fn(&mut LuaState) -> Result<usize>;
+
+/// How many arguments and results a native function may have together. Scripts probe for this limit of Redis' Lua.
+const MAX_VALUES: usize = 8000;
+
+/// The index at which a native function finds the first value that it has captured. The next ones lie below.
+pub(crate) const FIRST_CAPTURED: i32 = -1_001_001;
+
+/// The text of a key that is left out when a table is traversed.
+pub(crate) const HIDDEN_KEY: &[u8] = b"\0the metamethod __call";
+
+/// An error that starts with the place of the call.
+pub(crate) fn error(lua: &LuaState, message: impl AsRef<[u8]>) -> LuaError {
+    debug::c_api_runtime(lua, message.as_ref().to_vec())
+}
+
+/// An error that names no place.
+pub(crate) fn plain_error(message: &str) -> LuaError {
+    LuaError::RuntimeMsg(message.as_bytes().into())
+}
+
+pub(crate) fn argument_error(lua: &mut LuaState, position: usize, message: &str) -> LuaError {
+    debug::arg_error_impl(lua, position as i32, message.as_bytes())
+}
+
+pub(crate) fn type_error(lua: &mut LuaState, position: usize, expected: &str) -> LuaError {
+    let found = if position > argument_count(lua) { "no value" } else { type_name(argument(lua, position)) };
+    argument_error(lua, position, &format!("{expected} expected, got {found}"))
+}
+
+pub(crate) fn type_name(value: LuaValue) -> &'static str {
+    match value {
+        LuaValue::Nil => "nil",
+        LuaValue::Bool(_) => "boolean",
+        LuaValue::Int(_) | LuaValue::Float(_) => "number",
+        LuaValue::Str(_) => "string",
+        LuaValue::Table(_) => "table",
+        LuaValue::Function(_) => "function",
+        LuaValue::UserData(_) | LuaValue::LightUserData(_) => "userdata",
+        LuaValue::Thread(_) => "thread",
+    }
+}
+
+pub(crate) fn argument_count(lua: &LuaState) -> usize {
+    api::get_top(lua) as usize
+}
+
+/// The first argument has the position 1. A missing one is nil.
+pub(crate) fn argument(lua: &LuaState, position: usize) -> LuaValue {
+    if position > argument_count(lua) { LuaValue::Nil } else { api::positive_index_value(lua, position as i32) }
+}
+
+pub(crate) fn replace_argument(lua: &mut LuaState, position: usize, value: LuaValue) {
+    lua.set_at(lua.current_call_info().func + position as i32, value);
+}
+
+pub(crate) fn any_argument(lua: &mut LuaState, position: usize) -> Result<LuaValue> {
+    if position > argument_count(lua) {
+        return Err(argument_error(lua, position, "value expected"));
+    }
+    Ok(argument(lua, position))
+}
+
+pub(crate) fn table_argument(lua: &mut LuaState, position: usize) -> Result<Table> {
+    as_table(argument(lua, position)).ok_or_else(|| type_error(lua, position, "table"))
+}
+
+pub(crate) fn function_argument(lua: &mut LuaState, position: usize) -> Result<LuaValue> {
+    let value = argument(lua, position);
+    if matches!(value, LuaValue::Function(_)) { Ok(value) } else { Err(type_error(lua, position, "function")) }
+}
+
+/// A number is replaced on the stack by its digits, which keeps them from the collector.
+pub(crate) fn text_argument(lua: &mut LuaState, position: usize) -> Result<Text> {
+    let text = to_text(lua, argument(lua, position))?.ok_or_else(|| type_error(lua, position, "string"))?;
+    replace_argument(lua, position, LuaValue::Str(text));
+    Ok(text)
+}
+
+pub(crate) fn number_argument(lua: &mut LuaState, position: usize) -> Result<f64> {
+    to_number(argument(lua, position)).ok_or_else(|| type_error(lua, position, "number"))
+}
+
+pub(crate) fn integer_argument(lua: &mut LuaState, position: usize) -> Result<i64> {
+    number_argument(lua, position).map(truncate)
+}
+
+pub(crate) fn optional_integer(lua: &mut LuaState, position: usize, default: i64) -> Result<i64> {
+    if is_nil(argument(lua, position)) { Ok(default) } else { integer_argument(lua, position) }
+}
+
+/// Cuts off the fraction. What is out of range becomes the lowest integer, as it does in Redis on x86.
+pub(crate) fn truncate(number: f64) -> i64 {
+    if number.abs() < -(i64::MIN as f64) { number as i64 } else { i64::MIN }
+}
+
+pub(crate) fn is_nil(value: LuaValue) -> bool {
+    matches!(value, LuaValue::Nil)
+}
+
+pub(crate) fn is_true(value: LuaValue) -> bool {
+    !matches!(value, LuaValue::Nil | LuaValue::Bool(false))
+}
+
+pub(crate) fn as_table(value: LuaValue) -> Option<Table> {
+    if let LuaValue::Table(table) = value { Some(table) } else { None }
+}
+
+pub(crate) fn as_text(value: LuaValue) -> Option<Text> {
+    if let LuaValue::Str(text) = value { Some(text) } else { None }
+}
+
+/// Lua 5.1 has one type of number, but the machine keeps some, such as lengths, as integers.
+pub(crate) fn as_number(value: LuaValue) -> Option<f64> {
+    if let LuaValue::Float(number) = value {
+        Some(number)
+    } else if let LuaValue::Int(number) = value {
+        Some(number as f64)
+    } else {
+        None
+    }
+}
+
+/// A number, or the number that a string spells.
+pub(crate) fn to_number(value: LuaValue) -> Option<f64> {
+    let Some(text) = as_text(value) else { return as_number(value) };
+    let text = text.as_bytes().trim_ascii();
+    read_number(text).filter(|(_, length)| *length == text.len()).map(|(number, _)| number)
+}
+
+/// Reads the longest number that `text` starts with, as C's `strtod` does, and returns it with its length.
+pub(crate) fn read_number(text: &[u8]) -> Option<(f64, usize)> {
+    let rest = |at: usize| text.get(at..).unwrap_or_default();
+    let has = |at: usize, word: &[u8]| rest(at).get(..word.len()).is_some_and(|it| it.eq_ignore_ascii_case(word));
+    let skip_sign = |at: usize| at + usize::from(has(at, b"+") || has(at, b"-"));
+    let skip_digits =
+        |at: usize, radix| at + rest(at).iter().take_while(|byte| char::from(**byte).is_digit(radix)).count();
+    let start = skip_sign(0);
+    let is_hexadecimal = has(start, b"0x") && skip_digits(start + 2, 16) > start + 2;
+    let end = if let Some(word) = [&b"infinity"[..], b"inf", b"nan"].iter().find(|word| has(start, word)) {
+        start + word.len()
+    } else {
+        let (first, radix, mark) = if is_hexadecimal { (start + 2, 16, b"p") } else { (start, 10, b"e") };
+        let whole = skip_digits(first, radix);
+        let mantissa = if has(whole, b".") { skip_digits(whole + 1, radix) } else { whole };
+        let exponent = skip_sign(mantissa + 1);
+        let end = skip_digits(exponent, 10);
+        if has(mantissa, mark) && end > exponent { end } else { mantissa }
+    };
+    let text = text.get(..end)?;
+    let number =
+        if is_hexadecimal { redis_resp::parse_double(text)? } else { str::from_utf8(text).ok()?.parse().ok()? };
+    Some((number, end))
+}
+
+/// A string, or the digits of a number.
+pub(crate) fn to_text(lua: &mut LuaState, value: LuaValue) -> Result<Option<Text>> {
+    match as_number(value) {
+        Some(number) => object::num_to_string(lua, &LuaValue::Float(number)).map(Some),
+        None => Ok(as_text(value)),
+    }
+}
+
+/// The bytes before the first zero, which is all that Redis sees of some strings.
+pub(crate) fn until_zero(bytes: &[u8]) -> &[u8] {
+    bytes.split(|byte| *byte == 0).next().unwrap_or_default()
+}
+
+pub(crate) fn string(lua: &mut LuaState, bytes: impl AsRef<[u8]>) -> Result<LuaValue> {
+    lua.intern_str(bytes.as_ref()).map(LuaValue::Str)
+}
+
+pub(crate) fn function(lua: &mut LuaState, native: Native) -> LuaValue {
+    LuaValue::Function(LuaClosure::LightC(lua.register_c_function(native, true)))
+}
+
+/// Writes to a table without asking its metatable.
+pub(crate) fn set(lua: &mut LuaState, table: Table, key: LuaValue, value: LuaValue) -> Result<()> {
+    lua.gc_table_barrier_back(&table, &key);
+    lua.gc_table_barrier_back(&table, &value);
+    LuaTableRefExt::raw_set(&table, lua, key, value)
+}
+
+pub(crate) fn set_item(lua: &mut LuaState, table: Table, index: i64, value: LuaValue) -> Result<()> {
+    set(lua, table, LuaValue::Int(index), value)
+}
+
+pub(crate) fn set_field(lua: &mut LuaState, table: Table, name: &str, value: LuaValue) -> Result<()> {
+    let key = string(lua, name)?;
+    set(lua, table, key, value)
+}
+
+/// Reads from a table without asking its metatable.
+pub(crate) fn field(lua: &mut LuaState, table: Table, name: &str) -> Result<LuaValue> {
+    Ok(LuaTable::get(&table, &string(lua, name)?))
+}
+
+/// A new table with one field.
+pub(crate) fn record(lua: &mut LuaState, name: &str, value: LuaValue) -> Result<Table> {
+    let table = lua.new_table();
+    set_field(lua, table, name, value)?;
+    Ok(table)
+}
+
+/// A new table of functions.
+pub(crate) fn functions(lua: &mut LuaState, natives: &[(&str, Native)]) -> Result<Table> {
+    let table = lua.new_table();
+    for (name, native) in natives {
+        let value = function(lua, *native);
+        set_field(lua, table, name, value)?;
+    }
+    Ok(table)
+}
+
+/// The keys of a table with their values, in the order of `next`.
+pub(crate) fn entries(table: Table) -> impl Iterator<Item = (LuaValue, LuaValue)> {
+    let after = move |key| next_entry(table, key).ok().flatten();
+    std::iter::successors(after(LuaValue::Nil), move |(key, _)| after(*key))
+}
+
+/// The entry after that of `key`, or the first one for nil.
+pub(crate) fn next_entry(table: Table, mut key: LuaValue) -> Result<Option<(LuaValue, LuaValue)>> {
+    loop {
+        match table.try_next_pair(&key)? {
+            Some((hidden @ LuaValue::Str(text), _)) if text.as_bytes() == HIDDEN_KEY => key = hidden,
+            entry => return Ok(entry),
+        }
+    }
+}
+
+/// Makes room on the stack for `count` more results, if a function may have that many.
+pub(crate) fn reserve_results(lua: &mut LuaState, count: usize) -> bool {
+    argument_count(lua).saturating_add(count) <= MAX_VALUES && api::check_stack(lua, count as i32)
+}
+
+/// Ends a function with one result.
+pub(crate) fn give(lua: &mut LuaState, value: LuaValue) -> Result<usize> {
+    lua.push(value);
+    Ok(1)
+}
+
+pub(crate) fn give_number(lua: &mut LuaState, number: f64) -> Result<usize> {
+    give(lua, LuaValue::Float(number))
+}
+
+pub(crate) fn give_string(lua: &mut LuaState, bytes: impl AsRef<[u8]>) -> Result<usize> {
+    let value = string(lua, bytes)?;
+    give(lua, value)
+}
+
+/// Ends a function with a few results.
+pub(crate) fn give_all(lua: &mut LuaState, values: &[LuaValue]) -> Result<usize> {
+    values.iter().for_each(|value| lua.push(*value));
+    Ok(values.len())
+}

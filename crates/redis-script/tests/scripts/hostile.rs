@@ -1,0 +1,135 @@
+//! Scripts that try to hang the node, to overflow its stack or to use up its memory.
+
+use redis_script::Interpreter;
+
+use crate::server::{on_script_thread, outcome};
+
+/// Each script must end with an outcome that contains its text.
+fn check(patience: u64, cases: &'static [(&str, &str)]) {
+    on_script_thread(move || {
+        let mut interpreter = Interpreter::default();
+        for (script, expected) in cases {
+            let actual = outcome(&mut interpreter, patience, script);
+            assert!(actual.contains(expected), "{script}\n{actual:.300}");
+            assert_eq!(outcome(&mut interpreter, u64::MAX, "return 1"), ":1", "after {script}");
+        }
+    });
+}
+
+#[test]
+fn the_host_ends_every_endless_script() {
+    const CASES: &[(&str, &str)] = &[
+        ("while true do end", "Host"),
+        ("repeat until false", "Host"),
+        ("for i = 1, math.huge do end", "Host"),
+        ("for _ in type do end", "Host"),
+        ("local function f() return f() end f()", "Host"),
+        ("while true do pcall(function() while true do end end) end", "Host"),
+        ("local function f() while true do end end while true do xpcall(f, f) end", "Host"),
+        ("while true do load(function() while true do end end) end", "Host"),
+        ("load(math.random)", "Host"),
+        ("error(setmetatable({}, {__index = function() while true do end end}))", "unknown error"),
+        ("return ('a'):rep(300):find(('.-'):rep(20) .. 'b')", "Host"),
+        ("return ('a'):rep(1e5):gsub('a*b', '')", "Host"),
+        ("for _ in ('('):rep(1e5):gmatch('%b()') do end", "Host"),
+        ("cjson.encode_sparse_array(false, 0) return cjson.encode({[2^50] = 1})", "Host"),
+        ("table.insert({}, -2^62, 1)", "Host"),
+        ("table.sort({('x'):rep(7000):byte(1, -1)})", "Host"),
+        ("local t = {} for i = 1, 16 do t[i] = t end return cmsgpack.pack(t)", "Host"),
+    ];
+    check(500, CASES);
+}
+
+#[test]
+fn work_in_the_library_counts_as_instructions() {
+    check(u64::MAX, &[("local s = (' '):rep(2e6) while true do loadstring(s) end", "Instructions")]);
+}
+
+#[test]
+fn memory_is_bounded() {
+    const CASES: &[(&str, &str)] = &[
+        ("return ('x'):rep(1e18)", "Memory"),
+        ("return pcall(string.rep, 'x', 1e9)", "Memory"),
+        ("return (''):rep(1e18)", "$0"),
+        ("local s = 'x' while true do s = s .. s .. s .. s .. s .. s .. s .. s end", "Memory"),
+        ("return loadstring('local s = ... ' .. ('s = s .. s '):rep(60))('x')", "Memory"),
+        ("return loadstring('local s = ... return s' .. ('.. s'):rep(150))(('x'):rep(3e7))", "Memory"),
+        ("local t = {} for i = 1, 1e9 do t[i] = ('x'):rep(1e6) end", "Memory"),
+        ("local s, t = ('x'):rep(1e7), {} for i = 1, 1000 do t[i] = s end return t", "Memory"),
+        ("local s, t = ('x'):rep(1e7), {} for i = 1, 1000 do t[i] = s end return table.concat(t)", "Memory"),
+        ("local s, t = ('x'):rep(1e7), {} for i = 1, 1000 do t[i] = s end return cmsgpack.pack(t)", "Memory"),
+        ("local s, t = ('x'):rep(1e7), {} for i = 1, 1000 do t[i] = s end redis.call(unpack(t))", "Memory"),
+        ("local s = ('x'):rep(1e7) return s:format():rep(1):gsub('x', function() return s end)", "Memory"),
+        ("local s = ('x'):rep(1e7) return ('%s'):rep(8):format(s, s, s, s, s, s, s, s)", "Memory"),
+        ("local t = {('x'):rep(1000)} t[2], t[3] = t, t return t", "Memory"),
+        ("return ('%99999999999999999999d'):format(1)", "too long"),
+        ("return loadstring((' '):rep(2e6))()", "attempt to call a nil value"),
+    ];
+    check(u64::MAX, CASES);
+}
+
+#[test]
+fn recursion_is_bounded() {
+    const CASES: &[(&str, &str)] = &[
+        ("local function f() return 1 + f() end return f()", "stack overflow"),
+        ("local function f() assert(pcall(f)) end f()", "stack overflow"),
+        ("local function f() return xpcall(f, f) end f() return 1", ":1"),
+        ("local function f() ('x'):gsub('x', f) end f()", "stack overflow"),
+        ("local function f() table.sort({1, 2}, f) end f()", "stack overflow"),
+        ("return setmetatable({}, {__index = function(t, k) return t[k] .. 'x' end}).x", "stack overflow"),
+        ("return tostring(setmetatable({}, {__tostring = tostring}))", "stack overflow"),
+        ("local t = {} setmetatable(t, {__index = t}) return t.x", "loop"),
+        ("local t = {} setmetatable(t, {__call = t}) return t()", "attempt to call"),
+        ("local t = {} t.__call, t['\\0the metamethod __call'] = type, t return setmetatable(t, t)()", "table"),
+        ("local t = {__call = type} setmetatable(t, t) for k in pairs(t) do t[k] = t end return t()", "table"),
+        ("return assert(loadstring('return ' .. ('('):rep(1e5)))", "levels"),
+        ("return assert(loadstring('return ' .. ('{'):rep(1e5)))", "levels"),
+        ("return assert(loadstring(('function f() '):rep(1e4)))", "levels"),
+        ("return assert(loadstring('local a ' .. ('a, '):rep(1e4) .. 'a = 1'))", "levels"),
+        ("return ('a'):rep(1e5):find(('a?'):rep(1e5))", "too complex"),
+        ("local t = {} t[1] = t return t", "reached lua stack limit"),
+        ("local t = {} t.map = {[t] = 1} return t", "reached lua stack limit"),
+        ("local t = {} t.t = t cjson.encode_max_depth(1e9) return cjson.encode(t)", "excessive nesting"),
+        ("cjson.decode_max_depth(1e9) return cjson.decode(('['):rep(1e5))", "too many nested"),
+        ("return cmsgpack.unpack(('\\145'):rep(1e5))", "stack overflow"),
+        ("local t for i = 1, 1e5 do t = {t} end collectgarbage() return 1", ":1"),
+        (
+            "local function f(n)
+                 if n > 0 then return (('x'):gsub('x', function() return f(n - 1) end)) end
+                 pcall(cjson.decode, ('['):rep(2000))
+                 loadstring(('function f() '):rep(300))
+                 return 'deep'
+             end
+             return f(190)",
+            "deep",
+        ),
+    ];
+    check(u64::MAX, CASES);
+}
+
+#[test]
+fn no_counter_of_the_machine_overflows() {
+    const CASES: &[(&str, &str)] = &[
+        ("return assert(loadstring(('do local a end '):rep(4e4)))", "words"),
+        ("return type(loadstring(('for _ in _ do end '):rep(4990)))", "function"),
+        ("return assert(loadstring('local a return a' .. (' or a'):rep(2e5)))", "words"),
+        ("loadstring('return 0x1p99999999999999999999') return 1", ":1"),
+        ("pcall(function() return '0x1p99999999999999999999' + 0 end) return 1", ":1"),
+    ];
+    check(u64::MAX, CASES);
+}
+
+#[test]
+fn nothing_leads_outside() {
+    const CASES: &[(&str, &str)] = &[
+        ("return os", "nonexistent global"),
+        ("return io", "nonexistent global"),
+        ("return debug", "nonexistent global"),
+        ("return require", "nonexistent global"),
+        ("return loadstring('return dofile')()", "nonexistent global"),
+        ("return loadstring('x = 1')()", "readonly table"),
+        ("return loadstring(string.dump(function() end))()", "attempt to call a nil value"),
+        ("local t = setmetatable({{}}, {__mode = 'v'}) collectgarbage() return #t", ":1"),
+    ];
+    check(u64::MAX, CASES);
+}

@@ -1,0 +1,8 @@
+//! Tests of the interpreter through its public interface.
+
+#![cfg(test)]
+
+mod hostile;
+mod like_redis;
+mod runs;
+mod server;
