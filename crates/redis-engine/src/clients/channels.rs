@@ -1,0 +1,95 @@
+//! Publish and subscribe. All connections end at the executor, so no message crosses nodes or enters the log.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bytes::Bytes;
+use redis_resp::Reply;
+
+use crate::environment::ClientId;
+use crate::glob;
+
+/// A kind of subscription.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Subscription {
+    Channel,
+    Pattern,
+    /// The channels of `SSUBSCRIBE`, which without a cluster are just another set of names.
+    Shard,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Channels {
+    subscribers: BTreeMap<Subscription, BTreeMap<Bytes, BTreeSet<ClientId>>>,
+    subscriptions: BTreeMap<(ClientId, Subscription), BTreeSet<Bytes>>,
+}
+
+impl Channels {
+    pub(crate) fn subscribe(&mut self, client: ClientId, kind: Subscription, name: &[u8]) {
+        // A copy, or it would keep the connection's whole buffer in memory.
+        let name = Bytes::copy_from_slice(name);
+        self.subscribers.entry(kind).or_default().entry(name.clone()).or_default().insert(client);
+        self.subscriptions.entry((client, kind)).or_default().insert(name);
+    }
+
+    pub(crate) fn unsubscribe(&mut self, client: ClientId, kind: Subscription, name: &[u8]) {
+        let Some(names) = self.subscriptions.get_mut(&(client, kind)) else { return };
+        if names.remove(name) && names.is_empty() {
+            self.subscriptions.remove(&(client, kind));
+        }
+        let channels = self.subscribers.entry(kind).or_default();
+        if channels.get_mut(name).is_some_and(|clients| clients.remove(&client) && clients.is_empty()) {
+            channels.remove(name);
+        }
+    }
+
+    pub(crate) fn remove(&mut self, client: ClientId) {
+        for kind in [Subscription::Channel, Subscription::Pattern, Subscription::Shard] {
+            self.names_of(client, kind).iter().for_each(|name| self.unsubscribe(client, kind, name));
+        }
+    }
+
+    pub(crate) fn names_of(&self, client: ClientId, kind: Subscription) -> Vec<Bytes> {
+        self.subscriptions.get(&(client, kind)).into_iter().flatten().cloned().collect()
+    }
+
+    pub(crate) fn count_of(&self, client: ClientId, kind: Subscription) -> usize {
+        self.subscriptions.get(&(client, kind)).map_or(0, BTreeSet::len)
+    }
+
+    fn all_of(&self, client: ClientId) -> impl Iterator<Item = &Bytes> {
+        let of_client = self.subscriptions.range((client, Subscription::Channel)..=(client, Subscription::Shard));
+        of_client.flat_map(|(_, names)| names)
+    }
+
+    pub(crate) fn is_subscriber(&self, client: ClientId) -> bool {
+        self.all_of(client).next().is_some()
+    }
+
+    /// The memory for the subscriptions of a client.
+    pub(crate) fn size_bytes(&self, client: ClientId) -> usize {
+        self.all_of(client).map(|name| name.len() + 256).sum()
+    }
+
+    /// The names that have subscribers.
+    pub(crate) fn names(&self, kind: Subscription) -> impl Iterator<Item = &Bytes> {
+        self.subscribers.get(&kind).into_iter().flat_map(BTreeMap::keys)
+    }
+
+    pub(crate) fn subscribers(&self, kind: Subscription, name: &[u8]) -> impl Iterator<Item = ClientId> + use<'_> {
+        self.subscribers.get(&kind).and_then(|channels| channels.get(name)).into_iter().flatten().copied()
+    }
+
+    /// Who receives a message on `channel`, and in what form. A client receives it once for each subscription that matches.
+    pub(crate) fn messages(&self, is_shard: bool, channel: &Bytes, message: &Bytes) -> Vec<(ClientId, Reply)> {
+        let (kind, word) =
+            if is_shard { (Subscription::Shard, "smessage") } else { (Subscription::Channel, "message") };
+        let plain = || Reply::Push(vec![word.into(), channel.into(), message.into()]);
+        let mut messages: Vec<_> = self.subscribers(kind, channel).map(|client| (client, plain())).collect();
+        for pattern in self.names(Subscription::Pattern).filter(|pattern| !is_shard && glob::matches(pattern, channel))
+        {
+            let matched = || Reply::Push(vec!["pmessage".into(), pattern.into(), channel.into(), message.into()]);
+            messages.extend(self.subscribers(Subscription::Pattern, pattern).map(|client| (client, matched())));
+        }
+        messages
+    }
+}

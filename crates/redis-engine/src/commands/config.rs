@@ -1,0 +1,102 @@
+//! `CONFIG`: the settings of Redis that programs look at, with the values that describe raftd.
+
+use bytes::Bytes;
+use redis_resp::{Reply, parse_integer};
+
+use super::introspection::help;
+use crate::args::Args;
+use crate::command::{ADMIN, NO_KEYS, NO_SCRIPT, server};
+use crate::db::{Classes, DATABASES, NOTIFICATIONS};
+use crate::error::{Error, Result, SYNTAX};
+use crate::glob;
+use crate::limits::{MAX_SCRIPT_TIME, MAX_VALUE_BYTES};
+use crate::server::{Command, Counters, Server};
+
+pub(super) const COMMANDS: &[Command] = &[
+    server("config|get", -3, NO_SCRIPT, NO_KEYS, get),
+    server("config|set", -4, ADMIN, NO_KEYS, set),
+    server("config|resetstat", 2, ADMIN, NO_KEYS, resetstat),
+    server("config|help", 2, 0, NO_KEYS, help),
+];
+
+/// The settings that choose between Redis' encodings, with their defaults. They change no reply there, and nothing at all here,
+/// so a program that tunes them may do so.
+const TUNINGS: [(&str, i64); 16] = [
+    ("hash-max-listpack-entries", 512),
+    ("hash-max-listpack-value", 64),
+    ("hash-max-ziplist-entries", 512),
+    ("hash-max-ziplist-value", 64),
+    ("list-compress-depth", 0),
+    ("list-max-listpack-size", -2),
+    ("list-max-ziplist-size", -2),
+    ("set-max-intset-entries", 512),
+    ("set-max-listpack-entries", 128),
+    ("set-max-listpack-value", 64),
+    ("stream-node-max-bytes", 4_096),
+    ("stream-node-max-entries", 100),
+    ("zset-max-listpack-entries", 128),
+    ("zset-max-listpack-value", 64),
+    ("zset-max-ziplist-entries", 128),
+    ("zset-max-ziplist-value", 64),
+];
+
+fn settings(server: &Server) -> impl Iterator<Item = (&'static str, String)> {
+    let own = [
+        ("appendfsync", "always".to_owned()),
+        ("appendonly", "yes".to_owned()),
+        ("busy-reply-threshold", MAX_SCRIPT_TIME.as_millis().to_string()),
+        ("databases", DATABASES.to_string()),
+        ("lua-time-limit", MAX_SCRIPT_TIME.as_millis().to_string()),
+        ("maxmemory", server.settings.quota_bytes.to_string()),
+        ("maxmemory-policy", "noeviction".to_owned()),
+        (NOTIFICATIONS, server.db.classes().to_string()),
+        ("proto-max-bulk-len", MAX_VALUE_BYTES.to_string()),
+        ("save", String::new()),
+        ("timeout", "0".to_owned()),
+    ];
+    own.into_iter()
+        .chain(TUNINGS.map(|(name, default)| (name, server.tunings.get(name).unwrap_or(&default).to_string())))
+}
+
+fn get(server: &mut Server, args: &mut Args<'_>) -> Result {
+    let patterns: Vec<_> = args.rest().iter().map(|pattern| pattern.to_ascii_lowercase()).collect();
+    let is_wanted = |name: &str| patterns.iter().any(|pattern| glob::matches(pattern, name.as_bytes()));
+    Ok(Reply::map(settings(server).filter(|(name, _)| is_wanted(name))))
+}
+
+fn set(server: &mut Server, args: &mut Args<'_>) -> Result {
+    args.pairs()
+        .map_err(|_| SYNTAX)?
+        .iter()
+        .try_for_each(|[name, value]| set_one(server, name, value))
+        .map(|()| Reply::OK)
+}
+
+fn set_one(server: &mut Server, name: &Bytes, value: &Bytes) -> Result<()> {
+    let Some((known, present)) = settings(server).find(|(known, _)| name.eq_ignore_ascii_case(known.as_bytes())) else {
+        return Err(Error::of_parts(&[b"ERR Unknown option or number of arguments for CONFIG SET - '", name, b"'"]));
+    };
+    let failed =
+        |reason| Error::new(format_args!("CONFIG SET failed (possibly related to argument '{known}') - {reason}"));
+    if known == NOTIFICATIONS {
+        let classes =
+            Classes::parse(value).ok_or_else(|| failed("Invalid event class character. Use 'Ag$lshzxeKEtmdn'."))?;
+        server.db.set_classes(classes);
+    } else if TUNINGS.iter().any(|(tuning, _)| *tuning == known) {
+        let number = parse_integer(value).ok_or_else(|| failed("argument couldn't be parsed into an integer"))?;
+        server.tunings.insert(known, number);
+    } else if !value.eq_ignore_ascii_case(present.as_bytes()) {
+        return Err(failed(if known == "maxmemory" {
+            "start raftd with --redis-quota"
+        } else {
+            "can't set immutable config"
+        }));
+    }
+    Ok(())
+}
+
+fn resetstat(server: &mut Server, _: &mut Args<'_>) -> Result {
+    server.counters = Counters { started_at: server.counters.started_at, ..Counters::default() };
+    server.db.expired_keys = 0;
+    Ok(Reply::OK)
+}

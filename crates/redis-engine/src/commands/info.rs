@@ -1,0 +1,134 @@
+//! `INFO`. Every node reports the executor's figures, so every node says that it is the master. Counters start again with
+//! each epoch, as they do in a Redis that is restarted.
+
+use std::fmt::Write;
+
+use redis_resp::Reply;
+
+use super::sentinel::host_and_port;
+use crate::args::Args;
+use crate::clients::Subscription;
+use crate::command::{NO_KEYS, NO_SCRIPT, data, server};
+use crate::db::{DATABASES, Db};
+use crate::error::Result;
+use crate::server::{Command, REDIS_VERSION, Server};
+
+pub(super) const COMMANDS: &[Command] =
+    &[server("info", -1, 0, NO_KEYS, info), data("role", 1, NO_SCRIPT, NO_KEYS, role)];
+
+type Fields = Vec<(String, String)>;
+type Section = (&'static str, fn(&mut Server) -> Fields);
+
+macro_rules! fields {
+    ($($name:ident: $value:expr),* $(,)?) => { vec![$((stringify!($name).to_owned(), $value.to_string())),*] };
+}
+
+const SECTIONS: [Section; 8] = [
+    ("Server", about_server),
+    ("Clients", clients),
+    ("Memory", memory),
+    ("Persistence", persistence),
+    ("Stats", stats),
+    (
+        "Replication",
+        |server| fields![role: "master", connected_slaves: 0, master_repl_offset: server.db.draft.sealed().parts],
+    ),
+    ("Cluster", |_| fields![cluster_enabled: 0]),
+    ("Keyspace", keyspace),
+];
+
+fn info(server: &mut Server, args: &mut Args<'_>) -> Result {
+    let wanted: Vec<_> = std::iter::from_fn(|| args.keyword()).collect();
+    let wants_all = wanted.is_empty() || wanted.iter().any(|name| matches!(&**name, "all" | "default" | "everything"));
+    let is_wanted = |(title, _): &Section| wants_all || wanted.iter().any(|name| name.eq_ignore_ascii_case(title));
+    let sections = SECTIONS.into_iter().filter(is_wanted).map(|(title, fields)| {
+        fields(server).iter().fold(format!("# {title}\r\n"), |mut text, (name, value)| {
+            let _ = write!(text, "{name}:{value}\r\n");
+            text
+        })
+    });
+    Ok(Reply::text(sections.collect::<Vec<_>>().join("\r\n")))
+}
+
+fn about_server(server: &mut Server) -> Fields {
+    let uptime = server.clock.monotonic().saturating_sub(server.counters.started_at).as_secs();
+    fields![
+        redis_version: REDIS_VERSION,
+        redis_mode: "standalone",
+        raftd_version: env!("CARGO_PKG_VERSION"),
+        raftd_epoch: server.db.draft.sealed().epoch,
+        raftd_leader: server.cluster.address,
+        arch_bits: usize::BITS,
+        run_id: run_id(server),
+        tcp_port: host_and_port(&server.cluster.address).1,
+        server_time_usec: server.now.as_micros(),
+        uptime_in_seconds: uptime,
+        uptime_in_days: uptime / 86_400,
+    ]
+}
+
+/// It changes whenever connections and scripts of `EVAL` are lost.
+fn run_id(server: &Server) -> String {
+    format!("{:040x}", server.db.draft.sealed().epoch)
+}
+
+fn clients(server: &mut Server) -> Fields {
+    let subscribers = server.clients.connected().filter(|(id, _)| server.channels.is_subscriber(*id));
+    fields![
+        connected_clients: server.clients.connected().count(),
+        blocked_clients: server.waiters.len(),
+        pubsub_clients: subscribers.count(),
+        total_blocking_keys: server.waiters.keys().count(),
+    ]
+}
+
+fn memory(server: &mut Server) -> Fields {
+    let used = server.db.tree().size_bytes();
+    let peak = server.counters.peak_bytes.max(used);
+    fields![
+        used_memory: used,
+        used_memory_human: human(used),
+        used_memory_peak: peak,
+        used_memory_peak_human: human(peak),
+        number_of_cached_scripts: server.sources.len(&server.db),
+        maxmemory: server.settings.quota_bytes,
+        maxmemory_human: human(server.settings.quota_bytes),
+        maxmemory_policy: "noeviction",
+    ]
+}
+
+fn human(size_bytes: u64) -> String {
+    match [(40, 'T'), (30, 'G'), (20, 'M'), (10, 'K')].into_iter().find(|(bits, _)| size_bytes >> bits > 0) {
+        Some((bits, unit)) => format!("{:.2}{unit}", size_bytes as f64 / (1_u64 << bits) as f64),
+        None => format!("{size_bytes}B"),
+    }
+}
+
+fn persistence(_: &mut Server) -> Fields {
+    fields![loading: 0, async_loading: 0, rdb_bgsave_in_progress: 0, aof_enabled: 1, aof_rewrite_in_progress: 0]
+}
+
+fn stats(server: &mut Server) -> Fields {
+    fields![
+        total_connections_received: server.counters.connections,
+        total_commands_processed: server.counters.commands,
+        expired_keys: server.db.expired_keys,
+        evicted_keys: 0,
+        pubsub_channels: server.channels.names(Subscription::Channel).count(),
+        pubsub_patterns: server.channels.names(Subscription::Pattern).count(),
+        total_error_replies: server.counters.errors,
+        raftd_returned_elements: server.receipts.returned_elements,
+    ]
+}
+
+fn keyspace(server: &mut Server) -> Fields {
+    let line = |db: &mut Db| {
+        let (database, keys, expires) = (db.database, db.key_count(), db.deadline_count());
+        (keys > 0).then(|| (format!("db{database}"), format!("keys={keys},expires={expires},avg_ttl=0")))
+    };
+    (0..DATABASES).filter_map(|database| server.db.in_database(database, line)).collect()
+}
+
+fn role(db: &mut Db, _: &mut Args<'_>) -> Result {
+    Ok(Reply::Array(vec!["master".into(), db.draft.sealed().parts.into(), Reply::Array(Vec::new())]))
+}

@@ -1,0 +1,92 @@
+//! What the rows say about the commands: `COMMAND`, and `HELP` after a command that has subcommands.
+
+use redis_resp::Reply;
+
+use crate::args::Args;
+use crate::command::{ADMIN, BLOCKING, Family, GROW, Keys, NO_AUTH, NO_KEYS, NO_SCRIPT, READ, WRITE, server};
+use crate::error::{Error, Result, bounded};
+use crate::server::{Command, Server};
+
+pub(super) const COMMANDS: &[Command] = &[
+    server("command", -1, 0, NO_KEYS, info),
+    server("command|info", -2, 0, NO_KEYS, info),
+    server("command|count", 2, 0, NO_KEYS, |server, _| Ok(server.table.0.len().into())),
+    server("command|list", 2, 0, NO_KEYS, list),
+    server("command|getkeys", -3, 0, NO_KEYS, getkeys),
+    server("command|help", 2, 0, NO_KEYS, help),
+];
+
+const FLAGS: [(u16, &str); 7] = [
+    (WRITE, "write"),
+    (READ, "readonly"),
+    (GROW, "denyoom"),
+    (ADMIN, "admin"),
+    (NO_SCRIPT, "noscript"),
+    (BLOCKING, "blocking"),
+    (NO_AUTH, "no_auth"),
+];
+
+fn info(server: &mut Server, args: &mut Args<'_>) -> Result {
+    if args.is_empty() {
+        return Ok(Reply::array(server.table.0.iter().map(|(name, family)| describe_family(name, family))));
+    }
+    let describe_named = |name: &[u8]| {
+        let mut words = name.splitn(2, |byte| *byte == b'|');
+        let family = server.table.family(words.next()?)?;
+        match words.next() {
+            Some(subcommand) => family.subcommands.get(&*subcommand.to_ascii_lowercase()).map(|row| describe_row(row)),
+            None => Some(describe_family(&name.to_ascii_lowercase(), family)),
+        }
+    };
+    bounded(args.rest().iter().map(|name| Ok(describe_named(name).into()))).map(Reply::Array)
+}
+
+fn describe_family(name: &[u8], family: &Family<Server>) -> Reply {
+    describe(name, family.plain, family.subcommands.values().map(|row| describe_row(row)).collect())
+}
+
+fn describe_row(row: &Command) -> Reply {
+    describe(row.name.as_bytes(), Some(row), Vec::new())
+}
+
+fn describe(name: &[u8], row: Option<&Command>, subcommands: Vec<Reply>) -> Reply {
+    let flags = FLAGS.iter().filter(|(flag, _)| row.is_some_and(|row| row.is(*flag))).map(|(_, name)| *name);
+    let (movable, first, last, step) = match row.map_or(NO_KEYS, |row| row.keys) {
+        Keys::Range(first, last, step) => (None, first, last, step),
+        Keys::StoredAndCounted => (Some("movablekeys"), 1, 1, 1),
+        Keys::Counted(_) | Keys::Streams => (Some("movablekeys"), 0, 0, 0),
+    };
+    let (arity, flags) =
+        (row.map_or(-2, |row| i64::from(row.arity)), flags.chain(movable).map(Reply::status).collect());
+    let described = [name.into(), arity.into(), Reply::Set(flags), first.into(), (last as i64).into(), step.into()];
+    // Categories, tips and key specifications serve access lists and cluster mode, which raftd does not have.
+    let unused = std::iter::repeat_n(Reply::Set(Vec::new()), 3);
+    Reply::array(described.into_iter().chain(unused).chain([Reply::Array(subcommands)]))
+}
+
+fn list(server: &mut Server, _: &mut Args<'_>) -> Result {
+    let names = server.table.0.iter().flat_map(|(name, family)| {
+        std::iter::once(*name).chain(family.subcommands.values().map(|row| row.name.as_bytes()))
+    });
+    Ok(Reply::array(names))
+}
+
+fn getkeys(server: &mut Server, args: &mut Args<'_>) -> Result {
+    let request = args.rest();
+    let command = server.table.find(request).map_err(|_| Error::fixed("ERR Invalid command specified"))?;
+    if command.keys == NO_KEYS {
+        return Err(Error::fixed("ERR The command has no key arguments"));
+    }
+    if !command.takes(request.len()) {
+        return Err(Error::fixed("ERR Invalid number of arguments specified for command"));
+    }
+    Ok(Reply::array(command.keys.of(request)))
+}
+
+pub(super) fn help(server: &mut Server, args: &mut Args<'_>) -> Result {
+    let name = args.command.trim_end_matches("|help");
+    let title = format!("{} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:", name.to_ascii_uppercase());
+    let subcommands = server.table.family(name.as_bytes()).into_iter().flat_map(|family| family.subcommands.keys());
+    let lines = std::iter::once(title.into_bytes()).chain(subcommands.map(|name| name.to_ascii_uppercase()));
+    Ok(Reply::array(lines.map(|line| Reply::Status(line.into()))))
+}

@@ -1,0 +1,26 @@
+//! The databases, as a command sees them.
+//!
+//! [`Db`] alone handles expiry, types, rights and empty collections, and notes what `WATCH` and waiting clients must learn. So a
+//! command is only its own logic.
+//!
+//! | file | content |
+//! |---|---|
+//! | `keys` | finding, storing, deleting and copying whole keys |
+//! | `collection` | the elements of a collection, on which `types` builds |
+//! | `keyspace` | whole databases: scans, expiry in the background, flushing |
+//! | `layout` | the bytes in the replicated map |
+//! | `effects`, `events`, `cursors` | what else a command causes; keyspace notifications; the positions of scans |
+
+mod collection;
+mod core;
+mod cursors;
+mod effects;
+mod events;
+mod keys;
+mod keyspace;
+mod layout;
+
+pub(crate) use self::core::{Collection, Db, Mark, NOTIFICATIONS};
+pub(crate) use self::effects::{Effect, End, Key, Popped, Wait};
+pub(crate) use self::events::{Class, Classes};
+pub(crate) use self::layout::{DATABASES, Kind, Region, SCRIPTS};

@@ -1,0 +1,110 @@
+//! The elements of a collection: an ordered map of bytes, in which each type has its own layout. Ranks count from the
+//! collection's first element.
+
+use std::ops::Range;
+
+use bytes::Bytes;
+
+use super::core::{Collection, Db};
+use super::events::Class;
+use super::layout::{Head, Kind};
+use crate::error::Result;
+
+impl Collection {
+    pub(crate) const fn exists(&self) -> bool {
+        self.number.is_some()
+    }
+}
+
+impl Db {
+    /// Finds a collection, which must have this type if it exists.
+    pub(crate) fn collection(&mut self, key: &Bytes, kind: Kind) -> Result<Collection> {
+        Ok(Collection { key: key.clone(), kind, number: self.head_of_kind(key, kind)?.and_then(|head| head.number) })
+    }
+
+    fn key_in(&self, collection: &Collection, element: &[u8]) -> Option<Vec<u8>> {
+        Some(collection.number?.key(self.database, element))
+    }
+
+    /// The ranks in the whole map of the elements that have these ranks.
+    fn absolute(&self, collection: &Collection, ranks: Range<usize>) -> Range<usize> {
+        let all = collection.number.map_or(0..0, |number| self.elements(number));
+        all.start + ranks.start.min(all.len())..all.start + ranks.end.min(all.len())
+    }
+
+    /// The number of elements.
+    pub(crate) fn len(&self, collection: &Collection) -> usize {
+        self.absolute(collection, 0..usize::MAX).len()
+    }
+
+    pub(crate) fn get(&self, collection: &Collection, element: &[u8]) -> Option<&[u8]> {
+        self.tree().get(&self.key_in(collection, element)?)
+    }
+
+    /// The number of elements below `element`.
+    pub(crate) fn rank(&self, collection: &Collection, element: &[u8]) -> usize {
+        let rank = |element| self.key_in(collection, element).map_or(0, |key| self.tree().rank(&key));
+        rank(element) - rank(&[])
+    }
+
+    /// The elements that have these ranks, with their values. Ranks beyond the last are ignored.
+    pub(crate) fn pairs<'a>(
+        &'a self,
+        collection: &Collection,
+        ranks: Range<usize>,
+    ) -> impl DoubleEndedIterator<Item = (&'a [u8], &'a [u8])> + ExactSizeIterator + Clone + use<'a> {
+        let prefix_bytes = self.key_in(collection, &[]).map_or(0, |prefix| prefix.len());
+        let pairs = self.tree().pairs(self.absolute(collection, ranks));
+        pairs.map(move |(key, value)| (key.split_at(prefix_bytes).1, value))
+    }
+
+    /// Stores an element, and creates the collection if it does not exist. Returns whether the element is new.
+    pub(crate) fn put(&mut self, collection: &mut Collection, element: &[u8], value: &[u8]) -> bool {
+        let number = collection.number.unwrap_or_else(|| {
+            let (kind, number) = (collection.kind, self.next_number());
+            self.store(&collection.key, None, Head { kind, deadline_ms: None, number: Some(number) }, &[]);
+            number
+        });
+        collection.number = Some(number);
+        self.touch(&collection.key);
+        self.draft.put(&number.key(self.database, element), value)
+    }
+
+    /// Deletes an element. Returns whether there was one.
+    pub(crate) fn delete(&mut self, collection: &Collection, element: &[u8]) -> bool {
+        let is_deleted = self.key_in(collection, element).is_some_and(|key| self.draft.delete(&key));
+        if is_deleted {
+            self.note_shrunk(collection);
+        }
+        is_deleted
+    }
+
+    /// Deletes the elements that have these ranks, which takes only a few bytes in the log.
+    pub(crate) fn delete_ranks(&mut self, collection: &Collection, ranks: Range<usize>) {
+        let ranks = self.absolute(collection, ranks);
+        if !ranks.is_empty() {
+            self.draft.delete_ranks(ranks);
+            self.note_shrunk(collection);
+        }
+    }
+
+    fn note_shrunk(&mut self, collection: &Collection) {
+        self.touch(&collection.key);
+        if self.shrunk.last() != Some(collection) {
+            self.shrunk.push(collection.clone());
+        }
+    }
+
+    /// Deletes the collections that the command has left without elements.
+    pub(crate) fn delete_empty_collections(&mut self) {
+        while let Some(collection) = self.shrunk.pop() {
+            if self.len(&collection) == 0
+                && let Some((head, _)) =
+                    self.stored(&collection.key).filter(|(head, _)| head.number == collection.number)
+            {
+                self.remove(&collection.key, head);
+                self.notify(Class::Generic, "del", &collection.key);
+            }
+        }
+    }
+}

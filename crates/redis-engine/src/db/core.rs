@@ -1,0 +1,209 @@
+//! The state of [`Db`], and what makes a command all or nothing.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use rand_core::{Rng, SeedableRng};
+use rand_pcg::Pcg64Mcg;
+use redis_resp::Protocol;
+use redis_state::{Draft, Tree};
+
+use super::cursors::Cursors;
+use super::effects::{Effect, Key, Popped, Wait};
+use super::events::{Class, Classes};
+use super::layout::{DATABASES, Kind, Number, Region, SETTINGS};
+use crate::environment::{Right, User};
+use crate::error::{Error, KEY_DENIED, Result};
+use crate::limits::MAX_TRANSACTION_BYTES;
+
+/// The name of the only setting that is stored in the map.
+pub(crate) const NOTIFICATIONS: &str = "notify-keyspace-events";
+
+#[derive(Debug)]
+pub(crate) struct Db {
+    pub(crate) draft: Draft,
+    /// The selected database.
+    pub(crate) database: u8,
+    /// The time since 1970. It stays the same during a request, even a transaction or a script.
+    pub(crate) now_ms: i64,
+    /// The version in which the reply is encoded.
+    pub(crate) protocol: Protocol,
+    /// The sender of the request, if its rights are restricted.
+    pub(crate) user: Option<Arc<dyn User>>,
+    pub(crate) effects: Vec<Effect>,
+    /// Set by a command that would block. In a transaction or a script nobody looks at it, so there the command does not.
+    pub(crate) wait: Option<Wait>,
+    /// Set by a blocking pop, for its receipt.
+    pub(crate) popped: Option<Popped>,
+    /// How many keys have expired in this epoch.
+    pub(crate) expired_keys: u64,
+    /// No key has an earlier deadline.
+    pub(super) earliest_deadline_ms: Option<i64>,
+    /// The collections that have lost elements in this command.
+    pub(super) shrunk: Vec<Collection>,
+    /// Whether the command has changed a key that its user may not change.
+    is_denied: bool,
+    /// The highest number that a collection has had.
+    last_number: Number,
+    classes: Classes,
+    pub(super) cursors: Cursors,
+    random: Pcg64Mcg,
+}
+
+/// A list, a hash, a set, a sorted set or a stream of the selected database. One that does not exist has no elements, and
+/// begins to exist with its first.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Collection {
+    pub(crate) key: Bytes,
+    pub(super) kind: Kind,
+    pub(super) number: Option<Number>,
+}
+
+/// The moment before a command.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Mark {
+    draft: redis_state::Mark,
+    effects: usize,
+}
+
+impl Db {
+    pub(crate) fn new(draft: Draft, seed: u64) -> Self {
+        let last_number = (0..DATABASES).filter_map(|database| {
+            let (key, _) = draft.tree().pairs(ranks_of(draft.tree(), Region::Elements.of(database))).next_back()?;
+            Number::decode(key.get(1..)?)
+        });
+        let mut db = Self {
+            last_number: last_number.max().unwrap_or_default(),
+            draft,
+            database: 0,
+            now_ms: 0,
+            protocol: Protocol::default(),
+            user: None,
+            effects: Vec::new(),
+            wait: None,
+            popped: None,
+            expired_keys: 0,
+            earliest_deadline_ms: Some(0),
+            shrunk: Vec::new(),
+            is_denied: false,
+            classes: Classes::default(),
+            cursors: Cursors::default(),
+            random: Pcg64Mcg::seed_from_u64(seed),
+        };
+        db.load_classes();
+        db
+    }
+
+    pub(crate) const fn tree(&self) -> &Tree {
+        self.draft.tree()
+    }
+
+    /// The ranks of the keys of the map that begin with this byte.
+    pub(crate) fn ranks_of(&self, first_byte: u8) -> Range<usize> {
+        ranks_of(self.tree(), first_byte)
+    }
+
+    /// A random number below `bound`, which is not zero.
+    pub(crate) fn random(&mut self, bound: usize) -> usize {
+        ((u128::from(self.random.next_u64()) * bound as u128) >> 64) as usize
+    }
+
+    pub(super) const fn next_number(&mut self) -> Number {
+        self.last_number.0 += 1;
+        self.last_number
+    }
+
+    // --- all or nothing ------------------------------------------------------------------------------------------
+
+    pub(crate) const fn mark(&self) -> Mark {
+        Mark { draft: self.draft.mark(), effects: self.effects.len() }
+    }
+
+    /// Checks that the changes since `mark` may stay.
+    pub(crate) fn check_changes(&self, mark: Mark) -> Result<()> {
+        if self.is_denied {
+            return Err(KEY_DENIED);
+        }
+        if self.draft.bytes_since(mark.draft) > MAX_TRANSACTION_BYTES {
+            let limit = MAX_TRANSACTION_BYTES >> 20;
+            return Err(Error::new(format_args!("the changes exceed {limit} MiB and were undone; split the request")));
+        }
+        Ok(())
+    }
+
+    /// Undoes all that has happened since `mark`.
+    pub(crate) fn roll_back(&mut self, mark: Mark) {
+        self.effects.truncate(mark.effects);
+        self.shrunk.clear();
+        (self.is_denied, self.wait, self.popped) = (false, None, None);
+        if mark.draft != self.draft.mark() {
+            self.draft.roll_back(mark.draft);
+            self.load_classes();
+        }
+    }
+
+    // --- rights --------------------------------------------------------------------------------------------------
+
+    /// The name by which roles permit a key of the selected database.
+    pub(super) fn name_in_roles(&self, key: &[u8]) -> Vec<u8> {
+        [format!("redis/{}/", self.database).as_bytes(), key].concat()
+    }
+
+    pub(crate) fn may_read(&self, key: &[u8]) -> bool {
+        self.user.as_ref().is_none_or(|user| user.has(Right::Read(&self.name_in_roles(key))))
+    }
+
+    pub(crate) fn may_write(&self, key: &[u8]) -> bool {
+        self.user.as_ref().is_none_or(|user| user.has(Right::Write(&self.name_in_roles(key))))
+    }
+
+    // --- effects -------------------------------------------------------------------------------------------------
+
+    /// Notes that the command has changed `key`.
+    pub(crate) fn touch(&mut self, key: &Bytes) {
+        self.is_denied |= !self.may_write(key);
+        let is_same = |last: &Key| last.database == self.database && last.name == key;
+        if !matches!(self.effects.last(), Some(Effect::Changed(last)) if is_same(last)) {
+            self.effects.push(Effect::Changed(Key { database: self.database, name: key.clone() }));
+        }
+    }
+
+    /// Publishes the keyspace notification of an event, if its class is enabled.
+    pub(crate) fn notify(&mut self, class: Class, event: &'static str, key: &Bytes) {
+        if !self.classes.has(class) {
+            return;
+        }
+        let event = Bytes::from(event);
+        for (class, name, subject, message) in
+            [(Class::KeyspaceChannel, "keyspace", key, &event), (Class::KeyeventChannel, "keyevent", &event, key)]
+        {
+            if self.classes.has(class) {
+                let channel = [format!("__{name}@{}__:", self.database).as_bytes(), subject].concat().into();
+                self.effects.push(Effect::Published { is_shard: false, channel, message: message.clone() });
+            }
+        }
+    }
+
+    pub(crate) const fn classes(&self) -> Classes {
+        self.classes
+    }
+
+    /// The setting is stored in the map, because a client sets it once and expects it to outlast a failover.
+    pub(crate) fn set_classes(&mut self, classes: Classes) {
+        self.classes = classes;
+        self.draft.put(&classes_key(), classes.to_string().as_bytes());
+    }
+
+    fn load_classes(&mut self) {
+        self.classes = self.tree().get(&classes_key()).and_then(Classes::parse).unwrap_or_default();
+    }
+}
+
+fn classes_key() -> Vec<u8> {
+    [&[SETTINGS], NOTIFICATIONS.as_bytes()].concat()
+}
+
+fn ranks_of(tree: &Tree, first_byte: u8) -> Range<usize> {
+    tree.rank(&[first_byte])..tree.rank(&[first_byte + 1])
+}

@@ -1,0 +1,63 @@
+//! What a command causes beside its changes and its reply. It takes effect when the whole request has succeeded.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+
+use super::layout::Kind;
+
+/// A key with its database.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Key {
+    pub(crate) database: u8,
+    pub(crate) name: Bytes,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Effect {
+    /// Fails the transactions that watch the key, and wakes the clients that wait for it.
+    Changed(Key),
+    /// The same for a key whose deadline has passed. That is no change for a client that began to watch it afterwards.
+    Expired(Key),
+    /// The same for all keys of a database.
+    Flushed(u8),
+    Published {
+        is_shard: bool,
+        channel: Bytes,
+        message: Bytes,
+    },
+}
+
+/// The wish of a blocking command to be run again when one of its keys has changed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Wait {
+    pub(crate) keys: Vec<Bytes>,
+    /// A key of another type wakes nobody.
+    pub(crate) kind: Kind,
+    pub(crate) timeout: Option<Duration>,
+    /// The request to run then, if it is not the same: `XREAD` must remember what `$` has meant.
+    pub(crate) request: Option<Vec<Bytes>>,
+    /// Whether it is also run again when a key is deleted or replaced, to report that.
+    pub(crate) wakes_on_removal: bool,
+}
+
+impl Wait {
+    pub(crate) fn new(keys: &[Bytes], kind: Kind, timeout: Option<Duration>) -> Self {
+        Self { keys: keys.to_vec(), kind, timeout, request: None, wakes_on_removal: false }
+    }
+}
+
+/// An end of a list.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum End {
+    Left,
+    Right,
+}
+
+/// What a blocking pop has taken from a list, in that order.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Popped {
+    pub(crate) key: Bytes,
+    pub(crate) end: End,
+    pub(crate) elements: Vec<Bytes>,
+}

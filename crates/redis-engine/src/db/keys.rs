@@ -1,0 +1,189 @@
+//! Whole keys: finding, storing, deleting and copying them.
+
+use std::ops::Range;
+
+use bytes::Bytes;
+
+use super::core::Db;
+use super::effects::{Effect, Key};
+use super::events::Class;
+use super::layout::{Head, Kind, Number, Region, deadline_key};
+use crate::error::{KEY_DENIED, Result, STRING_TOO_LONG, WRONG_TYPE};
+use crate::limits::MAX_VALUE_BYTES;
+
+impl Db {
+    /// Finds a key. One that has expired is deleted here, so that no later leader with an earlier clock finds it again.
+    pub(crate) fn head(&mut self, key: &Bytes) -> Result<Option<Head>> {
+        if !self.may_read(key) {
+            return Err(KEY_DENIED);
+        }
+        let head = self.stored(key).map(|(head, _)| head);
+        if let Some(head) = head.filter(|head| head.has_expired(self.now_ms)) {
+            self.expire(key, head);
+            return Ok(None);
+        }
+        Ok(head)
+    }
+
+    /// Finds a key, which must have this type.
+    pub(super) fn head_of_kind(&mut self, key: &Bytes, kind: Kind) -> Result<Option<Head>> {
+        self.head(key)?.map(|head| if head.kind == kind { Ok(head) } else { Err(WRONG_TYPE) }).transpose()
+    }
+
+    /// The type of a key that exists, whatever the rights.
+    pub(crate) fn kind_of(&self, key: &[u8]) -> Option<Kind> {
+        self.stored(key).filter(|(head, _)| !head.has_expired(self.now_ms)).map(|(head, _)| head.kind)
+    }
+
+    pub(super) fn stored(&self, key: &[u8]) -> Option<(Head, &[u8])> {
+        Head::decode(self.tree().get(&Region::Heads.key(self.database, key))?)
+    }
+
+    pub(super) fn expire(&mut self, key: &Bytes, head: Head) {
+        self.remove(key, head);
+        self.expired_keys += 1;
+        self.effects.push(Effect::Expired(Key { database: self.database, name: key.clone() }));
+        self.notify(Class::Expired, "expired", key);
+    }
+
+    pub(crate) fn string(&mut self, key: &Bytes) -> Result<Option<&[u8]>> {
+        Ok(self.head_of_kind(key, Kind::String)?.and_then(|_| self.stored(key)).map(|(_, string)| string))
+    }
+
+    /// Stores a string in place of whatever the key has, with this deadline.
+    pub(crate) fn set_string(&mut self, key: &Bytes, string: &[u8], deadline_ms: Option<i64>) -> Result<()> {
+        let old = self.head(key)?;
+        self.replace_with_string(key, old, string, deadline_ms)
+    }
+
+    /// Stores a string in place of whatever the key has, and keeps its deadline.
+    pub(crate) fn change_string(&mut self, key: &Bytes, string: &[u8]) -> Result<()> {
+        let old = self.head(key)?;
+        self.replace_with_string(key, old, string, old.and_then(|old| old.deadline_ms))
+    }
+
+    fn replace_with_string(
+        &mut self,
+        key: &Bytes,
+        old: Option<Head>,
+        string: &[u8],
+        deadline_ms: Option<i64>,
+    ) -> Result<()> {
+        if string.len() > MAX_VALUE_BYTES {
+            return Err(STRING_TOO_LONG);
+        }
+        if let Some(number) = old.and_then(|old| old.number) {
+            self.draft.delete_ranks(self.elements(number));
+        }
+        self.store(key, old, Head { kind: Kind::String, deadline_ms, number: None }, string);
+        Ok(())
+    }
+
+    /// Changes the deadline of a key that has this head.
+    pub(crate) fn set_deadline(&mut self, key: &Bytes, head: Head, deadline_ms: Option<i64>) {
+        let string = self.stored_string(key);
+        self.store(key, Some(head), Head { deadline_ms, ..head }, &string);
+    }
+
+    fn stored_string(&self, key: &[u8]) -> Vec<u8> {
+        self.stored(key).map(|(_, string)| string.to_vec()).unwrap_or_default()
+    }
+
+    /// Stores a head in place of `old`, and keeps the order of deadlines up to date.
+    pub(super) fn store(&mut self, key: &Bytes, old: Option<Head>, head: Head, string: &[u8]) {
+        let old_deadline_ms = old.and_then(|old| old.deadline_ms);
+        if old_deadline_ms != head.deadline_ms {
+            self.remove_deadline(key, old_deadline_ms);
+            if let Some(deadline_ms) = head.deadline_ms {
+                self.draft.put(&deadline_key(self.database, deadline_ms, key), &[]);
+                self.earliest_deadline_ms = Some(self.earliest_deadline_ms.unwrap_or(i64::MAX).min(deadline_ms));
+            }
+        }
+        self.draft.put(&Region::Heads.key(self.database, key), &head.encode(string));
+        self.touch(key);
+        if old.is_none() {
+            self.notify(Class::New, "new", key);
+        }
+    }
+
+    /// Deletes a key of any type. Returns whether it existed.
+    pub(crate) fn delete_key(&mut self, key: &Bytes) -> Result<bool> {
+        let Some(head) = self.head(key)? else { return Ok(false) };
+        self.remove(key, head);
+        self.touch(key);
+        Ok(true)
+    }
+
+    pub(super) fn remove(&mut self, key: &Bytes, head: Head) {
+        if let Some(number) = head.number {
+            self.draft.delete_ranks(self.elements(number));
+        }
+        self.remove_head(key, head);
+    }
+
+    fn remove_head(&mut self, key: &Bytes, head: Head) {
+        self.remove_deadline(key, head.deadline_ms);
+        self.draft.delete(&Region::Heads.key(self.database, key));
+    }
+
+    fn remove_deadline(&mut self, key: &[u8], deadline_ms: Option<i64>) {
+        if let Some(deadline_ms) = deadline_ms {
+            self.draft.delete(&deadline_key(self.database, deadline_ms, key));
+        }
+    }
+
+    /// The ranks of a collection's elements in the map.
+    pub(super) fn elements(&self, number: Number) -> Range<usize> {
+        let start = |number: Number| self.tree().rank(&number.key(self.database, &[]));
+        start(number)..start(Number(number.0 + 1))
+    }
+
+    /// Gives the key that has this head another name, in place of whatever that has.
+    pub(crate) fn rename(&mut self, from: &Bytes, head: Head, to: &Bytes) -> Result<()> {
+        self.delete_key(to)?;
+        let string = self.stored_string(from);
+        self.remove_head(from, head);
+        self.touch(from);
+        self.store(to, None, head, &string);
+        Ok(())
+    }
+
+    /// Copies the key that has this head to a database, in place of whatever `to` has there.
+    pub(crate) fn copy(&mut self, from: &Bytes, head: Head, database: u8, to: &Bytes) -> Result<()> {
+        let (tree, string) = (self.tree().clone(), self.stored_string(from));
+        let source = head.number.map(|number| (number.key(self.database, &[]).len(), self.elements(number)));
+        self.in_database(database, |db| {
+            db.delete_key(to)?;
+            let (mark, mut number) = (db.mark(), None);
+            if let Some((prefix_bytes, ranks)) = source {
+                let number = *number.insert(db.next_number());
+                for (key, value) in tree.pairs(ranks) {
+                    db.draft.put(&number.key(database, key.split_at(prefix_bytes).1), value);
+                    db.check_changes(mark)?;
+                }
+            }
+            db.store(to, None, Head { number, ..head }, &string);
+            Ok(())
+        })
+    }
+
+    /// Runs `work` with another database selected.
+    pub(crate) fn in_database<T>(&mut self, database: u8, work: impl FnOnce(&mut Self) -> T) -> T {
+        let selected = std::mem::replace(&mut self.database, database);
+        let result = work(self);
+        self.database = selected;
+        result
+    }
+
+    /// The size of a key that has this head, estimated from some of its elements.
+    pub(crate) fn size_bytes(&self, key: &[u8], head: Head, samples: usize) -> usize {
+        /// The slot of a pair, and its share of a node.
+        const PAIR_BYTES: usize = 16;
+        let own = key.len() + self.stored(key).map_or(0, |(_, string)| string.len()) + PAIR_BYTES;
+        let ranks = head.number.map_or(0..0, |number| self.elements(number));
+        let sampled = ranks.clone().step_by(ranks.len().div_ceil(samples).max(1));
+        let pairs = sampled.clone().flat_map(|rank| self.tree().pairs(rank..rank + 1));
+        let size_bytes: usize = pairs.map(|(key, value)| key.len() + value.len() + PAIR_BYTES).sum();
+        own + size_bytes / sampled.len().max(1) * ranks.len()
+    }
+}

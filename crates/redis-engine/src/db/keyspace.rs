@@ -1,0 +1,107 @@
+//! Whole databases: listing their keys, expiring them in the background, and flushing them.
+
+use std::ops::Range;
+
+use bytes::Bytes;
+
+use super::core::{Collection, Db};
+use super::effects::Effect;
+use super::layout::{DATABASES, Head, Region, split_deadline_key};
+use crate::environment::Right;
+use crate::error::{KEY_DENIED, Result};
+
+impl Db {
+    /// The number of keys, with those that have expired and are not deleted yet.
+    pub(crate) fn key_count(&self) -> usize {
+        self.ranks_of(Region::Heads.of(self.database)).len()
+    }
+
+    /// The number of keys that have a deadline.
+    pub(crate) fn deadline_count(&self) -> usize {
+        self.ranks_of(Region::Deadlines.of(self.database)).len()
+    }
+
+    /// The ranks of the keys that begin with `prefix`, counted from the first key of the database.
+    pub(crate) fn keys_with(&self, prefix: &[u8]) -> Range<usize> {
+        let mut end = Region::Heads.key(self.database, prefix);
+        while end.pop_if(|last| *last == u8::MAX).is_some() {}
+        end.last_mut().into_iter().for_each(|last| *last += 1);
+        self.key_rank(prefix)..self.tree().rank(&end) - self.ranks_of(Region::Heads.of(self.database)).start
+    }
+
+    fn key_rank(&self, key: &[u8]) -> usize {
+        let rank = |key| self.tree().rank(&Region::Heads.key(self.database, key));
+        rank(key) - rank(&[])
+    }
+
+    fn stored_keys(&self, ranks: Range<usize>) -> impl Iterator<Item = (&[u8], &[u8])> {
+        let first = self.ranks_of(Region::Heads.of(self.database)).start;
+        self.tree().pairs(first + ranks.start..first + ranks.end).map(|(key, head)| (key.split_at(1).1, head))
+    }
+
+    /// Of the keys that have these ranks, those that have not expired and that the user may read.
+    pub(crate) fn keys(&self, ranks: Range<usize>) -> impl Iterator<Item = (&[u8], Head)> {
+        let keys = self.stored_keys(ranks).filter_map(|(key, head)| Some((key, Head::decode(head)?.0)));
+        keys.filter(|(key, head)| !head.has_expired(self.now_ms) && self.may_read(key))
+    }
+
+    /// Takes a step of a scan through the keys that have these ranks, or through the elements of a collection that have them.
+    /// Returns the ranks of the next `count`, and the cursor for the step after that, which is 0 at the end.
+    pub(crate) fn scan(
+        &mut self,
+        collection: Option<&Collection>,
+        ranks: Range<usize>,
+        cursor: u64,
+        count: usize,
+    ) -> (Range<usize>, u64) {
+        let position = self.cursors.position(cursor);
+        let start = collection.map_or_else(|| self.key_rank(position), |collection| self.rank(collection, position));
+        let start = start.clamp(ranks.start, ranks.end);
+        let end = start.saturating_add(count).min(ranks.end);
+        let next = match collection {
+            _ if end == ranks.end => return (start..end, 0),
+            Some(collection) => self.pairs(collection, end..end + 1).next(),
+            None => self.stored_keys(end..end + 1).next(),
+        };
+        let (position, random) = (next.map(|(key, _)| key.to_vec()).unwrap_or_default(), self.random(usize::MAX));
+        (start..end, self.cursors.add(position, random as u64))
+    }
+
+    /// Deletes all keys of the selected database.
+    pub(crate) fn flush(&mut self) -> Result<()> {
+        if self.user.as_ref().is_some_and(|user| !user.has(Right::WritePrefix(&self.name_in_roles(&[])))) {
+            return Err(KEY_DENIED);
+        }
+        let [first, last] = [Region::Heads, Region::Receipts].map(|region| self.ranks_of(region.of(self.database)));
+        self.draft.delete_ranks(first.start..last.end);
+        self.effects.push(Effect::Flushed(self.database));
+        Ok(())
+    }
+
+    /// No key expires before the end of this millisecond.
+    pub(crate) const fn earliest_deadline_ms(&self) -> Option<i64> {
+        self.earliest_deadline_ms
+    }
+
+    /// Deletes up to `limit` keys that have expired, from all databases.
+    pub(crate) fn expire_due(&mut self, mut limit: usize) {
+        if self.earliest_deadline_ms.is_some_and(|earliest_ms| earliest_ms < self.now_ms) {
+            let left = (0..DATABASES).filter_map(|database| self.in_database(database, |db| db.expire_own(&mut limit)));
+            self.earliest_deadline_ms = left.min();
+        }
+    }
+
+    /// Returns the earliest deadline that is left in the selected database.
+    fn expire_own(&mut self, limit: &mut usize) -> Option<i64> {
+        loop {
+            let (first, _) = self.tree().pairs(self.ranks_of(Region::Deadlines.of(self.database))).next()?;
+            let (deadline_ms, name) = split_deadline_key(first)?;
+            if deadline_ms >= self.now_ms || *limit == 0 {
+                return Some(deadline_ms);
+            }
+            let (name, (head, _)) = (Bytes::copy_from_slice(name), self.stored(name)?);
+            self.expire(&name, head);
+            *limit -= 1;
+        }
+    }
+}

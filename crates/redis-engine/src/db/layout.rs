@@ -1,0 +1,144 @@
+//! How databases lie in the replicated map. This is a format: docs/internals/formats-redis.md describes it.
+//!
+//! The first byte of a key of the map names a database and one of its [`Region`]s. So a database is one range of keys, and so
+//! is a collection.
+
+/// The number of databases.
+pub(crate) const DATABASES: u8 = 16;
+
+/// The first byte of a loaded script's key, before its digest.
+pub(crate) const SCRIPTS: u8 = 1;
+/// The first byte of a setting's key, before its name.
+pub(crate) const SETTINGS: u8 = 2;
+/// The first byte of the first region of database 0.
+const FIRST_REGION: u8 = 0x40;
+
+/// A part of a database.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Region {
+    /// The name of a key → its [`Head`].
+    Heads = 0,
+    /// The number of a collection, and what its type appends → what its type stores.
+    Elements = 1,
+    /// A deadline and the name of a key → nothing.
+    Deadlines = 2,
+    /// A number → the elements of a blocking pop.
+    Receipts = 3,
+}
+
+impl Region {
+    pub(crate) const fn of(self, database: u8) -> u8 {
+        FIRST_REGION + database * 4 + self as u8
+    }
+
+    pub(crate) fn key(self, database: u8, rest: &[u8]) -> Vec<u8> {
+        [&[self.of(database)], rest].concat()
+    }
+}
+
+pub(super) fn deadline_key(database: u8, deadline_ms: i64, name: &[u8]) -> Vec<u8> {
+    [&[Region::Deadlines.of(database)][..], &deadline_ms.to_be_bytes(), name].concat()
+}
+
+/// The deadline and the name in a key of [`Region::Deadlines`].
+pub(super) fn split_deadline_key(key: &[u8]) -> Option<(i64, &[u8])> {
+    let (deadline, name) = key.get(1..)?.split_first_chunk()?;
+    Some((i64::from_be_bytes(*deadline), name))
+}
+
+/// The type of a key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Kind {
+    String = 0,
+    List = 1,
+    Hash = 2,
+    Set = 3,
+    SortedSet = 4,
+    Stream = 5,
+}
+
+impl Kind {
+    const ALL: [Self; 6] = [Self::String, Self::List, Self::Hash, Self::Set, Self::SortedSet, Self::Stream];
+
+    /// As `TYPE` reports it.
+    pub(crate) const fn name(self) -> &'static str {
+        match self {
+            Self::String => "string",
+            Self::List => "list",
+            Self::Hash => "hash",
+            Self::Set => "set",
+            Self::SortedSet => "zset",
+            Self::Stream => "stream",
+        }
+    }
+}
+
+/// The number of a collection. Its elements are stored under that and not under its name, so renaming it is cheap.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Number(pub(super) u64);
+
+impl Number {
+    /// Appends its length and its bytes. These sort like the numbers, and none begins with another.
+    pub(super) fn encode(self, out: &mut Vec<u8>) {
+        let zeros = self.0.leading_zeros() as usize / 8;
+        out.push(8 - zeros as u8);
+        out.extend(self.0.to_be_bytes().into_iter().skip(zeros));
+    }
+
+    /// Reads the number that `bytes` begin with.
+    pub(super) fn decode(bytes: &[u8]) -> Option<Self> {
+        let (length, rest) = bytes.split_first()?;
+        Some(Self(rest.get(..(*length).into())?.iter().fold(0, |number, byte| number << 8 | u64::from(*byte))))
+    }
+
+    /// The key of an element of this collection.
+    pub(super) fn key(self, database: u8, element: &[u8]) -> Vec<u8> {
+        let mut key = Vec::with_capacity(10 + element.len());
+        key.push(Region::Elements.of(database));
+        self.encode(&mut key);
+        key.extend_from_slice(element);
+        key
+    }
+}
+
+/// What is stored under the name of a key, without a string's bytes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Head {
+    pub(crate) kind: Kind,
+    /// The last millisecond in which the key exists, since 1970.
+    pub(crate) deadline_ms: Option<i64>,
+    /// `None` for a string.
+    pub(super) number: Option<Number>,
+}
+
+const HAS_DEADLINE: u8 = 0x80;
+
+impl Head {
+    /// The deadline and the type come last, so that changing the former leaves the start of a long string as it is.
+    pub(super) fn encode(&self, string: &[u8]) -> Vec<u8> {
+        let mut bytes = Vec::with_capacity(string.len() + 18);
+        match self.number {
+            Some(number) => number.encode(&mut bytes),
+            None => bytes.extend_from_slice(string),
+        }
+        bytes.extend(self.deadline_ms.into_iter().flat_map(i64::to_be_bytes));
+        bytes.push(self.kind as u8 | if self.deadline_ms.is_some() { HAS_DEADLINE } else { 0 });
+        bytes
+    }
+
+    /// Returns the head, and the bytes of a string.
+    pub(super) fn decode(bytes: &[u8]) -> Option<(Self, &[u8])> {
+        let (tag, mut content) = bytes.split_last()?;
+        let (kind, mut deadline_ms) = (*Kind::ALL.get(usize::from(tag & !HAS_DEADLINE))?, None);
+        if tag & HAS_DEADLINE != 0 {
+            let (before, deadline) = content.split_last_chunk()?;
+            (content, deadline_ms) = (before, Some(i64::from_be_bytes(*deadline)));
+        }
+        let number = if kind == Kind::String { None } else { Some(Number::decode(content)?) };
+        Some((Self { kind, deadline_ms, number }, content))
+    }
+
+    pub(super) fn has_expired(&self, now_ms: i64) -> bool {
+        self.deadline_ms.is_some_and(|deadline_ms| deadline_ms < now_ms)
+    }
+}

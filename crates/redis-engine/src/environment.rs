@@ -1,0 +1,112 @@
+//! What the executor needs to know from outside: the time, the users, the settings and the cluster.
+
+use std::fmt::Debug;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// A connection. No two of an epoch have the same number.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ClientId(pub u64);
+
+/// The clocks.
+pub trait Clock: Debug {
+    /// The time since 1970, for deadlines of keys and IDs of streams. It may jump.
+    fn wall(&self) -> Duration;
+
+    /// The time since any fixed moment, for timeouts.
+    fn monotonic(&self) -> Duration;
+}
+
+/// Who sends the commands of a connection. The answers follow the changes of users and roles.
+pub trait User: Debug + Send + Sync {
+    /// Its name; `default` if it has none.
+    fn name(&self) -> &str;
+
+    /// How much it may do.
+    fn standing(&self) -> Standing;
+
+    /// Whether a [`Standing::Restricted`] user has a right.
+    fn has(&self, right: Right<'_>) -> bool;
+}
+
+/// Every client of a cluster that has no users.
+#[derive(Clone, Copy, Debug)]
+pub struct Anybody;
+
+impl User for Anybody {
+    fn name(&self) -> &str {
+        "default"
+    }
+
+    fn standing(&self) -> Standing {
+        Standing::Open
+    }
+
+    fn has(&self, _: Right<'_>) -> bool {
+        true
+    }
+}
+
+/// How much a user may do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Standing {
+    /// Everything, because the cluster has no users.
+    Open,
+    /// Everything.
+    Root,
+    /// What its roles permit.
+    Restricted,
+    /// Nothing but to log in.
+    Anonymous,
+}
+
+/// A right, by the names that roles use: `redis/0/key` for a key of database 0, and `redis/channel/name` for a channel.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Right<'a> {
+    /// To read a key, or to receive from a channel.
+    Read(&'a [u8]),
+    /// To change a key, or to publish on a channel.
+    Write(&'a [u8]),
+    /// To change all keys that begin with this.
+    WritePrefix(&'a [u8]),
+}
+
+/// The other side of a connection.
+#[derive(Clone, Debug)]
+pub struct Peer {
+    /// Its address.
+    pub address: SocketAddr,
+    /// The user that its certificate names, or an anonymous one.
+    pub user: Arc<dyn User>,
+}
+
+/// What an operator sets.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Settings {
+    /// Above this size of the data, commands that add some are refused.
+    pub quota_bytes: u64,
+    /// The memory for the requests and replies of all connections. Beyond it, the one that has most is closed.
+    pub buffer_bytes: usize,
+    /// Whether an element is pushed back if the reply to its blocking pop may not have reached the client.
+    pub has_receipts: bool,
+    /// The name by which clients ask Sentinel for the leader.
+    pub master_name: String,
+}
+
+impl Default for Settings {
+    fn default() -> Self {
+        Self { quota_bytes: 2 << 30, buffer_bytes: 1 << 30, has_receipts: true, master_name: "mymaster".to_owned() }
+    }
+}
+
+/// What `INFO` and `SENTINEL` report, and what changes while an executor runs.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Cluster {
+    /// The address for clients of the node that runs the executor, as `HOST:PORT`.
+    pub address: String,
+    /// Those of the other members.
+    pub others: Vec<String>,
+    /// Whether the node refuses more data, whatever the quota.
+    pub is_full: bool,
+}

@@ -1,0 +1,52 @@
+//! Executes the commands of Redis 7.2 on the replicated map, without I/O.
+//!
+//! ```
+//! let mut bench = redis_engine::Bench::default();
+//! let client = bench.connect();
+//! assert_eq!(bench.send(client, b"SET a 1\r\nINCR a\r\n"), b"+OK\r\n:2\r\n");
+//! ```
+//!
+//! One [`Executor`] runs the requests of all clients in order, on its own copy of the map and without waiting for commits. So
+//! pipelines, transactions and scripts work as in Redis. What has run becomes a batch, and its replies are held until that is
+//! committed. This crate is a part of raftd, and may change in any release.
+//!
+//! | module | content |
+//! |---|---|
+//! | `executor` | the events and actions of an epoch; start here |
+//! | `batches` | when entries are proposed, and when replies may leave |
+//! | `requests`, `server` | the way of one request, and all that it works on |
+//! | `commands` | one file for each family; a command is one row (`command`) and one function |
+//! | `db`, `types` | keys, expiry and rights; the layouts of lists, sorted sets and streams |
+//! | `clients`, `receipts`, `sources` | connections and what they wait for; pops whose reply is on its way; scripts |
+//! | `args`, `error`, `glob`, `limits`, `environment` | what all of them use |
+//! | `bench` | an executor whose log commits at once, for tests |
+
+mod args;
+mod batches;
+mod bench;
+mod clients;
+mod command;
+mod commands;
+mod db;
+mod environment;
+mod error;
+mod executor;
+mod glob;
+mod limits;
+mod receipts;
+mod requests;
+mod server;
+mod sources;
+mod types;
+
+pub use batches::Request;
+pub use bench::Bench;
+pub use clients::{Close, Delivery};
+pub use environment::{Anybody, ClientId, Clock, Cluster, Peer, Right, Settings, Standing, User};
+pub use executor::{Actions, Executor, Statistics};
+pub use server::Login;
+
+/// The README's example is compiled as a test.
+#[cfg(doctest)]
+#[doc = include_str!("../README.md")]
+struct Readme;

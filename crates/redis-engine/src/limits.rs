@@ -1,0 +1,18 @@
+//! The limits. docs/guide/redis.md states them for users.
+
+use std::time::Duration;
+
+/// The size of a key, a string or an element. Its entries keep the log busy for some tens of milliseconds.
+pub(crate) const MAX_VALUE_BYTES: usize = 16 << 20;
+/// The size of a request, of the commands that `MULTI` has queued, and of the changes of one command, transaction or script.
+pub(crate) const MAX_TRANSACTION_BYTES: usize = 64 << 20;
+/// The number of arguments of a request.
+pub(crate) const MAX_ARGUMENTS: usize = 2 << 20;
+/// The size of a reply that repeats data.
+pub(crate) const MAX_REPLY_BYTES: usize = 256 << 20;
+/// With so many bytes of replies that it has not read, a client's next command waits, and a message for it ends its connection.
+pub(crate) const MAX_UNREAD_BYTES: u64 = 32 << 20;
+/// With so many bytes of changes and replies that wait for a commit, no further command is executed.
+pub(crate) const MAX_UNCOMMITTED_BYTES: usize = 8 << 20;
+/// How long a script may run.
+pub(crate) const MAX_SCRIPT_TIME: Duration = Duration::from_secs(5);

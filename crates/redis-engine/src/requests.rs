@@ -1,0 +1,240 @@
+//! The way of a request: it is decoded, admitted, queued or called, and answered or blocked. Then its effects wake others.
+
+use std::collections::VecDeque;
+
+use bytes::Bytes;
+use redis_resp::{Limits, Protocol, Reply};
+
+use crate::clients::{Close, Transaction, Waiter};
+use crate::command::{BLOCKING, IMMEDIATE, NO_AUTH, SUBSCRIBER};
+use crate::db::{Effect, Key, Kind, Wait};
+use crate::environment::{ClientId, Standing};
+use crate::error::{Error, Result};
+use crate::limits::{MAX_ARGUMENTS, MAX_TRANSACTION_BYTES, MAX_VALUE_BYTES};
+use crate::server::{Command, Server};
+
+impl Server {
+    /// Runs the next request of a client. Returns `false` if it has none that can run now.
+    pub(crate) fn run_next(&mut self, id: ClientId) -> bool {
+        let Some(client) = self.clients.all.get_mut(&id).filter(|client| !client.is_closing) else { return false };
+        if client.logging_in.is_some() || client.is_behind() {
+            return false;
+        }
+        if self.waiters.get(id).is_some() || client.input.is_empty() {
+            if client.has_ended {
+                self.close(id, Close::AfterWriting);
+            }
+            return false;
+        }
+        let standing = self.act_for(id);
+        let limits = Limits {
+            arguments: MAX_ARGUMENTS,
+            argument_bytes: MAX_VALUE_BYTES,
+            request_bytes: MAX_TRANSACTION_BYTES,
+            is_authenticated: standing != Standing::Anonymous,
+        };
+        let client = self.client();
+        match client.decoder.decode(&mut client.input, &limits) {
+            Ok(Some(request)) => {
+                self.handle_request(id, request);
+                return true;
+            }
+            Ok(None) if client.has_ended => self.close(id, Close::AfterWriting),
+            Ok(None) => {}
+            Err(error) => {
+                self.clients.send(id, &Error::new(error).into());
+                self.close(id, Close::AfterWriting);
+            }
+        }
+        false
+    }
+
+    pub(crate) fn handle_request(&mut self, id: ClientId, request: Vec<Bytes>) {
+        // A web page can make a browser send HTTP to any port, with commands in its body.
+        if request.first().is_some_and(|name| name.eq_ignore_ascii_case(b"post") || name.eq_ignore_ascii_case(b"host:"))
+        {
+            return self.close(id, Close::Now);
+        }
+        self.begin_own_work();
+        let (standing, now_ms) = (self.act_for(id), self.db.now_ms);
+        let found = self.table.find(&request);
+        let client = self.client();
+        (client.active_at_ms, client.last_command) = (now_ms, found.as_ref().map_or("NULL", |command| command.name));
+        let is_queuing = client.transaction.is_some();
+        match found.and_then(|command| self.admit(command, &request, standing)) {
+            Ok(command) if is_queuing && !command.is(IMMEDIATE) => {
+                let reply = self.enqueue(request).unwrap_or_else(|error| self.refuse(error));
+                self.reply(&reply);
+            }
+            Ok(command) => self.run(command, request),
+            Err(error) => {
+                let reply = self.refuse(error);
+                self.reply(&reply);
+            }
+        }
+        self.spread_effects();
+    }
+
+    fn admit(&mut self, command: &'static Command, request: &[Bytes], standing: Standing) -> Result<&'static Command> {
+        if !command.takes(request.len()) {
+            return Err(Error::arity(command.name));
+        }
+        if standing == Standing::Anonymous && !command.is(NO_AUTH) {
+            return Err(Error::fixed("NOAUTH Authentication required."));
+        }
+        self.check_rights(command, request)?;
+        self.check_room(command)?;
+        if self.db.protocol == Protocol::Resp2 && !command.is(SUBSCRIBER) && self.channels.is_subscriber(self.sender) {
+            return Err(Error::new(format_args!(
+                "Can't execute '{}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context",
+                command.name
+            )));
+        }
+        Ok(command)
+    }
+
+    /// A refused request fails its transaction, and a refused `EXEC` ends it.
+    fn refuse(&mut self, error: Error) -> Reply {
+        let client = self.client();
+        if client.last_command == "exec" {
+            client.transaction = None;
+            self.watches.remove(self.sender);
+            let reason = error.0.strip_prefix(b"ERR ").unwrap_or(&error.0);
+            return Error::of_parts(&[b"EXECABORT Transaction discarded because of: ", reason]).into();
+        }
+        if let Some(transaction) = &mut client.transaction {
+            *transaction = Transaction { has_failed: true, ..Transaction::default() };
+        }
+        error.into()
+    }
+
+    fn enqueue(&mut self, request: Vec<Bytes>) -> Result {
+        if let Some(transaction) = self.client().transaction.as_mut().filter(|transaction| !transaction.has_failed) {
+            transaction.size_bytes += request.iter().map(|word| word.len() + size_of::<Bytes>()).sum::<usize>();
+            transaction.requests.push(request);
+            if transaction.size_bytes > MAX_TRANSACTION_BYTES {
+                return Err(Error::new(format_args!(
+                    "the transaction exceeds {} MiB; split it",
+                    MAX_TRANSACTION_BYTES >> 20
+                )));
+            }
+        }
+        Ok(Reply::status("QUEUED"))
+    }
+
+    fn run(&mut self, command: &Command, request: Vec<Bytes>) {
+        (self.db.wait, self.db.popped) = (None, None);
+        let reply = self.call(command, &request);
+        let database = self.db.database;
+        self.client().database = database;
+        if self.login.is_some() {
+            self.client().logging_in = Some(request);
+        } else if let Some(wait) = self.db.wait.take().filter(|_| command.is(BLOCKING)) {
+            self.block(request, wait);
+        } else {
+            self.answer(command, &reply);
+        }
+        if std::mem::take(&mut self.is_quitting) {
+            self.close(self.sender, Close::AfterWriting);
+        }
+    }
+
+    fn reply(&mut self, reply: &Reply) -> bool {
+        self.counters.errors += u64::from(matches!(reply, Reply::Error(_)));
+        self.clients.reply(self.sender, reply)
+    }
+
+    /// Sends the reply of a command that has run, with a receipt if it is that of a blocking pop.
+    fn answer(&mut self, command: &Command, reply: &Reply) {
+        let popped = self.db.popped.take().filter(|_| command.is(BLOCKING) && self.settings.has_receipts);
+        if self.reply(reply)
+            && let Some(popped) = popped
+        {
+            let sent_bytes = self.client().sent_bytes;
+            self.receipts.issue(&mut self.db, self.sender, sent_bytes, &popped);
+            self.clients.delivery(self.sender).wants_report = true;
+        }
+    }
+
+    fn block(&mut self, request: Vec<Bytes>, wait: Wait) {
+        let waiter = Waiter {
+            request: wait.request.unwrap_or(request),
+            keys: wait.keys.into_iter().map(|name| Key { database: self.db.database, name }).collect(),
+            kind: wait.kind,
+            wakes_on_removal: wait.wakes_on_removal,
+            deadline: wait.timeout.map(|timeout| self.clock.monotonic() + timeout),
+        };
+        self.waiters.add(self.sender, waiter);
+    }
+
+    /// Delivers the messages of what has just run, fails the transactions that watch its keys, and serves the clients that wait
+    /// for them. Those may have effects in turn.
+    pub(crate) fn spread_effects(&mut self) {
+        let mut ready = VecDeque::new();
+        loop {
+            self.drain_effects(&mut ready);
+            let Some(key) = ready.pop_front() else { return };
+            self.serve_waiters(&key);
+        }
+    }
+
+    fn drain_effects(&mut self, ready: &mut VecDeque<Key>) {
+        let mut effects = std::mem::take(&mut self.db.effects);
+        for effect in effects.drain(..) {
+            match effect {
+                Effect::Changed(key) => {
+                    self.watches.note_changed(&key);
+                    ready.extend(Some(key).filter(|key| self.waiters.is_awaited(key)));
+                }
+                Effect::Expired(key) => {
+                    self.watches.note_expired(&key);
+                    ready.extend(Some(key).filter(|key| self.waiters.is_awaited(key)));
+                }
+                Effect::Flushed(database) => {
+                    self.watches.note_flushed(database);
+                    ready.extend(self.waiters.keys().filter(|key| key.database == database).cloned());
+                }
+                Effect::Published { is_shard, channel, message } => self.publish(is_shard, &channel, &message),
+            }
+        }
+        effects.shrink_to(1_024);
+        self.db.effects = effects;
+    }
+
+    /// A message cannot wait for a subscriber that does not read, so that one is disconnected, as in Redis.
+    fn publish(&mut self, is_shard: bool, channel: &Bytes, message: &Bytes) {
+        for (id, message) in self.messages(is_shard, channel, message) {
+            let is_full = self.clients.open_bytes() > self.settings.buffer_bytes;
+            if is_full || self.clients.all.get(&id).is_some_and(|client| client.is_behind()) {
+                self.close(id, Close::Now);
+            } else {
+                self.clients.send(id, &message);
+            }
+        }
+    }
+
+    /// Runs the requests that wait for `key` again, in the order of their arrival. One that still cannot complete keeps its place.
+    fn serve_waiters(&mut self, key: &Key) {
+        let mut arrival = 0;
+        while let Some((next, id, waiter)) = self.waiters.next_after(key, arrival) {
+            arrival = next;
+            let kind = self.db.in_database(key.database, |db| db.kind_of(&key.name));
+            if kind.is_none() && waiter.kind != Kind::Stream {
+                return;
+            }
+            if kind != Some(waiter.kind) && !waiter.wakes_on_removal {
+                continue;
+            }
+            let request = waiter.request.clone();
+            let command = self.table.find(&request).expect("it has run before");
+            self.act_for(id);
+            (self.db.wait, self.db.popped) = (None, None);
+            let reply = self.call(command, &request);
+            if self.db.wait.take().is_none() {
+                self.waiters.remove(id);
+                self.answer(command, &reply);
+                self.runnable.push_back(id);
+            }
+        }
+    }
+}

@@ -1,0 +1,219 @@
+//! All that commands work on, and the two steps of each: it is admitted, and then called. A request, a transaction and a
+//! script take the same steps.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+
+use bytes::Bytes;
+use redis_resp::Reply;
+use redis_script::Interpreter;
+use redis_state::Draft;
+
+use crate::args::Args;
+use crate::clients::{Channels, Client, Clients, Close, Waiters, Watches};
+use crate::command::{self, ADMIN, GROW, Run, SOURCES, Table, WRITE};
+use crate::db::Db;
+use crate::environment::{ClientId, Clock, Cluster, Right, Settings, Standing};
+use crate::error::{Error, KEY_DENIED, OUT_OF_MEMORY, Result};
+use crate::receipts::Receipts;
+use crate::sources::Sources;
+
+pub(crate) type Command = command::Command<Server>;
+
+/// The version whose commands and replies these are. Libraries choose features by it.
+pub(crate) const REDIS_VERSION: &str = "7.2.4";
+
+#[derive(Debug)]
+pub(crate) struct Server {
+    pub(crate) table: &'static Table<Self>,
+    pub(crate) clock: Box<dyn Clock>,
+    pub(crate) settings: Settings,
+    pub(crate) cluster: Cluster,
+    pub(crate) db: Db,
+    /// The time of the request, since 1970.
+    pub(crate) now: Duration,
+    /// The client whose request runs.
+    pub(crate) sender: ClientId,
+    pub(crate) clients: Clients,
+    /// The clients that may have a request to run.
+    pub(crate) runnable: VecDeque<ClientId>,
+    pub(crate) channels: Channels,
+    pub(crate) watches: Watches,
+    pub(crate) waiters: Waiters,
+    pub(crate) receipts: Receipts,
+    pub(crate) sources: Sources,
+    /// `None` before the first script, and while one runs.
+    pub(crate) interpreter: Option<Interpreter>,
+    /// Set by a command whose password must be verified first.
+    pub(crate) login: Option<Login>,
+    /// Set by a command after whose reply its own connection ends.
+    pub(crate) is_quitting: bool,
+    /// What `CONFIG SET` has made of the settings that have no effect here.
+    pub(crate) tunings: BTreeMap<&'static str, i64>,
+    pub(crate) counters: Counters,
+}
+
+/// A password to verify.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Login {
+    /// The connection that waits for the result.
+    pub client: ClientId,
+    /// The name of the user.
+    pub user: Bytes,
+    /// Its password.
+    pub password: Bytes,
+}
+
+impl Login {
+    /// The error for a wrong name or password.
+    pub const WRONG_PASSWORD: &'static str = "WRONGPASS invalid username-password pair or user is disabled.";
+}
+
+impl std::fmt::Debug for Login {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Login").field("client", &self.client).field("user", &self.user).finish_non_exhaustive()
+    }
+}
+
+/// What has happened in this epoch.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Counters {
+    /// On the monotonic clock.
+    pub(crate) started_at: Duration,
+    pub(crate) connections: u64,
+    pub(crate) commands: u64,
+    pub(crate) errors: u64,
+    pub(crate) peak_bytes: u64,
+}
+
+impl Server {
+    pub(crate) fn new(
+        table: &'static Table<Self>,
+        draft: Draft,
+        settings: Settings,
+        clock: Box<dyn Clock>,
+        seed: u64,
+    ) -> Self {
+        Self {
+            table,
+            counters: Counters { started_at: clock.monotonic(), ..Counters::default() },
+            clock,
+            settings,
+            cluster: Cluster::default(),
+            db: Db::new(draft, seed),
+            now: Duration::ZERO,
+            sender: ClientId::default(),
+            clients: Clients::default(),
+            runnable: VecDeque::new(),
+            channels: Channels::default(),
+            watches: Watches::default(),
+            waiters: Waiters::default(),
+            receipts: Receipts::default(),
+            sources: Sources::default(),
+            interpreter: None,
+            login: None,
+            is_quitting: false,
+            tunings: BTreeMap::new(),
+        }
+    }
+
+    /// The client whose request runs.
+    pub(crate) fn client(&mut self) -> &mut Client {
+        self.clients.all.get_mut(&self.sender).expect("a client stays until its connection has ended")
+    }
+
+    /// Reads the clock for work that the executor does of its own accord.
+    pub(crate) fn begin_own_work(&mut self) {
+        self.now = self.clock.wall();
+        (self.db.now_ms, self.db.user) = (self.now.as_millis() as i64, None);
+    }
+
+    /// Makes `sender` the client whose request runs, and returns how much its user may do.
+    pub(crate) fn act_for(&mut self, sender: ClientId) -> Standing {
+        self.sender = sender;
+        let client = self.client();
+        let standing = client.user.standing();
+        let user = matches!(standing, Standing::Restricted | Standing::Anonymous).then(|| client.user.clone());
+        (self.db.database, self.db.protocol, self.db.user) = (client.database, client.protocol, user);
+        standing
+    }
+
+    /// Whether commands that add data are refused. Nothing is ever evicted.
+    pub(crate) fn is_full(&self) -> bool {
+        self.cluster.is_full || self.db.tree().size_bytes() > self.settings.quota_bytes
+    }
+
+    pub(crate) fn check_room(&self, command: &Command) -> Result<()> {
+        if command.is(GROW) && self.is_full() { Err(OUT_OF_MEMORY) } else { Ok(()) }
+    }
+
+    /// Checks the rights for a command and for the keys that it names. [`Db`] checks those of any other key that it touches.
+    pub(crate) fn check_rights(&self, command: &Command, request: &[Bytes]) -> Result<()> {
+        let Some(user) = &self.db.user else { return Ok(()) };
+        if command.is(ADMIN) {
+            let (user, command) = (user.name(), command.name);
+            return Err(Error(format!("NOPERM User {user} has no permissions to run the '{command}' command").into()));
+        }
+        let changes_all = command.is(WRITE) && !command.is(SOURCES);
+        let is_allowed = |key: &Bytes| self.db.may_read(key) && (!changes_all || self.db.may_write(key));
+        if command.keys.of(request).into_iter().all(is_allowed) { Ok(()) } else { Err(KEY_DENIED) }
+    }
+
+    /// Runs a command that was admitted. If it fails, it has changed nothing.
+    pub(crate) fn call(&mut self, command: &Command, request: &[Bytes]) -> Reply {
+        self.counters.commands += 1;
+        let (mark, args) = (self.db.mark(), &mut Args::new(command.name, request));
+        let result = match command.run {
+            Run::Data(run) => run(&mut self.db, args),
+            Run::Server(run) => run(self, args),
+        };
+        self.db.delete_empty_collections();
+        result.and_then(|reply| self.db.check_changes(mark).map(|()| reply)).unwrap_or_else(|error| {
+            self.db.roll_back(mark);
+            error.into()
+        })
+    }
+
+    /// Who receives a message on `channel`: the subscribers that have the right to.
+    pub(crate) fn messages(&self, is_shard: bool, channel: &Bytes, message: &Bytes) -> Vec<(ClientId, Reply)> {
+        let may_receive = |client: &Client| match client.user.standing() {
+            Standing::Open | Standing::Root => true,
+            Standing::Restricted => client.user.has(Right::Read(&channel_in_roles(channel))),
+            Standing::Anonymous => false,
+        };
+        let mut messages = self.channels.messages(is_shard, channel, message);
+        messages.retain(|(id, _)| self.clients.all.get(id).is_some_and(|client| may_receive(client)));
+        messages
+    }
+
+    /// Ends the wait of a client with `reply`. Returns whether it was blocked.
+    pub(crate) fn unblock(&mut self, id: ClientId, reply: &Reply) -> bool {
+        let was_blocked = self.waiters.remove(id);
+        if was_blocked {
+            self.clients.reply(id, reply);
+            self.runnable.push_back(id);
+        }
+        was_blocked
+    }
+
+    /// Ends a connection, when the open batch is committed.
+    pub(crate) fn close(&mut self, id: ClientId, close: Close) {
+        let Some(client) = self.clients.all.get_mut(&id) else { return };
+        (client.is_closing, client.transaction) = (true, None);
+        (client.input, client.decoder) = Default::default();
+        self.clients.delivery(id).close = Some(close);
+        self.forget(id);
+    }
+
+    /// Ends all that a client waits for.
+    pub(crate) fn forget(&mut self, id: ClientId) {
+        self.channels.remove(id);
+        self.watches.remove(id);
+        self.waiters.remove(id);
+    }
+}
+
+/// The name by which roles permit a channel.
+pub(crate) fn channel_in_roles(channel: &[u8]) -> Vec<u8> {
+    [b"redis/channel/", channel].concat()
+}

@@ -1,0 +1,159 @@
+//! The writer's copy of the map. Each method that changes it also records the change, so the two cannot disagree.
+
+use std::collections::VecDeque;
+use std::ops::Range;
+use std::sync::{Mutex, PoisonError, Weak};
+
+use bytes::Bytes;
+
+use crate::change::{Change, apply_all, effort_of};
+use crate::entry::{Entry, Part, Progress};
+use crate::tree::Tree;
+
+/// The size of the changes in one entry.
+const MAX_PART_BYTES: usize = 512 << 10;
+/// A part ends once it has this effort, so that applying it takes a few milliseconds.
+const MAX_PART_EFFORT: usize = 2_048;
+
+/// The writer's map after each of its batches that is not applied yet, with the number of the batch's last part.
+pub(crate) type Versions = Mutex<VecDeque<(u64, Tree)>>;
+
+/// The map as the writer of an epoch sees it: with the changes that are not committed yet.
+#[derive(Debug)]
+pub struct Draft {
+    tree: Tree,
+    /// The map at the start of the open batch.
+    base: Tree,
+    /// Where the state will be when it has applied all sealed batches.
+    sealed: Progress,
+    /// Those of the open batch.
+    changes: Vec<u8>,
+    /// Where its parts end because of their effort.
+    cuts: Vec<usize>,
+    /// The effort since the last cut.
+    effort: usize,
+    versions: Weak<Versions>,
+}
+
+/// A moment in the open batch of a [`Draft`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Mark {
+    size_bytes: usize,
+    cuts: usize,
+    effort: usize,
+}
+
+impl Draft {
+    pub(crate) fn new(tree: Tree, sealed: Progress, versions: Weak<Versions>) -> Self {
+        Self { base: tree.clone(), tree, sealed, changes: Vec::new(), cuts: Vec::new(), effort: 0, versions }
+    }
+
+    /// The map with all changes.
+    #[must_use]
+    pub const fn tree(&self) -> &Tree {
+        &self.tree
+    }
+
+    /// Where the state will be when it has applied all sealed batches.
+    #[must_use]
+    pub const fn sealed(&self) -> Progress {
+        self.sealed
+    }
+
+    /// The size of the changes in the open batch.
+    #[must_use]
+    pub const fn open_bytes(&self) -> usize {
+        self.changes.len()
+    }
+
+    /// Whether the open batch fills half an entry. Sealing it then keeps most batches in one.
+    #[must_use]
+    pub const fn is_large(&self) -> bool {
+        self.changes.len() >= MAX_PART_BYTES / 2 || self.effort >= MAX_PART_EFFORT / 2 || !self.cuts.is_empty()
+    }
+
+    /// Stores a pair. Returns whether the key is new.
+    pub fn put(&mut self, key: &[u8], value: &[u8]) -> bool {
+        let (mut change, mut is_new, mut effort) = (Change::Put { key, value }, true, effort_of(key, value));
+        self.tree.put(key, value, |old| {
+            (change, is_new, effort) = (Change::between(key, old, value), false, effort + effort_of(key, old) - 1);
+        });
+        self.record(change, effort);
+        is_new
+    }
+
+    /// Deletes a pair. Returns whether there was one.
+    pub fn delete(&mut self, key: &[u8]) -> bool {
+        let (rank, Some(value)) = self.tree.find(key) else { return false };
+        self.record(Change::Delete { key, count: 1 }, effort_of(key, value));
+        self.tree.remove(rank..rank + 1, |_, _| true);
+        true
+    }
+
+    /// Deletes the pairs that have these ranks.
+    pub fn delete_ranks(&mut self, mut ranks: Range<usize>) {
+        while let Some((first, _)) = self.tree.pairs(ranks.clone()).next() {
+            let (key, mut count, mut effort) = (first.to_vec(), 0, 0);
+            self.tree.remove(ranks.clone(), |key, value| {
+                (count, effort) = (count + 1, effort + effort_of(key, value));
+                effort < MAX_PART_EFFORT
+            });
+            self.record(Change::Delete { key: &key, count }, effort);
+            ranks.end -= count;
+        }
+    }
+
+    fn record(&mut self, change: Change<'_>, effort: usize) {
+        if self.effort >= MAX_PART_EFFORT {
+            self.cuts.push(self.changes.len());
+            self.effort = 0;
+        }
+        change.encode(&mut self.changes);
+        self.effort += effort;
+    }
+
+    /// The present moment, which is valid until the batch is sealed.
+    #[must_use]
+    pub const fn mark(&self) -> Mark {
+        Mark { size_bytes: self.changes.len(), cuts: self.cuts.len(), effort: self.effort }
+    }
+
+    /// The size of the changes since `mark`.
+    #[must_use]
+    pub const fn bytes_since(&self, mark: Mark) -> usize {
+        self.changes.len() - mark.size_bytes
+    }
+
+    /// Undoes the changes since `mark`. If there are any, it repeats those of the batch before it.
+    pub fn roll_back(&mut self, mark: Mark) {
+        if mark != self.mark() {
+            self.changes.truncate(mark.size_bytes);
+            self.cuts.truncate(mark.cuts);
+            (self.tree, self.effort) = (self.base.clone(), mark.effort);
+            apply_all(&mut &*self.changes, &mut self.tree);
+        }
+    }
+
+    /// Ends the open batch, and returns its entries: none if it has no changes.
+    pub fn seal(&mut self) -> Vec<Bytes> {
+        let (mut entries, mut start) = (Vec::new(), 0);
+        for cut in self.cuts.drain(..).chain([self.changes.len()]) {
+            for changes in self.changes.get(start..cut).unwrap_or_default().chunks(MAX_PART_BYTES) {
+                (start, self.sealed.parts) = (start + changes.len(), self.sealed.parts + 1);
+                let Progress { epoch, parts: number } = self.sealed;
+                let (is_first, is_last) = (entries.is_empty(), start == self.changes.len());
+                entries.push(Entry::Part(Part { epoch, number, is_first, is_last, changes }).encode());
+            }
+        }
+        if !entries.is_empty() {
+            self.changes.clear();
+            self.changes.shrink_to(MAX_PART_BYTES);
+            (self.base, self.effort) = (self.tree.clone(), 0);
+            if let Some(versions) = self.versions.upgrade() {
+                let version = (self.sealed.parts, self.tree.clone());
+                versions.lock().unwrap_or_else(PoisonError::into_inner).push_back(version);
+            }
+        }
+        entries
+    }
+}

@@ -1,0 +1,46 @@
+//! All that replicas run for Redis clients: an ordered map of bytes, which one writer at a time changes.
+//!
+//! ```
+//! let mut state = redis_state::State::default();
+//! let epoch = state.apply(&redis_state::Entry::Begin.encode()).epoch;
+//! let mut draft = state.draft(epoch).expect("the epoch has just begun");
+//! draft.put(b"key", b"value");
+//! draft.seal().iter().for_each(|entry| _ = state.apply(entry));
+//! assert_eq!(state.tree().get(b"key"), Some(&b"value"[..]));
+//! ```
+//!
+//! The leader executes commands on a [`Draft`], and the log carries only the changes that result. So no command, no clock and no
+//! interpreter is a part of the log's format. This crate is a part of raftd, and may change in any release.
+//!
+//! | module | content |
+//! |---|---|
+//! | `state` | the state machine, and the epochs that fence a writer; start here |
+//! | `draft` | the writer's copy, which records its changes and cuts them into entries |
+//! | `entry`, `change`, `encoding` | the bytes in the log |
+//! | `snapshot` | the bytes in a snapshot |
+//! | `tree` | the map: a B+ tree that counts, and whose clones share their memory |
+
+mod change;
+mod draft;
+mod encoding;
+mod entry;
+mod snapshot;
+mod state;
+#[cfg(test)]
+mod tests;
+mod tree;
+
+pub use change::Change;
+pub use draft::{Draft, Mark};
+pub use entry::{Entry, Part, Progress};
+pub use snapshot::{Restoring, Snapshot, SnapshotError};
+pub use state::State;
+pub use tree::{Pairs, Tree};
+
+/// The feature level from which the log may contain these entries.
+pub const FEATURE_LEVEL: u32 = 5;
+
+/// The README's example is compiled as a test.
+#[cfg(doctest)]
+#[doc = include_str!("../README.md")]
+struct Readme;

@@ -1,0 +1,166 @@
+//! The state machine.
+//!
+//! # Epochs
+//! A writer executes commands on its own copy of the map, ahead of the log. Its changes are right only for the map that it has
+//! seen, so nothing else may change that. A writer therefore begins an epoch and numbers its entries, and the state applies only
+//! the next entry of the present epoch. One that is stale, repeated or out of order does nothing, and Raft needs to know none of
+//! this.
+
+use std::sync::{Arc, PoisonError};
+
+use bytes::Bytes;
+use xxhash_rust::xxh3::xxh3_128;
+
+use crate::change::apply_all;
+use crate::draft::{Draft, Versions};
+use crate::entry::{Entry, Part, Progress};
+use crate::tree::{Garbage, Tree};
+
+/// The nodes that each entry frees beside those that it may have replaced, so that a busy replica frees garbage too.
+const SWEPT_NODES_PER_ENTRY: usize = 256;
+
+/// The replicated map.
+#[derive(Debug, Default)]
+pub struct State {
+    /// As of the last whole batch.
+    pub(crate) tree: Tree,
+    pub(crate) progress: Progress,
+    pub(crate) unfinished: Option<Unfinished>,
+    /// Those of the present epoch's writer, if it runs on this node. They are no part of the state.
+    versions: Arc<Versions>,
+    garbage: Garbage,
+    last_effort: usize,
+}
+
+/// A batch whose last part is still to come.
+#[derive(Debug)]
+pub(crate) struct Unfinished {
+    /// The map with the changes so far.
+    tree: Tree,
+    /// The start of a change that continues in the next part.
+    rest: Vec<u8>,
+    /// The changes of each part, for snapshots.
+    pub(crate) parts: Vec<Bytes>,
+}
+
+impl Unfinished {
+    pub(crate) fn of(tree: &Tree) -> Self {
+        Self { tree: tree.clone(), rest: Vec::new(), parts: Vec::new() }
+    }
+
+    /// Applies the changes of the next part, and returns their effort.
+    pub(crate) fn add(&mut self, changes: Bytes) -> usize {
+        self.rest.extend_from_slice(&changes);
+        self.parts.push(changes);
+        let mut rest = &*self.rest;
+        let effort = apply_all(&mut rest, &mut self.tree);
+        self.rest.drain(..self.rest.len() - rest.len());
+        effort
+    }
+}
+
+impl State {
+    /// The map as of the last whole batch.
+    #[must_use]
+    pub const fn tree(&self) -> &Tree {
+        &self.tree
+    }
+
+    /// How far the state has come.
+    #[must_use]
+    pub const fn progress(&self) -> Progress {
+        self.progress
+    }
+
+    /// The hash by which replicas compare their states; 0 before the first epoch.
+    #[must_use]
+    pub fn hash(&self) -> u128 {
+        let progress = if self.progress.epoch == 0 { 0 } else { xxh3_128(&self.progress.encode()) };
+        self.unfinished.as_ref().map_or(&self.tree, |unfinished| &unfinished.tree).hash().wrapping_add(progress)
+    }
+
+    /// Returns the copy for the writer that has begun `epoch`; `None` if that is over.
+    #[must_use]
+    pub fn draft(&self, epoch: u64) -> Option<Draft> {
+        let is_at_start = self.progress == Progress { epoch, parts: 0 };
+        is_at_start.then(|| Draft::new(self.tree.clone(), self.progress, Arc::downgrade(&self.versions)))
+    }
+
+    /// Applies an entry if it is the next one, and returns how far the state has come.
+    pub fn apply(&mut self, entry: &Bytes) -> Progress {
+        self.last_effort = 1;
+        match Entry::decode(entry) {
+            Some(Entry::Begin) => self.begin_epoch(),
+            Some(Entry::Part(part)) if self.is_next(&part) => {
+                self.progress.parts = part.number;
+                self.last_effort += self.apply_part(entry, &part);
+            }
+            Some(Entry::Part(_)) | None => {}
+        }
+        self.garbage.sweep(SWEPT_NODES_PER_ENTRY + 4 * self.last_effort);
+        self.progress
+    }
+
+    fn is_next(&self, part: &Part<'_>) -> bool {
+        part.epoch == self.progress.epoch && part.epoch > 0 && part.number == self.progress.parts + 1
+    }
+
+    fn begin_epoch(&mut self) {
+        self.progress = Progress { epoch: self.progress.epoch + 1, parts: 0 };
+        self.discard_unfinished();
+        let versions = std::mem::take(&mut *self.versions.lock().unwrap_or_else(PoisonError::into_inner));
+        versions.into_iter().for_each(|(_, tree)| self.garbage.add(tree));
+        self.versions = Arc::default();
+    }
+
+    /// Returns the effort.
+    fn apply_part(&mut self, entry: &Bytes, part: &Part<'_>) -> usize {
+        // The writer's node takes the writer's map. If it applied the changes, the two maps would soon share no memory.
+        if let Some(tree) = self.take_version(part.number) {
+            self.discard_unfinished();
+            self.replace_tree(tree);
+            return part.changes.len() / 64;
+        }
+        if part.is_last && self.unfinished.is_none() {
+            return apply_all(&mut &*part.changes, &mut self.tree);
+        }
+        let unfinished = self.unfinished.get_or_insert_with(|| Unfinished::of(&self.tree));
+        let effort = unfinished.add(entry.slice_ref(part.changes));
+        if let Some(finished) = self.unfinished.take_if(|_| part.is_last) {
+            self.replace_tree(finished.tree);
+        }
+        effort
+    }
+
+    fn take_version(&self, last_part: u64) -> Option<Tree> {
+        let mut versions = self.versions.lock().unwrap_or_else(PoisonError::into_inner);
+        versions.pop_front_if(|(number, _)| *number == last_part).map(|(_, tree)| tree)
+    }
+
+    fn replace_tree(&mut self, tree: Tree) {
+        self.garbage.add(std::mem::replace(&mut self.tree, tree));
+    }
+
+    fn discard_unfinished(&mut self) {
+        if let Some(unfinished) = self.unfinished.take() {
+            self.garbage.add(unfinished.tree);
+        }
+    }
+
+    /// The cost of the entry that was applied last, in units of a small write.
+    #[must_use]
+    pub const fn last_effort(&self) -> usize {
+        self.last_effort
+    }
+
+    /// Whether [`Self::sweep`] has memory to free.
+    #[must_use]
+    pub const fn has_garbage(&self) -> bool {
+        !self.garbage.is_empty()
+    }
+
+    /// Frees memory for about `effort` units, and returns how many bytes.
+    pub fn sweep(&mut self, effort: usize) -> u64 {
+        self.garbage.sweep(effort)
+    }
+}

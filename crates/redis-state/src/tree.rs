@@ -1,0 +1,237 @@
+//! An ordered map of bytes: a B+ tree that is copied on write, and whose inner nodes count the pairs below them.
+//!
+//! A clone costs one pointer. That makes a snapshot, the writer's copy and a rollback cheap. The counts give the rank of a key
+//! and the pair at a rank in logarithmic time, and with them the length of a collection and the element at an index.
+
+#![expect(clippy::indexing_slicing, reason = "each index comes from a search in the same node")]
+
+mod node;
+mod packed;
+
+use std::fmt;
+use std::ops::Range;
+use std::sync::Arc;
+
+use xxhash_rust::xxh3::{xxh3_64, xxh3_128_with_seed};
+
+use self::node::{Inner, Node, Subtree};
+use self::packed::Packed;
+
+/// What a pair costs beside its bytes, on average.
+const PAIR_OVERHEAD_BYTES: u64 = 16;
+
+/// An ordered map of bytes.
+#[derive(Clone)]
+pub struct Tree {
+    root: Subtree,
+    sums: Sums,
+}
+
+/// What is maintained about all pairs. It depends on neither their order nor the shape of the tree.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Sums {
+    pub(crate) hash: u128,
+    size_bytes: u64,
+}
+
+impl Sums {
+    pub(crate) fn add(&mut self, key: &[u8], value: &[u8]) {
+        self.hash = self.hash.wrapping_add(xxh3_128_with_seed(value, xxh3_64(key)));
+        self.size_bytes += (key.len() + value.len()) as u64 + PAIR_OVERHEAD_BYTES;
+    }
+
+    fn subtract(&mut self, key: &[u8], value: &[u8]) {
+        self.hash = self.hash.wrapping_sub(xxh3_128_with_seed(value, xxh3_64(key)));
+        self.size_bytes -= (key.len() + value.len()) as u64 + PAIR_OVERHEAD_BYTES;
+    }
+}
+
+impl Default for Tree {
+    fn default() -> Self {
+        Self { root: Subtree::of(Node::Leaf(Packed::default())), sums: Sums::default() }
+    }
+}
+
+impl fmt::Debug for Tree {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Tree").field("len", &self.len()).field("sums", &self.sums).finish()
+    }
+}
+
+impl Tree {
+    /// The number of pairs.
+    #[must_use]
+    pub const fn len(&self) -> usize {
+        self.root.len
+    }
+
+    /// Whether there is no pair.
+    #[must_use]
+    pub const fn is_empty(&self) -> bool {
+        self.len() == 0
+    }
+
+    /// About how much memory the pairs take. It is equal on all replicas.
+    #[must_use]
+    pub const fn size_bytes(&self) -> u64 {
+        self.sums.size_bytes
+    }
+
+    /// The sum of the hashes of all pairs.
+    #[must_use]
+    pub const fn hash(&self) -> u128 {
+        self.sums.hash
+    }
+
+    /// The value of `key`.
+    #[must_use]
+    pub fn get(&self, key: &[u8]) -> Option<&[u8]> {
+        self.find(key).1
+    }
+
+    /// The number of keys below `key`.
+    #[must_use]
+    pub fn rank(&self, key: &[u8]) -> usize {
+        self.find(key).0
+    }
+
+    pub(crate) fn find(&self, key: &[u8]) -> (usize, Option<&[u8]>) {
+        let (mut node, mut rank) = (&*self.root.node, 0);
+        loop {
+            match node {
+                Node::Inner(inner) => {
+                    let index = inner.child_for(key);
+                    rank += inner.children[..index].iter().map(|child| child.len).sum::<usize>();
+                    node = &inner.children[index].node;
+                }
+                Node::Leaf(pairs) => {
+                    return match pairs.search(key) {
+                        Ok(index) => (rank + index, Some(pairs.pair(index).1)),
+                        Err(index) => (rank + index, None),
+                    };
+                }
+            }
+        }
+    }
+
+    /// The pairs that have these ranks.
+    #[must_use]
+    pub fn pairs(&self, ranks: Range<usize>) -> Pairs<'_> {
+        Pairs { tree: self, ranks: ranks.start..ranks.end.min(self.len()), leaf: None }
+    }
+
+    /// The leaf with the pair at `rank`, and the rank of its first pair.
+    fn leaf_at(&self, rank: usize) -> (&Packed, usize) {
+        let (mut node, mut within) = (&*self.root.node, rank);
+        loop {
+            match node {
+                Node::Inner(inner) => {
+                    let (index, rank) = inner.child_at(within);
+                    (node, within) = (&inner.children[index].node, rank);
+                }
+                Node::Leaf(pairs) => return (pairs, rank - within),
+            }
+        }
+    }
+
+    /// Stores a pair. `replaced` is called with the value that the key had, if any.
+    pub(crate) fn put(&mut self, key: &[u8], value: &[u8], mut replaced: impl FnMut(&[u8])) {
+        let Self { root, sums } = self;
+        sums.add(key, value);
+        let split = root.put(key, value, &mut |old| {
+            sums.subtract(key, old);
+            replaced(old);
+        });
+        if let Some((separator, upper)) = split {
+            let mut separators = Packed::default();
+            separators.replace(0..0, Some((&separator, &[])));
+            *root = Subtree::of(Node::Inner(Box::new(Inner { separators, children: vec![root.clone(), upper] })));
+        }
+    }
+
+    /// Removes the pairs that have these ranks, in order. `removed` is called with each, and returns whether to go on.
+    pub(crate) fn remove(&mut self, ranks: Range<usize>, mut removed: impl FnMut(&[u8], &[u8]) -> bool) {
+        let Self { root, sums } = self;
+        let (mut left, mut goes_on) = (ranks.end.min(root.len).saturating_sub(ranks.start), true);
+        while left > 0 && goes_on {
+            root.remove(ranks.start, left, &mut |key, value| {
+                sums.subtract(key, value);
+                (left, goes_on) = (left - 1, removed(key, value));
+                goes_on
+            });
+            // The root always has two children, so it never loses its last one.
+            while let Node::Inner(inner) = &*root.node
+                && let [only] = &*inner.children
+            {
+                *root = only.clone();
+            }
+        }
+    }
+}
+
+/// The pairs of a range of ranks.
+#[derive(Clone, Debug)]
+pub struct Pairs<'a> {
+    tree: &'a Tree,
+    ranks: Range<usize>,
+    /// The one that was read last, with the rank of its first pair.
+    leaf: Option<(&'a Packed, usize)>,
+}
+
+impl<'a> Pairs<'a> {
+    fn at(&mut self, rank: usize) -> (&'a [u8], &'a [u8]) {
+        let known = self.leaf.filter(|(leaf, first)| (*first..first + leaf.len()).contains(&rank));
+        let (leaf, first) = *self.leaf.insert(known.unwrap_or_else(|| self.tree.leaf_at(rank)));
+        leaf.pair(rank - first)
+    }
+}
+
+impl<'a> Iterator for Pairs<'a> {
+    type Item = (&'a [u8], &'a [u8]);
+
+    fn next(&mut self) -> Option<Self::Item> {
+        self.ranks.next().map(|rank| self.at(rank))
+    }
+
+    fn size_hint(&self) -> (usize, Option<usize>) {
+        self.ranks.size_hint()
+    }
+}
+
+impl DoubleEndedIterator for Pairs<'_> {
+    fn next_back(&mut self) -> Option<Self::Item> {
+        self.ranks.next_back().map(|rank| self.at(rank))
+    }
+}
+
+impl ExactSizeIterator for Pairs<'_> {}
+
+/// Trees that are freed a few nodes at a time, because freeing a large one at once would delay heartbeats.
+#[derive(Debug, Default)]
+pub(crate) struct Garbage(Vec<Arc<Node>>);
+
+impl Garbage {
+    pub(crate) const fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub(crate) fn add(&mut self, tree: Tree) {
+        self.0.push(tree.root.node);
+    }
+
+    /// Frees about so many nodes, and returns the size of the leaves among them.
+    pub(crate) fn sweep(&mut self, mut nodes: usize) -> u64 {
+        let mut freed_bytes = 0;
+        while nodes > 0
+            && let Some(node) = self.0.pop()
+        {
+            match Arc::into_inner(node) {
+                Some(Node::Inner(inner)) => self.0.extend(inner.children.into_iter().map(|child| child.node)),
+                Some(Node::Leaf(pairs)) => freed_bytes += pairs.packed_bytes() as u64,
+                None => continue,
+            }
+            nodes -= 1;
+        }
+        freed_bytes
+    }
+}
