@@ -23,6 +23,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("etcd-gateway", &["etcd-api", "kv-client", "kv-store"]),
     ("redis-resp", &[]),
     ("redis-state", &[]),
+    ("redis-gateway", &["raft-net", "redis-engine", "redis-script", "redis-state"]),
     ("redis-engine", &["redis-resp", "redis-script", "redis-state"]),
     ("redis-script", &["redis-resp"]),
     (

@@ -117,6 +117,11 @@ impl Executor {
     /// Handles the report that so many bytes in all were written to the socket of a client that was still there.
     pub fn handle_written(&mut self, id: ClientId, written_bytes: u64) {
         self.server.receipts.note_written(&mut self.server.db, id, written_bytes);
+        self.handle_written_in_doubt(id, written_bytes);
+    }
+
+    /// The same for a client that had closed its half of the connection, and so may be gone. Its receipts stay.
+    pub fn handle_written_in_doubt(&mut self, id: ClientId, written_bytes: u64) {
         if let Some(client) = self.wake(id) {
             client.written_bytes = written_bytes;
         }

@@ -1,0 +1,160 @@
+//! The executor as an upstream: it runs for one epoch, on the leader.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use bytes::Bytes;
+use redis_engine::{Actions, ClientId, Executor, Peer, Request, Settings, Statistics, User};
+use redis_state::{Entry, Progress};
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep_until, timeout};
+use tracing::info;
+
+use crate::clock::SystemClock;
+use crate::node::{Caller, Node, View};
+use crate::upstream::{Event, Events, MAX_EVENTS, Mailbox};
+
+/// How long an executor whose node has lost the leadership waits for the commit of what it has run.
+const DRAIN_LIMIT: Duration = Duration::from_millis(500);
+/// How long it sleeps when nothing is due.
+const IDLE: Duration = Duration::from_secs(3_600);
+
+/// The result of something that the executor has asked for.
+enum Answer {
+    Node(Request, Option<Progress>),
+    Login(ClientId, Result<Arc<dyn User>, Bytes>),
+}
+
+pub(crate) struct Epoch<N> {
+    node: Rc<N>,
+    executor: Executor,
+    clock: SystemClock,
+    connections: BTreeMap<ClientId, (Caller, Rc<Mailbox>)>,
+    answers: JoinSet<Answer>,
+    /// What the gateway reports, and what it had counted before this epoch.
+    statistics: (Arc<Mutex<Statistics>>, Statistics),
+}
+
+impl<N: Node> Epoch<N> {
+    /// Begins the next epoch; `None` if that fails.
+    pub(crate) async fn begin(node: &Rc<N>, settings: &Settings, statistics: &Arc<Mutex<Statistics>>) -> Option<Self> {
+        let epoch = node.propose(Entry::Begin.encode()).await?.epoch;
+        let (draft, clock) = (node.draft(epoch).await?, SystemClock { start: Instant::now() });
+        info!(epoch, "executing the commands of Redis clients");
+        let executor = Executor::new(draft, settings.clone(), Box::new(clock), getrandom::u64().unwrap_or(epoch));
+        let statistics = (Arc::clone(statistics), *statistics.lock().unwrap_or_else(PoisonError::into_inner));
+        Some(Self {
+            node: Rc::clone(node),
+            executor,
+            clock,
+            connections: BTreeMap::new(),
+            answers: JoinSet::new(),
+            statistics,
+        })
+    }
+
+    /// Serves connections until the epoch is over. It may be cancelled at any time, and called again.
+    pub(crate) async fn serve(&mut self, events: &mut Events) {
+        let (mut view, mut arrived) = (self.node.view(), Vec::new());
+        self.follow(&mut view);
+        let mut timer = std::pin::pin!(sleep_until(Instant::now()));
+        loop {
+            let actions = self.executor.flush();
+            self.carry_out(actions);
+            self.report(self.executor.statistics());
+            if self.executor.is_over() {
+                return;
+            }
+            // Moving a timer costs more than waking once for nothing.
+            let due = self.executor.next_wakeup().map_or_else(|| Instant::now() + IDLE, |due| self.clock.start + due);
+            if due < timer.deadline() || timer.is_elapsed() {
+                timer.as_mut().reset(due);
+            }
+            tokio::select! {
+                biased;
+                Some(Ok(answer)) = self.answers.join_next() => self.handle_answer(answer),
+                Ok(()) = view.changed() => self.follow(&mut view),
+                1.. = events.recv_many(&mut arrived, MAX_EVENTS), if !self.executor.is_congested() => {}
+                () = &mut timer => {}
+            }
+            while let Some(Ok(answer)) = self.answers.try_join_next() {
+                self.handle_answer(answer);
+            }
+            arrived.drain(..).for_each(|(id, event)| self.handle_event(id, event));
+        }
+    }
+
+    /// Executes nothing more, and sends the replies that are held if their batches are committed soon.
+    pub(crate) async fn drain(mut self, mut events: Events) {
+        self.executor.drain();
+        let _ = timeout(DRAIN_LIMIT, self.serve(&mut events)).await;
+        self.report(Statistics { clients: 0, blocked_clients: 0, ..self.executor.statistics() });
+    }
+
+    fn follow(&mut self, view: &mut watch::Receiver<View>) {
+        self.executor.set_cluster(view.borrow_and_update().cluster.clone());
+    }
+
+    fn carry_out(&mut self, Actions { requests, deliveries, logins }: Actions) {
+        // Tasks start in the order of their creation. So the entries stay in order, and travel while the replies are written.
+        for request in requests {
+            let node = Rc::clone(&self.node);
+            self.answers.spawn_local(async move {
+                let progress = match &request {
+                    Request::Propose { entry, .. } => node.propose(entry.clone()).await,
+                    Request::Read { .. } => node.read().await,
+                };
+                Answer::Node(request, progress)
+            });
+        }
+        for delivery in deliveries {
+            if let Some((_, mailbox)) = self.connections.get(&delivery.client) {
+                mailbox.add(delivery);
+            }
+        }
+        for login in logins {
+            if let Some((caller, _)) = self.connections.get(&login.client) {
+                let (node, caller) = (Rc::clone(&self.node), caller.clone());
+                self.answers.spawn_local(async move { Answer::Login(login.client, node.log_in(caller, login).await) });
+            }
+        }
+    }
+
+    fn handle_answer(&mut self, answer: Answer) {
+        match answer {
+            Answer::Node(request, progress) => self.executor.handle_answer(&request, progress),
+            Answer::Login(id, result) => self.executor.handle_login(id, result),
+        }
+    }
+
+    fn handle_event(&mut self, id: ClientId, event: Event) {
+        match event {
+            Event::Opened(caller, mailbox) => {
+                self.executor.handle_connected(id, Peer { address: caller.address, user: self.node.user(&caller) });
+                self.connections.insert(id, (caller, mailbox));
+            }
+            Event::Input(bytes) => self.executor.handle_input(id, bytes),
+            Event::InputEnded => self.executor.handle_input_ended(id),
+            Event::Written { bytes, was_present: true } => self.executor.handle_written(id, bytes),
+            Event::Written { bytes, was_present: false } => self.executor.handle_written_in_doubt(id, bytes),
+            Event::Closed => {
+                self.connections.remove(&id);
+                self.executor.handle_disconnected(id);
+            }
+        }
+    }
+
+    fn report(&self, own: Statistics) {
+        let (shared, before) = &self.statistics;
+        *shared.lock().unwrap_or_else(PoisonError::into_inner) = Statistics {
+            commands: before.commands + own.commands,
+            errors: before.errors + own.errors,
+            expired_keys: before.expired_keys + own.expired_keys,
+            returned_elements: before.returned_elements + own.returned_elements,
+            ..own
+        };
+    }
+}

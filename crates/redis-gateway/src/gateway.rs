@@ -1,0 +1,206 @@
+//! The gateway's thread. It has one upstream at a time, which follows the leadership.
+
+use std::io;
+use std::rc::Rc;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use raft_net::Stream;
+use redis_engine::{Settings, Statistics};
+use tokio::sync::mpsc;
+use tokio::task::LocalSet;
+use tokio::time::{sleep, timeout};
+use tokio_util::sync::{CancellationToken, DropGuard};
+use tokio_util::task::TaskTracker;
+use tracing::{debug, warn};
+
+use crate::connection;
+use crate::epoch::Epoch;
+use crate::node::{Caller, Node, Route};
+use crate::relay::{follower, leader};
+use crate::upstream::Switch;
+
+/// The pause before an upstream is tried again while the leader is the same.
+const RETRY_AFTER: Duration = Duration::from_millis(10);
+/// The time to connect to the leader, which may have to begin its epoch first.
+const LINK_LIMIT: Duration = Duration::from_secs(3);
+/// How long connections may take to write their last replies when the gateway stops.
+const STOP_LIMIT: Duration = Duration::from_millis(200);
+
+/// Libraries repeat a command after this code, which is right: it was not executed.
+const NO_LEADER: &[u8] = b"-LOADING raftd has no leader yet; check that a majority of its nodes runs\r\n";
+const BELOW_LEVEL: &[u8] =
+    b"-LOADING Redis clients need feature level 5, which not all nodes allow yet; see `raftctl status`\r\n";
+
+/// A connection for the thread.
+enum Arrival {
+    /// With something that is dropped when it ends.
+    Client(Stream, Caller, Box<dyn Send>),
+    Refused(Stream, &'static str),
+    Relay(Stream),
+}
+
+/// Serves the Redis clients of one node. Its thread ends when it is stopped or dropped.
+#[derive(Debug)]
+pub struct Gateway {
+    arrivals: mpsc::Sender<Arrival>,
+    statistics: Arc<Mutex<Statistics>>,
+    stopping: CancellationToken,
+    _stops_on_drop: DropGuard,
+}
+
+impl Gateway {
+    /// Starts the thread. It proposes nothing before a client has connected to some node of the cluster.
+    ///
+    /// # Errors
+    /// If the system refuses the thread.
+    pub fn start(node: impl Node, settings: Settings) -> io::Result<Self> {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_io().enable_time().build()?;
+        let ((arrivals, arrived), stopping) = (mpsc::channel(1_024), CancellationToken::new());
+        let statistics = Arc::<Mutex<Statistics>>::default();
+        let shared = (Arc::clone(&statistics), stopping.clone());
+        let run = move || {
+            let (node, switch, (statistics, stopping)) = (Rc::new(node), Rc::default(), shared);
+            let thread = Thread { node, settings, switch, statistics, stopping, connections: TaskTracker::new() };
+            let tasks = LocalSet::new();
+            // As a task, it takes its turn among the connections. So the requests that arrive together become one batch.
+            let _ = tasks.block_on(&runtime, tasks.spawn_local(thread.run(arrived)));
+        };
+        std::thread::Builder::new().name("raftd-redis".to_owned()).stack_size(redis_script::STACK_BYTES).spawn(run)?;
+        Ok(Self { arrivals, statistics, _stops_on_drop: stopping.clone().drop_guard(), stopping })
+    }
+
+    /// Serves a client. `guard` is dropped when its connection ends.
+    pub async fn serve_client(&self, stream: Stream, caller: Caller, guard: impl Send + 'static) {
+        self.pass(Arrival::Client(stream, caller, Box::new(guard))).await;
+    }
+
+    /// Answers a client with this error, and closes its connection.
+    pub async fn refuse(&self, stream: Stream, error: &'static str) {
+        self.pass(Arrival::Refused(stream, error)).await;
+    }
+
+    /// Serves the link of a follower, which begins with [`RELAY_MAGIC`](crate::RELAY_MAGIC). It must come from a peer, because
+    /// it vouches for the users of its clients.
+    pub async fn serve_relay(&self, stream: Stream) {
+        self.pass(Arrival::Relay(stream)).await;
+    }
+
+    async fn pass(&self, arrival: Arrival) {
+        // If the gateway has stopped, the connection is closed.
+        let _ = self.arrivals.send(arrival).await;
+    }
+
+    /// What this node has executed since it started, and the connections that its executor has now.
+    #[must_use]
+    pub fn statistics(&self) -> Statistics {
+        *self.statistics.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Executes nothing more, sends the replies that are held, and closes all connections.
+    pub async fn stop(&self) {
+        self.stopping.cancel();
+        self.arrivals.closed().await;
+    }
+}
+
+struct Thread<N> {
+    node: Rc<N>,
+    settings: Settings,
+    switch: Rc<Switch>,
+    statistics: Arc<Mutex<Statistics>>,
+    stopping: CancellationToken,
+    connections: TaskTracker,
+}
+
+impl<N: Node> Thread<N> {
+    async fn run(self, mut arrived: mpsc::Receiver<Arrival>) {
+        let accepting = async {
+            while let Some(arrival) = self.stopping.run_until_cancelled(arrived.recv()).await.flatten() {
+                self.accept(arrival);
+            }
+        };
+        let routing = async {
+            while !self.stopping.is_cancelled() {
+                self.run_upstream().await;
+            }
+        };
+        tokio::join!(accepting, routing);
+        self.connections.close();
+        let _ = timeout(STOP_LIMIT, self.connections.wait()).await;
+    }
+
+    fn accept(&self, arrival: Arrival) {
+        let (Arrival::Client(stream, ..) | Arrival::Refused(stream, _) | Arrival::Relay(stream)) = &arrival;
+        if stream.socket().move_to_current_runtime().is_err() {
+            return;
+        }
+        let (switch, view) = (Rc::clone(&self.switch), self.node.view());
+        self.connections.spawn_local(async move {
+            match arrival {
+                Arrival::Client(stream, caller, _guard) => match switch.upstream().await {
+                    Some(upstream) => connection::serve(stream, switch.next_client(), caller, upstream).await,
+                    None if view.borrow().route == Route::BelowLevel => connection::finish(stream, BELOW_LEVEL).await,
+                    None => connection::finish(stream, NO_LEADER).await,
+                },
+                Arrival::Refused(stream, error) => connection::finish(stream, format!("-{error}\r\n").as_bytes()).await,
+                Arrival::Relay(stream) => match leader::serve(stream, &switch, view).await {
+                    Err(error) if error.kind() == io::ErrorKind::InvalidData => {
+                        warn!("closed a relay of Redis clients: {error}")
+                    }
+                    Ok(()) | Err(_) => {}
+                },
+            }
+        });
+    }
+
+    /// Opens the upstream that the present route needs, and runs it until it fails or the route changes.
+    async fn run_upstream(&self) {
+        let route = self.node.view().borrow().route.clone();
+        match &route {
+            Route::Unknown | Route::BelowLevel => _ = self.during(&route, std::future::pending::<()>()).await,
+            Route::Own { .. } => _ = self.execute(&route).await,
+            Route::Leader { id, address, .. } => {
+                if let Some(Err(error)) = self.during(&route, self.relay(*id, address)).await {
+                    debug!(leader = id, "the relay of Redis clients has ended: {error}");
+                }
+            }
+        }
+        self.switch.close();
+        self.during(&route, sleep(RETRY_AFTER)).await;
+    }
+
+    /// Runs `work`; `None` if the route changes or the gateway stops first.
+    async fn during<T>(&self, route: &Route, work: impl Future<Output = T>) -> Option<T> {
+        let mut view = self.node.view();
+        tokio::select! {
+            biased;
+            Ok(_) = view.wait_for(|view| view.route != *route) => None,
+            () = self.stopping.cancelled() => None,
+            done = work => Some(done),
+        }
+    }
+
+    async fn execute(&self, route: &Route) -> Option<()> {
+        let beginning = async {
+            // Keys must expire and receipts must be returned, also while no client is connected.
+            if !self.node.view().borrow().is_used {
+                self.switch.demanded().await;
+            }
+            Epoch::begin(&self.node, &self.settings, &self.statistics).await
+        };
+        let mut epoch = self.during(route, beginning).await??;
+        let mut events = self.switch.open();
+        self.during(route, epoch.serve(&mut events)).await;
+        self.switch.close();
+        epoch.drain(events).await;
+        Some(())
+    }
+
+    async fn relay(&self, leader: u64, address: &str) -> io::Result<std::convert::Infallible> {
+        self.switch.demanded().await;
+        let cluster_id = self.node.view().borrow().cluster_id;
+        let opening = async { follower::Link::open(self.node.dial(leader, address).await?, cluster_id).await };
+        timeout(LINK_LIMIT, opening).await??.serve(&mut self.switch.open()).await
+    }
+}

@@ -1,0 +1,35 @@
+//! Serves Redis clients for one node, on a thread of its own.
+//!
+//! ```text
+//! client ─▶ follower: relay ─┐
+//! client ────────────────────┴▶ leader: executor ── entries ──▶ node ─▶ log ─▶ every node's map
+//! ```
+//!
+//! A connection only moves bytes between its socket and an *upstream*. On the leader that is the executor. On a follower it is
+//! the link to the leader, which all its connections share. When an upstream ends, so do its connections. This crate is a part of
+//! raftd, and may change in any release.
+//!
+//! | module | content |
+//! |---|---|
+//! | `gateway` | the thread, and which upstream it has; start here |
+//! | `connection` | one client's socket |
+//! | `epoch` | the executor as an upstream |
+//! | `relay` | the link as an upstream, and the leader's end of it |
+//! | `upstream`, `node`, `clock` | what these exchange, what they need from the node, and the time |
+
+mod clock;
+mod connection;
+mod epoch;
+mod gateway;
+mod node;
+mod relay;
+mod upstream;
+
+pub use gateway::Gateway;
+pub use node::{Caller, Node, Route, View};
+pub use relay::RELAY_MAGIC;
+
+/// The README's example is compiled as a test.
+#[cfg(doctest)]
+#[doc = include_str!("../README.md")]
+struct Readme;

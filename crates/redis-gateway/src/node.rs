@@ -1,0 +1,94 @@
+//! What the gateway needs from its node.
+
+use std::io;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use raft_net::Stream;
+use redis_engine::{Cluster, Login, User};
+use redis_state::{Draft, Progress};
+use serde::{Deserialize, Serialize};
+use tokio::sync::watch;
+
+/// The node of a gateway. Its futures run on the gateway's thread.
+pub trait Node: Send + 'static {
+    /// Follows what the node knows about its cluster.
+    fn view(&self) -> watch::Receiver<View>;
+
+    /// Proposes an entry, and returns the state's reply; `None` if there is none in time.
+    fn propose(&self, entry: Bytes) -> impl Future<Output = Option<Progress>>;
+
+    /// Reads the state linearizably; `None` if that fails.
+    fn read(&self) -> impl Future<Output = Option<Progress>>;
+
+    /// Returns the copy of the map for the writer that has begun `epoch`; `None` if that is over.
+    fn draft(&self, epoch: u64) -> impl Future<Output = Option<Draft>>;
+
+    /// Connects to the member `id` at its address for peers, as a peer.
+    fn dial(&self, id: u64, address: &str) -> impl Future<Output = io::Result<Stream>>;
+
+    /// The user of a client that has not logged in.
+    fn user(&self, caller: &Caller) -> Arc<dyn User>;
+
+    /// Verifies a password, and returns the user or the text of an error.
+    fn log_in(&self, caller: Caller, login: Login) -> impl Future<Output = Result<Arc<dyn User>, Bytes>>;
+}
+
+/// What a node knows about its cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct View {
+    /// Where commands are executed.
+    pub route: Route,
+    /// The cluster's ID, which a relay must name.
+    pub cluster_id: u128,
+    /// Whether there has been an epoch. From then on a leader begins its own without waiting for a client.
+    pub is_used: bool,
+    /// What the executor reports to clients.
+    pub cluster: Cluster,
+}
+
+/// Where commands are executed.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum Route {
+    /// Nowhere for now: the node recovers, or knows no leader.
+    #[default]
+    Unknown,
+    /// Nowhere, until all members support the feature level.
+    BelowLevel,
+    /// Here.
+    Own {
+        /// The term in which this node leads.
+        term: u64,
+    },
+    /// At another node.
+    Leader {
+        /// Its ID.
+        id: u64,
+        /// Its address for peers.
+        address: String,
+        /// The term in which it leads.
+        term: u64,
+    },
+}
+
+/// What the node that has accepted a connection knows about its other side. A relay passes it on.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Caller {
+    /// Its address.
+    pub address: SocketAddr,
+    /// Whether the connection is encrypted.
+    pub is_encrypted: bool,
+    /// The common name in its certificate.
+    pub user: Option<String>,
+    /// Whether it is served only while the cluster has users.
+    pub needs_users: bool,
+}
+
+impl Caller {
+    /// A caller of whom only the address is known.
+    #[must_use]
+    pub const fn at(address: SocketAddr) -> Self {
+        Self { address, is_encrypted: false, user: None, needs_users: false }
+    }
+}

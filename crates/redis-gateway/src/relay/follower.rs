@@ -1,0 +1,96 @@
+//! The link to the leader as an upstream.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::io;
+use std::rc::Rc;
+use std::time::Duration;
+
+use raft_net::Stream;
+use redis_engine::{ClientId, Close, Delivery};
+use tokio::io::{ReadHalf, WriteHalf};
+use tokio::time::interval;
+
+use super::frames::{self, Down, MAX_PAYLOAD_BYTES, RELAY_MAGIC, Reader, Up, invalid};
+use crate::clock::since_1970;
+use crate::upstream::{Event, Events, MAX_EVENTS, Mailbox};
+
+const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
+
+type Mailboxes = RefCell<BTreeMap<ClientId, Rc<Mailbox>>>;
+
+pub(crate) struct Link {
+    reader: Reader<ReadHalf<Stream>>,
+    writer: WriteHalf<Stream>,
+}
+
+impl Link {
+    /// Greets the leader, and waits until it has an executor.
+    pub(crate) async fn open(stream: Stream, cluster_id: u128) -> io::Result<Self> {
+        // The leader reads nothing while a script runs or its log is congested.
+        stream.socket().allow_slow_reader()?;
+        let ((reader, mut writer), mut out) = (tokio::io::split(stream), RELAY_MAGIC.to_vec());
+        frames::put(&Up::Hello { cluster_id, unix_ms: since_1970().as_millis() as u64 }, &[], &mut out);
+        frames::send(&mut writer, &mut out).await?;
+        let mut reader = Reader::new(reader);
+        match reader.next().await? {
+            (Down::Ready, _) => Ok(Self { reader, writer }),
+            (Down::Delivery { .. }, _) => Err(invalid("the leader's first frame is a delivery")),
+        }
+    }
+
+    /// Relays until the link fails.
+    pub(crate) async fn serve(&mut self, events: &mut Events) -> io::Result<Infallible> {
+        let mailboxes = Mailboxes::default();
+        tokio::select! {
+            biased;
+            failed = receive(&mut self.reader, &mailboxes) => failed,
+            failed = send(&mut self.writer, events, &mailboxes) => failed,
+        }
+    }
+}
+
+async fn receive(reader: &mut Reader<ReadHalf<Stream>>, mailboxes: &Mailboxes) -> io::Result<Infallible> {
+    loop {
+        let (Down::Delivery { client, wants_report, closes, is_killed }, bytes) = reader.next().await? else {
+            continue;
+        };
+        let (client, close) =
+            (ClientId(client), closes.then_some(if is_killed { Close::Now } else { Close::AfterWriting }));
+        if let Some(mailbox) = mailboxes.borrow().get(&client) {
+            mailbox.add(Delivery { client, bytes: bytes.into(), wants_report, close });
+        }
+    }
+}
+
+async fn send(writer: &mut WriteHalf<Stream>, events: &mut Events, mailboxes: &Mailboxes) -> io::Result<Infallible> {
+    let (mut arrived, mut out, mut heartbeats) = (Vec::new(), Vec::new(), interval(HEARTBEAT_INTERVAL));
+    loop {
+        tokio::select! {
+            1.. = events.recv_many(&mut arrived, MAX_EVENTS) => {}
+            _ = heartbeats.tick() => frames::put(&Up::Heartbeat, &[], &mut out),
+        }
+        for (id @ ClientId(client), event) in arrived.drain(..) {
+            let header = match event {
+                Event::Input(bytes) => {
+                    bytes.chunks(MAX_PAYLOAD_BYTES).for_each(|chunk| frames::put(&Up::Input(client), chunk, &mut out));
+                    continue;
+                }
+                Event::Opened(caller, mailbox) => {
+                    mailboxes.borrow_mut().insert(id, mailbox);
+                    Up::Opened(client, caller)
+                }
+                Event::InputEnded => Up::InputEnded(client),
+                Event::Written { bytes, was_present } => Up::Written { client, bytes, was_present },
+                Event::Closed => {
+                    mailboxes.borrow_mut().remove(&id);
+                    Up::Closed(client)
+                }
+            };
+            frames::put(&header, &[], &mut out);
+        }
+        frames::send(writer, &mut out).await?;
+        out.shrink_to(MAX_PAYLOAD_BYTES);
+    }
+}

@@ -1,0 +1,144 @@
+//! The bytes on a relay's link. docs/internals/formats-redis.md has the layout.
+
+use std::io;
+
+use bytes::{Buf, BytesMut};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+
+use crate::node::Caller;
+
+/// The first bytes of a link. The digit is the version of its frames.
+pub const RELAY_MAGIC: &[u8] = b"RELAY 1\n";
+
+/// A longer delivery takes several frames.
+pub(super) const MAX_PAYLOAD_BYTES: usize = 256 << 10;
+const MAX_FRAME_BYTES: usize = 2 * MAX_PAYLOAD_BYTES;
+const READ_BYTES: usize = 64 << 10;
+
+/// From the follower. Its own numbers name the connections.
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum Up {
+    /// The first frame.
+    Hello {
+        cluster_id: u128,
+        unix_ms: u64,
+    },
+    /// Shows that the follower still runs.
+    Heartbeat,
+    Opened(u64, Caller),
+    /// The payload is the input.
+    Input(u64),
+    InputEnded(u64),
+    Written {
+        client: u64,
+        bytes: u64,
+        was_present: bool,
+    },
+    Closed(u64),
+}
+
+/// From the leader.
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum Down {
+    /// The first frame: there is an executor.
+    Ready,
+    /// The payload is for the client.
+    Delivery { client: u64, wants_report: bool, closes: bool, is_killed: bool },
+}
+
+pub(super) fn invalid(what: &str) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, what)
+}
+
+/// Appends a frame: its length, a header and a payload.
+pub(super) fn put(header: &impl Serialize, payload: &[u8], out: &mut Vec<u8>) {
+    let start = out.len();
+    out.extend([0; 4]);
+    *out = postcard::to_extend(header, std::mem::take(out)).expect("a vector takes any header");
+    out.extend_from_slice(payload);
+    let length = (out.len() - start - 4) as u32;
+    out.iter_mut().skip(start).zip(length.to_le_bytes()).for_each(|(byte, of_length)| *byte = of_length);
+}
+
+/// Writes the frames in `out`, and empties it.
+pub(super) async fn send(writer: &mut (impl AsyncWrite + Unpin), out: &mut Vec<u8>) -> io::Result<()> {
+    writer.write_all(out).await?;
+    out.clear();
+    writer.flush().await
+}
+
+#[derive(Debug)]
+pub(super) struct Reader<R> {
+    stream: R,
+    buffer: BytesMut,
+}
+
+impl<R: AsyncRead + Unpin> Reader<R> {
+    pub(super) fn new(stream: R) -> Self {
+        Self { stream, buffer: BytesMut::new() }
+    }
+
+    /// Reads the header and the payload of the next frame.
+    pub(super) async fn next<H: DeserializeOwned>(&mut self) -> io::Result<(H, BytesMut)> {
+        loop {
+            if let Some((length, rest)) = self.buffer.split_first_chunk() {
+                let length = u32::from_le_bytes(*length) as usize;
+                if length > MAX_FRAME_BYTES {
+                    return Err(invalid("a frame is too long"));
+                }
+                if let Some(frame) = rest.get(..length) {
+                    let (header, payload) =
+                        postcard::take_from_bytes(frame).map_err(|_| invalid("a frame cannot be read"))?;
+                    // A copy, or one blocked client would keep the bytes of many others in memory.
+                    let payload = BytesMut::from(payload);
+                    self.buffer.advance(4 + length);
+                    return Ok((header, payload));
+                }
+            }
+            self.buffer.reserve(READ_BYTES);
+            if self.stream.read_buf(&mut self.buffer).await? == 0 {
+                return Err(io::ErrorKind::UnexpectedEof.into());
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Nodes of different releases exchange these bytes.
+    #[tokio::test]
+    async fn frames_are_frozen_and_read_back() {
+        let caller = Caller { user: Some("u".to_owned()), ..Caller::at(([127, 0, 0, 1], 9).into()) };
+        let written = Up::Written { client: 7, bytes: 3, was_present: true };
+        let frames =
+            [Up::Hello { cluster_id: 1, unix_ms: 2 }, Up::Opened(7, caller), Up::Input(7), written, Up::Closed(7)];
+        let mut bytes = Vec::new();
+        frames.iter().for_each(|frame| put(frame, b"", &mut bytes));
+        put(&Down::Delivery { client: 7, wants_report: true, closes: false, is_killed: false }, b"+", &mut bytes);
+        let expected: [&[u8]; 6] = [
+            &[3, 0, 0, 0, 0, 1, 2],
+            &[13, 0, 0, 0, 2, 7, 0, 127, 0, 0, 1, 9, 0, 1, 1, b'u', 0],
+            &[2, 0, 0, 0, 3, 7],
+            &[4, 0, 0, 0, 5, 7, 3, 1],
+            &[2, 0, 0, 0, 6, 7],
+            &[6, 0, 0, 0, 1, 7, 1, 0, 0, b'+'],
+        ];
+        assert_eq!(bytes, expected.concat());
+        let mut reader = Reader::new(&*bytes);
+        for frame in frames {
+            assert_eq!(reader.next::<Up>().await.unwrap().0, frame);
+        }
+        assert_eq!(reader.next::<Down>().await.unwrap().1, "+");
+    }
+
+    #[tokio::test]
+    async fn a_long_or_unknown_frame_ends_the_link() {
+        for bytes in [&[0, 0, 0, 1][..], &[1, 0, 0, 0, 99]] {
+            assert_eq!(Reader::new(bytes).next::<Up>().await.unwrap_err().kind(), io::ErrorKind::InvalidData);
+        }
+    }
+}

@@ -1,0 +1,140 @@
+//! The leader's end of a link. To the executor it is as many connections as the follower has.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::io;
+use std::rc::Rc;
+use std::time::Duration;
+
+use raft_net::Stream;
+use redis_engine::{ClientId, Close};
+use tokio::io::{AsyncReadExt, ReadHalf, WriteHalf};
+use tokio::sync::watch;
+use tokio::time::timeout;
+use tracing::warn;
+
+use super::frames::{self, Down, MAX_PAYLOAD_BYTES, RELAY_MAGIC, Reader, Up, invalid};
+use crate::clock::since_1970;
+use crate::node::{Route, View};
+use crate::upstream::{Event, Mailbox, Switch, Upstream};
+
+/// A follower that is silent for so long has stalled. Its clients are disconnected, so that they are handed no more jobs.
+const MAX_SILENCE: Duration = Duration::from_secs(10);
+/// Beyond this difference of two nodes' clocks, a failover visibly moves the deadlines of keys.
+const MAX_SKEW: Duration = Duration::from_secs(1);
+
+/// The connections of one link, by the follower's numbers and by ours.
+#[derive(Default)]
+struct Relayed {
+    ours: BTreeMap<u64, ClientId>,
+    theirs: BTreeMap<ClientId, u64>,
+}
+
+/// Serves a link until it or the epoch ends.
+pub(crate) async fn serve(mut stream: Stream, switch: &Switch, view: watch::Receiver<View>) -> io::Result<()> {
+    let from = stream.socket().peer_address();
+    stream.read_exact(&mut [0; RELAY_MAGIC.len()]).await?;
+    let (reader, mut writer) = tokio::io::split(stream);
+    let mut reader = Reader::new(reader);
+    let (Up::Hello { cluster_id, unix_ms }, _) = timeout(MAX_SILENCE, reader.next()).await?? else {
+        return Err(invalid("the first frame is no greeting"));
+    };
+    if cluster_id != view.borrow().cluster_id {
+        return Err(invalid("it belongs to another cluster"));
+    }
+    let skew = since_1970().abs_diff(Duration::from_millis(unix_ms));
+    if skew > MAX_SKEW {
+        warn!(
+            ?from,
+            ?skew,
+            "a follower's clock differs from this node's, so a failover will move the deadlines of Redis keys; run NTP"
+        );
+    }
+    // A node that does not lead would only relay further.
+    let leads = || matches!(view.borrow().route, Route::Own { .. });
+    let upstream = if leads() { switch.upstream().await } else { None };
+    let Some(upstream) = upstream.filter(|_| leads()) else { return Ok(()) };
+
+    let (mailbox, relayed) = (Rc::new(Mailbox::default()), RefCell::default());
+    let ended = tokio::select! {
+        biased;
+        ended = send(&mut writer, &mailbox, &upstream, &relayed) => ended,
+        failed = receive(&mut reader, switch, &mailbox, &upstream, &relayed) => failed,
+    };
+    for id in relayed.into_inner().theirs.into_keys() {
+        let _ = upstream.send((id, Event::Closed)).await;
+    }
+    ended
+}
+
+async fn receive(
+    reader: &mut Reader<ReadHalf<Stream>>,
+    switch: &Switch,
+    mailbox: &Rc<Mailbox>,
+    upstream: &Upstream,
+    relayed: &RefCell<Relayed>,
+) -> io::Result<()> {
+    loop {
+        let (header, payload) = timeout(MAX_SILENCE, reader.next()).await??;
+        // The room is taken first, so that no connection is forgotten between here and the executor.
+        let Ok(room) = upstream.reserve().await else { continue };
+        let Relayed { ours, theirs } = &mut *relayed.borrow_mut();
+        let (client, event) = match header {
+            Up::Hello { .. } | Up::Heartbeat => continue,
+            Up::Opened(client, caller) => {
+                theirs.insert(*ours.entry(client).or_insert_with(|| switch.next_client()), client);
+                (client, Event::Opened(caller, Rc::clone(mailbox)))
+            }
+            Up::Input(client) => (client, Event::Input(payload)),
+            Up::InputEnded(client) => (client, Event::InputEnded),
+            Up::Written { client, bytes, was_present } => (client, Event::Written { bytes, was_present }),
+            Up::Closed(client) => (client, Event::Closed),
+        };
+        let id = *ours.get(&client).ok_or_else(|| invalid("a frame names no open connection"))?;
+        if matches!(event, Event::Closed) {
+            ours.remove(&client);
+            theirs.remove(&id);
+        }
+        room.send((id, event));
+    }
+}
+
+/// Returns when the epoch has ended and all its deliveries are sent.
+async fn send(
+    writer: &mut WriteHalf<Stream>,
+    mailbox: &Mailbox,
+    upstream: &Upstream,
+    relayed: &RefCell<Relayed>,
+) -> io::Result<()> {
+    let mut out = Vec::new();
+    frames::put(&Down::Ready, &[], &mut out);
+    loop {
+        frames::send(writer, &mut out).await?;
+        let deliveries = mailbox.take(upstream).await;
+        if deliveries.is_empty() {
+            return Ok(());
+        }
+        for delivery in deliveries {
+            let Some(client) = relayed.borrow().theirs.get(&delivery.client).copied() else { continue };
+            let mut rest = &*delivery.bytes;
+            while let Some((chunk, more @ [_, ..])) = rest.split_at_checked(MAX_PAYLOAD_BYTES) {
+                frames::put(
+                    &Down::Delivery { client, wants_report: false, closes: false, is_killed: false },
+                    chunk,
+                    &mut out,
+                );
+                frames::send(writer, &mut out).await?;
+                rest = more;
+            }
+            let (closes, is_killed) = (delivery.close.is_some(), delivery.close == Some(Close::Now));
+            frames::put(
+                &Down::Delivery { client, wants_report: delivery.wants_report, closes, is_killed },
+                rest,
+                &mut out,
+            );
+            if out.len() >= MAX_PAYLOAD_BYTES {
+                frames::send(writer, &mut out).await?;
+            }
+        }
+    }
+}

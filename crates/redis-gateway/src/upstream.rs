@@ -1,0 +1,109 @@
+//! What connections and their upstream exchange, and how a connection finds one.
+
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+use std::time::Duration;
+
+use bytes::BytesMut;
+use redis_engine::{ClientId, Delivery};
+use tokio::sync::{Notify, mpsc, watch};
+
+use crate::node::Caller;
+
+/// With so many events that the upstream has not taken, connections stop reading their sockets.
+pub(crate) const MAX_EVENTS: usize = 256;
+/// How long a new connection waits for an upstream. An election takes a fraction of that.
+const MAX_WAIT: Duration = Duration::from_secs(2);
+
+/// What happens on a connection.
+#[derive(Debug)]
+pub(crate) enum Event {
+    Opened(Caller, Rc<Mailbox>),
+    Input(BytesMut),
+    /// The client has closed its half.
+    InputEnded,
+    /// So many bytes in all are written to the socket. If the client had closed its half by then, it may be gone.
+    Written {
+        bytes: u64,
+        was_present: bool,
+    },
+    Closed,
+}
+
+/// The way to an upstream. It is closed when that ends.
+pub(crate) type Upstream = mpsc::Sender<(ClientId, Event)>;
+pub(crate) type Events = mpsc::Receiver<(ClientId, Event)>;
+
+/// The deliveries that wait to be written. The executor bounds them, by what the connections report as written.
+#[derive(Debug, Default)]
+pub(crate) struct Mailbox {
+    deliveries: RefCell<Vec<Delivery>>,
+    arrived: Notify,
+    /// Notified for a delivery that closes at once, which must not wait behind a write.
+    pub(crate) killed: Notify,
+}
+
+impl Mailbox {
+    pub(crate) fn add(&self, delivery: Delivery) {
+        if delivery.close == Some(redis_engine::Close::Now) {
+            self.killed.notify_one();
+        }
+        self.deliveries.borrow_mut().push(delivery);
+        self.arrived.notify_one();
+    }
+
+    /// Waits for deliveries, and takes them. Returns none once the upstream has ended and all are taken.
+    pub(crate) async fn take(&self, upstream: &Upstream) -> Vec<Delivery> {
+        while self.deliveries.borrow().is_empty() && !upstream.is_closed() {
+            tokio::select! {
+                biased;
+                () = self.arrived.notified() => {}
+                () = upstream.closed() => {}
+            }
+        }
+        self.deliveries.take()
+    }
+}
+
+/// The present upstream of a gateway, and the connections that wait for one.
+#[derive(Debug, Default)]
+pub(crate) struct Switch {
+    present: watch::Sender<Option<Upstream>>,
+    /// Each connection that waits holds a receiver of `present`, and notifies this.
+    demand: Notify,
+    last_client: Cell<u64>,
+}
+
+impl Switch {
+    pub(crate) fn next_client(&self) -> ClientId {
+        self.last_client.set(self.last_client.get() + 1);
+        ClientId(self.last_client.get())
+    }
+
+    /// Makes a new upstream the present one, and returns its events.
+    pub(crate) fn open(&self) -> Events {
+        let (upstream, events) = mpsc::channel(MAX_EVENTS);
+        self.present.send_replace(Some(upstream));
+        events
+    }
+
+    /// Lets new connections wait for the next upstream.
+    pub(crate) fn close(&self) {
+        self.present.send_replace(None);
+    }
+
+    /// Waits for an upstream; `None` if there is none in time.
+    pub(crate) async fn upstream(&self) -> Option<Upstream> {
+        let mut present = self.present.subscribe();
+        self.demand.notify_waiters();
+        let found = present.wait_for(|upstream| upstream.as_ref().is_some_and(|upstream| !upstream.is_closed()));
+        tokio::time::timeout(MAX_WAIT, found).await.ok()?.ok()?.clone()
+    }
+
+    /// Returns when a connection waits for an upstream.
+    pub(crate) async fn demanded(&self) {
+        if self.present.receiver_count() == 0 {
+            self.demand.notified().await;
+        }
+    }
+}
