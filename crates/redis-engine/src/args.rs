@@ -53,6 +53,13 @@ impl<'a> Args<'a> {
         integer(self.bytes()?)
     }
 
+    /// Takes an integer whose negation is one too.
+    pub(crate) fn negatable_integer(&mut self) -> Result<i64> {
+        Some(self.integer()?).filter(|integer| *integer != i64::MIN).ok_or_else(|| {
+            Error::new(format_args!("value is out of range, value must between {} and {}", -i64::MAX, i64::MAX))
+        })
+    }
+
     /// Takes an integer that is not negative.
     pub(crate) fn count(&mut self) -> Result<usize> {
         self.at_least(0, NOT_POSITIVE)

@@ -1,17 +1,24 @@
 //! The commands, one file for each family. To add one, write its row and its function there.
 
+mod algebra;
 mod client;
 mod config;
 mod connection;
 mod expiry;
+mod hashes;
 mod info;
 mod introspection;
 mod keys;
 mod lists;
 mod pubsub;
+mod random;
 mod scan;
 mod scripts;
 mod sentinel;
+mod sets;
+mod sorted_sets;
+mod sorted_sets_pops;
+mod sorted_sets_ranges;
 mod strings;
 mod transactions;
 
@@ -21,18 +28,25 @@ use crate::command::Table;
 use crate::server::{Command, Server};
 
 const FAMILIES: &[&[Command]] = &[
+    algebra::COMMANDS,
     client::COMMANDS,
     config::COMMANDS,
     connection::COMMANDS,
     expiry::COMMANDS,
+    hashes::COMMANDS,
     info::COMMANDS,
     introspection::COMMANDS,
     keys::COMMANDS,
     lists::COMMANDS,
     pubsub::COMMANDS,
+    random::COMMANDS,
     scan::COMMANDS,
     scripts::COMMANDS,
     sentinel::COMMANDS,
+    sets::COMMANDS,
+    sorted_sets::COMMANDS,
+    sorted_sets_pops::COMMANDS,
+    sorted_sets_ranges::COMMANDS,
     strings::COMMANDS,
     transactions::COMMANDS,
 ];

@@ -40,6 +40,10 @@ impl Error {
         Self(parts.concat().into())
     }
 
+    pub(crate) fn reply_too_large() -> Self {
+        Self::new(format_args!("the reply would exceed {} MiB; ask for less", MAX_REPLY_BYTES >> 20))
+    }
+
     pub(crate) fn arity(command: &str) -> Self {
         Self::new(format_args!("wrong number of arguments for '{command}' command"))
     }
@@ -57,7 +61,7 @@ pub(crate) fn bounded(items: impl IntoIterator<Item = Result>) -> Result<Vec<Rep
     let count = |item: Result| {
         size_bytes += item.as_ref().map_or(0, Reply::size_bytes);
         if size_bytes > MAX_REPLY_BYTES {
-            return Err(Error::new(format_args!("the reply would exceed {} MiB; ask for less", MAX_REPLY_BYTES >> 20)));
+            return Err(Error::reply_too_large());
         }
         item
     };

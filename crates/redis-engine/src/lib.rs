@@ -19,6 +19,7 @@
 //! | `db`, `types` | keys, expiry and rights; the layouts of lists, sorted sets and streams |
 //! | `clients`, `receipts`, `sources` | connections and what they wait for; pops whose reply is on its way; scripts |
 //! | `args`, `error`, `glob`, `limits`, `environment` | what all of them use |
+//! | `long_double` | the arithmetic of `INCRBYFLOAT` |
 //! | `bench` | an executor whose log commits at once, for tests |
 
 mod args;
@@ -33,6 +34,7 @@ mod error;
 mod executor;
 mod glob;
 mod limits;
+mod long_double;
 mod receipts;
 mod requests;
 mod server;

@@ -157,12 +157,8 @@ const fn zero_means_all(count: usize) -> usize {
 
 /// Takes an integer that has a positive counterpart, as the end to start from and a distance.
 fn direction_and_amount(args: &mut Args<'_>) -> Result<(End, usize)> {
-    match args.integer()? {
-        i64::MIN => {
-            Err(Error::new(format_args!("value is out of range, value must between {} and {}", -i64::MAX, i64::MAX)))
-        }
-        amount => Ok((if amount < 0 { End::Right } else { End::Left }, amount.unsigned_abs() as usize)),
-    }
+    let amount = args.negatable_integer()?;
+    Ok((if amount < 0 { End::Right } else { End::Left }, amount.unsigned_abs() as usize))
 }
 
 fn lpos(db: &mut Db, args: &mut Args<'_>) -> Result {

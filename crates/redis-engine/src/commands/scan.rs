@@ -15,7 +15,7 @@ use crate::server::Command;
 pub(super) const COMMANDS: &[Command] = &[data("keys", 2, READ, NO_KEYS, keys), data("scan", -2, READ, NO_KEYS, scan)];
 
 /// A collection up to this size comes in one step, as in Redis. Some programs rely on that.
-const MAX_WHOLE_ELEMENTS: usize = 128;
+pub(super) const MAX_WHOLE_ELEMENTS: usize = 128;
 
 fn keys(db: &mut Db, args: &mut Args<'_>) -> Result {
     let scan = Scan { pattern: Some(args.bytes()?), ..Scan::default() };

@@ -7,8 +7,9 @@ use super::expiry::{Time, expire_at, invalid_time, persist};
 use crate::args::{Args, integer};
 use crate::command::{ALL, FIRST, GROW, Keys, READ, WRITE, data};
 use crate::db::{Class, Db};
-use crate::error::{Error, OVERFLOW, Result, STRING_TOO_LONG, SYNTAX, WRONG_TYPE, bounded};
+use crate::error::{Error, NOT_A_FLOAT, OVERFLOW, Result, STRING_TOO_LONG, SYNTAX, WRONG_TYPE, bounded};
 use crate::limits::MAX_VALUE_BYTES;
+use crate::long_double::LongDouble;
 use crate::server::Command;
 
 pub(super) const COMMANDS: &[Command] = &[
@@ -32,6 +33,7 @@ pub(super) const COMMANDS: &[Command] = &[
     data("decr", 2, GROW, FIRST, |db, args| increment(db, args.bytes()?, -1)),
     data("incrby", 3, GROW, FIRST, |db, args| increment(db, args.bytes()?, args.integer()?)),
     data("decrby", 3, GROW, FIRST, decrby),
+    data("incrbyfloat", 3, GROW, FIRST, incrbyfloat),
 ];
 
 fn mget(db: &mut Db, args: &mut Args<'_>) -> Result {
@@ -194,6 +196,15 @@ fn setrange(db: &mut Db, args: &mut Args<'_>) -> Result {
 
 fn decrby(db: &mut Db, args: &mut Args<'_>) -> Result {
     increment(db, args.bytes()?, args.integer()?.checked_neg().ok_or(Error::fixed("ERR decrement would overflow"))?)
+}
+
+fn incrbyfloat(db: &mut Db, args: &mut Args<'_>) -> Result {
+    let key = args.bytes()?;
+    let old = db.string(key)?.map_or(Some(LongDouble::ZERO), LongDouble::parse).ok_or(NOT_A_FLOAT)?;
+    let sum = old.sum_as_text(LongDouble::parse(args.bytes()?).ok_or(NOT_A_FLOAT)?)?;
+    db.change_string(key, sum.as_bytes())?;
+    db.notify(Class::String, "incrbyfloat", key);
+    Ok(sum.into())
 }
 
 fn increment(db: &mut Db, key: &Bytes, amount: i64) -> Result {

@@ -22,6 +22,16 @@ impl Db {
         Ok(Collection { key: key.clone(), kind, number: self.head_of_kind(key, kind)?.and_then(|head| head.number) })
     }
 
+    /// Stores a collection in place of whatever the key has, without a deadline. The caller must give it an element.
+    pub(crate) fn replace_with_collection(&mut self, key: &Bytes, kind: Kind) -> Result<Collection> {
+        let (old, number) = (self.head(key)?, Some(self.next_number()));
+        if let Some(number) = old.and_then(|old| old.number) {
+            self.draft.delete_ranks(self.elements(number));
+        }
+        self.store(key, old, Head { kind, deadline_ms: None, number }, &[]);
+        Ok(Collection { key: key.clone(), kind, number })
+    }
+
     fn key_in(&self, collection: &Collection, element: &[u8]) -> Option<Vec<u8>> {
         Some(collection.number?.key(self.database, element))
     }

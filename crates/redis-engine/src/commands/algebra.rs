@@ -1,0 +1,244 @@
+//! Unions, intersections and differences of sets and of sorted sets. A set counts as a sorted set whose scores are all 1.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use redis_resp::{Reply, parse_double};
+
+use self::Operation::{Difference, Intersection, Union};
+use super::sorted_sets::{Members, store};
+use crate::args::Args;
+use crate::command::{ALL, GROW, Keys, READ, SOURCES, data};
+use crate::db::{Collection, Db, Kind};
+use crate::error::{Error, Result, SYNTAX};
+use crate::server::Command;
+use crate::types::sorted_set::SortedSet;
+
+pub(super) const COMMANDS: &[Command] = &[
+    data("sunion", -2, READ, ALL, |db, args| list_sets(db, args, Union)),
+    data("sinter", -2, READ, ALL, |db, args| list_sets(db, args, Intersection)),
+    data("sdiff", -2, READ, ALL, |db, args| list_sets(db, args, Difference)),
+    data("sunionstore", -3, GROW | SOURCES, ALL, |db, args| store_sets(db, args, Union)),
+    data("sinterstore", -3, GROW | SOURCES, ALL, |db, args| store_sets(db, args, Intersection)),
+    data("sdiffstore", -3, GROW | SOURCES, ALL, |db, args| store_sets(db, args, Difference)),
+    data("sintercard", -3, READ, Keys::Counted(1), sintercard),
+    data("zunion", -3, READ, Keys::Counted(1), |db, args| list_sorted(db, args, Union)),
+    data("zinter", -3, READ, Keys::Counted(1), |db, args| list_sorted(db, args, Intersection)),
+    data("zdiff", -3, READ, Keys::Counted(1), |db, args| list_sorted(db, args, Difference)),
+    data("zunionstore", -4, GROW | SOURCES, Keys::StoredAndCounted, |db, args| store_sorted(db, args, Union)),
+    data("zinterstore", -4, GROW | SOURCES, Keys::StoredAndCounted, |db, args| store_sorted(db, args, Intersection)),
+    data("zdiffstore", -4, GROW | SOURCES, Keys::StoredAndCounted, |db, args| store_sorted(db, args, Difference)),
+    data("zintercard", -3, READ, Keys::Counted(1), zintercard),
+];
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Operation {
+    Union,
+    Intersection,
+    Difference,
+}
+
+/// How the scores that a member has in several operands become one.
+#[derive(Clone, Copy)]
+enum Aggregate {
+    Sum,
+    Min,
+    Max,
+}
+
+impl Aggregate {
+    fn of(self, so_far: f64, next: f64) -> f64 {
+        match self {
+            Self::Sum => zero_if_nan(so_far + next),
+            Self::Min if next < so_far => next,
+            Self::Max if next > so_far => next,
+            Self::Min | Self::Max => so_far,
+        }
+    }
+}
+
+/// Infinity times zero, and the sum of the two infinities, count as zero.
+const fn zero_if_nan(score: f64) -> f64 {
+    if score.is_nan() { 0.0 } else { score }
+}
+
+enum Source {
+    Set(Collection),
+    Sorted(SortedSet),
+}
+
+struct Operand {
+    source: Source,
+    len: usize,
+    weight: f64,
+}
+
+impl Operand {
+    fn set(db: &mut Db, key: &Bytes) -> Result<Self> {
+        db.collection(key, Kind::Set).map(|set| Self { len: db.len(&set), source: Source::Set(set), weight: 1.0 })
+    }
+
+    fn sorted_or_set(db: &mut Db, key: &Bytes) -> Result<Self> {
+        if db.kind_of(key) == Some(Kind::Set) {
+            return Self::set(db, key);
+        }
+        SortedSet::find(db, key).map(|set| Self { len: set.len(db), source: Source::Sorted(set), weight: 1.0 })
+    }
+
+    /// The members, with their weighted scores.
+    fn members<'a>(&self, db: &'a Db) -> Box<dyn Iterator<Item = (&'a [u8], f64)> + 'a> {
+        let weight = self.weight;
+        match &self.source {
+            Source::Set(set) => Box::new(db.pairs(set, 0..self.len).map(move |(member, _)| (member, weight))),
+            Source::Sorted(set) => {
+                Box::new(set.members(db, 0..self.len).map(move |(member, score)| (member, zero_if_nan(score * weight))))
+            }
+        }
+    }
+
+    /// The weighted score of a member, which may be NaN.
+    fn score(&self, db: &Db, member: &[u8]) -> Option<f64> {
+        match &self.source {
+            Source::Set(set) => db.get(set, member).map(|_| self.weight),
+            Source::Sorted(set) => set.score(db, member).map(|score| score * self.weight),
+        }
+    }
+}
+
+fn union<'a>(db: &'a Db, operands: &mut [Operand], aggregate: Aggregate) -> BTreeMap<&'a [u8], f64> {
+    // Redis adds in this order, and the rounding of a sum depends on it.
+    operands.sort_by_key(|operand| operand.len);
+    let mut result = BTreeMap::new();
+    for (member, score) in operands.iter().flat_map(|operand| operand.members(db)) {
+        result.entry(member).and_modify(|so_far| *so_far = aggregate.of(*so_far, score)).or_insert(score);
+    }
+    result
+}
+
+/// Looks for the members of the smallest operand in the others.
+fn intersection<'a>(
+    db: &'a Db,
+    operands: &'a mut [Operand],
+    aggregate: Aggregate,
+) -> impl Iterator<Item = (&'a [u8], f64)> {
+    operands.sort_by_key(|operand| operand.len);
+    operands.split_first().into_iter().flat_map(move |(smallest, others)| {
+        smallest.members(db).filter_map(move |(member, score)| {
+            let add = |so_far, other: &Operand| Some(aggregate.of(so_far, other.score(db, member)?));
+            Some((member, others.iter().try_fold(score, add)?))
+        })
+    })
+}
+
+fn difference<'a>(db: &'a Db, operands: &[Operand]) -> BTreeMap<&'a [u8], f64> {
+    let mut result: BTreeMap<_, _> = operands.iter().take(1).flat_map(|first| first.members(db)).collect();
+    for other in operands.iter().skip(1) {
+        if other.len < result.len() {
+            other.members(db).for_each(|(member, _)| _ = result.remove(member));
+        } else {
+            result.retain(|member, _| other.score(db, member).is_none());
+        }
+    }
+    result
+}
+
+/// The result, in no particular order.
+fn combine(db: &Db, operation: Operation, operands: &mut [Operand], aggregate: Aggregate) -> Members {
+    let copy = |(member, score)| (Bytes::copy_from_slice(member), score);
+    match operation {
+        Union => union(db, operands, aggregate).into_iter().map(copy).collect(),
+        Difference => difference(db, operands).into_iter().map(copy).collect(),
+        Intersection => intersection(db, operands, aggregate).map(copy).collect(),
+    }
+}
+
+/// Takes the options of a command that counts an intersection, and returns how far it counts.
+fn limit(args: &mut Args<'_>) -> Result<usize> {
+    let mut limit = 0;
+    while args.flag("limit") {
+        limit = args.at_least(0, Error::fixed("ERR LIMIT can't be negative"))?;
+    }
+    args.end().map(|()| if limit == 0 { usize::MAX } else { limit })
+}
+
+// --- sets --------------------------------------------------------------------------------------------------------
+
+fn sets(db: &mut Db, keys: &[Bytes]) -> Result<Vec<Operand>> {
+    keys.iter().map(|key| Operand::set(db, key)).collect()
+}
+
+fn combine_sets(db: &mut Db, args: &mut Args<'_>, operation: Operation) -> Result<Members> {
+    sets(db, args.rest()).map(|mut operands| combine(db, operation, &mut operands, Aggregate::Sum))
+}
+
+fn list_sets(db: &mut Db, args: &mut Args<'_>, operation: Operation) -> Result {
+    Ok(Reply::Set(combine_sets(db, args, operation)?.into_iter().map(|(member, _)| member.into()).collect()))
+}
+
+fn store_sets(db: &mut Db, args: &mut Args<'_>, operation: Operation) -> Result {
+    let (destination, members) = (args.bytes()?, combine_sets(db, args, operation)?);
+    store(db, destination, Kind::Set, &members, args.command)
+}
+
+fn sintercard(db: &mut Db, args: &mut Args<'_>) -> Result {
+    let too_few = Error::fixed("ERR Number of keys can't be greater than number of args");
+    let keys = args.counted_keys().map_err(|error| if error == SYNTAX { too_few } else { error })?;
+    let (limit, mut operands) = (limit(args)?, sets(db, keys)?);
+    Ok(intersection(db, &mut operands, Aggregate::Sum).take(limit).count().into())
+}
+
+// --- sorted sets -------------------------------------------------------------------------------------------------
+
+fn sorted_sets(db: &mut Db, args: &mut Args<'_>) -> Result<Vec<Operand>> {
+    if args.clone().integer()? < 1 {
+        return Err(Error::new(format_args!("at least 1 input key is needed for '{}' command", args.command)));
+    }
+    args.counted_keys()?.iter().map(|key| Operand::sorted_or_set(db, key)).collect()
+}
+
+/// Returns the result in order, and whether its scores were asked for.
+fn combine_sorted(db: &mut Db, args: &mut Args<'_>, operation: Operation, lists: bool) -> Result<(Members, bool)> {
+    let (mut operands, mut aggregate, mut with_scores) = (sorted_sets(db, args)?, Aggregate::Sum, false);
+    while let Some(word) = args.keyword() {
+        match &*word {
+            "weights" if operation != Difference && args.len() >= operands.len() => {
+                for operand in &mut operands {
+                    operand.weight =
+                        parse_double(args.bytes()?).ok_or(Error::fixed("ERR weight value is not a float"))?;
+                }
+            }
+            "aggregate" if operation != Difference => {
+                aggregate = match args.keyword().as_deref() {
+                    Some("sum") => Aggregate::Sum,
+                    Some("min") => Aggregate::Min,
+                    Some("max") => Aggregate::Max,
+                    _ => return Err(SYNTAX),
+                }
+            }
+            "withscores" if lists => with_scores = true,
+            _ => return Err(SYNTAX),
+        }
+    }
+    let mut members = combine(db, operation, &mut operands, aggregate);
+    // Adding zero turns -0 into 0, so that the two are equal.
+    members
+        .sort_unstable_by(|left, right| (left.1 + 0.0).total_cmp(&(right.1 + 0.0)).then_with(|| left.0.cmp(&right.0)));
+    Ok((members, with_scores))
+}
+
+fn list_sorted(db: &mut Db, args: &mut Args<'_>, operation: Operation) -> Result {
+    Ok(match combine_sorted(db, args, operation, true)? {
+        (members, true) => Reply::pairs(db.protocol, members),
+        (members, false) => Reply::array(members.into_iter().map(|(member, _)| member)),
+    })
+}
+
+fn store_sorted(db: &mut Db, args: &mut Args<'_>, operation: Operation) -> Result {
+    let (destination, (members, _)) = (args.bytes()?, combine_sorted(db, args, operation, false)?);
+    store(db, destination, Kind::SortedSet, &members, args.command)
+}
+
+fn zintercard(db: &mut Db, args: &mut Args<'_>) -> Result {
+    let (mut operands, limit) = (sorted_sets(db, args)?, limit(args)?);
+    Ok(intersection(db, &mut operands, Aggregate::Sum).take(limit).count().into())
+}

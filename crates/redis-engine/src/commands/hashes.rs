@@ -1,0 +1,106 @@
+//! Hashes. A field is an element of the collection, so fields are listed in the order of their bytes.
+
+use redis_resp::{Reply, parse_integer};
+
+use super::scan::scan_collection;
+use crate::args::Args;
+use crate::command::{FIRST, GROW, READ, WRITE, data};
+use crate::db::{Class, Collection, Db, Kind};
+use crate::error::{Error, NOT_A_FLOAT, OVERFLOW, Result, bounded};
+use crate::long_double::LongDouble;
+use crate::server::Command;
+
+pub(super) const COMMANDS: &[Command] = &[
+    data("hset", -4, GROW, FIRST, hset),
+    data("hmset", -4, GROW, FIRST, |db, args| hset(db, args).map(|_| Reply::OK)),
+    data("hsetnx", 4, GROW, FIRST, hsetnx),
+    data("hincrby", 4, GROW, FIRST, hincrby),
+    data("hincrbyfloat", 4, GROW, FIRST, hincrbyfloat),
+    data("hdel", -3, WRITE, FIRST, hdel),
+    data("hget", 3, READ, FIRST, |db, args| Ok(value(db, args)?.into())),
+    data("hexists", 3, READ, FIRST, |db, args| Ok(value(db, args)?.is_some().into())),
+    data("hstrlen", 3, READ, FIRST, |db, args| Ok(value(db, args)?.map_or(0, <[u8]>::len).into())),
+    data("hmget", -3, READ, FIRST, hmget),
+    data("hlen", 2, READ, FIRST, |db, args| find(db, args).map(|hash| db.len(&hash).into())),
+    data("hgetall", 2, READ, FIRST, |db, args| Ok(Reply::map(all(db, args)?))),
+    data("hkeys", 2, READ, FIRST, |db, args| Ok(Reply::array(all(db, args)?.map(|(field, _)| field)))),
+    data("hvals", 2, READ, FIRST, |db, args| Ok(Reply::array(all(db, args)?.map(|(_, value)| value)))),
+    data("hscan", -3, READ, FIRST, hscan),
+];
+
+fn find(db: &mut Db, args: &mut Args<'_>) -> Result<Collection> {
+    db.collection(args.bytes()?, Kind::Hash)
+}
+
+fn value<'a>(db: &'a mut Db, args: &mut Args<'_>) -> Result<Option<&'a [u8]>> {
+    let hash = find(db, args)?;
+    Ok(db.get(&hash, args.bytes()?))
+}
+
+fn all<'a>(db: &'a mut Db, args: &mut Args<'_>) -> Result<impl Iterator<Item = (&'a [u8], &'a [u8])> + use<'a>> {
+    let hash = find(db, args)?;
+    Ok(db.pairs(&hash, 0..usize::MAX))
+}
+
+fn hset(db: &mut Db, args: &mut Args<'_>) -> Result {
+    let (key, pairs) = (args.bytes()?, args.pairs()?);
+    let mut hash = db.collection(key, Kind::Hash)?;
+    let added = pairs.iter().filter(|[field, value]| db.put(&mut hash, field, value)).count();
+    db.notify(Class::Hash, "hset", key);
+    Ok(added.into())
+}
+
+fn hsetnx(db: &mut Db, args: &mut Args<'_>) -> Result {
+    let (mut hash, field, value) = (find(db, args)?, args.bytes()?, args.bytes()?);
+    let is_new = db.get(&hash, field).is_none();
+    if is_new {
+        db.put(&mut hash, field, value);
+        db.notify(Class::Hash, "hset", &hash.key);
+    }
+    Ok(is_new.into())
+}
+
+fn hincrby(db: &mut Db, args: &mut Args<'_>) -> Result {
+    let (key, field, amount) = (args.bytes()?, args.bytes()?, args.integer()?);
+    let mut hash = db.collection(key, Kind::Hash)?;
+    let old = db.get(&hash, field).map_or(Some(0), parse_integer);
+    let sum = old.ok_or(Error::fixed("ERR hash value is not an integer"))?.checked_add(amount).ok_or(OVERFLOW)?;
+    db.put(&mut hash, field, sum.to_string().as_bytes());
+    db.notify(Class::Hash, "hincrby", key);
+    Ok(sum.into())
+}
+
+fn hincrbyfloat(db: &mut Db, args: &mut Args<'_>) -> Result {
+    let (key, field, amount) = (args.bytes()?, args.bytes()?, LongDouble::parse(args.bytes()?).ok_or(NOT_A_FLOAT)?);
+    if !amount.is_finite() {
+        return Err(Error::fixed("ERR value is NaN or Infinity"));
+    }
+    let mut hash = db.collection(key, Kind::Hash)?;
+    let old = db.get(&hash, field).map_or(Some(LongDouble::ZERO), LongDouble::parse);
+    let sum = old.ok_or(Error::fixed("ERR hash value is not a float"))?.sum_as_text(amount)?;
+    db.put(&mut hash, field, sum.as_bytes());
+    db.notify(Class::Hash, "hincrbyfloat", key);
+    Ok(sum.into())
+}
+
+fn hdel(db: &mut Db, args: &mut Args<'_>) -> Result {
+    let hash = find(db, args)?;
+    let deleted = args.rest().iter().filter(|field| db.delete(&hash, field)).count();
+    if deleted > 0 {
+        db.notify(Class::Hash, "hdel", &hash.key);
+    }
+    Ok(deleted.into())
+}
+
+fn hmget(db: &mut Db, args: &mut Args<'_>) -> Result {
+    let hash = find(db, args)?;
+    bounded(args.rest().iter().map(|field| Ok(db.get(&hash, field).into()))).map(Reply::Array)
+}
+
+fn hscan(db: &mut Db, args: &mut Args<'_>) -> Result {
+    let all = |db: &Db, hash: &Collection| 0..db.len(hash);
+    scan_collection(db, args, Kind::Hash, all, |db, hash, ranks, is_wanted| {
+        let wanted = db.pairs(hash, ranks).filter(|(field, _)| is_wanted(field));
+        wanted.flat_map(|(field, value)| [field.into(), value.into()]).collect()
+    })
+}
