@@ -60,6 +60,11 @@ impl<'a> Args<'a> {
         })
     }
 
+    /// Takes an integer. Anything else is the error that has this text.
+    pub(crate) fn integer_or(&mut self, error: &'static str) -> Result<i64> {
+        parse_integer(self.bytes()?).ok_or(Error::fixed(error))
+    }
+
     /// Takes an integer that is not negative.
     pub(crate) fn count(&mut self) -> Result<usize> {
         self.at_least(0, NOT_POSITIVE)
@@ -80,6 +85,11 @@ impl<'a> Args<'a> {
     /// Takes the next one if it is `keyword`.
     pub(crate) fn flag(&mut self, keyword: &str) -> bool {
         self.rest.first().is_some_and(|word| word.eq_ignore_ascii_case(keyword.as_bytes())) && self.optional().is_some()
+    }
+
+    /// Takes the next one if it is `keyword` and another follows it.
+    pub(crate) fn option(&mut self, keyword: &str) -> bool {
+        self.len() > 1 && self.flag(keyword)
     }
 
     /// Takes all that are left.

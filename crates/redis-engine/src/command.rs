@@ -106,11 +106,14 @@ impl Keys {
             Self::Counted(at) => counted(at).into_iter().flatten().collect(),
             Self::StoredAndCounted => request.get(1).into_iter().chain(counted(2).into_iter().flatten()).collect(),
             Self::Streams => {
-                // A group or a consumer may have that word as its name.
-                let has_group = request.get(1).is_some_and(|word| word.eq_ignore_ascii_case(b"group"));
-                let options = request.iter().skip(if has_group { 4 } else { 1 });
-                let rest: Vec<_> = options.skip_while(|word| !word.eq_ignore_ascii_case(b"streams")).skip(1).collect();
-                rest.iter().take(rest.len() / 2).copied().collect()
+                let mut rest = request.get(1..).unwrap_or_default();
+                while let Some(word) = rest.split_off_first().filter(|word| !word.eq_ignore_ascii_case(b"streams")) {
+                    // A group or a consumer may have that word as its name.
+                    if word.eq_ignore_ascii_case(b"group") {
+                        rest = rest.get(2..).unwrap_or_default();
+                    }
+                }
+                rest.iter().take(rest.len() / 2).collect()
             }
         }
     }

@@ -1,6 +1,7 @@
 //! The commands, one file for each family. To add one, write its row and its function there.
 
 mod algebra;
+mod bits;
 mod client;
 mod config;
 mod connection;
@@ -9,6 +10,7 @@ mod hashes;
 mod info;
 mod introspection;
 mod keys;
+mod lcs;
 mod lists;
 mod pubsub;
 mod random;
@@ -19,6 +21,11 @@ mod sets;
 mod sorted_sets;
 mod sorted_sets_pops;
 mod sorted_sets_ranges;
+mod streams;
+mod streams_groups;
+mod streams_info;
+mod streams_pending;
+mod streams_read;
 mod strings;
 mod transactions;
 
@@ -29,6 +36,7 @@ use crate::server::{Command, Server};
 
 const FAMILIES: &[&[Command]] = &[
     algebra::COMMANDS,
+    bits::COMMANDS,
     client::COMMANDS,
     config::COMMANDS,
     connection::COMMANDS,
@@ -37,6 +45,7 @@ const FAMILIES: &[&[Command]] = &[
     info::COMMANDS,
     introspection::COMMANDS,
     keys::COMMANDS,
+    lcs::COMMANDS,
     lists::COMMANDS,
     pubsub::COMMANDS,
     random::COMMANDS,
@@ -47,6 +56,11 @@ const FAMILIES: &[&[Command]] = &[
     sorted_sets::COMMANDS,
     sorted_sets_pops::COMMANDS,
     sorted_sets_ranges::COMMANDS,
+    streams::COMMANDS,
+    streams_groups::COMMANDS,
+    streams_info::COMMANDS,
+    streams_pending::COMMANDS,
+    streams_read::COMMANDS,
     strings::COMMANDS,
     transactions::COMMANDS,
 ];

@@ -194,6 +194,7 @@ impl Server {
                     self.watches.note_flushed(database);
                     ready.extend(self.waiters.keys().filter(|key| key.database == database).cloned());
                 }
+                Effect::Woken(key) => ready.push_back(key),
                 Effect::Published { is_shard, channel, message } => self.publish(is_shard, &channel, &message),
             }
         }

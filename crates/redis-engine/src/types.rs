@@ -2,3 +2,4 @@
 
 pub(crate) mod list;
 pub(crate) mod sorted_set;
+pub(crate) mod stream;

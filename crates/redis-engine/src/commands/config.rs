@@ -19,8 +19,8 @@ pub(super) const COMMANDS: &[Command] = &[
     server("config|help", 2, 0, NO_KEYS, help),
 ];
 
-/// The settings that choose between Redis' encodings, with their defaults. They change no reply there, and nothing at all here,
-/// so a program that tunes them may do so.
+/// The settings that choose between Redis' encodings, with their defaults. A program that tunes them may do so, but here only
+/// `stream-node-max-entries` has an effect: it is the step of approximate trims.
 const TUNINGS: [(&str, i64); 16] = [
     ("hash-max-listpack-entries", 512),
     ("hash-max-listpack-value", 64),

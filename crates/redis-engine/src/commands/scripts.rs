@@ -79,7 +79,9 @@ fn run(server: &mut Server, invocation: &Invocation<'_>, flags: Flags, args: &Ar
         deadline: server.clock.monotonic() + MAX_SCRIPT_TIME,
         server,
     };
+    script.server.db.is_in_script = true;
     let result = interpreter.run(invocation, &mut script);
+    script.server.db.is_in_script = false;
     let checked = script.server.db.check_changes(script.mark);
     (server.interpreter, server.db.database, server.db.protocol) = (Some(interpreter), database, invocation.protocol);
     checked?;

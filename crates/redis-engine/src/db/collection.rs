@@ -10,6 +10,9 @@ use super::events::Class;
 use super::layout::{Head, Kind};
 use crate::error::Result;
 
+/// So many remembered times take a few megabytes.
+const MAX_REMEMBERED_TIMES: usize = 1 << 16;
+
 impl Collection {
     pub(crate) const fn exists(&self) -> bool {
         self.number.is_some()
@@ -96,6 +99,23 @@ impl Db {
             self.draft.delete_ranks(ranks);
             self.note_shrunk(collection);
         }
+    }
+
+    /// Keeps a time for a short element in the executor's memory, or forgets it. It is not replicated, a rollback leaves it, and
+    /// it may be lost at any moment.
+    pub(crate) fn remember_time(&mut self, collection: &Collection, element: Vec<u8>, time_ms: Option<i64>) {
+        let Some(number) = collection.number else { return };
+        match time_ms {
+            Some(time_ms) => self.times_ms.insert((number, element), time_ms),
+            None => self.times_ms.remove(&(number, element)),
+        };
+        if self.times_ms.len() > MAX_REMEMBERED_TIMES {
+            self.times_ms.clear();
+        }
+    }
+
+    pub(crate) fn remembered_time(&self, collection: &Collection, element: Vec<u8>) -> Option<i64> {
+        self.times_ms.get(&(collection.number?, element)).copied()
     }
 
     fn note_shrunk(&mut self, collection: &Collection) {

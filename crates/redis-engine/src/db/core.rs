@@ -1,5 +1,6 @@
 //! The state of [`Db`], and what makes a command all or nothing.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -31,6 +32,8 @@ pub(crate) struct Db {
     pub(crate) protocol: Protocol,
     /// The sender of the request, if its rights are restricted.
     pub(crate) user: Option<Arc<dyn User>>,
+    /// Whether a script has called the command.
+    pub(crate) is_in_script: bool,
     pub(crate) effects: Vec<Effect>,
     /// Set by a command that would block. In a transaction or a script nobody looks at it, so there the command does not.
     pub(crate) wait: Option<Wait>,
@@ -48,6 +51,8 @@ pub(crate) struct Db {
     last_number: Number,
     classes: Classes,
     pub(super) cursors: Cursors,
+    /// Times that belong to elements, and are not worth a change.
+    pub(super) times_ms: BTreeMap<(Number, Vec<u8>), i64>,
     random: Pcg64Mcg,
 }
 
@@ -80,6 +85,7 @@ impl Db {
             now_ms: 0,
             protocol: Protocol::default(),
             user: None,
+            is_in_script: false,
             effects: Vec::new(),
             wait: None,
             popped: None,
@@ -89,6 +95,7 @@ impl Db {
             is_denied: false,
             classes: Classes::default(),
             cursors: Cursors::default(),
+            times_ms: BTreeMap::new(),
             random: Pcg64Mcg::seed_from_u64(seed),
         };
         db.load_classes();
@@ -167,6 +174,20 @@ impl Db {
         if !matches!(self.effects.last(), Some(Effect::Changed(last)) if is_same(last)) {
             self.effects.push(Effect::Changed(Key { database: self.database, name: key.clone() }));
         }
+    }
+
+    /// Changes elements of a collection that exists, without failing a `WATCH` or waking a client. The user still needs the right
+    /// to write. `change` must not notify.
+    pub(crate) fn unwatched<T>(&mut self, change: impl FnOnce(&mut Self) -> T) -> T {
+        let effects = self.effects.len();
+        let result = change(self);
+        self.effects.truncate(effects);
+        result
+    }
+
+    /// Runs the commands that wait for `key` again.
+    pub(crate) fn wake(&mut self, key: &Bytes) {
+        self.effects.push(Effect::Woken(Key { database: self.database, name: key.clone() }));
     }
 
     /// Publishes the keyspace notification of an event, if its class is enabled.

@@ -21,6 +21,8 @@ pub(crate) enum Effect {
     Expired(Key),
     /// The same for all keys of a database.
     Flushed(u8),
+    /// Only wakes the clients that wait for the key.
+    Woken(Key),
     Published {
         is_shard: bool,
         channel: Bytes,

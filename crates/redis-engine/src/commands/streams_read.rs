@@ -1,0 +1,195 @@
+//! `XREAD` and `XREADGROUP`, which read several streams and may wait for their next entry.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use redis_resp::{Protocol, Reply};
+
+use crate::args::{Args, timeout_in_milliseconds};
+use crate::command::{BLOCKING, Keys, READ, WRITE, data};
+use crate::db::{Db, Kind, Wait};
+use crate::error::{Error, Result, SYNTAX, bounded};
+use crate::server::Command;
+use crate::types::stream::{Consumer, Group, Id, Pending, Stream};
+
+pub(super) const COMMANDS: &[Command] = &[
+    data("xread", -4, READ | BLOCKING, Keys::Streams, xread),
+    // The entries stay pending in the store, so they need no receipt.
+    data("xreadgroup", -7, WRITE | BLOCKING, Keys::Streams, xreadgroup),
+];
+
+#[derive(Default)]
+struct Options<'a> {
+    /// The names of the group and of the consumer.
+    reader: Option<(&'a Bytes, &'a Bytes)>,
+    count: usize,
+    blocks: bool,
+    timeout: Option<Duration>,
+    skips_acknowledgement: bool,
+    keys: &'a [Bytes],
+    ids: &'a [Bytes],
+}
+
+impl<'a> Options<'a> {
+    fn parse(db: &Db, args: &mut Args<'a>, has_group: bool) -> Result<Self> {
+        let needs_group = |option| {
+            let refusal = || format!("The {option} option is only supported by XREADGROUP. You called XREAD instead.");
+            if has_group { Ok(()) } else { Err(Error::new(refusal())) }
+        };
+        let mut options = Self { count: usize::MAX, ..Self::default() };
+        while !args.option("streams") {
+            if args.option("block") {
+                (options.blocks, options.timeout) = (true, timeout(db, args)?);
+            } else if args.option("count") {
+                options.count = args.integer()?.try_into().ok().filter(|count| *count > 0).unwrap_or(usize::MAX);
+            } else if args.len() > 2 && args.flag("group") {
+                needs_group("GROUP")?;
+                options.reader = Some((args.bytes()?, args.bytes()?));
+            } else if args.flag("noack") {
+                needs_group("NOACK")?;
+                options.skips_acknowledgement = true;
+            } else {
+                return Err(SYNTAX);
+            }
+        }
+        let rest = args.rest();
+        (options.keys, options.ids) = rest.split_at(rest.len() / 2);
+        if options.keys.len() != options.ids.len() {
+            let (command, symbol) = (args.command, if has_group { '>' } else { '$' });
+            return Err(Error::new(format_args!(
+                "Unbalanced '{command}' list of streams: for each stream key an ID or '{symbol}' must be specified."
+            )));
+        }
+        Ok(options)
+    }
+}
+
+fn timeout(db: &Db, args: &mut Args<'_>) -> Result<Option<Duration>> {
+    if db.is_in_script {
+        let name = args.request.first().map_or(&[][..], |name| name);
+        return Err(Error::of_parts(&[b"ERR ", name, b" command is not allowed with BLOCK option from scripts"]));
+    }
+    timeout_in_milliseconds(args.integer_or("ERR timeout is not an integer or out of range")?, db.now_ms)
+}
+
+/// The reply for the streams that have something to say, if any has.
+fn by_stream(protocol: Protocol, keys: &[Bytes], lists: Vec<Reply>) -> Option<Reply> {
+    let mut found = keys.iter().zip(lists).filter(|(_, entries)| *entries != Reply::Null).peekable();
+    found.peek()?;
+    Some(match protocol {
+        Protocol::Resp2 => Reply::array(found.map(|(key, entries)| Reply::Array(vec![key.into(), entries]))),
+        Protocol::Resp3 => Reply::map(found),
+    })
+}
+
+fn unless_empty(entries: Vec<Reply>) -> Reply {
+    if entries.is_empty() { Reply::Null } else { Reply::Array(entries) }
+}
+
+fn xread(db: &mut Db, args: &mut Args<'_>) -> Result {
+    let Options { count, blocks, timeout, keys, ids, .. } = Options::parse(db, args, false)?;
+    let position = |(key, id): (_, &Bytes)| {
+        let stream = Stream::find(db, key)?;
+        match &**id {
+            b"$" => Ok((stream.meta.last_id, stream)),
+            b">" => Err(Error::fixed(
+                "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.",
+            )),
+            _ => Ok((Id::parse(id)?, stream)),
+        }
+    };
+    let positions = keys.iter().zip(ids).map(position).collect::<Result<Vec<_>>>()?;
+    let entries = |(id, stream): &(Id, Stream)| stream.after(db, *id).take(count).map(Reply::from).collect();
+    let lists = bounded(positions.iter().map(entries).map(unless_empty).map(Ok))?;
+    if let Some(reply) = by_stream(db.protocol, keys, lists) {
+        return Ok(reply);
+    }
+    if blocks {
+        let before_ids = args.request.iter().take(args.request.len() - ids.len()).cloned();
+        let request = before_ids.chain(positions.iter().map(|(id, _)| id.text().into())).collect();
+        db.wait = Some(Wait { request: Some(request), ..Wait::new(keys, Kind::Stream, timeout) });
+    }
+    Ok(Reply::NullArray)
+}
+
+fn find_group(db: &mut Db, key: &Bytes, name: &Bytes) -> Result<(Stream, Group)> {
+    let stream = Stream::find(db, key)?;
+    let group = Group::find(db, &stream, name).ok_or_else(|| {
+        let context = b"' in XREADGROUP with GROUP option";
+        Error::of_parts(&[b"NOGROUP No such key '", key, b"' or consumer group '", name, context])
+    })?;
+    Ok((stream, group))
+}
+
+fn xreadgroup(db: &mut Db, args: &mut Args<'_>) -> Result {
+    let options = Options::parse(db, args, true)?;
+    let (group, consumer) = options.reader.ok_or(Error::fixed("ERR Missing GROUP option for XREADGROUP"))?;
+    // All is checked before anything is changed, because a rollback is dear. `None` asks for new entries.
+    let position = |(key, id): (_, &Bytes)| {
+        find_group(db, key, group)?;
+        match &**id {
+            b">" => Ok(None),
+            b"$" => Err(Error::fixed(
+                "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by \
+                 specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty result set.",
+            )),
+            _ => Ok(Id::parse(id)?.next()),
+        }
+    };
+    let positions = options.keys.iter().zip(options.ids).map(position).collect::<Result<Vec<_>>>()?;
+    // A request may name a stream twice, so its group is read anew each time.
+    let read = |(key, position): (_, Option<Id>)| {
+        let (stream, mut group) = find_group(db, key, group)?;
+        let consumer = group.consumer_or_new(db, consumer);
+        Ok(match position {
+            Some(first) => deliver_again(db, &stream, &mut group, &consumer, first, options.count),
+            None => deliver_new(db, &stream, &mut group, &consumer, &options),
+        })
+    };
+    let lists = bounded(options.keys.iter().zip(positions).map(read))?;
+    if let Some(reply) = by_stream(db.protocol, options.keys, lists) {
+        return Ok(reply);
+    }
+    if options.blocks {
+        db.wait = Some(Wait { wakes_on_removal: true, ..Wait::new(options.keys, Kind::Stream, options.timeout) });
+    }
+    Ok(Reply::NullArray)
+}
+
+fn deliver_new(db: &mut Db, stream: &Stream, group: &mut Group, consumer: &Consumer, options: &Options<'_>) -> Reply {
+    let new = stream.after(db, group.state.last_id).take(options.count);
+    let (ids, entries): (Vec<_>, Vec<_>) = new.map(|entry| (entry.id, Reply::from(entry))).unzip();
+    if let Some(last_id) = ids.last() {
+        let history = stream.history(db);
+        group.state.entries_read = ids.iter().fold(group.state.entries_read, |read, id| history.read_with(read, *id));
+        group.state.last_id = *last_id;
+        group.save(db);
+    }
+    let is_active = !ids.is_empty() && !options.skips_acknowledgement;
+    if is_active {
+        let pending = Pending { consumer: consumer.state.number, delivered_ms: db.now_ms, deliveries: 1 };
+        ids.into_iter().for_each(|id| group.assign(db, id, pending));
+    }
+    group.note_seen(db, consumer, is_active);
+    unless_empty(entries)
+}
+
+/// Delivers the consumer's own pending entries from `first` on. Of one that was deleted, only the ID is left.
+fn deliver_again(
+    db: &mut Db,
+    stream: &Stream,
+    group: &mut Group,
+    consumer: &Consumer,
+    first: Id,
+    count: usize,
+) -> Reply {
+    group.note_seen(db, consumer, false);
+    let own: Vec<_> = group.pending(db, Some(consumer), first, Id::MAX).take(count).collect();
+    Reply::array(own.into_iter().map(|(id, old)| {
+        let Some(entry) = stream.entry(db, id).map(Reply::from) else {
+            return Reply::Array(vec![id.into(), Reply::NullArray]);
+        };
+        group.assign(db, id, Pending { delivered_ms: db.now_ms, deliveries: old.deliveries.wrapping_add(1), ..old });
+        entry
+    }))
+}
