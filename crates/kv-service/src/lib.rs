@@ -17,7 +17,8 @@
 //! | module | decides |
 //! |---|---|
 //! | `service` | what happens to each request; start here |
-//! | `machine` | how the node applies entries to the store, and takes and restores its snapshots |
+//! | `machine` | how the node applies entries to the store and to the data of Redis clients, and takes and restores snapshots |
+//! | `observer` | what the thread for Redis clients learns about the node |
 //! | `settings`, `level` | which requests this node's settings and the cluster's feature level allow |
 //! | `users`, `passwords`, `sender_network` | who sends a request, and whether it is allowed |
 //! | `audit` | what is logged about a request |
@@ -45,6 +46,7 @@ mod machine;
 mod maintenance;
 mod members;
 mod memory;
+mod observer;
 mod orders;
 mod passwords;
 mod pins;
@@ -65,7 +67,11 @@ mod watch_requests;
 pub use audit::AuditLog;
 #[doc(hidden)]
 pub use clients::ForeignClients;
+#[doc(hidden)]
+pub use machine::MachineCheck;
 pub use machine::{KvMachine, Reply};
+#[doc(hidden)]
+pub use observer::{Observed, Observer};
 #[doc(hidden)]
 pub use passwords::{DerivedKey, PasswordJob, hash_password};
 pub use request::{ClientRequest, Waiting};

@@ -1,15 +1,26 @@
-//! The key-value store as the state machine of a node. `kv-store` and `raft-node` do not know each other.
+//! The state machine of a node. It has two parts, which know neither each other nor `raft-node`: the key-value store, and the map
+//! that holds the data of Redis clients. An entry belongs to one of them, and a snapshot has both.
+
+mod restoring;
 
 use bytes::Bytes;
 use kv_store::protocol::{LogEntry, Summary};
-use kv_store::{FEATURE_LEVEL, KvStore, Limits, RestoringStore, SnapshotCheck, SnapshotCursor, SnapshotError, Stamp};
+use kv_store::{FEATURE_LEVEL, KvStore, Limits, SnapshotCursor, Stamp};
 use raft_core::{ClusterTime, LogIndex};
 use raft_node::{FeatureLevels, RestoreError, StateMachine};
+use redis_state::{Progress, State};
 
-/// A [`KvStore`] driven by the log.
-#[derive(Debug)]
+pub use self::restoring::MachineCheck;
+
+const _: () = assert!(redis_state::FEATURE_LEVEL <= FEATURE_LEVEL);
+
+/// A [`KvStore`] driven by the log, with the data of Redis clients beside it.
+#[derive(Clone, Debug)]
 pub struct KvMachine {
     store: KvStore,
+    redis: State,
+    /// Whether the entry that was applied last belonged to `redis`.
+    was_redis: bool,
     levels: FeatureLevels,
 }
 
@@ -20,8 +31,11 @@ impl KvMachine {
         Self::of(KvStore::new(Limits::default()))
     }
 
-    const fn of(store: KvStore) -> Self {
-        Self { store, levels: FeatureLevels::up_to(FEATURE_LEVEL) }
+    /// Creates a machine with this store, and without data of Redis clients.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn of(store: KvStore) -> Self {
+        Self { store, redis: State::default(), was_redis: false, levels: FeatureLevels::up_to(FEATURE_LEVEL) }
     }
 
     /// Limits the cluster to this feature level, if one is given.
@@ -53,6 +67,24 @@ impl KvMachine {
     pub fn into_store(self) -> KvStore {
         self.store
     }
+
+    /// Returns the data of Redis clients.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn redis(&self) -> &State {
+        &self.redis
+    }
+
+    /// See [`KvStore::begin_new_history`].
+    #[doc(hidden)]
+    pub fn begin_new_history(&mut self) {
+        self.store.begin_new_history();
+    }
+
+    /// Below the feature level the store gets such an entry, and refuses it as an earlier release would.
+    fn is_for_redis(&self, command: &[u8]) -> bool {
+        redis_state::Entry::decode(command).is_some() && self.feature_level() >= redis_state::FEATURE_LEVEL
+    }
 }
 
 impl Default for KvMachine {
@@ -61,22 +93,27 @@ impl Default for KvMachine {
     }
 }
 
-fn refused(error: SnapshotError) -> RestoreError {
-    // The file's checksums are valid, so only an impossible state is corruption; another version may be able to read
-    // the rest.
-    RestoreError { reason: error.to_string(), is_damage: error.is_of_memory() }
-}
-
 /// The result of a command.
 #[derive(Debug)]
-pub struct Reply(kv_store::Reply);
+pub struct Reply(PartReply);
+
+#[derive(Debug)]
+enum PartReply {
+    Store(kv_store::Reply),
+    Redis(Progress),
+}
 
 /// The leader sends it in this form to the node that forwarded the command.
 impl From<Reply> for Bytes {
     fn from(Reply(reply): Reply) -> Self {
-        let mut bytes = Vec::with_capacity(reply.size_bytes());
-        reply.encode(&mut bytes);
-        bytes.into()
+        match reply {
+            PartReply::Store(reply) => {
+                let mut bytes = Vec::with_capacity(reply.size_bytes());
+                reply.encode(&mut bytes);
+                bytes.into()
+            }
+            PartReply::Redis(progress) => progress.encode().into(),
+        }
     }
 }
 
@@ -85,11 +122,20 @@ impl StateMachine for KvMachine {
     type Reply = Reply;
 
     fn apply(&mut self, index: LogIndex, stamp: ClusterTime, command: &Bytes) -> Reply {
-        Reply(self.store.apply_with_results(index.0, Stamp(stamp.0), command))
+        loop {
+            if let Some(reply) = self.apply_slice(index, stamp, command, usize::MAX) {
+                return reply;
+            }
+        }
     }
 
     fn apply_slice(&mut self, index: LogIndex, stamp: ClusterTime, command: &Bytes, effort: usize) -> Option<Reply> {
-        self.store.apply_slice(index.0, Stamp(stamp.0), command, effort).map(Reply)
+        self.was_redis = self.is_for_redis(command);
+        Some(Reply(if self.was_redis {
+            PartReply::Redis(self.redis.apply(command))
+        } else {
+            PartReply::Store(self.store.apply_slice(index.0, Stamp(stamp.0), command, effort)?)
+        }))
     }
 
     fn prefetch<'a>(&self, commands: impl Iterator<Item = &'a Bytes>) {
@@ -98,19 +144,19 @@ impl StateMachine for KvMachine {
 
     // A transaction or a deletion may change thousands of keys.
     fn last_effort(&self) -> usize {
-        self.store.touched_keys()
+        if self.was_redis { self.redis.last_effort() } else { self.store.touched_keys() }
     }
 
     fn has_garbage(&self) -> bool {
-        self.store.has_garbage()
+        self.store.has_garbage() || self.redis.has_garbage()
     }
 
     fn sweep(&mut self, effort: usize) -> u64 {
-        self.store.sweep(effort)
+        if self.redis.has_garbage() { self.redis.sweep(effort) } else { self.store.sweep(effort) }
     }
 
     fn vacate(&mut self) -> Option<Self> {
-        Some(Self::of(self.store.vacate()))
+        Some(Self { redis: std::mem::take(&mut self.redis), ..Self::of(self.store.vacate()) })
     }
 
     fn expected_effort(&self, command: &Bytes) -> usize {
@@ -118,6 +164,12 @@ impl StateMachine for KvMachine {
     }
 
     fn describe_command(command: &Bytes) -> raft_view::Command {
+        match redis_state::Entry::decode(command) {
+            Some(redis_state::Entry::Begin) => return raft_view::Command::new("redis_begin"),
+            // Its keys are those of the map, which no client knows and no role permits.
+            Some(redis_state::Entry::Part(_)) => return raft_view::Command::new("redis"),
+            None => {}
+        }
         let Ok(entry) = LogEntry::decode(command) else { return raft_view::Command::new("unreadable") };
         let Summary { name, key, value } = entry.summary();
         let named = raft_view::Command::new(name);
@@ -142,11 +194,14 @@ impl StateMachine for KvMachine {
     }
 
     fn state_hash(&self) -> Option<u128> {
-        Some(self.store.state_hash().0.wrapping_add(self.store.auth().hash()).wrapping_add(self.store.roster().hash()))
+        let parts =
+            [self.store.state_hash().0, self.store.auth().hash(), self.store.roster().hash(), self.redis.hash()];
+        parts.into_iter().reduce(u128::wrapping_add)
     }
 
     fn begin_snapshot(&mut self) -> SnapshotCursor {
-        self.store.begin_snapshot()
+        let mut redis = redis_state::Snapshot::of(&self.redis);
+        self.store.begin_snapshot().with_annex(move |budget_bytes| redis.next_block(budget_bytes))
     }
 
     fn snapshot_chunk(&mut self, cursor: &mut SnapshotCursor, budget_bytes: usize) -> Option<Bytes> {
@@ -154,11 +209,7 @@ impl StateMachine for KvMachine {
     }
 
     fn restore(chunks: &mut dyn Iterator<Item = Bytes>) -> Result<Self, RestoreError> {
-        let mut restoring = RestoringStore::new(Limits::default());
-        for chunk in chunks {
-            restoring.push(&chunk).map_err(refused)?;
-        }
-        Ok(Self::of(restoring.finish().map_err(refused)?))
+        restoring::restore(chunks).map(|(store, redis)| Self { redis, ..Self::of(store) })
     }
 
     fn check(chunks: &mut dyn Iterator<Item = Bytes>) -> Result<(), RestoreError> {
@@ -166,12 +217,10 @@ impl StateMachine for KvMachine {
     }
 
     fn check_applied_index(chunks: &mut dyn Iterator<Item = Bytes>) -> Result<Option<LogIndex>, RestoreError> {
-        let mut check = SnapshotCheck::new(Limits::default());
+        let mut check = MachineCheck::default();
         for chunk in chunks {
-            check.push(&chunk).map_err(refused)?;
+            check.push(&chunk)?;
         }
-        let applied = check.applied_index();
-        check.finish().map_err(refused)?;
-        Ok(applied.map(LogIndex))
+        check.finish().map(|(_, applied)| applied)
     }
 }

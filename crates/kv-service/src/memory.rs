@@ -8,6 +8,11 @@ use kv_store::{KvStore, NodeMemory};
 
 use crate::errors::rejection;
 
+/// Whether a node with this `memory` refuses the writes that add data.
+pub(crate) fn is_full(memory: Option<&NodeMemory>, store: &KvStore) -> bool {
+    !store.roster().alarms.is_empty() || memory.is_some_and(|memory| memory.is_short)
+}
+
 /// Checks that a node with this `memory` may take `write`.
 pub(crate) fn check_room(memory: Option<&NodeMemory>, store: &KvStore, write: &AnyWrite) -> Result<(), RequestError> {
     if !store.roster().alarms.is_empty() && write.adds_data() {

@@ -7,6 +7,7 @@ mod complete;
 mod metrics;
 mod serve;
 
+use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::sync::mpsc::Receiver;
 use std::time::Duration;
@@ -26,6 +27,8 @@ use crate::latencies::{CallKind, Latencies, Receipt};
 use crate::lease_reads::LeaseReads;
 use crate::machine::KvMachine;
 use crate::maintenance::Maintenance;
+use crate::memory;
+use crate::observer::Observer;
 use crate::orders::Orders;
 use crate::passwords::{DerivedKey, PasswordJob};
 use crate::pins::Pins;
@@ -57,6 +60,7 @@ pub struct ClientService {
     latencies: Latencies,
     clients: Clients,
     slow_log: SlowLog,
+    observer: Option<AssertUnwindSafe<Box<dyn Observer>>>,
     backups: u64,
     /// What is sent with the status; `None` in a node that is not monitored.
     statistics: Option<Box<NodeStatistics>>,
@@ -83,6 +87,7 @@ impl ClientService {
             latencies: Latencies::default(),
             clients: Clients::default(),
             slow_log: SlowLog::default(),
+            observer: None,
             backups: 0,
             statistics: None,
             memory: None,
@@ -128,6 +133,13 @@ impl ClientService {
     pub fn with_foreign_clients(mut self, clients: Arc<dyn ForeignClients>) -> Self {
         self.clients.foreign = Some(clients);
         self
+    }
+
+    /// Lets `observer` follow the node.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_observer(self, observer: Box<dyn Observer>) -> Self {
+        Self { observer: Some(AssertUnwindSafe(observer)), ..self }
     }
 
     /// Sets how much compacted history a reader may hold. For tests, which want to reach that with a few keys.
@@ -267,6 +279,9 @@ impl Service<KvMachine> for ClientService {
     }
 
     fn turn(&mut self, now: Instant, node: &mut Node<'_>, replies: &mut Replies) -> bool {
+        if let Some(observer) = &mut self.observer {
+            observer.observe(now, node.replica, memory::is_full(self.memory.as_ref(), node.machine().store()));
+        }
         let mut context = Context::new(now, node, replies);
         self.watches.recheck(&mut self.users.callers, &mut context);
         self.watches.advance(&self.users.callers, &mut context);

@@ -58,6 +58,7 @@
 //! | 2 | users and roles ([`auth`]); entries that name their sender |
 //! | 3 | operations ([`ops`]): ranges, nested transactions, leases in transactions, values of 1.5 MiB |
 //! | 4 | a request is one revision, however many keys it deletes or compares; small replies to transactions that read; long keys; imported keys; the roster of members |
+//! | 5 | nothing in the store: a larger state machine may have entries of its own, and an annex in snapshots |
 //!
 //! # Limits
 //! `model/limits.rs` has the limits of the store, each with its reason and what happens there.

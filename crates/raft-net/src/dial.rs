@@ -132,15 +132,20 @@ impl Dialer {
             let connected = timeout(limit, shake_hands(stream)).await;
             return connected.map_err(|_| ConnectError::Timeout { address: address(), timeout: limit })?;
         }
-        self.dial(limit, |tcp| async move {
-            let mut stream = Stream::tcp(tcp).map_err(|source| self.broken(source))?;
-            if let Some(encryption) = encryption {
-                let encrypted = encryption.connect(stream, certified_host(self.address())).await;
-                stream = encrypted.map_err(|source| ConnectError::Encryption { address: address(), source })?;
-            }
-            shake_hands(stream).await
-        })
-        .await
+        self.dial(limit, |tcp| async move { shake_hands(self.encrypt(tcp, encryption).await?).await }).await
+    }
+
+    /// Connects over TCP without a handshake, for another protocol on a server's port.
+    #[doc(hidden)]
+    pub async fn stream(&self, encryption: Option<&dyn Encryption>, limit: Duration) -> Result<Stream, ConnectError> {
+        self.dial(limit, |tcp| self.encrypt(tcp, encryption)).await
+    }
+
+    async fn encrypt(&self, tcp: TcpStream, encryption: Option<&dyn Encryption>) -> Result<Stream, ConnectError> {
+        let stream = Stream::tcp(tcp).map_err(|source| self.broken(source))?;
+        let Some(encryption) = encryption else { return Ok(stream) };
+        let encrypted = encryption.connect(stream, certified_host(self.address())).await;
+        encrypted.map_err(|source| ConnectError::Encryption { address: self.address().to_owned(), source })
     }
 
     fn broken(&self, source: io::Error) -> ConnectError {

@@ -155,6 +155,13 @@ impl Socket {
         self.tcp()?.peer_addr().ok()
     }
 
+    /// Returns the address of this side.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn local_address(&self) -> Option<SocketAddr> {
+        self.tcp()?.local_addr().ok()
+    }
+
     /// Returns how many bytes were written, including those that TLS adds.
     #[must_use]
     pub fn written_bytes(&self) -> u64 {

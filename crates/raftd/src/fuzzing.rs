@@ -50,7 +50,7 @@ async fn serve(mut stream: Stream) -> io::Result<()> {
             )
             .await;
         }
-        Protocol::Native | Protocol::Redis | Protocol::Proxy => {}
+        Protocol::Native | Protocol::Redis | Protocol::Relay | Protocol::Proxy => {}
     }
     Ok(())
 }

@@ -21,6 +21,7 @@
 //! | [`config`], [`units`] | the table of settings, their sources and their validation |
 //! | `net` | one port for every protocol, TLS, and the clients in this process |
 //! | `http` | `/metrics`, the probes, the live view and the way to the etcd API |
+//! | `redis` | what joins the crate `redis-gateway` with the node and its users |
 //! | `metrics` | the samples of the node behind metrics and probes |
 //! | `offline` | the tools for stopped nodes: `raftd log`, `replay`, `verify`, `restore`, `recover` |
 //! | [`logging`], [`exit`] | the log, which never blocks the server; errors and their exit statuses |
@@ -39,6 +40,8 @@ mod metrics;
 mod net;
 mod offline;
 mod process;
+#[cfg_attr(not(feature = "redis"), path = "without_redis.rs")]
+mod redis;
 pub mod server;
 pub mod units;
 

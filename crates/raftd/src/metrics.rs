@@ -19,6 +19,7 @@ mod families;
 mod memory;
 mod node;
 mod readiness;
+mod redis;
 mod sampler;
 mod system;
 mod top;
@@ -35,6 +36,7 @@ pub(crate) use self::families::Format;
 use self::memory::MemoryWatch;
 use self::node::{NodeHandle, NodeSample};
 pub(crate) use self::readiness::{Check, Effect, Failure};
+pub(crate) use self::redis::Executed;
 use self::sampler::{Missing, Sampler};
 use self::system::System;
 pub(crate) use self::system::resident_bytes;
@@ -54,6 +56,8 @@ pub(crate) struct Monitor {
     tls: Tls,
     /// Present if etcd's metrics are served.
     etcd_calls: OnceLock<Arc<EtcdCalls>>,
+    /// Present if Redis clients are served.
+    pub(crate) redis: OnceLock<Box<dyn Fn() -> Executed + Send + Sync>>,
     /// The limits that neither the node nor the router knows.
     limits: Box<dyn Fn() -> Vec<Limit> + Send + Sync>,
 }
@@ -88,6 +92,7 @@ impl Monitor {
             connections,
             tls,
             etcd_calls: OnceLock::new(),
+            redis: OnceLock::new(),
             limits: Box::new(limits),
         });
         let this = Arc::clone(&monitor);
@@ -134,6 +139,12 @@ impl Monitor {
                 &self.connections,
                 &self.tls,
                 &(self.limits)(),
+            );
+            redis::add_to(
+                &mut all,
+                sample.node.as_ref().ok(),
+                &self.connections,
+                self.redis.get().map(|executed| executed()),
             );
             self.etcd_calls.get().inspect(|calls| calls.add_to(&mut all, sample.node.as_ref().ok()));
             all

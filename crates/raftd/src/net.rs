@@ -3,10 +3,11 @@
 //!
 //! | file | content |
 //! |---|---|
-//! | `router` | passes each connection on the port to the node or to HTTP; start here |
+//! | `router` | passes each connection on the port to the node, to HTTP or to Redis; start here |
 //! | `protocol` | recognizes a protocol by its first bytes |
 //! | `tls`, `pace`, `policy` | the certificates, the rate of handshakes, and what a handshake entitles a connection to |
 //! | `http_threads` | the threads that serve HTTP connections |
+//! | `redis_door` | which Redis clients get in |
 //! | `local_clients` | clients in this process: those of the etcd API, the live view and an embedding program |
 //! | `root_socket` | the socket whose clients are `root` |
 //! | `connection_counts` | what the metrics report about connections |
@@ -17,6 +18,7 @@ mod local_clients;
 mod pace;
 mod policy;
 mod protocol;
+mod redis_door;
 mod root_socket;
 mod router;
 mod tls;
@@ -27,6 +29,8 @@ pub(crate) use self::local_clients::{Arrivals, LocalClientError, LocalClients};
 pub(crate) use self::pace::MAX_HANDSHAKES_PER_SECOND;
 pub(crate) use self::policy::Restriction;
 pub(crate) use self::protocol::{Protocol, read_proxy_header};
+#[cfg(feature = "redis")]
+pub(crate) use self::redis_door::{RedisConnection, ServeRedis};
 pub(crate) use self::root_socket::RootSocket;
 pub(crate) use self::router::{ProtocolRouter, max_foreign_connections};
 pub(crate) use self::tls::Tls;

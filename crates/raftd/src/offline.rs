@@ -12,9 +12,9 @@ mod verify;
 
 use std::path::Path;
 
-use kv_store::{KvStore, Stamp};
+use kv_service::KvMachine;
 use raft_core::{Entry, LogIndex, Payload};
-use raft_node::SnapshotWorker;
+use raft_node::{SnapshotWorker, StateMachine};
 use raft_storage::{Contents, FsDisk, read_log};
 
 use self::flags::Tool;
@@ -34,13 +34,13 @@ pub(crate) fn run(tool: &Tool) -> Result<(), RunError> {
 }
 
 /// Applies an entry as the running node did.
-fn apply_entry(store: &mut KvStore, Entry { position, stamp, payload }: &Entry) {
+fn apply_entry(machine: &mut KvMachine, Entry { position, stamp, payload }: &Entry) {
     match payload {
         Payload::Command(command) => {
             // A command that the store rejects was rejected then, too, and changed nothing.
-            let _ = store.apply(position.index.0, Stamp(stamp.0), command);
+            let _ = machine.apply(position.index, *stamp, command);
         }
-        Payload::Configuration(configuration) => store.raise_feature_level(configuration.feature_level()),
+        Payload::Configuration(configuration) => machine.raise_feature_level(configuration.feature_level()),
         Payload::Noop => {}
     }
 }

@@ -32,12 +32,10 @@ const NO_LEADER: &[u8] = b"-LOADING raftd has no leader yet; check that a majori
 const BELOW_LEVEL: &[u8] =
     b"-LOADING Redis clients need feature level 5, which not all nodes allow yet; see `raftctl status`\r\n";
 
-/// A connection for the thread.
+/// A connection for the thread, with something that is dropped when it ends.
 enum Arrival {
-    /// With something that is dropped when it ends.
     Client(Stream, Caller, Box<dyn Send>),
-    Refused(Stream, &'static str),
-    Relay(Stream),
+    Relay(Stream, Box<dyn Send>),
 }
 
 /// Serves the Redis clients of one node. Its thread ends when it is stopped or dropped.
@@ -75,15 +73,15 @@ impl Gateway {
         self.pass(Arrival::Client(stream, caller, Box::new(guard))).await;
     }
 
-    /// Answers a client with this error, and closes its connection.
-    pub async fn refuse(&self, stream: Stream, error: &'static str) {
-        self.pass(Arrival::Refused(stream, error)).await;
+    /// Answers a client with this error, and closes its connection. That takes up to a second, on the caller's runtime.
+    pub async fn refuse(stream: Stream, error: &str) {
+        connection::finish(stream, format!("-{error}\r\n").as_bytes()).await;
     }
 
     /// Serves the link of a follower, which begins with [`RELAY_MAGIC`](crate::RELAY_MAGIC). It must come from a peer, because
     /// it vouches for the users of its clients.
-    pub async fn serve_relay(&self, stream: Stream) {
-        self.pass(Arrival::Relay(stream)).await;
+    pub async fn serve_relay(&self, stream: Stream, guard: impl Send + 'static) {
+        self.pass(Arrival::Relay(stream, Box::new(guard))).await;
     }
 
     async fn pass(&self, arrival: Arrival) {
@@ -131,7 +129,7 @@ impl<N: Node> Thread<N> {
     }
 
     fn accept(&self, arrival: Arrival) {
-        let (Arrival::Client(stream, ..) | Arrival::Refused(stream, _) | Arrival::Relay(stream)) = &arrival;
+        let (Arrival::Client(stream, ..) | Arrival::Relay(stream, _)) = &arrival;
         if stream.socket().move_to_current_runtime().is_err() {
             return;
         }
@@ -143,8 +141,7 @@ impl<N: Node> Thread<N> {
                     None if view.borrow().route == Route::BelowLevel => connection::finish(stream, BELOW_LEVEL).await,
                     None => connection::finish(stream, NO_LEADER).await,
                 },
-                Arrival::Refused(stream, error) => connection::finish(stream, format!("-{error}\r\n").as_bytes()).await,
-                Arrival::Relay(stream) => match leader::serve(stream, &switch, view).await {
+                Arrival::Relay(stream, _guard) => match leader::serve(stream, &switch, view).await {
                     Err(error) if error.kind() == io::ErrorKind::InvalidData => {
                         warn!("closed a relay of Redis clients: {error}")
                     }

@@ -32,8 +32,20 @@ pub struct State {
     last_effort: usize,
 }
 
+/// A clone has no writer.
+impl Clone for State {
+    fn clone(&self) -> Self {
+        Self {
+            tree: self.tree.clone(),
+            progress: self.progress,
+            unfinished: self.unfinished.clone(),
+            ..Self::default()
+        }
+    }
+}
+
 /// A batch whose last part is still to come.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Unfinished {
     /// The map with the changes so far.
     tree: Tree,

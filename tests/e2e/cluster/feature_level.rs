@@ -31,13 +31,13 @@ fn one_member_can_hold_the_feature_level() {
         found.find(wanted).unwrap_or_else(|| panic!("{}", feature_level()))
     };
     cluster.leader();
-    let by_node_2 = json!({"level": 0, "supported": 4, "blocked_by": [{"id": 2, "reason": "held"}]});
+    let by_node_2 = json!({"level": 0, "supported": 5, "blocked_by": [{"id": 2, "reason": "held"}]});
     wait_for(&|level| *level == by_node_2);
     let text = ctl.clone().with("--output", "text").run(&["status"]).text();
-    assert!(text.contains("features level 0; level 4 is waiting for node 2 (held)\n"), "{text}");
+    assert!(text.contains("features level 0; level 5 is waiting for node 2 (held)\n"), "{text}");
 
     restart_with(&mut cluster, 2, &[]);
-    wait_for(&|level| *level == json!({"level": 4, "supported": 4, "blocked_by": []}));
+    wait_for(&|level| *level == json!({"level": 5, "supported": 5, "blocked_by": []}));
 
     // Levels never fall.
     restart_with(&mut cluster, 2, &held);

@@ -105,6 +105,12 @@ impl Auth {
         if self.is_enabled() { self.index.check_write(sender, write, leases) } else { Ok(()) }
     }
 
+    /// Whether `identity` may write every possible one of these keys now.
+    #[doc(hidden)]
+    pub fn may_write(&self, identity: Identity, keys: &Keys) -> bool {
+        !self.is_enabled() || self.index.check_write_of(identity, keys).is_ok()
+    }
+
     /// The keys that `identity` may read, in order.
     #[doc(hidden)]
     pub fn readable(&self, identity: Identity) -> Vec<Keys> {

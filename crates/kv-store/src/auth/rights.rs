@@ -89,6 +89,10 @@ impl Index {
         Some(Spans::of(of_roles.iter()).keys().collect())
     }
 
+    pub(super) fn check_write_of(&self, identity: Identity, keys: &Keys) -> Result<(), Denial> {
+        self.limited(identity)?.map_or(Ok(()), |rights| rights.write.keys(keys.borrowed()))
+    }
+
     pub(super) fn check_write(&self, sender: Identity, wanted: &impl Accesses, leases: &Leases) -> Result<(), Denial> {
         let Some(Rights { read, write, .. }) = self.limited(sender)? else { return Ok(()) };
         wanted.check_each(&mut |access| match access {

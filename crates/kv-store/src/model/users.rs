@@ -10,7 +10,7 @@ use super::{Keys, Permission};
 pub const ROOT: &str = "root";
 
 /// The sender of a request, as a server has authenticated it. A user that is deleted and created again has another one.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Identity {
     pub(crate) user: u64,
     pub(crate) password: u64,

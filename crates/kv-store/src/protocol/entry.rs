@@ -6,6 +6,7 @@
 //! | 2 | a [`ClusterCommand`] in postcard; it has no session, and is never retried |
 //! | 3 | the sender, as two varints: the ID of the user, and the number of the password that it gave or 0. Then an action |
 //! | 5 | a [`RosterChange`] that a node proposes, in postcard; it has no session either |
+//! | 64 and above | never an entry of the store: these are left to the rest of a larger state machine |
 //!
 //! | first byte of an action | what follows |
 //! |---|---|

@@ -17,6 +17,7 @@
 //!
 //! | item | how many |
 //! |---|---|
+//! | block of the `annex` | any number, and mostly none |
 //! | head: version, index, time, revision, hash, limits, counts, the recent hashes, users and roles | 1 |
 //! | session, followed by its kept replies | as the head counts |
 //! | lease | as the head counts |
@@ -27,6 +28,7 @@
 //! Each item is checked against those before it, and no memory is allocated for announced numbers alone; at the
 //! end the checksum must be that of the bytes, and the state hash of the restored keys (rule 10) that of the head.
 
+mod annex;
 mod contents;
 mod fields;
 mod layout;
@@ -264,4 +266,10 @@ pub enum Damage {
     /// The roster cannot be read.
     #[error("the roster of the members cannot be read")]
     Roster,
+    /// Over the limit.
+    #[error("a block before the head has {size_bytes} bytes")]
+    AnnexSize {
+        /// Its size.
+        size_bytes: u32,
+    },
 }

@@ -7,7 +7,7 @@ use xxhash_rust::xxh3::Xxh3;
 
 use super::fields::Stop;
 use super::layout::{Head, KeyItem, LeaseItem, ReplyItem, SessionItem, decode_checksum, decode_version};
-use super::{Damage, SnapshotError};
+use super::{Damage, SnapshotError, annex};
 use crate::auth::Auth;
 use crate::compaction::Timeline;
 use crate::encoding::Reader;
@@ -43,6 +43,12 @@ impl SnapshotCheck {
     /// As [`RestoringStore::push`].
     pub fn push(&mut self, chunk: &[u8]) -> Result<(), SnapshotError> {
         self.0.push(chunk)
+    }
+
+    /// As [`RestoringStore::push_with_annex`].
+    #[doc(hidden)]
+    pub fn push_with_annex(&mut self, chunk: &[u8], annex: &mut dyn FnMut(&[u8])) -> Result<(), SnapshotError> {
+        self.0.push_with_annex(chunk, annex)
     }
 
     /// The index that the snapshot's store has applied, once the snapshot is complete.
@@ -187,15 +193,21 @@ impl RestoringStore {
     /// # Errors
     /// Whatever the bytes, a [`SnapshotError`] and never a panic; and that error again from then on.
     pub fn push(&mut self, chunk: &[u8]) -> Result<(), SnapshotError> {
+        self.push_with_annex(chunk, &mut |_| {})
+    }
+
+    /// The same for a larger state machine: `annex` is called with each of its blocks.
+    #[doc(hidden)]
+    pub fn push_with_annex(&mut self, chunk: &[u8], annex: &mut dyn FnMut(&[u8])) -> Result<(), SnapshotError> {
         if let Stage::Failed(error) = &self.stage {
             return Err(error.clone());
         }
         let mut pending = std::mem::take(&mut self.pending);
         let taken = if pending.is_empty() {
-            self.take_items(chunk).map(|rest| pending.extend_from_slice(rest))
+            self.take_items(chunk, annex).map(|rest| pending.extend_from_slice(rest))
         } else {
             pending.extend_from_slice(chunk);
-            self.take_items(&pending).map(<[u8]>::len).map(|left| drop(pending.drain(..pending.len() - left)))
+            self.take_items(&pending, annex).map(<[u8]>::len).map(|left| drop(pending.drain(..pending.len() - left)))
         };
         self.pending = pending;
         taken.inspect_err(|error| self.stage = Stage::Failed(error.clone()))
@@ -216,12 +228,12 @@ impl RestoringStore {
     }
 
     /// Reads all complete items, and returns the rest.
-    fn take_items<'a>(&mut self, bytes: &'a [u8]) -> Result<&'a [u8], SnapshotError> {
+    fn take_items<'a>(&mut self, bytes: &'a [u8], annex: &mut dyn FnMut(&[u8])) -> Result<&'a [u8], SnapshotError> {
         let (mut rest, before) = (bytes, self.offset);
         while !rest.is_empty() {
             let mut reader = Reader { rest };
             let (taken, _) = bytes.split_at(bytes.len() - rest.len());
-            match self.take_item(&mut reader, taken) {
+            match self.take_item(&mut reader, taken, annex) {
                 Ok(()) => {}
                 Err(Stop::NeedsMore) => break,
                 Err(Stop::Damaged(what)) => return Err(SnapshotError::Damaged { offset: self.offset, what }),
@@ -237,10 +249,15 @@ impl RestoringStore {
     }
 
     /// Reads the next item; `taken` are those before it that are not in the checksum yet.
-    fn take_item(&mut self, reader: &mut Reader<'_>, taken: &[u8]) -> Result<(), Stop> {
+    fn take_item(&mut self, reader: &mut Reader<'_>, taken: &[u8], annex: &mut dyn FnMut(&[u8])) -> Result<(), Stop> {
         match &mut self.stage {
             Stage::Head => {
-                self.stage = Stage::Contents(Box::new(Contents::begin(Head::decode(reader)?, self.limits)?));
+                match annex::take_block(reader)? {
+                    Some(block) => annex(block),
+                    None => {
+                        self.stage = Stage::Contents(Box::new(Contents::begin(Head::decode(reader)?, self.limits)?))
+                    }
+                }
                 Ok(())
             }
             Stage::Contents(contents) if contents.is_whole() => {

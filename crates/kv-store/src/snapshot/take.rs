@@ -1,10 +1,12 @@
 //! Taking a snapshot, piece by piece.
 
 use std::ops::Bound;
+use std::panic::{RefUnwindSafe, UnwindSafe};
 
 use bytes::{BufMut, Bytes};
 use xxhash_rust::xxh3::Xxh3;
 
+use super::annex::Annex;
 use super::layout::{Head, KEY_OVERHEAD_BYTES, KeyItem, encode_lease, encode_reply, encode_session, encode_version};
 use super::notes::HeadNotes;
 use crate::auth::Auth;
@@ -28,6 +30,8 @@ pub struct SnapshotCursor {
     revision: Revision,
     /// The revision before the oldest readable one.
     base: Revision,
+    /// Comes first.
+    annex: Option<Annex>,
     stage: Stage,
     /// Of all bytes so far.
     checksum: Xxh3,
@@ -167,12 +171,27 @@ impl SnapshotCursor {
         }
         let stage = Stage::Captured { rest: captured.into(), keys };
         let (revision, base) = (store.revision(), store.base());
-        Self { _view: store.open_view(), revision, base, stage, checksum: Xxh3::new() }
+        Self { _view: store.open_view(), revision, base, annex: None, stage, checksum: Xxh3::new() }
+    }
+
+    /// Puts the rest of a larger state machine before the store. `blocks` returns its next block, of about so many bytes.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_annex(
+        self,
+        blocks: impl FnMut(usize) -> Option<Vec<u8>> + Send + Sync + UnwindSafe + RefUnwindSafe + 'static,
+    ) -> Self {
+        Self { annex: Some(Annex { blocks: Box::new(blocks), rest: Bytes::new() }), ..self }
     }
 
     /// See [`crate::KvStore::snapshot_chunk`].
     pub(crate) fn next_piece(&mut self, store: &Store, budget_bytes: usize) -> Option<Bytes> {
         let budget_bytes = budget_bytes.max(1);
+        if let Some(piece) = self.annex.as_mut().and_then(|annex| annex.next_piece(budget_bytes)) {
+            self.checksum.update(&piece);
+            return Some(piece);
+        }
+        self.annex = None;
         match &mut self.stage {
             Stage::Captured { rest, keys } => {
                 let piece = rest.split_to(budget_bytes.min(rest.len()));

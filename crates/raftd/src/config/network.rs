@@ -22,7 +22,8 @@ pub(crate) struct NetworkConfig {
     pub(crate) allows_shared_ca: bool,
     pub(crate) also_listen: Vec<HostPort>,
     pub(crate) http_listen: Option<HostPort>,
-    /// `None` without `--protocols`.
+    pub(crate) redis_listen: Option<HostPort>,
+    /// `None`: all of them while users are enabled. That is the default unless only loopback addresses are served.
     pub(crate) protocols: Option<Protocols>,
     /// In lower case.
     pub(crate) allowed_hosts: Vec<String>,
@@ -36,13 +37,15 @@ pub(crate) struct Protocols {
     pub(crate) etcd: bool,
     /// The HTTP API, and the data browser that uses it.
     pub(crate) kv: bool,
+    pub(crate) redis: bool,
 }
 
 impl Protocols {
-    pub(crate) const ALL: Self = Self { view: true, etcd: true, kv: true };
+    pub(crate) const ALL: Self = Self { view: true, etcd: true, kv: true, redis: true };
 
     fn of(names: &[&str]) -> Self {
-        Self { view: names.contains(&"view"), etcd: names.contains(&"etcd"), kv: names.contains(&"kv") }
+        let [view, etcd, kv, redis] = ["view", "etcd", "kv", "redis"].map(|name| names.contains(&name));
+        Self { view, etcd, kv, redis }
     }
 }
 
@@ -80,6 +83,7 @@ impl NetworkConfig {
         let client_files = files(&settings.cert_file, &settings.key_file, &settings.trusted_ca_file);
         let peer_files = files(&settings.peer_cert_file, &settings.peer_key_file, &settings.peer_trusted_ca_file);
         let default_mode = |files: &Option<Files>| if files.is_some() { TlsMode::Require } else { TlsMode::Off };
+        let is_local = settings.most_exposed().is_loopback() && settings.trusted_proxies.is_empty();
         Self {
             client_tls: settings.client_tls.unwrap_or(default_mode(&client_files)),
             client_files,
@@ -90,7 +94,8 @@ impl NetworkConfig {
             allows_shared_ca: settings.allow_shared_ca,
             also_listen: settings.also_listen.clone(),
             http_listen: settings.http_listen.clone(),
-            protocols: settings.protocols.as_deref().map(Protocols::of),
+            redis_listen: settings.redis_listen.clone(),
+            protocols: settings.protocols.as_deref().map(Protocols::of).or(is_local.then_some(Protocols::ALL)),
             allowed_hosts: settings.allowed_hosts.clone(),
             trusted_proxies: settings.trusted_proxies.clone(),
         }

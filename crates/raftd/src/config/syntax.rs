@@ -249,7 +249,7 @@ pub(super) const PEER_TLS_MODE: Syntax<TlsMode> = word("accept|dial|require", |t
 });
 
 pub(super) const PROTOCOLS: Syntax<Vec<&'static str>> = list("NAME,..", |text| {
-    parse_list(text, |name| one_of(["view", "etcd", "kv", "none"], name, "view, etcd, kv or none"))
+    parse_list(text, |name| one_of(["view", "etcd", "kv", "redis", "none"], name, "view, etcd, kv, redis or none"))
 });
 
 pub(super) const TLS12_CIPHERS: Syntax<Vec<&'static str>> = list("NAME,..", |text| {

@@ -131,7 +131,7 @@ settings! {
 
     /// Additional address for probes and metrics, on which TLS is optional
     http_listen: Option<HostPort> = "http-listen", FIXED_LISTEN_ADDRESS, Optional;
-    /// What the port serves besides native clients, probes and metrics: view, etcd, kv, or none
+    /// What the port serves besides native clients, probes and metrics: view, etcd, kv, redis, or none
     protocols: Option<Vec<&'static str>> = "protocols", PROTOCOLS, Optional;
     /// Host names that HTTP requests may use besides the advertised ones; * for any
     allowed_hosts: Vec<String> = "allowed-hosts", HOST_NAMES, Optional;
@@ -160,4 +160,13 @@ settings! {
     /// Log reads and writes that take this long; 0ms turns that off
     slow_request_threshold: Duration =
         "slow-request-threshold", DURATION in Duration::ZERO..=Duration::from_secs(3_600), Default("250ms");
+
+    /// Additional address for Redis clients alone, served whatever --protocols says
+    redis_listen: Option<HostPort> = "redis-listen", FIXED_LISTEN_ADDRESS, Optional;
+    /// Maximum size of the data of Redis clients, 0 for unlimited, by default a share of --memory; the leader's value applies
+    redis_quota: Option<u64> = "redis-quota", SIZE in 0..=PIB, Optional;
+    /// Push an element back if the reply to its blocking pop may be lost, which is the default; the leader's value applies
+    redis_receipts: Option<bool> = "redis-receipts", SWITCH, Optional;
+    /// Name under which Sentinel's commands report the leader, by default mymaster
+    redis_master_name: Option<String> = "redis-master-name", MEMBER_NAME, Optional;
 }

@@ -144,8 +144,7 @@ impl Routes {
             .map(ToString::to_string)
             .chain(network.allowed_hosts.clone())
             .collect();
-        let is_local = config.settings().most_exposed().is_loopback() && network.trusted_proxies.is_empty();
-        let protocols = network.protocols.or(is_local.then_some(Protocols::ALL));
+        let protocols = network.protocols;
         let observer = config.settings().etcd_metrics.then(|| monitor.serve_etcd_metrics());
         let etcd = local_clients.etcd_gateway().serving(config.data_dir().to_owned(), observer);
         let (rejections, clients, kv) = (RejectionLog::default(), Arc::default(), kv::Api::new(local_clients.clone()));

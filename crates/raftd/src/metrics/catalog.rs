@@ -37,8 +37,7 @@ pub(super) fn all(
         peers(&mut all, node);
         limits.extend(&node.metrics.limits);
         let max_http = max_foreign_connections(node.limit("clients").bound as usize);
-        limits
-            .push(Limit::new("http_connections", max_http).with_use(counts.http.plaintext() + counts.http.encrypted()));
+        limits.push(Limit::new("http_connections", max_http).with_use(counts.foreign()));
     }
     limits.push(Limit::new("tls_handshakes_per_second", MAX_HANDSHAKES_PER_SECOND));
     connections(&mut all, counts, tls);

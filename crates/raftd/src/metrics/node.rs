@@ -24,6 +24,8 @@ pub(super) struct NodeSample {
     pub(super) keys: usize,
     pub(super) quota_bytes: Option<u64>,
     pub(super) memory: NodeMemory,
+    pub(super) redis_bytes: u64,
+    pub(super) redis_epoch: u64,
     pub(super) revision: u64,
     pub(super) oldest_revision: u64,
     /// The members' addresses for clients; for peers, of those that this node has not met.
@@ -41,7 +43,9 @@ impl NodeSample {
             let addresses =
                 status.members.iter().map(|member| replica.client_address(member.id).unwrap_or(&member.address));
             let (mut memory, of_store) = (NodeMemory::default(), store.memory_use());
-            (memory.key_bytes, memory.history_bytes) = (of_store.key_bytes, of_store.history_bytes);
+            let (redis_bytes, redis_epoch) =
+                (replica.machine().redis().tree().size_bytes(), replica.machine().redis().progress().epoch);
+            (memory.key_bytes, memory.history_bytes) = (of_store.key_bytes + redis_bytes, of_store.history_bytes);
             memory.log_bytes = status.log_bytes as u64;
             Self {
                 member_addresses: addresses.map(str::to_owned).collect(),
@@ -56,6 +60,8 @@ impl NodeSample {
                 keys: store.key_count(),
                 quota_bytes: store.quota_bytes(),
                 memory,
+                redis_bytes,
+                redis_epoch,
                 revision: store.revision().0,
                 oldest_revision: store.oldest_revision().0,
             }

@@ -11,7 +11,18 @@ pub(crate) struct ConnectionCounts {
     pub(crate) peers: OpenConnections,
     /// Without those that are served nothing but probes.
     pub(crate) http: OpenConnections,
+    /// Those of this node's own sockets, whichever node executes their commands.
+    pub(crate) redis: OpenConnections,
+    /// The links over which followers pass on theirs.
+    pub(crate) relays: OpenConnections,
     pub(crate) failed_tls_handshakes: AtomicU64,
+}
+
+impl ConnectionCounts {
+    /// The clients of other protocols than the native one, which share a limit.
+    pub(crate) fn foreign(&self) -> usize {
+        self.http.total() + self.redis.total()
+    }
 }
 
 /// The open connections of one kind.
@@ -28,6 +39,10 @@ impl OpenConnections {
 
     pub(crate) fn encrypted(&self) -> usize {
         self.encrypted.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn total(&self) -> usize {
+        self.plaintext() + self.encrypted()
     }
 
     pub(super) fn count(&self, is_encrypted: bool) -> Counted {

@@ -96,8 +96,8 @@ impl LocalClients {
         Ok(builder.timeout(timeout).one_shot().build()?)
     }
 
-    /// Creates a client for a connection of the HTTP API.
-    pub(crate) fn for_http(
+    /// Creates a client for a connection of the HTTP API, or for the login of a Redis client.
+    pub(crate) fn for_caller(
         &self,
         caller: &Caller,
         credentials: Option<Credentials>,

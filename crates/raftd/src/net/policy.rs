@@ -33,18 +33,20 @@ pub(super) fn admit(config: &NetworkConfig, proof: Proof, role: &Role) -> Result
         (Proof::Plaintext, Some(_)) => Err(HandshakeRefusal::TlsRequired),
         (Proof::Anonymous | Proof::ClientCertificate, Some(_)) => Err(HandshakeRefusal::CertificateRequired),
     };
-    // The commands that a peer forwards are not checked again, so no client's certificate will do.
-    let as_peer = match proof {
-        Proof::PeerCertificate => Ok(()),
-        Proof::Plaintext if config.peer_tls < TlsMode::Require => Ok(()),
-        Proof::Plaintext | Proof::Anonymous | Proof::ClientCertificate => {
-            Err(HandshakeRefusal::PeerCertificateRequired)
-        }
-    };
+    let as_peer = if may_be_peer(config, proof) { Ok(()) } else { Err(HandshakeRefusal::PeerCertificateRequired) };
     match role {
         Role::Client => as_client,
         Role::Peer(_) => as_peer,
         Role::Inquiry => as_client.or(as_peer),
+    }
+}
+
+/// What a peer forwards or relays is not checked again, so no client's certificate will do.
+pub(super) fn may_be_peer(config: &NetworkConfig, proof: Proof) -> bool {
+    match proof {
+        Proof::PeerCertificate => true,
+        Proof::Plaintext => config.peer_tls < TlsMode::Require,
+        Proof::Anonymous | Proof::ClientCertificate => false,
     }
 }
 

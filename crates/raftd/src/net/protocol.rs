@@ -18,11 +18,13 @@ pub(crate) enum Protocol {
     Http1,
     Http2,
     Redis,
+    /// A follower that passes on the connections of its Redis clients.
+    Relay,
     Proxy,
 }
 
 /// No entry begins with another.
-const BEGINNINGS: [(&[u8], Protocol); 15] = [
+const BEGINNINGS: [(&[u8], Protocol); 16] = [
     (b"\x16\x03", Protocol::Tls),
     (b"PRI ", Protocol::Http2),
     (b"GET ", Protocol::Http1),
@@ -36,6 +38,7 @@ const BEGINNINGS: [(&[u8], Protocol); 15] = [
     (b"TRACE ", Protocol::Http1),
     (b"*", Protocol::Redis),
     (b"PING", Protocol::Redis),
+    (b"RELAY 1\n", Protocol::Relay),
     (b"PROXY ", Protocol::Proxy),
     (b"\r\n\r\n\0", Protocol::Proxy),
 ];

@@ -2,7 +2,8 @@
 //!
 //! ```text
 //! accepted ─▶ [PROXY header] ─▶ [TLS] ─┬─ native ─▶ the node's event loop
-//!                                      └─ HTTP ───▶ the HTTP threads
+//!                                      ├─ HTTP ───▶ the HTTP threads
+//!                                      └─ Redis ──▶ the thread for Redis clients
 //! ```
 //!
 //! Everything left of the fork runs on the thread that accepts connections.
@@ -25,6 +26,7 @@ use super::http_threads::{HttpConnection, HttpThreads, ServeHttp};
 use super::pace::Pacer;
 use super::policy::{self, Proof, Restriction};
 use super::protocol::{Protocol, read_proxy_header};
+use super::redis_door::{self, MAX_RELAYS, RedisConnection, ServeRedis, TOO_MANY};
 use super::tls::Tls;
 use crate::config::{HostPort, NetworkConfig, TlsMode};
 
@@ -38,6 +40,10 @@ pub(crate) struct ProtocolRouter {
     counts: Arc<ConnectionCounts>,
     http_threads: HttpThreads,
     serve_http: ServeHttp,
+    /// `None` in a program that is built without the feature `redis`.
+    pub(crate) serve_redis: Option<ServeRedis>,
+    /// What `--redis-listen` is bound to.
+    redis_address: Option<SocketAddr>,
 }
 
 /// How many of the slots for clients other protocols may take. The rest is kept for native clients.
@@ -61,11 +67,13 @@ impl ProtocolRouter {
             counts,
             http_threads,
             serve_http,
+            serve_redis: None,
+            redis_address: None,
         }
     }
 
     /// Returns the network of a node behind this router. May block on a name server.
-    pub(crate) fn into_network(self) -> Result<Network, StartError> {
+    pub(crate) fn into_network(mut self) -> Result<Network, StartError> {
         let mut network = Network::default();
         let listen = |address: &HostPort| {
             let address = address.to_string();
@@ -73,6 +81,9 @@ impl ProtocolRouter {
         };
         network.router_listener = self.config.http_listen.as_ref().map(listen).transpose()?;
         network.client_listeners = self.config.also_listen.iter().map(listen).collect::<Result<_, _>>()?;
+        let for_redis = self.config.redis_listen.as_ref().map(listen).transpose()?;
+        self.redis_address = for_redis.as_ref().and_then(|socket| socket.local_addr().ok());
+        network.client_listeners.extend(for_redis);
         let dialing = self.tls.peers.clone().filter(|_| self.config.peer_tls >= TlsMode::Dial);
         network.peer_encryption = dialing.map(|context| Arc::new(context) as Arc<dyn Encryption>);
         network.authenticates_peers = self.config.peer_tls == TlsMode::Require;
@@ -90,7 +101,11 @@ impl ProtocolRouter {
         }
         let from = *from;
         let (mut caller, mut proof) = (Caller::at(from), Proof::Plaintext);
-        if Protocol::detect(&mut stream).await? == Protocol::Tls {
+        // Pools open connections long before their first command, so on Redis' own port no byte is awaited without need.
+        let is_redis_port = self
+            .redis_address
+            .is_some_and(|bound| stream.socket().local_address().is_some_and(|at| redis_door::is_at(at, bound)));
+        if (!is_redis_port || self.tls.clients.is_some()) && Protocol::detect(&mut stream).await? == Protocol::Tls {
             let (accepted, proven) = self.accept_tls(stream, from).await.map_err(|error| {
                 self.counts.failed_tls_handshakes.fetch_add(1, Ordering::Relaxed);
                 io::Error::new(error.kind(), format!("TLS handshake failed: {error}"))
@@ -99,7 +114,7 @@ impl ProtocolRouter {
             caller.user = accepted.common_name.filter(|_| proven == Proof::ClientCertificate);
             (stream, proof) = (accepted.stream, proven);
         }
-        match Protocol::detect(&mut stream).await? {
+        match if is_redis_port { Protocol::Redis } else { Protocol::detect(&mut stream).await? } {
             Protocol::Native | Protocol::Tls => Ok(Routed::Native(stream, self.gate(caller, proof))),
             protocol @ (Protocol::Http1 | Protocol::Http2) => {
                 let is_http_listen = serves == Serves { clients: false, peers: false };
@@ -110,11 +125,34 @@ impl ProtocolRouter {
                 self.pass_to_http_thread(connection, &slots).await;
                 Ok(Routed::Done)
             }
+            Protocol::Redis if !serves.clients => {
+                self.pass_to_redis(RedisConnection::Refused(
+                    stream,
+                    "ERR Redis is served on the address for clients only",
+                ))
+                .await
+            }
             Protocol::Redis => {
-                stream
-                    .write_all(b"-ERR this is raftd, which does not speak the Redis protocol; use raftctl\r\n")
-                    .await?;
-                stream.shutdown().await.map(|()| Routed::Done)
+                let admitted = redis_door::admit(&self.config, proof, is_redis_port);
+                let slot = self.has_foreign_room(&slots).then(|| slots.take()).flatten();
+                let connection = match admitted.and_then(|needs_users| Ok((needs_users, slot.ok_or(TOO_MANY)?))) {
+                    Ok((needs_users, slot)) => {
+                        let guard = Box::new((slot, self.counts.redis.count(caller.is_encrypted)));
+                        RedisConnection::Client { stream, caller, needs_users, guard }
+                    }
+                    Err(error) => RedisConnection::Refused(stream, error),
+                };
+                self.pass_to_redis(connection).await
+            }
+            Protocol::Relay if !serves.peers || !policy::may_be_peer(&self.config, proof) => {
+                Ok(Routed::Rejected(from, "it wants to relay Redis clients, and is not a peer".to_owned()))
+            }
+            Protocol::Relay if self.counts.relays.total() >= MAX_RELAYS => {
+                Ok(Routed::Rejected(from, format!("it wants to relay Redis clients, and {MAX_RELAYS} others do")))
+            }
+            Protocol::Relay => {
+                let guard = Box::new(self.counts.relays.count(caller.is_encrypted));
+                self.pass_to_redis(RedisConnection::Relay(stream, guard)).await
             }
             Protocol::Proxy => {
                 Ok(Routed::Rejected(from, "it sent a PROXY header, and is not in --trusted-proxies".to_owned()))
@@ -149,9 +187,24 @@ impl ProtocolRouter {
         })
     }
 
+    fn has_foreign_room(&self, slots: &ClientSlots) -> bool {
+        self.counts.foreign() < max_foreign_connections(slots.limit())
+    }
+
+    async fn pass_to_redis(&self, connection: RedisConnection) -> io::Result<Routed> {
+        match (&self.serve_redis, connection) {
+            (Some(serve), connection) => serve(connection).await,
+            (None, RedisConnection::Client { mut stream, .. } | RedisConnection::Refused(mut stream, _)) => {
+                stream.write_all(b"-ERR this raftd is built without the feature `redis`\r\n").await?;
+                stream.shutdown().await?;
+            }
+            (None, RedisConnection::Relay(..)) => {}
+        }
+        Ok(Routed::Done)
+    }
+
     async fn pass_to_http_thread(&self, mut connection: HttpConnection, slots: &ClientSlots) {
-        let http = &self.counts.http;
-        let has_room = http.plaintext() + http.encrypted() < max_foreign_connections(slots.limit());
+        let (http, has_room) = (&self.counts.http, self.has_foreign_room(slots));
         let slot = if has_room && connection.probes_only.is_none() { slots.take() } else { None };
         let slot = slot.map(|slot| (slot, http.count(connection.caller.is_encrypted)));
         let is_restricted = slot.is_none();

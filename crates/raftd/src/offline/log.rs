@@ -59,7 +59,10 @@ impl fmt::Display for EntryLine<'_> {
         write!(f, "index={} term={} stamp={} kind=", position.index, position.term, stamp.0)?;
         match payload {
             Payload::Noop => f.write_str("noop"),
-            Payload::Command(bytes) => write!(f, "command {}", EntryText(bytes)),
+            Payload::Command(bytes) => match redis_state::Entry::decode(bytes) {
+                Some(entry) => write!(f, "command {entry}"),
+                None => write!(f, "command {}", EntryText(bytes)),
+            },
             Payload::Configuration(configuration) => {
                 write!(f, "configuration {configuration} {}", Members(configuration))
             }

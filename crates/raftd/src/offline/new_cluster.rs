@@ -5,17 +5,19 @@
 //! only one has the state, so the others are added later (docs/internals/adr/0003).
 //!
 //! Clients of the old cluster may have seen changes after this state. So revisions and lease IDs continue far beyond
-//! any that they can know ([`KvStore::begin_new_history`]). That needs a feature level above 0: the cluster starts at
+//! any that they can know ([`kv_store::KvStore::begin_new_history`]). That needs a feature level above 0: the cluster starts at
 //! the highest one that this program supports.
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use kv_store::{KvStore, Revision};
+use kv_service::KvMachine;
+use kv_store::Revision;
 use raft_core::{
     ClusterId, ClusterTime, Configuration, HardState, LogIndex, LogPosition, Member, NodeId, Snapshot, Term, Write,
     WriteNumber,
 };
+use raft_node::StateMachine;
 use raft_storage::{Formation, FsDisk, OpenError, Options, SnapshotError, Snapshots, Storage, WriteError};
 
 use super::output::Progress;
@@ -54,9 +56,9 @@ impl FirstNode {
 
     /// Creates the data directory. The formation record is completed last, so that no server starts on an interrupted
     /// restore.
-    pub(crate) fn create(&self, store: &mut KvStore, index: LogIndex) -> Result<ClusterId, RunError> {
-        store.raise_feature_level(kv_store::FEATURE_LEVEL);
-        store.begin_new_history();
+    pub(crate) fn create(&self, machine: &mut KvMachine, index: LogIndex) -> Result<ClusterId, RunError> {
+        machine.raise_feature_level(kv_store::FEATURE_LEVEL);
+        machine.begin_new_history();
         let disk = FsDisk::open(&self.directory)?;
         // Again, under the lock: another restore may have been faster.
         check_empty(&self.directory)?;
@@ -65,11 +67,11 @@ impl FirstNode {
         let (mut storage, _) = Storage::open(disk.clone(), options)?;
         let identity = storage.identity();
         let member = Member { disk: identity.disk, address: self.address.clone() };
-        let configuration = Configuration::of_voters([(self.id, member)]).with_feature_level(store.feature_level());
+        let configuration = Configuration::of_voters([(self.id, member)]).with_feature_level(machine.feature_level());
         let formation = |formed| Formation { cluster, configuration: configuration.clone(), formed };
         let snapshot = Snapshot {
             last: LogPosition::new(TERM, index.max(LogIndex(1))),
-            stamp: ClusterTime(store.latest_stamp().0),
+            stamp: ClusterTime(machine.store().latest_stamp().0),
             configuration: configuration.clone(),
             // No entry has changed the configuration of the formation record.
             configuration_index: LogIndex(0),
@@ -85,7 +87,7 @@ impl FirstNode {
         storage.append(&[write]).map_err(unwritten)?;
         // From here on, releases of a lower feature level reject the directory.
         storage.write_formation(formation(false)).map_err(unwritten)?;
-        write_state(&mut Snapshots::new(disk, identity), &snapshot, store).map_err(OpenError::from)?;
+        write_state(&mut Snapshots::new(disk, identity), &snapshot, machine).map_err(OpenError::from)?;
         storage.write_formation(formation(true)).map_err(unwritten)?;
         Ok(cluster)
     }
@@ -106,12 +108,16 @@ fn unwritten(error: WriteError) -> RunError {
     OpenError::from(error).into()
 }
 
-fn write_state(files: &mut Snapshots<FsDisk>, snapshot: &Snapshot, store: &KvStore) -> Result<u64, SnapshotError> {
+fn write_state(
+    files: &mut Snapshots<FsDisk>,
+    snapshot: &Snapshot,
+    machine: &mut KvMachine,
+) -> Result<u64, SnapshotError> {
     let mut progress = Progress::begin();
     let mut written_bytes = 0;
     let mut writer = files.begin(snapshot)?;
-    let mut cursor = store.begin_snapshot();
-    while let Some(chunk) = store.snapshot_chunk(&mut cursor, CHUNK_BYTES) {
+    let mut cursor = machine.begin_snapshot();
+    while let Some(chunk) = machine.snapshot_chunk(&mut cursor, CHUNK_BYTES) {
         writer.append(&chunk)?;
         written_bytes += chunk.len() as u64;
         progress.report(format_args!("writing the state: {} MiB", written_bytes >> 20));
@@ -140,7 +146,9 @@ fn check_empty(directory: &Path) -> Result<(), RunError> {
 }
 
 /// Returns a summary of a state.
-pub(crate) fn summary(store: &KvStore) -> String {
+pub(crate) fn summary(machine: &KvMachine) -> String {
+    let (store, redis) = (machine.store(), machine.redis());
     let (Revision(revision), keys, hash) = (store.revision(), store.key_count(), store.state_hash());
-    format!("revision={revision} keys={keys} hash={hash}")
+    let of_redis = format!(" redis_bytes={} redis_hash={:032x}", redis.tree().size_bytes(), redis.tree().hash());
+    format!("revision={revision} keys={keys} hash={hash}{}", if redis.progress().epoch > 0 { &of_redis } else { "" })
 }

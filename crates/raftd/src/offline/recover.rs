@@ -14,9 +14,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use kv_service::KvMachine;
-use kv_store::KvStore;
 use raft_core::{ClusterId, Configuration, Entry, LogPosition, NodeId, Payload, Snapshot, Term};
-use raft_node::{RestoreFailure, restore_machine};
+use raft_node::{RestoreFailure, StateMachine, restore_machine};
 use raft_storage::{FsDisk, Snapshots, Survey, survey};
 
 use self::merge::{Base, MergedLog, merge};
@@ -55,10 +54,10 @@ pub(super) fn run(request: &AllRecoverFlags) -> Result<(), RunError> {
     match node {
         None => to_stdout(|output| report::write_next_steps(output, request, &found, &best)),
         Some(node) => {
-            let cluster = node.create(&mut best.store, best.last.index)?;
+            let cluster = node.create(&mut best.machine, best.last.index)?;
             to_stdout(|output| {
                 writeln!(output, "\ncreated cluster {cluster} with this state; the old directories are unchanged")?;
-                writeln!(output, "{}", summary(&best.store))?;
+                writeln!(output, "{}", summary(&best.machine))?;
                 write!(output, "{}", node.next_steps())
             })
         }
@@ -122,30 +121,29 @@ struct Recovered<'a> {
 /// The state at the end of a log.
 struct State {
     last: LogPosition,
-    store: KvStore,
+    machine: KvMachine,
     /// The latest known configuration.
     configuration: Configuration,
 }
 
 impl<'a> Recovered<'a> {
     /// Also returns the state at the base.
-    fn from_all(directories: &'a [Surveyed<'a>]) -> (Self, KvStore) {
+    fn from_all(directories: &'a [Surveyed<'a>]) -> (Self, KvMachine) {
         let formations = directories.iter().filter_map(|directory| directory.found.formation.as_ref());
         let most = formations.max_by_key(|formation| formation.configuration.voters().count());
         let configuration = most.map(|formation| formation.configuration.clone()).unwrap_or_default();
-        let (snapshot_of, base, store) = match latest_snapshot(directories) {
-            None => (None, Base { last: LogPosition::ORIGIN, configuration }, KvStore::default()),
-            Some((node, Snapshot { last, configuration, .. }, machine)) => {
-                let mut store = machine.into_store();
-                store.raise_feature_level(configuration.feature_level());
-                (Some(node), Base { last, configuration }, store)
+        let (snapshot_of, base, machine) = match latest_snapshot(directories) {
+            None => (None, Base { last: LogPosition::ORIGIN, configuration }, KvMachine::new()),
+            Some((node, Snapshot { last, configuration, .. }, mut machine)) => {
+                machine.raise_feature_level(configuration.feature_level());
+                (Some(node), Base { last, configuration }, machine)
             }
         };
         let fragments = directories.iter().flat_map(|directory| &directory.found.stretches);
         let log = merge(&base, fragments, |configuration, voter, term| {
             may_have_later(directories, configuration, voter, term)
         });
-        (Self { directories, snapshot_of, base, log }, store)
+        (Self { directories, snapshot_of, base, log }, machine)
     }
 
     /// Returns the only branch, or the chosen one. `None` if there are several and none was chosen.
@@ -166,15 +164,15 @@ impl<'a> Recovered<'a> {
     }
 
     /// Replays a branch on the state at the base.
-    fn state_after(&self, mut store: KvStore, log: &[Entry]) -> State {
+    fn state_after(&self, mut machine: KvMachine, log: &[Entry]) -> State {
         let mut configuration = &self.base.configuration;
         for entry in log {
-            apply_entry(&mut store, entry);
+            apply_entry(&mut machine, entry);
             if let Payload::Configuration(later) = &entry.payload {
                 configuration = later;
             }
         }
-        State { last: self.end_of(log), store, configuration: configuration.clone() }
+        State { last: self.end_of(log), machine, configuration: configuration.clone() }
     }
 
     /// Returns whether this state has every acknowledged write, because a majority of the voters' disks has lost

@@ -21,11 +21,13 @@ use std::path::Path;
 use bytes::Bytes;
 use kv_service::KvMachine;
 use kv_store::protocol::{Quoted, Shortened};
-use kv_store::{Found, Item, KvStore, MAX_KEYS_PER_COMMAND, Query};
+use kv_store::{Found, Item, MAX_KEYS_PER_COMMAND, Query};
 use raft_core::{LogIndex, LogPosition};
+use raft_node::StateMachine;
 use raft_storage::Contents;
 
 use super::flags::{ReplayFlags, Show};
+use super::new_cluster::summary;
 use super::output::{note, to_stdout};
 use super::{StoppedNode, apply_entry};
 use crate::exit::RunError;
@@ -68,11 +70,11 @@ fn chosen_index(to: Option<u64>, last: LogIndex) -> LogIndex {
     )
 }
 
-/// A store at a position of a log.
+/// The state at a position of a log.
 struct State<'a> {
     directory: &'a Path,
     position: LogPosition,
-    store: KvStore,
+    machine: KvMachine,
 }
 
 impl<'a> State<'a> {
@@ -90,7 +92,7 @@ impl<'a> State<'a> {
         let entries = stopped.contents.entries.into_iter().filter(|entry| entry.position.index > after);
         for entry in entries.take_while(|entry| entry.position.index <= to) {
             state.position = entry.position;
-            apply_entry(&mut state.store, &entry);
+            apply_entry(&mut state.machine, &entry);
         }
         Ok(state)
     }
@@ -100,10 +102,9 @@ impl<'a> State<'a> {
         let Contents { snapshot, base, .. } = &stopped.contents;
         match snapshot.as_ref().map(|snapshot| (snapshot.last, snapshot.configuration.feature_level())) {
             Some((last, level)) if to >= last.index => {
-                let machine: KvMachine = stopped.snapshots.restore(last).map_err(RunError::damaged)?;
-                let mut store = machine.into_store();
-                store.raise_feature_level(level);
-                Ok(Self { directory, position: last, store })
+                let mut machine: KvMachine = stopped.snapshots.restore(last).map_err(RunError::damaged)?;
+                machine.raise_feature_level(level);
+                Ok(Self { directory, position: last, machine })
             }
             Some((last, _)) if *base != LogPosition::ORIGIN => {
                 let (directory, first) = (directory.display(), last.index);
@@ -112,7 +113,7 @@ impl<'a> State<'a> {
                      or later"
                 )))
             }
-            Some(_) | None => Ok(Self { directory, position: LogPosition::ORIGIN, store: KvStore::default() }),
+            Some(_) | None => Ok(Self { directory, position: LogPosition::ORIGIN, machine: KvMachine::new() }),
         }
     }
 
@@ -126,7 +127,7 @@ impl<'a> State<'a> {
             while page.is_empty() {
                 let from = Some(next.take()?);
                 let query = Query::Scan { prefix: prefix.clone(), from, limit: PAGE_KEYS, keys_only: false };
-                if let Found::Items { items, next: after } = self.store.query(&query).found {
+                if let Found::Items { items, next: after } = self.machine.store().query(&query).found {
                     (page, next) = (items.into(), after);
                 }
             }
@@ -140,9 +141,8 @@ const PAGE_KEYS: u32 = MAX_KEYS_PER_COMMAND as u32;
 
 impl fmt::Display for State<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { position, store, directory: _ } = self;
-        write!(f, "index={} term={} revision={} ", position.index, position.term, store.revision())?;
-        write!(f, "keys={} hash={}", store.key_count(), store.state_hash())
+        let Self { position, machine, directory: _ } = self;
+        write!(f, "index={} term={} {}", position.index, position.term, summary(machine))
     }
 }
 
@@ -159,7 +159,7 @@ fn print_state(output: &mut dyn Write, state: &State<'_>, show: Option<&Show>) -
 
 fn print_value(output: &mut dyn Write, state: &State<'_>, key: &OsStr) -> io::Result<()> {
     let query = Query::Get { key: Bytes::copy_from_slice(key.as_bytes()) };
-    match state.store.query(&query).found {
+    match state.machine.store().query(&query).found {
         Found::Value(Some(item)) => writeln!(output, "found=true {}", ItemText(&item)),
         Found::Value(None) | Found::Items { .. } | Found::Leases { .. } => {
             writeln!(output, "found=false key={}", Quoted(key.as_bytes()))
@@ -183,10 +183,14 @@ fn print_difference(output: &mut dyn Write, states: [&State<'_>; 2]) -> io::Resu
         writeln!(output, "dir={number} path={} {state}", Quoted(state.directory.as_os_str().as_bytes()))?;
     }
     let [ours, theirs] = states;
-    let mut is_equal = ours.store.state_hash() == theirs.store.state_hash();
-    if ours.store.auth() != theirs.store.auth() {
+    let mut is_equal = ours.machine.store().state_hash() == theirs.machine.store().state_hash();
+    if ours.machine.store().auth() != theirs.machine.store().auth() {
         is_equal = false;
         writeln!(output, "users_and_roles=differ")?;
+    }
+    if ours.machine.redis().hash() != theirs.machine.redis().hash() {
+        is_equal = false;
+        writeln!(output, "redis=differs")?;
     }
     let pairs = Pairs { ours: ours.items(b"").peekable(), theirs: theirs.items(b"").peekable() };
     for (ours, theirs) in pairs.filter(|(ours, theirs)| ours != theirs) {

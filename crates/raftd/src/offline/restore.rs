@@ -4,9 +4,12 @@ use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
+use bytes::Bytes;
 use etcd_api::snapshot;
-use kv_store::{KvStore, Limits, RestoringStore};
+use kv_service::KvMachine;
+use kv_store::KvStore;
 use raft_core::LogIndex;
+use raft_node::{RestoreError, StateMachine};
 
 use super::flags::RestoreFlags;
 use super::new_cluster::{FirstNode, summary};
@@ -20,37 +23,34 @@ const START_BYTES: u64 = 32;
 /// Runs `raftd restore`. The whole backup is verified before anything is created.
 pub(super) fn run(flags: &RestoreFlags) -> Result<(), RunError> {
     let node = FirstNode::new(&flags.data_dir, flags.id, &flags.cluster)?;
-    let mut store = read(&flags.from)?;
-    let index = LogIndex(store.applied_index());
-    let cluster = node.create(&mut store, index)?;
-    to_stdout(|output| write!(output, "restored cluster={cluster} {}\n{}", summary(&store), node.next_steps()))
+    let mut machine = read(&flags.from)?;
+    let index = LogIndex(machine.store().applied_index());
+    let cluster = node.create(&mut machine, index)?;
+    to_stdout(|output| write!(output, "restored cluster={cluster} {}\n{}", summary(&machine), node.next_steps()))
 }
 
-fn read(path: &Path) -> Result<KvStore, RunError> {
+fn read(path: &Path) -> Result<KvMachine, RunError> {
     let shown = path.display();
     let unreadable = |error| RunError::failed_at(format!("cannot read {shown}"), error);
-    let refused = |error: kv_store::SnapshotError| {
+    let refused = |error: RestoreError| {
         RunError::damaged(format!("{shown} is not a valid backup: {error}; nothing was created. Use another backup"))
     };
     let mut file = File::open(path).map_err(unreadable)?;
     let mut start = Vec::new();
     file.by_ref().take(START_BYTES).read_to_end(&mut start).map_err(unreadable)?;
     if snapshot::is_snapshot(&start) {
-        return read_of_etcd(path, &file);
+        return read_of_etcd(path, &file).map(KvMachine::of);
     }
     let mut file = start.as_slice().chain(file);
-    let mut restoring = RestoringStore::new(Limits::default());
-    let (mut buffer, mut read_bytes) = (vec![0; READ_BYTES], 0);
+    let (mut buffer, mut read_bytes, mut failure) = (vec![0; READ_BYTES], 0, None);
     let mut progress = Progress::begin();
-    loop {
-        let count = file.read(&mut buffer).map_err(unreadable)?;
-        if count == 0 {
-            return restoring.finish().map_err(refused);
-        }
-        restoring.push(buffer.get(..count).unwrap_or_default()).map_err(refused)?;
+    let restored = KvMachine::restore(&mut std::iter::from_fn(|| {
+        let count = file.read(&mut buffer).map_err(|error| failure = Some(error)).ok().filter(|count| *count > 0)?;
         read_bytes += count as u64;
         progress.report(format_args!("reading {shown}: {} MiB", read_bytes >> 20));
-    }
+        buffer.get(..count).map(Bytes::copy_from_slice)
+    }));
+    failure.map_or_else(|| restored.map_err(refused), |error| Err(unreadable(error)))
 }
 
 fn read_of_etcd(path: &Path, file: &File) -> Result<KvStore, RunError> {

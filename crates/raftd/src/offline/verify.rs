@@ -11,9 +11,10 @@
 use std::fmt;
 use std::io::{self, Write};
 
+use kv_service::MachineCheck;
+use kv_store::SnapshotSummary;
 use kv_store::protocol::Quoted;
-use kv_store::{Limits, SnapshotCheck, SnapshotSummary};
-use raft_core::{LogIndex, LogPosition};
+use raft_core::LogPosition;
 use raft_node::check_covered;
 use raft_storage::{Corruption, FsDisk, OpenError, SnapshotError, Snapshots, Verified, VerifiedLog, verify};
 
@@ -76,16 +77,14 @@ fn check_snapshot(
     progress: &mut Progress,
 ) -> Result<Checked, SnapshotError> {
     let mut reader = files.open_data(last)?;
-    let mut check = SnapshotCheck::new(Limits::default());
+    let mut check = MachineCheck::default();
     let mut size_bytes = 0;
-    let refused = |error: kv_store::SnapshotError| error.to_string();
     while let Some(chunk) = reader.next_chunk()? {
         size_bytes += chunk.len() as u64;
         progress.report(format_args!("reading the snapshot at {last}: {} MiB", size_bytes >> 20));
-        check.push(&chunk).map_err(|error| reader.damaged(refused(error)))?;
+        check.push(&chunk).map_err(|error| reader.damaged(error.reason))?;
     }
-    let applied = check.applied_index().map(LogIndex);
-    let summary = check.finish().map_err(|error| reader.damaged(refused(error)))?;
+    let (summary, applied) = check.finish().map_err(|error| reader.damaged(error.reason))?;
     check_covered(last, applied).map_err(|error| reader.damaged(error.reason))?;
     Ok(Checked { last, size_bytes, summary })
 }

@@ -5,6 +5,7 @@ use tokio_util::sync::DropGuard;
 use super::node::Database;
 use crate::exit::RunError;
 use crate::net::{Arrivals, HttpThreads, LocalClients, RootSocket};
+use crate::redis::Redis;
 
 /// A server that has recovered and listens. Dropping it stops the server without waiting.
 pub(crate) struct Running {
@@ -15,6 +16,7 @@ pub(crate) struct Running {
     pub(super) arrivals: Arrivals,
     pub(super) http_threads: HttpThreads,
     pub(super) http_threads_guard: DropGuard,
+    pub(super) redis: Redis,
 }
 
 impl Running {
@@ -40,6 +42,8 @@ impl Running {
         drop(self.root_socket);
         drop(self.arrivals);
         self.http_threads.stopping.cancel();
+        // Before the node, which must still commit what the held replies wait for.
+        self.redis.stop().await;
         let ended = self.node.shutdown().await;
         self.http_threads.drain().await;
         drop(self.http_threads_guard);

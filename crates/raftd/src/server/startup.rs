@@ -17,6 +17,7 @@ use crate::http::{self, Routes};
 use crate::logging;
 use crate::metrics::Monitor;
 use crate::net::{Arrivals, ConnectionCounts, HttpThreads, LocalClients, ProtocolRouter, RootSocket, ServeHttp, Tls};
+use crate::redis::Redis;
 
 /// A server whose parts are connected, but which has opened neither its data directory nor a socket.
 pub(crate) struct Startup<'a> {
@@ -29,6 +30,7 @@ pub(crate) struct Startup<'a> {
     arrivals: Arrivals,
     http_threads: HttpThreads,
     http_threads_guard: DropGuard,
+    redis: Redis,
 }
 
 impl<'a> Startup<'a> {
@@ -62,8 +64,21 @@ impl<'a> Startup<'a> {
         let routes = Arc::new(Routes::new(config, Arc::clone(&monitor), local_clients.clone(), tls.clients.clone()));
         let service = service.with_foreign_clients(Arc::clone(&routes.clients) as _);
         let serve_http: ServeHttp = Box::new(move |connection| Box::pin(http::serve(Arc::clone(&routes), connection)));
-        let router = ProtocolRouter::new(config.network().clone(), tls, counts, http_threads.clone(), serve_http);
-        Ok(Self { config, budget, service, router, monitor, local_clients, arrivals, http_threads, http_threads_guard })
+        let mut router =
+            ProtocolRouter::new(config.network().clone(), tls.clone(), counts, http_threads.clone(), serve_http);
+        let (redis, service) = Redis::start(config, &tls, &local_clients, &monitor, &mut router, service)?;
+        Ok(Self {
+            config,
+            budget,
+            service,
+            router,
+            monitor,
+            local_clients,
+            arrivals,
+            http_threads,
+            http_threads_guard,
+            redis,
+        })
     }
 
     /// Returns a probe that reports whether the server is live, from now on.
@@ -85,6 +100,7 @@ impl<'a> Startup<'a> {
             arrivals,
             http_threads,
             http_threads_guard,
+            redis,
         } = self;
         let (node_config, machine) =
             (node_config(config, budget), KvMachine::new().held_at(config.max_feature_level()));
@@ -98,10 +114,11 @@ impl<'a> Startup<'a> {
 
         let port = node.address().port();
         local_clients.set_address(config.client_address(port).to_string());
+        redis.attach(node.handle(), config.client_address(port).to_string());
         monitor.attach(node.handle()).await;
         let listen = config.listen().with_port(port);
         info!(node = config.id().as_u64(), %listen, data_dir = %config.data_dir().display(), "ready");
         let root_socket = RootSocket::new(config.data_dir());
-        Ok(Running { root_socket, node, local_clients, arrivals, http_threads, http_threads_guard })
+        Ok(Running { root_socket, node, local_clients, arrivals, http_threads, http_threads_guard, redis })
     }
 }

@@ -60,7 +60,9 @@ impl Sender {
         authorization: Option<&HeaderValue>,
     ) -> Result<Login, Failure> {
         let connect = |credentials: &Option<Credentials>, is_one_shot| {
-            local_clients.for_http(&self.caller, credentials.clone(), is_one_shot).map_err(|_| Failure::busy("clients"))
+            local_clients
+                .for_caller(&self.caller, credentials.clone(), is_one_shot)
+                .map_err(|_| Failure::busy("clients"))
         };
         let mut last = self.login.lock().unwrap_or_else(PoisonError::into_inner);
         let mut login = match last.take().filter(|login| login.authorization.as_ref() == authorization) {

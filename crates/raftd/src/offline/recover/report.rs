@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 use std::io;
 
-use kv_store::KvStore;
+use kv_service::KvMachine;
 use raft_core::{ClusterId, Configuration, Entry, LogIndex};
 use raft_storage::Survey;
 
@@ -48,7 +48,7 @@ fn holdings(Surveyed { path, found, .. }: &Surveyed<'_>) -> String {
 pub(super) fn write_branches(
     output: &mut dyn io::Write,
     found: &Recovered<'_>,
-    base_state: &KvStore,
+    base_state: &KvMachine,
 ) -> io::Result<()> {
     let common = last_common(found);
     writeln!(
@@ -75,7 +75,7 @@ pub(super) fn write_branches(
             nodes.len(),
             nodes.join(", ")
         )?;
-        writeln!(output, "      {}", summary(&state.store))?;
+        writeln!(output, "      {}", summary(&state.machine))?;
     }
     write!(output, "{}", not_looked_at(found, &found.base.configuration))
 }
@@ -115,7 +115,7 @@ fn extent(entries: &[Entry]) -> String {
 
 /// Describes the recovered state, and what it could lack.
 pub(super) fn write_state(output: &mut dyn io::Write, found: &Recovered<'_>, best: &State) -> io::Result<()> {
-    writeln!(output, "\ntogether they hold everything up to entry {}: {}", best.last, summary(&best.store))?;
+    writeln!(output, "\ntogether they hold everything up to entry {}: {}", best.last, summary(&best.machine))?;
     if let Some(node) = found.snapshot_of {
         writeln!(output, "(node {}'s snapshot up to {}, then the log)", node.as_u64(), found.base.last)?;
     }

@@ -1,0 +1,44 @@
+//! The metrics of Redis clients and their data.
+
+use super::families::Families;
+use super::node::NodeSample;
+use crate::net::ConnectionCounts;
+
+/// What the executors of this node have done since it started. Only a leader has one.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Executed {
+    pub(crate) quota_bytes: Option<u64>,
+    pub(crate) blocked_clients: usize,
+    pub(crate) commands: u64,
+    pub(crate) errors: u64,
+    pub(crate) expired_keys: u64,
+    pub(crate) returned_elements: u64,
+}
+
+pub(super) fn add_to(
+    all: &mut Families,
+    node: Option<&NodeSample>,
+    counts: &ConnectionCounts,
+    executed: Option<Executed>,
+) {
+    if let Some(node) = node {
+        all.gauge("raftd_redis_data_bytes", "Size of the data of Redis clients, as its quota counts it.")
+            .set(node.redis_bytes);
+        all.gauge("raftd_redis_epoch", "Executors of Redis commands that the cluster has had.").set(node.redis_epoch);
+    }
+    let Some(Executed { quota_bytes, blocked_clients, commands, errors, expired_keys, returned_elements }) = executed
+    else {
+        return;
+    };
+    all.gauge("raftd_redis_quota_bytes", "The quota of the data of Redis clients while this node leads.")
+        .set(quota_bytes.map_or(f64::INFINITY, |quota_bytes| quota_bytes as f64));
+    all.gauge("raftd_redis_connections", "Redis clients that are connected to this node.").set(counts.redis.total());
+    all.gauge("raftd_redis_blocked_clients", "Redis clients of all nodes that wait at this leader.")
+        .set(blocked_clients);
+    all.counter("raftd_redis_commands_total", "Redis commands that this node has executed.").set(commands);
+    all.counter("raftd_redis_errors_total", "Errors that this node has sent to Redis clients as the leader.")
+        .set(errors);
+    all.counter("raftd_redis_expired_keys_total", "Redis keys that this node has expired.").set(expired_keys);
+    all.counter("raftd_redis_returned_elements_total", "Popped elements pushed back because their reply may be lost.")
+        .set(returned_elements);
+}

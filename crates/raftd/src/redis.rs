@@ -1,0 +1,114 @@
+//! Joins `redis-gateway` with the node, the users and the port of a server.
+//!
+//! | file | content |
+//! |---|---|
+//! | `node` | the node as the gateway sees it |
+//! | `follow` | what the event loop publishes for the gateway: the leader, the members and the users |
+//! | `users` | rights and logins |
+
+mod follow;
+mod node;
+mod users;
+
+use std::sync::Arc;
+
+use kv_service::{ClientService, KvMachine};
+use raft_node::Handle;
+use redis_engine::{Settings, Statistics};
+use redis_gateway::{Caller, Gateway, Route};
+
+use self::follow::{Follower, Published};
+use self::node::RedisNode;
+use crate::config::{Budget, Config};
+use crate::exit::RunError;
+use crate::metrics::{Executed, Monitor};
+use crate::net::{LocalClients, ProtocolRouter, RedisConnection, ServeRedis, Tls};
+
+/// The part of a server that serves Redis clients. Its thread ends when the server is dropped.
+pub(crate) struct Redis {
+    gateway: Arc<Gateway>,
+    published: Arc<Published>,
+}
+
+impl Redis {
+    /// Starts the gateway, and connects it to the router, the metrics and the service.
+    pub(crate) fn start(
+        config: &Config,
+        tls: &Tls,
+        local_clients: &LocalClients,
+        monitor: &Monitor,
+        router: &mut ProtocolRouter,
+        service: ClientService,
+    ) -> Result<(Self, ClientService), RunError> {
+        let (published, settings) = (Arc::<Published>::default(), settings(config));
+        let quota_bytes = Some(settings.quota_bytes).filter(|quota_bytes| *quota_bytes < UNLIMITED);
+        let node = RedisNode::new(config, tls, local_clients.clone(), Arc::clone(&published));
+        let gateway = Gateway::start(node, settings)
+            .map(Arc::new)
+            .map_err(|error| RunError::failed_at("cannot start the thread for Redis clients", error))?;
+
+        // The gateway holds the node, which holds the router, so the others must not keep it running.
+        let (for_router, for_metrics) = (Arc::downgrade(&gateway), Arc::downgrade(&gateway));
+        let seen = Arc::clone(&published);
+        let serve: ServeRedis =
+            Box::new(move |connection| Box::pin(serve(for_router.upgrade(), Arc::clone(&seen), connection)));
+        router.serve_redis = Some(serve);
+        monitor.redis.get_or_init(|| {
+            Box::new(move || {
+                let Statistics { blocked_clients, commands, errors, expired_keys, returned_elements, .. } =
+                    for_metrics.upgrade().map(|gateway| gateway.statistics()).unwrap_or_default();
+                Executed { quota_bytes, blocked_clients, commands, errors, expired_keys, returned_elements }
+            })
+        });
+        let service = service.with_observer(Box::new(Follower::new(Arc::downgrade(&published))));
+        Ok((Self { gateway, published }, service))
+    }
+
+    /// Serves from now on with this node, which clients reach at `address`.
+    pub(crate) fn attach(&self, node: Handle<KvMachine, ClientService>, address: String) {
+        self.published.node.get_or_init(|| (node, address));
+    }
+
+    /// Sends the replies that are held, and closes all connections.
+    pub(crate) async fn stop(&self) {
+        self.gateway.stop().await;
+    }
+}
+
+/// The highest quota that a reply can state.
+const UNLIMITED: u64 = i64::MAX as u64;
+
+fn settings(config: &Config) -> Settings {
+    let (given, budget, default) = (config.settings(), Budget::of(config), Settings::default());
+    let share = budget.and_then(|budget| budget.policy().quota_bytes).unwrap_or(default.quota_bytes);
+    Settings {
+        quota_bytes: given
+            .redis_quota
+            .map_or(share, |quota_bytes| if quota_bytes == 0 { UNLIMITED } else { quota_bytes }),
+        buffer_bytes: budget.map_or(default.buffer_bytes, |budget| budget.buffer_bytes(8, default.buffer_bytes)),
+        has_receipts: given.redis_receipts.unwrap_or(default.has_receipts),
+        master_name: given.redis_master_name.clone().unwrap_or(default.master_name),
+    }
+}
+
+async fn serve(gateway: Option<Arc<Gateway>>, published: Arc<Published>, connection: RedisConnection) {
+    let Some(gateway) = gateway else { return };
+    match connection {
+        RedisConnection::Client { stream, needs_users: true, .. } if !published.auth().is_enabled() => {
+            // A node that has not replayed its log does not know its users yet.
+            let error = if matches!(published.view.borrow().route, Route::Unknown | Route::BelowLevel) {
+                "LOADING this node is not ready for Redis clients; see `raftctl status`"
+            } else {
+                "DENIED Redis clients need a loopback address without a proxy, users, --protocols redis, or --redis-listen"
+            };
+            Gateway::refuse(stream, error).await;
+        }
+        RedisConnection::Client { stream, caller, needs_users, guard } => {
+            let Some(address) = caller.address else { return };
+            let caller = Caller { address, is_encrypted: caller.is_encrypted, user: caller.user, needs_users };
+            gateway.serve_client(stream, caller, guard).await;
+        }
+        RedisConnection::Refused(stream, error) => Gateway::refuse(stream, error).await,
+        RedisConnection::Relay(stream, guard) => gateway.serve_relay(stream, guard).await,
+    }
+}

@@ -1,0 +1,108 @@
+//! What the event loop publishes for the gateway's thread. The gateway never waits for the loop to learn it.
+
+use std::sync::{Arc, OnceLock, PoisonError, RwLock, RwLockReadGuard, Weak};
+use std::time::Duration;
+
+use kv_service::{ClientService, KvMachine, Observed, Observer};
+use kv_store::auth::Auth;
+use raft_core::{Instant, NodeId, Raft};
+use raft_node::Handle;
+use redis_engine::Cluster;
+use redis_gateway::{Route, View};
+use tokio::sync::watch;
+
+/// The members' addresses are published this often. Anything else is published as soon as it changes.
+const REFRESH_INTERVAL: Duration = Duration::from_millis(250);
+
+#[derive(Debug, Default)]
+pub(super) struct Published {
+    /// The node and its address for clients, once it has recovered.
+    pub(super) node: OnceLock<(Handle<KvMachine, ClientService>, String)>,
+    pub(super) view: watch::Sender<View>,
+    auth: RwLock<Auth>,
+}
+
+impl Published {
+    pub(super) fn auth(&self) -> RwLockReadGuard<'_, Auth> {
+        self.auth.read().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// What is cheap to compare in each iteration of the loop.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+struct Facts {
+    /// With its term.
+    leader: Option<(NodeId, u64)>,
+    has_level: bool,
+    is_used: bool,
+    is_full: bool,
+    auth_hash: u128,
+}
+
+#[derive(Debug)]
+pub(super) struct Follower {
+    /// Weak, because it has a handle of the node that owns this.
+    published: Weak<Published>,
+    facts: Facts,
+    next_refresh: Instant,
+}
+
+impl Follower {
+    pub(super) fn new(published: Weak<Published>) -> Self {
+        Self { published, facts: Facts::default(), next_refresh: Instant::default() }
+    }
+}
+
+impl Observer for Follower {
+    fn observe(&mut self, now: Instant, replica: &Observed, is_full: bool) {
+        // The machine is empty meanwhile, and an empty one has no users.
+        if replica.is_restoring() {
+            return;
+        }
+        let machine = replica.machine();
+        let facts = Facts {
+            leader: replica.leader().zip(replica.raft().map(Raft::term).map(|term| term.0)),
+            has_level: machine.feature_level() >= redis_state::FEATURE_LEVEL,
+            is_used: machine.redis().progress().epoch > 0,
+            is_full: is_full || replica.is_disk_full(),
+            auth_hash: machine.store().auth().hash(),
+        };
+        if facts == self.facts && now < self.next_refresh {
+            return;
+        }
+        let Some(published) = self.published.upgrade() else { return };
+        let Some((_, address)) = published.node.get() else { return };
+        if facts.auth_hash != self.facts.auth_hash {
+            let auth = machine.store().auth().clone();
+            *published.auth.write().unwrap_or_else(PoisonError::into_inner) = auth;
+        }
+        (self.facts, self.next_refresh) = (facts, now.after(REFRESH_INTERVAL));
+        publish(&published, view(facts, replica, address));
+    }
+}
+
+fn publish(published: &Arc<Published>, view: View) {
+    if *published.view.borrow() != view {
+        published.view.send_replace(view);
+    }
+}
+
+fn view(facts: Facts, replica: &Observed, address: &str) -> View {
+    let members = || replica.configuration().into_iter().flat_map(|configuration| configuration.members());
+    let route = match facts.leader {
+        None => Route::Unknown,
+        Some(_) if !facts.has_level => Route::BelowLevel,
+        Some((leader, term)) if leader == replica.id() => Route::Own { term },
+        Some((leader, term)) => members().find(|(id, _)| *id == leader).map_or(Route::Unknown, |(_, member)| {
+            Route::Leader { id: leader.as_u64(), address: member.address.clone(), term }
+        }),
+    };
+    let others = members().filter(|(id, _)| *id != replica.id());
+    let others = others.map(|(id, member)| replica.client_address(id).unwrap_or(&member.address).to_owned()).collect();
+    View {
+        route,
+        cluster_id: replica.cluster().map_or(0, |cluster| cluster.0),
+        is_used: facts.is_used,
+        cluster: Cluster { address: address.to_owned(), others, is_full: facts.is_full },
+    }
+}
