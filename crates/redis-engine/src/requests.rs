@@ -7,7 +7,7 @@ use redis_resp::{Limits, Protocol, Reply};
 
 use crate::clients::{Close, Transaction, Waiter};
 use crate::command::{BLOCKING, IMMEDIATE, NO_AUTH, SUBSCRIBER};
-use crate::db::{Effect, Key, Kind, Wait};
+use crate::db::{Effect, Key, Wait};
 use crate::environment::{ClientId, Standing};
 use crate::error::{Error, Result};
 use crate::limits::{MAX_ARGUMENTS, MAX_TRANSACTION_BYTES, MAX_VALUE_BYTES};
@@ -220,7 +220,7 @@ impl Server {
         while let Some((next, id, waiter)) = self.waiters.next_after(key, arrival) {
             arrival = next;
             let kind = self.db.in_database(key.database, |db| db.kind_of(&key.name));
-            if kind.is_none() && waiter.kind != Kind::Stream {
+            if kind.is_none() && !self.waiters.is_removal_awaited(key) {
                 return;
             }
             if kind != Some(waiter.kind) && !waiter.wakes_on_removal {

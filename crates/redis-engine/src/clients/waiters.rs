@@ -24,6 +24,8 @@ pub(crate) struct Waiters {
     /// Each with the number of its arrival.
     all: BTreeMap<ClientId, (u64, Waiter)>,
     queues: BTreeMap<Key, BTreeMap<u64, ClientId>>,
+    /// For each key, those among them that its removal wakes.
+    removal_queues: BTreeMap<Key, BTreeMap<u64, ClientId>>,
     deadlines: BTreeSet<(Duration, ClientId)>,
     arrivals: u64,
 }
@@ -41,6 +43,9 @@ impl Waiters {
         self.arrivals += 1;
         for key in &waiter.keys {
             self.queues.entry(key.clone()).or_default().insert(self.arrivals, client);
+            if waiter.wakes_on_removal {
+                self.removal_queues.entry(key.clone()).or_default().insert(self.arrivals, client);
+            }
         }
         self.deadlines.extend(waiter.deadline.map(|deadline| (deadline, client)));
         self.all.insert(client, (self.arrivals, waiter));
@@ -50,8 +55,10 @@ impl Waiters {
     pub(crate) fn remove(&mut self, client: ClientId) -> bool {
         let Some((arrival, waiter)) = self.all.remove(&client) else { return false };
         for key in &waiter.keys {
-            if self.queues.get_mut(key).is_some_and(|queue| queue.remove(&arrival).is_some() && queue.is_empty()) {
-                self.queues.remove(key);
+            for queues in [&mut self.queues, &mut self.removal_queues] {
+                if queues.get_mut(key).is_some_and(|queue| queue.remove(&arrival).is_some() && queue.is_empty()) {
+                    queues.remove(key);
+                }
             }
         }
         if let Some(deadline) = waiter.deadline {
@@ -70,8 +77,17 @@ impl Waiters {
         self.queues.contains_key(key)
     }
 
+    pub(crate) fn is_removal_awaited(&self, key: &Key) -> bool {
+        self.removal_queues.contains_key(key)
+    }
+
     pub(crate) fn keys(&self) -> impl Iterator<Item = &Key> {
         self.queues.keys()
+    }
+
+    /// The number of keys whose removal wakes a client.
+    pub(crate) fn keys_watched_for_removal(&self) -> usize {
+        self.removal_queues.len()
     }
 
     pub(crate) fn first_deadline(&self) -> Option<(Duration, ClientId)> {

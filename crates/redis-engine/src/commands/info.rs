@@ -79,6 +79,7 @@ fn clients(server: &mut Server) -> Fields {
         blocked_clients: server.waiters.len(),
         pubsub_clients: subscribers.count(),
         total_blocking_keys: server.waiters.keys().count(),
+        total_blocking_keys_on_nokey: server.waiters.keys_watched_for_removal(),
     ]
 }
 
