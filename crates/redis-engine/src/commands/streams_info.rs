@@ -66,7 +66,7 @@ fn stream(server: &mut Server, args: &mut Args<'_>) -> Result {
 
 fn progress(db: &Db, stream: &Stream, group: &Group) -> [(&'static str, Reply); 3] {
     let (last_id, entries_read) = (group.state.last_id, group.state.entries_read);
-    let lag = stream.history(db).lag(entries_read, last_id);
+    let lag = stream.history(db).lag(&group.state);
     [("last-delivered-id", last_id.into()), ("entries-read", entries_read.into()), ("lag", lag.into())]
 }
 

@@ -159,10 +159,9 @@ fn xreadgroup(db: &mut Db, args: &mut Args<'_>) -> Result {
 fn deliver_new(db: &mut Db, stream: &Stream, group: &mut Group, consumer: &Consumer, options: &Options<'_>) -> Reply {
     let new = stream.after(db, group.state.last_id).take(options.count);
     let (ids, entries): (Vec<_>, Vec<_>) = new.map(|entry| (entry.id, Reply::from(entry))).unzip();
-    if let Some(last_id) = ids.last() {
+    if !ids.is_empty() {
         let history = stream.history(db);
-        group.state.entries_read = ids.iter().fold(group.state.entries_read, |read, id| history.read_with(read, *id));
-        group.state.last_id = *last_id;
+        ids.iter().for_each(|id| history.advance(&mut group.state, *id));
         group.save(db);
     }
     let is_active = !ids.is_empty() && !options.skips_acknowledgement;

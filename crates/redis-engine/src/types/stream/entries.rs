@@ -10,7 +10,7 @@ use bytes::Bytes;
 use redis_resp::Reply;
 
 use super::id::Id;
-use super::layout::{META, Meta, Section, decode_fields, encode_fields, id_in};
+use super::layout::{GroupState, META, Meta, Section, decode_fields, encode_fields, id_in};
 use crate::db::{Collection, Db, Kind};
 use crate::error::Result;
 
@@ -172,33 +172,34 @@ pub(crate) struct History {
 }
 
 impl History {
-    /// Whether an entry from `id` on may have been deleted from between others.
-    fn has_gap_from(&self, id: Id) -> bool {
-        self.first_id.is_some_and(|first_id| first_id.max(id) <= self.meta.max_deleted_id)
+    /// Whether the stream still has all entries that a group has yet to read. Only then is the group's own count of use.
+    fn is_whole_after(&self, id: Id) -> bool {
+        self.first_id.is_some_and(|first_id| first_id <= id) && self.meta.max_deleted_id < id
     }
 
     /// How many entries were ever added up to `id`. That is known only at the ends of the stream.
     fn added_until(&self, id: Id) -> Option<i64> {
-        let Meta { entries_added, last_id, .. } = self.meta;
+        let Meta { entries_added, last_id, max_deleted_id, .. } = self.meta;
         if entries_added == 0 || id == last_id {
             return Some(entries_added);
         }
-        let Some(first_id) = self.first_id else { return (id < last_id).then_some(entries_added) };
-        let gone = entries_added.wrapping_sub(self.len);
-        (id <= first_id && !self.has_gap_from(first_id)).then_some(gone.wrapping_add((id == first_id).into()))
+        let first_id = self.first_id.filter(|first_id| id <= *first_id && max_deleted_id < *first_id)?;
+        Some(entries_added.wrapping_sub(self.len).wrapping_add((id == first_id).into()))
     }
 
-    /// How many entries a group has read when it has gone on to the next, which has this ID.
-    pub(crate) fn read_with(&self, entries_read: Option<i64>, id: Id) -> Option<i64> {
-        match entries_read {
-            Some(read) if !self.has_gap_from(id) => Some(read.wrapping_add(1)),
-            _ => self.added_until(id),
-        }
+    /// Moves a group on to the next entry, which has this ID.
+    pub(crate) fn advance(&self, group: &mut GroupState, id: Id) {
+        let known = group.entries_read.filter(|_| self.is_whole_after(group.last_id));
+        group.entries_read = known.map(|read| read.wrapping_add(1)).or_else(|| self.added_until(id));
+        group.last_id = id;
     }
 
     /// How many entries a group has yet to read, if that is known.
-    pub(crate) fn lag(&self, entries_read: Option<i64>, last_id: Id) -> Option<i64> {
-        let known = entries_read.filter(|_| self.meta.entries_added != 0 && !self.has_gap_from(last_id));
-        known.or_else(|| self.added_until(last_id)).map(|read| self.meta.entries_added.wrapping_sub(read))
+    pub(crate) fn lag(&self, group: &GroupState) -> Option<i64> {
+        if self.len == 0 || self.meta.entries_added == 0 {
+            return Some(0);
+        }
+        let known = group.entries_read.filter(|_| self.is_whole_after(group.last_id));
+        known.or_else(|| self.added_until(group.last_id)).map(|read| self.meta.entries_added.wrapping_sub(read))
     }
 }
