@@ -81,6 +81,8 @@ pub(crate) enum Keys {
     StoredAndCounted,
     /// The first half of what follows the word `STREAMS`.
     Streams,
+    /// The first, and the one after the last `STORE` among the options of `SORT`.
+    Sorted,
 }
 
 pub(crate) const NO_KEYS: Keys = Keys::Range(0, 0, 0);
@@ -105,6 +107,18 @@ impl Keys {
             }
             Self::Counted(at) => counted(at).into_iter().flatten().collect(),
             Self::StoredAndCounted => request.get(1).into_iter().chain(counted(2).into_iter().flatten()).collect(),
+            Self::Sorted => {
+                let (mut options, mut destination) = (Args::new("sort", request), None);
+                let source = options.optional();
+                while let Some(word) = options.keyword() {
+                    match &*word {
+                        "store" => destination = options.optional(),
+                        "by" | "get" => _ = options.optional(),
+                        _ => {}
+                    }
+                }
+                source.into_iter().chain(destination).collect()
+            }
             Self::Streams => {
                 let mut rest = request.get(1..).unwrap_or_default();
                 while let Some(word) = rest.split_off_first().filter(|word| !word.eq_ignore_ascii_case(b"streams")) {

@@ -18,6 +18,7 @@ mod scan;
 mod scripts;
 mod sentinel;
 mod sets;
+mod sort;
 mod sorted_sets;
 mod sorted_sets_pops;
 mod sorted_sets_ranges;
@@ -56,6 +57,7 @@ const FAMILIES: &[&[Command]] = &[
     sorted_sets::COMMANDS,
     sorted_sets_pops::COMMANDS,
     sorted_sets_ranges::COMMANDS,
+    sort::COMMANDS,
     streams::COMMANDS,
     streams_groups::COMMANDS,
     streams_info::COMMANDS,

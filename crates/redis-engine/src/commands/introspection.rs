@@ -53,7 +53,7 @@ fn describe(name: &[u8], row: Option<&Command>, subcommands: Vec<Reply>) -> Repl
     let flags = FLAGS.iter().filter(|(flag, _)| row.is_some_and(|row| row.is(*flag))).map(|(_, name)| *name);
     let (movable, first, last, step) = match row.map_or(NO_KEYS, |row| row.keys) {
         Keys::Range(first, last, step) => (None, first, last, step),
-        Keys::StoredAndCounted => (Some("movablekeys"), 1, 1, 1),
+        Keys::StoredAndCounted | Keys::Sorted => (Some("movablekeys"), 1, 1, 1),
         Keys::Counted(_) | Keys::Streams => (Some("movablekeys"), 0, 0, 0),
     };
     let (arity, flags) =

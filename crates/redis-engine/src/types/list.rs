@@ -33,8 +33,13 @@ impl List {
         db.pairs(&self.0, indices).map(|(_, element)| element)
     }
 
-    /// Pushes the elements one after the other.
+    /// Pushes the elements one after the other, and notifies of that.
     pub(crate) fn push<'e>(&mut self, db: &mut Db, end: End, elements: impl IntoIterator<Item = &'e Bytes>) {
+        self.extend(db, end, elements);
+        db.notify(Class::List, if end == End::Left { "lpush" } else { "rpush" }, &self.0.key);
+    }
+
+    pub(crate) fn extend<'e>(&mut self, db: &mut Db, end: End, elements: impl IntoIterator<Item = &'e Bytes>) {
         let mut all = db.pairs(&self.0, 0..usize::MAX).map(|(key, _)| position(key));
         let mut outermost = if end == End::Left { all.next() } else { all.next_back() };
         drop(all);
@@ -43,7 +48,6 @@ impl List {
             db.put(&mut self.0, &next.to_be_bytes(), element);
             outermost = Some(next);
         }
-        db.notify(Class::List, if end == End::Left { "lpush" } else { "rpush" }, &self.0.key);
     }
 
     /// Removes up to `count` elements, and returns them with the outermost first.
