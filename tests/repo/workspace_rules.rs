@@ -45,7 +45,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "redis-state",
         ],
     ),
-    ("raftctl", &["kv-client", "kv-store", "raft-view", "etcd-api", "raft-net", "raft-tls"]),
+    ("raftctl", &["kv-client", "kv-store", "raft-view", "etcd-api", "raft-net", "raft-tls", "redis-resp"]),
     ("raftd-local", &[]),
     ("raftd-manuals", &["raftd", "raftctl"]),
     ("xtask", &["raftd-local"]),

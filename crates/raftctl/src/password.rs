@@ -21,6 +21,13 @@ pub(crate) fn of_etcd(user: &str, file: Option<&Path>) -> Result<Password, Strin
     source.given(file).unwrap_or_else(|| source.prompt(&format!("Password of {user} in etcd: ")))
 }
 
+/// Returns the password of the Redis to import, if there is one. The prompt names no user: other programs take the only
+/// word before the `@` of a URL for the password.
+pub(crate) fn of_redis(has_user: bool, file: Option<&Path>) -> Option<Result<Password, String>> {
+    let source = Source { flag: "--redis-password-file", variable: "RAFTCTL_REDIS_PASSWORD" };
+    source.given(file).or_else(|| has_user.then(|| source.prompt("Password for Redis: ")))
+}
+
 /// Returns the password that `user` is to get. A typed one is asked for twice.
 pub(crate) fn new(user: &str, file: Option<&Path>) -> Result<Password, String> {
     let source = Source { flag: "--new-password-file", variable: "RAFTCTL_NEW_PASSWORD" };

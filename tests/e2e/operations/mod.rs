@@ -7,6 +7,7 @@ mod embedded_server;
 mod etcd_flags;
 mod etcd_members;
 mod export;
+mod import_redis;
 mod live_view;
 mod log_output;
 mod memory;

@@ -122,6 +122,7 @@ const COMMANDS: &str = r#"
     raftctl import etcd $NOBODY --prefix r/ --once --replace --etcd-user root --etcd-password-file password --etcd-cacert ca.pem --etcd-cert root.pem --etcd-key root-key.pem
     raftctl import etcd $NOBODY --merge
     raftctl import etcd $NOBODY --from 2
+    raftctl import redis rediss://root@$NOBODY/1 --replace --redis-password-file password --redis-cacert ca.pem --redis-cert root.pem --redis-key root-key.pem
     raftctl set u/1 x > /dev/null; raftctl history --prefix u/ --limit 5 --rev 99999 --keys | shape
     R=$(raftctl set u/1 y | sed 's/.*"revision"://; s/}//'); raftctl del u/1 > /dev/null; raftctl revert u/1 --to $R --dry-run | shape; shaped raftctl revert --prefix u/ --to $R --yes --ttl 240h
     shaped raftctl revert --all --ago 0s

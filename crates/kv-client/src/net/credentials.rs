@@ -47,6 +47,12 @@ impl Credentials {
         self.secrets().token.clone()
     }
 
+    /// The user and its password, for another protocol. Not covered by the promise of compatibility.
+    #[doc(hidden)]
+    pub fn login(&self) -> Option<(&str, Password)> {
+        Some((&self.user, self.secrets().password.clone()?))
+    }
+
     /// Follows a change of the password, if it is this user's.
     pub(crate) fn note_password(&self, user: &str, password: Password) {
         if self.user == user {

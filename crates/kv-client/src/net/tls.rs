@@ -29,6 +29,13 @@ impl Tls {
             .map_err(|error| Error::new(ErrorKind::Invalid, error.to_string()))
     }
 
+    /// Encrypts a connection of another protocol. Not covered by the promise of compatibility.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn encryption(&self) -> &dyn raft_net::Encryption {
+        &self.0
+    }
+
     /// Returns what is wrong with the files. Not covered by the promise of compatibility.
     #[doc(hidden)]
     #[must_use]

@@ -1,9 +1,10 @@
 //! `import etcd`: copies the keys of a running etcd at one revision, then applies its changes until Ctrl-C, and compares
-//! the result with etcd. `import file` shares only its row, and is in `transfer/`.
+//! the result with etcd. `import redis` and `import file` share only its row, and are in `redis/` and `transfer/`.
 
 mod error;
 mod leases;
 mod plan;
+mod redis;
 mod source;
 mod tally;
 mod target;
@@ -32,8 +33,8 @@ use crate::spec::{Command, FlagSpec, Mode, Spec};
 
 pub(super) const COMMANDS: &[Spec] = &[Spec {
     name: "import",
-    usage: "etcd ENDPOINT [--prefix P] [--once] [--replace] [--merge] [--from REV] | file FILE [--prefix P] [--replace] [--dry-run]",
-    summary: "copy the keys of a running etcd and follow its changes, or those of a file",
+    usage: "etcd ENDPOINT [--prefix P] [--once] [--replace] [--merge] [--from REV] | redis SOURCE [--replace] | file FILE [--prefix P] [--replace] [--dry-run]",
+    summary: "copy the keys of a running etcd and follow its changes, or those of a Redis or a file",
     words: (2, 2),
     flags: &[
         FlagSpec::valued("--prefix", "P", "only the keys that begin with P"),
@@ -47,6 +48,10 @@ pub(super) const COMMANDS: &[Spec] = &[Spec {
         FlagSpec::valued("--etcd-cacert", "FILE", "use TLS, and verify etcd with this CA certificate (PEM)"),
         FlagSpec::valued("--etcd-cert", "FILE", "client certificate for etcd (PEM)"),
         FlagSpec::valued("--etcd-key", "FILE", "private key of that certificate (PEM)"),
+        FlagSpec::valued("--redis-password-file", "FILE", "the password for Redis; else RAFTCTL_REDIS_PASSWORD"),
+        FlagSpec::valued("--redis-cacert", "FILE", "verify a rediss:// source with this CA certificate (PEM)"),
+        FlagSpec::valued("--redis-cert", "FILE", "client certificate for Redis (PEM)"),
+        FlagSpec::valued("--redis-key", "FILE", "private key of that certificate (PEM)"),
     ],
     notes: "ENDPOINT is HOST:PORT or a URL; separate several members by commas.\n\
                 To switch over, stop the clients of etcd and press Ctrl-C: the import catches up\n\
@@ -57,17 +62,24 @@ pub(super) const COMMANDS: &[Spec] = &[Spec {
                 otherwise keys with a lease are skipped. History and users are not copied.\n\
                 Each revision of etcd is applied atomically, up to 1,024 keys and 2 MiB.\n\
                 Without --replace, --merge or --from, no key here may begin with P.\n\n\
+                SOURCE is redis://[USER:PASSWORD@]HOST:PORT[/DATABASE], or rediss:// for TLS, of Redis 6.2\n\
+                or later. Stop its writers first. All databases are copied, or only the one named, with\n\
+                deadlines and consumer groups; then both sides are compared. These databases must be empty\n\
+                here, unless --replace empties them. Other keys than those of Redis are not touched.\n\n\
                 FILE is the output of `export` or of `consul kv export`; - is standard input.\n\
                 The whole file is checked before anything is written. Its keys overwrite those\n\
                 here, up to 10,000 keys and 1 MiB in each revision.",
     examples: &[
         "import etcd 127.0.0.1:2379",
         "import etcd https://etcd-1:2379,https://etcd-2:2379 --etcd-cacert ca.pem --prefix app/ --once",
+        "import redis redis://127.0.0.1:6379",
         "import file config.jsonl",
     ],
     writes: true,
-    parse: |arguments| match arguments.required(0) {
-        b"file" => ImportFile::parse(arguments),
+    parse: |arguments| match (arguments.required(0), redis::FLAGS.iter().find(|flag| arguments.has(flag))) {
+        (b"redis", _) => Ok(Box::new(redis::Plan::parse(arguments)?)),
+        (_, Some(flag)) => Err(format!("{flag} applies only to `import redis`")),
+        (b"file", None) => ImportFile::parse(arguments),
         _ => Ok(Box::new(Plan::parse(arguments)?)),
     },
     ..Spec::DEFAULT

@@ -205,7 +205,11 @@ impl<'a> Repl<'a> {
     fn keep_history(&mut self, line: &str) {
         // `user add NAME PASSWORD` is rejected, but the password is in the line.
         let may_have_password = |command| parse_line(command).is_err_and(|error| matches!(&*error.op, "user" | "auth"));
-        if words::commands(line.as_bytes()).any(may_have_password) || self.editor.add_history_entry(line).is_err() {
+        let has_url_with_login = line.contains("import") && line.contains("://") && line.contains('@');
+        if has_url_with_login
+            || words::commands(line.as_bytes()).any(may_have_password)
+            || self.editor.add_history_entry(line).is_err()
+        {
             return;
         }
         if let Some(history) = &self.history {

@@ -36,7 +36,7 @@ pub(super) enum Start {
 impl Plan {
     pub(crate) fn parse(arguments: &Arguments) -> Result<Self, String> {
         if arguments.word(0) != Some(b"etcd") {
-            return Err("expected import etcd ENDPOINT, or import file FILE".to_owned());
+            return Err("expected import etcd ENDPOINT, import redis SOURCE, or import file FILE".to_owned());
         }
         if arguments.has("--dry-run") {
             return Err("--dry-run applies only to `import file`".to_owned());
@@ -121,7 +121,7 @@ mod tests {
     #[test]
     fn mistakes_are_explained_and_show_no_password() {
         for (arguments, wanted) in [
-            ("redis a:1", "expected import etcd"),
+            ("consul a:1", "expected import etcd"),
             ("etcd a", "invalid ENDPOINT a"),
             ("etcd unix://a:1", "invalid ENDPOINT"),
             ("etcd http://root:hunter2@a:1", "no credentials"),

@@ -1,0 +1,247 @@
+//! A connection in RESP2 that sends pipelines, and the forms of replies that both sides share.
+
+use std::io;
+use std::time::Duration;
+
+use bytes::{Buf, Bytes, BytesMut};
+use raft_net::{Encryption, Stream};
+use redis_resp::{Reply, encode_request, parse_integer};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
+use tokio::time::timeout;
+
+use super::error::{ImportError, Side};
+use crate::words::printable;
+
+/// The room for one read from the socket.
+const READ_BYTES: usize = 256 << 10;
+/// Twice the largest value of Redis. Pages aim at a thousandth of it.
+const MAX_REPLY_BYTES: usize = 1 << 30;
+/// A pause in a large reply after which it may be complete.
+const LULL: Duration = Duration::from_millis(2);
+/// How many keys a step of SCAN asks for.
+const SCAN_KEYS: usize = 1_000;
+
+/// A command with its arguments.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Request(Vec<Bytes>);
+
+impl Request {
+    pub(super) fn new(name: &'static str) -> Self {
+        Self(vec![name.into()])
+    }
+
+    pub(super) fn on(name: &'static str, key: &Bytes) -> Self {
+        Self::new(name).bytes(key)
+    }
+
+    pub(super) fn bytes(self, argument: &Bytes) -> Self {
+        self.all([argument])
+    }
+
+    pub(super) fn text(mut self, argument: impl ToString) -> Self {
+        self.0.push(argument.to_string().into());
+        self
+    }
+
+    pub(super) fn all<'a>(mut self, arguments: impl IntoIterator<Item = &'a Bytes>) -> Self {
+        self.0.extend(arguments.into_iter().cloned());
+        self
+    }
+
+    pub(super) fn words(&self) -> &[Bytes] {
+        &self.0
+    }
+
+    /// Turns a reply that is an error into one. Of the request it shows the name and the first argument.
+    pub(super) fn checked(&self, side: Side, reply: Reply) -> Result<Reply, ImportError> {
+        let Reply::Error(reason) = reply else { return Ok(reply) };
+        let reason = String::from_utf8_lossy(&reason).trim_end_matches(['.', ' ']).to_owned();
+        let request = self.0.iter().take(2).map(|word| printable(word)).collect::<Vec<_>>().join(" ");
+        Err(match reason.split(' ').next() {
+            Some("NOAUTH" | "NOPERM" | "DENIED") => ImportError::Denied(side, reason),
+            _ => ImportError::Refused { side, request, reason },
+        })
+    }
+}
+
+pub(super) struct Link {
+    side: Side,
+    stream: Stream,
+    input: BytesMut,
+    /// How long the server may be silent.
+    patience: Duration,
+}
+
+impl Link {
+    pub(super) async fn open(
+        side: Side,
+        address: &str,
+        tls: Option<&dyn Encryption>,
+        patience: Duration,
+    ) -> Result<Self, ImportError> {
+        let opening = async {
+            let stream = Stream::tcp(TcpStream::connect(address).await?)?;
+            let Some(tls) = tls else { return Ok(stream) };
+            tls.connect(stream, kv_client::host_of(address).unwrap_or(address).trim_matches(['[', ']'])).await
+        };
+        let stream = within(patience, opening).await;
+        let stream = stream.map_err(|error| ImportError::Lost(side, format!("{address}: {error}")))?;
+        Ok(Self { side, stream, input: BytesMut::new(), patience })
+    }
+
+    pub(super) fn is_local(&self) -> bool {
+        self.stream.socket().peer_address().is_some_and(|address| address.ip().to_canonical().is_loopback())
+    }
+
+    pub(super) async fn log_in(&mut self, user: Option<&[u8]>, password: &[u8]) -> Result<(), ImportError> {
+        let words: Vec<_> = user.into_iter().chain([password]).map(Bytes::copy_from_slice).collect();
+        // The text of the error is not shown, because it may repeat the arguments.
+        let reason = match self.send(&[Request::new("AUTH").all(&words)]).await?.first() {
+            Some(Reply::Error(text)) if text.starts_with(b"WRONGPASS") => "wrong user or password",
+            Some(Reply::Error(_)) => "it does not accept AUTH; does it need a password at all?",
+            _ => return Ok(()),
+        };
+        Err(ImportError::Denied(self.side, reason.to_owned()))
+    }
+
+    /// Returns a reply for each request, which may be an error.
+    pub(super) async fn send(&mut self, requests: &[Request]) -> Result<Vec<Reply>, ImportError> {
+        let mut output = Vec::new();
+        requests.iter().for_each(|request| encode_request(request.words(), &mut output));
+        // A slow network gets a second for each MiB that it has to carry first.
+        let patience = self.patience.saturating_add(Duration::from_secs(output.len() as u64 >> 20));
+        let (mut reader, mut writer) = tokio::io::split(&mut self.stream);
+        // Both at once, since a server may stop reading until its replies are taken.
+        let writing = async { writer.write_all(&output).await.and(writer.flush().await) };
+        let reading = read_replies(&mut reader, &mut self.input, requests.len(), patience);
+        let ((), replies) =
+            tokio::try_join!(writing, reading).map_err(|error| ImportError::Lost(self.side, error.to_string()))?;
+        let loading = replies.iter().find(|reply| matches!(reply, Reply::Error(text) if text.starts_with(b"LOADING")));
+        if loading.is_some() {
+            return Err(ImportError::Lost(self.side, "it is loading, or has no leader".to_owned()));
+        }
+        Ok(replies)
+    }
+}
+
+async fn read_replies(
+    reader: &mut (impl AsyncRead + Unpin),
+    input: &mut BytesMut,
+    count: usize,
+    patience: Duration,
+) -> io::Result<Vec<Reply>> {
+    let mut replies = Vec::with_capacity(count);
+    while replies.len() < count {
+        if let Some((reply, length)) = Reply::decode(input).map_err(io::Error::other)? {
+            input.advance(length);
+            replies.push(reply);
+            continue;
+        }
+        let tried_bytes = input.len();
+        if tried_bytes > MAX_REPLY_BYTES {
+            return Err(io::Error::other("a reply is larger than 1 GiB"));
+        }
+        within(patience, read_more(reader, input)).await?;
+        // Each attempt decodes from the start, so a large reply may double before the next.
+        while tried_bytes > READ_BYTES && input.len() < 2 * tried_bytes {
+            let Ok(read) = timeout(LULL, read_more(reader, input)).await else { break };
+            read?;
+        }
+    }
+    Ok(replies)
+}
+
+async fn read_more(reader: &mut (impl AsyncRead + Unpin), input: &mut BytesMut) -> io::Result<()> {
+    input.reserve(READ_BYTES);
+    if reader.read_buf(input).await? == 0 { Err(io::Error::other("it has closed the connection")) } else { Ok(()) }
+}
+
+async fn within<T>(limit: Duration, call: impl Future<Output = io::Result<T>>) -> io::Result<T> {
+    timeout(limit, call).await.unwrap_or_else(|_| Err(io::Error::other("no response in time")))
+}
+
+/// The position of SCAN in a database.
+pub(super) struct Scan {
+    /// `None` after the last step.
+    cursor: Option<Bytes>,
+}
+
+impl Scan {
+    pub(super) fn new() -> Self {
+        Self { cursor: Some("0".into()) }
+    }
+
+    pub(super) fn request(&self) -> Option<Request> {
+        Some(Request::new("SCAN").bytes(self.cursor.as_ref()?).text("COUNT").text(SCAN_KEYS))
+    }
+
+    /// Returns the keys of a step, each once: a list that is copied twice side by side would get its elements twice.
+    pub(super) fn advance(&mut self, reply: &Reply) -> Option<Vec<Bytes>> {
+        let (cursor, mut keys) = scanned(reply)?;
+        self.cursor = cursor;
+        keys.sort_unstable();
+        keys.dedup();
+        Some(keys)
+    }
+}
+
+/// The reply of a command like SCAN: the next cursor unless it is the end, and the strings.
+pub(super) fn scanned(reply: &Reply) -> Option<(Option<Bytes>, Vec<Bytes>)> {
+    let [cursor, found] = array(reply)? else { return None };
+    Some((Some(string(cursor)?).filter(|cursor| cursor != "0"), strings(found)?))
+}
+
+pub(super) fn array(reply: &Reply) -> Option<&[Reply]> {
+    if let Reply::Array(items) = reply { Some(items) } else { None }
+}
+
+pub(super) fn string(reply: &Reply) -> Option<Bytes> {
+    if let Reply::Bulk(bytes) | Reply::Status(bytes) = reply { Some(bytes.clone()) } else { None }
+}
+
+pub(super) fn strings(reply: &Reply) -> Option<Vec<Bytes>> {
+    array(reply)?.iter().map(string).collect()
+}
+
+pub(super) const fn integer(reply: &Reply) -> Option<i64> {
+    if let Reply::Integer(number) = reply { Some(*number) } else { None }
+}
+
+/// The reply of TIME.
+pub(super) fn time_ms(reply: &Reply) -> Option<i64> {
+    let [seconds, microseconds] = array(reply)? else { return None };
+    let [seconds, microseconds] = [seconds, microseconds].map(|part| parse_integer(&string(part)?));
+    seconds?.checked_mul(1_000)?.checked_add(microseconds? / 1_000)
+}
+
+#[cfg(test)]
+pub(super) mod tests {
+    use super::*;
+
+    pub(in super::super) fn lines(requests: &[Request]) -> Vec<String> {
+        requests.iter().map(|request| String::from_utf8(request.words().join(&b' ')).unwrap()).collect()
+    }
+
+    #[tokio::test]
+    async fn replies_are_read_in_any_chunks_until_the_connection_ends() {
+        let (replies, mut bytes) = ([Reply::OK, vec![7; 5 * READ_BYTES].into(), 3_i64.into()], Vec::new());
+        replies.iter().for_each(|reply| reply.encode(redis_resp::Protocol::Resp2, &mut bytes));
+        let ((mut near, mut far), mut input) = (tokio::io::duplex(1_000), BytesMut::new());
+        let reading = read_replies(&mut near, &mut input, 3, Duration::MAX);
+        assert!(tokio::try_join!(far.write_all(&bytes), reading).unwrap().1 == replies);
+        drop(far);
+        let error = read_replies(&mut near, &mut input, 1, Duration::MAX).await.unwrap_err();
+        assert_eq!(error.to_string(), "it has closed the connection");
+    }
+
+    #[test]
+    fn a_scan_returns_a_key_once_and_ends_at_cursor_zero() {
+        let mut scan = Scan::new();
+        let keys = scan.advance(&Reply::Array(vec!["17".into(), Reply::array(["b", "a", "b"])]));
+        assert_eq!(keys.unwrap(), ["a", "b"]);
+        assert_eq!(lines(scan.request().as_slice()), ["SCAN 17 COUNT 1000"]);
+        scan.advance(&Reply::Array(vec!["0".into(), Reply::Array(Vec::new())]));
+        assert_eq!(scan.request(), None);
+    }
+}

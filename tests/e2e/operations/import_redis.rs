@@ -1,0 +1,65 @@
+//! `import redis`, with another raftd as the source. `tests/redis/import.sh` imports from a real Redis.
+
+use std::io::{Read, Write};
+use std::net::TcpStream;
+
+use raftd_tests::Cluster;
+use raftd_tests::shorthand::{done, ended};
+use redis_resp::{Reply, encode_request};
+use serde_json::json;
+
+/// Sends the commands in one pipeline, and returns their replies, of which none may be an error.
+#[track_caller]
+fn redis(cluster: &Cluster, commands: &str) -> Vec<Reply> {
+    let (mut stream, mut bytes) = (TcpStream::connect(cluster.address(cluster.leader())).unwrap(), Vec::new());
+    commands.split(';').for_each(|line| encode_request(&line.split_whitespace().collect::<Vec<_>>(), &mut bytes));
+    encode_request(&["QUIT"], &mut bytes);
+    stream.write_all(&std::mem::take(&mut bytes)).unwrap();
+    stream.read_to_end(&mut bytes).unwrap();
+    let mut rest = &bytes[..];
+    let mut next = |line| {
+        let (reply, length) = Reply::decode(rest).unwrap().unwrap();
+        assert!(!matches!(reply, Reply::Error(_)), "{line}: {reply:?}");
+        rest = &rest[length..];
+        reply
+    };
+    commands.split(';').map(&mut next).collect()
+}
+
+#[test]
+fn every_type_is_copied_with_its_deadline_and_only_into_empty_databases() {
+    let (source, target) = (Cluster::start(1), Cluster::start(3));
+    let ctl = target.ctl().with("--timeout", "60s");
+    let import = format!("import redis redis://{}", source.address(1));
+    let pairs: String = (0..1_200).map(|number| format!(" {number} v{number}")).collect();
+    redis(&source, &format!("RPUSH list{pairs}; HSET hash{pairs}; SADD set{pairs}; ZADD sorted -inf low{pairs}"));
+    redis(
+        &source,
+        "SET text a PXAT 99000000000123; PEXPIREAT list 99000000000456; XGROUP CREATE empty waiting $ MKSTREAM;
+        XADD stream 1-1 a 1; XADD stream 2-1 b 2; XADD stream 3-1 c 3; XGROUP CREATE stream group 0;
+        XREADGROUP GROUP group ada COUNT 2 STREAMS stream >; XGROUP CREATECONSUMER stream group bob; XDEL stream 1-1 3-1;
+        SELECT 15; SET text b",
+    );
+    let reads = "GET text; PEXPIRETIME text; PEXPIRETIME list; LRANGE list 0 -1; HGETALL hash; SMEMBERS set;
+        ZRANGE sorted 0 -1 WITHSCORES; XINFO GROUPS empty; XINFO GROUPS stream; XINFO STREAM stream;
+        XPENDING stream group; XRANGE stream - +; DBSIZE; SELECT 15; GET text; DBSIZE";
+
+    done(&ctl, "set native stays");
+    let report = done(&ctl, &import);
+    assert_eq!(report["databases"], json!([{"database": 0, "keys": 7}, {"database": 15, "keys": 1}]));
+    assert!(redis(&target, reads) == redis(&source, reads));
+
+    redis(&target, "SET surplus x; SELECT 15; SET surplus x");
+    assert_eq!(ended(&ctl, &import, 6)["maybe_applied"], false);
+    assert_eq!(done(&ctl, &format!("{import}/15 --replace"))["keys"], 1);
+    assert_eq!(redis(&target, "EXISTS surplus; SELECT 15; EXISTS surplus"), [true.into(), Reply::OK, false.into()]);
+    done(&ctl, &format!("{import} --replace"));
+    assert!(redis(&target, reads) == redis(&source, reads));
+    done(&ctl, "get native");
+
+    for (url, wanted) in [(target.address(2), "the cluster itself"), (source.address(1) + "/3", "only delete")] {
+        let refusal = ended(&ctl, &format!("import redis redis://{url} --replace"), 2);
+        assert!(refusal["message"].as_str().unwrap().contains(wanted), "{refusal}");
+    }
+    assert_eq!(redis(&target, "DBSIZE"), [Reply::Integer(7)]);
+}
