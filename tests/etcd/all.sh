@@ -7,7 +7,7 @@ declare -A total=([passed]=0 [failed]=0 [skipped]=0)
 for name; do
     SECONDS=0
     note=
-    output=$("$(dirname "$0")/$name.sh" 2>&1)
+    output=$("${FOLDER:-$(dirname "$0")}/$name.sh" 2>&1)
     case $? in
         0) result=passed ;;
         77) result=skipped note=${output##*SKIPPED: } ;;

@@ -1,5 +1,5 @@
 # Sourced by every script here: a cluster on loopback, installs, assertions, and removal of it all on exit.
-# The settings (SERVER, RAFTD, PROGRAMS, KEEP) are described in README.md.
+# The settings (SERVER, RAFTD, PROGRAMS, PORTS, KEEP) are described in README.md.
 # shellcheck shell=bash
 set -euo pipefail
 
@@ -88,12 +88,13 @@ stop() {
     unset "PIDS[$1]"
 }
 
-# free_ports N: prints them on one line. They are below the range that outgoing connections take theirs from.
+# free_ports N: prints them on one line. By default they are below the range that outgoing connections take theirs from.
 free_ports() {
-    local used port ports=()
+    local used port ports=() first last
+    IFS=- read -r first last <<< "${PORTS:-10000-31999}"
     used=$(cat /proc/net/tcp /proc/net/tcp6 2> /dev/null) || true
     while ((${#ports[@]} < $1)); do
-        port=$((10000 + SRANDOM % 22000))
+        port=$((first + SRANDOM % (last - first + 1)))
         [[ $used == *$(printf ':%04X ' "$port")* || " ${ports[*]} " == *" $port "* ]] || ports+=("$port")
     done
     echo "${ports[@]}"

@@ -4,6 +4,7 @@
 mod documentation;
 mod first_release;
 mod import_direction;
+mod python_programs;
 mod shell_scripts;
 mod slow_tests;
 mod workspace_rules;

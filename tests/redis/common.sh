@@ -1,0 +1,131 @@
+# Sourced by every script here: a cluster that speaks Redis, and the trial that the four queues share. Processes, installs and
+# assertions are those of the scripts for etcd. The settings are described in README.md.
+# shellcheck shell=bash
+SCRIPTS=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+PROGRAMS=${PROGRAMS:-$SCRIPTS/../../target/redis-programs}
+# shellcheck source=tests/etcd/common.sh
+source "$SCRIPTS/../etcd/common.sh"
+export PYTHONPATH=$SCRIPTS/programs PYTHONDONTWRITEBYTECODE=1 PYTHONUNBUFFERED=1
+
+# need_redis, need_valkey: the one on the PATH, so that any version can be tried; otherwise conda-forge's.
+need_redis() { command -v redis-server > /dev/null || from_conda redis-server=7.2.11; }
+need_valkey() { command -v valkey-server > /dev/null || from_conda valkey-server=9.1.0; }
+
+# javascript PROGRAM: copies it to the working folder, where its imports find what from_npm has installed.
+javascript() { cp "$SCRIPTS/programs/$1" . && ln -sfn "$INSTALLED/node_modules" node_modules; }
+
+# supervise NAME COMMAND..: starts it again whenever it ends, as systemd would.
+supervise() { start "$1" bash -c 'while true; do "$@"; done' supervisor "${@:2}"; }
+
+# ask HOST:PORT WORD..: prints the first line of the reply to a command of ASCII words. It starts no process.
+ask() {
+    local socket request="*$(($# - 1))"$'\r\n' word reply=
+    for word in "${@:2}"; do request+="\$${#word}"$'\r\n'"$word"$'\r\n'; done
+    exec {socket}<> "/dev/tcp/${1%:*}/${1##*:}" || return
+    printf %s "$request" >&"$socket" && read -r -t 10 -u "$socket" reply
+    exec {socket}>&-
+    echo "${reply%$'\r'}"
+    [[ $reply == [+:\$*]* ]]
+}
+
+# The cluster. ADDRESS is the one node that clients talk to, and the leader at first. With SERVER=redis there is one node.
+
+start_nodes() {
+    local ports i members=()
+    need curl jq setsid
+    read -ra ports < <(free_ports 3)
+    case $SERVER in
+        raftd) [[ -x $RAFTD ]] || fail "no $RAFTD: run cargo build, or set RAFTD" ;;
+        redis) need_redis && ports=("${ports[0]}") ;;
+        *) fail "SERVER is $SERVER, not raftd or redis" ;;
+    esac
+    for i in "${!ports[@]}"; do
+        NODES[node$((i + 1))]=127.0.0.1:${ports[i]}
+        members+=("$((i + 1))=127.0.0.1:${ports[i]}")
+    done
+    MEMBERS=$(commas "${members[@]}")
+    for i in "${!NODES[@]}"; do start_node "$i"; done
+    wait_for "the cluster to serve Redis" all_answer
+    find_leader
+    ADDRESS=${NODES[$LEADER]}
+    export REDIS_URL=redis://$ADDRESS
+}
+
+start_node() {
+    if [[ $SERVER == raftd ]]; then
+        start "$1" "$RAFTD" --id "${1#node}" --data-dir "$1" --listen "${NODES[$1]}" --cluster "$MEMBERS"
+    else
+        mkdir -p "$1"
+        start "$1" redis-server --bind 127.0.0.1 --port "${NODES[$1]#*:}" --dir "$1" --appendonly yes --appendfsync always
+    fi
+}
+
+all_answer() {
+    local address
+    for address in "${NODES[@]}"; do ask "$address" DBSIZE || return; done
+}
+
+# Sets LEADER to the name of a node.
+find_leader() {
+    LEADER=node1
+    [[ $SERVER == raftd ]] || return 0
+    wait_for "a leader" leader
+    LEADER=$(tail -n 1 "$WORK/attempt")
+}
+
+# Kills it with SIGKILL, starts it again, and returns when every node answers.
+restart_leader() {
+    find_leader
+    stop "$LEADER"
+    start_node "$LEADER"
+    wait_for "the cluster to serve again" all_answer
+}
+
+# The trial of a queue. Its producer enqueues numbered jobs until the file `stop` exists, and appends the number of each that the
+# library has acknowledged to `acknowledged`. Each job appends its number to `run`.
+
+# read_kills ARGUMENT..: sets KILLS.
+read_kills() {
+    KILLS=3
+    if (($# == 2)) && [[ $1 == --kills && $2 =~ ^(0|[1-9][0-9]*)$ ]]; then KILLS=$2; elif (($# > 0)); then fail "usage: $0 [--kills N]"; fi
+}
+
+lines() { wc -l < "$1"; }
+has_more() { (($(lines acknowledged) >= $1 && $(lines run) >= $2)); }
+lost() { comm -23 <(sort -u acknowledged) <(sort -u run); }
+none_is_lost() { [[ -z $(lost) ]]; }
+
+wait_for_jobs() { PATIENCE=${PATIENCE:-60} wait_for "ten more jobs" has_more $(($(lines acknowledged) + 10)) $(($(lines run) + 10)); }
+
+# enqueue_under_kills PRODUCER..: each kill comes while jobs are flowing again.
+enqueue_under_kills() {
+    local kill
+    OWN_KILLS=0
+    touch acknowledged run
+    start producer "$@"
+    for ((kill = 0; kill < KILLS; kill++)); do
+        wait_for_jobs
+        restart_leader
+        if [[ ${NODES[$LEADER]} == "$ADDRESS" ]]; then OWN_KILLS=$((OWN_KILLS + 1)); fi
+    done
+    wait_for_jobs
+    touch stop
+    join producer
+}
+
+# drain SECONDS: waits until every acknowledged job has run, or none has for so long.
+drain() {
+    local count=-1 deadline=0
+    until none_is_lost; do
+        if (($(lines run) > count)); then count=$(lines run) deadline=$((SECONDS + $1)); fi
+        ((SECONDS < deadline)) || return 0
+        sleep 0.2
+    done
+}
+
+# report_jobs NAME: a job may run although the reply to its enqueue was lost.
+report_jobs() {
+    echo "$1: $KILLS kills, $OWN_KILLS of the clients' own node; $(lines acknowledged) acknowledged, $(sort -u run | wc -l) run," \
+        "$(sort run | uniq -d | wc -l) run twice, $(lost | wc -l) lost"
+    none_is_lost || fail "jobs were lost: $(lost | head -n 20 | paste -sd ' ')"
+}

@@ -1,0 +1,25 @@
+"""The files by which the trial in common.sh counts jobs."""
+
+import itertools
+import sys
+import time
+from collections.abc import Callable
+from pathlib import Path
+
+
+def note(file: str, number: int) -> None:
+    with open(file, "a") as lines:
+        lines.write(f"{number}\n")
+
+
+def produce(enqueue: Callable[[int], object], errors: tuple[type[Exception], ...], pause_s: float) -> None:
+    """Enqueues jobs until the trial ends. One that fails is not repeated."""
+    for number in itertools.count(1):
+        if Path("stop").exists():
+            return
+        try:
+            enqueue(number)
+            note("acknowledged", number)
+        except errors as error:
+            print(f"job {number}: {error}", file=sys.stderr)
+        time.sleep(pause_s)
