@@ -7,4 +7,5 @@ mod cli;
 mod cluster;
 mod kv;
 mod operations;
+mod redis;
 mod security;

@@ -19,6 +19,7 @@ pub mod node;
 pub mod noise;
 pub mod patience;
 pub mod programs;
+pub mod redis;
 pub mod releases;
 pub mod shorthand;
 pub mod stalled;
@@ -30,6 +31,7 @@ pub use counter::Counter;
 pub use ctl::{Answer, Ctl, Script};
 pub use load::Load;
 pub use node::{Node, Started, raftd};
+pub use redis::Redis;
 pub use stalled::Stalled;
 
 /// Compiles the examples in the README of `raftd`, which may not depend on `kv-client` itself.

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use raftd_local::certificates;
 use raftd_tests::Cluster;
+use raftd_tests::patience::until;
 
 const VERSION: &str = "GET /version HTTP/1.1\r\n\r\n";
 const LIVEZ: &str = "GET /livez HTTP/1.1\r\n\r\n";
@@ -69,10 +70,10 @@ fn only_a_trusted_proxy_names_the_client() {
 }
 
 #[test]
-fn a_redis_client_gets_an_error_in_its_own_protocol() {
+fn a_redis_client_is_recognized_by_an_array_or_a_ping() {
     let mut cluster = Cluster::new(1, &[]);
     cluster.start_all();
     for request in ["PING\r\n", "*1\r\n$4\r\nPING\r\n"] {
-        assert!(ask(&cluster.address(1), request).0.starts_with("-ERR this is raftd"));
+        until(|| ask(&cluster.address(1), request).0, |line| line == "+PONG");
     }
 }

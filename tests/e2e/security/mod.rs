@@ -5,5 +5,5 @@ mod certificates;
 mod foreign_connections;
 mod invalid_frames;
 mod terminal_escapes;
-mod tls;
+pub(crate) mod tls;
 pub(crate) mod users;

@@ -7,6 +7,7 @@ use crate::args::{Args, indices, timeout_in_seconds};
 use crate::command::{ALL_BUT_LAST, BLOCKING, FIRST, FIRST_TWO, GROW, Keys, READ, WRITE, data};
 use crate::db::{Class, Db, End, Kind, Popped, Wait};
 use crate::error::{Error, NO_SUCH_KEY, Result, SYNTAX};
+use crate::limits::MAX_TRANSACTION_BYTES;
 use crate::server::Command;
 use crate::types::list::List;
 
@@ -89,6 +90,14 @@ fn multi_pop(db: &mut Db, args: &mut Args<'_>, timeout: Option<&Bytes>) -> Resul
     args.end()?;
     let timeout = timeout.map(|timeout| timeout_in_seconds(timeout, db.now_ms)).transpose()?;
     if let Some(Popped { key, elements, .. }) = pop_first(db, keys, end, count)? {
+        // The receipt of a blocking pop is a change like any other.
+        if timeout.is_some() && elements.iter().map(|element| element.len() + 4).sum::<usize>() > MAX_TRANSACTION_BYTES
+        {
+            return Err(Error::new(format_args!(
+                "the elements exceed {} MiB; lower COUNT",
+                MAX_TRANSACTION_BYTES >> 20
+            )));
+        }
         return Ok(Reply::Array(vec![key.into(), Reply::array(elements)]));
     }
     db.wait = timeout.map(|timeout| Wait::new(keys, Kind::List, timeout));

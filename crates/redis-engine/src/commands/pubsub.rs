@@ -6,7 +6,6 @@ use super::introspection::help;
 use crate::args::Args;
 use crate::clients::Subscription::{self, Channel, Pattern, Shard};
 use crate::command::{NO_KEYS, NO_SCRIPT, SUBSCRIBER, server};
-use crate::db::Effect;
 use crate::environment::Right;
 use crate::error::{Error, Result};
 use crate::glob;
@@ -71,7 +70,7 @@ fn publish(server: &mut Server, args: &mut Args<'_>, is_shard: bool) -> Result {
     let (channel, message) = (args.bytes()?.clone(), args.bytes()?.clone());
     check(server, Right::Write(&channel_in_roles(&channel)))?;
     let receivers = server.messages(is_shard, &channel, &message).len();
-    server.db.effects.push(Effect::Published { is_shard, channel, message });
+    server.db.publish(is_shard, channel, message);
     Ok(receivers.into())
 }
 

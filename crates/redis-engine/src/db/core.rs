@@ -47,6 +47,8 @@ pub(crate) struct Db {
     pub(super) shrunk: Vec<Collection>,
     /// Whether the command has changed a key that its user may not change.
     is_denied: bool,
+    /// Counts the size of all messages. They wait in memory for the end of their request, like its changes.
+    published_bytes: usize,
     /// The highest number that a collection has had.
     last_number: Number,
     classes: Classes,
@@ -70,6 +72,7 @@ pub(crate) struct Collection {
 pub(crate) struct Mark {
     draft: redis_state::Mark,
     effects: usize,
+    published_bytes: usize,
 }
 
 impl Db {
@@ -93,6 +96,7 @@ impl Db {
             earliest_deadline_ms: Some(0),
             shrunk: Vec::new(),
             is_denied: false,
+            published_bytes: 0,
             classes: Classes::default(),
             cursors: Cursors::default(),
             times_ms: BTreeMap::new(),
@@ -124,7 +128,7 @@ impl Db {
     // --- all or nothing ------------------------------------------------------------------------------------------
 
     pub(crate) const fn mark(&self) -> Mark {
-        Mark { draft: self.draft.mark(), effects: self.effects.len() }
+        Mark { draft: self.draft.mark(), effects: self.effects.len(), published_bytes: self.published_bytes }
     }
 
     /// Checks that the changes since `mark` may stay.
@@ -132,7 +136,7 @@ impl Db {
         if self.is_denied {
             return Err(KEY_DENIED);
         }
-        if self.draft.bytes_since(mark.draft) > MAX_TRANSACTION_BYTES {
+        if self.draft.bytes_since(mark.draft) + (self.published_bytes - mark.published_bytes) > MAX_TRANSACTION_BYTES {
             let limit = MAX_TRANSACTION_BYTES >> 20;
             return Err(Error::new(format_args!("the changes exceed {limit} MiB and were undone; split the request")));
         }
@@ -142,6 +146,7 @@ impl Db {
     /// Undoes all that has happened since `mark`.
     pub(crate) fn roll_back(&mut self, mark: Mark) {
         self.effects.truncate(mark.effects);
+        self.published_bytes = mark.published_bytes;
         self.shrunk.clear();
         (self.is_denied, self.wait, self.popped) = (false, None, None);
         if mark.draft != self.draft.mark() {
@@ -190,6 +195,11 @@ impl Db {
         self.effects.push(Effect::Woken(Key { database: self.database, name: key.clone() }));
     }
 
+    pub(crate) fn publish(&mut self, is_shard: bool, channel: Bytes, message: Bytes) {
+        self.published_bytes += size_of::<Effect>() + channel.len() + message.len();
+        self.effects.push(Effect::Published { is_shard, channel, message });
+    }
+
     /// Publishes the keyspace notification of an event, if its class is enabled.
     pub(crate) fn notify(&mut self, class: Class, event: &'static str, key: &Bytes) {
         if !self.classes.has(class) {
@@ -201,7 +211,7 @@ impl Db {
         {
             if self.classes.has(class) {
                 let channel = [format!("__{name}@{}__:", self.database).as_bytes(), subject].concat().into();
-                self.effects.push(Effect::Published { is_shard: false, channel, message: message.clone() });
+                self.publish(false, channel, message.clone());
             }
         }
     }

@@ -1,0 +1,17 @@
+//! Redis clients of real clusters. What each command replies is tested against a real Redis, in `tests/redis`.
+
+mod access;
+mod failover;
+mod serving;
+mod storage;
+
+use raftd_tests::Cluster;
+
+/// An election closes the connections of Redis clients. Tests that do not expect one allow for a busy machine.
+const STEADY: [&str; 2] = ["--election-timeout", "2s..3s"];
+
+/// The leader and a follower.
+fn roles(cluster: &Cluster) -> (u64, u64) {
+    let leader = cluster.leader();
+    (leader, leader % 3 + 1)
+}

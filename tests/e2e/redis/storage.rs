@@ -1,0 +1,95 @@
+//! The data of Redis clients is in the log, in snapshots and in backups.
+
+use raftd_tests::patience::until;
+use raftd_tests::{Cluster, Node, Redis, raftd};
+
+use super::{STEADY, roles};
+
+const CONTENTS: &str = "return {redis.call('LRANGE', 'list', 0, -1), redis.call('HGETALL', 'hash'), \
+     redis.call('ZRANGE', 'zset', 0, -1, 'WITHSCORES'), redis.call('XRANGE', 'stream', '-', '+'), redis.call('STRLEN', 'long')}";
+const EXPECTED: &str = "a b f v m 1.5 1-1 f v 2000001";
+
+fn fill(redis: &mut Redis) {
+    for request in
+        ["RPUSH list a b", "HSET hash f v", "ZADD zset 1.5 m", "XADD stream 1-1 f v", "SETRANGE long 2000000 x"]
+    {
+        assert!(!redis.ask(request).starts_with("ERR"));
+    }
+}
+
+#[track_caller]
+fn tool(words: &[&str]) -> String {
+    let output = raftd().args(words).output().unwrap();
+    assert!(output.status.success(), "{}", output.stderr.escape_ascii());
+    String::from_utf8(output.stdout).unwrap()
+}
+
+#[test]
+fn a_cluster_writes_nothing_for_redis_before_its_first_client() {
+    let mut cluster = Cluster::start(1);
+    let data = cluster.node(1).data().to_str().unwrap().to_owned();
+    cluster.node(1).wait_for_log(&format!("feature level {}", kv_store::FEATURE_LEVEL));
+    cluster.ctl().run(&["set", "native", "1"]).done();
+    cluster.node(1).terminate();
+    assert!(!(tool(&["log", "--data-dir", &data]) + &tool(&["replay", "--data-dir", &data])).contains("redis"));
+
+    cluster.node(1).start();
+    let mut redis = Redis::ready(&cluster.address(1));
+    assert_eq!([redis.ask("MSET a 1 b 2"), redis.ask("GET a"), redis.ask("BLPOP none 0.01")], ["OK", "1", "nil"]);
+    cluster.node(1).terminate();
+    let log = tool(&["log", "--data-dir", &data]);
+    let entries: Vec<_> = log.lines().filter_map(|line| Some(line.split_once("op=redis")?.1)).collect();
+    assert_eq!(entries, ["_begin", " epoch=1 part=1 bytes=14 puts=2 deletes=0"]);
+}
+
+#[test]
+fn a_node_that_was_away_gets_the_data_in_a_snapshot() {
+    let mut cluster = Cluster::start_with(3, &[STEADY, ["--snapshot-threshold", "64KiB"], ["--segment-size", "64KiB"]].concat());
+    let (leader, follower) = roles(&cluster);
+    Redis::ready(&cluster.address(follower));
+    cluster.node(follower).kill();
+    let mut redis = Redis::ready(&cluster.address(leader));
+    fill(&mut redis);
+    for round in 0..40 {
+        assert_eq!(redis.ask(&format!("SET filler {}", format!("{round:03}").repeat(20_000))), "OK");
+    }
+    cluster.node(follower).start();
+    let address = cluster.address(follower);
+    until(
+        || raftd_tests::http::scrape(&address).get("raftd_server_snapshots_installed_total").copied(),
+        |count| *count >= Some(1.0),
+    );
+    cluster.ctl().transfer_leadership(Some(follower));
+    assert_eq!(Redis::ready(&address).eval(CONTENTS), EXPECTED);
+}
+
+#[test]
+fn a_backup_and_a_recovery_have_the_data() {
+    let mut cluster = Cluster::start_with(1, &["--snapshot-threshold", "1MiB"]);
+    fill(&mut Redis::ready(&cluster.address(1)));
+    let [backup, old, new] =
+        ["backup", "n1", "n7"].map(|name| cluster.folder().join(name).to_str().unwrap().to_owned());
+    cluster.ctl().run(&["backup", &backup]).done();
+    cluster.node(1).terminate();
+    assert!(tool(&["verify", "--data-dir", &old]).contains("sound=true"));
+    let replayed = tool(&["replay", "--data-dir", &old]);
+    let hash = replayed.split_whitespace().find(|field| field.starts_with("redis_hash=")).unwrap();
+
+    let (member, address) = (cluster.member(7), cluster.address(7));
+    let restore = ["restore", "--from", &backup, "--data-dir", &new];
+    for words in [&restore[..], &["recover", "--data-dir", &old, "--into", &new, "--yes"]] {
+        assert!(tool(&[words, &["--id", "7", "--cluster", &member]].concat()).contains(hash));
+        let mut node = Node::new(cluster.folder(), 7, &["--listen", &address]);
+        node.start();
+        assert_eq!(Redis::ready(&address).eval(CONTENTS), EXPECTED);
+        node.terminate();
+        std::fs::remove_dir_all(&new).unwrap();
+    }
+}
+
+#[test]
+fn redis_clients_wait_for_their_feature_level() {
+    let cluster = Cluster::start_with(1, &["--max-feature-level", "4"]);
+    let reply = Redis::connect(&cluster.address(1)).unwrap().ask("SET a 1");
+    assert!(reply.starts_with("LOADING Redis clients need feature level 5"), "{reply}");
+}
