@@ -111,6 +111,15 @@ impl<'a> Args<'a> {
         self.rest.split_off(..count).ok_or(SYNTAX)
     }
 
+    /// The error for options that a subcommand does not have.
+    pub(crate) fn bad_options(&self) -> Error {
+        let family = self.command.split('|').next().unwrap_or_default().to_uppercase();
+        let subcommand = String::from_utf8_lossy(self.request.get(1).map_or(&[], |word| word));
+        Error::new(format_args!(
+            "unknown subcommand or wrong number of arguments for '{subcommand}'. Try {family} HELP."
+        ))
+    }
+
     /// Checks that none is left.
     pub(crate) const fn end(&self) -> Result<()> {
         if self.is_empty() { Ok(()) } else { Err(SYNTAX) }

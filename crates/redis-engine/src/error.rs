@@ -35,9 +35,10 @@ impl Error {
         Self(format!("ERR {message}").into())
     }
 
-    /// An error that quotes what a client has sent, which need not be UTF-8. The first part has the code.
+    /// An error that quotes what a client has sent, which need not be UTF-8. The first part has the code. Redis
+    /// quotes with C's functions, which stop at a zero byte.
     pub(crate) fn of_parts(parts: &[&[u8]]) -> Self {
-        Self(parts.concat().into())
+        Self(parts.iter().flat_map(|part| part.iter().copied().take_while(|byte| *byte != 0)).collect())
     }
 
     pub(crate) fn reply_too_large() -> Self {

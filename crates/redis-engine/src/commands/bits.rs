@@ -34,10 +34,12 @@ fn set_bit_at(string: &mut [u8], offset: usize, bit: bool) {
     }
 }
 
-/// Reads an offset in units of so many bits. It may lie anywhere in Redis' longest string, although ours are shorter.
+/// Reads an offset in units of so many bits. It must lie within the longest string.
 fn offset(text: &[u8], unit_bits: usize) -> Result<usize> {
-    let offset = parse_integer(text).and_then(|units| u32::try_from(units.checked_mul(unit_bits as i64)?).ok());
-    offset.map(|offset| offset as usize).ok_or(Error::fixed("ERR bit offset is not an integer or out of range"))
+    let offset = parse_integer(text).and_then(|units| usize::try_from(units.checked_mul(unit_bits as i64)?).ok());
+    offset
+        .filter(|offset| offset / 8 < MAX_VALUE_BYTES)
+        .ok_or(Error::fixed("ERR bit offset is not an integer or out of range"))
 }
 
 /// A copy of a string that has at least so many bits.

@@ -163,7 +163,7 @@ fn unblock(server: &mut Server, args: &mut Args<'_>) -> Result {
         Some("error") => Error::fixed("UNBLOCKED client unblocked via CLIENT UNBLOCK").into(),
         Some(_) => return Err(Error::fixed("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR")),
     };
-    args.end()?;
+    args.end().map_err(|_| args.bad_options())?;
     Ok(server.unblock(ClientId(crate::args::integer(id)? as u64), &reply).into())
 }
 

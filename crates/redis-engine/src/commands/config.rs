@@ -49,7 +49,7 @@ fn settings(server: &Server) -> impl Iterator<Item = (&'static str, String)> {
         ("lua-time-limit", MAX_SCRIPT_TIME.as_millis().to_string()),
         ("maxmemory", server.settings.quota_bytes.to_string()),
         ("maxmemory-policy", "noeviction".to_owned()),
-        (NOTIFICATIONS, server.db.classes().to_string()),
+        (NOTIFICATIONS, server.db.classes().as_reported().to_string()),
         ("proto-max-bulk-len", MAX_VALUE_BYTES.to_string()),
         ("save", String::new()),
         ("timeout", "0".to_owned()),
@@ -64,20 +64,35 @@ fn get(server: &mut Server, args: &mut Args<'_>) -> Result {
     Ok(Reply::map(settings(server).filter(|(name, _)| is_wanted(name))))
 }
 
+/// All names are checked before any value.
 fn set(server: &mut Server, args: &mut Args<'_>) -> Result {
-    args.pairs()
-        .map_err(|_| SYNTAX)?
-        .iter()
-        .try_for_each(|[name, value]| set_one(server, name, value))
+    let mut changes: Vec<(&str, String, &Bytes)> = Vec::new();
+    for [name, value] in args.pairs().map_err(|_| SYNTAX)? {
+        let Some((known, present)) = settings(server).find(|(known, _)| name.eq_ignore_ascii_case(known.as_bytes()))
+        else {
+            return Err(Error::of_parts(&[
+                b"ERR Unknown option or number of arguments for CONFIG SET - '",
+                name,
+                b"'",
+            ]));
+        };
+        if changes.iter().any(|(earlier, ..)| *earlier == known) {
+            return Err(failure(&String::from_utf8_lossy(name), "duplicate parameter"));
+        }
+        changes.push((known, present, value));
+    }
+    changes
+        .into_iter()
+        .try_for_each(|(known, present, value)| set_one(server, known, &present, value))
         .map(|()| Reply::OK)
 }
 
-fn set_one(server: &mut Server, name: &Bytes, value: &Bytes) -> Result<()> {
-    let Some((known, present)) = settings(server).find(|(known, _)| name.eq_ignore_ascii_case(known.as_bytes())) else {
-        return Err(Error::of_parts(&[b"ERR Unknown option or number of arguments for CONFIG SET - '", name, b"'"]));
-    };
-    let failed =
-        |reason| Error::new(format_args!("CONFIG SET failed (possibly related to argument '{known}') - {reason}"));
+fn failure(name: &str, reason: &str) -> Error {
+    Error::new(format_args!("CONFIG SET failed (possibly related to argument '{name}') - {reason}"))
+}
+
+fn set_one(server: &mut Server, known: &'static str, present: &str, value: &Bytes) -> Result<()> {
+    let failed = |reason| failure(known, reason);
     if known == NOTIFICATIONS {
         let classes =
             Classes::parse(value).ok_or_else(|| failed("Invalid event class character. Use 'Ag$lshzxeKEtmdn'."))?;

@@ -45,6 +45,9 @@ fn confirm(server: &mut Server, args: &Args<'_>, kind: Subscription, name: Reply
 
 /// A pattern needs no right: it receives from those channels that the user may read.
 fn subscribe(server: &mut Server, args: &mut Args<'_>, kind: Subscription) -> Result {
+    if kind == Shard && server.client().last_command == "exec" {
+        return Err(Error::fixed("ERR SSUBSCRIBE isn't allowed for a DENY BLOCKING client"));
+    }
     let names = args.rest();
     names
         .iter()
@@ -76,7 +79,7 @@ fn publish(server: &mut Server, args: &mut Args<'_>, is_shard: bool) -> Result {
 
 fn channels(server: &mut Server, args: &mut Args<'_>, kind: Subscription) -> Result {
     let pattern = args.optional();
-    args.end()?;
+    args.end().map_err(|_| args.bad_options())?;
     let names = server.channels.names(kind).filter(|name| pattern.is_none_or(|pattern| glob::matches(pattern, name)));
     Ok(Reply::array(names.filter(|name| check(server, Right::Read(&channel_in_roles(name))).is_ok())))
 }

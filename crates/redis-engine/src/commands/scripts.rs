@@ -32,6 +32,7 @@ pub(super) const COMMANDS: &[Command] = &[
     server("function|help", 2, 0, NO_KEYS, help),
 ];
 
+const WRONG_ARITY: Error = Error::fixed("ERR Wrong number of args calling Redis command from script");
 const NO_SUCH_SCRIPT: Error = Error::fixed("NOSCRIPT No matching script. Please use EVAL.");
 
 fn compile(interpreter: &mut Option<Interpreter>, digest: Digest, source: &[u8]) -> Result<Flags> {
@@ -107,14 +108,14 @@ struct Script<'a> {
 
 impl Script<'_> {
     fn admit(&mut self, request: &[Bytes]) -> Result<&'static Command> {
-        let command = self
-            .server
-            .table
-            .find(request)
-            .map_err(|_| Error::fixed("ERR Unknown Redis command called from script"))?;
-        if !command.takes(request.len()) {
-            return Err(Error::fixed("ERR Wrong number of args calling Redis command from script"));
-        }
+        let table = self.server.table;
+        let command = match (table.find(request), request) {
+            (Ok(command), _) if command.takes(request.len()) => command,
+            (Ok(_), _) => return Err(WRONG_ARITY),
+            // It lacks its subcommand.
+            (Err(_), [name]) if table.family(name).is_some() => return Err(WRONG_ARITY),
+            (Err(_), _) => return Err(Error::fixed("ERR Unknown Redis command called from script")),
+        };
         if command.is(NO_SCRIPT) {
             return Err(Error::fixed("ERR This Redis command is not allowed from script"));
         }

@@ -25,13 +25,6 @@ const NO_STREAM: Error = Error::fixed(
      create an empty stream automatically.",
 );
 
-/// The error for options that a subcommand does not have.
-pub(super) fn bad_options(args: &Args<'_>) -> Error {
-    let family = args.command.split('|').next().unwrap_or_default().to_uppercase();
-    let subcommand = String::from_utf8_lossy(args.request.get(1).map_or(&[], |word| word));
-    Error::new(format_args!("unknown subcommand or wrong number of arguments for '{subcommand}'. Try {family} HELP."))
-}
-
 /// Finds a group, with the error of `XGROUP` and `XINFO`.
 pub(super) fn group_of(db: &Db, stream: &Stream, name: &Bytes) -> Result<Group> {
     Group::find(db, stream, name).ok_or_else(|| {
@@ -46,7 +39,7 @@ fn existing_stream(db: &mut Db, key: &Bytes) -> Result<Stream> {
 /// Takes the option `ENTRIESREAD`, which must come next.
 fn take_entries_read(args: &mut Args<'_>) -> Result<Option<i64>> {
     if !args.option("entriesread") {
-        return Err(bad_options(args));
+        return Err(args.bad_options());
     }
     match args.integer()? {
         ..-1 => Err(Error::fixed("ERR value for ENTRIESREAD must be positive or -1")),
@@ -67,7 +60,7 @@ fn create(db: &mut Db, args: &mut Args<'_>) -> Result {
     }
     let mut stream = if creates_stream { Stream::find(db, key)? } else { existing_stream(db, key)? };
     if option_words > 3 {
-        return Err(bad_options(args));
+        return Err(args.bad_options());
     }
     let last_id = if id == "$" { stream.meta.last_id } else { Id::parse(id)? };
     if Group::find(db, &stream, name).is_some() {
@@ -87,7 +80,7 @@ fn setid(db: &mut Db, args: &mut Args<'_>) -> Result {
     let stream = existing_stream(db, key)?;
     let mut group = group_of(db, &stream, name)?;
     if option_words > 2 {
-        return Err(bad_options(args));
+        return Err(args.bad_options());
     }
     group.state.last_id = if id == "$" { stream.meta.last_id } else { Id::parse_bound(id, 0)? };
     group.state.entries_read = entries_read;

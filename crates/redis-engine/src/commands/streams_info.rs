@@ -4,7 +4,7 @@ use redis_resp::Reply;
 
 use super::introspection::help;
 use super::streams::node_entries;
-use super::streams_groups::{bad_options, group_of};
+use super::streams_groups::group_of;
 use crate::args::{Args, integer};
 use crate::command::{NO_KEYS, READ, SECOND, data, server};
 use crate::db::Db;
@@ -38,7 +38,7 @@ fn stream(server: &mut Server, args: &mut Args<'_>) -> Result {
                 count => count.try_into().unwrap_or(DEFAULT_COUNT),
             })
         }
-        _ => return Err(bad_options(args)),
+        _ => return Err(args.bad_options()),
     };
     let (first, nodes) = (stream.entries(db).next(), stream.nodes(db, node_entries));
     let mut fields: Vec<(_, Reply)> = vec![

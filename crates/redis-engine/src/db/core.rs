@@ -73,6 +73,7 @@ pub(crate) struct Mark {
     draft: redis_state::Mark,
     effects: usize,
     published_bytes: usize,
+    database: u8,
 }
 
 impl Db {
@@ -128,7 +129,12 @@ impl Db {
     // --- all or nothing ------------------------------------------------------------------------------------------
 
     pub(crate) const fn mark(&self) -> Mark {
-        Mark { draft: self.draft.mark(), effects: self.effects.len(), published_bytes: self.published_bytes }
+        Mark {
+            draft: self.draft.mark(),
+            effects: self.effects.len(),
+            published_bytes: self.published_bytes,
+            database: self.database,
+        }
     }
 
     /// Checks that the changes since `mark` may stay.
@@ -143,16 +149,19 @@ impl Db {
         Ok(())
     }
 
-    /// Undoes all that has happened since `mark`.
-    pub(crate) fn roll_back(&mut self, mark: Mark) {
-        self.effects.truncate(mark.effects);
-        self.published_bytes = mark.published_bytes;
+    /// Undoes all that has happened since `mark`, and returns the keys that had expired in that time.
+    pub(super) fn undo(&mut self, mark: Mark) -> Vec<Key> {
+        let undone = self.effects.drain(mark.effects..);
+        let expired = undone.filter_map(|effect| if let Effect::Expired(key) = effect { Some(key) } else { None });
+        let expired = expired.collect();
+        (self.database, self.published_bytes) = (mark.database, mark.published_bytes);
         self.shrunk.clear();
         (self.is_denied, self.wait, self.popped) = (false, None, None);
         if mark.draft != self.draft.mark() {
             self.draft.roll_back(mark.draft);
             self.load_classes();
         }
+        expired
     }
 
     // --- rights --------------------------------------------------------------------------------------------------

@@ -37,6 +37,11 @@ impl Classes {
         letters.iter().try_fold(0, |bits, letter| Some(bits | bit(*letter)?)).map(Self)
     }
 
+    /// Redis does not list `n` after `A`, although `A` does not include it.
+    pub(crate) fn as_reported(self) -> Self {
+        Self(self.0 & !bit(Class::New as u8).filter(|_| self.0 & ALL == ALL).unwrap_or(0))
+    }
+
     pub(crate) fn has(self, class: Class) -> bool {
         self.0 != 0 && bit(class as u8).is_some_and(|bit| self.0 & bit != 0)
     }

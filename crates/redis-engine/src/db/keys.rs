@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use bytes::Bytes;
 
-use super::core::Db;
+use super::core::{Db, Mark};
 use super::effects::{Effect, Key};
 use super::events::Class;
 use super::layout::{Head, Kind, Number, Region, deadline_key};
@@ -44,6 +44,18 @@ impl Db {
         self.expired_keys += 1;
         self.effects.push(Effect::Expired(Key { database: self.database, name: key.clone() }));
         self.notify(Class::Expired, "expired", key);
+    }
+
+    /// Undoes all that has happened since `mark`. Keys that have expired stay deleted, because the error may say that they are gone.
+    pub(crate) fn roll_back(&mut self, mark: Mark) {
+        for Key { database, name } in self.undo(mark) {
+            self.expired_keys = self.expired_keys.saturating_sub(1);
+            self.in_database(database, |db| {
+                if let Some((head, _)) = db.stored(&name).filter(|(head, _)| head.has_expired(db.now_ms)) {
+                    db.expire(&name, head);
+                }
+            });
+        }
     }
 
     pub(crate) fn string(&mut self, key: &Bytes) -> Result<Option<&[u8]>> {
