@@ -1,0 +1,111 @@
+//! What happens at the limits of values, transactions, replies and buffers.
+
+use redis_engine::Bench;
+
+use crate::support::{Talk, bench_with, stored};
+
+const MIB: usize = 1 << 20;
+
+/// A request whose last argument has so many bytes.
+fn ending_in(words: &[&str], size_bytes: usize) -> Vec<u8> {
+    let start: String = words.iter().map(|word| format!("${}\r\n{word}\r\n", word.len())).collect();
+    format!("*{}\r\n{start}${size_bytes}\r\n{}\r\n", words.len() + 1, "x".repeat(size_bytes)).into()
+}
+
+#[test]
+fn a_value_has_at_most_16_mib() {
+    let mut bench = Bench::default();
+    let id = bench.connect();
+    assert_eq!(bench.send(id, &ending_in(&["SET", "a"], 16 * MIB)), b"+OK\r\n");
+    assert!(bench.ask(id, "APPEND a x").starts_with("-ERR string exceeds maximum allowed size"));
+    assert_eq!(bench.ask(id, "STRLEN a; *1; $16777217"), ":16777216 -ERR Protocol error: invalid bulk length");
+    assert!(bench.closed.contains(&id));
+}
+
+#[test]
+fn a_transaction_that_queues_too_much_fails() {
+    let mut bench = Bench::default();
+    let (id, request) = (bench.connect(), ending_in(&["SET", "a"], 16 * MIB));
+    bench.ask(id, "MULTI");
+    (0..3).for_each(|_| assert_eq!(bench.send(id, &request), b"+QUEUED\r\n"));
+    assert_eq!(bench.send(id, &request), b"-ERR the transaction exceeds 64 MiB; split it\r\n");
+    assert!(bench.ask(id, "EXEC").starts_with("-EXECABORT"));
+    assert_eq!(stored(&bench), []);
+}
+
+#[test]
+fn a_transaction_that_changes_too_much_is_undone() {
+    let mut bench = Bench::default();
+    let copies: String = (0..5).map(|key| format!("SETRANGE {key} 15000000 x; ")).collect();
+    let replies = bench.run(&format!("SET a 1; MULTI; DEL a; SELECT 1; {copies}EXEC; GET a"));
+    assert!(replies.ends_with("-ERR the changes exceed 64 MiB and were undone; split the request 1"), "{replies}");
+    assert_eq!(stored(&bench).len(), 1);
+}
+
+#[test]
+fn a_short_request_cannot_make_an_endless_reply() {
+    let mut bench = Bench::default();
+    let id = bench.connect();
+    bench.send(id, &ending_in(&["SET", "a"], 4 * MIB));
+    bench.send(id, &ending_in(&["HSET", "h", "a"], 4 * MIB));
+    let (keys, gets) = (" a".repeat(70), "GET a; ".repeat(70));
+    for request in [
+        format!("MGET{keys}"),
+        format!("HMGET h{keys}"),
+        format!("MULTI; {gets}EXEC"),
+        "HRANDFIELD h -70 WITHVALUES".into(),
+    ] {
+        assert!(bench.ask(id, &request).ends_with("-ERR the reply would exceed 256 MiB; ask for less"), "{request}");
+    }
+}
+
+#[test]
+fn a_client_that_does_not_read_waits_and_others_go_on() {
+    let mut bench = Bench::default();
+    let slow = bench.connect();
+    bench.run("SETRANGE a 12000000 x");
+    bench.send_unread(slow, "GET a; GET a; GET a; INCR n");
+    assert_eq!(bench.run("GET n"), "$-1");
+    assert!(bench.send(slow, b"").len() > 36_000_000);
+    assert_eq!(bench.run("GET n"), "1");
+}
+
+#[test]
+fn a_subscriber_that_does_not_read_is_disconnected() {
+    let mut bench = Bench::default();
+    let [slow, publisher] = [bench.connect(), bench.connect()];
+    bench.ask(slow, "SUBSCRIBE news");
+    let message = ending_in(&["PUBLISH", "news"], 12 * MIB);
+    (0..4).for_each(|_| assert_eq!(bench.send(publisher, &message), b":1\r\n"));
+    assert_eq!(bench.ask(publisher, "PUBLISH news x"), ":0");
+    assert_eq!(Vec::from_iter(bench.closed), [slow]);
+}
+
+#[test]
+fn the_connection_that_holds_most_is_closed_when_all_hold_too_much() {
+    let names: String = (0..5_000).map(|name| format!(" {name}")).collect();
+    let mut unfinished = ending_in(&["SET", "a"], 2 * MIB);
+    unfinished.truncate(3 * MIB / 2);
+    for hoard in [
+        unfinished,
+        [&b"MULTI\r\n"[..], &ending_in(&["SET", "a"], MIB)].concat(),
+        [&b"BLPOP jobs 0\r\n"[..], &ending_in(&["SET", "a"], MIB)].concat(),
+        format!("SUBSCRIBE{names}\r\n").into(),
+        format!("WATCH{names}\r\n").into(),
+        format!("BLPOP{names} 0\r\n").into(),
+    ] {
+        let mut bench = bench_with(|settings| settings.buffer_bytes = MIB);
+        let [modest, greedy] = [bench.connect(), bench.connect()];
+        bench.ask(modest, "MULTI; INCR n");
+        bench.send(greedy, &hoard);
+        assert_eq!(bench.ask(modest, "EXEC"), "*1 :1");
+        assert_eq!(Vec::from_iter(bench.closed), [greedy], "{}", hoard[..9].escape_ascii());
+    }
+}
+
+#[test]
+fn a_request_of_a_browser_runs_nothing() {
+    let mut bench = Bench::default();
+    bench.run("POST / HTTP/1.1; Host: localhost; ; SET a 1");
+    assert_eq!((bench.closed.len(), stored(&bench)), (1, vec![]));
+}

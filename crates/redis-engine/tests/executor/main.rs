@@ -1,0 +1,15 @@
+//! What a comparison with Redis cannot show: commits, failovers, users, limits and formats. The replies of commands are compared
+//! with those of Redis in `tests/redis`.
+
+#![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test that fails may panic")]
+
+mod commits;
+mod formats;
+mod full;
+mod limits;
+mod receipts;
+mod scans;
+mod scripts;
+mod support;
+mod time;
+mod users;

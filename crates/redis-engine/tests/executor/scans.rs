@@ -1,0 +1,76 @@
+//! Orders under many changes: the promise of `SCAN`, and the positions of a list.
+
+use std::collections::BTreeSet;
+
+use rand_core::{Rng, SeedableRng};
+use rand_pcg::Pcg64Mcg;
+use redis_engine::Bench;
+
+use crate::support::{Talk, strings};
+
+/// How to scan, how many strings an element has in the reply, and how to add and to remove one.
+const SCANS: [(&str, usize, &str, &str); 4] = [
+    ("SCAN", 1, "SET NAME 1", "DEL NAME"),
+    ("SSCAN key", 1, "SADD key NAME", "SREM key NAME"),
+    ("HSCAN key", 2, "HSET key NAME 1", "HDEL key NAME"),
+    ("ZSCAN key", 2, "ZADD key SCORE NAME", "ZREM key NAME"),
+];
+
+#[test]
+fn a_scan_returns_all_that_stays_and_nothing_that_never_was() {
+    for (seed, (scan, width, add, remove)) in (0..12).zip(SCANS.into_iter().cycle()) {
+        let (mut bench, mut random) = (Bench::default(), Pcg64Mcg::seed_from_u64(seed));
+        let request = |form: &str, name: u32, score: u32| {
+            form.replace("NAME", &name.to_string()).replace("SCORE", &score.to_string())
+        };
+        let mut stays: BTreeSet<u32> = (0..600).step_by(2).collect();
+        bench.run(&stays.iter().map(|name| request(add, *name, *name)).collect::<Vec<_>>().join("; "));
+        let (mut ever, mut found, mut cursor) = (stays.clone(), BTreeSet::new(), "0".to_owned());
+        for step in 0.. {
+            // A new leader does not know the cursor.
+            if step == 10 && seed >= 8 {
+                bench.fail_over();
+            }
+            let id = bench.connect();
+            let mut reply = strings(&bench.reply(id, &format!("{scan} {cursor} COUNT 7")));
+            cursor = reply.remove(0);
+            found.extend(reply.iter().step_by(width).map(|name| name.parse::<u32>().unwrap()));
+            if cursor == "0" {
+                assert!(step > 10, "{scan} has come in few steps");
+                break;
+            }
+            for _ in 0..6 {
+                let (name, adds) = (random.next_u32() % 600, random.next_u32() % 2 == 0);
+                // Adding a member again changes its score.
+                bench.ask(id, &request(if adds { add } else { remove }, name, random.next_u32() % 600));
+                let _ = if adds { ever.insert(name) } else { stays.remove(&name) };
+            }
+        }
+        assert!(stays.is_subset(&found) && found.is_subset(&ever), "{scan}, seed {seed}: {:?}", &stays - &found);
+    }
+}
+
+#[test]
+fn a_list_keeps_its_order_when_thousands_are_inserted_at_one_place() {
+    // Beside a fixed element, beside the latest, in turn on both sides of the latest, and anywhere.
+    let places: [fn(usize, u32) -> (usize, bool); 5] = [
+        |_, _| (1, true),
+        |_, _| (1, false),
+        |new, _| (new - 1, true),
+        |new, _| (new - 1, new % 2 == 0),
+        |new, random| (random as usize % new, random >> 31 == 0),
+    ];
+    for (number, place) in places.into_iter().enumerate() {
+        let (mut bench, mut random) = (Bench::default(), Pcg64Mcg::seed_from_u64(1));
+        let (id, mut model) = (bench.connect(), vec![0, 1, 3, 2]);
+        let mut requests = vec!["RPUSH list 0 1 3 2".to_owned()];
+        for new in 4..2_000 {
+            let (pivot, is_after) = place(new, random.next_u32());
+            requests.push(format!("LINSERT list {} {pivot} {new}", if is_after { "AFTER" } else { "BEFORE" }));
+            model.insert(model.iter().position(|old| *old == pivot).unwrap() + usize::from(is_after), new);
+        }
+        bench.ask(id, &format!("{}; LPUSH list 9000; RPUSH list 9001", requests.join("; ")));
+        let expected: Vec<_> = [9_000].iter().chain(&model).chain(&[9_001]).map(usize::to_string).collect();
+        assert!(strings(&bench.reply(id, "LRANGE list 0 -1")) == expected, "place {number}");
+    }
+}
