@@ -1,0 +1,66 @@
+//! redis-engine beside a real Redis 7.2: the same random requests to both, and the same replies, messages and data.
+//!
+//! | file | what |
+//! |---|---|
+//! | `game` | one seed: requests, pauses and reconnections, and at the end all data; start here |
+//! | `commands.txt`, `grammar`, `values` | the forms of requests, and their arguments |
+//! | `twins`, `promises` | how replies are compared, and where Redis leaves them open |
+//! | `side`, `ours`, `theirs`, `clock.c` | the two servers, with one clock |
+//! | `frame` | the bytes on the wire |
+
+mod frame;
+mod game;
+mod grammar;
+mod ours;
+mod promises;
+mod side;
+#[cfg(test)]
+mod tests;
+mod theirs;
+mod twins;
+mod values;
+
+use std::process::ExitCode;
+
+use anyhow::Result;
+use clap::Parser;
+
+use crate::game::Tally;
+use crate::ours::Ours;
+use crate::theirs::Theirs;
+use crate::twins::Twins;
+
+/// Sends random requests to redis-engine and to the redis-server on the path, and compares all that they send.
+#[derive(Debug, Parser)]
+#[command(name = "beside-redis")]
+struct Arguments {
+    /// How many seeds
+    #[arg(long, default_value_t = 1_000)]
+    seeds: u64,
+    /// The first of them
+    #[arg(long, default_value_t = 0)]
+    from: u64,
+    /// Plays this one alone, and shows its requests and replies
+    #[arg(long, conflicts_with_all = ["seeds", "from"])]
+    seed: Option<u64>,
+}
+
+fn main() -> Result<ExitCode> {
+    let Arguments { seeds, from, seed: only } = Arguments::parse();
+    let seeds = only.map_or(from..from + seeds, |seed| seed..seed + 1);
+    let (mut ours, mut theirs, mut tally, mut failures) = (Ours::default(), Theirs::start()?, Tally::new(), 0);
+    for seed in seeds.clone() {
+        let mut twins = Twins::new(&mut ours, &mut theirs)?;
+        let outcome = game::play(&mut twins, seed, &mut tally);
+        if only.is_some() {
+            println!("{}", twins.transcript.join("\n"));
+        }
+        if let Err(difference) = outcome {
+            println!("seed {seed}: {difference:#}");
+            failures += 1;
+        }
+    }
+    let succeeded: u64 = tally.iter().filter(|(name, _)| !name.contains('|')).map(|(_, count)| count).sum();
+    println!("{} seeds, {succeeded} requests without an error: {failures} seeds differ", seeds.count());
+    Ok(if failures == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}

@@ -1,0 +1,48 @@
+//! The executor, on its test bench.
+
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use redis_engine::{Bench, ClientId};
+
+use crate::side::{CLOSED, CONNECTIONS, Event, START_MS, Side};
+
+#[derive(Debug, Default)]
+pub(crate) struct Ours {
+    bench: Bench,
+    connections: Vec<ClientId>,
+}
+
+impl Side for Ours {
+    fn reset(&mut self) -> Result<()> {
+        self.bench = Bench::default();
+        self.bench.set_time(Duration::from_millis(START_MS));
+        self.connections = (0..CONNECTIONS).map(|_| self.bench.connect()).collect();
+        Ok(())
+    }
+
+    fn handle(&mut self, event: &Event) -> Result<Vec<Vec<u8>>> {
+        let Self { bench, connections } = self;
+        match event {
+            Event::Send(index, bytes) => {
+                let id = connections.get(*index).context("no such connection")?;
+                bench.executor.handle_input(*id, bytes.as_slice().into());
+            }
+            Event::Reconnect(index) => {
+                let id = connections.get_mut(*index).context("no such connection")?;
+                bench.executor.handle_disconnected(*id);
+                *id = bench.connect();
+            }
+            Event::SetTime(now_ms) => bench.set_time(Duration::from_millis(*now_ms)),
+        }
+        let receive = |id: &mut ClientId| {
+            let mut received = bench.send(*id, b"");
+            if bench.closed.contains(id) {
+                received.extend(CLOSED);
+                *id = bench.connect();
+            }
+            received
+        };
+        Ok(connections.iter_mut().map(receive).collect())
+    }
+}

@@ -1,0 +1,136 @@
+//! A share of the seeds, what random requests cannot reach, and the proof that the comparison finds bugs.
+
+use std::collections::BTreeSet;
+
+use anyhow::Result;
+use raftd_local::skips;
+
+use crate::frame::{Frame, encode, words};
+use crate::game::{Tally, play};
+use crate::ours::Ours;
+use crate::side::{Event, Side};
+use crate::theirs::{PROGRAM, Theirs, check_version};
+use crate::twins::Twins;
+
+const SEEDS: u64 = 120;
+
+/// The commands that describe the server or its connections, so that no two servers answer alike.
+const ABOUT_THE_SERVER: [&str; 9] =
+    ["client", "command", "config", "function", "info", "role", "sentinel", "wait", "waitaof"];
+
+fn redis() -> Option<Theirs> {
+    check_version().inspect_err(|error| skips::skip(PROGRAM, error)).ok().map(|()| Theirs::start().unwrap())
+}
+
+fn ask(side: &mut dyn Side, line: &str) -> Frame {
+    Frame::parse_all(&side.handle(&Event::Send(0, encode(&words(line)))).unwrap()[0]).unwrap().remove(0)
+}
+
+fn our_commands() -> Vec<String> {
+    let mut ours = Ours::default();
+    ours.reset().unwrap();
+    ask(&mut ours, "command list").strings().into_iter().map(|name| String::from_utf8(name).unwrap()).collect()
+}
+
+#[test]
+fn random_requests_get_the_replies_of_redis_and_use_every_command() {
+    let Some(mut theirs) = redis() else { return };
+    let (mut ours, mut tally) = (Ours::default(), Tally::new());
+    for seed in 0..SEEDS {
+        let outcome = play(&mut Twins::new(&mut ours, &mut theirs).unwrap(), seed, &mut tally);
+        outcome.unwrap_or_else(|error| panic!("{error:#}\nreplay: cargo run -p raftd-redis-tests -- --seed {seed}"));
+    }
+    let mut unused = our_commands();
+    unused.retain(|name| !ABOUT_THE_SERVER.contains(&name.split('|').next().unwrap()) && !name.ends_with("|help"));
+    // There is never a script to kill.
+    unused.retain(|name| !tally.contains_key(name) && name != "script|kill");
+    assert!(unused.is_empty(), "these have never succeeded; add them to commands.txt: {unused:?}");
+}
+
+#[test]
+fn the_rows_of_commands_are_those_of_redis() {
+    let Some(mut theirs) = redis() else { return };
+    let (mut ours, mut differences) = (Ours::default(), Vec::new());
+    drop(Twins::new(&mut ours, &mut theirs).unwrap());
+    for name in our_commands().iter().filter(|name| !ABOUT_THE_SERVER.contains(&name.split('|').next().unwrap())) {
+        let [ours, theirs] = [&mut ours as &mut dyn Side, &mut theirs].map(|side| {
+            let row = ask(side, &format!("command info {name}")).items.remove(0).items;
+            let mut flags: BTreeSet<_> = row[2].items.iter().map(Frame::to_string).collect();
+            // Workers must be able to move their jobs while the store is full.
+            let is_move = name.contains("lmove") || name.contains("rpoplpush");
+            flags.retain(|flag| {
+                matches!(&**flag, "+write" | "+noscript" | "+blocking") || (flag == "+denyoom" && !is_move)
+            });
+            // Redis sees channels of shards as keys, because it routes by them.
+            let is_shard = matches!(&**name, "spublish" | "ssubscribe" | "sunsubscribe");
+            let keys = row[3..6].iter().filter(|_| !is_shard).map(Frame::to_string).collect::<String>();
+            format!("{name}: arity {}, keys {keys}, {flags:?}", row[1])
+        });
+        differences.extend((ours != theirs).then(|| format!("raftd: {ours}\nRedis: {theirs}")));
+    }
+    assert!(differences.is_empty(), "{}", differences.join("\n"));
+}
+
+/// Each is sent in pieces that `|` separates, on a new connection.
+const SESSIONS: &[&str] = &[
+    "PING\r\nECHO \"a\\x41\\n\" \r\necho 'a\\'b'\n\r\n\r\nEC|HO \"\"\r|\n",
+    "ECHO \"a\r\nPING\r\n",
+    "ECHO \"a\"b\r\n",
+    "*0\r\n*-1\r\n*1\r|\n$4\r\nPI|NG\r\n",
+    "*x\r\n",
+    "*01\r\n",
+    "*3000000000\r\n",
+    "*1\r\n:1\r\n",
+    "*1\r\n$-1\r\n",
+    "*1\r\n$x\r\n",
+    "*1\r\n$16777217\r\n",
+    "*1\r\n$0\r\n\r\n",
+    "*1\r\n$4\r\nPINGxxPING\r\n",
+    "PING\r\nQUIT\r\nSET late 1\r\n|GET late\r\n",
+    "CLIENT REPLY OFF\r\nINCR n\r\nnonsense\r\nCLIENT REPLY SKIP\r\nCLIENT REPLY ON\r\nGET n\r\n",
+    "CLIENT REPLY SKIP\r\nINCR n\r\nINCR n\r\nCLIENT REPLY SKIP\r\nCLIENT REPLY SKIP\r\nPING\r\nPING\r\n",
+    "CLIENT REPLY OFF\r\nSUBSCRIBE a\r\nRESET\r\nPING\r\n",
+    "CLIENT REPLY OFF\r\nMULTI\r\nINCR n\r\nEXEC\r\nCLIENT REPLY ON\r\n",
+    "CONFIG SET notify-keyspace-events KEAn\r\nCONFIG GET notify-keyspace-events\r\n",
+    "BLPOP nothing 0\r\nPING\r\n",
+];
+
+#[test]
+fn pipelines_and_broken_requests_are_treated_as_in_redis() {
+    let Some(mut theirs) = redis() else { return };
+    for session in SESSIONS {
+        let mut ours = Ours::default();
+        let mut twins = Twins::new(&mut ours, &mut theirs).unwrap();
+        for piece in session.split('|') {
+            twins.compare(format!("{piece:?}"), &Event::Send(0, piece.into()), |_, _| {}).unwrap();
+        }
+    }
+}
+
+/// An executor that reads one word of requests as another.
+struct Buggy(Ours, [&'static str; 2]);
+
+impl Side for Buggy {
+    fn reset(&mut self) -> Result<()> {
+        self.0.reset()
+    }
+
+    fn handle(&mut self, event: &Event) -> Result<Vec<Vec<u8>>> {
+        let Event::Send(index, bytes) = event else { return self.0.handle(event) };
+        let [right, wrong] = self.1;
+        let mut request = Frame::parse_all(bytes).unwrap()[0].strings();
+        request.iter_mut().filter(|word| *word == right.as_bytes()).for_each(|word| *word = wrong.into());
+        self.0.handle(&Event::Send(*index, encode(&request)))
+    }
+}
+
+#[test]
+fn planted_bugs_are_found() {
+    let Some(mut theirs) = redis() else { return };
+    // A wrong end, a deadline that is 1 ms late, a missing event, a pop that removes nothing, and a timeout that never comes.
+    for bug in [["lpush", "rpush"], ["500", "501"], ["KEg$lshzxtn", "KEA"], ["spop", "srandmember"], ["0.025", "0"]] {
+        let mut ours = Buggy(Ours::default(), bug);
+        let differs = |seed| play(&mut Twins::new(&mut ours, &mut theirs).unwrap(), seed, &mut Tally::new()).is_err();
+        assert!((0..SEEDS).any(differs), "{bug:?} is not found");
+    }
+}
