@@ -98,6 +98,9 @@ impl Executor {
     /// Handles bytes from a connection.
     pub fn handle_input(&mut self, id: ClientId, bytes: BytesMut) {
         self.unaudited_bytes += bytes.len();
+        if !bytes.is_empty() {
+            self.server.receipts.acknowledge(&mut self.server.db, id);
+        }
         if let Some(client) = self.wake(id) {
             client.input.unsplit(bytes);
         }
@@ -105,6 +108,7 @@ impl Executor {
 
     /// Handles a client that has closed its half of the connection. It still gets the replies to what it has sent.
     pub fn handle_input_ended(&mut self, id: ClientId) {
+        self.server.receipts.acknowledge(&mut self.server.db, id);
         if let Some(client) = self.wake(id) {
             client.has_ended = true;
         }
@@ -116,7 +120,12 @@ impl Executor {
 
     /// Handles the report that so many bytes in all were written to the socket of a client that was still there.
     pub fn handle_written(&mut self, id: ClientId, written_bytes: u64) {
-        self.server.receipts.note_written(&mut self.server.db, id, written_bytes);
+        let server = &mut self.server;
+        server.receipts.note_written(id, written_bytes, server.clock.monotonic());
+        // After `QUIT` the client will send nothing more.
+        if server.clients.all.get(&id).is_some_and(|client| client.is_closing) {
+            server.receipts.acknowledge(&mut server.db, id);
+        }
         self.handle_written_in_doubt(id, written_bytes);
     }
 
@@ -184,6 +193,9 @@ impl Executor {
         let (now, is_congested, server) = (self.server.clock.monotonic(), self.is_congested(), &mut self.server);
         while let Some((_, id)) = server.waiters.first_deadline().filter(|(deadline, _)| *deadline <= now) {
             server.unblock(id, &redis_resp::Reply::NullArray);
+        }
+        while let Some((_, id)) = server.receipts.first_deadline().filter(|(deadline, _)| *deadline <= now) {
+            server.receipts.acknowledge(&mut server.db, id);
         }
         if now >= self.next_expiry && !is_congested {
             server.begin_own_work();
@@ -266,8 +278,9 @@ impl Executor {
             let left = (Duration::from_millis(deadline_ms as u64 + 1)).saturating_sub(server.clock.wall());
             self.next_expiry.max(server.clock.monotonic() + left.min(MAX_EXPIRY_SLEEP))
         });
-        let timers = [expiry, server.waiters.first_deadline().map(|(deadline, _)| deadline)];
-        timers.into_iter().filter(|_| !self.is_draining).chain([self.batches.next_wakeup()]).flatten().min()
+        let of_clients = [server.waiters.first_deadline(), server.receipts.first_deadline()];
+        let timers = of_clients.into_iter().map(|first| first.map(|(deadline, _)| deadline)).chain([expiry]);
+        timers.filter(|_| !self.is_draining).chain([self.batches.next_wakeup()]).flatten().min()
     }
 
     /// What the executor has done in its epoch, and what it has now.

@@ -1,10 +1,12 @@
 //! Receipts, so that a popped element is not lost with its reply.
 //!
-//! A blocking pop stores what it has taken in a receipt, in the same batch. Once the reply is written to the client's socket, a
-//! later batch deletes the receipt. If the connection or the epoch ends first, the elements are pushed back. RESP has no
-//! acknowledgement, so a client may then receive an element twice; a job that runs twice is better than one that never does.
+//! A blocking pop stores what it has taken in a receipt, in the same batch. RESP has no acknowledgement, so a later batch deletes
+//! the receipt when the reply is written to the client's socket, and the client has then sent more or left, or a moment has
+//! passed. If the epoch or the way to the client ends first, the elements are pushed back. A client may then receive one twice,
+//! but a job that runs twice is better than one that never does.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
 
 use bytes::Bytes;
 
@@ -12,10 +14,17 @@ use crate::db::{DATABASES, Db, End, Popped, Region};
 use crate::environment::ClientId;
 use crate::types::list::List;
 
+/// How long a receipt outlasts the writing of its reply, if the client is silent. A worker of Celery records the task that it has
+/// popped with a command on another connection, and drops the task if that fails.
+const GRACE: Duration = Duration::from_millis(200);
+
 #[derive(Debug, Default)]
 pub(crate) struct Receipts {
     /// The oldest first.
     pending: BTreeMap<ClientId, VecDeque<Pending>>,
+    /// Those whose replies are written, with the end of their grace on the monotonic clock.
+    written: BTreeMap<ClientId, (Duration, Vec<Pending>)>,
+    deadlines: BTreeSet<(Duration, ClientId)>,
     issued: u64,
     /// How many elements were pushed back in this epoch.
     pub(crate) returned_elements: u64,
@@ -38,17 +47,38 @@ impl Receipts {
         self.pending.entry(client).or_default().push_back(Pending { sent_bytes, database: db.database, key });
     }
 
-    /// Deletes the receipts of the replies that are written.
-    pub(crate) fn note_written(&mut self, db: &mut Db, client: ClientId, written_bytes: u64) {
+    /// Begins the grace of the receipts whose replies are written.
+    pub(crate) fn note_written(&mut self, client: ClientId, written_bytes: u64, now: Duration) {
         let Some(pending) = self.pending.get_mut(&client) else { return };
         while let Some(receipt) = pending.pop_front_if(|receipt| receipt.sent_bytes <= written_bytes) {
+            let (deadline, written) = self.written.entry(client).or_insert((now + GRACE, Vec::new()));
+            self.deadlines.insert((*deadline, client));
+            written.push(receipt);
+        }
+    }
+
+    fn take_written(&mut self, client: ClientId) -> Vec<Pending> {
+        let Some((deadline, written)) = self.written.remove(&client) else { return Vec::new() };
+        self.deadlines.remove(&(deadline, client));
+        written
+    }
+
+    /// Deletes the receipts of the replies that were written to a client.
+    pub(crate) fn acknowledge(&mut self, db: &mut Db, client: ClientId) {
+        for receipt in self.take_written(client) {
             db.draft.delete(&receipt.key);
         }
     }
 
-    /// Pushes back what a client that has left may not have received.
+    /// The client whose grace ends first, and when.
+    pub(crate) fn first_deadline(&self) -> Option<(Duration, ClientId)> {
+        self.deadlines.first().copied()
+    }
+
+    /// Pushes back what a client that is cut off may not have received.
     pub(crate) fn return_of(&mut self, db: &mut Db, client: ClientId) {
-        for Pending { database, key, .. } in self.pending.remove(&client).into_iter().flatten().rev() {
+        let unwritten = self.pending.remove(&client).into_iter().flatten();
+        for Pending { database, key, .. } in self.take_written(client).into_iter().chain(unwritten).rev() {
             self.push_back(db, database, &key);
         }
     }

@@ -45,11 +45,14 @@ async fn read(reader: &mut (impl AsyncRead + Unpin), id: ClientId, upstream: &Up
         if buffer.capacity() < wanted_bytes / 4 {
             buffer.reserve(wanted_bytes);
         }
-        let count = reader.read_buf(&mut buffer).await?;
+        // Some libraries close a connection by resetting it. To the executor, the client has then ended it like any other.
+        let result = reader.read_buf(&mut buffer).await;
+        let count = *result.as_ref().unwrap_or(&0);
         // An idle connection keeps a small buffer, and a pipeline gets a large one.
         wanted_bytes = (count * 4).clamp(MIN_READ_BYTES, MAX_READ_BYTES);
         let event = if count == 0 { Event::InputEnded } else { Event::Input(buffer.split()) };
         if upstream.send((id, event)).await.is_err() || count == 0 {
+            result?;
             return std::future::pending().await;
         }
     }

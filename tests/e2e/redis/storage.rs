@@ -44,7 +44,8 @@ fn a_cluster_writes_nothing_for_redis_before_its_first_client() {
 
 #[test]
 fn a_node_that_was_away_gets_the_data_in_a_snapshot() {
-    let mut cluster = Cluster::start_with(3, &[STEADY, ["--snapshot-threshold", "64KiB"], ["--segment-size", "64KiB"]].concat());
+    let mut cluster =
+        Cluster::start_with(3, &[STEADY, ["--snapshot-threshold", "64KiB"], ["--segment-size", "64KiB"]].concat());
     let (leader, follower) = roles(&cluster);
     Redis::ready(&cluster.address(follower));
     cluster.node(follower).kill();

@@ -11,7 +11,6 @@ import ledger
 
 app = Celery(broker=os.environ["REDIS_URL"] + "/0", backend=os.environ["REDIS_URL"] + "/1")
 app.conf.update(
-    broker_transport="redis" if os.environ.get("STOCK") else "retrying:Transport",
     task_acks_late=True,
     broker_connection_max_retries=None,
     # The visibility timeout brings back a task that a worker has received and could not acknowledge.
