@@ -84,6 +84,12 @@ impl State {
         self.progress
     }
 
+    /// Whether some parts of a batch are applied, and its last one is still to come.
+    #[must_use]
+    pub const fn has_unfinished_batch(&self) -> bool {
+        self.unfinished.is_some()
+    }
+
     /// The hash by which replicas compare their states; 0 before the first epoch.
     #[must_use]
     pub fn hash(&self) -> u128 {

@@ -12,6 +12,7 @@
 //! | `world/connections` | what lies between the servers |
 //! | `world/power`, `world/rot`, `world/twins`, `world/faults`, `world/interruptions` | all that can go wrong |
 //! | `world/client`, `world/watcher`, `world/operator`, `workload`, `operations`, `table`, `table_requests` | programs that use the cluster |
+//! | `world/redis` | Redis clients, and the executors that serve them |
 //! | `world/recording` | a run for the live view |
 //! | `checkers/` | what must hold, one property per file |
 //! | `coverage` | what was exercised; without it a pass is UNKNOWN |

@@ -4,15 +4,17 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
+use bytes::Bytes;
 use kv_service::{ClientService, DerivedKey, KvMachine, PasswordJob};
 use kv_store::{KvStore, Revision};
 use raft_core::{DiskId, Instant, NodeId};
 use raft_net::{Announcement, Frame, LinkKind, Welcome};
 use raft_node::{
-    ConnectionId, DiskCompletion, DiskJob, DiskQueue, HandshakeView, LogRead, LogReadDone, NodeConfig, PeerIdentity,
-    Server, SnapshotDone, SnapshotJob, SnapshotWorker,
+    ConnectionId, DiskCompletion, DiskJob, DiskQueue, Failure, HandshakeView, LogRead, LogReadDone, NodeConfig,
+    PeerIdentity, Server, SnapshotDone, SnapshotJob, SnapshotWorker,
 };
 use raft_storage::{LogReader, MemDisk, Storage};
+use tokio::sync::oneshot;
 
 use crate::disk::{SimDisk, empty_disk};
 use crate::scenario::{LATEST_LEVEL, PlannedFault, Scenario};
@@ -210,6 +212,11 @@ pub(crate) enum ProcessEvent {
     /// A client has closed its connection.
     Left {
         connection: ConnectionId,
+    },
+    /// Its gateway for Redis clients proposes an entry, or reads if there is none. The answer is the state's progress.
+    Redis {
+        entry: Option<Bytes>,
+        answer: oneshot::Sender<Result<Bytes, Failure>>,
     },
     Stop,
 }

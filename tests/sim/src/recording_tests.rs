@@ -175,6 +175,7 @@ fn calm(seed: u64, fault: Option<FaultKind>) -> Scenario {
         twin: None,
         has_users: false,
         ops_per_mille: 0,
+        redis: None,
         clients: 2,
         settings,
         faults: Vec::from_iter(faults),

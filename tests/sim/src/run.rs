@@ -88,6 +88,7 @@ fn play_phases(world: &mut World) {
         return;
     }
     world.stop_clients();
+    world.stop_redis_clients();
     world.heal();
     converge(world);
     serve(world);
@@ -100,6 +101,7 @@ fn play_phases(world: &mut World) {
         deafen_leader(world);
     }
     finish(world);
+    world.audit_redis(patience(&world.scenario));
     if world.violation.is_none() {
         check_whole_run(world);
     }

@@ -23,6 +23,8 @@ pub(crate) struct Scenario {
     pub(crate) has_users: bool,
     /// How many requests are sent as operations, once the feature level allows it.
     pub(crate) ops_per_mille: u64,
+    /// Present if there are Redis clients, which are served once the feature level allows it.
+    pub(crate) redis: Option<RedisPlan>,
     pub(crate) clients: usize,
     /// Operations of all clients together.
     pub(crate) operations: u64,
@@ -30,6 +32,19 @@ pub(crate) struct Scenario {
     pub(crate) faults: Vec<PlannedFault>,
     /// When the faults end and everything heals.
     pub(crate) heal_at: Time,
+}
+
+/// The conditions of the Redis clients of a run.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct RedisPlan {
+    pub(crate) has_receipts: bool,
+    pub(crate) has_scripts: bool,
+    /// How many transactions may be too large for one entry.
+    pub(crate) large_batches: u64,
+    /// How often bytes are late, a connection breaks, or a report or a proposal is lost.
+    pub(crate) mishap_per_mille: u64,
+    /// How many executors learn only seconds later that their server has lost the leadership.
+    pub(crate) oblivious_per_mille: u64,
 }
 
 /// The conditions of a run.
@@ -261,6 +276,7 @@ impl Scenario {
             twin,
             has_users,
             ops_per_mille: Random::new(seed, 15).pick(&[0, 300, 700]),
+            redis: draw_redis(&mut Random::new(seed, 50)),
             clients,
             operations,
             settings,
@@ -362,6 +378,17 @@ fn draw_leases(random: &mut Random, nodes: usize, election_timeout_ms: u64) -> V
         2 => vec![random.pick(&lengths[..3]); nodes],
         _ => (0..nodes).map(|_| random.pick(&lengths)).collect(),
     }
+}
+
+/// In a fifth of the runs. Scripts and large batches are rare, because they take long.
+fn draw_redis(random: &mut Random) -> Option<RedisPlan> {
+    random.chance(200).then(|| RedisPlan {
+        has_receipts: random.chance(700),
+        has_scripts: random.chance(150),
+        large_batches: random.pick(&[0, 0, 0, 3]),
+        mishap_per_mille: random.pick(&[0, 20, 50, 100]),
+        oblivious_per_mille: random.pick(&[0, 500, 1_000]),
+    })
 }
 
 /// In a quarter of the runs. Not in those that rotate the leadership at their end, which priorities would undo.

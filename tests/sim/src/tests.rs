@@ -25,3 +25,14 @@ fn equal_seeds_give_equal_runs() {
     assert_eq!(once.digest, play_one(11, Keep::Digest).digest, "keeping the trace changes nothing");
     assert_ne!(once.digest, play_one(12, Keep::Digest).digest);
 }
+
+#[test]
+fn seeds_with_redis_clients_pass_and_give_equal_runs() {
+    let scenarios = (0..).map(|seed| Scenario::of(seed, Some(200)));
+    for scenario in scenarios.filter(|scenario| scenario.redis.is_some_and(|plan| plan.large_batches > 0)).take(3) {
+        let (seed, ended) = (scenario.seed, play(&scenario, Keep::Lines));
+        assert_eq!(ended.violation, None, "cargo xtask sim --seed {seed} --ops 200");
+        assert!(!ended.coverage.missing().contains(&"Redis strings whose history is linearizable"), "seed {seed}");
+        assert_eq!(ended.lines, play(&scenario, Keep::Lines).lines, "seed {seed}");
+    }
+}

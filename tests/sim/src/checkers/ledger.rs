@@ -15,8 +15,10 @@ use kv_store::{
     Stamp, StateHash,
 };
 use raft_core::{LogIndex, LogPosition, Payload, Term};
+use redis_state::State;
 
 use super::leases::Leases;
+use super::redis_log::RedisLog;
 use super::rights::Rights;
 use super::table_model::TableModel;
 use super::{Step, Verdict};
@@ -47,6 +49,7 @@ pub(crate) struct Ledger {
     /// The state of every server after each entry, in short.
     marks: Vec<Mark>,
     leases: Leases,
+    redis: RedisLog,
     pub(crate) rights: Rights,
     pub(crate) table: TableModel,
     /// Each write: its reply where it was applied.
@@ -59,6 +62,8 @@ pub(crate) struct Ledger {
 pub(crate) struct Mark {
     pub(crate) hash: StateHash,
     auth_hash: u128,
+    /// With the parts of an unfinished batch, and without them.
+    redis_hashes: (u128, u128),
     pub(crate) revision: Revision,
     pub(crate) oldest: Revision,
     pub(crate) history_bytes: u64,
@@ -66,11 +71,12 @@ pub(crate) struct Mark {
 }
 
 impl Mark {
-    /// Of a store.
-    pub(crate) fn of(store: &KvStore) -> Self {
+    /// Of the two parts of a state machine.
+    pub(crate) fn of(store: &KvStore, redis: &State) -> Self {
         Self {
             hash: store.state_hash(),
             auth_hash: store.auth().hash(),
+            redis_hashes: (redis.hash(), redis.tree().hash()),
             revision: store.revision(),
             oldest: store.oldest_revision(),
             history_bytes: store.history_bytes(),
@@ -99,6 +105,7 @@ impl Ledger {
             replica: KvStore::new(Limits::default()),
             marks: Vec::new(),
             leases: Leases::default(),
+            redis: RedisLog::default(),
             rights: Rights::default(),
             table: TableModel::default(),
             writes: BTreeMap::new(),
@@ -237,7 +244,12 @@ impl Ledger {
         let before = self.committed_in.last().copied().unwrap_or(Term(0));
         self.committed_in.push(before.max(term));
         match &entry.payload {
-            Payload::Command(command) => self.apply(entry, command, coverage)?,
+            Payload::Command(command) => match redis_state::Entry::decode(command) {
+                Some(of_redis) if self.replica.feature_level() >= redis_state::FEATURE_LEVEL => {
+                    self.redis.apply(of_redis, command, coverage)?;
+                }
+                _ => self.apply(entry, command, coverage)?,
+            },
             Payload::Configuration(configuration) => {
                 for store in [&mut self.reference, &mut self.replica] {
                     store.raise_feature_level(configuration.feature_level());
@@ -245,7 +257,7 @@ impl Ledger {
             }
             Payload::Noop => {}
         }
-        self.marks.push(Mark::of(&self.replica));
+        self.marks.push(Mark::of(&self.replica, self.redis.replica()));
         Ok(())
     }
 

@@ -73,23 +73,10 @@ impl Linearizable {
                 wgl::Verdict::Linearizable => coverage.count(Count::Linearized),
                 wgl::Verdict::TooHard { .. } => coverage.count(Count::TooHard),
                 wgl::Verdict::NotLinearizable { prefix, stuck } => {
-                    return Err(describe(key, &history.operations, &prefix, &stuck));
+                    return Err(wgl::describe(&format!("{key:?}"), &history.operations, &prefix, &stuck));
                 }
             }
         }
         Ok(())
     }
-}
-
-fn describe(key: &Bytes, operations: &[Operation<Action, Outcome>], prefix: &[usize], stuck: &[usize]) -> String {
-    let mut lines = format!("no order explains what clients saw of {key:?}; the longest one ends with");
-    let tail = prefix.iter().skip(prefix.len().saturating_sub(6));
-    for operation in tail.filter_map(|&index| operations.get(index)) {
-        lines.push_str(&format!("\n    {operation:?}"));
-    }
-    lines.push_str("\n  and none of these can come next");
-    for operation in stuck.iter().filter_map(|&index| operations.get(index)) {
-        lines.push_str(&format!("\n    {operation:?}"));
-    }
-    lines
 }

@@ -25,6 +25,9 @@ pub(crate) mod one_vote;
 pub(crate) mod pins;
 mod read_lease;
 pub(crate) mod real_time;
+pub(crate) mod redis_jobs;
+mod redis_log;
+pub(crate) mod redis_strings;
 pub(crate) mod rights;
 mod slices;
 pub(crate) mod stalled_leader;
@@ -108,6 +111,8 @@ pub(crate) struct Checkers {
     pub(crate) real_time: real_time::RealTime,
     pub(crate) linearizable: linearizable::Linearizable,
     pub(crate) exactly_once: exactly_once::ExactlyOnce,
+    pub(crate) redis_strings: redis_strings::RedisStrings,
+    pub(crate) redis_jobs: redis_jobs::RedisJobs,
 }
 
 impl Checkers {
@@ -132,6 +137,8 @@ impl Checkers {
             real_time: real_time::RealTime::default(),
             linearizable: linearizable::Linearizable::default(),
             exactly_once: exactly_once::ExactlyOnce::default(),
+            redis_strings: redis_strings::RedisStrings::default(),
+            redis_jobs: redis_jobs::RedisJobs::default(),
         }
     }
 

@@ -25,7 +25,7 @@ impl StateHashes {
             return Ok(());
         }
         let applied = replica.applied_index();
-        let mark = Mark::of(replica.machine().store());
+        let mark = Mark::of(replica.machine().store(), replica.machine().redis());
         match ledger.mark(applied) {
             Some(expected) if expected == mark => Ok(()),
             Some(expected) => Err(format!("n{} has {mark:?} at {applied}, the log gives {expected:?}", step.node + 1)),

@@ -23,6 +23,7 @@
 mod events;
 mod memo;
 
+use std::fmt::Debug;
 use std::hash::Hash;
 
 use events::Events;
@@ -90,6 +91,25 @@ pub(crate) enum Verdict {
         /// Steps of the model taken.
         steps: u64,
     },
+}
+
+/// The evidence of [`Verdict::NotLinearizable`] in words.
+pub(crate) fn describe<A: Debug, O: Debug>(
+    object: &str,
+    operations: &[Operation<A, O>],
+    prefix: &[usize],
+    stuck: &[usize],
+) -> String {
+    let mut lines = format!("no order explains what clients saw of {object}; the longest one ends with");
+    let tail = prefix.iter().skip(prefix.len().saturating_sub(6));
+    for operation in tail.filter_map(|&index| operations.get(index)) {
+        lines.push_str(&format!("\n    {operation:?}"));
+    }
+    lines.push_str("\n  and none of these can come next");
+    for operation in stuck.iter().filter_map(|&index| operations.get(index)) {
+        lines.push_str(&format!("\n    {operation:?}"));
+    }
+    lines
 }
 
 /// Looks for an order of `history` that `model` allows, in about `max_steps` steps of the model at most.

@@ -10,6 +10,7 @@ mod interruptions;
 mod operator;
 mod power;
 mod recording;
+mod redis;
 mod rot;
 mod server;
 mod twins;
@@ -24,6 +25,7 @@ use raft_node::{Caller, ConnectionId};
 use self::client::Client;
 use self::operator::Operator;
 use self::recording::Recording;
+use self::redis::{Redis, RedisEvent};
 use self::twins::Twins;
 use self::watcher::Watcher;
 use crate::checkers::pins::StoreId;
@@ -95,6 +97,8 @@ pub(crate) enum Event {
     Flap { fault: usize, is_cut: bool },
     /// The address that two machines share may lead to the other one.
     SwitchTwins,
+    /// Something happens to a Redis client or an executor.
+    Redis(RedisEvent),
 }
 
 /// The state of a run.
@@ -119,6 +123,7 @@ pub(crate) struct World {
     pub(crate) last_connection: u64,
     pub(crate) operator: Operator,
     pub(crate) watchers: Vec<Watcher>,
+    redis: Option<Box<Redis>>,
     /// How many keys each slot has had.
     pub(crate) generations: Vec<u64>,
     pub(crate) checkers: Checkers,
@@ -159,6 +164,7 @@ impl World {
             last_connection: 0,
             operator: Operator::default(),
             watchers: watcher::watchers(&scenario),
+            redis: Redis::of(&scenario),
             generations: vec![0; scenario.settings.keys],
             checkers: Checkers::new(count, scenario.twin),
             coverage: Coverage::default(),
@@ -187,6 +193,7 @@ impl World {
         for watcher in 0..world.watchers.len() {
             world.schedule(SECONDS, Event::Watcher { watcher });
         }
+        world.start_redis_clients();
         if world.scenario.has_users {
             world.schedule(SECONDS, Event::Administrator);
         }
@@ -279,6 +286,7 @@ impl World {
             Event::FaultOver(fault) => self.end_fault(fault),
             Event::Flap { fault, is_cut } => self.flap(fault, is_cut),
             Event::SwitchTwins => self.switch_twins(),
+            Event::Redis(event) => self.dispatch_redis(event),
         }
     }
 }
@@ -309,5 +317,6 @@ const fn event_number(event: &Event) -> u64 {
         Event::FaultOver(_) => 0xd0,
         Event::Flap { .. } => 0xe0,
         Event::SwitchTwins => 0xe8,
+        Event::Redis(_) => 0xe9,
     }
 }

@@ -85,6 +85,7 @@ impl World {
         if server.replica().raft().is_some_and(|raft| raft.snapshot().is_some()) {
             self.coverage.count(Count::StartFromSnapshot);
         }
+        self.coverage.add(Count::RedisBatchRestored, server.replica().machine().redis().has_unfinished_batch().into());
         self.note_segments(node);
         let has_lost = damage.is_some() | std::mem::take(&mut self.node_mut(node).may_be_mended);
         self.note_corruption(node, storage.identity().disk, damage, server.replica().is_recovering());
@@ -242,6 +243,7 @@ impl World {
         machine.pause_after_clock = None;
         machine.crash_in_write = None;
         self.checkers.end(node);
+        self.end_gateway(node);
         self.break_links_of(node);
     }
 

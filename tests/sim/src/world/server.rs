@@ -1,19 +1,26 @@
 //! An iteration of a server's event loop: it takes what has arrived, and its actions are executed.
 
+use std::time::Duration;
+
+use bytes::Bytes;
+use kv_service::KvMachine;
 use raft_core::{DiskId, Effect, Incarnation, Instant};
 use raft_net::LinkKind;
-use raft_node::{Actions, NodeEvent, PeerIdentity, PeerMessage, SnapshotDone};
+use raft_node::{Actions, Failure, NodeEvent, PeerIdentity, PeerMessage, SnapshotDone, Waiter};
+use tokio::sync::oneshot;
 
 use super::{Event, World};
 use crate::checkers::stalled_leader::Surroundings;
 use crate::checkers::state_hash::HashDue;
 use crate::checkers::{Step, Violation};
 use crate::coverage::Count;
-use crate::node::{Ambush, DiskState, Process, ProcessEvent};
+use crate::node::{Ambush, DiskState, KvServer, Process, ProcessEvent};
 use crate::time::{MILLIS, Time};
 
 /// How long a slice takes once the faults have ended, when servers have a deadline to catch up.
 const FAST_SLICE: Time = MILLIS / 20;
+/// How long a gateway for Redis clients waits for its server, as in `raftd`.
+const GATEWAY_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl World {
     pub(crate) fn arrive(&mut self, node: usize, process: u64, what: ProcessEvent) {
@@ -133,6 +140,7 @@ impl World {
                         process.restores += 1;
                         let is_within = server.replica().machine().store().is_applying();
                         self.coverage.add(Count::RestoredWithin, is_within.into());
+                        self.coverage.add(Count::RedisBatchRestored, machine.redis().has_unfinished_batch().into());
                     }
                     server.handle_snapshot(now, done);
                 }
@@ -182,6 +190,7 @@ impl World {
                     server.handle_pushed(connection, frames, size_bytes);
                 }
                 ProcessEvent::Left { connection } => server.handle_left(connection),
+                ProcessEvent::Redis { entry, answer } => ask_for_gateway(server, now, entry, answer),
                 ProcessEvent::Stop => {
                     server.stop(now);
                     process.stopping = Some(now);
@@ -243,6 +252,7 @@ impl World {
         }
         self.record_process(node, process, clock);
         process.server.renew_view(&mut process.view);
+        self.inform_gateway(node, process);
         self.hash_password(node, process);
         self.work_disk(node, process);
         self.work_on_snapshots(node, process);
@@ -274,4 +284,22 @@ impl World {
             self.schedule(at, Event::Wake { node, process: process.number });
         }
     }
+}
+
+/// Does what [`raft_node::Handle::propose`] or [`raft_node::Handle::read`] asks of the event loop.
+fn ask_for_gateway(
+    server: &mut KvServer,
+    now: Instant,
+    entry: Option<Bytes>,
+    answer: oneshot::Sender<Result<Bytes, Failure>>,
+) {
+    let deadline = now.after(GATEWAY_TIMEOUT);
+    if let Some(entry) = entry {
+        return server.replica_mut().propose(Waiter::Propose(answer), entry, deadline);
+    }
+    let read = move |machine: Result<&KvMachine, Failure>| {
+        // The epoch may have ended meanwhile.
+        let _ = answer.send(machine.map(|machine| machine.redis().progress().encode().into()));
+    };
+    server.replica_mut().read(Waiter::Read(Box::new(read)), deadline);
 }

@@ -1,0 +1,184 @@
+//! The commands of Redis clients, and what the checkers learn from their replies.
+//!
+//! The strings of slot 0 are stored under two keys, which a transaction sets and `MGET` reads. So a reader would notice a
+//! transaction that has taken effect in part.
+
+use redis_resp::{Reply, encode_request, parse_integer};
+
+use super::{NO_JOB_IS_LOST, Redis};
+use crate::checkers::Violation;
+use crate::checkers::redis_strings::{Action, SLOTS, Ticket};
+use crate::coverage::Count;
+use crate::world::World;
+
+/// So many writes are more than one entry takes.
+const LARGE_WRITES: usize = 2_100;
+const INCREMENT_SCRIPT: &str = "local n = (redis.call('GET', KEYS[1]) or 0) + 1 redis.call('SET', KEYS[1], n) return n";
+
+/// What a client does.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Role {
+    /// It only reads, so no write of its own shows an executor that its epoch is over.
+    Reader,
+    /// It reads and writes strings, and pushes jobs.
+    Writer,
+    /// It pops jobs.
+    Worker,
+    /// It reads all strings and the list of jobs, at the end of the run.
+    Auditor,
+}
+
+/// A command that waits for its reply.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Call {
+    /// Its reply is a status.
+    Status,
+    /// It completes an operation on a string.
+    String(Ticket, Action),
+    Push(i64),
+    Pop,
+    List,
+}
+
+impl Call {
+    /// Its reply will never arrive.
+    pub(super) const fn abandon(self, world: &mut World) {
+        if matches!(self, Self::Pop) {
+            world.checkers.redis_jobs.pop_unanswered();
+        }
+    }
+}
+
+struct Pipeline<'a> {
+    client: usize,
+    bytes: &'a mut Vec<u8>,
+    calls: Vec<Call>,
+}
+
+impl Pipeline<'_> {
+    fn add(&mut self, words: &[&str], call: Call) {
+        encode_request(words, self.bytes);
+        self.calls.push(call);
+    }
+}
+
+impl Redis {
+    /// Appends the next commands of a client to `bytes`.
+    pub(super) fn draw_pipeline(
+        &mut self,
+        world: &mut World,
+        client: usize,
+        role: Role,
+        bytes: &mut Vec<u8>,
+    ) -> Vec<Call> {
+        let mut pipeline = Pipeline { client, bytes, calls: Vec::new() };
+        if matches!(role, Role::Auditor) {
+            (0..SLOTS).for_each(|slot| self.add_operation(world, &mut pipeline, slot, Action::Get));
+            pipeline.add(&["LRANGE", "jobs", "0", "-1"], Call::List);
+            return pipeline.calls;
+        }
+        for _ in 0..self.random.pick(&[1, 1, 2, 3]) {
+            // Increments never lead from one value to another.
+            self.last_value += 1_000;
+            let (slot, value) = (self.random.index(SLOTS), self.last_value);
+            match (role, self.random.below(12)) {
+                (Role::Worker, _) => pipeline.add(&["BLPOP", "jobs", "1"], Call::Pop),
+                (Role::Writer, 0..4) => {
+                    let job = world.checkers.redis_jobs.next_job();
+                    pipeline.add(&["RPUSH", "jobs", &job.to_string()], Call::Push(job));
+                }
+                // Its expiry is a write that no client has asked for.
+                (Role::Writer, 4) => pipeline.add(&["SET", "lock", "held", "PX", "200"], Call::Status),
+                (Role::Writer, 5..10) => {
+                    let writes = [Action::Set(value), Action::Swap(value), Action::Increment, Action::Increment];
+                    let action = if slot == 0 { Action::Set(value) } else { self.random.pick(&writes) };
+                    self.add_operation(world, &mut pipeline, slot, action);
+                }
+                _ => self.add_operation(world, &mut pipeline, slot, Action::Get),
+            }
+        }
+        pipeline.calls
+    }
+
+    fn add_operation(&mut self, world: &mut World, pipeline: &mut Pipeline<'_>, slot: usize, action: Action) {
+        let ticket = world.checkers.redis_strings.called(slot, pipeline.client, action);
+        let (key, twin) = (&*format!("s{}", ticket.string), &*format!("t{}", ticket.string));
+        let call = Call::String(ticket, action);
+        match action {
+            Action::Get if slot == 0 => pipeline.add(&["MGET", key, twin], call),
+            Action::Get => pipeline.add(&["GET", key], call),
+            Action::Set(value) if slot == 0 => {
+                pipeline.add(&["MULTI"], Call::Status);
+                pipeline.add(&["SET", key, &value.to_string()], Call::Status);
+                if self.plan.large_batches > 0 && self.random.chance(200) {
+                    self.plan.large_batches -= 1;
+                    // One key takes all the writes, so that the batch is large and the state stays small.
+                    let words = std::iter::once("MSET").chain(std::iter::repeat_n("x", 2 * LARGE_WRITES));
+                    pipeline.add(&words.collect::<Vec<_>>(), Call::Status);
+                }
+                pipeline.add(&["SET", twin, &value.to_string()], Call::Status);
+                pipeline.add(&["EXEC"], call);
+            }
+            Action::Set(value) => pipeline.add(&["SET", key, &value.to_string()], call),
+            Action::Swap(value) => {
+                pipeline.add(&["MULTI"], Call::Status);
+                pipeline.add(&["GET", key], Call::Status);
+                pipeline.add(&["SET", key, &value.to_string()], Call::Status);
+                pipeline.add(&["EXEC"], call);
+            }
+            Action::Increment if self.plan.has_scripts && self.random.chance(500) => {
+                world.coverage.count(Count::RedisScript);
+                pipeline.add(&["EVAL", INCREMENT_SCRIPT, "1", key], call);
+            }
+            Action::Increment => pipeline.add(&["INCR", key], call),
+        }
+    }
+
+    pub(super) fn take_reply(&mut self, world: &mut World, call: Call, reply: &Reply) {
+        if self.understand(world, call, reply).is_none() {
+            let what = format!("{call:?} is answered with {reply:?}");
+            world.require(Err(Violation::new("Clients and servers understand each other", what)));
+        }
+    }
+
+    /// Returns `None` if the call cannot have such a reply.
+    fn understand(&mut self, world: &mut World, call: Call, reply: &Reply) -> Option<()> {
+        match (call, reply) {
+            (Call::Status, Reply::Status(_)) | (Call::Pop, Reply::NullArray) => {}
+            (Call::String(ticket, action), _) => {
+                if let (Action::Get, Reply::Array(halves)) = (action, reply)
+                    && halves.first() != halves.last()
+                {
+                    let what = format!("the two keys of s{} are {halves:?}", ticket.string);
+                    world.require(Err(Violation::new("A Redis transaction is all or nothing", what)));
+                }
+                world.checkers.redis_strings.returned(ticket, outcome_of(reply)?);
+            }
+            (Call::Push(job), Reply::Integer(1..)) => world.checkers.redis_jobs.acknowledged(job),
+            (Call::Pop, Reply::Array(popped)) => self.find_job(world, popped.get(1)?)?,
+            (Call::List, Reply::Array(jobs)) => {
+                self.is_audited = true;
+                jobs.iter().try_for_each(|job| self.find_job(world, job))?;
+            }
+            _ => return None,
+        }
+        Some(())
+    }
+
+    fn find_job(&self, world: &mut World, job: &Reply) -> Option<()> {
+        let verdict = world.checkers.redis_jobs.found(outcome_of(job)??, self.plan.has_receipts, &mut world.coverage);
+        world.require_property(NO_JOB_IS_LOST, verdict);
+        Some(())
+    }
+}
+
+/// The number in a reply, if it has one. That of `EXEC` or `MGET` is in its first element.
+fn outcome_of(reply: &Reply) -> Option<Option<i64>> {
+    match reply {
+        Reply::Null | Reply::Status(_) => Some(None),
+        Reply::Integer(number) => Some(Some(*number)),
+        Reply::Bulk(text) => parse_integer(text).map(Some),
+        Reply::Array(replies) => outcome_of(replies.first()?),
+        _ => None,
+    }
+}

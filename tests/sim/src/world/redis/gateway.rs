@@ -1,0 +1,273 @@
+//! The gateway of a server. While the server leads, it runs one epoch after the other.
+//!
+//! It has a thread of its own in production, so it goes on while its server is paused, and may learn late that the leadership has
+//! moved. Its proposals are then forwarded, and compete with those of the new leader's executor.
+
+use std::cell::Cell;
+use std::collections::BTreeMap;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use raft_core::{Raft, Term};
+use raft_node::Failure;
+use redis_engine::{Actions, Anybody, ClientId, Clock, Executor, Peer, Request, Settings};
+use redis_state::{Entry, Progress};
+use tokio::sync::oneshot::{self, error::TryRecvError};
+
+use super::{Redis, RedisEvent, Upward};
+use crate::coverage::Count;
+use crate::node::{Process, ProcessEvent};
+use crate::time::{MILLIS, SECONDS, Time};
+use crate::world::World;
+
+/// The pause between two epochs, and the longest drain, as in `redis-gateway`.
+const RETRY_AFTER: Time = 10 * MILLIS;
+const DRAIN_LIMIT: Time = 500 * MILLIS;
+/// The pause between an arrival and the turn that takes it, so that a batch may serve several clients.
+const TURN: Time = MILLIS / 5;
+
+#[derive(Debug)]
+struct SimClock {
+    now: Rc<Cell<Time>>,
+    /// The wall clock's time when the run began. Each executor has its own.
+    start: Duration,
+}
+
+impl Clock for SimClock {
+    fn wall(&self) -> Duration {
+        self.start + self.monotonic()
+    }
+
+    fn monotonic(&self) -> Duration {
+        Duration::from_nanos(self.now.get())
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Gateway {
+    process: u64,
+    /// The term in which its server leads at the feature level of Redis.
+    leads: Option<Term>,
+    /// What the gateway believes about that, and when it learns the truth.
+    believed: Option<Term>,
+    learns_at: Time,
+    /// The term for which it has proposed an epoch, until that has ended.
+    begun_in: Option<Term>,
+    begins_at: Time,
+    epoch: Option<Epoch>,
+    asked: Vec<Asked>,
+    answers: Vec<(Option<Request>, Option<Progress>)>,
+    turn_at: Option<Time>,
+}
+
+/// What a gateway has asked of its server.
+struct Asked {
+    /// `None` for the beginning of an epoch.
+    request: Option<Request>,
+    receiver: oneshot::Receiver<Result<Bytes, Failure>>,
+}
+
+struct Epoch {
+    executor: Executor,
+    /// With the time at which the last delivery arrives, so that they stay in order.
+    connections: BTreeMap<ClientId, Time>,
+    drains_until: Option<Time>,
+}
+
+impl Gateway {
+    /// How many connections it has, if it accepts more.
+    pub(super) fn open_connections(&self) -> Option<usize> {
+        self.epoch.as_ref().filter(|epoch| epoch.drains_until.is_none()).map(|epoch| epoch.connections.len())
+    }
+
+    pub(super) fn accept(&mut self, connection: ClientId) {
+        let Some(epoch) = &mut self.epoch else { return };
+        let peer = Peer { address: SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), user: Arc::new(Anybody) };
+        epoch.executor.handle_connected(connection, peer);
+        epoch.connections.insert(connection, 0);
+    }
+
+    fn plan_turn(&mut self, world: &mut World, node: usize, at: Time) {
+        let at = at.max(world.now + TURN);
+        if self.turn_at.is_none_or(|planned| at < planned) {
+            self.turn_at = Some(at);
+            world.schedule_redis(at, RedisEvent::Turn { node });
+        }
+    }
+
+    /// Proposes an entry, or reads if there is none.
+    fn ask(&self, world: &mut World, node: usize, entry: Option<Bytes>) -> oneshot::Receiver<Result<Bytes, Failure>> {
+        let (answer, receiver) = oneshot::channel();
+        world.arrive(node, self.process, ProcessEvent::Redis { entry, answer });
+        receiver
+    }
+}
+
+impl Redis {
+    /// Notes the role of a server, and takes its answers.
+    pub(super) fn follow(&mut self, world: &mut World, node: usize, process: &Process) {
+        let gateway = self.gateways.entry(node).or_default();
+        gateway.process = process.number;
+        let replica = process.server.replica();
+        let has_level = replica.machine().feature_level() >= redis_state::FEATURE_LEVEL;
+        let leads = replica.raft().map(Raft::term).filter(|_| has_level && replica.leader() == Some(replica.id()));
+        if std::mem::replace(&mut gateway.leads, leads) != leads {
+            let is_late = leads.is_none() && !world.is_healed && self.random.chance(self.plan.oblivious_per_mille);
+            gateway.learns_at = world.now + if is_late { self.random.below(4 * SECONDS) } else { 0 };
+            gateway.plan_turn(world, node, gateway.learns_at);
+        }
+        gateway.asked.retain_mut(|Asked { request, receiver }| {
+            let answer = receiver.try_recv();
+            let is_pending = matches!(answer, Err(TryRecvError::Empty));
+            if !is_pending {
+                let progress = answer.ok().and_then(Result::ok).and_then(|reply| Progress::decode(&reply));
+                gateway.answers.push((request.take(), progress));
+            }
+            is_pending
+        });
+        if !gateway.answers.is_empty() {
+            gateway.plan_turn(world, node, world.now);
+        }
+    }
+
+    pub(super) fn reach_executor(&mut self, world: &mut World, node: usize, connection: ClientId, what: Upward) {
+        let Some(gateway) = self.gateways.get_mut(&node) else { return };
+        let Some(epoch) = gateway.epoch.as_mut().filter(|epoch| epoch.connections.contains_key(&connection)) else {
+            return;
+        };
+        match what {
+            Upward::Input(bytes) => epoch.executor.handle_input(connection, bytes.as_slice().into()),
+            Upward::InputEnded => epoch.executor.handle_input_ended(connection),
+            Upward::Written(bytes) => epoch.executor.handle_written(connection, bytes),
+            Upward::Closed => {
+                epoch.connections.remove(&connection);
+                epoch.executor.handle_disconnected(connection);
+            }
+        }
+        gateway.plan_turn(world, node, world.now);
+    }
+
+    pub(super) fn turn(&mut self, world: &mut World, node: usize) {
+        if self.gateways.get(&node).is_none_or(|gateway| gateway.turn_at != Some(world.now)) {
+            return;
+        }
+        let Some(mut gateway) = self.gateways.remove(&node) else { return };
+        gateway.turn_at = None;
+        if world.now >= gateway.learns_at {
+            gateway.believed = gateway.leads;
+        } else {
+            gateway.plan_turn(world, node, gateway.learns_at);
+        }
+        let goes_on = self.advance(world, node, &mut gateway);
+        self.gateways.insert(node, gateway);
+        if !goes_on {
+            self.end_epoch(world, node);
+        }
+    }
+
+    /// Returns `false` if the epoch is over, or could not begin.
+    fn advance(&mut self, world: &mut World, node: usize, gateway: &mut Gateway) -> bool {
+        if gateway.begun_in.is_none() {
+            if world.now < gateway.begins_at {
+                gateway.plan_turn(world, node, gateway.begins_at);
+            } else if gateway.believed.is_some() {
+                gateway.begun_in = gateway.believed;
+                let receiver = gateway.ask(world, node, Some(Entry::Begin.encode()));
+                gateway.asked.push(Asked { request: None, receiver });
+            }
+            return true;
+        }
+        for (request, progress) in std::mem::take(&mut gateway.answers) {
+            match (request, &mut gateway.epoch) {
+                (Some(request), Some(epoch)) => epoch.executor.handle_answer(&request, progress),
+                _ => gateway.epoch = progress.and_then(|progress| self.begin_epoch(world, node, progress.epoch)),
+            }
+        }
+        let is_deposed = gateway.believed != gateway.begun_in;
+        let Some(epoch) = &mut gateway.epoch else { return !is_deposed && !gateway.asked.is_empty() };
+        if is_deposed && epoch.drains_until.is_none() {
+            epoch.executor.drain();
+            epoch.drains_until = Some(world.now + DRAIN_LIMIT);
+        }
+        let Actions { requests, deliveries, .. } = epoch.executor.flush();
+        for delivery in deliveries {
+            let connection = delivery.client;
+            let Some(arrives_at) = epoch.connections.get_mut(&connection) else { continue };
+            world.coverage.add(Count::RedisDrained, is_deposed.into());
+            *arrives_at = (*arrives_at).max(world.now + self.delay());
+            world.schedule_redis(*arrives_at, RedisEvent::ToClient { connection, delivery: Some(Box::new(delivery)) });
+        }
+        if epoch.executor.is_over() || epoch.drains_until.is_some_and(|until| world.now >= until) {
+            return false;
+        }
+        let wakeup = epoch.executor.next_wakeup().map(|wakeup| wakeup.as_nanos() as Time);
+        if let Some(at) = wakeup.into_iter().chain(epoch.drains_until).min() {
+            gateway.plan_turn(world, node, at);
+        }
+        requests.into_iter().all(|request| self.carry_out(world, node, gateway, request))
+    }
+
+    fn begin_epoch(&mut self, world: &mut World, node: usize, epoch: u64) -> Option<Epoch> {
+        let draft = world.node(node).process.as_ref()?.server.replica().machine().redis().draft(epoch)?;
+        world.trace.line(world.now, || format!("n{} executes Redis commands in epoch {epoch}", node + 1));
+        let start = Duration::from_secs(1_700_000_000) + Duration::from_nanos(self.random.below(2 * SECONDS));
+        let clock = Box::new(SimClock { now: Rc::clone(&self.now), start });
+        let settings = Settings { has_receipts: self.plan.has_receipts, ..Settings::default() };
+        let executor = Executor::new(draft, settings, clock, self.random.bits());
+        Some(Epoch { executor, connections: BTreeMap::new(), drains_until: None })
+    }
+
+    /// Hands a request to the server, unless it is lost. Returns `false` if the epoch ends here.
+    fn carry_out(&mut self, world: &mut World, node: usize, gateway: &mut Gateway, request: Request) -> bool {
+        let entry = if let Request::Propose { entry, .. } = &request { Some(entry.clone()) } else { None };
+        // Few batches have several parts, and those follow each other so closely that little else would get between them.
+        let mut is_torn = false;
+        if let Some(bytes) = &entry
+            && let Some(decoded @ Entry::Part(part)) = Entry::decode(bytes)
+        {
+            world.trace.line(world.now, || format!("n{} proposes {decoded}", node + 1));
+            world.coverage.add(Count::RedisPartForwarded, gateway.leads.is_none().into());
+            is_torn = !part.is_first && !world.is_healed && self.random.chance(600);
+            if let Some((_, late)) = self.late_parts.remove(&part.number).filter(|(epoch, _)| *epoch < part.epoch) {
+                drop(gateway.ask(world, node, Some(late)));
+            }
+            if self.has_mishap(world) {
+                self.late_parts.insert(part.number, (part.epoch, bytes.clone()));
+            }
+        }
+        if !is_torn && !self.has_mishap(world) {
+            gateway.asked.push(Asked { request: Some(request), receiver: gateway.ask(world, node, entry) });
+            return true;
+        }
+        // The executor cannot tell whether the request or only its answer is lost.
+        if !is_torn && self.random.chance(500) {
+            drop(gateway.ask(world, node, entry));
+        }
+        gateway.answers.push((Some(request), None));
+        gateway.plan_turn(world, node, world.now + self.delay());
+        !self.random.chance(if is_torn { 200 } else { 50 })
+    }
+
+    /// Drops the executor. Its connections end after the replies that are on their way.
+    pub(super) fn end_epoch(&mut self, world: &mut World, node: usize) {
+        let Some(gateway) = self.gateways.get_mut(&node) else { return };
+        (gateway.begun_in, gateway.begins_at) = (None, world.now + RETRY_AFTER);
+        // A gateway that never noticed would take turns with the new leader's, and each of their epochs would be empty.
+        if self.random.chance(700) {
+            gateway.learns_at = world.now;
+        }
+        gateway.asked.clear();
+        gateway.answers.clear();
+        gateway.plan_turn(world, node, gateway.begins_at);
+        let Some(Epoch { executor, connections, .. }) = gateway.epoch.take() else { return };
+        world.trace.line(world.now, || format!("n{} ends its epoch", node + 1));
+        world.coverage.add(Count::RedisJobReturned, executor.statistics().returned_elements);
+        for (connection, arrives_at) in connections {
+            let at = arrives_at.max(world.now + self.delay());
+            world.schedule_redis(at, RedisEvent::ToClient { connection, delivery: None });
+        }
+    }
+}
