@@ -7,6 +7,7 @@ use bytes::Bytes;
 use redis_resp::{parse_double, parse_integer};
 
 use crate::error::{Error, NOT_AN_INTEGER, NOT_POSITIVE, Result, SYNTAX};
+use crate::long_double::LongDouble;
 
 /// Longer than any keyword. An argument can have megabytes, which need not be converted to see that it is none.
 const MAX_KEYWORD_BYTES: usize = 32;
@@ -132,7 +133,12 @@ pub(crate) fn integer(text: &[u8]) -> Result<i64> {
 
 /// Reads the timeout of a blocking pop, in seconds. Zero is none.
 pub(crate) fn timeout_in_seconds(text: &[u8], now_ms: i64) -> Result<Option<Duration>> {
-    let seconds = parse_double(text).ok_or(Error::fixed("ERR timeout is not a float or out of range"))?;
+    // Redis reads a long double, which can be too large or too small for a double. Rust rounds those to infinity or zero.
+    let beyond_double = || LongDouble::parse(text).and_then(|_| str::from_utf8(text).ok()?.parse().ok());
+    let at_least_tiny = |seconds: f64| seconds.abs().max(f64::MIN_POSITIVE).copysign(seconds);
+    let seconds = parse_double(text)
+        .or_else(|| beyond_double().map(at_least_tiny))
+        .ok_or(Error::fixed("ERR timeout is not a float or out of range"))?;
     // The conversion saturates, and what is that long is out of range.
     timeout_in_milliseconds((seconds * 1_000.0).ceil() as i64, now_ms)
 }

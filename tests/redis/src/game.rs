@@ -15,6 +15,7 @@ const STEPS: usize = 300;
 const LISTENER: usize = CONNECTIONS - 1;
 /// Each is long enough for raftd to look for expired keys. No sum of a few is a timeout, for which Redis waits 1 ms longer.
 const PAUSES_MS: [u64; 5] = [51, 51, 51, 1_003, 60_007];
+const SHORTEST_PAUSE_MS: u64 = PAUSES_MS[0];
 
 /// How often each command was answered without an error, by its name in `COMMAND LIST`.
 pub(crate) type Tally = BTreeMap<String, u64>;
@@ -78,7 +79,13 @@ impl Game<'_, '_> {
         }
         let replies = self.send(index, &request)?;
         let is_plain = queued.is_none() && replies.iter().all(|reply| reply.kind != b'-');
-        if is_plain { self.check_promise(index, &request, &replies) } else { Ok(()) }
+        if is_plain {
+            self.check_promise(index, &request, &replies)?;
+        }
+        // This may have stored a key that has expired already. It is open which command deletes that, so the clock does.
+        let mut has_run = queued.iter().flatten().chain([&request]);
+        let sets_deadline = has_run.any(|request| has_keyword(request, "exat") || has_keyword(request, "pxat"));
+        if sets_deadline && self.connection(index).queued.is_none() { self.pause(SHORTEST_PAUSE_MS) } else { Ok(()) }
     }
 
     fn pause(&mut self, time_ms: u64) -> Result<()> {

@@ -30,6 +30,8 @@ impl Side for Ours {
             }
             Event::Reconnect(index) => {
                 let id = connections.get_mut(*index).context("no such connection")?;
+                bench.executor.handle_input_ended(*id);
+                bench.settle();
                 bench.executor.handle_disconnected(*id);
                 *id = bench.connect();
             }

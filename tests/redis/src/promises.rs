@@ -128,6 +128,10 @@ pub(crate) fn is_comparable(request: &[Word], is_queued: bool) -> bool {
         "zadd" if keyword(command, 1) == "by_name" => command.iter().skip(2).step_by(2).all(|score| score == b"0"),
         // Redis cuts this index to 32 bits, and so replaces an element that was not meant.
         "lset" => !keyword(command, 2).parse::<i64>().is_ok_and(|index| i32::try_from(index).is_err()),
+        // Redis' own arithmetic overflows, so that the lowest integers saturate to the highest value.
+        "bitfield" => {
+            !(has_keyword(command, "sat") && command.iter().any(|word| word.starts_with(b"-922337203685477580")))
+        }
         // The tables of commands and of settings differ. A test compares the commands that both have.
         "command" => command.len() > 1,
         "config" => !has_keyword(command, "*"),

@@ -100,9 +100,9 @@ impl Theirs {
     /// Redis reads all connections in one turn of its loop, and then writes to all. So what was sent before has run when the
     /// first command is answered, and its replies are written when the second is.
     fn settle(&mut self) -> Result<()> {
+        self.command("")?;
         // This one also clears `errno`, which `SORT` reads without having done so.
-        self.command("SSCAN no-such-key 0")?;
-        self.command("")
+        self.command("SSCAN no-such-key 0")
     }
 }
 

@@ -112,7 +112,7 @@ impl Random {
             "FORWARDER" => Word::from(*self.pick(&FORWARDERS)),
             "DIGEST" => digest(self.pick::<&str>(&FORWARDERS)),
             // Beyond these sizes Redis changes its encodings, and the map stores values outside its leaves.
-            "VALUE" | "MEMBER" if self.one_in(40) => self.among("a|b").repeat(*self.pick(&[65, 300, 2_500])),
+            "VALUE" | "MEMBER" if self.one_in(40) => self.among("a|b").repeat(*self.pick(&[65, 300, 1_000])),
             "MANY" => self.below(400).to_string().into(),
             _ => {
                 let pool = POOLS.iter().find(|(known, ..)| *known == name);

@@ -80,7 +80,12 @@ fn getkeys(server: &mut Server, args: &mut Args<'_>) -> Result {
     if !command.takes(request.len()) {
         return Err(Error::fixed("ERR Invalid number of arguments specified for command"));
     }
-    Ok(Reply::array(command.keys.of(request)))
+    let keys = command.keys.of(request);
+    // Only a script may have none.
+    if keys.is_empty() && !command.name.starts_with("eval") {
+        return Err(Error::fixed("ERR Invalid arguments specified for command"));
+    }
+    Ok(Reply::array(keys))
 }
 
 pub(super) fn help(server: &mut Server, args: &mut Args<'_>) -> Result {

@@ -148,11 +148,12 @@ fn elements(db: &mut Db, key: &Bytes, ranks: Range<usize>, is_reverse: bool) -> 
     Ok(elements)
 }
 
-/// Unlike a score, a weight may be empty or begin with spaces, and it ends at a zero byte.
+/// Unlike a score, a weight may be empty or begin with spaces, it ends at a zero byte, and it must not be subnormal.
 fn number(weight: &[u8]) -> Result<f64> {
     match weight.split(|byte| *byte == 0).next().unwrap_or_default() {
         [] => Ok(0.0),
         text => parse_double(text.trim_ascii_start())
+            .filter(|number| !number.is_subnormal())
             .ok_or(Error::fixed("ERR One or more scores can't be converted into double")),
     }
 }

@@ -7,7 +7,7 @@ use bytes::Bytes;
 
 use super::core::{Collection, Db};
 use super::events::Class;
-use super::layout::{Head, Kind};
+use super::layout::{Head, Kind, Number};
 use crate::error::Result;
 
 /// So many remembered times take a few megabytes.
@@ -112,6 +112,15 @@ impl Db {
         if self.times_ms.len() > MAX_REMEMBERED_TIMES {
             self.times_ms.clear();
         }
+    }
+
+    /// Gives the copy of a collection the times of its original, if there is room for them.
+    pub(super) fn copy_times(&mut self, from: Number, to: Number) {
+        let times = self.times_ms.range((from, Vec::new())..(Number(from.0 + 1), Vec::new()));
+        let room = MAX_REMEMBERED_TIMES - self.times_ms.len();
+        let copies: Vec<_> =
+            times.take(room).map(|((_, element), time_ms)| ((to, element.clone()), *time_ms)).collect();
+        self.times_ms.extend(copies);
     }
 
     pub(crate) fn remembered_time(&self, collection: &Collection, element: Vec<u8>) -> Option<i64> {

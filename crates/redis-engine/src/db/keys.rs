@@ -174,6 +174,9 @@ impl Db {
                     db.check_changes(mark)?;
                 }
             }
+            if let Some((original, copy)) = head.number.zip(number) {
+                db.copy_times(original, copy);
+            }
             db.store(to, None, Head { number, ..head }, &string);
             Ok(())
         })

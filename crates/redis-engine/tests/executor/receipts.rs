@@ -1,5 +1,7 @@
 //! A popped element is not lost with its reply.
 
+use std::time::Duration;
+
 use redis_engine::{Bench, ClientId};
 
 use crate::support::{Talk, bench_with, stored};
@@ -12,6 +14,7 @@ fn after_unread(mut bench: Bench, pops: &str) -> (Bench, ClientId) {
     (bench, worker)
 }
 
+const GRACE: Duration = Duration::from_millis(200);
 const POPS: &str = "BLPOP jobs 0; BRPOP jobs 0; BLMPOP 0 1 jobs LEFT COUNT 2";
 
 #[test]
@@ -44,12 +47,12 @@ fn the_receipts_of_several_workers_return_in_the_order_of_the_list() {
 }
 
 #[test]
-fn a_receipt_is_deleted_when_the_last_byte_of_its_reply_is_written() {
+fn a_receipt_is_deleted_a_moment_after_the_last_byte_of_its_reply_is_written() {
     let reply_bytes = "*2\r\n$4\r\njobs\r\n$1\r\na\r\n".len() as u64;
     for (written_bytes, left) in [(reply_bytes - 1, ":5"), (reply_bytes, ":4"), (2 * reply_bytes, ":3")] {
         let (mut bench, worker) = after_unread(Bench::default(), "BLPOP jobs 0; BLPOP jobs 0");
         bench.executor.handle_written(worker, written_bytes);
-        bench.settle();
+        bench.advance(GRACE);
         bench.fail_over();
         assert_eq!(bench.run("LLEN jobs"), left);
     }
@@ -59,7 +62,26 @@ fn a_receipt_is_deleted_when_the_last_byte_of_its_reply_is_written() {
 fn a_queue_that_was_worked_off_leaves_nothing() {
     let mut bench = Bench::default();
     assert_eq!(bench.run("RPUSH jobs a; BLPOP jobs 0"), ":1 *2 jobs a");
+    bench.advance(GRACE);
     assert_eq!(stored(&bench), []);
+}
+
+#[test]
+fn a_written_receipt_stays_until_its_client_goes_on() {
+    type Event = fn(&mut Bench, ClientId);
+    let events: [(Event, _); 3] = [
+        (|bench, _| bench.advance(GRACE / 2), ":5"),
+        (|bench, id| bench.send_unread(id, "PING"), ":4"),
+        (|bench, id| bench.executor.handle_input_ended(id), ":4"),
+    ];
+    for (event, left) in events {
+        let (mut bench, worker) = after_unread(Bench::default(), "BLPOP jobs 0");
+        assert_eq!(bench.ask(worker, ""), "*2 jobs a");
+        event(&mut bench, worker);
+        bench.settle();
+        bench.fail_over();
+        assert_eq!(bench.run("LLEN jobs"), left);
+    }
 }
 
 #[test]

@@ -50,10 +50,13 @@ fn a_scan_returns_all_that_stays_and_nothing_that_never_was() {
     }
 }
 
+/// Takes a new element and a random number. Returns the pivot, and whether the element goes after it.
+type Place = fn(usize, u32) -> (usize, bool);
+
 #[test]
 fn a_list_keeps_its_order_when_thousands_are_inserted_at_one_place() {
     // Beside a fixed element, beside the latest, in turn on both sides of the latest, and anywhere.
-    let places: [fn(usize, u32) -> (usize, bool); 5] = [
+    let places: [Place; 5] = [
         |_, _| (1, true),
         |_, _| (1, false),
         |new, _| (new - 1, true),
