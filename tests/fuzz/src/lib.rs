@@ -10,6 +10,7 @@
 //! | `clients` | what clients send, and servers answer | the same; each request is answered once |
 //! | `etcd` | requests of etcd's clients; operations | both encodings agree; a store that has applied them is restored the same |
 //! | `etcd_snapshot` | a snapshot of etcd | what is accepted is a sound store |
+//! | `redis` | bytes, commands and scripts of Redis clients | any cut gives the same requests; replicas agree; no script affects the next |
 //! | `log` | a segment of the log | reading and opening agree; what was opened is in order, and takes entries |
 //! | `damage` | sectors that a disk has lost | what is read is what was written, or the floor tells that more was |
 //! | `snapshot` | the file of a snapshot, the state in it | what is taken for whole is the same when it is written again |
@@ -25,6 +26,7 @@ mod foreign;
 mod log;
 mod numbers;
 mod peers;
+mod redis;
 pub mod seeds;
 mod server;
 mod snapshot;
@@ -39,6 +41,7 @@ pub use etcd_snapshot::etcd_snapshot;
 pub use foreign::foreign;
 pub use log::log;
 pub use peers::peer_frames;
+pub use redis::{redis_commands, redis_frames, redis_scripts};
 pub use snapshot::{snapshot, state};
 pub use text::{configuration, repl_line, transaction};
 pub use users::users;
@@ -47,7 +50,7 @@ pub use users::users;
 pub type Body = fn(&[u8]);
 
 /// All targets by name. `fuzz/fuzz_targets` has a file for each.
-pub const TARGETS: [(&str, Body); 13] = [
+pub const TARGETS: [(&str, Body); 16] = [
     ("client_frames", client_frames),
     ("configuration", configuration),
     ("damage", damage),
@@ -56,6 +59,9 @@ pub const TARGETS: [(&str, Body); 13] = [
     ("foreign", foreign),
     ("log", log),
     ("peer_frames", peer_frames),
+    ("redis_commands", redis_commands),
+    ("redis_frames", redis_frames),
+    ("redis_scripts", redis_scripts),
     ("repl_line", repl_line),
     ("snapshot", snapshot),
     ("state", state),

@@ -47,6 +47,7 @@ pub fn all() -> Vec<Seed> {
         seed("peer_frames", "snapshot", replaced),
     ]);
     seeds.extend(TEXTS.iter().map(|(target, name, text)| seed(target, name, text.as_bytes().to_vec())));
+    seeds.extend(crate::redis::SEEDS.map(|(target, name, text)| seed(target, name, text.into())));
     seeds.extend(crate::foreign::SEEDS.map(|(name, bytes)| seed("foreign", name, bytes.to_vec())));
     seeds.extend(crate::etcd::seeds().map(|(name, bytes)| seed("etcd", name, bytes)));
     seeds.extend(crate::etcd_snapshot::seeds(&store()).map(|(name, bytes)| seed("etcd_snapshot", name, bytes)));
