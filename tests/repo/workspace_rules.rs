@@ -6,7 +6,8 @@ use raftd_local::cargo::workspace_root;
 use raftd_tests::workspace::{Package, built_with, packages, sources};
 
 /// Packages that may depend on every other.
-const TESTS: &[&str] = &["raftd-tests", "raftd-sim", "raftd-model", "raftd-differential", "raftd-fuzz", "raftd-load", "raftd-redis-tests"];
+const TESTS: &[&str] =
+    &["raftd-tests", "raftd-sim", "raftd-model", "raftd-differential", "raftd-fuzz", "raftd-load", "raftd-redis-tests"];
 
 /// The allowed dependencies between packages.
 const ALLOWED: &[(&str, &[&str])] = &[

@@ -145,7 +145,7 @@ impl Tree {
         if let Some((separator, upper)) = split {
             let mut separators = Packed::default();
             separators.replace(0..0, Some((&separator, &[])));
-            *root = Subtree::of(Node::Inner(Box::new(Inner { separators, children: vec![root.clone(), upper] })));
+            *root = Subtree::of(Node::Inner(Inner { separators, children: vec![root.clone(), upper] }));
         }
     }
 

@@ -4,16 +4,16 @@ use std::sync::Arc;
 
 use super::packed::Packed;
 
-/// A write after a clone copies one leaf, and a leaf has a fixed cost of about 120 bytes. This balances the two.
+/// A write after a clone copies one leaf, and a leaf has a fixed cost of about 140 bytes. This balances the two.
 const MAX_LEAF_BYTES: usize = 3_072;
 const MAX_LEAF_PAIRS: usize = 128;
 /// Copying an inner node touches the reference count of each child.
-const MAX_CHILDREN: usize = 24;
+const MAX_CHILDREN: usize = 16;
 
 #[derive(Clone, Debug)]
 pub(super) enum Node {
     Leaf(Packed),
-    Inner(Box<Inner>),
+    Inner(Inner),
 }
 
 #[derive(Clone, Debug)]
@@ -109,13 +109,9 @@ impl Node {
     fn split(&mut self, index: usize) -> Split {
         match self {
             Self::Leaf(pairs) => {
-                // A list grows at one end, and the leaves behind that end should stay nearly full.
-                let (len, eighth) = (pairs.len(), pairs.len().div_ceil(8));
-                let at = match index {
-                    0 => eighth,
-                    _ if index + 1 == len => len - eighth,
-                    _ => len / 2,
-                };
+                // A list grows at one end, and the leaves behind that end should stay full.
+                let len = pairs.len();
+                let at = if index == 0 || index + 1 == len { index.max(1) } else { len / 2 };
                 let (last, first) = (pairs.pair(at - 1).0, pairs.pair(at).0);
                 let common = last.iter().zip(first).take_while(|(left, right)| left == right).count();
                 let split = (first[..=common].to_vec(), Subtree::of(Self::Leaf(pairs.part(at..len))));
@@ -123,13 +119,13 @@ impl Node {
                 split
             }
             Self::Inner(inner) => {
-                let Inner { separators, children } = &mut **inner;
+                let Inner { separators, children } = inner;
                 let at = children.len() / 2;
                 let upper =
                     Inner { separators: separators.part(at..separators.len()), children: children.split_off(at) };
                 let separator = separators.pair(at - 1).0.to_vec();
                 *separators = separators.part(0..at - 1);
-                (separator, Subtree::of(Self::Inner(Box::new(upper))))
+                (separator, Subtree::of(Self::Inner(upper)))
             }
         }
     }

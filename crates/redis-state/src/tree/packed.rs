@@ -64,7 +64,7 @@ impl Packed {
         let (mut low, mut high) = (0, self.len());
         while low < high {
             let middle = low.midpoint(high);
-            match self.pair(middle).0.cmp(key) {
+            match compare(self.pair(middle).0, key) {
                 Ordering::Less => low = middle + 1,
                 Ordering::Equal => return Ok(middle),
                 Ordering::Greater => high = middle,
@@ -144,12 +144,34 @@ impl Packed {
     }
 }
 
+/// Most keys are short, and for those a call of `memcmp` takes longer than the comparison.
+#[inline]
+fn compare(mut left: &[u8], mut right: &[u8]) -> Ordering {
+    while let (Some((left_word, left_rest)), Some((right_word, right_rest))) =
+        (left.split_first_chunk(), right.split_first_chunk())
+    {
+        if left_word != right_word {
+            return u64::from_be_bytes(*left_word).cmp(&u64::from_be_bytes(*right_word));
+        }
+        (left, right) = (left_rest, right_rest);
+    }
+    left.iter().cmp(right)
+}
+
 fn offset(bytes: usize) -> u16 {
     u16::try_from(bytes).expect("a node is split long before it has 64 KiB")
 }
 
 fn replace_exactly<T>(items: &mut Vec<T>, indices: Range<usize>, new: Option<T>) {
-    items.reserve_exact(usize::from(new.is_some() && indices.is_empty()));
-    items.splice(indices, new);
-    items.shrink_to_fit();
+    match new {
+        Some(new) if indices.is_empty() => {
+            items.reserve_exact(1);
+            items.insert(indices.start, new);
+        }
+        Some(new) if indices.len() == 1 => items[indices.start] = new,
+        Some(_) | None => {
+            items.splice(indices, new);
+            items.shrink_to_fit();
+        }
+    }
 }
