@@ -94,6 +94,10 @@ const STEPS: &[Step] = &[
         "lints of raft-net with peer",
         &["clippy", "-p", "raft-net", "--lib", "--features", "peer", "--", "-D", "warnings"],
     ),
+    Step::cargo(
+        "lints of raftd without redis",
+        &["clippy", "-p", "raftd", "--lib", "--no-default-features", "--", "-D", "warnings"],
+    ),
     Step {
         name: "docs",
         runs: Runs::Cargo(&["doc", "--workspace", "--no-deps"]),
