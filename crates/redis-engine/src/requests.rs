@@ -140,7 +140,9 @@ impl Server {
     }
 
     fn reply(&mut self, reply: &Reply) -> bool {
-        self.counters.errors += u64::from(matches!(reply, Reply::Error(_)));
+        if let Reply::Error(text) = reply {
+            self.counters.note_error(text);
+        }
         self.clients.reply(self.sender, reply)
     }
 
@@ -195,7 +197,9 @@ impl Server {
                     ready.extend(self.waiters.keys().filter(|key| key.database == database).cloned());
                 }
                 Effect::Woken(key) => ready.push_back(key),
-                Effect::Published { is_shard, channel, message } => self.publish(is_shard, &channel, &message),
+                Effect::Published { is_shard, channel, message, receivers } => {
+                    self.publish(receivers.unwrap_or_else(|| self.messages(is_shard, &channel, &message)));
+                }
             }
         }
         effects.shrink_to(1_024);
@@ -203,8 +207,8 @@ impl Server {
     }
 
     /// A message cannot wait for a subscriber that does not read, so that one is disconnected, as in Redis.
-    fn publish(&mut self, is_shard: bool, channel: &Bytes, message: &Bytes) {
-        for (id, message) in self.messages(is_shard, channel, message) {
+    fn publish(&mut self, messages: Vec<(ClientId, Reply)>) {
+        for (id, message) in messages {
             let is_full = self.clients.open_bytes() > self.settings.buffer_bytes;
             if is_full || self.clients.all.get(&id).is_some_and(|client| client.is_behind()) {
                 self.close(id, Close::Now);

@@ -12,7 +12,7 @@ use redis_state::Draft;
 use crate::args::Args;
 use crate::clients::{Channels, Client, Clients, Close, Waiters, Watches};
 use crate::command::{self, ADMIN, GROW, Run, SOURCES, Table, WRITE};
-use crate::db::Db;
+use crate::db::{Db, Effect};
 use crate::environment::{ClientId, Clock, Cluster, Right, Settings, Standing};
 use crate::error::{Error, KEY_DENIED, OUT_OF_MEMORY, Result};
 use crate::receipts::Receipts;
@@ -76,14 +76,32 @@ impl std::fmt::Debug for Login {
 }
 
 /// What has happened in this epoch.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Debug, Default)]
 pub(crate) struct Counters {
     /// On the monotonic clock.
     pub(crate) started_at: Duration,
     pub(crate) connections: u64,
     pub(crate) commands: u64,
     pub(crate) errors: u64,
+    pub(crate) errors_by_code: BTreeMap<String, u64>,
     pub(crate) peak_bytes: u64,
+}
+
+impl Counters {
+    pub(crate) fn note_error(&mut self, text: &[u8]) {
+        /// A script can make up any number of codes.
+        const MAX_CODES: usize = 128;
+        self.errors += 1;
+        let code: String = text
+            .iter()
+            .take(32)
+            .take_while(|byte| byte.is_ascii_alphanumeric())
+            .map(|byte| char::from(*byte))
+            .collect();
+        if self.errors_by_code.len() < MAX_CODES || self.errors_by_code.contains_key(&code) {
+            *self.errors_by_code.entry(code).or_default() += 1;
+        }
+    }
 }
 
 impl Server {
@@ -184,6 +202,21 @@ impl Server {
         let mut messages = self.channels.messages(is_shard, channel, message);
         messages.retain(|(id, _)| self.clients.all.get(id).is_some_and(|client| may_receive(client)));
         messages
+    }
+
+    /// Fixes who receives what the request has published so far, because its transaction is about to change a subscription.
+    pub(crate) fn address_messages(&mut self) {
+        let mut effects = std::mem::take(&mut self.db.effects);
+        for effect in effects.iter_mut().rev() {
+            match effect {
+                Effect::Published { receivers: Some(_), .. } => break,
+                Effect::Published { is_shard, channel, message, receivers } => {
+                    *receivers = Some(self.messages(*is_shard, channel, message));
+                }
+                Effect::Changed(_) | Effect::Expired(_) | Effect::Flushed(_) | Effect::Woken(_) => {}
+            }
+        }
+        self.db.effects = effects;
     }
 
     /// Ends the wait of a client with `reply`. Returns whether it was blocked.

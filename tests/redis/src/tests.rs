@@ -73,6 +73,7 @@ fn the_rows_of_commands_are_those_of_redis() {
 
 /// Each is sent in pieces that `|` separates, on a new connection.
 const SESSIONS: &[&str] = &[
+    "MULTI\r\nPUBLISH a early\r\nSUBSCRIBE a\r\nEXEC\r\nPING\r\n",
     "PING\r\nECHO \"a\\x41\\n\" \r\necho 'a\\'b'\n\r\n\r\nEC|HO \"\"\r|\n",
     "ECHO \"a\r\nPING\r\n",
     "ECHO \"a\"b\r\n",

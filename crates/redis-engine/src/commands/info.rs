@@ -23,7 +23,7 @@ macro_rules! fields {
     ($($name:ident: $value:expr),* $(,)?) => { vec![$((stringify!($name).to_owned(), $value.to_string())),*] };
 }
 
-const SECTIONS: [Section; 8] = [
+const SECTIONS: [Section; 9] = [
     ("Server", about_server),
     ("Clients", clients),
     ("Memory", memory),
@@ -33,6 +33,7 @@ const SECTIONS: [Section; 8] = [
         "Replication",
         |server| fields![role: "master", connected_slaves: 0, master_repl_offset: server.db.draft.sealed().parts],
     ),
+    ("Errorstats", errors),
     ("Cluster", |_| fields![cluster_enabled: 0]),
     ("Keyspace", keyspace),
 ];
@@ -120,6 +121,11 @@ fn stats(server: &mut Server) -> Fields {
         total_error_replies: server.counters.errors,
         raftd_returned_elements: server.receipts.returned_elements,
     ]
+}
+
+fn errors(server: &mut Server) -> Fields {
+    let counts = server.counters.errors_by_code.iter();
+    counts.map(|(code, count)| (format!("errorstat_{code}"), format!("count={count}"))).collect()
 }
 
 fn keyspace(server: &mut Server) -> Fields {

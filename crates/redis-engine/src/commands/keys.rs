@@ -24,6 +24,7 @@ pub(super) const COMMANDS: &[Command] = &[
     data("dbsize", 1, READ, NO_KEYS, |db, _| Ok(db.key_count().into())),
     data("flushdb", -1, WRITE, NO_KEYS, |db, args| flush(db, args, db.database..db.database + 1)),
     data("flushall", -1, WRITE, NO_KEYS, |db, args| flush(db, args, 0..DATABASES)),
+    data("swapdb", 3, WRITE, NO_KEYS, swapdb),
     data("memory|usage", -3, READ, SECOND, memory_usage),
     server("memory|help", 2, 0, NO_KEYS, help),
     data("object|encoding", 3, READ, SECOND, encoding),
@@ -124,6 +125,17 @@ fn flush(db: &mut Db, args: &mut Args<'_>, mut databases: std::ops::Range<u8>) -
     let _ = args.flag("sync") || args.flag("async");
     args.end()?;
     databases.try_for_each(|database| db.in_database(database, Db::flush)).map(|()| Reply::OK)
+}
+
+fn swapdb(db: &mut Db, args: &mut Args<'_>) -> Result {
+    let mut index = |which| {
+        let index = args.integer().ok().and_then(|index| i32::try_from(index).ok());
+        index.ok_or_else(|| Error::new(format_args!("invalid {which} DB index")))
+    };
+    let known =
+        [index("first")?, index("second")?].map(|index| u8::try_from(index).ok().filter(|index| *index < DATABASES));
+    let [Some(first), Some(second)] = known else { return Err(Error::fixed("ERR DB index is out of range")) };
+    db.swap(first, second).map(|()| Reply::OK)
 }
 
 fn memory_usage(db: &mut Db, args: &mut Args<'_>) -> Result {

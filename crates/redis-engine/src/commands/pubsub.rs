@@ -53,6 +53,7 @@ fn subscribe(server: &mut Server, args: &mut Args<'_>, kind: Subscription) -> Re
         .iter()
         .filter(|_| kind != Pattern)
         .try_for_each(|name| check(server, Right::Read(&channel_in_roles(name))))?;
+    server.address_messages();
     let last = names.iter().fold(None, |earlier, name| {
         server.channels.subscribe(server.sender, kind, name);
         Some(confirm(server, args, kind, name.into(), earlier))
@@ -62,6 +63,7 @@ fn subscribe(server: &mut Server, args: &mut Args<'_>, kind: Subscription) -> Re
 
 fn unsubscribe(server: &mut Server, args: &mut Args<'_>, kind: Subscription) -> Reply {
     let names = if args.is_empty() { server.channels.names_of(server.sender, kind) } else { args.rest().to_vec() };
+    server.address_messages();
     let last = names.iter().fold(None, |earlier, name| {
         server.channels.unsubscribe(server.sender, kind, name);
         Some(confirm(server, args, kind, name.into(), earlier))

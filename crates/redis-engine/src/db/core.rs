@@ -206,7 +206,7 @@ impl Db {
 
     pub(crate) fn publish(&mut self, is_shard: bool, channel: Bytes, message: Bytes) {
         self.published_bytes += size_of::<Effect>() + channel.len() + message.len();
-        self.effects.push(Effect::Published { is_shard, channel, message });
+        self.effects.push(Effect::Published { is_shard, channel, message, receivers: None });
     }
 
     /// Publishes the keyspace notification of an event, if its class is enabled.

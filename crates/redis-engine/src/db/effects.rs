@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use bytes::Bytes;
+use redis_resp::Reply;
 
 use super::layout::Kind;
+use crate::environment::ClientId;
 
 /// A key with its database.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -13,7 +15,7 @@ pub(crate) struct Key {
     pub(crate) name: Bytes,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub(crate) enum Effect {
     /// Fails the transactions that watch the key, and wakes the clients that wait for it.
     Changed(Key),
@@ -27,6 +29,8 @@ pub(crate) enum Effect {
         is_shard: bool,
         channel: Bytes,
         message: Bytes,
+        /// Who receives it, and in what form, if that was fixed before the request's end.
+        receivers: Option<Vec<(ClientId, Reply)>>,
     },
 }
 

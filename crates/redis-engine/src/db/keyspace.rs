@@ -78,6 +78,37 @@ impl Db {
         Ok(())
     }
 
+    /// Exchanges the keys of two databases. It rewrites all of them, so together they must fit into a transaction.
+    pub(crate) fn swap(&mut self, first: u8, second: u8) -> Result<()> {
+        const REGIONS: [Region; 3] = [Region::Heads, Region::Elements, Region::Deadlines];
+        if self.user.is_some() {
+            return Err(KEY_DENIED);
+        }
+        if first == second {
+            return Ok(());
+        }
+        let (mark, before) = (self.mark(), self.tree().clone());
+        let moves = [(first, second), (second, first)]
+            .map(|(from, to)| (to, REGIONS.map(|region| (region, self.ranks_of(region.of(from))))));
+        for database in [first, second] {
+            REGIONS.into_iter().for_each(|region| self.draft.delete_ranks(self.ranks_of(region.of(database))));
+            self.effects.push(Effect::Flushed(database));
+        }
+        for (database, regions) in moves {
+            for (region, ranks) in regions {
+                for (key, value) in before.pairs(ranks) {
+                    let (_, rest) = key.split_at(1);
+                    self.draft.put(&region.key(database, rest), value);
+                    self.check_changes(mark)?;
+                    if region == Region::Heads {
+                        self.in_database(database, |db| db.touch(&Bytes::copy_from_slice(rest)));
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// No key expires before the end of this millisecond.
     pub(crate) const fn earliest_deadline_ms(&self) -> Option<i64> {
         self.earliest_deadline_ms
