@@ -95,7 +95,7 @@ impl Counters {
         let code: String = text
             .iter()
             .take(32)
-            .take_while(|byte| byte.is_ascii_alphanumeric())
+            .take_while(|byte| byte.is_ascii_alphanumeric() || **byte == b'_')
             .map(|byte| char::from(*byte))
             .collect();
         if self.errors_by_code.len() < MAX_CODES || self.errors_by_code.contains_key(&code) {

@@ -55,7 +55,7 @@ def produce
     Note.perform_async("run", number)
     note("acknowledged", number)
     sleep 0.002
-  rescue Redis::BaseError => e
+  rescue Redis::BaseError, Errno::ECONNRESET => e # The library does not wrap a reset while it connects.
     warn "job #{number}: #{e.message}"
     sleep 0.02
   end
