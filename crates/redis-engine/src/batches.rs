@@ -14,11 +14,11 @@ use crate::clients::Delivery;
 
 /// The entries of a large batch are proposed a few at a time, so that those of other clients of the log get between them.
 const MAX_PROPOSALS: usize = 4;
-/// With this many entries on their way, the open batch grows instead of being sealed. Larger batches cost less for each command.
+/// With this many entries uncommitted, the open batch grows instead of being sealed. Larger batches cost less for each command.
 const MAX_SMALL_BATCHES: usize = 2;
 /// The pause before a proposal or a read is repeated.
 const RETRY_AFTER: Duration = Duration::from_millis(10);
-/// Clients should not wait for ever for a log that takes nothing. Their connections end, which leaves the outcome open.
+/// Clients should not wait forever for a log that takes nothing. Their connections end, which leaves the outcome open.
 const MAX_STALL: Duration = Duration::from_secs(10);
 
 /// What the executor asks of its node. The answer to each is the state's [`Progress`], or that it has failed.

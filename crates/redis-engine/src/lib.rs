@@ -17,7 +17,7 @@
 //! | `requests`, `server` | the way of one request, and all that it works on |
 //! | `commands` | one file for each family; a command is one row (`command`) and one function |
 //! | `db`, `types` | keys, expiry and rights; the layouts of lists, sorted sets and streams |
-//! | `clients`, `receipts`, `sources` | connections and what they wait for; pops whose reply is on its way; scripts |
+//! | `clients`, `receipts`, `sources` | connections and what they wait for; pops whose reply may be lost; scripts |
 //! | `args`, `error`, `glob`, `limits`, `environment` | what all of them use |
 //! | `long_double` | the arithmetic of `INCRBYFLOAT` |
 //! | `bench` | an executor whose log commits at once, for tests |

@@ -77,7 +77,7 @@ impl Interpreter {
         self.machine.insert(machine).compile(digest, flags, code).map(|()| flags)
     }
 
-    /// The flags of a script, or `None` if it is not compiled or no longer.
+    /// The flags of a script, or `None` if it is not in the cache.
     #[must_use]
     pub fn flags(&self, digest: Digest) -> Option<Flags> {
         Some(self.machine.as_ref()?.scripts.get(&digest)?.flags)

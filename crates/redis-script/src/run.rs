@@ -5,7 +5,7 @@ use scoped_tls_hkt::scoped_thread_local;
 
 use crate::host::{Exhausted, Host};
 
-/// All that a script can change outside of Lua's values. It is made anew for each run, so nothing reaches the next.
+/// All that a script can change outside of Lua's values. Each run gets a new one, so nothing reaches the next.
 pub(crate) struct Run<'a> {
     pub(crate) host: &'a mut dyn Host,
     /// The version in which the script sees replies, which `redis.setresp` changes.

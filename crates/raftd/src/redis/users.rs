@@ -22,7 +22,7 @@ const WRONG_PASSWORD: Bytes = Bytes::from_static(Login::WRONG_PASSWORD.as_bytes(
 struct Account {
     published: Arc<Published>,
     name: Option<String>,
-    /// Present after a login, and valid as long as that password. A certificate proves the name, whoever has it now.
+    /// Present after a login, and valid as long as that password. A certificate proves only the name, which is looked up each time.
     logged_in: Option<Identity>,
     needs_users: bool,
 }

@@ -95,7 +95,7 @@ fn destroy(db: &mut Db, args: &mut Args<'_>) -> Result {
     let Some(group) = Group::find(db, &stream, name) else { return Ok(false.into()) };
     group.destroy(db);
     db.notify(Class::Stream, "xgroup-destroy", key);
-    // Its consumers would wait for ever.
+    // Its consumers would wait forever.
     db.wake(key);
     Ok(true.into())
 }

@@ -86,7 +86,7 @@ struct Terms {
 
 enum Outcome {
     Claimed(Reply),
-    /// The entry is gone, so it is no longer pending either.
+    /// The entry is gone, so it stops being pending too.
     Deleted,
     Left,
 }

@@ -137,7 +137,7 @@ fn xreadgroup(db: &mut Db, args: &mut Args<'_>) -> Result {
         }
     };
     let positions = options.keys.iter().zip(options.ids).map(position).collect::<Result<Vec<_>>>()?;
-    // A request may name a stream twice, so its group is read anew each time.
+    // A request may name a stream twice, so its group is read again each time.
     let read = |(key, position): (_, Option<Id>)| {
         let (stream, mut group) = find_group(db, key, group)?;
         let consumer = group.consumer_or_new(db, consumer);

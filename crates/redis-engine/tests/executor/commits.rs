@@ -63,7 +63,7 @@ impl Node {
         self.flush();
     }
 
-    /// Carries out a request, and tells the executor the result unless `is_answer_lost`.
+    /// Carries out a request, and reports the result to the executor unless `is_answer_lost`.
     fn carry_out(&mut self, index: usize, is_answer_lost: bool) {
         let request = self.requests.remove(index);
         let progress = match &request {

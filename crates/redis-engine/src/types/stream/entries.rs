@@ -163,7 +163,7 @@ impl Stream {
     }
 }
 
-/// What tells how many entries a group has read, although some of them are gone.
+/// What determines how many entries a group has read, although some of them are gone.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct History {
     meta: Meta,

@@ -251,7 +251,7 @@ impl Redis {
         !self.random.chance(if is_torn { 200 } else { 50 })
     }
 
-    /// Drops the executor. Its connections end after the replies that are on their way.
+    /// Drops the executor. Its connections end after the replies that were already sent.
     pub(super) fn end_epoch(&mut self, world: &mut World, node: usize) {
         let Some(gateway) = self.gateways.get_mut(&node) else { return };
         (gateway.begun_in, gateway.begins_at) = (None, world.now + RETRY_AFTER);

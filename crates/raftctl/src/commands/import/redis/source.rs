@@ -149,7 +149,7 @@ impl Source {
     }
 }
 
-/// Whether a reply says that a key is no longer what its head described: it has expired, or a writer has replaced it.
+/// Whether a reply says that a key differs from what its head described: it has expired, or a writer has replaced it.
 pub(super) fn is_gone(reply: &Reply) -> bool {
     let codes: [&[u8]; 3] = [b"WRONGTYPE", b"NOGROUP", b"ERR no such key"];
     *reply == Reply::Null || matches!(reply, Reply::Error(text) if codes.iter().any(|code| text.starts_with(code)))
