@@ -41,6 +41,6 @@ fn one_member_can_hold_the_feature_level() {
 
     // Levels never fall.
     restart_with(&mut cluster, 2, &held);
-    cluster.node(2).wait_for_log("cannot hold the cluster at feature level 0: it is at 4");
+    cluster.node(2).wait_for_log("cannot hold the cluster at feature level 0: it is at 5");
     cluster.common_hash();
 }

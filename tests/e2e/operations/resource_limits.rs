@@ -89,6 +89,7 @@ fn all_threads_are_started_at_startup() {
         "raftd-gateway",
         "raftd-log",
         "raftd-passwords",
+        "raftd-redis",
         "raftd-reload",
         "raftd-space",
     ];
