@@ -14,7 +14,7 @@ use toml::{Table, Value};
 use crate::program::succeed;
 
 /// The crates, and their names in a registry.
-const NAMES: [(&str, &str); 13] = [
+const NAMES: [(&str, &str); 18] = [
     ("raft-core", "raftd-core"),
     ("raft-storage", "raftd-storage"),
     ("raft-net", "raftd-net"),
@@ -26,6 +26,11 @@ const NAMES: [(&str, &str); 13] = [
     ("kv-client", "raftd-client"),
     ("etcd-api", "raftd-etcd-api"),
     ("etcd-gateway", "raftd-etcd-gateway"),
+    ("redis-resp", "raftd-redis-resp"),
+    ("redis-state", "raftd-redis-state"),
+    ("redis-script", "raftd-redis-script"),
+    ("redis-engine", "raftd-redis-engine"),
+    ("redis-gateway", "raftd-redis-gateway"),
     ("raftd", "raftd"),
     ("raftctl", "raftctl"),
 ];
