@@ -14,8 +14,8 @@ use std::sync::Arc;
 
 use xxhash_rust::xxh3::{xxh3_64, xxh3_128_with_seed};
 
-use self::node::{Inner, Node, Subtree};
-use self::packed::Packed;
+use self::node::{Node, Subtree};
+use self::packed::{Packed, Run};
 
 /// What a pair costs beside its bytes, on average.
 const PAIR_OVERHEAD_BYTES: u64 = 16;
@@ -48,7 +48,7 @@ impl Sums {
 
 impl Default for Tree {
     fn default() -> Self {
-        Self { root: Subtree::of(Node::Leaf(Packed::default())), sums: Sums::default() }
+        Self { root: Subtree::leaf(Packed::default()), sums: Sums::default() }
     }
 }
 
@@ -86,7 +86,10 @@ impl Tree {
     /// The value of `key`.
     #[must_use]
     pub fn get(&self, key: &[u8]) -> Option<&[u8]> {
-        self.find(key).1
+        let leaf = self.leaf_for(key, |_| {});
+        leaf.prefetch();
+        let run = leaf.run();
+        run.search(key).ok().map(|index| run.pair(index).1)
     }
 
     /// The number of keys below `key`.
@@ -96,20 +99,25 @@ impl Tree {
     }
 
     pub(crate) fn find(&self, key: &[u8]) -> (usize, Option<&[u8]>) {
-        let (mut node, mut rank) = (&*self.root.node, 0);
+        let mut rank = 0;
+        let run = self.leaf_for(key, |passed| rank += passed.iter().map(|child| child.len).sum::<usize>()).run();
+        match run.search(key) {
+            Ok(index) => (rank + index, Some(run.pair(index).1)),
+            Err(index) => (rank + index, None),
+        }
+    }
+
+    /// The leaf in which `key` belongs. `passed` is called with the subtrees before it.
+    fn leaf_for(&self, key: &[u8], mut passed: impl FnMut(&[Subtree])) -> &Packed {
+        let mut node = &self.root.node;
         loop {
             match node {
                 Node::Inner(inner) => {
                     let index = inner.child_for(key);
-                    rank += inner.children[..index].iter().map(|child| child.len).sum::<usize>();
+                    passed(&inner.children[..index]);
                     node = &inner.children[index].node;
                 }
-                Node::Leaf(pairs) => {
-                    return match pairs.search(key) {
-                        Ok(index) => (rank + index, Some(pairs.pair(index).1)),
-                        Err(index) => (rank + index, None),
-                    };
-                }
+                Node::Leaf(pairs) => return pairs,
             }
         }
     }
@@ -121,15 +129,15 @@ impl Tree {
     }
 
     /// The leaf with the pair at `rank`, and the rank of its first pair.
-    fn leaf_at(&self, rank: usize) -> (&Packed, usize) {
-        let (mut node, mut within) = (&*self.root.node, rank);
+    fn leaf_at(&self, rank: usize) -> (Run<'_>, usize) {
+        let (mut node, mut within) = (&self.root.node, rank);
         loop {
             match node {
                 Node::Inner(inner) => {
                     let (index, rank) = inner.child_at(within);
                     (node, within) = (&inner.children[index].node, rank);
                 }
-                Node::Leaf(pairs) => return (pairs, rank - within),
+                Node::Leaf(pairs) => return (pairs.run(), rank - within),
             }
         }
     }
@@ -142,10 +150,8 @@ impl Tree {
             sums.subtract(key, old);
             replaced(old);
         });
-        if let Some((separator, upper)) = split {
-            let mut separators = Packed::default();
-            separators.replace(0..0, Some((&separator, &[])));
-            *root = Subtree::of(Node::Inner(Inner { separators, children: vec![root.clone(), upper] }));
+        if let Some(split) = split {
+            *root = Subtree::above(root.clone(), split);
         }
     }
 
@@ -160,7 +166,7 @@ impl Tree {
                 goes_on
             });
             // The root always has two children, so it never loses its last one.
-            while let Node::Inner(inner) = &*root.node
+            while let Node::Inner(inner) = &root.node
                 && let [only] = &*inner.children
             {
                 *root = only.clone();
@@ -175,7 +181,7 @@ pub struct Pairs<'a> {
     tree: &'a Tree,
     ranks: Range<usize>,
     /// The one that was read last, with the rank of its first pair.
-    leaf: Option<(&'a Packed, usize)>,
+    leaf: Option<(Run<'a>, usize)>,
 }
 
 impl<'a> Pairs<'a> {
@@ -208,7 +214,7 @@ impl ExactSizeIterator for Pairs<'_> {}
 
 /// Trees that are freed a few nodes at a time, because freeing a large one at once would delay heartbeats.
 #[derive(Debug, Default)]
-pub(crate) struct Garbage(Vec<Arc<Node>>);
+pub(crate) struct Garbage(Vec<Node>);
 
 impl Garbage {
     pub(crate) const fn is_empty(&self) -> bool {
@@ -225,10 +231,13 @@ impl Garbage {
         while nodes > 0
             && let Some(node) = self.0.pop()
         {
-            match Arc::into_inner(node) {
-                Some(Node::Inner(inner)) => self.0.extend(inner.children.into_iter().map(|child| child.node)),
-                Some(Node::Leaf(pairs)) => freed_bytes += pairs.packed_bytes() as u64,
-                None => continue,
+            match node {
+                Node::Inner(inner) => match Arc::into_inner(inner) {
+                    Some(inner) => self.0.extend(inner.children.into_iter().map(|child| child.node)),
+                    None => continue,
+                },
+                Node::Leaf(pairs) if pairs.is_last_owner() => freed_bytes += pairs.packed_bytes() as u64,
+                Node::Leaf(_) => continue,
             }
             nodes -= 1;
         }

@@ -4,28 +4,30 @@ use std::sync::Arc;
 
 use super::packed::Packed;
 
-/// A write after a clone copies one leaf, and a leaf has a fixed cost of about 140 bytes. This balances the two.
-const MAX_LEAF_BYTES: usize = 3_072;
+/// A write copies one leaf, and a leaf has a fixed cost of about 60 bytes. This balances the two. With its reference counts, a
+/// full leaf takes 3 KiB, which is a size class of allocators.
+const MAX_LEAF_BYTES: usize = 3_072 - 2 * size_of::<usize>();
 const MAX_LEAF_PAIRS: usize = 128;
 /// Copying an inner node touches the reference count of each child.
 const MAX_CHILDREN: usize = 16;
 
+/// A clone shares the memory.
 #[derive(Clone, Debug)]
 pub(super) enum Node {
     Leaf(Packed),
-    Inner(Inner),
+    Inner(Arc<Inner>),
 }
 
 #[derive(Clone, Debug)]
 pub(super) struct Inner {
     /// The one at index `i` is above all keys of child `i`, and not above any of child `i + 1`. They have no values.
-    pub(super) separators: Packed,
+    separators: Packed,
     pub(super) children: Vec<Subtree>,
 }
 
 #[derive(Clone, Debug)]
 pub(super) struct Subtree {
-    pub(super) node: Arc<Node>,
+    pub(super) node: Node,
     /// The number of its pairs.
     pub(super) len: usize,
 }
@@ -34,54 +36,73 @@ pub(super) struct Subtree {
 pub(super) type Split = (Vec<u8>, Subtree);
 
 impl Subtree {
-    pub(super) fn of(node: Node) -> Self {
-        Self { len: node.len(), node: Arc::new(node) }
+    pub(super) fn leaf(pairs: Packed) -> Self {
+        Self { len: pairs.len(), node: Node::Leaf(pairs) }
+    }
+
+    fn inner(inner: Inner) -> Self {
+        Self { len: inner.children.iter().map(|child| child.len).sum(), node: Node::Inner(Arc::new(inner)) }
+    }
+
+    /// The new root above one that has split.
+    pub(super) fn above(lower: Self, (separator, upper): Split) -> Self {
+        let mut separators = Packed::default();
+        separators.replace(0..0, &separator, &[]);
+        Self::inner(Inner { separators, children: vec![lower, upper] })
     }
 
     /// Stores a pair. `replaced` is called with the value that the key had, if any.
     pub(super) fn put(&mut self, key: &[u8], value: &[u8], replaced: &mut dyn FnMut(&[u8])) -> Option<Split> {
-        let node = Arc::make_mut(&mut self.node);
-        let index = match node {
+        let index = match &mut self.node {
             Node::Leaf(pairs) => {
-                let found = pairs.search(key).inspect(|index| replaced(pairs.pair(*index).1));
+                pairs.prefetch();
+                let run = pairs.run();
+                let found = run.search(key).inspect(|index| replaced(run.pair(*index).1));
                 let (Ok(index) | Err(index)) = found;
-                pairs.replace(index..index + usize::from(found.is_ok()), Some((key, value)));
+                pairs.replace(index..index + usize::from(found.is_ok()), key, value);
+                self.len = pairs.len();
                 index
             }
             Node::Inner(inner) => {
+                let inner = Arc::make_mut(inner);
                 let index = inner.child_for(key);
-                if let Some((separator, upper)) = inner.children[index].put(key, value, replaced) {
-                    inner.separators.replace(index..index, Some((&separator, &[])));
-                    inner.children.insert(index + 1, upper);
-                }
+                self.len -= inner.children[index].len;
+                let split = inner.children[index].put(key, value, replaced);
+                self.len += inner.children[index].len;
+                let (separator, upper) = split?;
+                self.len += upper.len;
+                inner.separators.replace(index..index, &separator, &[]);
+                inner.children.insert(index + 1, upper);
                 index
             }
         };
-        let split = (node.fullness() > FULL).then(|| node.split(index));
-        self.len = node.len();
-        split
+        let (separator, upper) = (self.node.fullness() > FULL).then(|| self.node.split(index))?;
+        self.len -= upper.len;
+        Some((separator, upper))
     }
 
     /// Removes the pair at `rank` and those after it in the same leaf, at least one and at most `limit`. `removed` is called
     /// with each, and returns whether to go on.
     pub(super) fn remove(&mut self, rank: usize, limit: usize, removed: &mut dyn FnMut(&[u8], &[u8]) -> bool) {
-        let node = Arc::make_mut(&mut self.node);
-        match node {
+        match &mut self.node {
             Node::Leaf(pairs) => {
-                let end = pairs.len().min(rank.saturating_add(limit));
+                let (run, end) = (pairs.run(), pairs.len().min(rank.saturating_add(limit)));
                 let last = (rank..end).find(|index| {
-                    let (key, value) = pairs.pair(*index);
+                    let (key, value) = run.pair(*index);
                     !removed(key, value)
                 });
-                pairs.replace(rank..last.map_or(end, |last| last + 1), None);
+                pairs.remove(rank..last.map_or(end, |last| last + 1));
+                self.len = pairs.len();
             }
             Node::Inner(inner) => {
+                let inner = Arc::make_mut(inner);
                 let (index, rank) = inner.child_at(rank);
+                self.len -= inner.children[index].len;
                 inner.children[index].remove(rank, limit, removed);
+                self.len += inner.children[index].len;
                 inner.rebalance(index);
             }
         }
-        self.len = node.len();
     }
 }
 
@@ -89,17 +110,10 @@ impl Subtree {
 const FULL: usize = 1_024;
 
 impl Node {
-    fn len(&self) -> usize {
-        match self {
-            Self::Leaf(pairs) => pairs.len(),
-            Self::Inner(inner) => inner.children.iter().map(|child| child.len).sum(),
-        }
-    }
-
     fn fullness(&self) -> usize {
         match self {
             Self::Leaf(pairs) => {
-                (pairs.packed_bytes() * FULL / MAX_LEAF_BYTES).max(pairs.len() * FULL / MAX_LEAF_PAIRS)
+                (pairs.packed_bytes() * FULL).div_ceil(MAX_LEAF_BYTES).max(pairs.len() * FULL / MAX_LEAF_PAIRS)
             }
             Self::Inner(inner) => inner.children.len() * FULL / MAX_CHILDREN,
         }
@@ -112,36 +126,21 @@ impl Node {
                 // A list grows at one end, and the leaves behind that end should stay full.
                 let len = pairs.len();
                 let at = if index == 0 || index + 1 == len { index.max(1) } else { len / 2 };
-                let (last, first) = (pairs.pair(at - 1).0, pairs.pair(at).0);
+                let (last, first) = (pairs.run().key(at - 1), pairs.run().key(at));
                 let common = last.iter().zip(first).take_while(|(left, right)| left == right).count();
-                let split = (first[..=common].to_vec(), Subtree::of(Self::Leaf(pairs.part(at..len))));
+                let split = (first[..=common].to_vec(), Subtree::leaf(pairs.part(at..len)));
                 *pairs = pairs.part(0..at);
                 split
             }
             Self::Inner(inner) => {
-                let Inner { separators, children } = inner;
+                let Inner { separators, children } = Arc::make_mut(inner);
                 let at = children.len() / 2;
                 let upper =
                     Inner { separators: separators.part(at..separators.len()), children: children.split_off(at) };
-                let separator = separators.pair(at - 1).0.to_vec();
+                let separator = separators.run().key(at - 1).to_vec();
                 *separators = separators.part(0..at - 1);
-                (separator, Subtree::of(Self::Inner(upper)))
-            }
-        }
-    }
-
-    /// Appends the next node on the same level.
-    fn merge(&mut self, separator: &[u8], next: &Self) {
-        match (self, next) {
-            (Self::Leaf(pairs), Self::Leaf(next)) => pairs.extend(next, 0..next.len()),
-            (Self::Inner(inner), Self::Inner(next)) => {
-                let end = inner.separators.len();
-                inner.separators.replace(end..end, Some((separator, &[])));
-                inner.separators.extend(&next.separators, 0..next.separators.len());
-                inner.children.extend_from_slice(&next.children);
-            }
-            (Self::Leaf(_), Self::Inner(_)) | (Self::Inner(_), Self::Leaf(_)) => {
-                unreachable!("all leaves have the same depth")
+                children.shrink_to_fit();
+                (separator, Subtree::inner(upper))
             }
         }
     }
@@ -150,7 +149,7 @@ impl Node {
 impl Inner {
     /// The index of the child in which `key` belongs.
     pub(super) fn child_for(&self, key: &[u8]) -> usize {
-        self.separators.search(key).map_or_else(|index| index, |index| index + 1)
+        self.separators.run().search(key).map_or_else(|index| index, |index| index + 1)
     }
 
     /// The index of the child that has the pair at `rank`, and its rank there.
@@ -167,7 +166,7 @@ impl Inner {
         if self.children[index].len == 0 {
             self.children.remove(index);
             let separator = index.saturating_sub(1);
-            return self.separators.replace(separator..self.separators.len().min(separator + 1), None);
+            return self.separators.remove(separator..self.separators.len().min(separator + 1));
         }
         let fullness = |index: usize| self.children[index].node.fullness();
         if fullness(index) > FULL / 4 {
@@ -176,11 +175,26 @@ impl Inner {
         // Not up to full, or the next write would split them again.
         let fits = |lower: &usize| fullness(*lower) + fullness(lower + 1) <= FULL * 3 / 4;
         if let Some(lower) = (index.saturating_sub(1)..(index + 1).min(self.separators.len())).find(fits) {
-            let upper = self.children.remove(lower + 1);
-            let merged = &mut self.children[lower];
-            Arc::make_mut(&mut merged.node).merge(self.separators.pair(lower).0, &upper.node);
-            merged.len += upper.len;
-            self.separators.replace(lower..lower + 1, None);
+            self.merge(lower);
         }
+    }
+
+    /// Appends the next child to the one at `index`.
+    fn merge(&mut self, index: usize) {
+        let upper = self.children.remove(index + 1);
+        let lower = &mut self.children[index];
+        lower.len += upper.len;
+        match (&mut lower.node, &upper.node) {
+            (Node::Leaf(lower), Node::Leaf(upper)) => *lower = Packed::joined([lower.run(), upper.run()]),
+            (Node::Inner(lower), Node::Inner(upper)) => {
+                let (lower, between) = (Arc::make_mut(lower), self.separators.run().part(index..index + 1));
+                lower.separators = Packed::joined([lower.separators.run(), between, upper.separators.run()]);
+                lower.children.extend_from_slice(&upper.children);
+            }
+            (Node::Leaf(_), Node::Inner(_)) | (Node::Inner(_), Node::Leaf(_)) => {
+                unreachable!("all leaves have the same depth")
+            }
+        }
+        self.separators.remove(index..index + 1);
     }
 }

@@ -1,31 +1,29 @@
 //! The pairs of one node of the tree, in order and packed into one allocation.
+//!
+//! Most of the time of a search goes to cache misses. So all that it reads lies together at the start of the block:
+//!
+//! ```text
+//! number of pairs | the Offsets of each pair, and those of the end | all keys | all values
+//! ```
 
 use std::cmp::Ordering;
+use std::hint::black_box;
+use std::iter::repeat_n;
 use std::ops::Range;
 use std::sync::Arc;
 
 /// A longer pair lies outside its node, so that a copy of the node shares it.
 const MAX_PACKED_PAIR_BYTES: usize = 768;
+const COUNT_BYTES: usize = 2;
+const OFFSETS_BYTES: usize = 6;
+const CACHE_LINE_BYTES: usize = 64;
 
-/// Marks a [`Slot::key`] as an index into [`Packed::long`].
-const IS_LONG: u16 = 1 << 15;
-
-/// No vector has spare capacity: most nodes are never changed again, and together they are the database.
-#[derive(Clone, Debug, Default)]
+/// A clone shares the memory. Nothing has spare capacity: most nodes are never changed again, and together they are the database.
+#[derive(Clone, Debug)]
 pub(super) struct Packed {
-    slots: Vec<Slot>,
-    /// Each key, followed by its value.
-    bytes: Vec<u8>,
-    /// In the order of their slots.
-    long: Vec<Long>,
-}
-
-#[derive(Clone, Copy, Debug)]
-struct Slot {
-    /// Where the pair ends in [`Packed::bytes`]. It starts where the one before it ends.
-    end: u16,
-    /// The length of its key, or [`IS_LONG`] and an index.
-    key: u16,
+    block: Arc<[u8]>,
+    /// In order; `None` if there are none.
+    long: Option<Arc<Vec<Long>>>,
 }
 
 #[derive(Clone, Debug)]
@@ -34,37 +32,102 @@ struct Long {
     key_bytes: usize,
 }
 
-impl Packed {
+/// What lies before a pair, in 16 bits each: the bytes of keys, the bytes of values, and the long pairs, which add no bytes. As one
+/// number, all three are moved with one addition.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Offsets(u64);
+
+impl Offsets {
+    const ZERO: Self = Self(0);
+
+    fn new(keys: usize, values: usize, long: usize) -> Self {
+        Self(u64::from(narrow(keys)) | u64::from(narrow(values)) << 16 | u64::from(narrow(long)) << 32)
+    }
+
+    const fn keys(self) -> usize {
+        self.0 as u16 as usize
+    }
+
+    const fn values(self) -> usize {
+        (self.0 >> 16) as u16 as usize
+    }
+
+    const fn long(self) -> usize {
+        (self.0 >> 32) as usize
+    }
+
+    /// These offsets after a move that takes `from` to `to`.
+    const fn moved(self, from: Self, to: Self) -> Self {
+        Self(self.0.wrapping_add(to.0.wrapping_sub(from.0)))
+    }
+
+    const fn decode([b0, b1, b2, b3, b4, b5]: [u8; OFFSETS_BYTES]) -> Self {
+        Self(u64::from_le_bytes([b0, b1, b2, b3, b4, b5, 0, 0]))
+    }
+
+    const fn encode(self) -> [u8; OFFSETS_BYTES] {
+        let [bytes @ .., _, _] = self.0.to_le_bytes();
+        bytes
+    }
+}
+
+/// Pairs that follow each other in a node.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Run<'a> {
+    /// One more than there are pairs. The first need not be zero.
+    offsets: &'a [[u8; OFFSETS_BYTES]],
+    keys: &'a [u8],
+    values: &'a [u8],
+    long: &'a [Long],
+}
+
+impl<'a> Run<'a> {
     pub(super) const fn len(&self) -> usize {
-        self.slots.len()
+        self.offsets.len() - 1
     }
 
-    /// The size without the long pairs.
-    pub(super) const fn packed_bytes(&self) -> usize {
-        self.bytes.len()
-    }
-
-    fn start(&self, index: usize) -> usize {
-        index.checked_sub(1).map_or(0, |before| self.slots[before].end.into())
+    /// The pairs at `indices`.
+    #[inline]
+    pub(super) fn part(self, indices: Range<usize>) -> Self {
+        Self { offsets: &self.offsets[indices.start..=indices.end], ..self }
     }
 
     #[inline]
-    pub(super) fn pair(&self, index: usize) -> (&[u8], &[u8]) {
-        let Slot { end, key } = self.slots[index];
-        if key & IS_LONG == 0 {
-            self.bytes[self.start(index)..end.into()].split_at(key.into())
-        } else {
-            let Long { bytes, key_bytes } = &self.long[usize::from(key & !IS_LONG)];
-            bytes.split_at(*key_bytes)
+    const fn offsets(&self, index: usize) -> Offsets {
+        Offsets::decode(self.offsets[index])
+    }
+
+    #[inline]
+    pub(super) fn key(&self, index: usize) -> &'a [u8] {
+        let (start, end) = (self.offsets(index), self.offsets(index + 1));
+        if start.long() == end.long() { &self.keys[start.keys()..end.keys()] } else { self.pair(index).0 }
+    }
+
+    pub(super) fn pair(&self, index: usize) -> (&'a [u8], &'a [u8]) {
+        match self.part(index..index + 1).contents() {
+            (_, _, [Long { bytes, key_bytes }]) => bytes.split_at(*key_bytes),
+            (key, value, _) => (key, value),
         }
     }
 
+    /// The packed keys, the packed values, and the long pairs.
+    #[inline]
+    fn contents(&self) -> (&'a [u8], &'a [u8], &'a [Long]) {
+        let (start, end) = (self.offsets(0), self.offsets(self.len()));
+        (
+            &self.keys[start.keys()..end.keys()],
+            &self.values[start.values()..end.values()],
+            &self.long[start.long()..end.long()],
+        )
+    }
+
     /// The index of `key`, or else the index at which it belongs.
+    #[inline]
     pub(super) fn search(&self, key: &[u8]) -> Result<usize, usize> {
         let (mut low, mut high) = (0, self.len());
         while low < high {
             let middle = low.midpoint(high);
-            match compare(self.pair(middle).0, key) {
+            match compare(self.key(middle), key) {
                 Ordering::Less => low = middle + 1,
                 Ordering::Equal => return Ok(middle),
                 Ordering::Greater => high = middle,
@@ -72,75 +135,95 @@ impl Packed {
         }
         Err(low)
     }
+}
 
-    /// Replaces the pairs at `indices` with at most one.
-    pub(super) fn replace(&mut self, indices: Range<usize>, new: Option<(&[u8], &[u8])>) {
-        let long = new.filter(|(key, value)| key.len() + value.len() > MAX_PACKED_PAIR_BYTES);
-        let (key, value) = new.filter(|_| long.is_none()).unwrap_or_default();
-        let (start, old_end) = (self.start(indices.start), self.start(indices.end));
-        let new_end = start + key.len() + value.len();
-        self.move_tail(old_end, new_end);
-        self.bytes[start..start + key.len()].copy_from_slice(key);
-        self.bytes[start + key.len()..new_end].copy_from_slice(value);
-        for slot in &mut self.slots[indices.end..] {
-            slot.end = offset(usize::from(slot.end) - old_end + new_end);
-        }
+impl Default for Packed {
+    fn default() -> Self {
+        Self::joined([])
+    }
+}
 
-        let has_long = long.is_some() || !self.long.is_empty();
-        if has_long {
-            let replaced = self.long_before(indices.start)..self.long_before(indices.end);
-            let long = long.map(|(key, value)| Long { bytes: Arc::new([key, value].concat()), key_bytes: key.len() });
-            replace_exactly(&mut self.long, replaced, long);
+impl Packed {
+    /// A node with the pairs of these runs.
+    pub(super) fn joined<const N: usize>(runs: [Run<'_>; N]) -> Self {
+        let (len, contents) = (runs.iter().map(Run::len).sum::<usize>(), runs.map(|run| run.contents()));
+        let (keys, values) = (contents.map(|(keys, _, _)| keys), contents.map(|(_, values, _)| values));
+        let pairs_bytes = narrow(keys.iter().chain(&values).map(|bytes| bytes.len()).sum());
+        let (offsets_bytes, mut end) = ((len + 1) * OFFSETS_BYTES, Offsets::ZERO);
+        let mut block: Arc<[u8]> = repeat_n(0, COUNT_BYTES + offsets_bytes + usize::from(pairs_bytes)).collect();
+
+        let mut rest = Arc::make_mut(&mut block);
+        let mut take = |bytes: usize| rest.split_off_mut(..bytes).expect("the block has room for all");
+        take(COUNT_BYTES).copy_from_slice(&narrow(len).to_le_bytes());
+        take(OFFSETS_BYTES).copy_from_slice(&end.encode());
+        for run in runs {
+            let (from, to, (ends, _)) = (run.offsets(0), end, take(run.len() * OFFSETS_BYTES).as_chunks_mut());
+            ends.copy_from_slice(&run.offsets[1..]);
+            if from != to {
+                ends.iter_mut().for_each(|end| *end = Offsets::decode(*end).moved(from, to).encode());
+            }
+            end = run.offsets(run.len()).moved(from, to);
         }
-        let key = if long.is_some() { IS_LONG } else { offset(key.len()) };
-        replace_exactly(&mut self.slots, indices, new.map(|_| Slot { end: offset(new_end), key }));
-        if has_long {
-            self.number_long();
-        }
+        keys.iter().chain(&values).for_each(|bytes| take(bytes.len()).copy_from_slice(bytes));
+        Self { block, long: (end.long() > 0).then(|| Arc::new(contents.map(|(_, _, long)| long).concat())) }
     }
 
-    /// Moves the bytes from `from` on, so that they start at `to`.
-    fn move_tail(&mut self, from: usize, to: usize) {
-        if to > from {
-            let length = self.bytes.len();
-            self.bytes.reserve_exact(to - from);
-            self.bytes.resize(length + to - from, 0);
-            self.bytes.copy_within(from..length, to);
-        } else if to < from {
-            self.bytes.drain(to..from);
-            self.bytes.shrink_to_fit();
+    /// All pairs.
+    #[inline]
+    pub(super) fn run(&self) -> Run<'_> {
+        let (offsets, rest) = self.block[COUNT_BYTES..].split_at((self.len() + 1) * OFFSETS_BYTES);
+        let (offsets, _) = offsets.as_chunks();
+        let (keys, values) = rest.split_at(Offsets::decode(offsets[self.len()]).keys());
+        Run { offsets, keys, values, long: self.long.as_deref().map_or(&[], Vec::as_slice) }
+    }
+
+    #[inline]
+    pub(super) fn len(&self) -> usize {
+        u16::from_le_bytes([self.block[0], self.block[1]]).into()
+    }
+
+    /// The size without the long pairs.
+    pub(super) fn packed_bytes(&self) -> usize {
+        self.block.len()
+    }
+
+    /// Whether dropping this frees the memory.
+    pub(super) fn is_last_owner(&self) -> bool {
+        Arc::strong_count(&self.block) == 1
+    }
+
+    /// Loads about what a search reads into the processor's caches. A search would wait for one line after the other.
+    #[inline]
+    pub(super) fn prefetch(&self) {
+        const SEARCHED_LINES: usize = 8;
+        black_box(self.block.iter().step_by(CACHE_LINE_BYTES).take(SEARCHED_LINES).fold(0, |all, byte| all ^ byte));
+    }
+
+    /// Replaces the pairs at `indices` with one.
+    pub(super) fn replace(&mut self, indices: Range<usize>, key: &[u8], value: &[u8]) {
+        let run = self.run();
+        let (old_key, old_value, old_long) = run.part(indices.clone()).contents();
+        if indices.len() == 1 && old_long.is_empty() && old_value.len() == value.len() && old_key == key {
+            let start = self.block.len() - run.values.len() + run.offsets(indices.start).values();
+            return Arc::make_mut(&mut self.block)[start..start + value.len()].copy_from_slice(value);
         }
+        let long = (key.len() + value.len() > MAX_PACKED_PAIR_BYTES)
+            .then(|| Long { bytes: Arc::new([key, value].concat()), key_bytes: key.len() });
+        let (keys, values) = if long.is_some() { Default::default() } else { (key, value) };
+        let offsets = &[Offsets::ZERO, Offsets::new(keys.len(), values.len(), long.iter().len())].map(Offsets::encode);
+        let new = Run { offsets, keys, values, long: long.as_slice() };
+        *self = Self::joined([run.part(0..indices.start), new, run.part(indices.end..run.len())]);
     }
 
-    fn long_before(&self, index: usize) -> usize {
-        self.slots[..index].iter().filter(|slot| slot.key & IS_LONG != 0).count()
-    }
-
-    fn number_long(&mut self) {
-        let long = self.slots.iter_mut().filter(|slot| slot.key & IS_LONG != 0);
-        long.zip(0..).for_each(|(slot, index)| slot.key = IS_LONG | index);
-    }
-
-    /// Appends the pairs of `other` at `indices`.
-    pub(super) fn extend(&mut self, other: &Self, indices: Range<usize>) {
-        let (start, length) = (other.start(indices.start), self.bytes.len());
-        let bytes = &other.bytes[start..other.start(indices.end)];
-        let long = &other.long[other.long_before(indices.start)..other.long_before(indices.end)];
-        self.bytes.reserve_exact(bytes.len());
-        self.bytes.extend_from_slice(bytes);
-        self.long.reserve_exact(long.len());
-        self.long.extend_from_slice(long);
-        self.slots.reserve_exact(indices.len());
-        let moved = |slot: &Slot| Slot { end: offset(usize::from(slot.end) - start + length), ..*slot };
-        self.slots.extend(other.slots[indices].iter().map(moved));
-        self.number_long();
+    /// Removes the pairs at `indices`.
+    pub(super) fn remove(&mut self, indices: Range<usize>) {
+        let run = self.run();
+        *self = Self::joined([run.part(0..indices.start), run.part(indices.end..run.len())]);
     }
 
     /// A copy of the pairs at `indices`.
     pub(super) fn part(&self, indices: Range<usize>) -> Self {
-        let mut part = Self::default();
-        part.extend(self, indices);
-        part
+        Self::joined([self.run().part(indices)])
     }
 }
 
@@ -158,20 +241,6 @@ fn compare(mut left: &[u8], mut right: &[u8]) -> Ordering {
     left.iter().cmp(right)
 }
 
-fn offset(bytes: usize) -> u16 {
-    u16::try_from(bytes).expect("a node is split long before it has 64 KiB")
-}
-
-fn replace_exactly<T>(items: &mut Vec<T>, indices: Range<usize>, new: Option<T>) {
-    match new {
-        Some(new) if indices.is_empty() => {
-            items.reserve_exact(1);
-            items.insert(indices.start, new);
-        }
-        Some(new) if indices.len() == 1 => items[indices.start] = new,
-        Some(_) | None => {
-            items.splice(indices, new);
-            items.shrink_to_fit();
-        }
-    }
+fn narrow(number: usize) -> u16 {
+    u16::try_from(number).expect("a node is split long before it has 64 KiB")
 }
