@@ -49,9 +49,10 @@ impl Redis {
 
         // The gateway holds the node, which holds the router, so the others must not keep it running.
         let (for_router, for_metrics) = (Arc::downgrade(&gateway), Arc::downgrade(&gateway));
-        let seen = Arc::clone(&published);
-        let serve: ServeRedis =
-            Box::new(move |connection| Box::pin(serve(for_router.upgrade(), Arc::clone(&seen), connection)));
+        let (seen, awaits_root) = (Arc::clone(&published), config.settings().initial_root_password_file.is_some());
+        let serve: ServeRedis = Box::new(move |connection| {
+            Box::pin(serve(for_router.upgrade(), Arc::clone(&seen), awaits_root, connection))
+        });
         router.serve_redis = Some(serve);
         monitor.redis.get_or_init(|| {
             Box::new(move || {
@@ -91,9 +92,19 @@ fn settings(config: &Config) -> Settings {
     }
 }
 
-async fn serve(gateway: Option<Arc<Gateway>>, published: Arc<Published>, connection: RedisConnection) {
+async fn serve(
+    gateway: Option<Arc<Gateway>>,
+    published: Arc<Published>,
+    awaits_root: bool,
+    connection: RedisConnection,
+) {
     let Some(gateway) = gateway else { return };
     match connection {
+        // A new cluster with an initial password is never open to everybody.
+        RedisConnection::Client { stream, .. } if awaits_root && !published.auth().was_enabled() => {
+            let error = "LOADING this node is starting, or cannot set the initial root password yet; see its log";
+            Gateway::refuse(stream, error).await;
+        }
         RedisConnection::Client { stream, needs_users: true, .. } if !published.auth().is_enabled() => {
             // A node that has not replayed its log does not know its users yet.
             let error = if matches!(published.view.borrow().route, Route::Unknown | Route::BelowLevel) {

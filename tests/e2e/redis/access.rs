@@ -34,6 +34,21 @@ fn a_port_that_is_not_local_needs_users_or_the_operators_consent() {
 }
 
 #[test]
+fn no_client_is_served_until_the_initial_root_password_is_set() {
+    let mut cluster = Cluster::new(1, &[]);
+    let (own, root) = (cluster.address(7), password_file(&cluster, "root"));
+    // Users cannot be enabled while peers without TLS may come through a proxy.
+    let exposed = ["--trusted-proxies", "192.0.2.1", "--protocols", "redis"];
+    cluster.set_flags(&[exposed, ["--redis-listen", &own, "--initial-root-password-file", &root]].concat());
+    cluster.start_all();
+    cluster.node(1).wait_for_log("cannot set the initial root password yet");
+    for address in [cluster.address(1), own] {
+        let reply = Redis::connect(&address).unwrap().ask("SET a 1");
+        assert!(reply.starts_with("LOADING") && reply.contains("initial root password"), "{reply}");
+    }
+}
+
+#[test]
 fn a_user_has_the_rights_of_its_roles_at_every_node() {
     let mut cluster = Cluster::new(3, &[]);
     cluster.set_flags(&[STEADY, ["--initial-root-password-file", &password_file(&cluster, "root")]].concat());
