@@ -61,7 +61,7 @@ impl Redis {
                 Executed { quota_bytes, blocked_clients, commands, errors, expired_keys, returned_elements }
             })
         });
-        let service = service.with_observer(Box::new(Follower::new(Arc::downgrade(&published))));
+        let service = service.with_observer(Box::new(Follower::new(config, Arc::downgrade(&published))));
         Ok((Self { gateway, published }, service))
     }
 

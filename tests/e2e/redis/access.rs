@@ -24,7 +24,7 @@ fn a_port_that_is_not_local_needs_users_or_the_operators_consent() {
         cluster.set_flags(&[&flags[..], &["--redis-listen", &own, "--handshake-timeout", "1s"]].concat());
         cluster.start_all();
         let (mut pooled, mut silent) = (Redis::connect(&own).unwrap(), Redis::connect(&shared).unwrap());
-        Redis::ready(&own);
+        assert_eq!(Redis::ready(&own).ask("SENTINEL get-master-addr-by-name mymaster").replace(' ', ":"), own);
         assert!(Redis::connect(&shared).unwrap().ask("PING").starts_with(refusal));
         // On Redis' own port a client may wait longer than a handshake may take, and `GET` is not HTTP.
         assert!(silent.receive().is_err());

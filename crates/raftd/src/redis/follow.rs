@@ -11,6 +11,8 @@ use redis_engine::Cluster;
 use redis_gateway::{Route, View};
 use tokio::sync::watch;
 
+use crate::config::Config;
+
 /// The members' addresses are published this often. Anything else is published as soon as it changes.
 const REFRESH_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -43,13 +45,22 @@ struct Facts {
 pub(super) struct Follower {
     /// Weak, because it has a handle of the node that owns this.
     published: Weak<Published>,
+    /// Where clients reach `--redis-listen`.
+    own_address: Option<String>,
+    /// Whether the shared port serves Redis clients; `None` if it does while users are enabled.
+    shares_port: Option<bool>,
     facts: Facts,
     next_refresh: Instant,
 }
 
 impl Follower {
-    pub(super) fn new(published: Weak<Published>) -> Self {
-        Self { published, facts: Facts::default(), next_refresh: Instant::default() }
+    pub(super) fn new(config: &Config, published: Weak<Published>) -> Self {
+        let own_address = config.network().redis_listen.as_ref().map(|own| {
+            let reached = if own.is_wildcard() { &config.client_address(own.port()) } else { own };
+            reached.with_port(own.port()).to_string()
+        });
+        let shares_port = config.network().protocols.map(|protocols| protocols.redis);
+        Self { published, own_address, shares_port, facts: Facts::default(), next_refresh: Instant::default() }
     }
 }
 
@@ -71,7 +82,10 @@ impl Observer for Follower {
             return;
         }
         let Some(published) = self.published.upgrade() else { return };
-        let Some((_, address)) = published.node.get() else { return };
+        let Some((_, shared_address)) = published.node.get() else { return };
+        // Sentinel must not send clients to a port that refuses them.
+        let is_shared = self.shares_port.unwrap_or(machine.store().auth().is_enabled());
+        let address = self.own_address.as_ref().filter(|_| !is_shared).unwrap_or(shared_address);
         if facts.auth_hash != self.facts.auth_hash {
             let auth = machine.store().auth().clone();
             *published.auth.write().unwrap_or_else(PoisonError::into_inner) = auth;
