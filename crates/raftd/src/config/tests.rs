@@ -111,6 +111,12 @@ fn the_defaults_are_the_contract() {
     assert_eq!(config.warnings(), [Warning::OpenWire { listen: address("127.0.0.1:7001") }]);
 }
 
+#[test]
+fn the_warning_names_the_port_for_redis_if_only_that_is_exposed() {
+    let config = Start { flags: &format!("{MINIMAL} --redis-listen 0.0.0.0:6379"), ..Start::default() }.config();
+    assert_eq!(config.warnings(), [Warning::OpenWire { listen: address("0.0.0.0:6379") }]);
+}
+
 /// Flags, and the problem with them; after `!`, the whole message where it blames something else.
 const REFUSED: &str = r#"
 --heartbeat-interval 75ms => the heartbeat interval must be less than half the minimum election timeout (150ms), so less than 75ms
