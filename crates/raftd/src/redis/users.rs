@@ -67,7 +67,7 @@ type Verification = Arc<OnceCell<Result<(), Bytes>>>;
 pub(super) struct Users {
     published: Arc<Published>,
     local_clients: LocalClients,
-    /// Some queues open a connection for each job, and Argon2 would limit them to a few dozen jobs a second. So right passwords
+    /// Some queues open a connection for each job, and Argon2 would limit them to a few dozen jobs per second. So right passwords
     /// are remembered, by a hash with a secret key. It includes the number of the password, and so ends with that.
     verified: RefCell<BTreeMap<u64, Verification>>,
     secret: RandomState,
