@@ -1,6 +1,7 @@
 //! `import etcd`: copies the keys of a running etcd at one revision, then applies its changes until Ctrl-C, and compares
-//! the result with etcd. `import redis` and `import file` share only its row, and are in `redis/` and `transfer/`.
+//! the result with etcd. `import redis` and `import file` share its row, and are in `redis/` and `transfer/`.
 
+mod dial;
 mod error;
 mod leases;
 mod plan;

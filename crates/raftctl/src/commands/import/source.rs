@@ -1,6 +1,5 @@
 //! The reads of an import from etcd. Once etcd has answered, a lost connection is retried without a limit.
 
-use std::io;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -11,16 +10,15 @@ use etcd_api::{
 };
 use kv_client::Keys;
 use kv_store::ops::MAX_OP_PARTS;
-use raft_net::{Encryption, Stream};
-use raft_tls::{Certificates, Context, Files, Purpose, Side};
-use tokio::net::TcpStream;
+use raft_net::Encryption;
+use raft_tls::Context;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
+use super::dial;
 use super::error::ImportError;
 use super::plan::Plan;
 use super::tally::SharedTally;
-use crate::flags::security;
 use crate::password;
 
 /// The pause before another attempt.
@@ -327,7 +325,9 @@ impl<'a> Source<'a> {
 
     async fn connect(&self) -> Result<Client, Status> {
         let address = self.endpoint();
-        let stream = self.open(address).await.map_err(|error| Status::new(Code::Unavailable, error.to_string()))?;
+        let tls = self.tls.as_ref().map(|tls| tls as &dyn Encryption);
+        let stream =
+            dial::open(address, tls).await.map_err(|error| Status::new(Code::Unavailable, error.to_string()))?;
         // A member without a leader then ends the watch, instead of staying silent.
         let client = Client::over(stream, address, self.tls.is_some()).await?.with_metadata("hasleader", "true")?;
         let Some(login) = &self.login else { return Ok(client) };
@@ -337,12 +337,6 @@ impl<'a> Source<'a> {
             Err(status) if status.message.contains("authentication is not enabled") => Ok(client),
             Err(status) => Err(status),
         }
-    }
-
-    async fn open(&self, address: &str) -> io::Result<Stream> {
-        let stream = Stream::tcp(TcpStream::connect(address).await?)?;
-        let Some(tls) = &self.tls else { return Ok(stream) };
-        tls.connect(stream, kv_client::host_of(address).unwrap_or(address).trim_matches(['[', ']'])).await
     }
 }
 
@@ -355,14 +349,8 @@ fn revision_of(response: &RangeResponse) -> i64 {
 }
 
 fn tls(plan: &Plan) -> Result<Option<Context>, String> {
-    let Some(ca) = &plan.ca else { return Ok(None) };
-    let mut files = Files::default().with_trusted_ca(ca);
-    if let Some((certificate, key)) = &plan.identity {
-        files = files.with_identity(certificate, key);
-    }
-    let certificates = Certificates::load(&files, Purpose::Clients).map_err(|error| error.to_string())?;
-    security::warn(certificates.warnings(Side::Client));
-    Ok(Some(Context::renewing(certificates.asking_for_http2())))
+    let certificates = dial::certificates(plan.ca.as_deref(), plan.identity.as_ref())?;
+    Ok(certificates.map(|certificates| Context::renewing(certificates.asking_for_http2())))
 }
 
 fn login(plan: &Plan) -> Result<Option<Login>, String> {

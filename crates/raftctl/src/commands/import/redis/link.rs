@@ -7,10 +7,10 @@ use bytes::{Buf, Bytes, BytesMut};
 use raft_net::{Encryption, Stream};
 use redis_resp::{Reply, encode_request, parse_integer};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use super::error::{ImportError, Side};
+use crate::commands::import::dial;
 use crate::words::printable;
 
 /// The room for one read from the socket.
@@ -80,12 +80,7 @@ impl Link {
         tls: Option<&dyn Encryption>,
         patience: Duration,
     ) -> Result<Self, ImportError> {
-        let opening = async {
-            let stream = Stream::tcp(TcpStream::connect(address).await?)?;
-            let Some(tls) = tls else { return Ok(stream) };
-            tls.connect(stream, kv_client::host_of(address).unwrap_or(address).trim_matches(['[', ']'])).await
-        };
-        let stream = within(patience, opening).await;
+        let stream = within(patience, dial::open(address, tls)).await;
         let stream = stream.map_err(|error| ImportError::Lost(side, format!("{address}: {error}")))?;
         Ok(Self { side, stream, input: BytesMut::new(), patience })
     }

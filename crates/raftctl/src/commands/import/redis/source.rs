@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_net::Encryption;
-use raft_tls::{Certificates, Context, Files, Purpose};
+use raft_tls::Context;
 use redis_resp::Reply;
 
 use super::error::{Findings, ImportError, Side};
@@ -13,7 +13,7 @@ use super::head::{Head, Kind, MAX_VALUE_BYTES};
 use super::info::Info;
 use super::link::{Link, Request, Scan, integer, string, time_ms};
 use super::plan::Plan;
-use crate::flags::security;
+use crate::commands::import::dial;
 use crate::output::units;
 use crate::password;
 use crate::words::printable;
@@ -32,7 +32,8 @@ pub(super) struct Source {
 impl Source {
     /// Reads the certificates and the password, and connects.
     pub(super) async fn connect(plan: &Plan, patience: Duration) -> Result<Self, ImportError> {
-        let tls = tls(plan).map_err(ImportError::Usage)?;
+        let certificates = dial::certificates(plan.ca.as_deref(), plan.identity.as_ref());
+        let tls = certificates.map_err(ImportError::Usage)?.map(Context::new);
         let password = match &plan.password {
             Some(password) => Some(password.clone()),
             None => password::of_redis(plan.user.is_some(), plan.password_file.as_deref())
@@ -157,15 +158,4 @@ pub(super) fn is_gone(reply: &Reply) -> bool {
 
 pub(super) fn too_large(size_bytes: u64) -> String {
     format!("has a value of {} ({size_bytes} bytes), above the limit of 16 MiB", units::size(size_bytes))
-}
-
-fn tls(plan: &Plan) -> Result<Option<Context>, String> {
-    let Some(ca) = &plan.ca else { return Ok(None) };
-    let mut files = Files::default().with_trusted_ca(ca);
-    if let Some((certificate, key)) = &plan.identity {
-        files = files.with_identity(certificate, key);
-    }
-    let certificates = Certificates::load(&files, Purpose::Clients).map_err(|error| error.to_string())?;
-    security::warn(certificates.warnings(raft_tls::Side::Client));
-    Ok(Some(Context::new(certificates)))
 }
