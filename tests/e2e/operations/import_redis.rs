@@ -8,6 +8,8 @@ use raftd_tests::shorthand::{done, ended};
 use redis_resp::{Reply, encode_request};
 use serde_json::json;
 
+use crate::security::users::user;
+
 /// Sends the commands in one pipeline, and returns their replies, of which none may be an error.
 #[track_caller]
 fn redis(cluster: &Cluster, commands: &str) -> Vec<Reply> {
@@ -62,4 +64,11 @@ fn every_type_is_copied_with_its_deadline_and_only_into_empty_databases() {
         assert!(refusal["message"].as_str().unwrap().contains(wanted), "{refusal}");
     }
     assert_eq!(redis(&target, "DBSIZE"), [Reply::Integer(7)]);
+}
+
+#[test]
+fn a_cluster_without_users_ignores_the_user() {
+    let (source, target) = (Cluster::start(1), Cluster::start(1));
+    redis(&source, "SET a 1");
+    assert_eq!(done(&user(&target, "root"), &format!("import redis redis://{}", source.address(1)))["keys"], 1);
 }

@@ -24,6 +24,8 @@ const MAX_ATTEMPTS: u32 = 10;
 pub(super) struct Target<'a> {
     session: &'a Session,
     tally: &'a SharedTally,
+    /// Whether `--user` was passed to a cluster that has users.
+    logs_in: bool,
     database: u32,
     link: Option<Link>,
 }
@@ -32,7 +34,9 @@ impl<'a> Target<'a> {
     pub(super) async fn connect(session: &'a Session, tally: &'a SharedTally) -> Result<Self, ImportError> {
         // This also shows that the endpoints are raftd, and not a Redis that --replace would empty.
         session.client().status().await?;
-        let mut target = Self { session, tally, database: 0, link: None };
+        // Like Redis, a cluster without users refuses a login, which the other commands do not notice.
+        let logs_in = session.options().credentials.is_some() && session.client().auth_status().await?.is_enabled;
+        let mut target = Self { session, tally, logs_in, database: 0, link: None };
         target.link = Some(target.open().await?);
         Ok(target)
     }
@@ -60,7 +64,8 @@ impl<'a> Target<'a> {
         let options = self.session.options();
         let tls = options.tls.as_ref().map(kv_client::Tls::encryption);
         let mut link = Link::open(Side::Cluster, address, tls, self.session.config().timeout).await?;
-        if let Some((user, password)) = options.credentials.as_ref().and_then(kv_client::Credentials::login) {
+        let credentials = options.credentials.as_ref().filter(|_| self.logs_in);
+        if let Some((user, password)) = credentials.and_then(kv_client::Credentials::login) {
             if tls.is_none() && !link.is_local() {
                 let reason = "the password was not sent, as the connection is neither encrypted nor local";
                 return Err(ImportError::Denied(Side::Cluster, format!("{reason}; connect with TLS")));
