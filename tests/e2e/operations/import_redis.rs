@@ -72,3 +72,16 @@ fn a_cluster_without_users_ignores_the_user() {
     redis(&source, "SET a 1");
     assert_eq!(done(&user(&target, "root"), &format!("import redis redis://{}", source.address(1)))["keys"], 1);
 }
+
+#[test]
+fn an_endpoint_relays_if_the_leader_refuses_redis_clients() {
+    let (source, mut target) = (Cluster::start(1), Cluster::new(3, &[]));
+    target.node(1).start();
+    target.set_flags(&["--protocols", "none"]);
+    target.start_all();
+    target.leader();
+    target.ctl().transfer_leadership(Some(2));
+    redis(&source, "SET a 1");
+    let ctl = target.ctl_of(1).with("--timeout", "60s");
+    assert_eq!(done(&ctl, &format!("import redis redis://{}", source.address(1)))["keys"], 1);
+}

@@ -47,11 +47,17 @@ impl<'a> Target<'a> {
         let mut lost = ImportError::Lost(Side::Cluster, "no address of a node is known".to_owned());
         loop {
             let leader = self.session.client().status().await.ok().and_then(leader_address);
+            // Another node may allow what one refuses, such as a password on its loopback address.
+            let mut refusal = None;
             for address in leader.iter().chain(&config.endpoints).filter(|address| !address.starts_with("unix:")) {
                 match self.open_at(address).await {
+                    Ok(link) => return Ok(link),
                     Err(error @ ImportError::Lost(..)) => lost = error,
-                    opened => return opened,
+                    Err(error) => refusal = Some(error),
                 }
+            }
+            if let Some(refusal) = refusal {
+                return Err(refusal);
             }
             if begun.elapsed() >= config.timeout {
                 return Err(lost);
