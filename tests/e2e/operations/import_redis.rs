@@ -85,3 +85,10 @@ fn an_endpoint_relays_if_the_leader_refuses_redis_clients() {
     let ctl = target.ctl_of(1).with("--timeout", "60s");
     assert_eq!(done(&ctl, &format!("import redis redis://{}", source.address(1)))["keys"], 1);
 }
+
+#[test]
+fn a_refused_connection_is_not_blamed_on_the_password() {
+    let cluster = Cluster::start_with(1, &["--protocols", "none"]);
+    let refusal = ended(&cluster.ctl(), &format!("import redis redis://:secret@{}", cluster.address(1)), 5);
+    assert!(refusal["message"].as_str().unwrap().contains("--protocols"), "{refusal}");
+}

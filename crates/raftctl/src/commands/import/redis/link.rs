@@ -91,13 +91,16 @@ impl Link {
 
     pub(super) async fn log_in(&mut self, user: Option<&[u8]>, password: &[u8]) -> Result<(), ImportError> {
         let words: Vec<_> = user.into_iter().chain([password]).map(Bytes::copy_from_slice).collect();
-        // The text of the error is not shown, because it may repeat the arguments.
+        // The text of an unknown error is not shown, because it may repeat the arguments.
         let reason = match self.send(&[Request::new("AUTH").all(&words)]).await?.first() {
-            Some(Reply::Error(text)) if text.starts_with(b"WRONGPASS") => "wrong user or password",
-            Some(Reply::Error(_)) => "it does not accept AUTH; does it need a password at all?",
+            Some(Reply::Error(text)) if text.starts_with(b"WRONGPASS") => "wrong user or password".to_owned(),
+            Some(Reply::Error(text)) if self.side == Side::Cluster || text.starts_with(b"DENIED") => {
+                String::from_utf8_lossy(text).into_owned()
+            }
+            Some(Reply::Error(_)) => "it does not accept AUTH; does it need a password at all?".to_owned(),
             _ => return Ok(()),
         };
-        Err(ImportError::Denied(self.side, reason.to_owned()))
+        Err(ImportError::Denied(self.side, reason))
     }
 
     /// Returns a reply for each request, which may be an error.
