@@ -87,6 +87,10 @@ async fn import(
     if plan.replaces && filled.is_empty() {
         return Err(ImportError::Usage("the source has no keys, so --replace would only delete".to_owned()));
     }
+    // It is no error, because the primary may be lost and the replica all that is left.
+    if before.is_cut_off() {
+        security::warn(["the source is a replica without a link to its primary, so it may lack writes".to_owned()]);
+    }
     let skew_ms = source.time_ms().await?.abs_diff(target.time_ms().await?);
     if skew_ms > MAX_SKEW_MS {
         let seconds = skew_ms / 1_000;

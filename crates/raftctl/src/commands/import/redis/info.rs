@@ -57,6 +57,11 @@ impl Info {
         ["run_id", "raftd_leader"].into_iter().all(|name| self.field(name) == other.field(name))
     }
 
+    /// Whether it is a replica that does not follow its primary now.
+    pub(super) fn is_cut_off(&self) -> bool {
+        self.field("master_link_status") == Some("down")
+    }
+
     /// Whether the server has certainly been written to. A save lowers the count, and a replica counts expiry too.
     pub(super) fn has_writes_since(&self, before: &Self) -> bool {
         let changes = |info: &Self| info.field("rdb_changes_since_last_save")?.parse::<u64>().ok();
@@ -89,6 +94,12 @@ mod tests {
         ] {
             assert!(databases(text, None).unwrap_err().contains(wanted), "{text}");
         }
+    }
+
+    #[test]
+    fn only_a_replica_without_its_link_is_cut_off() {
+        let texts = ["role:master", "role:slave\r\nmaster_link_status:up", "role:slave\r\nmaster_link_status:down\r\n"];
+        assert_eq!(texts.map(|text| Info::parse(text.as_bytes()).is_cut_off()), [false, false, true]);
     }
 
     #[test]
