@@ -74,7 +74,11 @@ impl Game<'_, '_> {
             Some(_) if random.one_in(4) => words("exec"),
             Some(_) | None => grammar.request(random),
         };
-        if !is_comparable(&request, queued.is_some()) {
+        // Such a request may store a key that has expired already. It is open which command deletes that, so the clock does.
+        let sets_deadline = |request: &[Word]| has_keyword(request, "exat") || has_keyword(request, "pxat");
+        let follows_deadline = queued.iter().flatten().any(|request| sets_deadline(request));
+        let lists_keys = ["keys", "scan", "randomkey"].into_iter().any(|name| has_keyword(&request, name));
+        if !is_comparable(&request, queued.is_some()) || (follows_deadline && lists_keys) {
             return Ok(());
         }
         let replies = self.send(index, &request)?;
@@ -82,10 +86,8 @@ impl Game<'_, '_> {
         if is_plain {
             self.check_promise(index, &request, &replies)?;
         }
-        // This may have stored a key that has expired already. It is open which command deletes that, so the clock does.
-        let mut has_run = queued.iter().flatten().chain([&request]);
-        let sets_deadline = has_run.any(|request| has_keyword(request, "exat") || has_keyword(request, "pxat"));
-        if sets_deadline && self.connection(index).queued.is_none() { self.pause(SHORTEST_PAUSE_MS) } else { Ok(()) }
+        let may_have_expired = follows_deadline || sets_deadline(&request);
+        if may_have_expired && self.connection(index).queued.is_none() { self.pause(SHORTEST_PAUSE_MS) } else { Ok(()) }
     }
 
     fn pause(&mut self, time_ms: u64) -> Result<()> {

@@ -19,15 +19,15 @@ pub(super) const MAX_WHOLE_ELEMENTS: usize = 128;
 
 fn keys(db: &mut Db, args: &mut Args<'_>) -> Result {
     let scan = Scan { pattern: Some(args.bytes()?), ..Scan::default() };
-    Ok(Reply::array(db.keys(scan.candidates(db)).map(|(key, _)| key).filter(|key| scan.matches(key))))
+    Ok(Reply::array(db.keys(scan.candidates(db), usize::MAX, |key, _| scan.matches(key))))
 }
 
 fn scan(db: &mut Db, args: &mut Args<'_>) -> Result {
     let scan = Scan::parse(cursor(args)?, args)?;
     let (ranks, next) = db.scan(None, scan.candidates(db), scan.cursor, scan.count);
     let has_kind = |kind: Kind| scan.kind.is_none_or(|name| name.eq_ignore_ascii_case(kind.name().as_bytes()));
-    let keys = db.keys(ranks).filter(|(key, head)| scan.matches(key) && has_kind(head.kind));
-    Ok(step(next, keys.map(|(key, _)| key.into()).collect()))
+    let keys = db.keys(ranks, usize::MAX, |key, kind| scan.matches(key) && has_kind(kind));
+    Ok(step(next, keys.into_iter().map(Reply::from).collect()))
 }
 
 /// Takes a step of `HSCAN`, `SSCAN` or `ZSCAN`. `section` says which ranks of the collection are scanned. `items` makes the

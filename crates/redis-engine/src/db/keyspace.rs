@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use super::core::{Collection, Db};
 use super::effects::Effect;
-use super::layout::{DATABASES, Head, Region, split_deadline_key};
+use super::layout::{DATABASES, Head, Kind, Region, split_deadline_key};
 use crate::environment::Right;
 use crate::error::{KEY_DENIED, Result};
 
@@ -39,10 +39,32 @@ impl Db {
         self.tree().pairs(first + ranks.start..first + ranks.end).map(|(key, head)| (key.split_at(1).1, head))
     }
 
-    /// Of the keys that have these ranks, those that have not expired and that the user may read.
-    pub(crate) fn keys(&self, ranks: Range<usize>) -> impl Iterator<Item = (&[u8], Head)> {
-        let keys = self.stored_keys(ranks).filter_map(|(key, head)| Some((key, Head::decode(head)?.0)));
-        keys.filter(|(key, head)| !head.has_expired(self.now_ms) && self.may_read(key))
+    /// Of the keys that have these ranks, the first `limit` that are wanted and that the user may read. One that has expired is
+    /// deleted instead, so that no later leader with an earlier clock lists it again.
+    pub(crate) fn keys(
+        &mut self,
+        ranks: Range<usize>,
+        limit: usize,
+        is_wanted: impl Fn(&[u8], Kind) -> bool,
+    ) -> Vec<Bytes> {
+        let (mut found, mut expired) = (Vec::new(), Vec::new());
+        for (key, head) in self.stored_keys(ranks).filter_map(|(key, head)| Some((key, Head::decode(head)?.0))) {
+            if found.len() == limit {
+                break;
+            }
+            if !is_wanted(key, head.kind) || !self.may_read(key) {
+                continue;
+            }
+            if head.has_expired(self.now_ms) {
+                expired.push((Bytes::copy_from_slice(key), head));
+            } else {
+                found.push(Bytes::copy_from_slice(key));
+            }
+        }
+        for (key, head) in expired {
+            self.expire(&key, head);
+        }
+        found
     }
 
     /// Takes a step of a scan through the keys that have these ranks, or through the elements of a collection that have them.

@@ -61,8 +61,16 @@ fn deadlines_pass_during_an_outage_and_later_ones_stay() {
 #[test]
 fn an_expired_key_does_not_return_under_a_leader_whose_clock_is_behind() {
     // Each of these shows that the key is gone, before the background has deleted it.
-    for request in ["GET a", "EXISTS a", "RENAME a b", "MULTI; GET a; EXEC", "EVAL \"redis.call('lset', 'a', 0, 1)\" 0"]
-    {
+    for request in [
+        "GET a",
+        "EXISTS a",
+        "KEYS *",
+        "SCAN 0",
+        "RANDOMKEY",
+        "RENAME a b",
+        "MULTI; GET a; EXEC",
+        "EVAL \"redis.call('lset', 'a', 0, 1)\" 0",
+    ] {
         let mut bench = Bench::default();
         bench.run("SET a 1 PX 10");
         bench.advance(11 * MILLISECOND);
