@@ -81,10 +81,10 @@ fn set(server: &mut Server, args: &mut Args<'_>) -> Result {
         }
         changes.push((known, present, value));
     }
-    changes
-        .into_iter()
-        .try_for_each(|(known, present, value)| set_one(server, known, &present, value))
-        .map(|()| Reply::OK)
+    // The tunings are not in the map, so the rollback of a failed command would leave them changed.
+    let before = server.tunings.clone();
+    let result = changes.into_iter().try_for_each(|(known, present, value)| set_one(server, known, &present, value));
+    result.map(|()| Reply::OK).inspect_err(|_| server.tunings = before)
 }
 
 fn failure(name: &str, reason: &str) -> Error {
