@@ -45,7 +45,9 @@ fn match_class(mut class: &[u8], byte: u8) -> (bool, &[u8]) {
             [first, b'-', last, rest @ ..] => (first, last, rest),
             [literal, rest @ ..] => (literal, literal, rest),
         };
-        is_in |= (*first.min(last)..=*first.max(last)).contains(&byte);
+        // Redis compares C's `char`, which is signed on x86-64. So the bytes from 128 on come before all others.
+        let (first, last) = (first.cast_signed(), last.cast_signed());
+        is_in |= (first.min(last)..=first.max(last)).contains(&byte.cast_signed());
         class = rest;
     }
 }
@@ -69,6 +71,14 @@ mod tests {
         for pattern in ["", "h?", "*x*", "h[^e]llo", "h[]ello", "hello?", "Hello", "hello\\"] {
             assert!(!matches(pattern.as_bytes(), b"hello"), "{pattern}");
         }
+    }
+
+    #[test]
+    fn a_range_is_one_of_signed_bytes() {
+        assert_eq!(
+            [b'A', b'a', b'z', 0xe9, 0xff].map(|byte| matches(b"[a-\xff]", &[byte])),
+            [true, true, false, false, true]
+        );
     }
 
     #[test]
