@@ -1,5 +1,6 @@
 //! `CLIENT`: the connections of the whole cluster, since all of them end here.
 
+use bytes::Bytes;
 use redis_resp::{Protocol, Reply};
 
 use super::introspection::help;
@@ -29,15 +30,20 @@ pub(super) const COMMANDS: &[Command] = &[
 
 const MAX_NAME_BYTES: usize = 4 << 10;
 
+/// The part of a name that appears in `CLIENT LIST`. Redis checks and prints it with C's functions, which stop at a zero byte.
+fn listed(name: &[u8]) -> &[u8] {
+    name.split(|byte| *byte == 0).next().unwrap_or_default()
+}
+
 /// Checks a name, which appears in `CLIENT LIST` between spaces.
-pub(super) fn name(text: &[u8], what: &str) -> Result<String> {
-    if !text.iter().all(u8::is_ascii_graphic) {
+pub(super) fn name(text: &[u8], what: &str) -> Result<Bytes> {
+    if !listed(text).iter().all(u8::is_ascii_graphic) {
         return Err(Error::new(format_args!("{what} cannot contain spaces, newlines or special characters.")));
     }
     if text.len() > MAX_NAME_BYTES {
         return Err(Error::new(format_args!("{what} cannot be longer than {MAX_NAME_BYTES} bytes.")));
     }
-    Ok(String::from_utf8_lossy(text).into_owned())
+    Ok(Bytes::copy_from_slice(text))
 }
 
 fn getname(server: &mut Server, _: &mut Args<'_>) -> Result {
@@ -69,6 +75,8 @@ fn lines(server: &Server, is_wanted: impl Fn(ClientId, &Client) -> bool) -> Repl
 
 fn line(server: &Server, id: ClientId, client: &Client) -> String {
     let Client { name, database, last_command, library_name, library_version, transaction, .. } = client;
+    let [name, library_name, library_version] =
+        [name, library_name, library_version].map(|text| String::from_utf8_lossy(listed(text)));
     let [age, idle] =
         [client.connected_at_ms, client.active_at_ms].map(|at_ms| (server.db.now_ms - at_ms).max(0) / 1_000);
     let [sub, psub, ssub] = [Subscription::Channel, Subscription::Pattern, Subscription::Shard]

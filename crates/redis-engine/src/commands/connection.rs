@@ -118,7 +118,7 @@ fn reset(server: &mut Server, _: &mut Args<'_>) -> Result {
     server.db.database = 0;
     let client = server.client();
     (client.transaction, client.protocol, client.replies) = (None, Protocol::Resp2, Replies::On);
-    (client.user, client.name) = (Arc::clone(&client.peer.user), String::new());
+    (client.user, client.name) = (Arc::clone(&client.peer.user), Bytes::new());
     Ok(Reply::status("RESET"))
 }
 

@@ -129,6 +129,14 @@ fn listings_show_only_what_the_user_may_read() {
 }
 
 #[test]
+fn a_name_cannot_forge_a_line_of_the_list_of_clients() {
+    let mut bench = Bench::default();
+    let id = bench.connect();
+    assert_eq!(bench.ask(id, r#"CLIENT SETNAME "a\x00\nid=9"; CLIENT GETNAME"#), "+OK a\0\nid=9");
+    assert!(bench.ask(id, "CLIENT LIST").contains(" name=a age="));
+}
+
+#[test]
 fn channels_have_rights_and_a_pattern_receives_only_what_is_allowed() {
     let (mut bench, id, _) = restricted();
     for request in ["PUBLISH shared 1", "SPUBLISH shared 1", "SUBSCRIBE own secret", "SSUBSCRIBE secret"] {
