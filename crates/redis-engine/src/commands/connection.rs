@@ -133,6 +133,9 @@ fn wait(server: &mut Server, args: &mut Args<'_>) -> Result {
 }
 
 fn waitaof(server: &mut Server, args: &mut Args<'_>) -> Result {
-    args.integer()?;
+    if !matches!(args.integer()?, 0 | 1) {
+        return Err(Error::fixed("ERR value is out of range, value must between 0 and 1"));
+    }
+    args.clone().count()?;
     Ok(Reply::Array(vec![Reply::Integer(1), wait(server, args)?]))
 }
