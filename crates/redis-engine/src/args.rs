@@ -143,6 +143,22 @@ pub(crate) fn timeout_in_seconds(text: &[u8], now_ms: i64) -> Result<Option<Dura
     timeout_in_milliseconds((seconds * 1_000.0).ceil() as i64, now_ms)
 }
 
+/// Takes the arguments of `LMPOP`, `ZMPOP` or their blocking forms. `side` takes the word that says where to pop.
+pub(crate) fn multi_pop_arguments<'a, T>(
+    args: &mut Args<'a>,
+    blocks: bool,
+    now_ms: i64,
+    side: fn(&mut Args<'_>) -> Result<T>,
+) -> Result<(&'a [Bytes], T, usize, Option<Duration>)> {
+    let timeout = if blocks { Some(args.bytes()?) } else { None };
+    let (keys, side) = (args.counted_keys()?, side(args)?);
+    let count =
+        if args.flag("count") { args.at_least(1, Error::fixed("ERR count should be greater than 0"))? } else { 1 };
+    args.end()?;
+    // The timeout comes first, but Redis checks it last.
+    Ok((keys, side, count, timeout.map_or(Ok(None), |timeout| timeout_in_seconds(timeout, now_ms))?))
+}
+
 /// Checks the timeout of a blocking command. Zero is none.
 pub(crate) fn timeout_in_milliseconds(milliseconds: i64, now_ms: i64) -> Result<Option<Duration>> {
     let timeout = u64::try_from(milliseconds).map_err(|_| Error::fixed("ERR timeout is negative"))?;

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use redis_resp::Reply;
 
-use crate::args::{Args, indices, timeout_in_seconds};
+use crate::args::{Args, indices, multi_pop_arguments, timeout_in_seconds};
 use crate::command::{ALL_BUT_LAST, BLOCKING, FIRST, FIRST_TWO, GROW, Keys, READ, WRITE, data};
 use crate::db::{Class, Db, End, Kind, Popped, Wait};
 use crate::error::{Error, NO_SUCH_KEY, Result, SYNTAX};
@@ -20,8 +20,8 @@ pub(super) const COMMANDS: &[Command] = &[
     data("rpop", -2, WRITE, FIRST, |db, args| pop(db, args, End::Right)),
     data("blpop", -3, WRITE | BLOCKING, ALL_BUT_LAST, |db, args| blocking_pop(db, args, End::Left)),
     data("brpop", -3, WRITE | BLOCKING, ALL_BUT_LAST, |db, args| blocking_pop(db, args, End::Right)),
-    data("lmpop", -4, WRITE, Keys::Counted(1), |db, args| multi_pop(db, args, None)),
-    data("blmpop", -5, WRITE | BLOCKING, Keys::Counted(2), blmpop),
+    data("lmpop", -4, WRITE, Keys::Counted(1), |db, args| multi_pop(db, args, false)),
+    data("blmpop", -5, WRITE | BLOCKING, Keys::Counted(2), |db, args| multi_pop(db, args, true)),
     // A move adds nothing, and workers must be able to empty their queues while the store is full.
     data("lmove", 5, WRITE, FIRST_TWO, |db, args| move_element(db, args, None)),
     data("blmove", 6, WRITE | BLOCKING, FIRST_TWO, |db, args| move_element(db, args, None)),
@@ -78,21 +78,11 @@ fn blocking_pop(db: &mut Db, args: &mut Args<'_>, end: End) -> Result {
     Ok(Reply::NullArray)
 }
 
-fn blmpop(db: &mut Db, args: &mut Args<'_>) -> Result {
-    let timeout = args.bytes()?;
-    multi_pop(db, args, Some(timeout))
-}
-
-fn multi_pop(db: &mut Db, args: &mut Args<'_>, timeout: Option<&Bytes>) -> Result {
-    let (keys, end) = (args.counted_keys()?, end(args)?);
-    let count =
-        if args.flag("count") { args.at_least(1, Error::fixed("ERR count should be greater than 0"))? } else { 1 };
-    args.end()?;
-    let timeout = timeout.map(|timeout| timeout_in_seconds(timeout, db.now_ms)).transpose()?;
+fn multi_pop(db: &mut Db, args: &mut Args<'_>, blocks: bool) -> Result {
+    let (keys, end, count, timeout) = multi_pop_arguments(args, blocks, db.now_ms, end)?;
     if let Some(Popped { key, elements, .. }) = pop_first(db, keys, end, count)? {
         // The receipt of a blocking pop is a change like any other.
-        if timeout.is_some() && elements.iter().map(|element| element.len() + 4).sum::<usize>() > MAX_TRANSACTION_BYTES
-        {
+        if blocks && elements.iter().map(|element| element.len() + 4).sum::<usize>() > MAX_TRANSACTION_BYTES {
             return Err(Error::new(format_args!(
                 "the elements exceed {} MiB; lower COUNT",
                 MAX_TRANSACTION_BYTES >> 20
@@ -100,7 +90,7 @@ fn multi_pop(db: &mut Db, args: &mut Args<'_>, timeout: Option<&Bytes>) -> Resul
         }
         return Ok(Reply::Array(vec![key.into(), Reply::array(elements)]));
     }
-    db.wait = timeout.map(|timeout| Wait::new(keys, Kind::List, timeout));
+    db.wait = blocks.then(|| Wait::new(keys, Kind::List, timeout));
     Ok(Reply::NullArray)
 }
 

@@ -6,10 +6,10 @@ use bytes::Bytes;
 use redis_resp::{Protocol, Reply};
 
 use super::sorted_sets::Members;
-use crate::args::{Args, timeout_in_seconds};
+use crate::args::{Args, multi_pop_arguments, timeout_in_seconds};
 use crate::command::{ALL_BUT_LAST, BLOCKING, FIRST, Keys, WRITE, data};
 use crate::db::{Class, Db, Kind, Wait};
-use crate::error::{Error, Result, SYNTAX};
+use crate::error::{Result, SYNTAX};
 use crate::server::Command;
 use crate::types::sorted_set::SortedSet;
 
@@ -18,8 +18,8 @@ pub(super) const COMMANDS: &[Command] = &[
     data("zpopmax", -2, WRITE, FIRST, |db, args| pop(db, args, Extreme::Max)),
     data("bzpopmin", -3, WRITE | BLOCKING, ALL_BUT_LAST, |db, args| blocking_pop(db, args, Extreme::Min)),
     data("bzpopmax", -3, WRITE | BLOCKING, ALL_BUT_LAST, |db, args| blocking_pop(db, args, Extreme::Max)),
-    data("zmpop", -4, WRITE, Keys::Counted(1), |db, args| multi_pop(db, args, None)),
-    data("bzmpop", -5, WRITE | BLOCKING, Keys::Counted(2), bzmpop),
+    data("zmpop", -4, WRITE, Keys::Counted(1), |db, args| multi_pop(db, args, false)),
+    data("bzmpop", -5, WRITE | BLOCKING, Keys::Counted(2), |db, args| multi_pop(db, args, true)),
 ];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -67,22 +67,16 @@ fn blocking_pop(db: &mut Db, args: &mut Args<'_>, extreme: Extreme) -> Result {
     Ok(Reply::NullArray)
 }
 
-fn bzmpop(db: &mut Db, args: &mut Args<'_>) -> Result {
-    let timeout = args.bytes()?;
-    multi_pop(db, args, Some(timeout))
+fn extreme(args: &mut Args<'_>) -> Result<Extreme> {
+    match args.keyword().as_deref() {
+        Some("min") => Ok(Extreme::Min),
+        Some("max") => Ok(Extreme::Max),
+        _ => Err(SYNTAX),
+    }
 }
 
-fn multi_pop(db: &mut Db, args: &mut Args<'_>, timeout: Option<&Bytes>) -> Result {
-    let keys = args.counted_keys()?;
-    let extreme = match args.keyword().as_deref() {
-        Some("min") => Extreme::Min,
-        Some("max") => Extreme::Max,
-        _ => return Err(SYNTAX),
-    };
-    let count =
-        if args.flag("count") { args.at_least(1, Error::fixed("ERR count should be greater than 0"))? } else { 1 };
-    args.end()?;
-    let timeout = timeout.map(|timeout| timeout_in_seconds(timeout, db.now_ms)).transpose()?;
+fn multi_pop(db: &mut Db, args: &mut Args<'_>, blocks: bool) -> Result {
+    let (keys, extreme, count, timeout) = multi_pop_arguments(args, blocks, db.now_ms, extreme)?;
     for key in keys {
         let members = take(db, key, extreme, count)?;
         if !members.is_empty() {
@@ -90,6 +84,6 @@ fn multi_pop(db: &mut Db, args: &mut Args<'_>, timeout: Option<&Bytes>) -> Resul
             return Ok(Reply::Array(vec![key.into(), Reply::pairs(Protocol::Resp3, members)]));
         }
     }
-    db.wait = timeout.map(|timeout| Wait::new(keys, Kind::SortedSet, timeout));
+    db.wait = blocks.then(|| Wait::new(keys, Kind::SortedSet, timeout));
     Ok(Reply::NullArray)
 }
