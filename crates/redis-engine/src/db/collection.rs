@@ -129,7 +129,8 @@ impl Db {
 
     fn note_shrunk(&mut self, collection: &Collection) {
         self.touch(&collection.key);
-        if self.shrunk.last() != Some(collection) {
+        // This runs for each element, and a name can have megabytes.
+        if self.shrunk.last().is_none_or(|last| last.number != collection.number) {
             self.shrunk.push(collection.clone());
         }
     }
