@@ -47,8 +47,9 @@ pub(crate) struct Db {
     pub(super) shrunk: Vec<Collection>,
     /// Whether the command has changed a key that its user may not change.
     is_denied: bool,
-    /// Counts the size of all messages. They wait in memory for the end of their request, like its changes.
-    published_bytes: usize,
+    /// Counts the size of all messages and of the names of changed keys. They wait in memory for the end of their request, like its
+    /// changes.
+    effect_bytes: usize,
     /// The highest number that a collection has had.
     last_number: Number,
     classes: Classes,
@@ -72,7 +73,7 @@ pub(crate) struct Collection {
 pub(crate) struct Mark {
     draft: redis_state::Mark,
     effects: usize,
-    published_bytes: usize,
+    effect_bytes: usize,
     database: u8,
 }
 
@@ -97,7 +98,7 @@ impl Db {
             earliest_deadline_ms: Some(0),
             shrunk: Vec::new(),
             is_denied: false,
-            published_bytes: 0,
+            effect_bytes: 0,
             classes: Classes::default(),
             cursors: Cursors::default(),
             times_ms: BTreeMap::new(),
@@ -132,7 +133,7 @@ impl Db {
         Mark {
             draft: self.draft.mark(),
             effects: self.effects.len(),
-            published_bytes: self.published_bytes,
+            effect_bytes: self.effect_bytes,
             database: self.database,
         }
     }
@@ -142,7 +143,7 @@ impl Db {
         if self.is_denied {
             return Err(KEY_DENIED);
         }
-        if self.draft.bytes_since(mark.draft) + (self.published_bytes - mark.published_bytes) > MAX_TRANSACTION_BYTES {
+        if self.draft.bytes_since(mark.draft) + (self.effect_bytes - mark.effect_bytes) > MAX_TRANSACTION_BYTES {
             let limit = MAX_TRANSACTION_BYTES >> 20;
             return Err(Error::new(format_args!("the changes exceed {limit} MiB and were undone; split the request")));
         }
@@ -154,7 +155,7 @@ impl Db {
         let undone = self.effects.drain(mark.effects..);
         let expired = undone.filter_map(|effect| if let Effect::Expired(key) = effect { Some(key) } else { None });
         let expired = expired.collect();
-        (self.database, self.published_bytes) = (mark.database, mark.published_bytes);
+        (self.database, self.effect_bytes) = (mark.database, mark.effect_bytes);
         self.shrunk.clear();
         (self.is_denied, self.wait, self.popped) = (false, None, None);
         if mark.draft != self.draft.mark() {
@@ -183,9 +184,12 @@ impl Db {
 
     /// Notes that the command has changed `key`.
     pub(crate) fn touch(&mut self, key: &Bytes) {
-        self.is_denied |= !self.may_write(key);
-        let is_same = |last: &Key| last.database == self.database && last.name == key;
-        if !matches!(self.effects.last(), Some(Effect::Changed(last)) if is_same(last)) {
+        // This runs for each element, and a name can have megabytes. So it recognises the same argument by its address, which only
+        // an empty name can share with that of another request.
+        let is_same = |last: &Key| last.database == self.database && std::ptr::eq(&*last.name, &**key);
+        if key.is_empty() || !matches!(self.effects.last(), Some(Effect::Changed(last)) if is_same(last)) {
+            self.is_denied |= !self.may_write(key);
+            self.effect_bytes += key.len();
             self.effects.push(Effect::Changed(Key { database: self.database, name: key.clone() }));
         }
     }
@@ -205,7 +209,7 @@ impl Db {
     }
 
     pub(crate) fn publish(&mut self, is_shard: bool, channel: Bytes, message: Bytes) {
-        self.published_bytes += size_of::<Effect>() + channel.len() + message.len();
+        self.effect_bytes += size_of::<Effect>() + channel.len() + message.len();
         self.effects.push(Effect::Published { is_shard, channel, message, receivers: None });
     }
 

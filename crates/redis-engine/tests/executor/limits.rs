@@ -43,6 +43,15 @@ fn a_transaction_that_changes_too_much_is_undone() {
 }
 
 #[test]
+fn the_names_of_changed_keys_count_as_changes_once_for_each_command() {
+    let mut bench = Bench::default();
+    let mut run = |calls: &str| bench.run(&format!("EVAL \"local key = string.rep('k', 4e6) {calls}\" 0"));
+    assert_eq!(run("return redis.call('rpush', key, string.byte(key, 1, 1000))"), ":1000");
+    let reply = run("for _ = 1, 20 do redis.call('lpop', key) end");
+    assert!(reply.starts_with("-ERR the changes exceed 64 MiB"), "{reply}");
+}
+
+#[test]
 fn a_short_request_cannot_make_an_endless_reply() {
     let mut bench = Bench::default();
     let id = bench.connect();
