@@ -14,5 +14,7 @@ pub(crate) const MAX_REPLY_BYTES: usize = 256 << 20;
 pub(crate) const MAX_UNREAD_BYTES: u64 = 32 << 20;
 /// With so many bytes of changes and replies that wait for a commit, no further command is executed.
 pub(crate) const MAX_UNCOMMITTED_BYTES: usize = 8 << 20;
+/// How many messages, one for each receiver, a transaction may have published when it changes a subscription.
+pub(crate) const MAX_ADDRESSED_MESSAGES: usize = 250_000;
 /// How long a script may run.
 pub(crate) const MAX_SCRIPT_TIME: Duration = Duration::from_secs(5);

@@ -203,7 +203,7 @@ impl Server {
             }
         }
         effects.shrink_to(1_024);
-        self.db.effects = effects;
+        (self.db.effects, self.addressed_messages) = (effects, 0);
     }
 
     /// A message cannot wait for a subscriber that does not read, so that one is disconnected, as in Redis.

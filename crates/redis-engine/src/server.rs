@@ -15,6 +15,7 @@ use crate::command::{self, ADMIN, GROW, Run, SOURCES, Table, WRITE};
 use crate::db::{Db, Effect};
 use crate::environment::{ClientId, Clock, Cluster, Right, Settings, Standing};
 use crate::error::{Error, KEY_DENIED, OUT_OF_MEMORY, Result};
+use crate::limits::MAX_ADDRESSED_MESSAGES;
 use crate::receipts::Receipts;
 use crate::sources::Sources;
 
@@ -38,6 +39,8 @@ pub(crate) struct Server {
     /// The clients that may have a request to run.
     pub(crate) runnable: VecDeque<ClientId>,
     pub(crate) channels: Channels,
+    /// How many messages of the present request have their receiver already.
+    pub(crate) addressed_messages: usize,
     pub(crate) watches: Watches,
     pub(crate) waiters: Waiters,
     pub(crate) receipts: Receipts,
@@ -124,6 +127,7 @@ impl Server {
             clients: Clients::default(),
             runnable: VecDeque::new(),
             channels: Channels::default(),
+            addressed_messages: 0,
             watches: Watches::default(),
             waiters: Waiters::default(),
             receipts: Receipts::default(),
@@ -205,18 +209,24 @@ impl Server {
     }
 
     /// Fixes who receives what the request has published so far, because its transaction is about to change a subscription.
-    pub(crate) fn address_messages(&mut self) {
+    /// After an error it must change none.
+    pub(crate) fn address_messages(&mut self) -> Result<()> {
         let mut effects = std::mem::take(&mut self.db.effects);
         for effect in effects.iter_mut().rev() {
             match effect {
+                _ if self.addressed_messages > MAX_ADDRESSED_MESSAGES => break,
                 Effect::Published { receivers: Some(_), .. } => break,
                 Effect::Published { is_shard, channel, message, receivers } => {
-                    *receivers = Some(self.messages(*is_shard, channel, message));
+                    self.addressed_messages += receivers.insert(self.messages(*is_shard, channel, message)).len();
                 }
                 Effect::Changed(_) | Effect::Expired(_) | Effect::Flushed(_) | Effect::Woken(_) => {}
             }
         }
         self.db.effects = effects;
+        if self.addressed_messages > MAX_ADDRESSED_MESSAGES {
+            return Err(Error::fixed("ERR the transaction has published too much; change subscriptions outside it"));
+        }
+        Ok(())
     }
 
     /// Ends the wait of a client with `reply`. Returns whether it was blocked.

@@ -15,9 +15,9 @@ pub(super) const COMMANDS: &[Command] = &[
     server("subscribe", -2, NO_SCRIPT | SUBSCRIBER, NO_KEYS, |server, args| subscribe(server, args, Channel)),
     server("psubscribe", -2, NO_SCRIPT | SUBSCRIBER, NO_KEYS, |server, args| subscribe(server, args, Pattern)),
     server("ssubscribe", -2, NO_SCRIPT | SUBSCRIBER, NO_KEYS, |server, args| subscribe(server, args, Shard)),
-    server("unsubscribe", -1, NO_SCRIPT | SUBSCRIBER, NO_KEYS, |server, args| Ok(unsubscribe(server, args, Channel))),
-    server("punsubscribe", -1, NO_SCRIPT | SUBSCRIBER, NO_KEYS, |server, args| Ok(unsubscribe(server, args, Pattern))),
-    server("sunsubscribe", -1, NO_SCRIPT | SUBSCRIBER, NO_KEYS, |server, args| Ok(unsubscribe(server, args, Shard))),
+    server("unsubscribe", -1, NO_SCRIPT | SUBSCRIBER, NO_KEYS, |server, args| unsubscribe(server, args, Channel)),
+    server("punsubscribe", -1, NO_SCRIPT | SUBSCRIBER, NO_KEYS, |server, args| unsubscribe(server, args, Pattern)),
+    server("sunsubscribe", -1, NO_SCRIPT | SUBSCRIBER, NO_KEYS, |server, args| unsubscribe(server, args, Shard)),
     server("publish", 3, 0, NO_KEYS, |server, args| publish(server, args, false)),
     server("spublish", 3, 0, NO_KEYS, |server, args| publish(server, args, true)),
     server("pubsub|channels", -2, 0, NO_KEYS, |server, args| channels(server, args, Channel)),
@@ -53,7 +53,7 @@ fn subscribe(server: &mut Server, args: &mut Args<'_>, kind: Subscription) -> Re
         .iter()
         .filter(|_| kind != Pattern)
         .try_for_each(|name| check(server, Right::Read(&channel_in_roles(name))))?;
-    server.address_messages();
+    server.address_messages()?;
     let last = names.iter().fold(None, |earlier, name| {
         server.channels.subscribe(server.sender, kind, name);
         Some(confirm(server, args, kind, name.into(), earlier))
@@ -61,14 +61,14 @@ fn subscribe(server: &mut Server, args: &mut Args<'_>, kind: Subscription) -> Re
     Ok(last.into())
 }
 
-fn unsubscribe(server: &mut Server, args: &mut Args<'_>, kind: Subscription) -> Reply {
+fn unsubscribe(server: &mut Server, args: &mut Args<'_>, kind: Subscription) -> Result {
     let names = if args.is_empty() { server.channels.names_of(server.sender, kind) } else { args.rest().to_vec() };
-    server.address_messages();
+    server.address_messages()?;
     let last = names.iter().fold(None, |earlier, name| {
         server.channels.unsubscribe(server.sender, kind, name);
         Some(confirm(server, args, kind, name.into(), earlier))
     });
-    last.unwrap_or_else(|| confirm(server, args, kind, Reply::Null, None))
+    Ok(last.unwrap_or_else(|| confirm(server, args, kind, Reply::Null, None)))
 }
 
 fn publish(server: &mut Server, args: &mut Args<'_>, is_shard: bool) -> Result {

@@ -91,6 +91,18 @@ fn a_subscriber_that_does_not_read_is_disconnected() {
 }
 
 #[test]
+fn a_transaction_that_has_published_too_much_cannot_subscribe() {
+    let mut bench = Bench::default();
+    let [subscriber, publisher] = [bench.connect(), bench.connect()];
+    let patterns: String = (0..1_000).map(|number| format!(" [a{number}]")).collect();
+    bench.ask(subscriber, &format!("PSUBSCRIBE{patterns}"));
+    let replies = bench.ask(publisher, &format!("MULTI; {}SUBSCRIBE a; EXEC", "PUBLISH a b; ".repeat(260)));
+    assert!(replies.ends_with("has published too much; change subscriptions outside it"), "{replies}");
+    assert_eq!(bench.ask(subscriber, "").matches("pmessage").count(), 260_000);
+    assert_eq!(bench.ask(publisher, "SUBSCRIBE a"), "*3 subscribe a :1");
+}
+
+#[test]
 fn the_connection_that_holds_most_is_closed_when_all_hold_too_much() {
     let names: String = (0..5_000).map(|name| format!(" {name}")).collect();
     let mut unfinished = ending_in(&["SET", "a"], 2 * MIB);
