@@ -115,13 +115,15 @@ impl Server {
         clock: Box<dyn Clock>,
         seed: u64,
     ) -> Self {
+        let db = Db::new(draft, seed);
         Self {
             table,
+            sources: Sources::new(&db),
             counters: Counters { started_at: clock.monotonic(), ..Counters::default() },
             clock,
             settings,
             cluster: Cluster::default(),
-            db: Db::new(draft, seed),
+            db,
             now: Duration::ZERO,
             sender: ClientId::default(),
             clients: Clients::default(),
@@ -131,7 +133,6 @@ impl Server {
             watches: Watches::default(),
             waiters: Waiters::default(),
             receipts: Receipts::default(),
-            sources: Sources::default(),
             interpreter: None,
             login: None,
             is_quitting: false,

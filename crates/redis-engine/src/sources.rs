@@ -9,6 +9,8 @@ use redis_script::Digest;
 use crate::db::{Db, SCRIPTS};
 
 const MAX_CACHED_BYTES: usize = 32 << 20;
+/// Loading a script needs no right, so it must not be a way to fill the store.
+const MAX_STORED_BYTES: usize = 32 << 20;
 const BYTES_PER_SCRIPT: usize = 128;
 
 #[derive(Debug, Default)]
@@ -17,6 +19,8 @@ pub(crate) struct Sources {
     /// The oldest first.
     order: VecDeque<Digest>,
     cached_bytes: usize,
+    /// Includes those whose transaction was undone.
+    stored_bytes: usize,
 }
 
 fn key(digest: Digest) -> Vec<u8> {
@@ -24,6 +28,12 @@ fn key(digest: Digest) -> Vec<u8> {
 }
 
 impl Sources {
+    pub(crate) fn new(db: &Db) -> Self {
+        let stored_bytes =
+            db.tree().pairs(db.ranks_of(SCRIPTS)).map(|(_, source)| source.len() + BYTES_PER_SCRIPT).sum();
+        Self { stored_bytes, ..Self::default() }
+    }
+
     pub(crate) fn get<'a>(&'a self, db: &'a Db, digest: Digest) -> Option<&'a [u8]> {
         self.cached.get(&digest).map(|source| &**source).or_else(|| db.tree().get(&key(digest)))
     }
@@ -47,10 +57,17 @@ impl Sources {
         self.order.push_back(digest);
     }
 
-    pub(crate) fn store(db: &mut Db, digest: Digest, source: &[u8]) {
-        if db.tree().get(&key(digest)).is_none() {
-            db.draft.put(&key(digest), source);
+    /// Stores a script if there is room, and otherwise caches it.
+    pub(crate) fn store(&mut self, db: &mut Db, digest: Digest, source: &[u8]) {
+        if db.tree().get(&key(digest)).is_some() {
+            return;
         }
+        let stored_bytes = self.stored_bytes + source.len() + BYTES_PER_SCRIPT;
+        if stored_bytes > MAX_STORED_BYTES {
+            return self.cache(digest, source);
+        }
+        self.stored_bytes = stored_bytes;
+        db.draft.put(&key(digest), source);
     }
 
     pub(crate) fn clear(&mut self, db: &mut Db) {

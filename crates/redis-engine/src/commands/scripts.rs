@@ -14,7 +14,6 @@ use crate::db::Mark;
 use crate::error::{Error, OUT_OF_MEMORY, Result};
 use crate::limits::MAX_SCRIPT_TIME;
 use crate::server::{Command, Server};
-use crate::sources::Sources;
 
 pub(super) const COMMANDS: &[Command] = &[
     server("eval", -3, NO_SCRIPT, Keys::Counted(2), eval),
@@ -157,7 +156,7 @@ fn load(server: &mut Server, args: &mut Args<'_>) -> Result {
     if server.is_full() {
         server.sources.cache(digest, source);
     } else {
-        Sources::store(&mut server.db, digest, source);
+        server.sources.store(&mut server.db, digest, source);
     }
     Ok(digest.to_string().into())
 }

@@ -66,3 +66,22 @@ fn a_loaded_script_outlasts_a_failover_until_it_is_flushed() {
     bench.fail_over();
     assert!(bench.run(&run_both).starts_with("-NOSCRIPT"));
 }
+
+#[test]
+fn scripts_beyond_32_mib_are_only_cached() {
+    let mut bench = Bench::default();
+    let mut digests = Vec::new();
+    for number in 0..34 {
+        let mut request = Vec::new();
+        let source = format!("return {number}{}", " ".repeat(1_000_000));
+        redis_resp::encode_request(&["SCRIPT", "LOAD", &source], &mut request);
+        // Each leader counts what the earlier ones have stored.
+        bench.fail_over();
+        let id = bench.connect();
+        digests.push(String::from_utf8(bench.send(id, &request)[5..45].to_vec()).unwrap());
+    }
+    let exists = format!("SCRIPT EXISTS {} {}", digests[32], digests[33]);
+    assert_eq!(bench.run(&exists), "*2 :1 :1");
+    bench.fail_over();
+    assert_eq!(bench.run(&exists), "*2 :1 :0");
+}
