@@ -165,7 +165,7 @@ impl StateMachine for KvMachine {
 
     fn describe_command(command: &Bytes) -> raft_view::Command {
         match redis_state::Entry::decode(command) {
-            Some(redis_state::Entry::Begin) => return raft_view::Command::new("redis_begin"),
+            Some(redis_state::Entry::Begin) => return raft_view::Command::new("redis-begin"),
             // Its keys are those of the map, which no client knows and no role permits.
             Some(redis_state::Entry::Part(_)) => return raft_view::Command::new("redis"),
             None => {}

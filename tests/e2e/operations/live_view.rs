@@ -3,9 +3,9 @@
 use std::os::unix::fs::PermissionsExt;
 
 use raft_view::{Detail, Event, Header, Kind, Role};
-use raftd_tests::Cluster;
 use raftd_tests::http::{get, post, scrape};
 use raftd_tests::patience::until;
+use raftd_tests::{Cluster, Redis};
 use serde_json::{Value, json};
 
 use crate::security::users::{SECRET, basic, password_file, secured, user};
@@ -48,6 +48,16 @@ fn a_page_writes_through_any_node_and_sees_a_minority_without_a_leader() {
     let events = || raft_view::from_lines(post(&address, "/view/events", &[], "{}").unwrap().1.as_bytes()).unwrap();
     let has_no_leader = |event: &Event| matches!(&event.kind, Kind::State(state) if state.leader.is_none() && state.role != Role::Leader);
     until(events, |events| events.iter().any(has_no_leader));
+}
+
+#[test]
+fn the_entries_of_redis_clients_are_named_and_show_no_data() {
+    let cluster = Cluster::start(1);
+    let address = cluster.address(1);
+    assert_eq!(Redis::ready(&address).ask("SET password hunter2"), "OK");
+    let lines = post(&address, "/view/events", &[], VALUES).unwrap().1;
+    assert!(lines.contains(r#"{"operation":"redis-begin"}"#) && lines.contains(r#"{"operation":"redis"}"#), "{lines}");
+    assert!(!lines.contains("hunter2"), "{lines}");
 }
 
 #[test]

@@ -18,6 +18,7 @@ const DEEDS = new Map([
   ['revoke', 'revoke a lease'],
   ['users', 'change users or their permissions'],
   ['import', 'import keys'],
+  ['redis', 'change Redis keys'],
 ]);
 
 /** The entries that the cluster appends for its own sake. */
@@ -27,6 +28,7 @@ const CHORES = new Map([
   ['expire', 'it ends the leases whose time has run out, and deletes their keys, at the same point on every server'],
   ['quota', 'it sets how much data the cluster accepts, so that all servers refuse the same writes'],
   ['roster', 'it records a requested change of the members, or their names and addresses'],
+  ['redis-begin', 'from here on, this leader executes the commands of Redis clients, and no earlier one can write'],
 ]);
 
 /** Why a leader appends a no-op in the middle of its term. */
@@ -37,7 +39,8 @@ export const IDLE_PURPOSE = `It changes no data, but records the cluster’s tim
 const TAG_CHARACTERS = 11;
 
 /** Whether a server has proposed a command by itself. @type {(command?: Command) => boolean} */
-export const isInternal = (command) => ['quota', 'compact', 'expire'].includes(command?.operation ?? '');
+export const isInternal = (command) =>
+  ['quota', 'compact', 'expire', 'redis-begin'].includes(command?.operation ?? '');
 
 /** Returns what follows "asks to". @param {Command} [command] */
 export function deed(command) {
