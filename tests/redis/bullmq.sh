@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# BullMQ: results, delays, priorities, retries and flows; empty jobs a second; then jobs while the leader is killed.
+# BullMQ: results, delays, priorities, retries and flows; empty jobs per second; then jobs while the leader is killed.
 # shellcheck source=tests/redis/common.sh
 source "$(dirname "$0")/common.sh"
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# raftd beside Valkey, with valkey-benchmark: requests a second, the pause at a failover, and memory. Set RAFTD to a release build.
+# raftd beside Valkey, with valkey-benchmark: requests per second, the pause at a failover, and memory. Set RAFTD to a release build.
 # The arguments choose among the parts `durable`, `plain`, `failover` and `memory`.
 # shellcheck source=tests/redis/common.sh
 source "$(dirname "$0")/common.sh"
@@ -36,7 +36,7 @@ start_durable_valkey() {
     wait_for "both replicas" has_synced_everywhere
 }
 
-# benchmark HOST:PORT ARGUMENT..: prints commands a second. Each command of a sequence counts, although -P counts sequences.
+# benchmark HOST:PORT ARGUMENT..: prints commands per second. Each command of a sequence counts, although -P counts sequences.
 benchmark() {
     valkey-benchmark -p "${1#*:}" --csv -c 50 -d 128 "${@:2}" > result 2> benchmark.log || fail "valkey-benchmark ${*:2} has failed"
     awk -F '","' 'NR == 2 { print $2 }' result

@@ -60,7 +60,7 @@ async function speed() {
   };
   await Promise.all([done, ...Array.from({ length: 50 }, add)]);
   const rate = Math.round((1000 * SPEED_JOBS) / (performance.now() - begin));
-  console.log(`BullMQ: ${rate} empty jobs a second, added and worked`);
+  console.log(`BullMQ: ${rate} empty jobs per second, added and worked`);
 }
 
 async function work() {
