@@ -15,6 +15,10 @@ const MAX_SOURCE_BYTES: usize = 1 << 20;
 /// these takes at least one word.
 const MAX_WORDS: usize = 30_000;
 
+/// At each `...` the parser goes through all the code that it has made for the function. This bounds their number times
+/// the length of the source.
+const MAX_RESCANNED_BYTES: usize = 100 << 20;
+
 /// The first byte of bytecode.
 const ESCAPE: u8 = 0x1b;
 
@@ -35,6 +39,9 @@ pub(crate) fn compile(lua: &mut LuaState, source: &[u8], name: &[u8]) -> Result<
     }
     if count_words(source) > MAX_WORDS {
         return Err(plain_error(&format!("the script has more than {MAX_WORDS} words")));
+    }
+    if memchr::memmem::find_iter(source, b"...").count() * source.len() > MAX_RESCANNED_BYTES {
+        return Err(plain_error("the script has too many '...' for its length"));
     }
     // After a space, bytecode is mere text with a syntax error.
     let mut text = Some(if source.first() == Some(&ESCAPE) { [b" ", source].concat() } else { source.to_vec() });

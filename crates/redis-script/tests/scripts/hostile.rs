@@ -120,6 +120,15 @@ fn no_counter_of_the_machine_overflows() {
 }
 
 #[test]
+fn the_parser_is_not_given_what_would_take_it_minutes() {
+    const CASES: &[(&str, &str)] = &[
+        ("return assert(loadstring('return ...' .. ('<...'):rep(6000)))", "too many '...'"),
+        ("return type(loadstring('return ...' .. ('<...'):rep(500)))", "function"),
+    ];
+    check(u64::MAX, CASES);
+}
+
+#[test]
 fn nothing_leads_outside() {
     const CASES: &[(&str, &str)] = &[
         ("return os", "nonexistent global"),
