@@ -232,3 +232,35 @@ fn describe_error(lua: &mut LuaState) -> Result<usize> {
     }
     give_string(lua, text)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    struct Idle;
+
+    impl Host for Idle {
+        fn call(&mut self, _: Vec<Bytes>, _: Protocol) -> Reply {
+            Reply::Null
+        }
+        fn may_call(&mut self, _: &[Bytes]) -> std::result::Result<bool, Bytes> {
+            Ok(true)
+        }
+        fn is_exhausted(&mut self) -> bool {
+            false
+        }
+    }
+
+    #[test]
+    fn runs_do_not_lengthen_the_list_of_native_functions() {
+        let source = b"string.gmatch('a', 'a') table.sort({1, 2}, rawequal) xpcall(type, type) return 1";
+        let (mut interpreter, digest) = (Interpreter::default(), Digest::of(source));
+        interpreter.compile(digest, source).unwrap();
+        let invocation = Invocation { digest, keys: &[], arguments: &[], protocol: Protocol::Resp2 };
+        let [first, second] = [(); 2].map(|()| {
+            assert_eq!(interpreter.run(&invocation, &mut Idle), Ok(Reply::Integer(1)));
+            interpreter.machine.as_ref().unwrap().lua.global().c_functions.len()
+        });
+        assert_eq!(first, second);
+    }
+}

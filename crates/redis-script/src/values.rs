@@ -1,5 +1,8 @@
 //! Arguments, results and errors of functions written in Rust. Nothing here runs the collector.
 
+use std::cell::RefCell;
+
+use lua_types::closure::LuaCClosure;
 use lua_types::{GcRef, LuaClosure, LuaError, LuaString, LuaTable, LuaValue};
 use lua_vm::prelude::LuaTableRefExt;
 use lua_vm::state::LuaState;
@@ -184,6 +187,15 @@ pub(crate) fn string(lua: &mut LuaState, bytes: impl AsRef<[u8]>) -> Result<LuaV
 
 pub(crate) fn function(lua: &mut LuaState, native: Native) -> LuaValue {
     LuaValue::Function(LuaClosure::LightC(lua.register_c_function(native, true)))
+}
+
+/// A function that finds `captured` from [`FIRST_CAPTURED`] on. The machine's own constructor adds an entry to its list
+/// of native functions each time, which is neither counted nor ever freed.
+pub(crate) fn closure(lua: &mut LuaState, native: Native, captured: &[LuaValue]) -> LuaValue {
+    let func = lua.register_c_function(native, true);
+    let closure = GcRef::new(LuaCClosure { func, upvalues: RefCell::new(captured.to_vec()) });
+    closure.account_buffer(closure.buffer_bytes() as isize);
+    LuaValue::Function(LuaClosure::C(closure))
 }
 
 /// Writes to a table without asking its metatable.

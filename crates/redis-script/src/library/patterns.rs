@@ -8,8 +8,8 @@ use super::matcher::Matcher;
 use super::strings::from_start;
 use crate::budget;
 use crate::values::{
-    FIRST_CAPTURED, Native, Result, argument, argument_error, error, give, give_all, integer_argument, is_true,
-    optional_integer, string, text_argument, to_text, type_name, until_zero,
+    FIRST_CAPTURED, Native, Result, argument, argument_error, closure, error, give, give_all, integer_argument,
+    is_true, optional_integer, string, text_argument, to_text, type_name, until_zero,
 };
 
 pub(super) const FUNCTIONS: &[(&str, Native)] = &[
@@ -76,11 +76,9 @@ fn search(lua: &mut LuaState, wants_bounds: bool) -> Result<usize> {
 
 /// The iterator captures the subject, the pattern and where to go on.
 fn iterate(lua: &mut LuaState) -> Result<usize> {
-    text_argument(lua, 1)?;
-    text_argument(lua, 2)?;
-    api::set_top(lua, 2)?;
-    lua.push(LuaValue::Int(0));
-    lua.push_c_closure(next_match, 3).map(|()| 1)
+    let captured = [LuaValue::Str(text_argument(lua, 1)?), LuaValue::Str(text_argument(lua, 2)?), LuaValue::Int(0)];
+    let iterator = closure(lua, next_match, &captured);
+    give(lua, iterator)
 }
 
 fn next_match(lua: &mut LuaState) -> Result<usize> {

@@ -7,9 +7,9 @@ use lua_vm::state::LuaState;
 use crate::budget;
 use crate::readonly::{readable, writable};
 use crate::values::{
-    FIRST_CAPTURED, Native, Result, argument, argument_count, as_number, entries, error, function, function_argument,
-    give, give_number, give_string, integer_argument, is_nil, next_entry, optional_integer, set_item, table_argument,
-    text_argument, to_text, type_name,
+    FIRST_CAPTURED, Native, Result, argument, argument_count, as_number, closure, entries, error, function,
+    function_argument, give, give_number, give_string, integer_argument, is_nil, next_entry, optional_integer,
+    replace_argument, set_item, table_argument, text_argument, to_text, type_name,
 };
 
 pub(super) const FUNCTIONS: &[(&str, Native)] = &[
@@ -132,7 +132,8 @@ fn sort(lua: &mut LuaState) -> Result<usize> {
         let comparison = function(lua, is_less);
         lua.push(comparison);
     } else if !matches!(function_argument(lua, 2)?, LuaValue::Function(LuaClosure::Lua(_))) {
-        lua.push_c_closure(call_counted, 1)?;
+        let comparison = closure(lua, call_counted, &[argument(lua, 2)]);
+        replace_argument(lua, 2, comparison);
     }
     lua_stdlib::table_lib::sort(lua)
 }
