@@ -5,7 +5,7 @@ use lua_vm::api;
 use lua_vm::state::LuaState;
 use lua_vm::zio::ZIO;
 
-use crate::concatenation;
+use crate::rewriter;
 use crate::values::{Result, plain_error};
 
 /// Nothing can interrupt the parser, so this bounds its time. BullMQ's largest script has 40 kB.
@@ -28,7 +28,7 @@ pub(crate) fn install(lua: &mut LuaState) {
 
 fn parse(lua: &mut LuaState, input: &mut ZIO, name: &[u8], first: i32) -> Result<GcRef<LuaLClosure>> {
     let parsed = lua_parse::parse(lua, lua_parse::DynData::default(), input, name, first)?;
-    let code = concatenation::with_checks(lua, &parsed)?;
+    let code = rewriter::rewrite(lua, &parsed)?;
     Ok(lua.new_lclosure(code, code.upvalues.len()))
 }
 

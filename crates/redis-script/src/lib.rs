@@ -14,6 +14,7 @@
 //! | `library` | everything that a script can call |
 //! | `replies` | the conversions between replies and Lua's values |
 //! | `compiler`, `shebang` | from a source to a function and its flags |
+//! | `rewriter` | the changes to compiled code |
 //! | `concatenation` | the check that is compiled in before each `..` |
 //! | `callable` | tables that can be called |
 //! | `readonly` | tables that no script can change |
@@ -39,6 +40,7 @@ mod interpreter;
 mod library;
 mod readonly;
 mod replies;
+mod rewriter;
 mod run;
 mod shebang;
 mod values;
