@@ -55,16 +55,27 @@ pub(crate) fn rewrite(lua: &mut LuaState, old: &LuaProto) -> Result<GcRef<LuaPro
 /// The code that takes the place of an instruction of `old`, if it needs any. It raises `registers` to what that uses.
 fn replacement(original: Instruction, old: &LuaProto, registers: &mut u32) -> Result<Option<Vec<Instruction>>> {
     let (a, b) = (original.arg_a(), original.arg_b());
+    let spare = u32::from(old.maxstacksize);
     let (code, used) = match original.opcode() {
         Some(OpCode::Concat) => {
             let load_check = Instruction::abx(OpCode::LoadK, a + b, within(old.k.len() as u32, MAXARG_BX)?);
             let call = Instruction::abck(OpCode::Call, a + b, 2, 1, 0);
             (vec![load_check, load_number(a + b + 1, b as i32), call, original], a + b + 2)
         }
+        // A length is an integer, with which the machine would compute as Lua 5.4 does. Adding zero converts it.
+        Some(OpCode::Len) => {
+            let add = Instruction::abck(OpCode::Add, a, a, spare, 0);
+            (vec![original, load_number(spare, 0), add, skipped(spare)], spare + 1)
+        }
         _ => return Ok(None),
     };
     *registers = used.max(*registers);
     Ok(Some(code))
+}
+
+/// Arithmetic on numbers skips the next instruction, which is meant for calling a metamethod.
+fn skipped(spare: u32) -> Instruction {
+    load_number(spare, 0)
 }
 
 fn load_number(register: u32, number: i32) -> Instruction {

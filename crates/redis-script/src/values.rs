@@ -125,7 +125,7 @@ pub(crate) fn as_text(value: LuaValue) -> Option<Text> {
     if let LuaValue::Str(text) = value { Some(text) } else { None }
 }
 
-/// Lua 5.1 has one type of number, but the machine keeps some, such as lengths, as integers.
+/// Lua 5.1 has one type of number, but the machine keeps some, such as the keys of tables, as integers.
 pub(crate) fn as_number(value: LuaValue) -> Option<f64> {
     if let LuaValue::Float(number) = value {
         Some(number)
@@ -244,9 +244,17 @@ pub(crate) fn entries(table: Table) -> impl Iterator<Item = (LuaValue, LuaValue)
 
 /// The entry after that of `key`, or the first one for nil.
 pub(crate) fn next_entry(table: Table, mut key: LuaValue) -> Result<Option<(LuaValue, LuaValue)>> {
+    // The table keeps a whole number as an integer, and finds its place only in that form.
+    if let LuaValue::Float(number) = key
+        && number as i64 as f64 == number
+    {
+        key = LuaValue::Int(number as i64);
+    }
     loop {
         match table.try_next_pair(&key)? {
             Some((hidden @ LuaValue::Str(text), _)) if text.as_bytes() == HIDDEN_KEY => key = hidden,
+            // The machine would compute with an integer as Lua 5.4 does.
+            Some((LuaValue::Int(index), value)) => return Ok(Some((LuaValue::Float(index as f64), value))),
             entry => return Ok(entry),
         }
     }

@@ -7,13 +7,15 @@ use lua_vm::state::LuaState;
 use crate::readonly::{readable, writable};
 use crate::values::{
     Native, Result, any_argument, argument, argument_count, argument_error, as_number, as_table, as_text, error, field,
-    function, function_argument, give, give_all, give_number, is_nil, next_entry, optional_integer, plain_error,
-    reserve_results, set, set_field, table_argument, text_argument, to_number, to_text,
+    function, function_argument, give, give_all, give_number, integer_argument, is_nil, next_entry, optional_integer,
+    plain_error, reserve_results, set, set_field, table_argument, text_argument, to_number, to_text,
 };
 use crate::{budget, callable, compiler};
 
 pub(super) const FUNCTIONS: &[(&str, Native)] = &[
     ("collectgarbage", collect_garbage),
+    ("gcinfo", heap_kilobytes),
+    ("ipairs", indexed_pairs),
     ("load", load),
     ("loadstring", load_string),
     ("next", next),
@@ -21,6 +23,7 @@ pub(super) const FUNCTIONS: &[(&str, Native)] = &[
     ("pcall", protected_call),
     ("rawget", raw_get),
     ("rawset", raw_set),
+    ("select", select),
     ("setmetatable", set_metatable),
     ("tonumber", convert_to_number),
     ("tostring", convert_to_string),
@@ -45,6 +48,11 @@ fn collect_garbage(lua: &mut LuaState) -> Result<usize> {
         b"setpause" | b"setstepmul" => give_number(lua, 200.0),
         other => Err(argument_error(lua, 1, &format!("invalid option '{}'", String::from_utf8_lossy(other)))),
     }
+}
+
+fn heap_kilobytes(lua: &mut LuaState) -> Result<usize> {
+    let heap_bytes = lua.global().total_bytes();
+    give_number(lua, (heap_bytes / 1024) as f64)
 }
 
 fn load(lua: &mut LuaState) -> Result<usize> {
@@ -134,6 +142,27 @@ fn next(lua: &mut LuaState) -> Result<usize> {
 fn pairs(lua: &mut LuaState) -> Result<usize> {
     let results = [function(lua, next), LuaValue::Table(table_argument(lua, 1)?), LuaValue::Nil];
     give_all(lua, &results)
+}
+
+fn indexed_pairs(lua: &mut LuaState) -> Result<usize> {
+    let results = [function(lua, next_item), LuaValue::Table(table_argument(lua, 1)?), LuaValue::Float(0.0)];
+    give_all(lua, &results)
+}
+
+fn next_item(lua: &mut LuaState) -> Result<usize> {
+    let index = integer_argument(lua, 2)?.saturating_add(1);
+    let item = table_argument(lua, 1)?.get_int(index);
+    if is_nil(item) { Ok(0) } else { give_all(lua, &[LuaValue::Float(index as f64), item]) }
+}
+
+fn select(lua: &mut LuaState) -> Result<usize> {
+    let count = argument_count(lua) as i64;
+    if as_text(argument(lua, 1)).is_some_and(|text| text.as_bytes().starts_with(b"#")) {
+        return give_number(lua, (count - 1) as f64);
+    }
+    let index = integer_argument(lua, 1)?;
+    let first = if index < 0 { count + index } else { index.min(count) };
+    if first < 1 { Err(argument_error(lua, 1, "index out of range")) } else { Ok((count - first) as usize) }
 }
 
 fn raw_get(lua: &mut LuaState) -> Result<usize> {

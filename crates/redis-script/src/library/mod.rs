@@ -27,8 +27,7 @@ use crate::values::{
 };
 
 /// What is taken over from the machine's basic functions.
-const ADOPTED: [&str; 9] =
-    ["_VERSION", "assert", "error", "gcinfo", "getmetatable", "ipairs", "rawequal", "select", "type"];
+const ADOPTED: [&str; 6] = ["_VERSION", "assert", "error", "getmetatable", "rawequal", "type"];
 
 /// The global variables, which the collector keeps for as long as the machine lives.
 pub(crate) struct Globals {
