@@ -67,10 +67,27 @@ fn replacement(original: Instruction, old: &LuaProto, registers: &mut u32) -> Re
             let add = Instruction::abck(OpCode::Add, a, a, spare, 0);
             (vec![original, load_number(spare, 0), add, skipped(spare)], spare + 1)
         }
+        Some(OpCode::Mod) => (remainder(original, OpCode::IDiv, OpCode::Mul, spare), spare + 1),
+        Some(OpCode::ModK) => (remainder(original, OpCode::IDivK, OpCode::MulK, spare), spare + 1),
         _ => return Ok(None),
     };
     *registers = used.max(*registers);
     Ok(Some(code))
+}
+
+/// Lua 5.1 computes `b - floor(b / c) * c`, which rounds, where the machine takes the exact remainder.
+fn remainder(original: Instruction, divide: OpCode, multiply: OpCode, spare: u32) -> Vec<Instruction> {
+    let (a, b, c) = (original.arg_a(), original.arg_b(), original.arg_c());
+    // Unless both are numbers, this leads to the call of the metamethod that follows the original.
+    let mut to_metamethod = Instruction::sj(OpCode::Jmp, 0, 0);
+    to_metamethod.set_arg_s_j(3);
+    vec![
+        Instruction::abck(divide, spare, b, c, 0),
+        to_metamethod,
+        Instruction::abck(multiply, spare, spare, c, 0),
+        skipped(spare),
+        Instruction::abck(OpCode::Sub, a, b, spare, 0),
+    ]
 }
 
 /// Arithmetic on numbers skips the next instruction, which is meant for calling a metamethod.

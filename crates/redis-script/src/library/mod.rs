@@ -23,7 +23,8 @@ use lua_vm::state::LuaState;
 pub(crate) use self::math::random_state;
 use crate::readonly;
 use crate::values::{
-    Result, Table, argument, as_table, error, field, functions, record, set_field, to_text, until_zero,
+    Result, Table, argument, as_table, error, field, functions, give_number, record, set_field, to_number, to_text,
+    until_zero,
 };
 
 /// What is taken over from the machine's basic functions.
@@ -85,7 +86,7 @@ fn install_string_methods(lua: &mut LuaState, globals: Table) -> Result<()> {
 
 /// The machine leaves arithmetic on strings of digits to their metatable.
 fn string_arithmetic(lua: &mut LuaState) -> Result<Table> {
-    use lua_stdlib::string_lib::{arith_add, arith_div, arith_mod, arith_mul, arith_pow, arith_sub, arith_unm};
+    use lua_stdlib::string_lib::{arith_add, arith_div, arith_mul, arith_pow, arith_sub, arith_unm};
     functions(
         lua,
         &[
@@ -93,11 +94,18 @@ fn string_arithmetic(lua: &mut LuaState) -> Result<Table> {
             ("__sub", arith_sub),
             ("__mul", arith_mul),
             ("__div", arith_div),
-            ("__mod", arith_mod),
+            ("__mod", string_remainder),
             ("__pow", arith_pow),
             ("__unm", arith_unm),
         ],
     )
+}
+
+fn string_remainder(lua: &mut LuaState) -> Result<usize> {
+    match (to_number(argument(lua, 1)), to_number(argument(lua, 2))) {
+        (Some(left), Some(right)) => give_number(lua, left - (left / right).floor() * right),
+        _ => lua_stdlib::string_lib::arith_mod(lua),
+    }
 }
 
 fn refuse_unknown_global(lua: &mut LuaState) -> Result<usize> {
