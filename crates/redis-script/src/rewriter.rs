@@ -69,6 +69,8 @@ fn replacement(original: Instruction, old: &LuaProto, registers: &mut u32) -> Re
         }
         Some(OpCode::Mod) => (remainder(original, OpCode::IDiv, OpCode::Mul, spare), spare + 1),
         Some(OpCode::ModK) => (remainder(original, OpCode::IDivK, OpCode::MulK, spare), spare + 1),
+        // The machine would close a fourth value of `for ... in`, which Lua 5.1 drops.
+        Some(OpCode::TForPrep) => (vec![Instruction::abck(OpCode::LoadNil, a + 3, 0, 0, 0), original], a + 4),
         _ => return Ok(None),
     };
     *registers = used.max(*registers);
