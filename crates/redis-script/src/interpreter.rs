@@ -19,7 +19,7 @@ use crate::shebang::{self, Flags};
 use crate::values::{
     Result, argument, as_table, field, function, give_string, set_field, set_item, string, to_text, until_zero,
 };
-use crate::{budget, callable, compiler, replies};
+use crate::{budget, callable, compiler, errors, replies};
 
 /// The stack that the interpreter's thread needs for the deepest recursion that a script can reach. Without
 /// optimisation, the 200 nested calls that the machine allows take more than 8 MiB.
@@ -208,6 +208,7 @@ impl Machine {
 
 /// Makes the text of the reply from what a script has thrown, while the place of the error is still on the stack.
 fn describe_error(lua: &mut LuaState) -> Result<usize> {
+    errors::complete(lua)?;
     let mut text = match as_table(argument(lua, 1)) {
         Some(table) => {
             let message = field(lua, table, "err")?;

@@ -17,6 +17,7 @@
 //! | `rewriter` | the changes to compiled code |
 //! | `concatenation` | the check that is compiled in before each `..` |
 //! | `callable` | tables that can be called |
+//! | `errors` | the places and words that some of the machine's errors lack |
 //! | `readonly` | tables that no script can change |
 //! | `budget` | counting instructions and memory, and ending a script |
 //! | `run` | what belongs to the present run |
@@ -35,6 +36,7 @@ mod callable;
 mod compiler;
 mod concatenation;
 mod digest;
+mod errors;
 mod host;
 mod interpreter;
 mod library;

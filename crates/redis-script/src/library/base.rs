@@ -6,11 +6,12 @@ use lua_vm::state::LuaState;
 
 use crate::readonly::{readable, writable};
 use crate::values::{
-    Native, Result, any_argument, argument, argument_count, argument_error, as_number, as_table, as_text, error, field,
-    function, function_argument, give, give_all, give_number, integer_argument, is_nil, next_entry, optional_integer,
-    plain_error, reserve_results, set, set_field, table_argument, text_argument, to_number, to_text,
+    FIRST_CAPTURED, Native, Result, any_argument, argument, argument_count, argument_error, as_number, as_table,
+    as_text, closure, error, field, function, function_argument, give, give_all, give_number, integer_argument, is_nil,
+    next_entry, optional_integer, plain_error, replace_argument, reserve_results, set, set_field, table_argument,
+    text_argument, to_number, to_text,
 };
-use crate::{budget, callable, compiler};
+use crate::{budget, callable, compiler, errors};
 
 pub(super) const FUNCTIONS: &[(&str, Native)] = &[
     ("collectgarbage", collect_garbage),
@@ -103,12 +104,14 @@ fn give_failure(lua: &mut LuaState, flag: LuaValue, error: LuaError) -> Result<u
 
 /// Scripts from before Redis 7 expect a failed command to throw a string, so its table is replaced by its text.
 fn protected_call(lua: &mut LuaState) -> Result<usize> {
-    lua.push(LuaValue::Bool(true));
+    let handler = function(lua, errors::complete);
+    lua.push(handler);
     lua.insert(1)?;
     if argument_count(lua) == 1 {
         return give_failure(lua, LuaValue::Bool(false), plain_error("attempt to call a nil value"));
     }
-    let Err(error) = lua.protected_call(argument_count(lua) as i32 - 2, ALL_RESULTS, 0) else {
+    let Err(error) = lua.protected_call(argument_count(lua) as i32 - 2, ALL_RESULTS, 1) else {
+        replace_argument(lua, 1, LuaValue::Bool(true));
         return Ok(argument_count(lua));
     };
     let mut thrown = error.into_value();
@@ -122,7 +125,9 @@ fn protected_call(lua: &mut LuaState) -> Result<usize> {
 }
 
 fn handled_call(lua: &mut LuaState) -> Result<usize> {
-    function_argument(lua, 2)?;
+    let handler = function_argument(lua, 2)?;
+    let handler = closure(lua, complete_and_handle, &[handler]);
+    replace_argument(lua, 2, handler);
     api::set_top(lua, 2)?;
     lua.push(LuaValue::Bool(true));
     lua.push(argument(lua, 1));
@@ -130,6 +135,12 @@ fn handled_call(lua: &mut LuaState) -> Result<usize> {
         Ok(()) => Ok(argument_count(lua) - 2),
         Err(error) => give_failure(lua, LuaValue::Bool(false), error),
     }
+}
+
+fn complete_and_handle(lua: &mut LuaState) -> Result<usize> {
+    api::push_value(lua, FIRST_CAPTURED);
+    errors::complete(lua)?;
+    api::call_k(lua, 1, 1, 0, None).map(|()| 1)
 }
 
 fn next(lua: &mut LuaState) -> Result<usize> {

@@ -135,7 +135,11 @@ fn sort(lua: &mut LuaState) -> Result<usize> {
         let comparison = closure(lua, call_counted, &[argument(lua, 2)]);
         replace_argument(lua, 2, comparison);
     }
-    lua_stdlib::table_lib::sort(lua)
+    lua_stdlib::table_lib::sort(lua).map_err(|failure| match failure.message_bytes() {
+        // The machine names no place in this one.
+        Some(text @ b"invalid order function for sorting") => error(lua, text),
+        _ => failure,
+    })
 }
 
 fn is_less(lua: &mut LuaState) -> Result<usize> {
