@@ -7,7 +7,7 @@ use crate::budget;
 use crate::values::{
     Native, Result, argument, argument_count, argument_error, as_number, as_text, error, function_argument,
     give_number, give_string, integer_argument, optional_integer, replace_argument, reserve_results, string,
-    text_argument, truncate,
+    text_argument, to_number, truncate, until_zero,
 };
 
 pub(super) const FUNCTIONS: &[(&str, Native)] = &[
@@ -26,6 +26,9 @@ pub(super) const FUNCTIONS: &[(&str, Native)] = &[
 
 /// No number is longer when it is formatted: it has up to 309 digits before the point and 99 after it.
 const MAX_FORMATTED_NUMBER_BYTES: usize = 512;
+
+/// `%s` without a precision copies a string of this length or more. Any other ends at its first zero byte.
+const UNFORMATTED_BYTES: usize = 100;
 
 /// Turns a position that counts from the end into one that counts from 1.
 pub(super) fn from_start(position: i64, length: usize) -> usize {
@@ -94,6 +97,7 @@ fn format(lua: &mut LuaState) -> Result<usize> {
         }
         let conversion;
         (conversion, rest) = read_directive(directive).map_err(|message| error(lua, message))?;
+        adapt_argument(lua, position, conversion, directive.split_at(directive.len() - rest.len()).0)?;
         if let Some(digits) = complement(conversion, argument(lua, position)) {
             let digits = string(lua, digits)?;
             replace_argument(lua, position, digits);
@@ -110,6 +114,22 @@ fn format(lua: &mut LuaState) -> Result<usize> {
     replace_argument(lua, 1, checked);
     budget::make_room(lua, size_bytes)?;
     lua_stdlib::string_lib::str_format(lua)
+}
+
+/// Changes an argument as C would before it is formatted, where the machine would refuse or keep it.
+fn adapt_argument(lua: &mut LuaState, position: usize, conversion: u8, directive: &[u8]) -> Result<()> {
+    let value = argument(lua, position);
+    let adapted = match (conversion, as_text(value)) {
+        (b's', Some(text)) if text.len() < UNFORMATTED_BYTES || directive.contains(&b'.') => {
+            let start = text.as_bytes().split_at(text.len().min(UNFORMATTED_BYTES)).0;
+            string(lua, until_zero(start))?
+        }
+        (b'd' | b'i', _) => to_number(value).map_or(value, |number| LuaValue::Float(truncate(number) as f64)),
+        (b'o' | b'u' | b'x' | b'X', _) => to_number(value).map_or(value, LuaValue::Float),
+        _ => value,
+    };
+    replace_argument(lua, position, adapted);
+    Ok(())
 }
 
 /// In a conversion without a sign, Redis writes the two's complement of a negative number and the machine writes zero.
