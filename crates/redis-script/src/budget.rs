@@ -14,6 +14,10 @@ use crate::values::{Result, plain_error};
 /// After so many instructions the budgets are checked. It is few, because one may compare or copy megabytes.
 const INTERVAL: i32 = 64;
 
+/// One instruction may compare a string with a key in each of 2,000 tables that `__index` leads through. The interval
+/// times the length of the run's longest string is kept below this, so that the host is asked within seconds.
+const MAX_BYTES_PER_INTERVAL: usize = 32 << 20;
+
 /// Copying or scanning so many bytes counts as one instruction.
 const BYTES_PER_INSTRUCTION: usize = 64;
 
@@ -25,9 +29,24 @@ pub(crate) fn install(lua: &mut LuaState) {
     lua.install_sandbox_limits(INTERVAL, Some(u64::MAX), None);
     let hook = |lua: &mut LuaState, _: &LuaDebug| {
         // After a failure the next instruction raises the error again.
-        let _ = spend(lua, INTERVAL as usize).and_then(|()| make_room(lua, 0));
+        let _ = spend(lua, debug::get_hook_count(lua) as usize).and_then(|()| make_room(lua, 0));
     };
     debug::set_hook(lua, Some(Box::new(hook)), COUNT_HOOK, INTERVAL);
+}
+
+/// Gives a new run the full interval.
+pub(crate) fn start(lua: &mut LuaState) {
+    lua.set_base_hook_count(INTERVAL);
+    lua.reset_hook_count();
+}
+
+/// Checks the budgets more often for the rest of the run, if a string of `bytes` calls for that.
+pub(crate) fn expect_string(lua: &mut LuaState, bytes: usize) {
+    if bytes.saturating_mul(debug::get_hook_count(lua) as usize) > MAX_BYTES_PER_INTERVAL {
+        let interval = (MAX_BYTES_PER_INTERVAL / bytes).max(1) as i32;
+        lua.set_base_hook_count(interval);
+        lua.reset_hook_count();
+    }
 }
 
 /// Ends the script: from now on every instruction fails, and `pcall` catches nothing.
@@ -41,6 +60,7 @@ pub(crate) fn exhaust(lua: &mut LuaState, budget: Exhausted) -> LuaError {
 
 /// Counts work that takes about as long as `instructions` do.
 pub(crate) fn spend(lua: &mut LuaState, instructions: usize) -> Result<()> {
+    let interval = debug::get_hook_count(lua) as u64;
     let exhausted = run::with(|run| {
         run.instructions = run.instructions.saturating_add(instructions as u64);
         if run.exhausted.is_some() || run.instructions < run.next_question {
@@ -49,7 +69,7 @@ pub(crate) fn spend(lua: &mut LuaState, instructions: usize) -> Result<()> {
         if run.instructions > MAX_INSTRUCTIONS {
             return Some(Exhausted::Instructions);
         }
-        run.next_question = run.instructions + INTERVAL as u64;
+        run.next_question = run.instructions + interval;
         run.host.is_exhausted().then_some(Exhausted::Host)
     });
     exhausted.map_or(Ok(()), |budget| Err(exhaust(lua, budget)))
@@ -73,6 +93,7 @@ pub(crate) fn make_room(lua: &mut LuaState, bytes: usize) -> Result<()> {
             return Err(exhaust(lua, Exhausted::Memory));
         }
     }
+    expect_string(lua, bytes);
     spend(lua, bytes / BYTES_PER_INSTRUCTION)
 }
 

@@ -174,6 +174,7 @@ impl Machine {
 
     fn call(&mut self, code: GcRef<LuaProto>, invocation: &Invocation<'_>) -> Result<Reply> {
         let lua = &mut self.lua;
+        budget::start(lua);
         lua.gc_check_step();
         for (name, items) in [("KEYS", invocation.keys), ("ARGV", invocation.arguments)] {
             let list = lua.new_table_with_sizes(items.len() as u32, 0)?;

@@ -8,6 +8,8 @@ use lua_vm::prelude::LuaTableRefExt;
 use lua_vm::state::LuaState;
 use lua_vm::{api, debug, object};
 
+use crate::budget;
+
 pub(crate) type Result<T> = std::result::Result<T, LuaError>;
 pub(crate) type Table = GcRef<LuaTable>;
 pub(crate) type Text = GcRef<LuaString>;
@@ -182,6 +184,7 @@ pub(crate) fn until_zero(bytes: &[u8]) -> &[u8] {
 }
 
 pub(crate) fn string(lua: &mut LuaState, bytes: impl AsRef<[u8]>) -> Result<LuaValue> {
+    budget::expect_string(lua, bytes.as_ref().len());
     lua.intern_str(bytes.as_ref()).map(LuaValue::Str)
 }
 

@@ -41,6 +41,16 @@ fn the_host_ends_every_endless_script() {
 }
 
 #[test]
+fn the_host_is_asked_more_often_in_a_run_with_a_long_string() {
+    const CASES: &[(&str, &str)] = &[
+        ("local s = ('x'):rep(1e7) for i = 1, 200 do end return 1", "Host"),
+        ("local s = ('x'):rep(1e7) return 1", ":1"),
+        ("for i = 1, 200 do end return 1", ":1"),
+    ];
+    check(20, CASES);
+}
+
+#[test]
 fn work_in_the_library_counts_as_instructions() {
     check(u64::MAX, &[("local s = (' '):rep(2e6) while true do loadstring(s) end", "Instructions")]);
 }
