@@ -141,8 +141,16 @@ pub(crate) fn as_number(value: LuaValue) -> Option<f64> {
 /// A number, or the number that a string spells.
 pub(crate) fn to_number(value: LuaValue) -> Option<f64> {
     let Some(text) = as_text(value) else { return as_number(value) };
-    let text = text.as_bytes().trim_ascii();
+    let text = trim_number(text.as_bytes());
     read_number(text).filter(|(_, length)| *length == text.len()).map(|(number, _)| number)
+}
+
+/// The part of a string that must spell a number. C stops at a zero byte, and takes a vertical tab for a space.
+pub(crate) fn trim_number(text: &[u8]) -> &[u8] {
+    let is_visible = |byte: &u8| !matches!(byte, b' ' | b'\t'..=b'\r');
+    let text = until_zero(text);
+    let ends = text.iter().position(is_visible).zip(text.iter().rposition(is_visible));
+    ends.and_then(|(first, last)| text.get(first..=last)).unwrap_or_default()
 }
 
 /// Reads the longest number that `text` starts with, as C's `strtod` does, and returns it with its length.
@@ -153,21 +161,30 @@ pub(crate) fn read_number(text: &[u8]) -> Option<(f64, usize)> {
     let skip_digits =
         |at: usize, radix| at + rest(at).iter().take_while(|byte| char::from(**byte).is_digit(radix)).count();
     let start = skip_sign(0);
-    let is_hexadecimal = has(start, b"0x") && skip_digits(start + 2, 16) > start + 2;
-    let end = if let Some(word) = [&b"infinity"[..], b"inf", b"nan"].iter().find(|word| has(start, word)) {
-        start + word.len()
-    } else {
-        let (first, radix, mark) = if is_hexadecimal { (start + 2, 16, b"p") } else { (start, 10, b"e") };
-        let whole = skip_digits(first, radix);
-        let mantissa = if has(whole, b".") { skip_digits(whole + 1, radix) } else { whole };
-        let exponent = skip_sign(mantissa + 1);
-        let end = skip_digits(exponent, 10);
-        if has(mantissa, mark) && end > exponent { end } else { mantissa }
-    };
-    let text = text.get(..end)?;
-    let number =
-        if is_hexadecimal { redis_resp::parse_double(text)? } else { str::from_utf8(text).ok()?.parse().ok()? };
-    Some((number, end))
+    let sign = if has(0, b"-") { -1.0 } else { 1.0 };
+    if has(start, b"inf") {
+        return Some((f64::INFINITY.copysign(sign), start + if has(start, b"infinity") { 8 } else { 3 }));
+    }
+    if has(start, b"nan") {
+        let name = rest(start + 4).iter().take_while(|byte| byte.is_ascii_alphanumeric() || **byte == b'_').count();
+        let is_named = has(start + 3, b"(") && has(start + 4 + name, b")");
+        return Some((f64::NAN.copysign(sign), if is_named { start + 5 + name } else { start + 3 }));
+    }
+    let first_digit = start + if has(start, b"0x.") { 3 } else { 2 };
+    let is_hexadecimal = has(start, b"0x") && skip_digits(first_digit, 16) > first_digit;
+    let (first, radix, mark) = if is_hexadecimal { (start + 2, 16, b"p") } else { (start, 10, b"e") };
+    let whole = skip_digits(first, radix);
+    let mantissa = if has(whole, b".") { skip_digits(whole + 1, radix) } else { whole };
+    let exponent = skip_sign(mantissa + 1);
+    let end = skip_digits(exponent, 10);
+    let end = if has(mantissa, mark) && end > exponent { end } else { mantissa };
+    if !is_hexadecimal {
+        return Some((str::from_utf8(text.get(..end)?).ok()?.parse().ok()?, end));
+    }
+    // Commands refuse a number that is out of range, where Lua takes zero or infinity.
+    let is_tiny = has(mantissa, b"p-") || redis_resp::parse_double(text.get(..mantissa)?) == Some(0.0);
+    let limit = if is_tiny { 0.0 } else { f64::INFINITY };
+    Some((redis_resp::parse_double(text.get(..end)?).unwrap_or(sign * limit), end))
 }
 
 /// A string, or the digits of a number.

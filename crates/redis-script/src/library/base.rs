@@ -9,7 +9,7 @@ use crate::values::{
     FIRST_CAPTURED, Native, Result, any_argument, argument, argument_count, argument_error, as_number, as_table,
     as_text, closure, error, field, function, function_argument, give, give_all, give_number, integer_argument, is_nil,
     next_entry, optional_integer, plain_error, replace_argument, reserve_results, set, set_field, table_argument,
-    text_argument, to_number, to_text,
+    text_argument, to_number, to_text, trim_number,
 };
 use crate::{budget, callable, compiler, errors};
 
@@ -220,7 +220,7 @@ fn convert_to_number(lua: &mut LuaState) -> Result<usize> {
     if !(2..=36).contains(&radix) {
         return Err(argument_error(lua, 2, "base out of range"));
     }
-    let digits = text.as_bytes().trim_ascii();
+    let digits = trim_number(text.as_bytes());
     let (is_negative, digits) = match digits {
         [sign @ (b'-' | b'+'), rest @ ..] => (*sign == b'-', rest),
         _ => (false, digits),
