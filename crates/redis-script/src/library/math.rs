@@ -18,7 +18,7 @@ const FUNCTIONS: &[(&str, Native)] = &[
     ("ceil", |lua| unary(lua, f64::ceil)),
     ("cos", |lua| unary(lua, f64::cos)),
     ("cosh", |lua| unary(lua, f64::cosh)),
-    ("deg", |lua| unary(lua, f64::to_degrees)),
+    ("deg", |lua| unary(lua, |radians| radians / 1_f64.to_radians())),
     ("exp", |lua| unary(lua, f64::exp)),
     ("floor", |lua| unary(lua, f64::floor)),
     ("fmod", |lua| binary(lua, |left, right| left % right)),
