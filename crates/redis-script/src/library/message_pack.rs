@@ -6,11 +6,12 @@ use lua_vm::state::LuaState;
 use crate::budget;
 use crate::readonly::readable;
 use crate::values::{
-    Native, Result, Table, argument, argument_count, argument_error, as_number, entries, error, give_all, give_string,
-    integer_argument, optional_integer, reserve_results, set, set_item, string, text_argument, truncate,
+    Native, Result, Table, argument, argument_count, argument_error, as_number, entries, error, functions, give_all,
+    give_string, integer_argument, optional_integer, reserve_results, set, set_field, set_item, string, text_argument,
+    truncate,
 };
 
-pub(super) const FUNCTIONS: &[(&str, Native)] = &[
+const FUNCTIONS: &[(&str, Native)] = &[
     ("pack", pack),
     ("unpack", |lua| unpack(lua, 0, 0)),
     ("unpack_one", |lua| optional_integer(lua, 2, 0).and_then(|offset| unpack(lua, 1, offset))),
@@ -27,6 +28,20 @@ const MAX_PACKED_DEPTH: usize = 16;
 const MAX_UNPACKED_DEPTH: usize = 1000;
 
 const NIL: u8 = 0xc0;
+
+pub(super) fn library(lua: &mut LuaState) -> Result<Table> {
+    let library = functions(lua, FUNCTIONS)?;
+    for (name, text) in [
+        ("_NAME", "cmsgpack"),
+        ("_VERSION", "lua-cmsgpack 0.4.0"),
+        ("_COPYRIGHT", "Copyright (C) 2012, Salvatore Sanfilippo"),
+        ("_DESCRIPTION", "MessagePack C implementation for Lua"),
+    ] {
+        let text = string(lua, text)?;
+        set_field(lua, library, name, text)?;
+    }
+    Ok(library)
+}
 
 fn pack(lua: &mut LuaState) -> Result<usize> {
     if argument_count(lua) == 0 {

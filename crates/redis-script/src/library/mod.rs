@@ -51,7 +51,7 @@ pub(crate) fn install(lua: &mut LuaState) -> Result<Globals> {
         (&["table"], functions(lua, tables::FUNCTIONS)?),
         (&["math"], math::library(lua)?),
         (&["cjson"], json::library(lua)?),
-        (&["cmsgpack"], functions(lua, message_pack::FUNCTIONS)?),
+        (&["cmsgpack"], message_pack::library(lua)?),
         (&["bit"], functions(lua, bit::FUNCTIONS)?),
         (&["struct"], functions(lua, structs::FUNCTIONS)?),
     ];
