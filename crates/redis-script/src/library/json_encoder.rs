@@ -3,6 +3,7 @@
 use lua_types::{LuaError, LuaValue};
 use lua_vm::state::LuaState;
 
+use super::formatter::significant_digits;
 use crate::budget;
 use crate::readonly::readable;
 use crate::run::{self, JsonSettings};
@@ -118,23 +119,5 @@ impl Encoder<'_> {
             self.write(value, depth)?;
         }
         self.put("}")
-    }
-}
-
-/// Writes a finite number as C's `%g` does.
-fn significant_digits(number: f64, digits: usize) -> String {
-    fn trim(text: &str) -> &str {
-        if text.contains('.') { text.trim_end_matches('0').trim_end_matches('.') } else { text }
-    }
-    if number.fract() == 0.0 && number != 0.0 && number.abs() < 10_f64.powi(digits as i32) {
-        return (number as i64).to_string();
-    }
-    let scientific = format!("{number:.*e}", digits - 1);
-    let (mantissa, exponent) = scientific.split_once('e').unwrap_or_default();
-    let exponent: i32 = exponent.parse().unwrap_or_default();
-    if (-4..digits as i32).contains(&exponent) {
-        trim(&format!("{number:.*}", (digits as i32 - 1 - exponent) as usize)).to_owned()
-    } else {
-        format!("{}e{exponent:+03}", trim(mantissa))
     }
 }

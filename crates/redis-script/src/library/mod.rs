@@ -5,6 +5,7 @@
 
 mod base;
 mod bit;
+mod formatter;
 mod json;
 mod json_decoder;
 mod json_encoder;
