@@ -190,6 +190,8 @@ pub(crate) fn read_number(text: &[u8]) -> Option<(f64, usize)> {
 /// A string, or the digits of a number.
 pub(crate) fn to_text(lua: &mut LuaState, value: LuaValue) -> Result<Option<Text>> {
     match as_number(value) {
+        // The machine leaves out the sign, which `0/0` has on x86.
+        Some(number) if number.is_nan() && number.is_sign_negative() => lua.intern_str(b"-nan").map(Some),
         Some(number) => object::num_to_string(lua, &LuaValue::Float(number)).map(Some),
         None => Ok(as_text(value)),
     }

@@ -74,6 +74,7 @@ fn command(lua: &mut LuaState) -> Result<Vec<Bytes>> {
         let value = argument(lua, position);
         command.push(match (as_text(value), as_number(value)) {
             (Some(text), _) => Bytes::copy_from_slice(text.as_bytes()),
+            (_, Some(number)) if number.is_nan() && number.is_sign_negative() => "-nan".into(),
             // Adding zero removes the sign of a negative zero.
             (_, Some(number)) => format_double(number + 0.0).into(),
             _ => return throw(lua, "ERR Lua redis lib command arguments must be strings or integers"),
