@@ -2,19 +2,22 @@
 
 use lua_types::{LuaError, LuaTable, LuaValue};
 use lua_vm::api;
+use lua_vm::debug::{self, LuaDebug};
 use lua_vm::state::LuaState;
 
 use crate::readonly::{readable, writable};
 use crate::values::{
     FIRST_CAPTURED, Native, Result, any_argument, argument, argument_count, argument_error, as_number, as_table,
     as_text, closure, error, field, function, function_argument, give, give_all, give_number, integer_argument, is_nil,
-    next_entry, optional_integer, plain_error, replace_argument, reserve_results, set, set_field, table_argument,
-    text_argument, to_number, to_text, trim_number,
+    is_true, next_entry, optional_integer, plain_error, replace_argument, reserve_results, set, set_field, string,
+    table_argument, text_argument, to_number, to_text, trim_number, until_zero,
 };
 use crate::{budget, callable, compiler, errors};
 
 pub(super) const FUNCTIONS: &[(&str, Native)] = &[
+    ("assert", assert),
     ("collectgarbage", collect_garbage),
+    ("error", throw),
     ("gcinfo", heap_kilobytes),
     ("ipairs", indexed_pairs),
     ("load", load),
@@ -34,6 +37,27 @@ pub(super) const FUNCTIONS: &[(&str, Native)] = &[
 
 /// Asks a call for all its results.
 const ALL_RESULTS: i32 = -1;
+
+fn assert(lua: &mut LuaState) -> Result<usize> {
+    if is_true(any_argument(lua, 1)?) {
+        return Ok(argument_count(lua));
+    }
+    let message = if is_nil(argument(lua, 2)) { None } else { Some(text_argument(lua, 2)?) };
+    Err(error(lua, message.as_ref().map_or(&b"assertion failed!"[..], |message| until_zero(message.as_bytes()))))
+}
+
+/// The second argument says how many calls back the place is that a text starts with.
+fn throw(lua: &mut LuaState) -> Result<usize> {
+    let (thrown, level) = (argument(lua, 1), optional_integer(lua, 2, 1)? as i32);
+    let Some(text) = to_text(lua, thrown)?.filter(|_| level > 0) else { return Err(LuaError::from_value(thrown)) };
+    let (mut place, mut message) = (LuaDebug::default(), Vec::new());
+    if debug::get_stack(lua, level, &mut place) && debug::get_info(lua, b"Sl", &mut place) && place.currentline > 0 {
+        message.extend_from_slice(until_zero(&place.short_src));
+        message.extend_from_slice(format!(":{}: ", place.currentline).as_bytes());
+    }
+    message.extend_from_slice(text.as_bytes());
+    Err(LuaError::from_value(string(lua, message)?))
+}
 
 /// The collector's settings outlive a script, so attempts to change them do nothing.
 fn collect_garbage(lua: &mut LuaState) -> Result<usize> {
@@ -108,7 +132,8 @@ fn protected_call(lua: &mut LuaState) -> Result<usize> {
     lua.push(handler);
     lua.insert(1)?;
     if argument_count(lua) == 1 {
-        return give_failure(lua, LuaValue::Bool(false), plain_error("attempt to call a nil value"));
+        // Without an argument, Redis calls the `true` that it has prepared as the first result.
+        return give_failure(lua, LuaValue::Bool(false), plain_error("attempt to call a boolean value"));
     }
     let Err(error) = lua.protected_call(argument_count(lua) as i32 - 2, ALL_RESULTS, 1) else {
         replace_argument(lua, 1, LuaValue::Bool(true));
@@ -125,7 +150,9 @@ fn protected_call(lua: &mut LuaState) -> Result<usize> {
 }
 
 fn handled_call(lua: &mut LuaState) -> Result<usize> {
-    let handler = function_argument(lua, 2)?;
+    let handler = any_argument(lua, 2)?;
+    // Anything but a function, even a callable table, fails once there is an error to handle.
+    let handler = if matches!(handler, LuaValue::Function(_)) { handler } else { LuaValue::Nil };
     let handler = closure(lua, complete_and_handle, &[handler]);
     replace_argument(lua, 2, handler);
     api::set_top(lua, 2)?;
