@@ -17,7 +17,8 @@ use crate::library::{self, Globals};
 use crate::run::{self, Run};
 use crate::shebang::{self, Flags};
 use crate::values::{
-    Result, argument, as_table, field, function, give_string, set_field, set_item, string, to_text, until_zero,
+    NULL_TEXT, Result, argument, as_table, field, function, give_string, set_field, set_item, string, to_text,
+    until_zero,
 };
 use crate::{budget, callable, compiler, errors, replies};
 
@@ -215,6 +216,7 @@ fn describe_error(lua: &mut LuaState) -> Result<usize> {
             let message = field(lua, table, "err")?;
             to_text(lua, message)?.map_or(b"ERR unknown error".to_vec(), |text| text.as_bytes().to_vec())
         }
+        None if matches!(argument(lua, 1), LuaValue::LightUserData(_)) => format!("ERR {NULL_TEXT}").into_bytes(),
         None => [b"ERR ".to_vec(), lua.to_display_string(1)?].concat(),
     };
     text.truncate(until_zero(&text).len());

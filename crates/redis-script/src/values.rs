@@ -26,6 +26,9 @@ pub(crate) const FIRST_CAPTURED: i32 = -1_001_001;
 /// The text of a key that is left out when a table is traversed.
 pub(crate) const HIDDEN_KEY: &[u8] = b"\0the metamethod __call";
 
+/// How Redis writes `cjson.null`, which is the only light userdata that a script can have.
+pub(crate) const NULL_TEXT: &str = "userdata: (nil)";
+
 /// An error that starts with the place of the call.
 pub(crate) fn error(lua: &LuaState, message: impl AsRef<[u8]>) -> LuaError {
     debug::c_api_runtime(lua, message.as_ref().to_vec())

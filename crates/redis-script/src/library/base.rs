@@ -7,10 +7,10 @@ use lua_vm::state::LuaState;
 
 use crate::readonly::{readable, writable};
 use crate::values::{
-    FIRST_CAPTURED, Native, Result, any_argument, argument, argument_count, argument_error, as_number, as_table,
-    as_text, closure, error, field, function, function_argument, give, give_all, give_number, integer_argument, is_nil,
-    is_true, next_entry, optional_integer, plain_error, replace_argument, reserve_results, set, set_field, string,
-    table_argument, text_argument, to_number, to_text, trim_number, until_zero,
+    FIRST_CAPTURED, NULL_TEXT, Native, Result, any_argument, argument, argument_count, argument_error, as_number,
+    as_table, as_text, closure, error, field, function, function_argument, give, give_all, give_number, give_string,
+    integer_argument, is_nil, is_true, next_entry, optional_integer, plain_error, replace_argument, reserve_results,
+    set, set_field, string, table_argument, text_argument, to_number, to_text, trim_number, until_zero,
 };
 use crate::{budget, callable, compiler, errors};
 
@@ -264,6 +264,7 @@ fn convert_to_string(lua: &mut LuaState) -> Result<usize> {
     let value = any_argument(lua, 1)?;
     match to_text(lua, value)? {
         Some(text) => give(lua, LuaValue::Str(text)),
+        None if matches!(value, LuaValue::LightUserData(_)) => give_string(lua, NULL_TEXT),
         None => lua.to_display_string(1).map(|_| 1),
     }
 }
