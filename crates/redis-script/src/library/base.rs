@@ -22,7 +22,6 @@ pub(super) const FUNCTIONS: &[(&str, Native)] = &[
     ("ipairs", indexed_pairs),
     ("load", load),
     ("loadstring", load_string),
-    ("next", next),
     ("pairs", pairs),
     ("pcall", protected_call),
     ("rawget", raw_get),
@@ -170,7 +169,7 @@ fn complete_and_handle(lua: &mut LuaState) -> Result<usize> {
     api::call_k(lua, 1, 1, 0, None).map(|()| 1)
 }
 
-fn next(lua: &mut LuaState) -> Result<usize> {
+pub(super) fn next(lua: &mut LuaState) -> Result<usize> {
     match next_entry(readable(table_argument(lua, 1)?), argument(lua, 2))? {
         Some((key, value)) => give_all(lua, &[key, value]),
         None => give(lua, LuaValue::Nil),

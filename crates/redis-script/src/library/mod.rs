@@ -24,8 +24,8 @@ use lua_vm::state::LuaState;
 pub(crate) use self::math::random_state;
 use crate::readonly;
 use crate::values::{
-    Result, Table, argument, as_table, error, field, functions, give_number, record, set_field, to_number, to_text,
-    until_zero,
+    Result, Table, argument, as_table, closure, error, field, functions, give_number, record, set_field, to_number,
+    to_text, until_zero,
 };
 
 /// What is taken over from the machine's basic functions.
@@ -42,6 +42,9 @@ pub(crate) fn install(lua: &mut LuaState) -> Result<Globals> {
     lua_stdlib::base::open(lua)?;
     let original = as_table(lua.pop()).ok_or(LuaError::Error)?;
     let content = functions(lua, base::FUNCTIONS)?;
+    // As a closure, it differs from the function that `pairs` returns, as it does in Lua 5.1.
+    let next = closure(lua, base::next, &[]);
+    set_field(lua, content, "next", next)?;
     for name in ADOPTED {
         let value = field(lua, original, name)?;
         set_field(lua, content, name, value)?;
