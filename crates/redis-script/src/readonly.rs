@@ -25,11 +25,15 @@ pub(crate) fn view_with(lua: &mut LuaState, content: Table, shown_metatable: Lua
 }
 
 pub(crate) fn view(lua: &mut LuaState, content: Table) -> Result<LuaValue> {
-    view_with(lua, content, LuaValue::Bool(false))
+    view_with(lua, content, LuaValue::Nil)
 }
 
 fn content(table: Table) -> Option<Table> {
     as_table(LuaTable::get(&*table.metatable()?, &CONTENT))
+}
+
+pub(crate) fn is_view(table: Table) -> bool {
+    content(table).is_some()
 }
 
 /// The table that has the entries of `table`. It must not be given to the script.
@@ -39,5 +43,5 @@ pub(crate) fn readable(table: Table) -> Table {
 
 /// Fails for a view.
 pub(crate) fn writable(table: Table) -> Result<Table> {
-    if content(table).is_some() { Err(plain_error(REFUSAL)) } else { Ok(table) }
+    if is_view(table) { Err(plain_error(REFUSAL)) } else { Ok(table) }
 }

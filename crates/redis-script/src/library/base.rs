@@ -5,7 +5,7 @@ use lua_vm::api;
 use lua_vm::debug::{self, LuaDebug};
 use lua_vm::state::LuaState;
 
-use crate::readonly::{readable, writable};
+use crate::readonly::{is_view, readable, writable};
 use crate::values::{
     FIRST_CAPTURED, NULL_TEXT, Native, Result, any_argument, argument, argument_count, argument_error, as_number,
     as_table, as_text, closure, error, field, function, function_argument, give, give_all, give_number, give_string,
@@ -19,6 +19,7 @@ pub(super) const FUNCTIONS: &[(&str, Native)] = &[
     ("collectgarbage", collect_garbage),
     ("error", throw),
     ("gcinfo", heap_kilobytes),
+    ("getmetatable", get_metatable),
     ("ipairs", indexed_pairs),
     ("load", load),
     ("loadstring", load_string),
@@ -211,6 +212,16 @@ fn raw_set(lua: &mut LuaState) -> Result<usize> {
     let (table, key, value) = (table_argument(lua, 1)?, any_argument(lua, 2)?, any_argument(lua, 3)?);
     set(lua, writable(table)?, key, value)?;
     give(lua, LuaValue::Table(table))
+}
+
+fn get_metatable(lua: &mut LuaState) -> Result<usize> {
+    let value = any_argument(lua, 1)?;
+    let metatable = if api::get_metatable(lua, 1) { as_table(lua.pop()) } else { None };
+    let Some(metatable) = metatable else { return give(lua, LuaValue::Nil) };
+    let shown = field(lua, metatable, "__metatable")?;
+    // The metatable of a view stays hidden even if there is none to show in its place.
+    let is_hidden = !is_nil(shown) || as_table(value).is_some_and(is_view);
+    give(lua, if is_hidden { shown } else { LuaValue::Table(metatable) })
 }
 
 fn set_metatable(lua: &mut LuaState) -> Result<usize> {

@@ -29,7 +29,7 @@ use crate::values::{
 };
 
 /// What is taken over from the machine's basic functions.
-const ADOPTED: [&str; 4] = ["_VERSION", "getmetatable", "rawequal", "type"];
+const ADOPTED: [&str; 3] = ["_VERSION", "rawequal", "type"];
 
 /// The global variables, which the collector keeps for as long as the machine lives.
 pub(crate) struct Globals {
