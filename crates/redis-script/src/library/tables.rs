@@ -1,15 +1,15 @@
 //! The table `table`. A few keys can give a table a length of billions, so every loop counts its steps.
 
-use lua_types::{LuaClosure, LuaValue};
+use lua_types::LuaValue;
 use lua_vm::api;
 use lua_vm::state::LuaState;
 
 use crate::budget;
 use crate::readonly::{readable, writable};
 use crate::values::{
-    FIRST_CAPTURED, Native, Result, argument, argument_count, as_number, closure, entries, error, function,
-    function_argument, give, give_number, give_string, integer_argument, is_nil, next_entry, optional_integer,
-    replace_argument, set_item, table_argument, text_argument, to_text, type_name,
+    Native, Result, Table, argument, argument_count, as_number, entries, error, function_argument, give, give_number,
+    give_string, integer_argument, is_nil, is_true, next_entry, optional_integer, replace_argument, set_item,
+    table_argument, text_argument, to_text, type_name,
 };
 
 pub(super) const FUNCTIONS: &[(&str, Native)] = &[
@@ -23,6 +23,8 @@ pub(super) const FUNCTIONS: &[(&str, Native)] = &[
     ("setn", |lua| Err(error(lua, "'setn' is obsolete"))),
     ("sort", sort),
 ];
+
+const INVALID_ORDER: &str = "invalid order function for sorting";
 
 fn concatenate(lua: &mut LuaState) -> Result<usize> {
     let separator = if is_nil(argument(lua, 2)) { None } else { Some(text_argument(lua, 2)?) };
@@ -123,34 +125,90 @@ fn greatest_index(lua: &mut LuaState) -> Result<usize> {
     give_number(lua, entries(table).filter_map(|(key, _)| as_number(key)).fold(0.0, f64::max))
 }
 
-/// The machine sorts, with a comparison that is counted. The hook already counts one that is written in Lua.
+/// The quicksort of Lua 5.1, step by step, because the order of equal items and the errors depend on its steps.
 fn sort(lua: &mut LuaState) -> Result<usize> {
-    table_argument(lua, 1)?;
-    api::set_top(lua, 2)?;
-    if is_nil(argument(lua, 2)) {
-        lua.pop();
-        let comparison = function(lua, is_less);
-        lua.push(comparison);
-    } else if !matches!(function_argument(lua, 2)?, LuaValue::Function(LuaClosure::Lua(_))) {
-        let comparison = closure(lua, call_counted, &[argument(lua, 2)]);
-        replace_argument(lua, 2, comparison);
+    let table = table_argument(lua, 1)?;
+    if !is_nil(argument(lua, 2)) {
+        function_argument(lua, 2)?;
     }
-    lua_stdlib::table_lib::sort(lua).map_err(|failure| match failure.message_bytes() {
-        // The machine names no place in this one.
-        Some(text @ b"invalid order function for sorting") => error(lua, text),
-        _ => failure,
-    })
+    // The third place keeps the pivot from the collector.
+    api::set_top(lua, 3)?;
+    sort_range(lua, table, 1, table.getn() as i64).map(|()| 0)
 }
 
-fn is_less(lua: &mut LuaState) -> Result<usize> {
-    budget::spend(lua, 1)?;
-    let is_less = lua.less_than(&argument(lua, 1), &argument(lua, 2))?;
-    give(lua, LuaValue::Bool(is_less))
+fn sort_range(lua: &mut LuaState, table: Table, mut low: i64, mut high: i64) -> Result<()> {
+    while low < high {
+        order(lua, table, low, high)?;
+        let middle = low.midpoint(high);
+        if high - low > 1 && !order(lua, table, low, middle)? {
+            order(lua, table, middle, high)?;
+        }
+        if high - low <= 2 {
+            break;
+        }
+        let pivot = partition(lua, table, low, high)?;
+        // Only the smaller part is sorted by recursion, which bounds the depth.
+        if pivot - low < high - pivot {
+            sort_range(lua, table, low, pivot - 1)?;
+            low = pivot + 1;
+        } else {
+            sort_range(lua, table, pivot + 1, high)?;
+            high = pivot - 1;
+        }
+    }
+    Ok(())
 }
 
-fn call_counted(lua: &mut LuaState) -> Result<usize> {
+/// Returns where the middle item ends up. An invalid comparison sees an item beyond the range before it is refused.
+fn partition(lua: &mut LuaState, table: Table, low: i64, high: i64) -> Result<i64> {
+    let pivot = table.get_int(low.midpoint(high));
+    replace_argument(lua, 3, pivot);
+    swap(lua, table, low.midpoint(high), high - 1)?;
+    let (mut left, mut right) = (low, high - 1);
+    loop {
+        left += 1;
+        while is_less(lua, table.get_int(left), pivot)? {
+            if left > high {
+                return Err(error(lua, INVALID_ORDER));
+            }
+            left += 1;
+        }
+        right -= 1;
+        while is_less(lua, pivot, table.get_int(right))? {
+            if right < low {
+                return Err(error(lua, INVALID_ORDER));
+            }
+            right -= 1;
+        }
+        if right < left {
+            return swap(lua, table, high - 1, left).map(|()| left);
+        }
+        swap(lua, table, left, right)?;
+    }
+}
+
+/// Puts two items in order, and returns whether they had to be swapped.
+fn order(lua: &mut LuaState, table: Table, first: i64, second: i64) -> Result<bool> {
+    let is_reversed = is_less(lua, table.get_int(second), table.get_int(first))?;
+    if is_reversed {
+        swap(lua, table, first, second)?;
+    }
+    Ok(is_reversed)
+}
+
+fn swap(lua: &mut LuaState, table: Table, first: i64, second: i64) -> Result<()> {
+    let item = table.get_int(first);
+    set_item(lua, table, first, table.get_int(second))?;
+    set_item(lua, table, second, item)
+}
+
+/// Compares with the second argument of `sort`, if there is one.
+fn is_less(lua: &mut LuaState, left: LuaValue, right: LuaValue) -> Result<bool> {
     budget::spend(lua, 1)?;
-    api::push_value(lua, FIRST_CAPTURED);
-    lua.insert(1)?;
-    api::call_k(lua, 2, 1, 0, None).map(|()| 1)
+    if is_nil(argument(lua, 2)) {
+        return lua.less_than(&left, &right);
+    }
+    [argument(lua, 2), left, right].into_iter().for_each(|value| lua.push(value));
+    api::call_k(lua, 2, 1, 0, None)?;
+    Ok(is_true(lua.pop()))
 }
