@@ -1,6 +1,7 @@
 //! The optional first line of a script, such as `#!lua flags=no-writes`.
 
-use bytes::Bytes;
+use bytes::{Bytes, BytesMut};
+use redis_resp::{Limits, RequestDecoder};
 
 /// What a script declares about itself. The flags that concern only replicas and clusters are accepted and ignored.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -21,7 +22,8 @@ pub(crate) fn split(source: &[u8]) -> Result<(Flags, &[u8]), Bytes> {
     let refuse = |text: &str, word: &[u8]| Err([b"ERR ", text.as_bytes(), word].concat().into());
     let Some(end) = memchr::memchr(b'\n', source) else { return refuse("Invalid script shebang", b"") };
     let (line, code) = source.split_at(end);
-    let mut words = line.split(u8::is_ascii_whitespace).filter(|word| !word.is_empty());
+    let Some(words) = split_words(line) else { return refuse("Invalid engine in script shebang", b"") };
+    let mut words = words.iter().map(|word| &word[..]);
     if let Some(engine) = words.next().filter(|engine| engine != b"#!lua") {
         return refuse("Unexpected engine in script shebang: ", engine);
     }
@@ -38,4 +40,13 @@ pub(crate) fn split(source: &[u8]) -> Result<(Flags, &[u8]), Bytes> {
         }
     }
     Ok((flags, code))
+}
+
+/// Redis splits the line as it does an inline request, so words may be quoted.
+fn split_words(line: &[u8]) -> Option<Vec<Bytes>> {
+    let limits =
+        Limits { arguments: line.len(), argument_bytes: line.len(), request_bytes: line.len(), is_authenticated: true };
+    let mut request = BytesMut::from(line);
+    request.extend_from_slice(b"\n");
+    RequestDecoder::default().decode(&mut request, &limits).ok()?
 }
