@@ -314,8 +314,8 @@ fn bitfield(db: &mut Db, args: &mut Args<'_>, may_write: bool) -> Result {
     if has_changed {
         store(db, key, &string)?;
     } else if has_grown {
-        // All writes have failed. The string has grown all the same, but Redis publishes no event.
-        db.change_string(key, &string)?;
+        // All writes have failed. The string has grown all the same, but Redis does not count that as a change.
+        db.unwatched(|db| db.change_string(key, &string))?;
     }
     Ok(reply)
 }

@@ -194,12 +194,11 @@ impl Db {
         }
     }
 
-    /// Changes elements of a collection that exists, without failing a `WATCH` or waking a client. The user still needs the right
-    /// to write. `change` must not notify.
+    /// Changes a key without failing a `WATCH` or waking a client. The user still needs the right to write.
     pub(crate) fn unwatched<T>(&mut self, change: impl FnOnce(&mut Self) -> T) -> T {
         let effects = self.effects.len();
         let result = change(self);
-        self.effects.truncate(effects);
+        self.effects.extract_if(effects.., |effect| matches!(effect, Effect::Changed(_))).for_each(drop);
         result
     }
 

@@ -92,11 +92,9 @@ fn a_watched_key_that_expires_fails_the_transaction_before_it_is_deleted() {
 }
 
 #[test]
-fn a_bitfield_whose_writes_fail_changes_a_watched_key_only_by_extending_it() {
-    for (offset, expected) in [(0, "*0"), (100, "*-1")] {
-        let requests = format!("SET a 1; WATCH a; BITFIELD a OVERFLOW FAIL SET u2 {offset} 9; MULTI; EXEC");
-        assert_eq!(Bench::default().run(&requests), format!("+OK +OK *1 $-1 +OK {expected}"));
-    }
+fn a_bitfield_whose_writes_fail_extends_a_watched_key_without_changing_it() {
+    let requests = "SET a 1; WATCH a; BITFIELD a OVERFLOW FAIL SET u2 100 9; MULTI; STRLEN a; EXEC";
+    assert_eq!(Bench::default().run(requests), "+OK +OK *1 $-1 +OK +QUEUED *1 :13");
 }
 
 #[test]
