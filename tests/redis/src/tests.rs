@@ -95,6 +95,7 @@ const SESSIONS: &[&str] = &[
     "CONFIG SET notify-keyspace-events KEAn\r\nCONFIG GET notify-keyspace-events\r\n",
     "CONFIG SET stream-node-max-entries 7 notify-keyspace-events Q\r\nCONFIG GET stream-node-max-entries\r\n",
     "WATCH bits\r\nBITFIELD bits OVERFLOW FAIL SET u1 0 2\r\nBITFIELD bits OVERFLOW FAIL SET u1 9 2\r\nMULTI\r\nGET bits\r\nEXEC\r\n",
+    "CONFIG SET proto-max-bulk-len 16mb\r\n",
     "WAITAOF 2 0 0\r\nWAITAOF 0 -1 0\r\n",
     "BLPOP nothing 0\r\nPING\r\n",
 ];
@@ -107,6 +108,24 @@ fn pipelines_and_broken_requests_are_treated_as_in_redis() {
         let mut twins = Twins::new(&mut ours, &mut theirs).unwrap();
         for piece in session.split('|') {
             twins.compare(format!("{piece:?}"), &Event::Send(0, piece.into()), |_, _| {}).unwrap();
+        }
+    }
+}
+
+#[test]
+fn the_sizes_of_encodings_take_the_values_that_they_take_in_redis() {
+    const VALUES: &str = "7|0|-1|-2|4kb|4K|1Gb|3m|2b|kb||007|+1|1.5|4kib|-4kb|2147483648|-2147483649|9223372036854775807|\
+        9223372036854775808|99999999999999999999|17179869184gb";
+    let Some(mut theirs) = redis() else { return };
+    let mut ours = Ours::default();
+    ours.reset().unwrap();
+    let settings = ask(&mut ours, "config get *-max-*list* *intset* *-depth stream-*").strings();
+    let mut twins = Twins::new(&mut ours, &mut theirs).unwrap();
+    for name in settings.iter().step_by(2).map(|name| str::from_utf8(name).unwrap()) {
+        for value in VALUES.split('|') {
+            let requests =
+                format!("CONFIG SET {name} '{value}'\r\nCONFIG GET {}\r\n", name.replace("ziplist", "listpack"));
+            twins.compare(requests.clone(), &Event::Send(0, requests.into()), |_, _| {}).unwrap();
         }
     }
 }

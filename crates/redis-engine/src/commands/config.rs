@@ -21,24 +21,72 @@ pub(super) const COMMANDS: &[Command] = &[
 
 /// The settings that choose between Redis' encodings, with their defaults. A program that tunes them may do so, but here only
 /// `stream-node-max-entries` has an effect: it is the step of approximate trims.
-const TUNINGS: [(&str, i64); 16] = [
-    ("hash-max-listpack-entries", 512),
-    ("hash-max-listpack-value", 64),
-    ("hash-max-ziplist-entries", 512),
-    ("hash-max-ziplist-value", 64),
-    ("list-compress-depth", 0),
-    ("list-max-listpack-size", -2),
-    ("list-max-ziplist-size", -2),
-    ("set-max-intset-entries", 512),
-    ("set-max-listpack-entries", 128),
-    ("set-max-listpack-value", 64),
-    ("stream-node-max-bytes", 4_096),
-    ("stream-node-max-entries", 100),
-    ("zset-max-listpack-entries", 128),
-    ("zset-max-listpack-value", 64),
-    ("zset-max-ziplist-entries", 128),
-    ("zset-max-ziplist-value", 64),
+const TUNINGS: [(&str, i64, Form); 16] = [
+    ("hash-max-listpack-entries", 512, Form::Count),
+    ("hash-max-listpack-value", 64, Form::Size),
+    ("hash-max-ziplist-entries", 512, Form::Count),
+    ("hash-max-ziplist-value", 64, Form::Size),
+    ("list-compress-depth", 0, Form::Depth),
+    ("list-max-listpack-size", -2, Form::Signed),
+    ("list-max-ziplist-size", -2, Form::Signed),
+    ("set-max-intset-entries", 512, Form::Count),
+    ("set-max-listpack-entries", 128, Form::Count),
+    ("set-max-listpack-value", 64, Form::Count),
+    ("stream-node-max-bytes", 4_096, Form::Size),
+    ("stream-node-max-entries", 100, Form::Count),
+    ("zset-max-listpack-entries", 128, Form::Count),
+    ("zset-max-listpack-value", 64, Form::Size),
+    ("zset-max-ziplist-entries", 128, Form::Count),
+    ("zset-max-ziplist-value", 64, Form::Size),
 ];
+
+/// The values that a tuning takes.
+#[derive(Clone, Copy)]
+enum Form {
+    Count,
+    /// A number of bytes, which may have a unit.
+    Size,
+    /// A count of 32 bits.
+    Depth,
+    /// An integer of 32 bits.
+    Signed,
+}
+
+impl Form {
+    /// The error is the reason that Redis gives.
+    fn parse(self, text: &[u8]) -> std::result::Result<i64, String> {
+        let number = match self {
+            Self::Size => parse_size(text).map(i128::from).ok_or("argument must be a memory value")?,
+            Self::Count | Self::Depth | Self::Signed => {
+                parse_integer(text).map(i128::from).ok_or("argument couldn't be parsed into an integer")?
+            }
+        };
+        let (least, most) = match self {
+            Self::Count | Self::Size => (0, i64::MAX),
+            Self::Depth => (0, i32::MAX.into()),
+            Self::Signed => (i32::MIN.into(), i32::MAX.into()),
+        };
+        let within = i64::try_from(number).ok().filter(|number| (least..=most).contains(number));
+        within.ok_or_else(|| format!("argument must be between {least} and {most} inclusive"))
+    }
+}
+
+/// Reads a size such as `4kb`. As in Redis, no digits mean zero, too many saturate, and the product with the unit wraps.
+fn parse_size(text: &[u8]) -> Option<u64> {
+    let (digits, unit) = text.split_at(text.iter().take_while(|byte| byte.is_ascii_digit()).count());
+    let unit_bytes = match &*unit.to_ascii_lowercase() {
+        b"" | b"b" => 1,
+        b"k" => 1_000,
+        b"kb" => 1 << 10,
+        b"m" => 1_000_000,
+        b"mb" => 1 << 20,
+        b"g" => 1_000_000_000,
+        b"gb" => 1 << 30,
+        _ => return None,
+    };
+    let append = |number: u64, digit: &u8| number.saturating_mul(10).saturating_add(u64::from(digit - b'0'));
+    Some(digits.iter().fold(0, append).wrapping_mul(unit_bytes))
+}
 
 fn settings(server: &Server) -> impl Iterator<Item = (&'static str, String)> {
     let own = [
@@ -55,7 +103,7 @@ fn settings(server: &Server) -> impl Iterator<Item = (&'static str, String)> {
         ("timeout", "0".to_owned()),
     ];
     own.into_iter()
-        .chain(TUNINGS.map(|(name, default)| (name, server.tunings.get(name).unwrap_or(&default).to_string())))
+        .chain(TUNINGS.map(|(name, default, _)| (name, server.tunings.get(name).unwrap_or(&default).to_string())))
 }
 
 fn get(server: &mut Server, args: &mut Args<'_>) -> Result {
@@ -93,14 +141,21 @@ fn failure(name: &str, reason: &str) -> Error {
 
 fn set_one(server: &mut Server, known: &'static str, present: &str, value: &Bytes) -> Result<()> {
     let failed = |reason| failure(known, reason);
+    let is_present_size = || {
+        matches!(known, "maxmemory" | "proto-max-bulk-len")
+            && parse_size(value).is_some_and(|size| size.to_string() == present)
+    };
     if known == NOTIFICATIONS {
         let classes =
             Classes::parse(value).ok_or_else(|| failed("Invalid event class character. Use 'Ag$lshzxeKEtmdn'."))?;
         server.db.set_classes(classes);
-    } else if TUNINGS.iter().any(|(tuning, _)| *tuning == known) {
-        let number = parse_integer(value).ok_or_else(|| failed("argument couldn't be parsed into an integer"))?;
-        server.tunings.insert(known, number);
-    } else if !value.eq_ignore_ascii_case(present.as_bytes()) {
+    } else if let Some((.., form)) = TUNINGS.iter().find(|(tuning, ..)| *tuning == known) {
+        let number = form.parse(value).map_err(|reason| failure(known, &reason))?;
+        // The names with `ziplist` are older ones for the same settings.
+        let is_same = |name: &&str| name.replace("ziplist", "listpack") == known.replace("ziplist", "listpack");
+        let names = TUNINGS.into_iter().map(|(name, ..)| name).filter(is_same);
+        server.tunings.extend(names.map(|name| (name, number)));
+    } else if !value.eq_ignore_ascii_case(present.as_bytes()) && !is_present_size() {
         return Err(failed(if known == "maxmemory" {
             "start raftd with --redis-quota"
         } else {
