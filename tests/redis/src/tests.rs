@@ -96,6 +96,7 @@ const SESSIONS: &[&str] = &[
     "CONFIG SET stream-node-max-entries 7 notify-keyspace-events Q\r\nCONFIG GET stream-node-max-entries\r\n",
     "WATCH bits\r\nBITFIELD bits OVERFLOW FAIL SET u1 0 2\r\nBITFIELD bits OVERFLOW FAIL SET u1 9 2\r\nMULTI\r\nGET bits\r\nEXEC\r\n",
     "CONFIG SET proto-max-bulk-len 16mb\r\n",
+    "CLIENT KILL USER nobody\r\nCLIENT KILL USER default TYPE master\r\n",
     "WAITAOF 2 0 0\r\nWAITAOF 0 -1 0\r\n",
     "BLPOP nothing 0\r\nPING\r\n",
 ];

@@ -8,7 +8,7 @@ use crate::args::Args;
 use crate::clients::{Client, Close, Replies, Subscription};
 use crate::command::{ADMIN, NO_KEYS, NO_SCRIPT, data, server};
 use crate::db::Db;
-use crate::environment::ClientId;
+use crate::environment::{ClientId, Standing};
 use crate::error::{Error, Result, SYNTAX};
 use crate::server::{Command, Server};
 
@@ -125,6 +125,7 @@ fn list(server: &mut Server, args: &mut Args<'_>) -> Result {
 
 fn kill(server: &mut Server, args: &mut Args<'_>) -> Result {
     let has_address = |client: &Client, address: &[u8]| client.peer.address.to_string().as_bytes() == address;
+    let has_no_users = server.client().user.standing() == Standing::Open;
     let mut victims: Vec<_> = server.clients.connected().collect();
     let (is_old_form, mut skips_sender) = (args.len() == 1, args.len() > 1);
     while !args.is_empty() {
@@ -141,6 +142,10 @@ fn kill(server: &mut Server, args: &mut Args<'_>) -> Result {
             }
             "addr" => victims.retain(|(_, client)| has_address(client, value)),
             "laddr" => victims.retain(|_| server.cluster.address == *value),
+            // Only in a cluster without users does the executor know all names.
+            "user" if has_no_users && value != "default" => {
+                return Err(Error::of_parts(&[b"ERR No such user '", listed(value), b"'"]));
+            }
             "user" => victims.retain(|(_, client)| client.user.name() == value),
             "skipme" if value.eq_ignore_ascii_case(b"yes") => skips_sender = true,
             "skipme" if value.eq_ignore_ascii_case(b"no") => skips_sender = false,
