@@ -97,6 +97,8 @@ const SESSIONS: &[&str] = &[
     "WATCH bits\r\nBITFIELD bits OVERFLOW FAIL SET u1 0 2\r\nBITFIELD bits OVERFLOW FAIL SET u1 9 2\r\nMULTI\r\nGET bits\r\nEXEC\r\n",
     "CONFIG SET proto-max-bulk-len 16mb\r\n",
     "CLIENT KILL USER nobody\r\nCLIENT KILL USER default TYPE master\r\n",
+    "COMMAND LIST FILTERBY PATTERN GETR*\r\nCOMMAND LIST FILTERBY PATTERN config?get\r\nCOMMAND LIST FILTERBY MODULE x\r\n",
+    "COMMAND LIST x\r\nCOMMAND LIST FILTERBY PATTERN\r\nCOMMAND LIST FILTERBY x y\r\n",
     "WAITAOF 2 0 0\r\nWAITAOF 0 -1 0\r\n",
     "BLPOP nothing 0\r\nPING\r\n",
 ];

@@ -4,14 +4,15 @@ use redis_resp::Reply;
 
 use crate::args::Args;
 use crate::command::{ADMIN, BLOCKING, Family, GROW, Keys, NO_AUTH, NO_KEYS, NO_SCRIPT, READ, WRITE, server};
-use crate::error::{Error, Result, bounded};
+use crate::error::{Error, Result, SYNTAX, bounded};
+use crate::glob;
 use crate::server::{Command, Server};
 
 pub(super) const COMMANDS: &[Command] = &[
     server("command", -1, 0, NO_KEYS, info),
     server("command|info", -2, 0, NO_KEYS, info),
     server("command|count", 2, 0, NO_KEYS, |server, _| Ok(server.table.0.len().into())),
-    server("command|list", 2, 0, NO_KEYS, list),
+    server("command|list", -2, 0, NO_KEYS, list),
     server("command|getkeys", -3, 0, NO_KEYS, getkeys),
     server("command|help", 2, 0, NO_KEYS, help),
 ];
@@ -64,11 +65,21 @@ fn describe(name: &[u8], row: Option<&Command>, subcommands: Vec<Reply>) -> Repl
     Reply::array(described.into_iter().chain(unused).chain([Reply::Array(subcommands)]))
 }
 
-fn list(server: &mut Server, _: &mut Args<'_>) -> Result {
+fn list(server: &mut Server, args: &mut Args<'_>) -> Result {
+    let pattern = if args.len() == 3 && args.flag("filterby") {
+        match args.keyword().as_deref() {
+            Some("pattern") => args.bytes()?.to_ascii_lowercase(),
+            Some("module") => return Ok(Reply::Array(Vec::new())),
+            Some("aclcat") => return Err(Error::fixed("ERR commands have no ACL categories here; filter by PATTERN")),
+            _ => return Err(SYNTAX),
+        }
+    } else {
+        args.end().map(|()| b"*".to_vec())?
+    };
     let names = server.table.0.iter().flat_map(|(name, family)| {
         std::iter::once(*name).chain(family.subcommands.values().map(|row| row.name.as_bytes()))
     });
-    Ok(Reply::array(names))
+    Ok(Reply::array(names.filter(|name| glob::matches(&pattern, name))))
 }
 
 fn getkeys(server: &mut Server, args: &mut Args<'_>) -> Result {
