@@ -42,8 +42,8 @@ fn random_requests_get_the_replies_of_redis_and_use_every_command() {
     }
     let mut unused = our_commands();
     unused.retain(|name| !ABOUT_THE_SERVER.contains(&name.split('|').next().unwrap()) && !name.ends_with("|help"));
-    // There is never a script to kill.
-    unused.retain(|name| !tally.contains_key(name) && name != "script|kill");
+    // There is never a script to kill, and no debugger. `SESSIONS` turns the latter off.
+    unused.retain(|name| !tally.contains_key(name) && name != "script|kill" && name != "script|debug");
     assert!(unused.is_empty(), "these have never succeeded; add them to commands.txt: {unused:?}");
 }
 
@@ -99,6 +99,9 @@ const SESSIONS: &[&str] = &[
     "CLIENT KILL USER nobody\r\nCLIENT KILL USER default TYPE master\r\n",
     "COMMAND LIST FILTERBY PATTERN GETR*\r\nCOMMAND LIST FILTERBY PATTERN config?get\r\nCOMMAND LIST FILTERBY MODULE x\r\n",
     "COMMAND LIST x\r\nCOMMAND LIST FILTERBY PATTERN\r\nCOMMAND LIST FILTERBY x y\r\n",
+    "FUNCTION FLUSH\r\nFUNCTION FLUSH ASYNC\r\nFUNCTION FLUSH x\r\nFUNCTION FLUSH SYNC x\r\n",
+    "FUNCTION LIST LIBRARYNAME a WITHCODE\r\nFUNCTION LIST WITHCODE WITHCODE\r\nFUNCTION LIST LIBRARYNAME\r\n",
+    "SCRIPT DEBUG NO\r\n|SCRIPT DEBUG x\r\n|SCRIPT DEBUG\r\n",
     "WAITAOF 2 0 0\r\nWAITAOF 0 -1 0\r\n",
     "BLPOP nothing 0\r\nPING\r\n",
 ];

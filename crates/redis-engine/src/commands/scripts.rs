@@ -10,7 +10,7 @@ use redis_script::{Digest, Exhausted, Flags, Host, Interpreter, Invocation, MAX_
 use super::introspection::help;
 use crate::args::Args;
 use crate::command::{ADMIN, Keys, NO_KEYS, NO_SCRIPT, WRITE, data, server};
-use crate::db::Mark;
+use crate::db::{Db, Mark};
 use crate::error::{Error, OUT_OF_MEMORY, Result};
 use crate::limits::MAX_SCRIPT_TIME;
 use crate::server::{Command, Server};
@@ -24,10 +24,11 @@ pub(super) const COMMANDS: &[Command] = &[
     server("script|exists", -3, NO_SCRIPT, NO_KEYS, exists),
     server("script|flush", -2, ADMIN, NO_KEYS, flush),
     data("script|kill", 2, NO_SCRIPT, NO_KEYS, |_, _| Err(Error::fixed("NOTBUSY No scripts in execution right now."))),
+    data("script|debug", 3, NO_SCRIPT, NO_KEYS, debug),
     server("script|help", 2, 0, NO_KEYS, help),
     // There are no functions, so there are none to list or to delete.
-    data("function|list", -2, NO_SCRIPT, NO_KEYS, |_, _| Ok(Reply::Array(Vec::new()))),
-    data("function|flush", -2, NO_SCRIPT, NO_KEYS, |_, _| Ok(Reply::OK)),
+    data("function|list", -2, NO_SCRIPT, NO_KEYS, list_functions),
+    data("function|flush", -2, NO_SCRIPT, NO_KEYS, flush_functions),
     server("function|help", 2, 0, NO_KEYS, help),
 ];
 
@@ -172,4 +173,35 @@ fn flush(server: &mut Server, args: &mut Args<'_>) -> Result {
     server.sources.clear(&mut server.db);
     server.interpreter = None;
     Ok(Reply::OK)
+}
+
+fn debug(_: &mut Db, args: &mut Args<'_>) -> Result {
+    match args.keyword().as_deref() {
+        Some("no") => Ok(Reply::OK),
+        Some("yes" | "sync") => Err(Error::fixed("ERR raftd has no debugger for scripts; debug them with a Redis")),
+        _ => Err(Error::fixed("ERR Use SCRIPT DEBUG YES/SYNC/NO")),
+    }
+}
+
+fn list_functions(_: &mut Db, args: &mut Args<'_>) -> Result {
+    let (mut has_code, mut has_name) = (false, false);
+    while let Some(word) = args.optional() {
+        if !has_code && word.eq_ignore_ascii_case(b"withcode") {
+            has_code = true;
+        } else if !has_name && word.eq_ignore_ascii_case(b"libraryname") {
+            args.optional().ok_or(Error::fixed("ERR library name argument was not given"))?;
+            has_name = true;
+        } else {
+            return Err(Error::of_parts(&[b"ERR Unknown argument ", word]));
+        }
+    }
+    Ok(Reply::Array(Vec::new()))
+}
+
+fn flush_functions(_: &mut Db, args: &mut Args<'_>) -> Result {
+    if args.len() > 1 {
+        return Err(args.bad_options());
+    }
+    let _ = args.flag("sync") || args.flag("async");
+    args.end().map(|()| Reply::OK).map_err(|_| Error::fixed("ERR FUNCTION FLUSH only supports SYNC|ASYNC option"))
 }
