@@ -28,6 +28,7 @@ mod bench;
 mod clients;
 mod command;
 mod commands;
+mod counters;
 mod db;
 mod environment;
 mod error;

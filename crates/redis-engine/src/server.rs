@@ -12,6 +12,7 @@ use redis_state::Draft;
 use crate::args::Args;
 use crate::clients::{Channels, Client, Clients, Close, Waiters, Watches};
 use crate::command::{self, ADMIN, GROW, Run, SOURCES, Table, WRITE};
+use crate::counters::Counters;
 use crate::db::{Db, Effect};
 use crate::environment::{ClientId, Clock, Cluster, Right, Settings, Standing};
 use crate::error::{Error, KEY_DENIED, OUT_OF_MEMORY, Result};
@@ -75,35 +76,6 @@ impl Login {
 impl std::fmt::Debug for Login {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Login").field("client", &self.client).field("user", &self.user).finish_non_exhaustive()
-    }
-}
-
-/// What has happened in this epoch.
-#[derive(Debug, Default)]
-pub(crate) struct Counters {
-    /// On the monotonic clock.
-    pub(crate) started_at: Duration,
-    pub(crate) connections: u64,
-    pub(crate) commands: u64,
-    pub(crate) errors: u64,
-    pub(crate) errors_by_code: BTreeMap<String, u64>,
-    pub(crate) peak_bytes: u64,
-}
-
-impl Counters {
-    pub(crate) fn note_error(&mut self, text: &[u8]) {
-        /// A script can make up any number of codes.
-        const MAX_CODES: usize = 128;
-        self.errors += 1;
-        let code: String = text
-            .iter()
-            .take(32)
-            .take_while(|byte| byte.is_ascii_alphanumeric() || **byte == b'_')
-            .map(|byte| char::from(*byte))
-            .collect();
-        if self.errors_by_code.len() < MAX_CODES || self.errors_by_code.contains_key(&code) {
-            *self.errors_by_code.entry(code).or_default() += 1;
-        }
     }
 }
 

@@ -6,11 +6,12 @@ use redis_resp::{Reply, parse_integer};
 use super::introspection::help;
 use crate::args::Args;
 use crate::command::{ADMIN, NO_KEYS, NO_SCRIPT, server};
+use crate::counters::Counters;
 use crate::db::{Classes, DATABASES, NOTIFICATIONS};
 use crate::error::{Error, Result, SYNTAX};
 use crate::glob;
 use crate::limits::{MAX_SCRIPT_TIME, MAX_VALUE_BYTES};
-use crate::server::{Command, Counters, Server};
+use crate::server::{Command, Server};
 
 pub(super) const COMMANDS: &[Command] = &[
     server("config|get", -3, NO_SCRIPT, NO_KEYS, get),
