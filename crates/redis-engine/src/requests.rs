@@ -1,6 +1,7 @@
 //! The way of a request: it is decoded, admitted, queued or called, and answered or blocked. Then its effects wake others.
 
 use std::collections::VecDeque;
+use std::time::Duration;
 
 use bytes::Bytes;
 use redis_resp::{Limits, Protocol, Reply};
@@ -61,7 +62,9 @@ impl Server {
         let client = self.client();
         (client.active_at_ms, client.last_command) = (now_ms, found.as_ref().map_or("NULL", |command| command.name));
         let is_queuing = client.transaction.is_some();
-        match found.and_then(|command| self.admit(command, &request, standing)) {
+        let admit =
+            |command| self.admit(command, &request, standing).inspect_err(|_| self.counters.note_rejection(command));
+        match found.and_then(admit) {
             Ok(command) if is_queuing && !command.is(IMMEDIATE) => {
                 let reply = self.enqueue(request).unwrap_or_else(|error| self.refuse(error));
                 self.reply(&reply);
@@ -122,7 +125,7 @@ impl Server {
         Ok(Reply::status("QUEUED"))
     }
 
-    fn run(&mut self, command: &Command, request: Vec<Bytes>) {
+    fn run(&mut self, command: &'static Command, request: Vec<Bytes>) {
         (self.db.wait, self.db.popped) = (None, None);
         let reply = self.call(command, &request);
         let database = self.db.database;
@@ -132,6 +135,8 @@ impl Server {
         } else if let Some(wait) = self.db.wait.take().filter(|_| command.is(BLOCKING)) {
             self.block(request, wait);
         } else {
+            // The wall clock was read when the request began, so it takes only one more reading.
+            self.counters.note_call(command, &reply, self.clock.wall().saturating_sub(self.now));
             self.answer(command, &reply);
         }
         if std::mem::take(&mut self.is_quitting) {
@@ -237,6 +242,7 @@ impl Server {
             let reply = self.call(command, &request);
             if self.db.wait.take().is_none() {
                 self.waiters.remove(id);
+                self.counters.note_call(command, &reply, Duration::ZERO);
                 self.answer(command, &reply);
                 self.runnable.push_back(id);
             }

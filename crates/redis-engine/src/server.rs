@@ -154,6 +154,13 @@ impl Server {
         if command.keys.of(request).into_iter().all(is_allowed) { Ok(()) } else { Err(KEY_DENIED) }
     }
 
+    /// Runs and counts a command of a transaction or a script.
+    pub(crate) fn call_nested(&mut self, command: &'static Command, request: &[Bytes]) -> Reply {
+        let reply = self.call(command, request);
+        self.counters.note_call(command, &reply, Duration::ZERO);
+        reply
+    }
+
     /// Runs a command that was admitted. If it fails, it has changed nothing.
     pub(crate) fn call(&mut self, command: &Command, request: &[Bytes]) -> Reply {
         self.counters.commands += 1;
@@ -204,6 +211,9 @@ impl Server {
 
     /// Ends the wait of a client with `reply`. Returns whether it was blocked.
     pub(crate) fn unblock(&mut self, id: ClientId, reply: &Reply) -> bool {
+        if let Some(command) = self.waiters.get(id).and_then(|waiter| self.table.find(&waiter.request).ok()) {
+            self.counters.note_call(command, reply, Duration::ZERO);
+        }
         let was_blocked = self.waiters.remove(id);
         if was_blocked {
             self.clients.reply(id, reply);

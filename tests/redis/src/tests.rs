@@ -8,7 +8,7 @@ use raftd_local::skips;
 use crate::frame::{Frame, encode, words};
 use crate::game::{Tally, play};
 use crate::ours::Ours;
-use crate::side::{Event, Side};
+use crate::side::{Event, START_MS, Side};
 use crate::theirs::{PROGRAM, Theirs, check_version};
 use crate::twins::Twins;
 
@@ -134,6 +134,37 @@ fn the_sizes_of_encodings_take_the_values_that_they_take_in_redis() {
             twins.compare(requests.clone(), &Event::Send(0, requests.into()), |_, _| {}).unwrap();
         }
     }
+}
+
+#[test]
+fn commands_are_counted_as_in_redis() {
+    let Some(mut theirs) = redis() else { return };
+    let mut ours = Ours::default();
+    let mut twins = Twins::new(&mut ours, &mut theirs).unwrap();
+    for (index, requests) in [
+        (0, "ECHO forgotten; CONFIG RESETSTAT; SET a x; INCR a; GET; nonsense; CLIENT GETNAME"),
+        (0, "MULTI; INCR a; INCR n; BLPOP list 0; EXEC; MULTI; STRLEN a; STRLEN; EXEC"),
+        (0, r#"EVAL "redis.pcall('incr', 'a') redis.pcall('ttl') redis.pcall('multi') redis.call('type', 'a')" 0"#),
+        (0, r#"EVAL "redis.call('llen', 'a')" 0"#),
+        (1, "BRPOP list 0; BZPOPMIN never 0"),
+        (2, "BLMOVE never other LEFT LEFT 0.025"),
+        (0, "RPUSH list x"),
+    ] {
+        let event = Event::Send(index, format!("{}\r\n", requests.replace("; ", "\r\n")).into());
+        twins.compare(requests.to_owned(), &event, |_, _| {}).unwrap();
+    }
+    twins.compare("time passes".to_owned(), &Event::SetTime(START_MS + 1_003), |_, _| {}).unwrap();
+    let counts = twins.ask_each(0, |ask| {
+        let text = String::from_utf8(ask(&words("info commandstats"))?.string)?;
+        // The test drives Redis with these on a connection of its own.
+        let is_own =
+            |line: &&str| ["ping", "sscan", "scan", "select"].iter().any(|name| line.contains(&format!("_{name}:")));
+        let without_times =
+            |line: &str| line.split(',').filter(|field| !field.starts_with("usec")).collect::<Vec<_>>().join(",");
+        Ok(text.lines().filter(|line| !is_own(line)).map(without_times).collect::<BTreeSet<_>>())
+    });
+    let [ours, theirs] = counts.unwrap();
+    assert_eq!(ours, theirs);
 }
 
 /// An executor that reads one word of requests as another.

@@ -9,6 +9,7 @@ use super::sentinel::host_and_port;
 use crate::args::Args;
 use crate::clients::Subscription;
 use crate::command::{NO_KEYS, NO_SCRIPT, data, server};
+use crate::counters::Calls;
 use crate::db::{DATABASES, Db};
 use crate::error::Result;
 use crate::server::{Command, REDIS_VERSION, Server};
@@ -23,7 +24,7 @@ macro_rules! fields {
     ($($name:ident: $value:expr),* $(,)?) => { vec![$((stringify!($name).to_owned(), $value.to_string())),*] };
 }
 
-const SECTIONS: [Section; 9] = [
+const SECTIONS: [Section; 10] = [
     ("Server", about_server),
     ("Clients", clients),
     ("Memory", memory),
@@ -33,6 +34,7 @@ const SECTIONS: [Section; 9] = [
         "Replication",
         |server| fields![role: "master", connected_slaves: 0, master_repl_offset: server.db.draft.sealed().parts],
     ),
+    ("Commandstats", commands),
     ("Errorstats", errors),
     ("Cluster", |_| fields![cluster_enabled: 0]),
     ("Keyspace", keyspace),
@@ -40,8 +42,9 @@ const SECTIONS: [Section; 9] = [
 
 fn info(server: &mut Server, args: &mut Args<'_>) -> Result {
     let wanted: Vec<_> = std::iter::from_fn(|| args.keyword()).collect();
-    let wants_all = wanted.is_empty() || wanted.iter().any(|name| matches!(&**name, "all" | "default" | "everything"));
-    let is_wanted = |(title, _): &Section| wants_all || wanted.iter().any(|name| name.eq_ignore_ascii_case(title));
+    let has = |word: &str| wanted.iter().any(|name| name.eq_ignore_ascii_case(word));
+    let (wants_all, wants_default) = (has("all") || has("everything"), wanted.is_empty() || has("default"));
+    let is_wanted = |(title, _): &Section| wants_all || has(title) || (wants_default && *title != "Commandstats");
     let sections = SECTIONS.into_iter().filter(is_wanted).map(|(title, fields)| {
         fields(server).iter().fold(format!("# {title}\r\n"), |mut text, (name, value)| {
             let _ = write!(text, "{name}:{value}\r\n");
@@ -121,6 +124,21 @@ fn stats(server: &mut Server) -> Fields {
         total_error_replies: server.counters.errors,
         raftd_returned_elements: server.receipts.returned_elements,
     ]
+}
+
+/// Exporters find these figures by their position, so none may be left out.
+fn commands(server: &mut Server) -> Fields {
+    let line = |Calls { name, answered, failed, rejected, time }: &Calls| {
+        let usec = time.as_micros();
+        let mean = usec as f64 / (*answered).max(1) as f64;
+        let figures = format!(
+            "calls={answered},usec={usec},usec_per_call={mean:.2},rejected_calls={rejected},failed_calls={failed}"
+        );
+        (format!("cmdstat_{name}"), figures)
+    };
+    let mut fields: Fields = server.counters.by_command.values().map(line).collect();
+    fields.sort();
+    fields
 }
 
 fn errors(server: &mut Server) -> Fields {

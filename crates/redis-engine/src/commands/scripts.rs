@@ -110,12 +110,18 @@ impl Script<'_> {
     fn admit(&mut self, request: &[Bytes]) -> Result<&'static Command> {
         let table = self.server.table;
         let command = match (table.find(request), request) {
-            (Ok(command), _) if command.takes(request.len()) => command,
-            (Ok(_), _) => return Err(WRONG_ARITY),
+            (Ok(command), _) => command,
             // It lacks its subcommand.
             (Err(_), [name]) if table.family(name).is_some() => return Err(WRONG_ARITY),
             (Err(_), _) => return Err(Error::fixed("ERR Unknown Redis command called from script")),
         };
+        self.check(command, request).map(|()| command).inspect_err(|_| self.server.counters.note_rejection(command))
+    }
+
+    fn check(&mut self, command: &Command, request: &[Bytes]) -> Result<()> {
+        if !command.takes(request.len()) {
+            return Err(WRONG_ARITY);
+        }
         if command.is(NO_SCRIPT) {
             return Err(Error::fixed("ERR This Redis command is not allowed from script"));
         }
@@ -128,14 +134,14 @@ impl Script<'_> {
             self.server.check_room(command)?;
         }
         self.may_grow |= command.is(WRITE);
-        Ok(command)
+        Ok(())
     }
 }
 
 impl Host for Script<'_> {
     fn call(&mut self, arguments: Vec<Bytes>, protocol: Protocol) -> Reply {
         self.server.db.protocol = protocol;
-        self.admit(&arguments).map_or_else(Reply::from, |command| self.server.call(command, &arguments))
+        self.admit(&arguments).map_or_else(Reply::from, |command| self.server.call_nested(command, &arguments))
     }
 
     fn may_call(&mut self, arguments: &[Bytes]) -> std::result::Result<bool, Bytes> {
