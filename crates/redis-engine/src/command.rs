@@ -69,6 +69,8 @@ pub(crate) const NO_AUTH: u16 = NO_SCRIPT | 1 << 7;
 pub(crate) const SUBSCRIBER: u16 = 1 << 8;
 /// It needs the role `root`.
 pub(crate) const ADMIN: u16 = NO_SCRIPT | 1 << 9;
+/// It reads keys without publishing `keymiss` for those that do not exist.
+pub(crate) const QUIET: u16 = READ | 1 << 10;
 
 /// Which arguments are keys. The name of the command is at index 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

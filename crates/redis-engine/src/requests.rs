@@ -8,7 +8,7 @@ use redis_resp::{Limits, Protocol, Reply};
 
 use crate::clients::{Close, Transaction, Waiter};
 use crate::command::{BLOCKING, IMMEDIATE, NO_AUTH, SUBSCRIBER};
-use crate::db::{Effect, Key, Wait};
+use crate::db::{Effect, Key, Kind, Wait};
 use crate::environment::{ClientId, Standing};
 use crate::error::{Error, Result};
 use crate::limits::{MAX_ARGUMENTS, MAX_TRANSACTION_BYTES, MAX_VALUE_BYTES};
@@ -191,7 +191,12 @@ impl Server {
             match effect {
                 Effect::Changed(key) => {
                     self.watches.note_changed(&key);
-                    ready.extend(Some(key).filter(|key| self.waiters.is_awaited(key)));
+                    // A stream wakes its readers itself when it has something new. A read that is run in vain repeats its misses.
+                    if self.waiters.is_awaited(&key)
+                        && self.db.in_database(key.database, |db| db.kind_of(&key.name)) != Some(Kind::Stream)
+                    {
+                        ready.push_back(key);
+                    }
                 }
                 Effect::Expired(key) => {
                     self.watches.note_expired(&key);
@@ -201,7 +206,8 @@ impl Server {
                     self.watches.note_flushed(database);
                     ready.extend(self.waiters.keys().filter(|key| key.database == database).cloned());
                 }
-                Effect::Woken(key) => ready.push_back(key),
+                Effect::Woken(key) => ready.extend(Some(key).filter(|key| self.waiters.is_awaited(key))),
+                Effect::Missed(_) => {}
                 Effect::Published { is_shard, channel, message, receivers } => {
                     self.publish(receivers.unwrap_or_else(|| self.messages(is_shard, &channel, &message)));
                 }

@@ -11,7 +11,7 @@ use redis_state::Draft;
 
 use crate::args::Args;
 use crate::clients::{Channels, Client, Clients, Close, Waiters, Watches};
-use crate::command::{self, ADMIN, GROW, Run, SOURCES, Table, WRITE};
+use crate::command::{self, ADMIN, GROW, QUIET, READ, Run, SOURCES, Table, WRITE};
 use crate::counters::Counters;
 use crate::db::{Db, Effect};
 use crate::environment::{ClientId, Clock, Cluster, Right, Settings, Standing};
@@ -165,10 +165,12 @@ impl Server {
     pub(crate) fn call(&mut self, command: &Command, request: &[Bytes]) -> Reply {
         self.counters.commands += 1;
         let (mark, args) = (self.db.mark(), &mut Args::new(command.name, request));
+        self.db.is_reading = command.is(READ) && !command.is(QUIET);
         let result = match command.run {
             Run::Data(run) => run(&mut self.db, args),
             Run::Server(run) => run(self, args),
         };
+        self.db.is_reading = false;
         self.db.delete_empty_collections();
         result.and_then(|reply| self.db.check_changes(mark).map(|()| reply)).unwrap_or_else(|error| {
             self.db.roll_back(mark);
@@ -199,7 +201,8 @@ impl Server {
                 Effect::Published { is_shard, channel, message, receivers } => {
                     self.addressed_messages += receivers.insert(self.messages(*is_shard, channel, message)).len();
                 }
-                Effect::Changed(_) | Effect::Expired(_) | Effect::Flushed(_) | Effect::Woken(_) => {}
+                Effect::Changed(_) | Effect::Expired(_) | Effect::Flushed(_) | Effect::Woken(_) | Effect::Missed(_) => {
+                }
             }
         }
         self.db.effects = effects;

@@ -6,7 +6,7 @@ use anyhow::{Result, ensure};
 
 use crate::frame::{Frame, Word, encode, has_keyword, keyword, show, words};
 use crate::grammar::Grammar;
-use crate::promises::{drop_sign_of_zero, forwarded, is_comparable, normalize, normalize_messages};
+use crate::promises::{drop_sign_of_zero, forwarded, is_comparable, normalize, normalize_messages, normalize_misses};
 use crate::side::{CONNECTIONS, DATABASES, Event, START_MS};
 use crate::twins::{Received, Twins};
 use crate::values::Random;
@@ -47,7 +47,7 @@ pub(crate) fn play(twins: &mut Twins<'_>, seed: u64, tally: &mut Tally) -> Resul
     // raftd follows only the first node of a stream exactly. So each entry has a node of its own, or all share one.
     game.send(LISTENER, &words(&format!("config set stream-node-max-entries {}", random.pick(&[1, 1_000]))))?;
     if !random.one_in(4) {
-        game.send(LISTENER, &words("config set notify-keyspace-events KEg$lshzxtn"))?;
+        game.send(LISTENER, &words("config set notify-keyspace-events KEg$lshzxtnm"))?;
         game.send(LISTENER, &words("psubscribe __key*"))?;
     }
     (0..STEPS).try_for_each(|_| game.step(&grammar, random))?;
@@ -121,6 +121,8 @@ impl Game<'_, '_> {
                 (None, _) => {}
             }
             normalize_messages(request, frames);
+            let executed = queued.iter().flatten().filter(|_| keyword(request, 0) == "exec").map(Vec::as_slice);
+            executed.chain([request]).for_each(|request| normalize_misses(request, frames));
         };
         let title = format!("{index}: {}", show(request));
         let both = self.twins.compare(title, &Event::Send(index, encode(request)), normalize_all)?;

@@ -107,6 +107,19 @@ pub(crate) fn normalize_messages(request: &[Word], frames: &mut [Frame]) {
     }
 }
 
+/// `SORT` looks its patterns up in the order of a hash table. If chance picks the elements, it also picks the keys of `GET`.
+pub(crate) fn normalize_misses(request: &[Word], frames: &mut Vec<Frame>) {
+    let (command, _) = forwarded(request);
+    if !keyword(command, 0).starts_with("sort") {
+        return;
+    }
+    let is_miss = |frame: &Frame| frame.items.iter().any(|item| item.string.ends_with(b"keymiss"));
+    if is_sorted_by_chance(command) && has_keyword(command, "limit") && has_keyword(command, "get") {
+        frames.retain(|frame| !is_miss(frame));
+    }
+    frames.chunk_by_mut(|a, b| is_miss(a) && is_miss(b)).for_each(<[Frame]>::sort);
+}
+
 /// Whether the two servers can be expected to agree on a request at all.
 pub(crate) fn is_comparable(request: &[Word], is_queued: bool) -> bool {
     let (command, script) = forwarded(request);

@@ -157,8 +157,7 @@ fn commands_are_counted_as_in_redis() {
     let counts = twins.ask_each(0, |ask| {
         let text = String::from_utf8(ask(&words("info commandstats"))?.string)?;
         // The test drives Redis with these on a connection of its own.
-        let is_own =
-            |line: &&str| ["ping", "sscan", "scan", "select"].iter().any(|name| line.contains(&format!("_{name}:")));
+        let is_own = |line: &&str| ["ping", "scan", "select"].iter().any(|name| line.contains(&format!("_{name}:")));
         let without_times =
             |line: &str| line.split(',').filter(|field| !field.starts_with("usec")).collect::<Vec<_>>().join(",");
         Ok(text.lines().filter(|line| !is_own(line)).map(without_times).collect::<BTreeSet<_>>())
@@ -188,7 +187,7 @@ impl Side for Buggy {
 fn planted_bugs_are_found() {
     let Some(mut theirs) = redis() else { return };
     // A wrong end, a deadline that is 1 ms late, a missing event, a pop that removes nothing, and a timeout that never comes.
-    for bug in [["lpush", "rpush"], ["500", "501"], ["KEg$lshzxtn", "KEA"], ["spop", "srandmember"], ["0.025", "0"]] {
+    for bug in [["lpush", "rpush"], ["500", "501"], ["KEg$lshzxtnm", "KEA"], ["spop", "srandmember"], ["0.025", "0"]] {
         let mut ours = Buggy(Ours::default(), bug);
         let differs = |seed| play(&mut Twins::new(&mut ours, &mut theirs).unwrap(), seed, &mut Tally::new()).is_err();
         assert!((0..SEEDS).any(differs), "{bug:?} is not found");

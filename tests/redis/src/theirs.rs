@@ -101,8 +101,8 @@ impl Theirs {
     /// first command is answered, and its replies are written when the second is.
     fn settle(&mut self) -> Result<()> {
         self.command("")?;
-        // This one also clears `errno`, which `SORT` reads without having done so.
-        self.command("SSCAN no-such-key 0")
+        // This one also clears `errno`, which `SORT` reads without having done so. It looks no key up, which would be a `keymiss`.
+        self.command("SCAN 0 MATCH no-such-key COUNT 1")
     }
 }
 

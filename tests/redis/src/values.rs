@@ -68,7 +68,7 @@ const POOLS: [(&str, &str, &str); 24] = [
     ("GROUP", "g1|g1|g2", "|streams"),
     ("CONSUMER", "c1|c2|c3", "|streams"),
     ("FIELD_TYPE", "u1|u4|u8|i1|i5|i8|i16|u31|i32|u63|i64", "u64|i65|u0|I8|U8|x8|i|"),
-    ("CLASSES", "KEA|KEAn|KEgn|EA|KA|Egx|K$lsh|Eztn", "|A|KE|Q|AKEd|Kg$lshzxetdn"),
+    ("CLASSES", "KEA|KEAn|KEgn|EA|KA|Egx|K$lsh|Eztn|Em", "|A|KE|Q|AKEd|Kg$lshzxetdn"),
 ];
 
 #[derive(Debug)]

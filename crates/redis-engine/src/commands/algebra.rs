@@ -164,7 +164,7 @@ fn limit(args: &mut Args<'_>) -> Result<usize> {
 // --- sets --------------------------------------------------------------------------------------------------------
 
 fn sets(db: &mut Db, keys: &[Bytes]) -> Result<Vec<Operand>> {
-    keys.iter().map(|key| Operand::set(db, key)).collect()
+    db.reading(|db| keys.iter().map(|key| Operand::set(db, key)).collect())
 }
 
 fn combine_sets(db: &mut Db, args: &mut Args<'_>, operation: Operation) -> Result<Members> {
@@ -193,7 +193,7 @@ fn sorted_sets(db: &mut Db, args: &mut Args<'_>) -> Result<Vec<Operand>> {
     if args.clone().integer()? < 1 {
         return Err(Error::new(format_args!("at least 1 input key is needed for '{}' command", args.command)));
     }
-    args.counted_keys()?.iter().map(|key| Operand::sorted_or_set(db, key)).collect()
+    db.reading(|db| args.counted_keys()?.iter().map(|key| Operand::sorted_or_set(db, key)).collect())
 }
 
 /// Returns the result in order, and whether its scores were asked for.

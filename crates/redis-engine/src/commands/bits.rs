@@ -168,7 +168,7 @@ fn bitop(db: &mut Db, args: &mut Args<'_>) -> Result {
     // Each source is read once, however often it is named, so the work is bounded by the size of the data.
     let (destination, mut is_odd, mut size_bytes) = (args.bytes()?, BTreeMap::<_, bool>::new(), 0);
     for key in args.rest() {
-        size_bytes = size_bytes.max(db.string(key)?.map_or(0, <[u8]>::len));
+        size_bytes = size_bytes.max(db.read_string(key)?.map_or(0, <[u8]>::len));
         *is_odd.entry(key).or_default() ^= true;
     }
     let mut result = vec![if matches!(operator, Operator::And | Operator::Not) { u8::MAX } else { 0 }; size_bytes];
@@ -289,7 +289,7 @@ fn bitfield(db: &mut Db, args: &mut Args<'_>, may_write: bool) -> Result {
     let (key, operations) = (args.bytes()?, take_operations(args)?);
     let writes = operations.iter().filter(|(_, operation, _)| *operation != Operation::Get);
     let Some(end) = writes.map(|(field, ..)| field.bits.end).max() else {
-        let string = db.string(key)?.unwrap_or_default();
+        let string = db.read_string(key)?.unwrap_or_default();
         return Ok(Reply::array(operations.iter().map(|(field, ..)| field.get(string))));
     };
     if !may_write {

@@ -4,7 +4,7 @@ use redis_resp::Reply;
 
 use super::introspection::help;
 use crate::args::Args;
-use crate::command::{ALL, FIRST, FIRST_TWO, GROW, NO_KEYS, READ, SECOND, SOURCES, WRITE, data, server};
+use crate::command::{ALL, FIRST, FIRST_TWO, GROW, NO_KEYS, QUIET, READ, SECOND, SOURCES, WRITE, data, server};
 use crate::db::{Class, DATABASES, Db, Kind};
 use crate::error::{Error, NO_SUCH_KEY, Result, SYNTAX};
 use crate::server::Command;
@@ -25,10 +25,10 @@ pub(super) const COMMANDS: &[Command] = &[
     data("flushdb", -1, WRITE, NO_KEYS, |db, args| flush(db, args, db.database..db.database + 1)),
     data("flushall", -1, WRITE, NO_KEYS, |db, args| flush(db, args, 0..DATABASES)),
     data("swapdb", 3, WRITE, NO_KEYS, swapdb),
-    data("memory|usage", -3, READ, SECOND, memory_usage),
+    data("memory|usage", -3, QUIET, SECOND, memory_usage),
     server("memory|help", 2, 0, NO_KEYS, help),
-    data("object|encoding", 3, READ, SECOND, encoding),
-    data("object|refcount", 3, READ, SECOND, |db, args| Ok(db.head(args.bytes()?)?.map(|_| 1_i64).into())),
+    data("object|encoding", 3, QUIET, SECOND, encoding),
+    data("object|refcount", 3, QUIET, SECOND, |db, args| Ok(db.head(args.bytes()?)?.map(|_| 1_i64).into())),
     server("object|help", 2, 0, NO_KEYS, help),
 ];
 
@@ -84,7 +84,7 @@ fn copy(db: &mut Db, args: &mut Args<'_>) -> Result {
     if from == to && target == db.database {
         return Err(SAME_OBJECT);
     }
-    let Some(head) = db.head(from)? else { return Ok(false.into()) };
+    let Some(head) = db.reading(|db| db.head(from))? else { return Ok(false.into()) };
     if !replaces && db.in_database(target, |db| db.head(to))?.is_some() {
         return Ok(false.into());
     }

@@ -8,7 +8,7 @@ use redis_resp::{Reply, parse_double};
 
 use crate::args::Args;
 use crate::command::{FIRST, GROW, Keys, READ, SOURCES, data};
-use crate::db::{Class, Db, End, Kind};
+use crate::db::{Class, Db, End, Kind, Mark};
 use crate::error::{Error, Result, SYNTAX, WRONG_TYPE};
 use crate::limits::MAX_REPLY_BYTES;
 use crate::server::Command;
@@ -48,8 +48,9 @@ impl<'a> Pattern<'a> {
 }
 
 /// The lookups of one command. Patterns multiply elements, so a short request could otherwise take hours and all memory.
-#[derive(Default)]
 struct Lookups {
+    /// The moment before the first. The notifications of misses since then wait in memory.
+    mark: Mark,
     spent_bytes: usize,
 }
 
@@ -62,8 +63,8 @@ impl Lookups {
                 let key = Bytes::from([before, element, after].concat());
                 self.spent_bytes += key.len() + field.map_or(0, <[u8]>::len);
                 let found = match field {
-                    Some(field) => db.collection(&key, Kind::Hash).map(|hash| db.get(&hash, field)),
-                    None => db.string(&key),
+                    Some(field) => db.reading(|db| db.collection(&key, Kind::Hash)).map(|hash| db.get(&hash, field)),
+                    None => db.read_string(&key),
                 };
                 found
                     .or_else(|error| if error == WRONG_TYPE { Ok(None) } else { Err(error) })?
@@ -75,7 +76,7 @@ impl Lookups {
             let limit = MAX_REPLY_BYTES >> 20;
             return Err(Error::new(format_args!("BY and GET would read more than {limit} MiB; ask for less")));
         }
-        Ok(value)
+        db.check_changes(self.mark).map(|()| value)
     }
 }
 
@@ -127,8 +128,9 @@ fn elements(db: &mut Db, key: &Bytes, ranks: Range<usize>, is_reverse: bool) -> 
         let Range { start, end } = ranks;
         if is_reverse { len.saturating_sub(end)..len.saturating_sub(start) } else { start..end }
     };
-    let mut elements: Vec<_> = match db.head(key)?.map(|head| head.kind) {
-        None | Some(Kind::List) => {
+    let mut elements: Vec<_> = match db.reading(|db| db.head(key))?.map(|head| head.kind) {
+        None => Vec::new(),
+        Some(Kind::List) => {
             let list = List::find(db, key)?;
             list.elements(db, from_start(list.len(db))).map(Bytes::copy_from_slice).collect()
         }
@@ -164,13 +166,13 @@ fn sorted(db: &mut Db, key: &Bytes, options: &Options<'_>, lookups: &mut Lookups
         Some(pattern) => Ok((lookups.find(db, pattern, &element)?, element)),
         None => Ok((Some(element.clone()), element)),
     });
+    // Redis looks all weights up, even after one that is no number.
+    let mut all = weighed.collect::<Result<Vec<_>>>()?;
     if options.is_alphabetic {
-        let mut all = weighed.collect::<Result<Vec<_>>>()?;
         all.sort_by(|(left, _), (right, _)| options.directed(left.cmp(right)));
         return Ok(all.into_iter().map(|(_, element)| element).collect());
     }
-    let numbered =
-        weighed.map(|pair| pair.and_then(|(weight, element)| Ok((number(&weight.unwrap_or_default())?, element))));
+    let numbered = all.into_iter().map(|(weight, element)| Ok((number(&weight.unwrap_or_default())?, element)));
     let mut all = numbered.collect::<Result<Vec<_>>>()?;
     // No weight is NaN, and the elements decide between equal ones.
     all.sort_unstable_by(|left, right| options.directed(left.partial_cmp(right).unwrap_or(Ordering::Equal)));
@@ -178,7 +180,8 @@ fn sorted(db: &mut Db, key: &Bytes, options: &Options<'_>, lookups: &mut Lookups
 }
 
 fn sort(db: &mut Db, args: &mut Args<'_>, may_store: bool) -> Result {
-    let (key, options, mut lookups) = (args.bytes()?, Options::parse(args, may_store)?, Lookups::default());
+    let (key, options, mut lookups) =
+        (args.bytes()?, Options::parse(args, may_store)?, Lookups { mark: db.mark(), spent_bytes: 0 });
     let ranks = options.limit.clone().unwrap_or(0..usize::MAX);
     let chosen = if options.keeps_order {
         elements(db, key, ranks, options.is_descending)?

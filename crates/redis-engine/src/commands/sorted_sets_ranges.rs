@@ -171,7 +171,8 @@ fn list(db: &mut Db, args: &mut Args<'_>, by: Option<By>, is_reversed: Option<bo
 }
 
 fn zrangestore(db: &mut Db, args: &mut Args<'_>) -> Result {
-    let (destination, Selection { set, ranks, .. }) = (args.bytes()?, select(db, args, None, None, false)?);
+    let (destination, Selection { set, ranks, .. }) =
+        (args.bytes()?, db.reading(|db| select(db, args, None, None, false))?);
     let members = set.members(db, ranks).map(|(member, score)| (Bytes::copy_from_slice(member), score)).collect();
     store(db, destination, Kind::SortedSet, &members, args.command)
 }

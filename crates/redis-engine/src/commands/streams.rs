@@ -143,6 +143,7 @@ fn xadd(server: &mut Server, args: &mut Args<'_>) -> Result {
     }
     let id = id.after(stream.meta.last_id, db.now_ms)?;
     stream.add(db, id, fields);
+    db.wake(key);
     db.notify(Class::Stream, "xadd", key);
     trim(db, &mut stream, wanted_trim, node_entries);
     Ok(id.into())

@@ -25,14 +25,14 @@ const DEFAULT_CLAIMS: usize = 100;
 const MAX_CLAIMS: usize = i64::MAX as usize / 16;
 
 fn find_group(db: &mut Db, key: &Bytes, name: &Bytes) -> Result<(Stream, Group)> {
-    let stream = Stream::find(db, key)?;
+    let stream = db.reading(|db| Stream::find(db, key))?;
     let group = Group::find(db, &stream, name)
         .ok_or_else(|| Error::of_parts(&[b"NOGROUP No such key '", key, b"' or consumer group '", name, b"'"]))?;
     Ok((stream, group))
 }
 
 fn xack(db: &mut Db, args: &mut Args<'_>) -> Result {
-    let stream = Stream::find(db, args.bytes()?)?;
+    let stream = db.reading(|db| Stream::find(db, args.bytes()?))?;
     let Some(group) = Group::find(db, &stream, args.bytes()?) else { return Ok(Reply::Integer(0)) };
     Ok(parse_ids(args.rest())?.into_iter().filter(|id| group.acknowledge(db, *id)).count().into())
 }
@@ -160,6 +160,8 @@ fn xclaim(db: &mut Db, args: &mut Args<'_>) -> Result {
 fn xautoclaim(db: &mut Db, args: &mut Args<'_>) -> Result {
     const BAD_COUNT: Error = Error::fixed("ERR COUNT must be > 0");
     let (key, group, name) = (args.bytes()?, args.bytes()?, args.bytes()?);
+    // Redis looks the key up first, but reports what is wrong with it last.
+    let found = find_group(db, key, group);
     let mut terms = Terms::new(db, args.integer_or("ERR Invalid min-idle-time argument for XAUTOCLAIM")?);
     let (first, mut count) = (Id::parse_start(args.bytes()?)?, DEFAULT_CLAIMS);
     while !args.is_empty() {
@@ -171,7 +173,7 @@ fn xautoclaim(db: &mut Db, args: &mut Args<'_>) -> Result {
             return Err(SYNTAX);
         }
     }
-    let (stream, mut group) = find_group(db, key, group)?;
+    let (stream, mut group) = found?;
     let consumer = group.consumer_or_new(db, name);
     let pending_from = |db: &Db, group: &Group, first| group.pending(db, None, first, Id::MAX).next().map(|(id, _)| id);
     let (mut next, mut claimed, mut deleted) = (pending_from(db, &group, first), Vec::new(), Vec::new());

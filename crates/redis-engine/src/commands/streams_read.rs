@@ -99,6 +99,10 @@ fn xread(db: &mut Db, args: &mut Args<'_>) -> Result {
         }
     };
     let positions = keys.iter().zip(ids).map(position).collect::<Result<Vec<_>>>()?;
+    // Redis looks each key up a second time to read it.
+    for (_, stream) in positions.iter().filter(|(_, stream)| !stream.collection.exists()) {
+        db.note_miss(&stream.collection.key);
+    }
     let entries = |(id, stream): &(Id, Stream)| stream.after(db, *id).take(count).map(Reply::from).collect();
     let lists = bounded(positions.iter().map(entries).map(unless_empty).map(Ok))?;
     if let Some(reply) = by_stream(db.protocol, keys, lists) {
@@ -113,7 +117,7 @@ fn xread(db: &mut Db, args: &mut Args<'_>) -> Result {
 }
 
 fn find_group(db: &mut Db, key: &Bytes, name: &Bytes) -> Result<(Stream, Group)> {
-    let stream = Stream::find(db, key)?;
+    let stream = db.reading(|db| Stream::find(db, key))?;
     let group = Group::find(db, &stream, name).ok_or_else(|| {
         let context = b"' in XREADGROUP with GROUP option";
         Error::of_parts(&[b"NOGROUP No such key '", key, b"' or consumer group '", name, context])

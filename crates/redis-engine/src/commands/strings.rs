@@ -97,7 +97,7 @@ fn set(db: &mut Db, args: &mut Args<'_>) -> Result {
         Some(Expiry::Set(time, amount)) => Some(deadline_ms(db, args, time, amount)?),
         Some(Expiry::Keep | Expiry::Remove) | None => None,
     };
-    let old = if returns_old { Some(Reply::from(db.string(key)?)) } else { None };
+    let old = if returns_old { Some(Reply::from(db.read_string(key)?)) } else { None };
     if must_exist.is_some() && must_exist != Some(db.head(key)?.is_some()) {
         return Ok(old.unwrap_or(Reply::Null));
     }
@@ -130,13 +130,13 @@ fn msetnx(db: &mut Db, args: &mut Args<'_>) -> Result {
 
 fn getset(db: &mut Db, args: &mut Args<'_>) -> Result {
     let (key, value) = (args.bytes()?, args.bytes()?);
-    let old = db.string(key)?.into();
+    let old = db.read_string(key)?.into();
     store(db, key, value, None).map(|()| old)
 }
 
 fn getdel(db: &mut Db, args: &mut Args<'_>) -> Result {
     let key = args.bytes()?;
-    let old = db.string(key)?.into();
+    let old = db.read_string(key)?.into();
     if db.delete_key(key)? {
         db.notify(Class::Generic, "del", key);
     }
@@ -151,7 +151,7 @@ fn getex(db: &mut Db, args: &mut Args<'_>) -> Result {
             _ => expiry_option(&word, args, expiry)?,
         });
     }
-    let Some(value) = db.string(key)?.map(Reply::from) else { return Ok(Reply::Null) };
+    let Some(value) = db.read_string(key)?.map(Reply::from) else { return Ok(Reply::Null) };
     match expiry {
         Some(Expiry::Set(time, amount)) => expire_at(db, key, deadline_ms(db, args, time, amount)?)?,
         Some(Expiry::Remove) => _ = persist(db, key)?,

@@ -34,6 +34,8 @@ pub(crate) struct Db {
     pub(crate) user: Option<Arc<dyn User>>,
     /// Whether a script has called the command.
     pub(crate) is_in_script: bool,
+    /// Whether a key that is not found is a `keymiss`.
+    pub(crate) is_reading: bool,
     pub(crate) effects: Vec<Effect>,
     /// Set by a command that would block. In a transaction or a script nobody looks at it, so there the command does not.
     pub(crate) wait: Option<Wait>,
@@ -91,6 +93,7 @@ impl Db {
             protocol: Protocol::default(),
             user: None,
             is_in_script: false,
+            is_reading: false,
             effects: Vec::new(),
             wait: None,
             popped: None,
@@ -150,11 +153,9 @@ impl Db {
         Ok(())
     }
 
-    /// Undoes all that has happened since `mark`, and returns the keys that had expired in that time.
-    pub(super) fn undo(&mut self, mark: Mark) -> Vec<Key> {
-        let undone = self.effects.drain(mark.effects..);
-        let expired = undone.filter_map(|effect| if let Effect::Expired(key) = effect { Some(key) } else { None });
-        let expired = expired.collect();
+    /// Undoes all that has happened since `mark`, and returns the effects that it would have had.
+    pub(super) fn undo(&mut self, mark: Mark) -> Vec<Effect> {
+        let undone = self.effects.drain(mark.effects..).collect();
         (self.database, self.effect_bytes) = (mark.database, mark.effect_bytes);
         self.shrunk.clear();
         (self.is_denied, self.wait, self.popped) = (false, None, None);
@@ -162,7 +163,7 @@ impl Db {
             self.draft.roll_back(mark.draft);
             self.load_classes();
         }
-        expired
+        undone
     }
 
     // --- rights --------------------------------------------------------------------------------------------------
@@ -225,6 +226,23 @@ impl Db {
                 let channel = [format!("__{name}@{}__:", self.database).as_bytes(), subject].concat().into();
                 self.publish(false, channel, message.clone());
             }
+        }
+    }
+
+    /// Runs the part of a writing command that only reads, so that the keys that it does not find are misses.
+    pub(crate) fn reading<T>(&mut self, read: impl FnOnce(&mut Self) -> T) -> T {
+        let was_reading = std::mem::replace(&mut self.is_reading, true);
+        let result = read(self);
+        self.is_reading = was_reading;
+        result
+    }
+
+    /// Notes that a read has not found `key`.
+    pub(crate) fn note_miss(&mut self, key: &Bytes) {
+        if self.classes.has(Class::Miss) {
+            self.effect_bytes += size_of::<Effect>() + key.len();
+            self.effects.push(Effect::Missed(Key { database: self.database, name: key.clone() }));
+            self.notify(Class::Miss, "keymiss", key);
         }
     }
 

@@ -17,7 +17,7 @@ pub(crate) struct Key {
 
 #[derive(Debug)]
 pub(crate) enum Effect {
-    /// Fails the transactions that watch the key, and wakes the clients that wait for it.
+    /// Fails the transactions that watch the key, and wakes the clients that wait for it unless it is a stream.
     Changed(Key),
     /// The same for a key whose deadline has passed. That is no change for a client that began to watch it afterwards.
     Expired(Key),
@@ -25,6 +25,8 @@ pub(crate) enum Effect {
     Flushed(u8),
     /// Only wakes the clients that wait for the key.
     Woken(Key),
+    /// A read has not found the key. This only serves to publish its `keymiss` again after a rollback.
+    Missed(Key),
     Published {
         is_shard: bool,
         channel: Bytes,

@@ -15,6 +15,7 @@ pub(crate) enum Class {
     Expired = b'x',
     Stream = b't',
     New = b'n',
+    Miss = b'm',
     KeyspaceChannel = b'K',
     KeyeventChannel = b'E',
 }

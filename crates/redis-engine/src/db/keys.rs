@@ -17,10 +17,12 @@ impl Db {
         if !self.may_read(key) {
             return Err(KEY_DENIED);
         }
-        let head = self.stored(key).map(|(head, _)| head);
-        if let Some(head) = head.filter(|head| head.has_expired(self.now_ms)) {
-            self.expire(key, head);
-            return Ok(None);
+        let mut head = self.stored(key).map(|(head, _)| head);
+        if let Some(expired) = head.take_if(|head| head.has_expired(self.now_ms)) {
+            self.expire(key, expired);
+        }
+        if head.is_none() && self.is_reading {
+            self.note_miss(key);
         }
         Ok(head)
     }
@@ -47,15 +49,26 @@ impl Db {
     }
 
     /// Undoes all that has happened since `mark`. Keys that have expired stay deleted, because the error may say that they are gone.
+    /// For the same reason, misses are still published.
     pub(crate) fn roll_back(&mut self, mark: Mark) {
-        for Key { database, name } in self.undo(mark) {
-            self.expired_keys = self.expired_keys.saturating_sub(1);
-            self.in_database(database, |db| {
-                if let Some((head, _)) = db.stored(&name).filter(|(head, _)| head.has_expired(db.now_ms)) {
-                    db.expire(&name, head);
-                }
-            });
+        for effect in self.undo(mark) {
+            match effect {
+                Effect::Expired(Key { database, name }) => self.in_database(database, |db| {
+                    db.expired_keys = db.expired_keys.saturating_sub(1);
+                    if let Some((head, _)) = db.stored(&name).filter(|(head, _)| head.has_expired(db.now_ms)) {
+                        db.expire(&name, head);
+                    }
+                }),
+                Effect::Missed(Key { database, name }) => self.in_database(database, |db| db.note_miss(&name)),
+                Effect::Changed(_) | Effect::Flushed(_) | Effect::Woken(_) | Effect::Published { .. } => {}
+            }
         }
+    }
+
+    /// Finds a string for a writing command that also returns it or uses it as a source.
+    pub(crate) fn read_string(&mut self, key: &Bytes) -> Result<Option<&[u8]>> {
+        let head = self.reading(|db| db.head_of_kind(key, Kind::String))?;
+        Ok(head.and_then(|_| self.stored(key)).map(|(_, string)| string))
     }
 
     pub(crate) fn string(&mut self, key: &Bytes) -> Result<Option<&[u8]>> {
@@ -115,6 +128,9 @@ impl Db {
         self.touch(key);
         if old.is_none() {
             self.notify(Class::New, "new", key);
+            if head.kind == Kind::Stream {
+                self.wake(key);
+            }
         }
     }
 
