@@ -1,6 +1,6 @@
 //! The way of a request: it is decoded, admitted, queued or called, and answered or blocked. Then its effects wake others.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -177,16 +177,18 @@ impl Server {
     /// Delivers the messages of what has just run, fails the transactions that watch its keys, and serves the clients that wait
     /// for them. Those may have effects in turn.
     pub(crate) fn spread_effects(&mut self) {
-        let mut ready = VecDeque::new();
+        let (mut ready, mut listed) = (VecDeque::new(), BTreeSet::new());
         loop {
-            self.drain_effects(&mut ready);
+            ready.extend(self.drain_effects().into_iter().filter(|key| listed.insert(key.clone())));
             let Some(key) = ready.pop_front() else { return };
+            listed.remove(&key);
             self.serve_waiters(&key);
         }
     }
 
-    fn drain_effects(&mut self, ready: &mut VecDeque<Key>) {
-        let mut effects = std::mem::take(&mut self.db.effects);
+    /// Returns the keys whose waiters must run again, perhaps with repetitions.
+    fn drain_effects(&mut self) -> Vec<Key> {
+        let (mut effects, mut ready) = (std::mem::take(&mut self.db.effects), Vec::new());
         for effect in effects.drain(..) {
             match effect {
                 Effect::Changed(key) => {
@@ -195,7 +197,7 @@ impl Server {
                     if self.waiters.is_awaited(&key)
                         && self.db.in_database(key.database, |db| db.kind_of(&key.name)) != Some(Kind::Stream)
                     {
-                        ready.push_back(key);
+                        ready.push(key);
                     }
                 }
                 Effect::Expired(key) => {
@@ -215,6 +217,7 @@ impl Server {
         }
         effects.shrink_to(1_024);
         (self.db.effects, self.addressed_messages) = (effects, 0);
+        ready
     }
 
     /// A message cannot wait for a subscriber that does not read, so that one is disconnected, as in Redis.
