@@ -109,7 +109,9 @@ fn take_string(db: &mut Db, args: &mut Args<'_>) -> Result<Vec<u8>> {
 }
 
 fn lcs(db: &mut Db, args: &mut Args<'_>) -> Result {
-    let (first, second) = (take_string(db, args)?, take_string(db, args)?);
+    // Redis looks both keys up before it checks their types.
+    let (first, second) = (take_string(db, args), take_string(db, args));
+    let (first, second) = (first?, second?);
     let (mut wants_indices, mut wants_length, mut wants_run_lengths, mut min_run) = (false, false, false, 0);
     while let Some(word) = args.keyword() {
         match &*word {
