@@ -9,7 +9,6 @@ use lua_vm::state::LuaState;
 
 use crate::host::{Exhausted, MAX_INSTRUCTIONS, MAX_MEMORY_BYTES};
 use crate::run;
-use crate::values::{Result, plain_error};
 
 /// After so many instructions the budgets are checked. It is few, because one may compare or copy megabytes.
 const INTERVAL: i32 = 64;
@@ -55,11 +54,11 @@ pub(crate) fn exhaust(lua: &mut LuaState, budget: Exhausted) -> LuaError {
     lua.sandbox_charge(u64::MAX);
     lua.set_base_hook_count(1);
     lua.reset_hook_count();
-    plain_error("the script has used up its budget")
+    LuaError::RuntimeMsg(b"the script has used up its budget"[..].into())
 }
 
 /// Counts work that takes about as long as `instructions` do.
-pub(crate) fn spend(lua: &mut LuaState, instructions: usize) -> Result<()> {
+pub(crate) fn spend(lua: &mut LuaState, instructions: usize) -> Result<(), LuaError> {
     let interval = debug::get_hook_count(lua) as u64;
     let exhausted = run::with(|run| {
         run.instructions = run.instructions.saturating_add(instructions as u64);
@@ -76,7 +75,7 @@ pub(crate) fn spend(lua: &mut LuaState, instructions: usize) -> Result<()> {
 }
 
 /// Counts the work of going through `bytes`.
-pub(crate) fn spend_bytes(lua: &mut LuaState, bytes: usize) -> Result<()> {
+pub(crate) fn spend_bytes(lua: &mut LuaState, bytes: usize) -> Result<(), LuaError> {
     spend(lua, 1 + bytes / BYTES_PER_INSTRUCTION)
 }
 
@@ -86,7 +85,7 @@ fn has_room(lua: &LuaState, bytes: usize, tolerance_bytes: usize) -> bool {
 }
 
 /// Makes sure that the script may allocate `bytes`. It may run the collector.
-pub(crate) fn make_room(lua: &mut LuaState, bytes: usize) -> Result<()> {
+pub(crate) fn make_room(lua: &mut LuaState, bytes: usize) -> Result<(), LuaError> {
     if !has_room(lua, bytes, 0) {
         collect(lua)?;
         if !has_room(lua, bytes, 0) {
@@ -99,19 +98,19 @@ pub(crate) fn make_room(lua: &mut LuaState, bytes: usize) -> Result<()> {
 
 /// Counts one step in building a value, with `bytes` needed outside of the heap so far. The collector cannot run
 /// meanwhile, so the heap may hold as much garbage again as the budget allows data.
-pub(crate) fn step(lua: &mut LuaState, bytes: usize) -> Result<()> {
+pub(crate) fn step(lua: &mut LuaState, bytes: usize) -> Result<(), LuaError> {
     if has_room(lua, bytes, MAX_MEMORY_BYTES) { spend(lua, 1) } else { Err(exhaust(lua, Exhausted::Memory)) }
 }
 
 /// Appends to a string that is being built, if there is room.
-pub(crate) fn append(lua: &mut LuaState, buffer: &mut Vec<u8>, bytes: &[u8]) -> Result<()> {
+pub(crate) fn append(lua: &mut LuaState, buffer: &mut Vec<u8>, bytes: &[u8]) -> Result<(), LuaError> {
     step(lua, buffer.len() + bytes.len())?;
     buffer.extend_from_slice(bytes);
     Ok(())
 }
 
 /// Frees all garbage, at the script's expense.
-pub(crate) fn collect(lua: &mut LuaState) -> Result<()> {
+pub(crate) fn collect(lua: &mut LuaState) -> Result<(), LuaError> {
     let heap_bytes = lua.global().total_bytes();
     spend_bytes(lua, heap_bytes)?;
     lua.gc_clear_dead_stack_tails();
