@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use redis_resp::Reply;
 
-use crate::server::Command;
+use crate::command::Command;
 
 /// What has happened in this epoch.
 #[derive(Debug, Default)]
@@ -36,19 +36,19 @@ pub(crate) struct Calls {
 }
 
 impl Counters {
-    fn calls_of(&mut self, command: &'static Command) -> &mut Calls {
+    fn calls_of<S>(&mut self, command: &'static Command<S>) -> &mut Calls {
         let address = std::ptr::from_ref(command).addr();
         self.by_command.entry(address).or_insert_with(|| Calls { name: command.name, ..Calls::default() })
     }
 
-    pub(crate) fn note_call(&mut self, command: &'static Command, reply: &Reply, time: Duration) {
+    pub(crate) fn note_call<S>(&mut self, command: &'static Command<S>, reply: &Reply, time: Duration) {
         let calls = self.calls_of(command);
         calls.answered += 1;
         calls.failed += u64::from(matches!(reply, Reply::Error(_)));
         calls.time += time;
     }
 
-    pub(crate) fn note_rejection(&mut self, command: &'static Command) {
+    pub(crate) fn note_rejection<S>(&mut self, command: &'static Command<S>) {
         self.calls_of(command).rejected += 1;
     }
 
