@@ -66,6 +66,8 @@ durable() {
     start_durable_valkey
     side_by_side "SET" 1/2 "-- $SET" "-- $SET ; WAITAOF 1 1 0"
     side_by_side "SET, pipelines of 16" 16/17 "-P 16 -- $SET" "-- 16 $SET ; WAITAOF 1 1 0"
+    # With one key the tree costs next to nothing, so this is the most that tuning it can gain.
+    side_by_side "the same, of one key" 16/17 "-P 16 -- SET key __data__" "-- 16 SET key __data__ ; WAITAOF 1 1 0"
 }
 
 plain() {
