@@ -39,8 +39,7 @@ export const IDLE_PURPOSE = `It changes no data, but records the cluster’s tim
 const TAG_CHARACTERS = 11;
 
 /** Whether a server has proposed a command by itself. @type {(command?: Command) => boolean} */
-export const isInternal = (command) =>
-  ['quota', 'compact', 'expire', 'redis-begin'].includes(command?.operation ?? '');
+export const isInternal = (command) => ['quota', 'compact', 'expire', 'redis-begin'].includes(command?.operation ?? '');
 
 /** Returns what follows "asks to". @param {Command} [command] */
 export function deed(command) {
