@@ -132,21 +132,13 @@ impl Monitor {
             Format::Prometheus => &sample.prometheus,
         };
         let families = || {
-            let mut all = catalog::all(
-                sample.node.as_ref(),
-                self.is_live(),
-                &self.system,
-                &self.connections,
-                &self.tls,
-                &(self.limits)(),
-            );
-            redis::add_to(
-                &mut all,
-                sample.node.as_ref().ok(),
-                &self.connections,
-                self.redis.get().map(|executed| executed()),
-            );
-            self.etcd_calls.get().inspect(|calls| calls.add_to(&mut all, sample.node.as_ref().ok()));
+            let (node, executed) = (sample.node.as_ref().ok(), self.redis.get().map(|executed| executed()));
+            let mut limits = (self.limits)();
+            limits.extend(redis::quota(node, executed));
+            let mut all =
+                catalog::all(sample.node.as_ref(), self.is_live(), &self.system, &self.connections, &self.tls, &limits);
+            redis::add_to(&mut all, node, &self.connections, executed);
+            self.etcd_calls.get().inspect(|calls| calls.add_to(&mut all, node));
             all
         };
         text.get_or_init(|| families().encode(format).into()).clone()

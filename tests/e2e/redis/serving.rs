@@ -73,6 +73,8 @@ fn a_full_store_refuses_more_and_evicts_nothing() {
     let metrics = scrape(&cluster.address(1));
     assert_eq!((metrics["raftd_redis_quota_bytes"], metrics["raftd_redis_errors_total"]), (65_536.0, 1.0));
     assert!(metrics["raftd_redis_data_bytes"] > 70_000.0);
+    let limit = |name| metrics[&format!(r#"{name}{{limit="redis_quota_bytes"}}"#)];
+    assert_eq!((limit("raftd_limit"), limit("raftd_limit_used")), (65_536.0, metrics["raftd_redis_data_bytes"]));
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! The metrics of Redis clients and their data.
 
+use raft_node::metrics::Limit;
+
 use super::families::Families;
 use super::node::NodeSample;
 use crate::net::ConnectionCounts;
@@ -13,6 +15,11 @@ pub(crate) struct Executed {
     pub(crate) errors: u64,
     pub(crate) expired_keys: u64,
     pub(crate) returned_elements: u64,
+}
+
+/// As a limit like any other, so that the alert and the dashboard warn before writes are refused.
+pub(super) fn quota(node: Option<&NodeSample>, executed: Option<Executed>) -> Option<Limit> {
+    Some(Limit::new("redis_quota_bytes", executed?.quota_bytes?).with_use(node?.redis_bytes))
 }
 
 pub(super) fn add_to(
