@@ -12,6 +12,7 @@ use bytes::Bytes;
 
 use crate::db::{DATABASES, Db, End, Popped, Region};
 use crate::environment::ClientId;
+use crate::error::Result;
 use crate::types::list::List;
 
 /// How long a receipt outlasts the writing of its reply, if the client is silent. A worker of Celery records the task that it has
@@ -95,20 +96,33 @@ impl Receipts {
     /// The latest receipt goes first, so that the list has its former order.
     fn push_back(&mut self, db: &mut Db, database: u8, receipt: &[u8]) {
         // A flush deletes receipts with the keys.
-        let Some(Popped { key, end, elements }) = db.tree().get(receipt).and_then(decode) else { return };
+        let Some(popped) = db.tree().get(receipt).and_then(decode) else { return };
         db.draft.delete(receipt);
-        db.in_database(database, |db| {
-            // A key of another type has replaced the list, and would have replaced these elements with it.
-            if let Ok(mut list) = List::find(db, &key) {
-                list.push(db, end, elements.iter().rev());
-                self.returned_elements += elements.len() as u64;
-            }
-        });
+        // A key of another type has replaced the list, and would have replaced these elements with it.
+        self.returned_elements += db.in_database(database, |db| restore(db, &popped)).unwrap_or(0) as u64;
     }
 }
 
-fn encode(Popped { key, end, elements }: &Popped) -> Vec<u8> {
-    let mut bytes = vec![u8::from(*end == End::Right)];
+/// Returns how many elements are back in their list. A list that is gone gets its deadline again, and stays gone if that has passed.
+fn restore(db: &mut Db, Popped { key, end, elements, deadline_ms }: &Popped) -> Result<usize> {
+    let mut list = List::find(db, key)?;
+    let lost_deadline_ms = deadline_ms.filter(|_| !list.0.exists());
+    if lost_deadline_ms.is_some_and(|deadline_ms| deadline_ms < db.now_ms) {
+        return Ok(0);
+    }
+    list.push(db, *end, elements.iter().rev());
+    if let Some(head) = db.head(key)?.filter(|_| lost_deadline_ms.is_some()) {
+        db.set_deadline(key, head, lost_deadline_ms);
+    }
+    Ok(elements.len())
+}
+
+const IS_RIGHT: u8 = 1;
+const HAS_DEADLINE: u8 = 0x80;
+
+fn encode(Popped { key, end, elements, deadline_ms }: &Popped) -> Vec<u8> {
+    let mut bytes = vec![(u8::from(*end == End::Right) * IS_RIGHT) | (u8::from(deadline_ms.is_some()) * HAS_DEADLINE)];
+    bytes.extend(deadline_ms.iter().flat_map(|deadline_ms| deadline_ms.to_be_bytes()));
     for string in std::iter::once(key).chain(elements) {
         bytes.extend((string.len() as u32).to_be_bytes());
         bytes.extend_from_slice(string);
@@ -117,11 +131,13 @@ fn encode(Popped { key, end, elements }: &Popped) -> Vec<u8> {
 }
 
 fn decode(bytes: &[u8]) -> Option<Popped> {
-    let (is_right, mut rest) = bytes.split_first()?;
+    let (flags, mut rest) = bytes.split_first()?;
+    let deadline_ms =
+        if flags & HAS_DEADLINE == 0 { None } else { Some(i64::from_be_bytes(rest.split_off(..8)?.try_into().ok()?)) };
     let mut strings = std::iter::from_fn(|| {
         let length = u32::from_be_bytes(rest.split_off(..4)?.try_into().ok()?);
         rest.split_off(..length as usize).map(Bytes::copy_from_slice)
     });
-    let end = if *is_right == 1 { End::Right } else { End::Left };
-    Some(Popped { key: strings.next()?, end, elements: strings.collect() })
+    let end = if flags & IS_RIGHT == 0 { End::Left } else { End::Right };
+    Some(Popped { key: strings.next()?, end, elements: strings.collect(), deadline_ms })
 }

@@ -63,7 +63,9 @@ fn pop_first<'a>(db: &'a mut Db, keys: &[Bytes], end: End, count: usize) -> Resu
     for key in keys {
         let elements = List::find(db, key)?.pop(db, end, count);
         if !elements.is_empty() {
-            return Ok(Some(db.popped.insert(Popped { key: key.clone(), end, elements })));
+            // An empty list is deleted only at the end of the command.
+            let deadline_ms = db.head(key)?.and_then(|head| head.deadline_ms);
+            return Ok(Some(db.popped.insert(Popped { key: key.clone(), end, elements, deadline_ms })));
         }
     }
     Ok(None)

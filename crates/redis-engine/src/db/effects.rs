@@ -68,4 +68,6 @@ pub(crate) struct Popped {
     pub(crate) key: Bytes,
     pub(crate) end: End,
     pub(crate) elements: Vec<Bytes>,
+    /// That of the list, which the pop may have emptied.
+    pub(crate) deadline_ms: Option<i64>,
 }

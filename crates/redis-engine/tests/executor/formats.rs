@@ -47,12 +47,15 @@ fn lists() {
 fn receipts() {
     let mut bench = Bench::default();
     let worker = bench.connect();
-    bench.send_unread(worker, "SELECT 1; RPUSH l a b c; BLPOP l 0; BLMPOP 0 1 l RIGHT COUNT 2");
+    bench.send_unread(
+        worker,
+        "SELECT 1; RPUSH l a b c; BLPOP l 0; PEXPIREAT l 2199023255553; BLMPOP 0 1 l RIGHT COUNT 2",
+    );
     check(
         &bench,
         &[
             "47 0000000000000001 = 00 00000001 6c 00000001 61",
-            "47 0000000000000002 = 01 00000001 6c 00000001 63 00000001 62",
+            "47 0000000000000002 = 81 0000020000000001 00000001 6c 00000001 63 00000001 62",
         ],
     );
 }

@@ -140,3 +140,22 @@ fn nothing_returns_after_a_flush_or_into_another_type() {
         assert_eq!(stored(&bench), []);
     }
 }
+
+#[test]
+fn a_list_that_a_pop_has_emptied_returns_with_its_deadline() {
+    for (meanwhile, seconds, expected) in [
+        ("PING", 4, "*2 a b :6"),
+        ("PING", 11, "*0 :-2"),
+        // A list that exists has its own deadline, or none.
+        ("RPUSH jobs c", 11, "*3 a c b :-1"),
+        ("RPUSH jobs c; EXPIRE jobs 20", 11, "*3 a c b :9"),
+    ] {
+        let mut bench = Bench::default();
+        let worker = bench.connect();
+        bench.send_unread(worker, "RPUSH jobs a b; EXPIRE jobs 10; BLPOP jobs 0; BRPOP jobs 0");
+        bench.run(meanwhile);
+        bench.advance(Duration::from_secs(seconds));
+        bench.fail_over();
+        assert_eq!(bench.run("LRANGE jobs 0 -1; TTL jobs"), expected, "{meanwhile}, {seconds} s");
+    }
+}
