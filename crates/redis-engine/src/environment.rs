@@ -28,6 +28,11 @@ pub trait User: Debug + Send + Sync {
 
     /// Whether a [`Standing::Restricted`] user has a right.
     fn has(&self, right: Right<'_>) -> bool;
+
+    /// Whether its cluster has a user of this name.
+    fn knows(&self, _name: &[u8]) -> bool {
+        false
+    }
 }
 
 /// Every client of a cluster that has no users.
@@ -105,8 +110,10 @@ impl Default for Settings {
 pub struct Cluster {
     /// The address for clients of the node that runs the executor, as `HOST:PORT`.
     pub address: String,
-    /// Those of the other members.
-    pub others: Vec<String>,
+    /// The number of the other members.
+    pub others: usize,
+    /// Their addresses, if they are known to serve Redis there.
+    pub sentinels: Vec<String>,
     /// Whether the node refuses more data, whatever the quota.
     pub is_full: bool,
 }

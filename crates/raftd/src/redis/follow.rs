@@ -85,13 +85,13 @@ impl Observer for Follower {
         let Some((_, shared_address)) = published.node.get() else { return };
         // Sentinel must not send clients to a port that refuses them.
         let is_shared = self.shares_port.unwrap_or(machine.store().auth().is_enabled());
-        let address = self.own_address.as_ref().filter(|_| !is_shared).unwrap_or(shared_address);
+        let own_address = self.own_address.as_deref().filter(|_| !is_shared);
         if facts.auth_hash != self.facts.auth_hash {
             let auth = machine.store().auth().clone();
             *published.auth.write().unwrap_or_else(PoisonError::into_inner) = auth;
         }
         (self.facts, self.next_refresh) = (facts, now.after(REFRESH_INTERVAL));
-        publish(&published, view(facts, replica, address));
+        publish(&published, view(facts, replica, shared_address, own_address));
     }
 }
 
@@ -101,7 +101,8 @@ fn publish(published: &Arc<Published>, view: View) {
     }
 }
 
-fn view(facts: Facts, replica: &Observed, address: &str) -> View {
+/// `own_address` is that of `--redis-listen`, if only that serves Redis.
+fn view(facts: Facts, replica: &Observed, shared_address: &str, own_address: Option<&str>) -> View {
     let members = || replica.configuration().into_iter().flat_map(|configuration| configuration.members());
     let route = match facts.leader {
         None => Route::Unknown,
@@ -112,11 +113,14 @@ fn view(facts: Facts, replica: &Observed, address: &str) -> View {
         }),
     };
     let others = members().filter(|(id, _)| *id != replica.id());
-    let others = others.map(|(id, member)| replica.client_address(id).unwrap_or(&member.address).to_owned()).collect();
-    View {
-        route,
-        cluster_id: replica.cluster().map_or(0, |cluster| cluster.0),
-        is_used: facts.is_used,
-        cluster: Cluster { address: address.to_owned(), others, is_full: facts.is_full },
-    }
+    let others: Vec<_> =
+        others.map(|(id, member)| replica.client_address(id).unwrap_or(&member.address).to_owned()).collect();
+    let cluster = Cluster {
+        address: own_address.unwrap_or(shared_address).to_owned(),
+        others: others.len(),
+        // The others are presumably set up alike, and a node does not learn their `--redis-listen`.
+        sentinels: if own_address.is_some() { Vec::new() } else { others },
+        is_full: facts.is_full,
+    };
+    View { route, cluster_id: replica.cluster().map_or(0, |cluster| cluster.0), is_used: facts.is_used, cluster }
 }

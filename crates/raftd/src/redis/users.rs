@@ -59,6 +59,10 @@ impl User for Account {
             Right::WritePrefix(prefix) => auth.may_write(identity, &Keys::Prefix(Bytes::copy_from_slice(prefix))),
         }
     }
+
+    fn knows(&self, name: &[u8]) -> bool {
+        str::from_utf8(name).is_ok_and(|name| self.published.auth().identity(name).is_some())
+    }
 }
 
 /// The result of verifying a password, for all who have sent the same one meanwhile.

@@ -1,5 +1,7 @@
 //! `CLIENT`: the connections of the whole cluster, since all of them end here.
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 use redis_resp::{Protocol, Reply};
 
@@ -8,7 +10,7 @@ use crate::args::Args;
 use crate::clients::{Client, Close, Replies, Subscription};
 use crate::command::{ADMIN, NO_KEYS, NO_SCRIPT, data, server};
 use crate::db::Db;
-use crate::environment::{ClientId, Standing};
+use crate::environment::ClientId;
 use crate::error::{Error, Result, SYNTAX};
 use crate::server::{Command, Server};
 
@@ -125,7 +127,7 @@ fn list(server: &mut Server, args: &mut Args<'_>) -> Result {
 
 fn kill(server: &mut Server, args: &mut Args<'_>) -> Result {
     let has_address = |client: &Client, address: &[u8]| client.peer.address.to_string().as_bytes() == address;
-    let has_no_users = server.client().user.standing() == Standing::Open;
+    let sender = Arc::clone(&server.client().user);
     let mut victims: Vec<_> = server.clients.connected().collect();
     let (is_old_form, mut skips_sender) = (args.len() == 1, args.len() > 1);
     while !args.is_empty() {
@@ -142,8 +144,7 @@ fn kill(server: &mut Server, args: &mut Args<'_>) -> Result {
             }
             "addr" => victims.retain(|(_, client)| has_address(client, value)),
             "laddr" => victims.retain(|_| server.cluster.address == *value),
-            // Only in a cluster without users does the executor know all names.
-            "user" if has_no_users && value != "default" => {
+            "user" if value != "default" && !sender.knows(value) => {
                 return Err(Error::of_parts(&[b"ERR No such user '", listed(value), b"'"]));
             }
             "user" => victims.retain(|(_, client)| client.user.name() == value),

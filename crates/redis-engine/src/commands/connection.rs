@@ -128,7 +128,7 @@ fn wait(server: &mut Server, args: &mut Args<'_>) -> Result {
     let wanted = args.integer()?;
     let timeout = parse_integer(args.bytes()?).ok_or(Error::fixed("ERR timeout is not an integer or out of range"))?;
     timeout_in_milliseconds(timeout, server.db.now_ms)?;
-    let others = server.cluster.others.len() as i64;
+    let others = server.cluster.others as i64;
     Ok(wanted.clamp((others + 1) / 2, others).into())
 }
 

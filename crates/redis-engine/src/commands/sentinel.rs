@@ -45,7 +45,7 @@ fn instance(name: &str, address: &str, role: &str) -> Vec<(&'static str, String)
 }
 
 fn master(server: &Server) -> Reply {
-    let others = server.cluster.others.len();
+    let others = server.cluster.others;
     let counts = [
         ("config-epoch", server.db.draft.sealed().epoch as usize),
         ("num-slaves", 0),
@@ -64,5 +64,5 @@ fn replicas(server: &mut Server, args: &mut Args<'_>) -> Result {
 
 fn sentinels(server: &mut Server, args: &mut Args<'_>) -> Result {
     check_name(server, args)?;
-    Ok(Reply::array(server.cluster.others.iter().map(|address| Reply::map(instance(address, address, "sentinel")))))
+    Ok(Reply::array(server.cluster.sentinels.iter().map(|address| Reply::map(instance(address, address, "sentinel")))))
 }
