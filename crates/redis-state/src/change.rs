@@ -60,6 +60,11 @@ impl<'a> Change<'a> {
         Self::Splice { key, kept: (front * STEP_BYTES, back * STEP_BYTES), middle }
     }
 
+    const fn key(&self) -> &'a [u8] {
+        let (Self::Put { key, .. } | Self::Splice { key, .. } | Self::Delete { key, .. }) = *self;
+        key
+    }
+
     pub(crate) fn encode(&self, out: &mut Vec<u8>) {
         match *self {
             Self::Put { key, value } => {
@@ -128,5 +133,15 @@ impl<'a> Change<'a> {
 
 /// Applies the whole changes at the start of `changes`, takes them from it, and returns their effort.
 pub(crate) fn apply_all(changes: &mut &[u8], tree: &mut Tree) -> usize {
-    std::iter::from_fn(|| Change::take(changes)).map(|change| change.apply(tree)).sum()
+    /// About as many cache misses as a processor waits for at once.
+    const CHANGES_AHEAD: usize = 16;
+    let (mut ahead, mut effort) = (Vec::with_capacity(CHANGES_AHEAD), 0);
+    loop {
+        ahead.extend(std::iter::from_fn(|| Change::take(changes)).take(CHANGES_AHEAD));
+        if ahead.is_empty() {
+            return effort;
+        }
+        tree.prefetch(ahead.iter().map(Change::key));
+        effort += ahead.drain(..).map(|change| change.apply(tree)).sum::<usize>();
+    }
 }

@@ -7,6 +7,7 @@
 
 mod node;
 mod packed;
+mod separators;
 
 use std::fmt;
 use std::ops::Range;
@@ -14,8 +15,8 @@ use std::sync::Arc;
 
 use xxhash_rust::xxh3::{xxh3_64, xxh3_128_with_seed};
 
-use self::node::{Node, Subtree};
-use self::packed::{Packed, Run};
+use self::node::{Node, Subtree, prefetch_owners};
+use self::packed::{Packed, Run, prefetch};
 
 /// What a pair costs beside its bytes, on average.
 const PAIR_OVERHEAD_BYTES: u64 = 16;
@@ -88,8 +89,7 @@ impl Tree {
     pub fn get(&self, key: &[u8]) -> Option<&[u8]> {
         let leaf = self.leaf_for(key, |_| {});
         leaf.prefetch();
-        let run = leaf.run();
-        run.search(key).ok().map(|index| run.pair(index).1)
+        leaf.get(key)
     }
 
     /// The number of keys below `key`.
@@ -113,13 +113,33 @@ impl Tree {
         loop {
             match node {
                 Node::Inner(inner) => {
-                    let index = inner.child_for(key);
+                    let index = inner.separators.child_for(key);
                     passed(&inner.children[..index]);
                     node = &inner.children[index].node;
                 }
                 Node::Leaf(pairs) => return pairs,
             }
         }
+    }
+
+    /// Loads what writes of these keys touch into the processor's caches. All searches take each step together, so that they wait
+    /// for their cache misses at once.
+    pub(crate) fn prefetch<'a>(&self, keys: impl Iterator<Item = &'a [u8]>) {
+        let mut searches: Vec<_> = keys.map(|key| (key, &self.root.node)).collect();
+        while let [(_, Node::Inner(_)), ..] = *searches {
+            for (key, node) in &mut searches {
+                if let Node::Inner(inner) = node {
+                    *node = &inner.children[inner.separators.child_for(key)].node;
+                }
+            }
+            prefetch_owners(searches.iter().map(|(_, node)| *node));
+        }
+        let leaves = searches
+            .iter()
+            .filter_map(|(key, node)| if let Node::Leaf(pairs) = node { Some((key, pairs)) } else { None });
+        leaves.clone().for_each(|(_, pairs)| pairs.prefetch());
+        let values: Vec<_> = leaves.filter_map(|(key, pairs)| pairs.get(key)).collect();
+        values.into_iter().for_each(prefetch::<3>);
     }
 
     /// The pairs that have these ranks.
@@ -232,11 +252,12 @@ impl Garbage {
             && let Some(node) = self.0.pop()
         {
             match node {
-                Node::Inner(inner) => match Arc::into_inner(inner) {
-                    Some(inner) => self.0.extend(inner.children.into_iter().map(|child| child.node)),
-                    None => continue,
-                },
-                Node::Leaf(pairs) if pairs.is_last_owner() => freed_bytes += pairs.packed_bytes() as u64,
+                Node::Inner(inner) => {
+                    let Some(inner) = Arc::into_inner(inner) else { continue };
+                    prefetch_owners(inner.children.iter().map(|child| &child.node));
+                    self.0.extend(inner.children.into_iter().map(|child| child.node));
+                }
+                Node::Leaf(pairs) if pairs.owners() == 1 => freed_bytes += pairs.packed_bytes() as u64,
                 Node::Leaf(_) => continue,
             }
             nodes -= 1;

@@ -1,15 +1,15 @@
 //! The nodes of the tree: how they split and merge. A node that is shared is copied before it is changed.
 
+use std::hint::black_box;
 use std::sync::Arc;
 
-use super::packed::Packed;
+use super::packed::{Packed, common_bytes};
+use super::separators::{MAX_CHILDREN, Separators};
 
 /// A write copies one leaf, and a leaf has a fixed cost of about 60 bytes. This balances the two. With its reference counts, a
 /// full leaf takes 3 KiB, which is a size class of allocators.
 const MAX_LEAF_BYTES: usize = 3_072 - 2 * size_of::<usize>();
 const MAX_LEAF_PAIRS: usize = 128;
-/// Copying an inner node touches the reference count of each child.
-const MAX_CHILDREN: usize = 16;
 
 /// A clone shares the memory.
 #[derive(Clone, Debug)]
@@ -18,11 +18,23 @@ pub(super) enum Node {
     Inner(Arc<Inner>),
 }
 
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(super) struct Inner {
-    /// The one at index `i` is above all keys of child `i`, and not above any of child `i + 1`. They have no values.
-    separators: Packed,
+    pub(super) separators: Separators,
     pub(super) children: Vec<Subtree>,
+}
+
+impl Clone for Inner {
+    fn clone(&self) -> Self {
+        prefetch_owners(self.children.iter().map(|child| &child.node));
+        Self { separators: self.separators.clone(), children: self.children.clone() }
+    }
+}
+
+/// Loads the reference counts of these nodes into the processor's caches. Plain reads wait for their cache misses together, whereas
+/// each atomic change would wait for its own.
+pub(super) fn prefetch_owners<'a>(nodes: impl Iterator<Item = &'a Node>) {
+    black_box(nodes.fold(0, |all, node| all | node.owners()));
 }
 
 #[derive(Clone, Debug)]
@@ -46,8 +58,8 @@ impl Subtree {
 
     /// The new root above one that has split.
     pub(super) fn above(lower: Self, (separator, upper): Split) -> Self {
-        let mut separators = Packed::default();
-        separators.replace(0..0, &separator, &[]);
+        let mut separators = Separators::joined([]);
+        separators.insert(0, &separator);
         Self::inner(Inner { separators, children: vec![lower, upper] })
     }
 
@@ -65,13 +77,13 @@ impl Subtree {
             }
             Node::Inner(inner) => {
                 let inner = Arc::make_mut(inner);
-                let index = inner.child_for(key);
+                let index = inner.separators.child_for(key);
                 self.len -= inner.children[index].len;
                 let split = inner.children[index].put(key, value, replaced);
                 self.len += inner.children[index].len;
                 let (separator, upper) = split?;
                 self.len += upper.len;
-                inner.separators.replace(index..index, &separator, &[]);
+                inner.separators.insert(index, &separator);
                 inner.children.insert(index + 1, upper);
                 index
             }
@@ -110,6 +122,14 @@ impl Subtree {
 const FULL: usize = 1_024;
 
 impl Node {
+    /// How many trees and nodes share this one.
+    fn owners(&self) -> usize {
+        match self {
+            Self::Leaf(pairs) => pairs.owners(),
+            Self::Inner(inner) => Arc::strong_count(inner),
+        }
+    }
+
     fn fullness(&self) -> usize {
         match self {
             Self::Leaf(pairs) => {
@@ -127,18 +147,19 @@ impl Node {
                 let len = pairs.len();
                 let at = if index == 0 || index + 1 == len { index.max(1) } else { len / 2 };
                 let (last, first) = (pairs.run().key(at - 1), pairs.run().key(at));
-                let common = last.iter().zip(first).take_while(|(left, right)| left == right).count();
-                let split = (first[..=common].to_vec(), Subtree::leaf(pairs.part(at..len)));
+                let split = (first[..=common_bytes(last, first)].to_vec(), Subtree::leaf(pairs.part(at..len)));
                 *pairs = pairs.part(0..at);
                 split
             }
             Self::Inner(inner) => {
                 let Inner { separators, children } = Arc::make_mut(inner);
-                let at = children.len() / 2;
-                let upper =
-                    Inner { separators: separators.part(at..separators.len()), children: children.split_off(at) };
-                let separator = separators.run().key(at - 1).to_vec();
-                *separators = separators.part(0..at - 1);
+                let (at, keys) = (children.len() / 2, separators.run());
+                let upper = Inner {
+                    separators: Separators::joined([keys.part(at..keys.len())]),
+                    children: children.split_off(at),
+                };
+                let separator = keys.key(at - 1).to_vec();
+                *separators = Separators::joined([keys.part(0..at - 1)]);
                 children.shrink_to_fit();
                 (separator, Subtree::inner(upper))
             }
@@ -147,11 +168,6 @@ impl Node {
 }
 
 impl Inner {
-    /// The index of the child in which `key` belongs.
-    pub(super) fn child_for(&self, key: &[u8]) -> usize {
-        self.separators.run().search(key).map_or_else(|index| index, |index| index + 1)
-    }
-
     /// The index of the child that has the pair at `rank`, and its rank there.
     pub(super) fn child_at(&self, mut rank: usize) -> (usize, usize) {
         let mut index = 0;
@@ -165,8 +181,7 @@ impl Inner {
     fn rebalance(&mut self, index: usize) {
         if self.children[index].len == 0 {
             self.children.remove(index);
-            let separator = index.saturating_sub(1);
-            return self.separators.remove(separator..self.separators.len().min(separator + 1));
+            return self.separators.remove(index.saturating_sub(1));
         }
         let fullness = |index: usize| self.children[index].node.fullness();
         if fullness(index) > FULL / 4 {
@@ -188,13 +203,13 @@ impl Inner {
             (Node::Leaf(lower), Node::Leaf(upper)) => *lower = Packed::joined([lower.run(), upper.run()]),
             (Node::Inner(lower), Node::Inner(upper)) => {
                 let (lower, between) = (Arc::make_mut(lower), self.separators.run().part(index..index + 1));
-                lower.separators = Packed::joined([lower.separators.run(), between, upper.separators.run()]);
+                lower.separators = Separators::joined([lower.separators.run(), between, upper.separators.run()]);
                 lower.children.extend_from_slice(&upper.children);
             }
             (Node::Leaf(_), Node::Inner(_)) | (Node::Inner(_), Node::Leaf(_)) => {
                 unreachable!("all leaves have the same depth")
             }
         }
-        self.separators.remove(index..index + 1);
+        self.separators.remove(index);
     }
 }

@@ -182,21 +182,26 @@ impl Packed {
         u16::from_le_bytes([self.block[0], self.block[1]]).into()
     }
 
+    /// The value of `key`.
+    pub(super) fn get(&self, key: &[u8]) -> Option<&[u8]> {
+        let run = self.run();
+        run.search(key).ok().map(|index| run.pair(index).1)
+    }
+
     /// The size without the long pairs.
     pub(super) fn packed_bytes(&self) -> usize {
         self.block.len()
     }
 
-    /// Whether dropping this frees the memory.
-    pub(super) fn is_last_owner(&self) -> bool {
-        Arc::strong_count(&self.block) == 1
+    /// How many clones share the memory.
+    pub(super) fn owners(&self) -> usize {
+        Arc::strong_count(&self.block)
     }
 
     /// Loads about what a search reads into the processor's caches. A search would wait for one line after the other.
     #[inline]
     pub(super) fn prefetch(&self) {
-        const SEARCHED_LINES: usize = 8;
-        black_box(self.block.iter().step_by(CACHE_LINE_BYTES).take(SEARCHED_LINES).fold(0, |all, byte| all ^ byte));
+        prefetch::<8>(&self.block);
     }
 
     /// Replaces the pairs at `indices` with one.
@@ -227,18 +232,31 @@ impl Packed {
     }
 }
 
+/// Loads the first cache lines of `bytes`. It has no branch that the processor could mispredict, so that goes on without waiting.
+#[inline]
+pub(super) fn prefetch<const LINES: usize>(bytes: &[u8]) {
+    if let Some(last) = bytes.len().checked_sub(1) {
+        black_box((0..LINES).fold(0, |all, line| all ^ bytes[last.min(line * CACHE_LINE_BYTES)]));
+    }
+}
+
 /// Most keys are short, and for those a call of `memcmp` takes longer than the comparison.
 #[inline]
-fn compare(mut left: &[u8], mut right: &[u8]) -> Ordering {
-    while let (Some((left_word, left_rest)), Some((right_word, right_rest))) =
-        (left.split_first_chunk(), right.split_first_chunk())
-    {
-        if left_word != right_word {
-            return u64::from_be_bytes(*left_word).cmp(&u64::from_be_bytes(*right_word));
-        }
-        (left, right) = (left_rest, right_rest);
-    }
-    left.iter().cmp(right)
+pub(super) fn compare(left: &[u8], right: &[u8]) -> Ordering {
+    let shorter = left.len().min(right.len());
+    let (left_start, right_start) = (&left[..shorter], &right[..shorter]);
+    let (Some(left_last), Some(right_last)) = (left_start.last_chunk(), right_start.last_chunk()) else {
+        return left.iter().cmp(right);
+    };
+    // The last words may overlap those before them, which are equal if it comes to that.
+    let mut words = left_start.as_chunks().0.iter().zip(right_start.as_chunks().0);
+    let (left_word, right_word) = words.find(|(left, right)| left != right).unwrap_or((left_last, right_last));
+    (u64::from_be_bytes(*left_word), left.len()).cmp(&(u64::from_be_bytes(*right_word), right.len()))
+}
+
+/// The length of the prefix that both have.
+pub(super) fn common_bytes(left: &[u8], right: &[u8]) -> usize {
+    left.iter().zip(right).take_while(|(left, right)| left == right).count()
 }
 
 fn narrow(number: usize) -> u16 {
