@@ -105,6 +105,11 @@ impl Batches {
         self.is_fenced || (!self.is_empty() && now >= self.waiting_since + MAX_STALL)
     }
 
+    /// Notes that the executor was busy. It has taken no answers meanwhile, so that time is no stall of the log.
+    pub(crate) fn note_busy(&mut self, since: Duration, now: Duration) {
+        self.waiting_since = now.min(self.waiting_since + (now - since));
+    }
+
     pub(crate) fn next_wakeup(&self) -> Option<Duration> {
         let retry_at = self.retry_at.filter(|_| self.unanswered_proposals == 0);
         retry_at.or_else(|| (!self.is_empty()).then(|| self.waiting_since + MAX_STALL))

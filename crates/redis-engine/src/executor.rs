@@ -14,6 +14,8 @@ use crate::error::Error;
 use crate::limits::MAX_UNCOMMITTED_BYTES;
 use crate::server::{Login, Server};
 
+/// A round of requests ends after this time, so that a pipeline of slow ones does not keep replies and other clients waiting.
+const MAX_ROUND: Duration = Duration::from_millis(50);
 /// So many keys expire between two rounds of requests.
 const EXPIRIES_PER_FLUSH: usize = 1_000;
 /// Keys expire in the background at most this often, so that a stream of deadlines does not make an entry for each.
@@ -59,6 +61,8 @@ pub struct Executor {
     unaudited_bytes: usize,
     /// When keys may expire in the background next, on the monotonic clock.
     next_expiry: Duration,
+    /// The client whose turn the last round has ended in. It goes last in the next, after those that have sent something since.
+    interrupted: Option<ClientId>,
     is_draining: bool,
 }
 
@@ -67,7 +71,7 @@ impl Executor {
     #[must_use]
     pub fn new(draft: Draft, settings: Settings, clock: Box<dyn Clock>, seed: u64) -> Self {
         let batches = Batches::new(draft.sealed());
-        let mut server = Server::new(commands::table(), draft, settings, clock, seed);
+        let mut server = Server::new(commands::table(), draft, settings, clock.into(), seed);
         server.begin_own_work();
         server.receipts.return_all(&mut server.db);
         server.spread_effects();
@@ -77,6 +81,7 @@ impl Executor {
             logins: Vec::new(),
             unaudited_bytes: 0,
             next_expiry: Duration::ZERO,
+            interrupted: None,
             is_draining: false,
         }
     }
@@ -178,9 +183,11 @@ impl Executor {
         let deliveries = self.batches.take_released();
         self.unaudited_bytes += deliveries.iter().map(|delivery| delivery.bytes.len()).sum::<usize>();
         if !self.is_draining {
+            let start = self.server.clock.monotonic();
             self.run_timers();
             self.run_requests();
             self.audit_buffers();
+            self.batches.note_busy(start, self.server.clock.monotonic());
         }
         if self.server.db.draft.open_bytes() == 0 || self.batches.is_hungry() {
             self.seal();
@@ -207,6 +214,11 @@ impl Executor {
     }
 
     fn run_requests(&mut self) {
+        if let Some(id) = self.interrupted {
+            self.server.runnable.retain(|other| *other != id);
+            self.server.runnable.push_back(id);
+        }
+        let end = self.server.clock.monotonic() + MAX_ROUND;
         while !self.is_congested()
             && let Some(&id) = self.server.runnable.front()
         {
@@ -217,9 +229,11 @@ impl Executor {
             if self.server.db.draft.is_large() {
                 self.seal();
             }
+            if self.server.clock.monotonic() >= end {
+                break;
+            }
         }
-        // The client that has filled the pipeline goes last when it has room again.
-        self.server.runnable.rotate_left(self.server.runnable.len().min(1));
+        self.interrupted = self.server.runnable.front().copied();
     }
 
     fn seal(&mut self) {
@@ -278,8 +292,10 @@ impl Executor {
             let left = (Duration::from_millis(deadline_ms as u64 + 1)).saturating_sub(server.clock.wall());
             self.next_expiry.max(server.clock.monotonic() + left.min(MAX_EXPIRY_SLEEP))
         });
+        let next_round = self.interrupted.filter(|_| !self.is_congested()).map(|_| server.clock.monotonic());
         let of_clients = [server.waiters.first_deadline(), server.receipts.first_deadline()];
-        let timers = of_clients.into_iter().map(|first| first.map(|(deadline, _)| deadline)).chain([expiry]);
+        let timers =
+            of_clients.into_iter().map(|first| first.map(|(deadline, _)| deadline)).chain([expiry, next_round]);
         timers.filter(|_| !self.is_draining).chain([self.batches.next_wakeup()]).flatten().min()
     }
 

@@ -1,36 +1,45 @@
 //! The patterns of `KEYS`, `SCAN` and `PSUBSCRIBE`: `*`, `?`, classes such as `[^a-c]`, and `\` before a literal byte.
 
-/// Whether `text` matches `pattern`. Only the last star is ever tried again, so no pattern takes exponential time.
-pub(crate) fn matches(mut pattern: &[u8], mut text: &[u8]) -> bool {
+use crate::time_limit::TimeLimit;
+
+/// Whether `text` matches `pattern`; `false` once the time is up. Only the last star is ever tried again, so the time is at most the
+/// product of their lengths.
+pub(crate) fn matches(mut pattern: &[u8], mut text: &[u8], time_limit: &TimeLimit) -> bool {
     // Redis matches nothing against an empty text, not even a star. Its commands treat a lone star as no pattern.
     if text.is_empty() {
-        return pattern.is_empty();
+        return time_limit.allows(1) && pattern.is_empty();
     }
     let mut after_star: Option<(&[u8], &[u8])> = None;
-    loop {
+    while time_limit.allows(1) {
         if let [b'*', rest @ ..] = pattern {
             (pattern, after_star) = (rest, Some((rest, text)));
             continue;
         }
         let Some((byte, rest_of_text)) = text.split_first() else { return pattern.is_empty() };
-        if let Some(rest) = match_one(pattern, *byte) {
+        let (is_match, rest) = match_one(pattern, *byte);
+        // A class can be as long as the pattern.
+        if time_limit.allows(pattern.len() - rest.len()) && is_match {
             (pattern, text) = (rest, rest_of_text);
         } else if let Some((rest, [_, later @ ..])) = after_star {
             (pattern, text, after_star) = (rest, later, Some((rest, later)));
         } else {
-            return false;
+            break;
         }
     }
+    false
 }
 
-/// The rest of `pattern`, if its first item matches `byte`.
-fn match_one(pattern: &[u8], byte: u8) -> Option<&[u8]> {
+/// Whether the first item of `pattern` matches `byte`, and what follows that item.
+fn match_one(pattern: &[u8], byte: u8) -> (bool, &[u8]) {
     match pattern {
-        [] => None,
-        [b'?', rest @ ..] => Some(rest),
-        [b'[', b'^', class @ ..] => Some(match_class(class, byte)).filter(|(is_in, _)| !is_in).map(|(_, rest)| rest),
-        [b'[', class @ ..] => Some(match_class(class, byte)).filter(|(is_in, _)| *is_in).map(|(_, rest)| rest),
-        [b'\\', literal, rest @ ..] | [literal, rest @ ..] => (*literal == byte).then_some(rest),
+        [] => (false, pattern),
+        [b'?', rest @ ..] => (true, rest),
+        [b'[', b'^', class @ ..] => {
+            let (is_in, rest) = match_class(class, byte);
+            (!is_in, rest)
+        }
+        [b'[', class @ ..] => match_class(class, byte),
+        [b'\\', literal, rest @ ..] | [literal, rest @ ..] => (*literal == byte, rest),
     }
 }
 
@@ -59,7 +68,11 @@ pub(crate) fn literal_prefix(pattern: &[u8]) -> &[u8] {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use super::TimeLimit;
+
+    fn matches(pattern: &[u8], text: &[u8]) -> bool {
+        super::matches(pattern, text, &TimeLimit::endless())
+    }
 
     #[test]
     fn patterns_match_as_in_redis() {

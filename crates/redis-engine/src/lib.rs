@@ -18,7 +18,7 @@
 //! | `commands` | one file for each family; a command is one row (`command`) and one function |
 //! | `db`, `types` | keys, expiry and rights; the layouts of lists, sorted sets and streams |
 //! | `clients`, `receipts`, `sources` | connections and what they wait for; pops whose reply may be lost; scripts |
-//! | `args`, `error`, `glob`, `limits`, `environment` | what all of them use |
+//! | `args`, `error`, `glob`, `limits`, `time_limit`, `environment` | what all of them use |
 //! | `long_double` | the arithmetic of `INCRBYFLOAT` |
 //! | `bench` | an executor whose log commits at once, for tests |
 
@@ -40,6 +40,7 @@ mod receipts;
 mod requests;
 mod server;
 mod sources;
+mod time_limit;
 mod types;
 
 pub use batches::Request;

@@ -16,5 +16,7 @@ pub(crate) const MAX_UNREAD_BYTES: u64 = 32 << 20;
 pub(crate) const MAX_UNCOMMITTED_BYTES: usize = 8 << 20;
 /// How many messages, one for each receiver, a transaction may have published when it changes a subscription.
 pub(crate) const MAX_ADDRESSED_MESSAGES: usize = 250_000;
+/// How long a transaction may run, or a command that matches patterns or combines sets. It is generous, since Redis has no limit.
+pub(crate) const MAX_REQUEST_TIME: Duration = Duration::from_secs(30);
 /// How long a script may run.
 pub(crate) const MAX_SCRIPT_TIME: Duration = Duration::from_secs(5);

@@ -126,7 +126,7 @@ impl Server {
     }
 
     fn run(&mut self, command: &'static Command, request: Vec<Bytes>) {
-        (self.db.wait, self.db.popped) = (None, None);
+        self.db.begin_request();
         let reply = self.call(command, &request);
         let database = self.db.database;
         self.client().database = database;
@@ -189,6 +189,7 @@ impl Server {
     /// Returns the keys whose waiters must run again, perhaps with repetitions.
     fn drain_effects(&mut self) -> Vec<Key> {
         let (mut effects, mut ready) = (std::mem::take(&mut self.db.effects), Vec::new());
+        self.db.time_limit.restart();
         for effect in effects.drain(..) {
             match effect {
                 Effect::Changed(key) => {
@@ -220,8 +221,12 @@ impl Server {
         ready
     }
 
-    /// A message cannot wait for a subscriber that does not read, so that one is disconnected, as in Redis.
+    /// A message cannot wait for a subscriber that does not read, so that one is disconnected, as in Redis. So are those whose patterns
+    /// could not be matched in time, because they may have missed it.
     fn publish(&mut self, messages: Vec<(ClientId, Reply)>) {
+        if self.db.time_limit.is_exceeded() {
+            self.channels.pattern_subscribers().into_iter().for_each(|id| self.close(id, Close::Now));
+        }
         for (id, message) in messages {
             let is_full = self.clients.open_bytes() > self.settings.buffer_bytes;
             if is_full || self.clients.all.get(&id).is_some_and(|client| client.is_behind()) {
@@ -247,7 +252,7 @@ impl Server {
             let request = waiter.request.clone();
             let command = self.table.find(&request).expect("it has run before");
             self.act_for(id);
-            (self.db.wait, self.db.popped) = (None, None);
+            self.db.begin_request();
             let reply = self.call(command, &request);
             if self.db.wait.take().is_none() {
                 self.waiters.remove(id);

@@ -2,6 +2,7 @@
 //! script take the same steps.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -19,6 +20,7 @@ use crate::error::{Error, KEY_DENIED, OUT_OF_MEMORY, Result};
 use crate::limits::MAX_ADDRESSED_MESSAGES;
 use crate::receipts::Receipts;
 use crate::sources::Sources;
+use crate::time_limit::TimeLimit;
 
 pub(crate) type Command = command::Command<Server>;
 
@@ -28,7 +30,7 @@ pub(crate) const REDIS_VERSION: &str = "7.2.4";
 #[derive(Debug)]
 pub(crate) struct Server {
     pub(crate) table: &'static Table<Self>,
-    pub(crate) clock: Box<dyn Clock>,
+    pub(crate) clock: Rc<dyn Clock>,
     pub(crate) settings: Settings,
     pub(crate) cluster: Cluster,
     pub(crate) db: Db,
@@ -84,10 +86,10 @@ impl Server {
         table: &'static Table<Self>,
         draft: Draft,
         settings: Settings,
-        clock: Box<dyn Clock>,
+        clock: Rc<dyn Clock>,
         seed: u64,
     ) -> Self {
-        let db = Db::new(draft, seed);
+        let db = Db::new(draft, TimeLimit::new(Rc::clone(&clock)), seed);
         Self {
             table,
             sources: Sources::new(&db),
@@ -185,7 +187,7 @@ impl Server {
             Standing::Restricted => client.user.has(Right::Read(&channel_in_roles(channel))),
             Standing::Anonymous => false,
         };
-        let mut messages = self.channels.messages(is_shard, channel, message);
+        let mut messages = self.channels.messages(is_shard, channel, message, &self.db.time_limit);
         messages.retain(|(id, _)| self.clients.all.get(id).is_some_and(|client| may_receive(client)));
         messages
     }
@@ -196,7 +198,7 @@ impl Server {
         let mut effects = std::mem::take(&mut self.db.effects);
         for effect in effects.iter_mut().rev() {
             match effect {
-                _ if self.addressed_messages > MAX_ADDRESSED_MESSAGES => break,
+                _ if self.addressed_messages > MAX_ADDRESSED_MESSAGES || self.db.time_limit.is_exceeded() => break,
                 Effect::Published { receivers: Some(_), .. } => break,
                 Effect::Published { is_shard, channel, message, receivers } => {
                     self.addressed_messages += receivers.insert(self.messages(*is_shard, channel, message)).len();
@@ -206,7 +208,7 @@ impl Server {
             }
         }
         self.db.effects = effects;
-        if self.addressed_messages > MAX_ADDRESSED_MESSAGES {
+        if self.addressed_messages > MAX_ADDRESSED_MESSAGES || self.db.time_limit.is_exceeded() {
             return Err(Error::fixed("ERR the transaction has published too much; change subscriptions outside it"));
         }
         Ok(())

@@ -7,6 +7,7 @@ use redis_resp::Reply;
 
 use crate::environment::ClientId;
 use crate::glob;
+use crate::time_limit::TimeLimit;
 
 /// A kind of subscription.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -79,14 +80,25 @@ impl Channels {
         self.subscribers.get(&kind).and_then(|channels| channels.get(name)).into_iter().flatten().copied()
     }
 
+    /// The clients that have subscribed to a pattern.
+    pub(crate) fn pattern_subscribers(&self) -> BTreeSet<ClientId> {
+        self.names(Subscription::Pattern).flat_map(|pattern| self.subscribers(Subscription::Pattern, pattern)).collect()
+    }
+
     /// Who receives a message on `channel`, and in what form. A client receives it once for each subscription that matches.
-    pub(crate) fn messages(&self, is_shard: bool, channel: &Bytes, message: &Bytes) -> Vec<(ClientId, Reply)> {
+    pub(crate) fn messages(
+        &self,
+        is_shard: bool,
+        channel: &Bytes,
+        message: &Bytes,
+        time_limit: &TimeLimit,
+    ) -> Vec<(ClientId, Reply)> {
         let (kind, word) =
             if is_shard { (Subscription::Shard, "smessage") } else { (Subscription::Channel, "message") };
         let plain = || Reply::Push(vec![word.into(), channel.into(), message.into()]);
         let mut messages: Vec<_> = self.subscribers(kind, channel).map(|client| (client, plain())).collect();
-        for pattern in self.names(Subscription::Pattern).filter(|pattern| !is_shard && glob::matches(pattern, channel))
-        {
+        let patterns = self.names(Subscription::Pattern).take_while(|_| !is_shard);
+        for pattern in patterns.filter(|pattern| glob::matches(pattern, channel, time_limit)) {
             let matched = || Reply::Push(vec!["pmessage".into(), pattern.into(), channel.into(), message.into()]);
             messages.extend(self.subscribers(Subscription::Pattern, pattern).map(|client| (client, matched())));
         }

@@ -85,24 +85,32 @@ impl Operand {
         SortedSet::find(db, key).map(|set| Self { len: set.len(db), source: Source::Sorted(set), weight: 1.0 })
     }
 
-    /// The members, with their weighted scores.
-    fn members<'a>(&self, db: &'a Db) -> Box<dyn Iterator<Item = (&'a [u8], f64)> + 'a> {
+    /// The members, with their weighted scores. They end early if the time is up.
+    fn members<'a>(&self, db: &'a Db) -> impl Iterator<Item = (&'a [u8], f64)> + use<'a> {
         let weight = self.weight;
-        match &self.source {
+        let all: Box<dyn Iterator<Item = _>> = match &self.source {
             Source::Set(set) => Box::new(db.pairs(set, 0..self.len).map(move |(member, _)| (member, weight))),
             Source::Sorted(set) => {
                 Box::new(set.members(db, 0..self.len).map(move |(member, score)| (member, zero_if_nan(score * weight))))
             }
-        }
+        };
+        all.take_while(|(member, _)| has_time_for(db, member))
     }
 
-    /// The weighted score of a member, which may be NaN.
+    /// The weighted score of a member, which may be NaN; `None` if the time is up.
     fn score(&self, db: &Db, member: &[u8]) -> Option<f64> {
         match &self.source {
+            _ if !has_time_for(db, member) => None,
             Source::Set(set) => db.get(set, member).map(|_| self.weight),
             Source::Sorted(set) => set.score(db, member).map(|score| score * self.weight),
         }
     }
+}
+
+/// A request can name a large set a million times.
+fn has_time_for(db: &Db, member: &[u8]) -> bool {
+    const STEPS_PER_SEARCH: usize = 256;
+    db.time_limit.allows(STEPS_PER_SEARCH + member.len())
 }
 
 fn union<'a>(db: &'a Db, operands: &mut [Operand], aggregate: Aggregate) -> BTreeMap<&'a [u8], f64> {
@@ -132,7 +140,7 @@ fn intersection<'a>(
 
 fn difference<'a>(db: &'a Db, operands: &[Operand]) -> BTreeMap<&'a [u8], f64> {
     let mut result: BTreeMap<_, _> = operands.iter().take(1).flat_map(|first| first.members(db)).collect();
-    for other in operands.iter().skip(1) {
+    for other in operands.iter().skip(1).take_while(|_| !db.time_limit.is_exceeded()) {
         if other.len < result.len() {
             other.members(db).for_each(|(member, _)| _ = result.remove(member));
         } else {

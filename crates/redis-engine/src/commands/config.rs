@@ -109,7 +109,8 @@ fn settings(server: &Server) -> impl Iterator<Item = (&'static str, String)> {
 
 fn get(server: &mut Server, args: &mut Args<'_>) -> Result {
     let patterns: Vec<_> = args.rest().iter().map(|pattern| pattern.to_ascii_lowercase()).collect();
-    let is_wanted = |name: &str| patterns.iter().any(|pattern| glob::matches(pattern, name.as_bytes()));
+    let is_wanted =
+        |name: &str| patterns.iter().any(|pattern| glob::matches(pattern, name.as_bytes(), &server.db.time_limit));
     Ok(Reply::map(settings(server).filter(|(name, _)| is_wanted(name))))
 }
 

@@ -79,7 +79,7 @@ fn list(server: &mut Server, args: &mut Args<'_>) -> Result {
     let names = server.table.0.iter().flat_map(|(name, family)| {
         std::iter::once(*name).chain(family.subcommands.values().map(|row| row.name.as_bytes()))
     });
-    Ok(Reply::array(names.filter(|name| glob::matches(&pattern, name))))
+    Ok(Reply::array(names.filter(|name| glob::matches(&pattern, name, &server.db.time_limit))))
 }
 
 fn getkeys(server: &mut Server, args: &mut Args<'_>) -> Result {

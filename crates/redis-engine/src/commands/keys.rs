@@ -113,7 +113,7 @@ fn randomkey(db: &mut Db, _: &mut Args<'_>) -> Result {
     let count = db.key_count();
     let start = db.random(count.max(1));
     // What the first search deletes does not change the ranks below it.
-    Ok([start..count, 0..start].into_iter().find_map(|ranks| db.keys(ranks, 1, |_, _| true).pop()).into())
+    Ok([start..count, 0..start].into_iter().find_map(|ranks| db.keys(ranks, 1, |_, _, _| true).pop()).into())
 }
 
 fn select(db: &mut Db, args: &mut Args<'_>) -> Result {

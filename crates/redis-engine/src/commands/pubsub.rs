@@ -82,7 +82,8 @@ fn publish(server: &mut Server, args: &mut Args<'_>, is_shard: bool) -> Result {
 fn channels(server: &mut Server, args: &mut Args<'_>, kind: Subscription) -> Result {
     let pattern = args.optional();
     args.end().map_err(|_| args.bad_options())?;
-    let names = server.channels.names(kind).filter(|name| pattern.is_none_or(|pattern| glob::matches(pattern, name)));
+    let is_wanted = |name: &[u8]| pattern.is_none_or(|pattern| glob::matches(pattern, name, &server.db.time_limit));
+    let names = server.channels.names(kind).filter(|name| is_wanted(name));
     Ok(Reply::array(names.filter(|name| check(server, Right::Read(&channel_in_roles(name))).is_ok())))
 }
 

@@ -19,14 +19,14 @@ pub(super) const MAX_WHOLE_ELEMENTS: usize = 128;
 
 fn keys(db: &mut Db, args: &mut Args<'_>) -> Result {
     let scan = Scan { pattern: Some(args.bytes()?), ..Scan::default() };
-    Ok(Reply::array(db.keys(scan.candidates(db), usize::MAX, |key, _| scan.matches(key))))
+    Ok(Reply::array(db.keys(scan.candidates(db), usize::MAX, |db, key, _| scan.matches(db, key))))
 }
 
 fn scan(db: &mut Db, args: &mut Args<'_>) -> Result {
     let scan = Scan::parse(cursor(args)?, args)?;
     let (ranks, next) = db.scan(None, scan.candidates(db), scan.cursor, scan.count);
     let has_kind = |kind: Kind| scan.kind.is_none_or(|name| name.eq_ignore_ascii_case(kind.name().as_bytes()));
-    let keys = db.keys(ranks, usize::MAX, |key, kind| scan.matches(key) && has_kind(kind));
+    let keys = db.keys(ranks, usize::MAX, |db, key, kind| scan.matches(db, key) && has_kind(kind));
     Ok(step(next, keys.into_iter().map(Reply::from).collect()))
 }
 
@@ -47,7 +47,7 @@ pub(super) fn scan_collection(
     let (scan, all) = (Scan::parse(cursor, args)?, section(db, &collection));
     let (ranks, next) =
         if all.len() <= MAX_WHOLE_ELEMENTS { (all, 0) } else { db.scan(Some(&collection), all, cursor, scan.count) };
-    Ok(step(next, items(db, &collection, ranks, &|member| scan.matches(member))))
+    Ok(step(next, items(db, &collection, ranks, &|member| scan.matches(db, member))))
 }
 
 fn step(next: u64, items: Vec<Reply>) -> Reply {
@@ -93,7 +93,7 @@ impl<'a> Scan<'a> {
         db.keys_with(self.pattern.map_or(&[], |pattern| glob::literal_prefix(pattern)))
     }
 
-    fn matches(&self, name: &[u8]) -> bool {
-        self.pattern.is_none_or(|pattern| pattern == "*" || glob::matches(pattern, name))
+    fn matches(&self, db: &Db, name: &[u8]) -> bool {
+        self.pattern.is_none_or(|pattern| pattern == "*" || glob::matches(pattern, name, &db.time_limit))
     }
 }

@@ -1,8 +1,6 @@
 //! Lua scripts. One that fails keeps its earlier writes, as in Redis. One that exhausts a budget loses them all, so there is
 //! never a script to kill and no `BUSY` state.
 
-use std::time::Duration;
-
 use bytes::Bytes;
 use redis_resp::{Protocol, Reply};
 use redis_script::{Digest, Exhausted, Flags, Host, Interpreter, Invocation, MAX_INSTRUCTIONS, MAX_MEMORY_BYTES};
@@ -73,16 +71,17 @@ fn run(server: &mut Server, invocation: &Invocation<'_>, flags: Flags, args: &Ar
         }
     }
     let (mut interpreter, database) = (server.interpreter.take().unwrap_or_default(), server.db.database);
+    let own_limit = server.db.time_limit.for_part(MAX_SCRIPT_TIME);
+    let outer_limit = std::mem::replace(&mut server.db.time_limit, own_limit);
     let mut script = Script {
         is_read_only: is_read_only || flags.no_writes,
         may_grow: flags.has_shebang,
         mark: server.db.mark(),
-        deadline: server.clock.monotonic() + MAX_SCRIPT_TIME,
         server,
     };
     script.server.db.is_in_script = true;
     let result = interpreter.run(invocation, &mut script);
-    script.server.db.is_in_script = false;
+    (script.server.db.is_in_script, script.server.db.time_limit) = (false, outer_limit);
     let checked = script.server.db.check_changes(script.mark);
     (server.interpreter, server.db.database, server.db.protocol) = (Some(interpreter), database, invocation.protocol);
     checked?;
@@ -103,7 +102,6 @@ struct Script<'a> {
     /// A script that has begun to write may finish, even if that fills the store.
     may_grow: bool,
     mark: Mark,
-    deadline: Duration,
 }
 
 impl Script<'_> {
@@ -151,7 +149,8 @@ impl Host for Script<'_> {
     }
 
     fn is_exhausted(&mut self) -> bool {
-        self.server.db.check_changes(self.mark).is_err() || self.server.clock.monotonic() > self.deadline
+        self.server.db.time_limit.read_clock();
+        self.server.db.check_changes(self.mark).is_err()
     }
 }
 

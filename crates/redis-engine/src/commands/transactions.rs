@@ -44,11 +44,13 @@ fn exec(server: &mut Server, _: &mut Args<'_>) -> Result {
     }
     let mark = server.db.mark();
     let run = |(command, request): (&'static Command, &Vec<Bytes>)| {
+        server.db.time_limit.read_clock();
+        server.db.check_changes(mark)?;
         // The user may have lost a right since the command was queued.
         let reply =
             server.check_rights(command, request).map_or_else(Reply::from, |()| server.call_nested(command, request));
         let no_login = Error::fixed("ERR a password cannot be verified inside MULTI; log in first");
-        server.db.check_changes(mark).map(|()| server.login.take().map_or(reply, |_| no_login.into()))
+        Ok(server.login.take().map_or(reply, |_| no_login.into()))
     };
     bounded(commands.into_iter().zip(&transaction.requests).map(run)).map(Reply::Array)
 }

@@ -16,7 +16,8 @@ use super::events::{Class, Classes};
 use super::layout::{DATABASES, Kind, Number, Region, SETTINGS};
 use crate::environment::{Right, User};
 use crate::error::{Error, KEY_DENIED, Result};
-use crate::limits::MAX_TRANSACTION_BYTES;
+use crate::limits::{MAX_REQUEST_TIME, MAX_TRANSACTION_BYTES};
+use crate::time_limit::TimeLimit;
 
 /// The name of the only setting that is stored in the map.
 pub(crate) const NOTIFICATIONS: &str = "notify-keyspace-events";
@@ -28,6 +29,7 @@ pub(crate) struct Db {
     pub(crate) database: u8,
     /// The time since 1970. It stays the same during a request, even a transaction or a script.
     pub(crate) now_ms: i64,
+    pub(crate) time_limit: TimeLimit,
     /// The version in which the reply is encoded.
     pub(crate) protocol: Protocol,
     /// The sender of the request, if its rights are restricted.
@@ -80,7 +82,7 @@ pub(crate) struct Mark {
 }
 
 impl Db {
-    pub(crate) fn new(draft: Draft, seed: u64) -> Self {
+    pub(crate) fn new(draft: Draft, time_limit: TimeLimit, seed: u64) -> Self {
         let last_number = (0..DATABASES).filter_map(|database| {
             let (key, _) = draft.tree().pairs(ranks_of(draft.tree(), Region::Elements.of(database))).next_back()?;
             Number::decode(key.get(1..)?)
@@ -90,6 +92,7 @@ impl Db {
             draft,
             database: 0,
             now_ms: 0,
+            time_limit,
             protocol: Protocol::default(),
             user: None,
             is_in_script: false,
@@ -132,6 +135,12 @@ impl Db {
 
     // --- all or nothing ------------------------------------------------------------------------------------------
 
+    /// Forgets what the previous request has left.
+    pub(crate) fn begin_request(&mut self) {
+        (self.wait, self.popped) = (None, None);
+        self.time_limit.restart();
+    }
+
     pub(crate) const fn mark(&self) -> Mark {
         Mark {
             draft: self.draft.mark(),
@@ -145,6 +154,12 @@ impl Db {
     pub(crate) fn check_changes(&self, mark: Mark) -> Result<()> {
         if self.is_denied {
             return Err(KEY_DENIED);
+        }
+        if self.time_limit.is_exceeded() {
+            let limit = MAX_REQUEST_TIME.as_secs();
+            return Err(Error::new(format_args!(
+                "the request exceeded {limit} seconds and was undone; split it, or simplify its patterns"
+            )));
         }
         if self.draft.bytes_since(mark.draft) + (self.effect_bytes - mark.effect_bytes) > MAX_TRANSACTION_BYTES {
             let limit = MAX_TRANSACTION_BYTES >> 20;

@@ -31,7 +31,7 @@ impl Clock for TestClock {
 }
 
 pub(crate) struct Node {
-    executor: Executor,
+    pub(crate) executor: Executor,
     state: State,
     pub(crate) clock: TestClock,
     /// Those that are not answered yet.
@@ -83,7 +83,7 @@ impl Node {
         self.flush();
     }
 
-    fn wait(&mut self) {
+    pub(crate) fn wait(&mut self) {
         self.clock.now.set(self.executor.next_wakeup().unwrap());
         self.flush();
     }

@@ -10,6 +10,7 @@ mod limits;
 mod receipts;
 mod scans;
 mod scripts;
+mod slow_requests;
 mod support;
 mod time;
 mod users;

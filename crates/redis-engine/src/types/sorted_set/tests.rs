@@ -4,11 +4,12 @@ use proptest::prelude::*;
 use redis_state::{Entry, State};
 
 use super::*;
+use crate::time_limit::TimeLimit;
 
 fn empty_set() -> (Db, SortedSet) {
     let mut state = State::default();
     let epoch = state.apply(&Entry::Begin.encode()).epoch;
-    let mut db = Db::new(state.draft(epoch).unwrap(), 0);
+    let mut db = Db::new(state.draft(epoch).unwrap(), TimeLimit::endless(), 0);
     let set = SortedSet::find(&mut db, &"key".into()).unwrap();
     (db, set)
 }
