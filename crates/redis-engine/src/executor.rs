@@ -1,5 +1,6 @@
 //! The executor of one epoch. Its driver reports events, calls [`Executor::flush`], and carries out the [`Actions`].
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,7 +12,7 @@ use crate::clients::{Client, Close, Delivery};
 use crate::commands;
 use crate::environment::{ClientId, Clock, Cluster, Peer, Settings, User};
 use crate::error::Error;
-use crate::limits::MAX_UNCOMMITTED_BYTES;
+use crate::limits::{MAX_BACKLOG_BYTES, MAX_UNCOMMITTED_BYTES};
 use crate::server::{Login, Server};
 
 /// A round of requests ends after this time, so that a pipeline of slow ones does not keep replies and other clients waiting.
@@ -197,14 +198,14 @@ impl Executor {
     }
 
     fn run_timers(&mut self) {
-        let (now, is_congested, server) = (self.server.clock.monotonic(), self.is_congested(), &mut self.server);
+        let (now, is_log_behind, server) = (self.server.clock.monotonic(), self.is_log_behind(), &mut self.server);
         while let Some((_, id)) = server.waiters.first_deadline().filter(|(deadline, _)| *deadline <= now) {
             server.unblock(id, &redis_resp::Reply::NullArray);
         }
         while let Some((_, id)) = server.receipts.first_deadline().filter(|(deadline, _)| *deadline <= now) {
             server.receipts.acknowledge(&mut server.db, id);
         }
-        if now >= self.next_expiry && !is_congested {
+        if now >= self.next_expiry && !is_log_behind {
             server.begin_own_work();
             server.db.expire_due(EXPIRIES_PER_FLUSH);
             server.spread_effects();
@@ -219,7 +220,7 @@ impl Executor {
             self.server.runnable.push_back(id);
         }
         let end = self.server.clock.monotonic() + MAX_ROUND;
-        while !self.is_congested()
+        while !self.is_log_behind()
             && let Some(&id) = self.server.runnable.front()
         {
             if !self.server.run_next(id) {
@@ -269,9 +270,20 @@ impl Executor {
 
     // --- queries -------------------------------------------------------------------------------------------------
 
-    /// Whether so much waits for its commit that nothing is executed. The driver should then read no more from connections.
+    /// Whether so much waits for its turn or its commit that the driver should read no more from connections.
     #[must_use]
-    pub const fn is_congested(&self) -> bool {
+    pub fn is_congested(&self) -> bool {
+        self.is_log_behind() || (self.interrupted.is_some() && self.backlog_bytes() >= MAX_BACKLOG_BYTES)
+    }
+
+    /// The size of the requests that wait for the next round.
+    fn backlog_bytes(&self) -> usize {
+        let waiting: BTreeSet<_> = self.server.runnable.iter().collect();
+        waiting.into_iter().filter_map(|id| self.server.clients.all.get(id)).map(|client| client.input.len()).sum()
+    }
+
+    /// Whether so much waits for its commit that nothing is executed.
+    const fn is_log_behind(&self) -> bool {
         let open_bytes = self.server.db.draft.open_bytes() + self.server.clients.open_bytes();
         self.batches.size_bytes() + open_bytes >= MAX_UNCOMMITTED_BYTES
     }
@@ -288,11 +300,11 @@ impl Executor {
     #[must_use]
     pub fn next_wakeup(&self) -> Option<Duration> {
         let server = &self.server;
-        let expiry = server.db.earliest_deadline_ms().filter(|_| !self.is_congested()).map(|deadline_ms| {
+        let expiry = server.db.earliest_deadline_ms().filter(|_| !self.is_log_behind()).map(|deadline_ms| {
             let left = (Duration::from_millis(deadline_ms as u64 + 1)).saturating_sub(server.clock.wall());
             self.next_expiry.max(server.clock.monotonic() + left.min(MAX_EXPIRY_SLEEP))
         });
-        let next_round = self.interrupted.filter(|_| !self.is_congested()).map(|_| server.clock.monotonic());
+        let next_round = self.interrupted.filter(|_| !self.is_log_behind()).map(|_| server.clock.monotonic());
         let of_clients = [server.waiters.first_deadline(), server.receipts.first_deadline()];
         let timers =
             of_clients.into_iter().map(|first| first.map(|(deadline, _)| deadline)).chain([expiry, next_round]);
