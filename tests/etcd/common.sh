@@ -116,6 +116,8 @@ install_once() {
     mkdir -p "$PROGRAMS"
     "${@:2}" &> "$WORK/install" || skip "cannot install $1: $(tail -n 3 "$WORK/install" | paste -sd ' ')"
     touch "$INSTALLED/.complete"
+    # Bash remembers where it has found the installer, such as python3, and would not run the installed program of that name.
+    hash -r
 }
 
 conda_create() { micromamba create --quiet --yes --prefix "$INSTALLED" --override-channels --channel conda-forge "$@"; }
