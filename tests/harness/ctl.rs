@@ -1,5 +1,6 @@
 //! `raftctl`, as users run it: a process for each command, or one for a script.
 
+use std::fmt;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
@@ -17,7 +18,6 @@ pub struct Ctl {
 }
 
 /// The output of one run of `raftctl`.
-#[derive(Debug)]
 pub struct Answer {
     /// The exit code.
     pub code: i32,
@@ -25,6 +25,13 @@ pub struct Answer {
     pub stdout: Vec<u8>,
     /// Standard error.
     pub stderr: String,
+}
+
+/// A failed test shows the output as text.
+impl fmt::Debug for Answer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "exit code {}, stdout {:?}, stderr {:?}", self.code, self.text(), self.stderr)
+    }
 }
 
 impl Answer {

@@ -3,17 +3,20 @@
 use std::io::{Read, Write};
 use std::net::TcpStream;
 
-use raftd_tests::Cluster;
 use raftd_tests::shorthand::{done, ended};
+use raftd_tests::{Cluster, Redis};
 use redis_resp::{Reply, encode_request};
 use serde_json::json;
 
+use crate::redis::STEADY;
 use crate::security::users::user;
 
 /// Sends the commands in one pipeline, and returns their replies, of which none may be an error.
 #[track_caller]
 fn redis(cluster: &Cluster, commands: &str) -> Vec<Reply> {
-    let (mut stream, mut bytes) = (TcpStream::connect(cluster.address(cluster.leader())).unwrap(), Vec::new());
+    let address = cluster.address(cluster.leader());
+    Redis::ready(&address);
+    let (mut stream, mut bytes) = (TcpStream::connect(address).unwrap(), Vec::new());
     commands.split(';').for_each(|line| encode_request(&line.split_whitespace().collect::<Vec<_>>(), &mut bytes));
     encode_request(&["QUIT"], &mut bytes);
     stream.write_all(&std::mem::take(&mut bytes)).unwrap();
@@ -30,7 +33,7 @@ fn redis(cluster: &Cluster, commands: &str) -> Vec<Reply> {
 
 #[test]
 fn every_type_is_copied_with_its_deadline_and_only_into_empty_databases() {
-    let (source, target) = (Cluster::start(1), Cluster::start(3));
+    let (source, target) = (Cluster::start(1), Cluster::start_with(3, &STEADY));
     let ctl = target.ctl().with("--timeout", "60s");
     let import = format!("import redis redis://{}", source.address(1));
     let pairs: String = (0..1_200).map(|number| format!(" {number} v{number}")).collect();
@@ -75,9 +78,9 @@ fn a_cluster_without_users_ignores_the_user() {
 
 #[test]
 fn an_endpoint_relays_if_the_leader_refuses_redis_clients() {
-    let (source, mut target) = (Cluster::start(1), Cluster::new(3, &[]));
+    let (source, mut target) = (Cluster::start(1), Cluster::new(3, &STEADY));
     target.node(1).start();
-    target.set_flags(&["--protocols", "none"]);
+    target.set_flags(&[STEADY, ["--protocols", "none"]].concat());
     target.start_all();
     target.leader();
     target.ctl().transfer_leadership(Some(2));

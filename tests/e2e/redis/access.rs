@@ -120,7 +120,7 @@ fn ask_over_tls(secured: &Secured, id: u64, name: Option<&str>, request: &[u8]) 
 fn a_certificate_names_the_user_and_only_a_peer_may_relay() {
     let mut secured = Secured::new(3);
     let root = password_file(&secured.cluster, "root");
-    secured.set_flags(&["--initial-root-password-file", &root]);
+    secured.set_flags(&[STEADY, ["--initial-root-password-file", &root]].concat());
     secured.ca.issue("stranger").unwrap();
     secured.cluster.start_all();
     secured.ctl().with("--timeout", "60s").run(&["set", "formed", "1"]).done();
@@ -137,7 +137,7 @@ fn a_certificate_names_the_user_and_only_a_peer_may_relay() {
 
 #[test]
 fn a_relay_of_another_cluster_is_closed() {
-    let mut cluster = Cluster::start(3);
+    let mut cluster = Cluster::start_with(3, &STEADY);
     let (leader, _) = roles(&cluster);
     let mut link = TcpStream::connect(cluster.address(leader)).unwrap();
     link.write_all(b"RELAY 1\n\x03\0\0\0\0\x01\x02").unwrap();

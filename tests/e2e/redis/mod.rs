@@ -8,7 +8,7 @@ mod storage;
 use raftd_tests::Cluster;
 
 /// An election closes the connections of Redis clients. Tests that do not expect one allow for a busy machine.
-const STEADY: [&str; 2] = ["--election-timeout", "1500ms..3s"];
+pub(crate) const STEADY: [&str; 2] = ["--election-timeout", "1500ms..3s"];
 
 /// The leader and a follower.
 fn roles(cluster: &Cluster) -> (u64, u64) {
