@@ -2,6 +2,9 @@
 
 use crate::time_limit::TimeLimit;
 
+/// Redis recurses at each run of stars that is not the end of the pattern. If that goes any deeper, it matches nothing.
+const MAX_DEPTH: usize = 1_000;
+
 /// Whether `text` matches `pattern`; `false` once the time is up. Only the last star is ever tried again, so the time is at most the
 /// product of their lengths.
 pub(crate) fn matches(mut pattern: &[u8], mut text: &[u8], time_limit: &TimeLimit) -> bool {
@@ -10,8 +13,10 @@ pub(crate) fn matches(mut pattern: &[u8], mut text: &[u8], time_limit: &TimeLimi
         return time_limit.allows(1) && pattern.is_empty();
     }
     let mut after_star: Option<(&[u8], &[u8])> = None;
-    while time_limit.allows(1) {
+    let mut depth = 0;
+    while time_limit.allows(1) && depth <= MAX_DEPTH {
         if let [b'*', rest @ ..] = pattern {
+            depth += usize::from(rest.first().is_some_and(|next| *next != b'*'));
             (pattern, after_star) = (rest, Some((rest, text)));
             continue;
         }

@@ -119,6 +119,20 @@ fn pipelines_and_broken_requests_are_treated_as_in_redis() {
 }
 
 #[test]
+fn patterns_with_a_thousand_stars_match_as_in_redis() {
+    let Some(mut theirs) = redis() else { return };
+    let mut ours = Ours::default();
+    let mut twins = Twins::new(&mut ours, &mut theirs).unwrap();
+    for count in 999..=1_002 {
+        for (part, end) in [("*a", ""), ("*a", "*"), ("a*", ""), ("**?", "**"), ("*", "a"), ("[*a]", "*")] {
+            let requests = format!("FLUSHDB\r\nSET {} 1\r\nKEYS {}{end}\r\n", "a".repeat(1_010), part.repeat(count));
+            let title = format!("{count} times {part}, then {end:?}");
+            twins.compare(title, &Event::Send(0, requests.into()), |_, _| {}).unwrap();
+        }
+    }
+}
+
+#[test]
 fn the_sizes_of_encodings_take_the_values_that_they_take_in_redis() {
     const VALUES: &str = "7|0|-1|-2|4kb|4K|1Gb|3m|2b|kb||007|+1|1.5|4kib|-4kb|2147483648|-2147483649|9223372036854775807|\
         9223372036854775808|99999999999999999999|17179869184gb";
