@@ -284,8 +284,7 @@ impl Executor {
 
     /// Whether so much waits for its commit that nothing is executed.
     const fn is_log_behind(&self) -> bool {
-        let open_bytes = self.server.db.draft.open_bytes() + self.server.clients.open_bytes();
-        self.batches.size_bytes() + open_bytes >= MAX_UNCOMMITTED_BYTES
+        self.batches.size_bytes() + self.server.open_bytes() >= MAX_UNCOMMITTED_BYTES
     }
 
     /// Whether the epoch has ended. The driver must then close all connections: the outcome of what they wait for is unknown,

@@ -14,7 +14,7 @@
 //! |---|---|
 //! | `executor` | the events and actions of an epoch; start here |
 //! | `batches` | when entries are proposed, and when replies may leave |
-//! | `requests`, `server` | the way of one request, and all that it works on |
+//! | `requests`, `effects`, `server` | the way of one request, what it means for other clients, and all that it works on |
 //! | `commands` | one file for each family; a command is one row (`command`) and one function |
 //! | `db`, `types` | keys, expiry and rights; the layouts of lists, sorted sets and streams |
 //! | `clients`, `receipts`, `sources` | connections and what they wait for; pops whose reply may be lost; scripts |
@@ -30,6 +30,7 @@ mod command;
 mod commands;
 mod counters;
 mod db;
+mod effects;
 mod environment;
 mod error;
 mod executor;

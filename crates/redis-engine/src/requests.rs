@@ -1,14 +1,11 @@
-//! The way of a request: it is decoded, admitted, queued or called, and answered or blocked. Then its effects wake others.
-
-use std::collections::{BTreeSet, VecDeque};
-use std::time::Duration;
+//! The way of a request: it is decoded, admitted, queued or called, and answered or blocked.
 
 use bytes::Bytes;
 use redis_resp::{Limits, Protocol, Reply};
 
 use crate::clients::{Close, Transaction, Waiter};
 use crate::command::{BLOCKING, IMMEDIATE, NO_AUTH, SUBSCRIBER};
-use crate::db::{Effect, Key, Kind, Wait};
+use crate::db::{Key, Wait};
 use crate::environment::{ClientId, Standing};
 use crate::error::{Error, Result};
 use crate::limits::{MAX_ARGUMENTS, MAX_TRANSACTION_BYTES, MAX_VALUE_BYTES};
@@ -67,12 +64,12 @@ impl Server {
         match found.and_then(admit) {
             Ok(command) if is_queuing && !command.is(IMMEDIATE) => {
                 let reply = self.enqueue(request).unwrap_or_else(|error| self.refuse(error));
-                self.reply(&reply);
+                self.reply(id, &reply);
             }
             Ok(command) => self.run(command, request),
             Err(error) => {
                 let reply = self.refuse(error);
-                self.reply(&reply);
+                self.reply(id, &reply);
             }
         }
         self.spread_effects();
@@ -144,17 +141,10 @@ impl Server {
         }
     }
 
-    fn reply(&mut self, reply: &Reply) -> bool {
-        if let Reply::Error(text) = reply {
-            self.counters.note_error(text);
-        }
-        self.clients.reply(self.sender, reply)
-    }
-
     /// Sends the reply of a command that has run, with a receipt if it is that of a blocking pop.
-    fn answer(&mut self, command: &Command, reply: &Reply) {
+    pub(crate) fn answer(&mut self, command: &Command, reply: &Reply) {
         let popped = self.db.popped.take().filter(|_| command.is(BLOCKING) && self.settings.has_receipts);
-        if self.reply(reply)
+        if self.reply(self.sender, reply)
             && let Some(popped) = popped
         {
             let sent_bytes = self.client().sent_bytes;
@@ -172,94 +162,5 @@ impl Server {
             deadline: wait.timeout.map(|timeout| self.clock.monotonic() + timeout),
         };
         self.waiters.add(self.sender, waiter);
-    }
-
-    /// Delivers the messages of what has just run, fails the transactions that watch its keys, and serves the clients that wait
-    /// for them. Those may have effects in turn.
-    pub(crate) fn spread_effects(&mut self) {
-        let (mut ready, mut listed) = (VecDeque::new(), BTreeSet::new());
-        loop {
-            ready.extend(self.drain_effects().into_iter().filter(|key| listed.insert(key.clone())));
-            let Some(key) = ready.pop_front() else { return };
-            listed.remove(&key);
-            self.serve_waiters(&key);
-        }
-    }
-
-    /// Returns the keys whose waiters must run again, perhaps with repetitions.
-    fn drain_effects(&mut self) -> Vec<Key> {
-        let (mut effects, mut ready) = (std::mem::take(&mut self.db.effects), Vec::new());
-        self.db.time_limit.restart();
-        for effect in effects.drain(..) {
-            match effect {
-                Effect::Changed(key) => {
-                    self.watches.note_changed(&key);
-                    // A stream wakes its readers itself when it has something new. A read that is run in vain repeats its misses.
-                    if self.waiters.is_awaited(&key)
-                        && self.db.in_database(key.database, |db| db.kind_of(&key.name)) != Some(Kind::Stream)
-                    {
-                        ready.push(key);
-                    }
-                }
-                Effect::Expired(key) => {
-                    self.watches.note_expired(&key);
-                    ready.extend(Some(key).filter(|key| self.waiters.is_awaited(key)));
-                }
-                Effect::Flushed(database) => {
-                    self.watches.note_flushed(database);
-                    ready.extend(self.waiters.keys().filter(|key| key.database == database).cloned());
-                }
-                Effect::Woken(key) => ready.extend(Some(key).filter(|key| self.waiters.is_awaited(key))),
-                Effect::Missed(_) => {}
-                Effect::Published { is_shard, channel, message, receivers } => {
-                    self.publish(receivers.unwrap_or_else(|| self.messages(is_shard, &channel, &message)));
-                }
-            }
-        }
-        effects.shrink_to(1_024);
-        (self.db.effects, self.addressed_messages) = (effects, 0);
-        ready
-    }
-
-    /// A message cannot wait for a subscriber that does not read, so that one is disconnected, as in Redis. So are those whose patterns
-    /// could not be matched in time, because they may have missed it.
-    fn publish(&mut self, messages: Vec<(ClientId, Reply)>) {
-        if self.db.time_limit.is_exceeded() {
-            self.channels.pattern_subscribers().into_iter().for_each(|id| self.close(id, Close::Now));
-        }
-        for (id, message) in messages {
-            let is_full = self.clients.open_bytes() > self.settings.buffer_bytes;
-            if is_full || self.clients.all.get(&id).is_some_and(|client| client.is_behind()) {
-                self.close(id, Close::Now);
-            } else {
-                self.clients.send(id, &message);
-            }
-        }
-    }
-
-    /// Runs the requests that wait for `key` again, in the order of their arrival. One that still cannot complete keeps its place.
-    fn serve_waiters(&mut self, key: &Key) {
-        let mut arrival = 0;
-        while let Some((next, id, waiter)) = self.waiters.next_after(key, arrival) {
-            arrival = next;
-            let kind = self.db.in_database(key.database, |db| db.kind_of(&key.name));
-            if kind.is_none() && !self.waiters.is_removal_awaited(key) {
-                return;
-            }
-            if kind != Some(waiter.kind) && !waiter.wakes_on_removal {
-                continue;
-            }
-            let request = waiter.request.clone();
-            let command = self.table.find(&request).expect("it has run before");
-            self.act_for(id);
-            self.db.begin_request();
-            let reply = self.call(command, &request);
-            if self.db.wait.take().is_none() {
-                self.waiters.remove(id);
-                self.counters.note_call(command, &reply, Duration::ZERO);
-                self.answer(command, &reply);
-                self.runnable.push_back(id);
-            }
-        }
     }
 }

@@ -135,6 +135,11 @@ impl Server {
         standing
     }
 
+    /// The size of the changes and replies in the open batch.
+    pub(crate) const fn open_bytes(&self) -> usize {
+        self.db.draft.open_bytes() + self.clients.open_bytes()
+    }
+
     /// Whether commands that add data are refused. Nothing is ever evicted.
     pub(crate) fn is_full(&self) -> bool {
         self.cluster.is_full || self.db.tree().size_bytes() > self.settings.quota_bytes
@@ -214,6 +219,14 @@ impl Server {
         Ok(())
     }
 
+    /// Sends the reply to a request, and counts it if it is an error. Returns whether the client wants it.
+    pub(crate) fn reply(&mut self, id: ClientId, reply: &Reply) -> bool {
+        if let Reply::Error(text) = reply {
+            self.counters.note_error(text);
+        }
+        self.clients.reply(id, reply)
+    }
+
     /// Ends the wait of a client with `reply`. Returns whether it was blocked.
     pub(crate) fn unblock(&mut self, id: ClientId, reply: &Reply) -> bool {
         if let Some(command) = self.waiters.get(id).and_then(|waiter| self.table.find(&waiter.request).ok()) {
@@ -221,7 +234,7 @@ impl Server {
         }
         let was_blocked = self.waiters.remove(id);
         if was_blocked {
-            self.clients.reply(id, reply);
+            self.reply(id, reply);
             self.runnable.push_back(id);
         }
         was_blocked

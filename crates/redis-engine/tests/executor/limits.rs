@@ -91,6 +91,30 @@ fn a_subscriber_that_does_not_read_is_disconnected() {
 }
 
 #[test]
+fn an_entry_is_not_copied_for_more_blocked_readers_than_the_buffers_hold() {
+    let mut bench = bench_with(|settings| settings.buffer_bytes = MIB);
+    let ([writer, readers @ ..], read) = ([(); 11].map(|()| bench.connect()), "XREAD BLOCK 0 STREAMS news 0");
+    readers.iter().for_each(|reader| assert_eq!(bench.ask(*reader, read), ""));
+    bench.send(writer, &ending_in(&["XADD", "news", "1-1", "text"], MIB / 4));
+    let replies = readers.map(|reader| bench.ask(reader, ""));
+    assert!(replies[..4].iter().all(|reply| reply.len() > MIB / 4));
+    for (reader, reply) in readers.into_iter().zip(&replies).skip(4) {
+        assert!(reply.starts_with("-ERR serving the clients that woke together"), "{reply:.40}");
+        assert!(bench.ask(reader, read) == replies[0]);
+    }
+    assert_eq!(bench.executor.statistics().errors, 6);
+}
+
+#[test]
+fn an_element_stops_on_its_way_through_blocked_clients_when_the_changes_grow_too_large() {
+    let mut bench = bench_with(|settings| settings.buffer_bytes = MIB);
+    (0..10).for_each(|from| _ = bench.run(&format!("CLIENT REPLY OFF; BLMOVE {from} {} LEFT LEFT 0", from + 1)));
+    let writer = bench.connect();
+    bench.send(writer, &ending_in(&["RPUSH", "0"], MIB / 4));
+    assert_eq!(bench.ask(writer, "KEYS *; LLEN 4"), "*1 4 :1");
+}
+
+#[test]
 fn a_transaction_that_has_published_too_much_cannot_subscribe() {
     let mut bench = Bench::default();
     let [subscriber, publisher] = [bench.connect(), bench.connect()];

@@ -84,6 +84,16 @@ fn a_subscriber_whose_pattern_cannot_be_matched_in_time_is_disconnected() {
 }
 
 #[test]
+fn a_blocked_client_that_one_request_wakes_in_vain_for_too_long_gets_an_error() {
+    let each = |part: fn(u32) -> String| (0..40).map(part).collect::<String>();
+    let node = &mut node_after(&format!("XREAD BLOCK 0 STREAMS{}{}", each(|n| format!(" s{n}")), " 9-9".repeat(40)));
+    assert_eq!([ask(node, 0, "XADD s0 1-1 a b"), node.take(1)], ["1-1", ""]);
+    ask(node, 0, &format!("SELECT 1{}", each(|n| format!("; XADD s{n} 2-2 a b"))));
+    assert_eq!(ask(node, 0, "SWAPDB 0 1"), "+OK");
+    assert!(node.take(1).starts_with("-ERR serving the clients that woke together"));
+}
+
+#[test]
 fn other_clients_get_their_turn_within_a_pipeline_of_slow_requests() {
     let node = &mut node_after("PING");
     node.send(0, "INCR n; INCR n; INCR n");
