@@ -131,6 +131,14 @@ pub(crate) fn integer(text: &[u8]) -> Result<i64> {
     parse_integer(text).ok_or(NOT_AN_INTEGER)
 }
 
+/// Reads as much of an integer as there is, as C's `atoi` does: it saturates at 64 bits, and then keeps the lower 32.
+pub(crate) fn leading_integer(text: &[u8]) -> i32 {
+    let mut rest = text.iter().copied().skip_while(|byte| matches!(byte, b' ' | b'\t'..=b'\r')).peekable();
+    let sign = if rest.next_if(|byte| matches!(byte, b'+' | b'-')) == Some(b'-') { -1 } else { 1 };
+    let digits = rest.take_while(u8::is_ascii_digit).map(|digit| sign * i64::from(digit - b'0'));
+    digits.fold(0_i64, |number, digit| number.saturating_mul(10).saturating_add(digit)) as i32
+}
+
 /// Reads the timeout of a blocking pop, in seconds. Zero is none.
 pub(crate) fn timeout_in_seconds(text: &[u8], now_ms: i64) -> Result<Option<Duration>> {
     // Redis reads a long double, which can be too large or too small for a double. Rust rounds those to infinity or zero.

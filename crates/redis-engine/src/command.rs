@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use redis_resp::parse_integer;
 
-use crate::args::Args;
+use crate::args::{Args, leading_integer};
 use crate::db::Db;
 use crate::error::{Error, Result};
 
@@ -98,7 +97,7 @@ impl Keys {
     /// The keys of a request; none if it is malformed.
     pub(crate) fn of(self, request: &[Bytes]) -> Vec<&Bytes> {
         let counted = |at: usize| {
-            let count = usize::try_from(parse_integer(request.get(at)?)?).ok()?;
+            let count = usize::try_from(leading_integer(request.get(at)?)).ok().filter(|count| *count > 0)?;
             request.get(at + 1..)?.get(..count)
         };
         match self {
@@ -108,7 +107,13 @@ impl Keys {
                 request.get(first..=last).unwrap_or_default().iter().step_by(step).collect()
             }
             Self::Counted(at) => counted(at).into_iter().flatten().collect(),
-            Self::StoredAndCounted => request.get(1).into_iter().chain(counted(2).into_iter().flatten()).collect(),
+            Self::StoredAndCounted => {
+                let Some(sources) = counted(2) else { return Vec::new() };
+                let mut keys: Vec<_> = request.get(1).into_iter().chain(sources).collect();
+                // Redis has a second search for a count that is not well-formed, which finds the destination last.
+                keys.rotate_left(usize::from(request.get(2).is_some_and(|count| *count != sources.len().to_string())));
+                keys
+            }
             Self::Sorted => {
                 let (mut options, mut destination) = (Args::new("sort", request), None);
                 let source = options.optional();

@@ -133,6 +133,46 @@ fn patterns_with_a_thousand_stars_match_as_in_redis() {
 }
 
 #[test]
+fn the_count_of_commands_is_that_of_their_list() {
+    let mut ours = Ours::default();
+    ours.reset().unwrap();
+    let count = our_commands().iter().filter(|name| !name.contains('|')).count();
+    assert_eq!(ask(&mut ours, "command count").to_string(), format!(":{count}"));
+}
+
+#[test]
+fn malformed_requests_have_the_keys_that_they_have_in_redis() {
+    const COUNTS: &str = "0|1|2|3|9|-1||x|1e|1.5|01|+2| 1|+-1|4294967297|-4294967295|99999999999999999999";
+    let Some(mut theirs) = redis() else { return };
+    let mut ours = Ours::default();
+    let mut twins = Twins::new(&mut ours, &mut theirs).unwrap();
+    for start in ["SINTERCARD", "ZUNIONSTORE to", "BLMPOP 0", "EVAL script"] {
+        for count in COUNTS.split('|') {
+            let request = format!("COMMAND GETKEYS {start} '{count}' a b\r\n");
+            twins.compare(request.clone(), &Event::Send(0, request.into()), |_, _| {}).unwrap();
+        }
+    }
+}
+
+#[test]
+fn a_refused_setting_leaves_the_notifications_that_it_leaves_in_redis() {
+    let Some(mut theirs) = redis() else { return };
+    for refused in [
+        "notify-keyspace-events Q",
+        "notify-keyspace-events Kg stream-node-max-entries x",
+        "stream-node-max-entries x notify-keyspace-events Kg",
+        "notify-keyspace-events Kg nonsense 1",
+    ] {
+        let mut ours = Ours::default();
+        let mut twins = Twins::new(&mut ours, &mut theirs).unwrap();
+        let requests = format!("CONFIG SET notify-keyspace-events KEAn\r\nCONFIG SET {refused}\r\nSET a 1\r\n");
+        for event in [Event::Send(1, "PSUBSCRIBE *\r\n".into()), Event::Send(0, requests.into())] {
+            twins.compare(refused.to_owned(), &event, |_, _| {}).unwrap();
+        }
+    }
+}
+
+#[test]
 fn the_sizes_of_encodings_take_the_values_that_they_take_in_redis() {
     const VALUES: &str = "7|0|-1|-2|4kb|4K|1Gb|3m|2b|kb||007|+1|1.5|4kib|-4kb|2147483648|-2147483649|9223372036854775807|\
         9223372036854775808|99999999999999999999|17179869184gb";

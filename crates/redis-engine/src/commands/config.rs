@@ -131,10 +131,22 @@ fn set(server: &mut Server, args: &mut Args<'_>) -> Result {
         }
         changes.push((known, present, value));
     }
-    // The tunings are not in the map, so the rollback of a failed command would leave them changed.
-    let before = server.tunings.clone();
-    let result = changes.into_iter().try_for_each(|(known, present, value)| set_one(server, known, &present, value));
-    result.map(|()| Reply::OK).inspect_err(|_| server.tunings = before)
+    // After an invalid value, Redis restores the settings up to that one from what `CONFIG GET` has reported. That can lose a
+    // class of notifications, so the error is returned as a reply, which is not rolled back.
+    let (tunings, mut classes) = (server.tunings.clone(), server.db.classes());
+    for (known, present, value) in changes {
+        if known == NOTIFICATIONS {
+            classes = classes.as_reported();
+        }
+        if let Err(error) = set_one(server, known, &present, value) {
+            server.tunings = tunings;
+            if server.db.classes() != classes {
+                server.db.set_classes(classes);
+            }
+            return Ok(error.into());
+        }
+    }
+    Ok(Reply::OK)
 }
 
 fn failure(name: &str, reason: &str) -> Error {
