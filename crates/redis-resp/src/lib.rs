@@ -11,8 +11,9 @@
 //! | `request` | what clients send: arrays of strings, or lines |
 //! | `reply` | what servers send, and its encoding in each version |
 //! | `reading` | the client's side: decoding replies |
-//! | `number` | integers and floating-point numbers as Redis reads and writes them |
+//! | `number`, `digits` | integers and floating-point numbers as Redis reads and writes them |
 
+mod digits;
 mod number;
 mod reading;
 mod reply;

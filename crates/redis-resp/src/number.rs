@@ -1,5 +1,7 @@
 //! Numbers as Redis reads and writes them.
 
+use crate::digits::digits_of;
+
 /// Reads an integer in its only form: no plus sign, no leading zero, no space.
 #[must_use]
 pub fn parse_integer(text: &[u8]) -> Option<i64> {
@@ -46,26 +48,27 @@ fn parse_hexadecimal(text: &str) -> Option<(f64, bool)> {
     Some((value * 2_f64.powi(exponent / 2) * 2_f64.powi(exponent - exponent / 2), value == 0.0))
 }
 
-/// Writes the fewest digits that read back as `value`, with an exponent where Redis uses one.
+/// Writes the digits that Redis writes, with an exponent where it uses one. They read back as `value`.
 #[must_use]
 pub fn format_double(value: f64) -> String {
-    if value.is_nan() {
-        return "nan".to_owned();
+    if !value.is_finite() {
+        return value.to_string().to_lowercase();
     }
     if value.fract() == 0.0 && value.abs() <= (i64::MAX / 2) as f64 {
         return format!("{value:.0}");
     }
-    let scientific = format!("{value:e}");
-    let Some((mantissa, Ok(exponent))) = scientific.split_once('e').map(|(left, right)| (left, right.parse::<i32>()))
-    else {
-        return scientific;
-    };
-    // The power of ten that the last digit stands for.
-    let last = exponent + 1 - mantissa.bytes().filter(u8::is_ascii_digit).map(|_| 1).sum::<i32>();
-    if (-6..8).contains(&last) || (last < 0 && exponent.abs() < 4) {
-        format!("{value}")
+    let (sign, (digits, last)) = (if value < 0.0 { "-" } else { "" }, digits_of(value.abs()));
+    let (exponent, places) = (last + digits.ilog10().cast_signed(), last.unsigned_abs() as usize);
+    if (0..8).contains(&last) {
+        format!("{sign}{digits}{:0<places$}", "")
+    } else if last < 0 && (last > -7 || exponent.abs() < 4) {
+        let mut text = format!("{sign}{digits:0width$}", width = places + 1);
+        text.insert(text.len() - places, '.');
+        text
     } else {
-        format!("{mantissa}e{exponent:+}")
+        let mut text = format!("{sign}{digits}e{exponent:+}");
+        text.insert_str(sign.len() + 1, if digits < 10 { "" } else { "." });
+        text
     }
 }
 
