@@ -80,8 +80,8 @@ pub(crate) enum Keys {
     Counted(usize),
     /// A destination at index 1, the number of sources, and those.
     StoredAndCounted,
-    /// The first half of what follows the word `STREAMS`.
-    Streams,
+    /// The first half of what follows the word `STREAMS`, which is looked for from this index on.
+    Streams(usize),
     /// The first, and the one after the last `STORE` among the options of `SORT`.
     Sorted,
 }
@@ -126,14 +126,9 @@ impl Keys {
                 }
                 source.into_iter().chain(destination).collect()
             }
-            Self::Streams => {
-                let mut rest = request.get(1..).unwrap_or_default();
-                while let Some(word) = rest.split_off_first().filter(|word| !word.eq_ignore_ascii_case(b"streams")) {
-                    // A group or a consumer may have that word as its name.
-                    if word.eq_ignore_ascii_case(b"group") {
-                        rest = rest.get(2..).unwrap_or_default();
-                    }
-                }
+            Self::Streams(first) => {
+                let options = request.get(first..).unwrap_or_default();
+                let rest = options.splitn(2, |word| word.eq_ignore_ascii_case(b"streams")).nth(1).unwrap_or_default();
                 rest.iter().take(rest.len() / 2).collect()
             }
         }

@@ -102,6 +102,7 @@ const SESSIONS: &[&str] = &[
     "FUNCTION FLUSH\r\nFUNCTION FLUSH ASYNC\r\nFUNCTION FLUSH x\r\nFUNCTION FLUSH SYNC x\r\n",
     "FUNCTION LIST LIBRARYNAME a WITHCODE\r\nFUNCTION LIST WITHCODE WITHCODE\r\nFUNCTION LIST LIBRARYNAME\r\n",
     "SCRIPT DEBUG NO\r\n|SCRIPT DEBUG x\r\n|SCRIPT DEBUG\r\n",
+    "RPUSH l \"a\\x00b\" a \"a\\x00a\"\r\nSORT l ALPHA\r\nSORT l ALPHA DESC\r\nSORT l ALPHA STORE m\r\nLRANGE m 0 -1\r\n",
     "WAITAOF 2 0 0\r\nWAITAOF 0 -1 0\r\n",
     "BLPOP nothing 0\r\nPING\r\n",
 ];
@@ -143,14 +144,31 @@ fn the_count_of_commands_is_that_of_their_list() {
 #[test]
 fn malformed_requests_have_the_keys_that_they_have_in_redis() {
     const COUNTS: &str = "0|1|2|3|9|-1||x|1e|1.5|01|+2| 1|+-1|4294967297|-4294967295|99999999999999999999";
+    const OTHERS: &str = "XINFO|XINFO nonsense|XREADGROUP STREAMS GROUP c STREAMS a 0|XREAD GROUP STREAMS a 0|\
+        XREADGROUP GROUP streams streams STREAMS a 0|XREADGROUP COUNT 1 GROUP streams c STREAMS a 0";
     let Some(mut theirs) = redis() else { return };
     let mut ours = Ours::default();
     let mut twins = Twins::new(&mut ours, &mut theirs).unwrap();
-    for start in ["SINTERCARD", "ZUNIONSTORE to", "BLMPOP 0", "EVAL script"] {
-        for count in COUNTS.split('|') {
-            let request = format!("COMMAND GETKEYS {start} '{count}' a b\r\n");
-            twins.compare(request.clone(), &Event::Send(0, request.into()), |_, _| {}).unwrap();
-        }
+    let counted = ["SINTERCARD", "ZUNIONSTORE to", "BLMPOP 0", "EVAL script"]
+        .map(|start| COUNTS.split('|').map(move |count| format!("{start} '{count}' a b")));
+    for request in counted.into_iter().flatten().chain(OTHERS.split('|').map(str::to_owned)) {
+        let request = format!("COMMAND GETKEYS {request}\r\n");
+        twins.compare(request.clone(), &Event::Send(0, request.into()), |_, _| {}).unwrap();
+    }
+}
+
+#[test]
+fn scores_have_the_digits_that_they_have_in_redis() {
+    let Some(mut theirs) = redis() else { return };
+    let mut ours = Ours::default();
+    let mut twins = Twins::new(&mut ours, &mut theirs).unwrap();
+    for step in 1..2_047_u32 {
+        let (power, number) = (f64::from_bits(u64::from(step) << 52), f64::from(step));
+        let subnormal = f64::from_bits(step.into());
+        let scores =
+            [power, power.next_down(), power * number.sin(), subnormal, number * -0.15, 1.0 / number, number * 1e19];
+        let requests = scores.map(|score| format!("ZADD z {score:e} m\r\nZSCORE z m\r\n")).concat();
+        twins.compare(requests.clone(), &Event::Send(0, requests.into()), |_, _| {}).unwrap();
     }
 }
 

@@ -55,7 +55,7 @@ fn describe(name: &[u8], row: Option<&Command>, subcommands: Vec<Reply>) -> Repl
     let (movable, first, last, step) = match row.map_or(NO_KEYS, |row| row.keys) {
         Keys::Range(first, last, step) => (None, first, last, step),
         Keys::StoredAndCounted | Keys::Sorted => (Some("movablekeys"), 1, 1, 1),
-        Keys::Counted(_) | Keys::Streams => (Some("movablekeys"), 0, 0, 0),
+        Keys::Counted(_) | Keys::Streams(_) => (Some("movablekeys"), 0, 0, 0),
     };
     let (arity, flags) =
         (row.map_or(-2, |row| i64::from(row.arity)), flags.chain(movable).map(Reply::status).collect());
@@ -83,11 +83,14 @@ fn list(server: &mut Server, args: &mut Args<'_>) -> Result {
 }
 
 fn getkeys(server: &mut Server, args: &mut Args<'_>) -> Result {
+    const KEYLESS: Error = Error::fixed("ERR The command has no key arguments");
     let request = args.rest();
-    let command = server.table.find(request).map_err(|_| Error::fixed("ERR Invalid command specified"))?;
-    if command.keys == NO_KEYS {
-        return Err(Error::fixed("ERR The command has no key arguments"));
-    }
+    let command = match (server.table.find(request), request) {
+        (Ok(command), _) if command.keys != NO_KEYS => command,
+        (Ok(_), _) => return Err(KEYLESS),
+        (Err(_), [name]) if server.table.family(name).is_some() => return Err(KEYLESS),
+        (Err(_), _) => return Err(Error::fixed("ERR Invalid command specified")),
+    };
     if !command.takes(request.len()) {
         return Err(Error::fixed("ERR Invalid number of arguments specified for command"));
     }

@@ -169,6 +169,12 @@ fn sorted(db: &mut Db, key: &Bytes, options: &Options<'_>, lookups: &mut Lookups
     // Redis looks all weights up, even after one that is no number.
     let mut all = weighed.collect::<Result<Vec<_>>>()?;
     if options.is_alphabetic {
+        // Unless it stores the result, Redis compares them as strings of C, which end at a zero byte.
+        if options.destination.is_none() {
+            for weight in all.iter_mut().filter_map(|(weight, _)| weight.as_mut()) {
+                weight.truncate(weight.iter().take_while(|byte| **byte != 0).count());
+            }
+        }
         all.sort_by(|(left, _), (right, _)| options.directed(left.cmp(right)));
         return Ok(all.into_iter().map(|(_, element)| element).collect());
     }

@@ -13,9 +13,9 @@ use crate::server::Command;
 use crate::types::stream::{Consumer, Group, Id, Pending, Stream};
 
 pub(super) const COMMANDS: &[Command] = &[
-    data("xread", -4, READ | BLOCKING, Keys::Streams, xread),
+    data("xread", -4, READ | BLOCKING, Keys::Streams(1), xread),
     // The entries stay pending in the store, so they need no receipt.
-    data("xreadgroup", -7, WRITE | BLOCKING, Keys::Streams, xreadgroup),
+    data("xreadgroup", -7, WRITE | BLOCKING, Keys::Streams(4), xreadgroup),
 ];
 
 #[derive(Default)]

@@ -10,7 +10,7 @@ use crate::support::{Talk, stored, strings};
 const DENIED: &str = "-NOPERM No permissions to access a key";
 
 /// It may change what begins with `own`, and also read what begins with `shared`, among channels and in database 0. It may do
-/// everything in database 1.
+/// everything in database 1, and with the key `STREAMS`.
 #[derive(Debug)]
 struct Worker {
     standing: Standing,
@@ -35,7 +35,7 @@ impl User for Worker {
         let is_in = |prefixes: &[&str]| prefixes.iter().any(|prefix| name.starts_with(prefix.as_bytes()));
         let is_shared = matches!(right, Right::Read(_)) && is_in(&["redis/0/shared", "redis/channel/shared"]);
         !self.is_revoked.load(Ordering::Relaxed)
-            && (is_shared || is_in(&["redis/0/own", "redis/channel/own", "redis/1/"]))
+            && (is_shared || is_in(&["redis/0/own", "redis/0/STREAMS", "redis/channel/own", "redis/1/"]))
     }
 }
 
@@ -83,6 +83,18 @@ fn a_request_beyond_the_rights_is_refused_whole() {
         assert_eq!(bench.ask(id, request), DENIED, "{request}");
     }
     assert_eq!(stored(&bench), before);
+}
+
+/// Redis' rule for finding the keys takes the name of this group for the keyword, and so finds only keys that the user may change.
+#[test]
+fn a_group_named_streams_hides_no_key_from_the_rights() {
+    let (mut bench, id, _) = restricted();
+    for key in ["secret:log", "shared:log"] {
+        assert_eq!(bench.run(&format!("XADD {key} 1-1 a b; XGROUP CREATE {key} streams 0")), "1-1 +OK");
+        let (before, request) = (stored(&bench), format!("XREADGROUP COUNT 1 GROUP streams own STREAMS {key} >"));
+        assert_eq!(bench.ask(id, &format!("COMMAND GETKEYS {request}")), "*2 own STREAMS");
+        assert_eq!((bench.ask(id, &request), stored(&bench)), (DENIED.to_owned(), before), "{key}");
+    }
 }
 
 /// A command that fails for lack of the right to write must not take effect first, and must not reveal what it may not read.
