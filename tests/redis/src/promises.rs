@@ -32,8 +32,6 @@ pub(crate) fn normalize(request: &[Word], reply: &mut Frame) {
         ("scan" | "sscan" | "hscan" | "zscan", _) => reply.items.iter_mut().for_each(keep_kind),
         (name, _) if name.starts_with('z') || name.starts_with("bz") => drop_sign_of_zero(reply),
         ("object" | "memory", _) => keep_shape(reply),
-        // Each counts its own table, and the manual lists the commands that raftd lacks.
-        ("command", "count") => keep_kind(reply),
         ("hello", _) | ("xinfo", "stream") => {
             for [name, value] in reply.items.as_chunks_mut().0 {
                 if OWN_FIELDS.contains(&&*name.string) {
