@@ -257,27 +257,49 @@ describe('the page', NEEDS_BROWSER, () => {
     await reader.sees('#sentence', HEALTHY);
   });
 
-  // Last, since it enables users.
-  test('asks for a password, and offers no write to a user who may only read', async (t) => {
-    await cluster.raftctl(['role', 'add', 'readers']);
-    await cluster.raftctl(['role', 'grant', 'readers', 'read', '--prefix', 'app/']);
-    await cluster.raftctl(['user', 'add', 'ana'], { RAFTCTL_NEW_PASSWORD: 'pässword of ana' });
-    await cluster.raftctl(['user', 'grant', 'ana', 'readers']);
-    await cluster.raftctl(['auth', 'enable'], { RAFTCTL_NEW_PASSWORD: 'password of root' });
-    const reader = await Reader.open(t, browser, new URL(cluster.url).origin);
-    const signIn = async (password) => {
-      await reader.page.getByLabel('User').fill('ana');
-      await reader.page.getByLabel('Password').fill(password);
-      await reader.click('Sign in');
-    };
-    await signIn('wrong');
-    await reader.sees('#login-prompt', /^Not signed in/);
-    await signIn('pässword of ana');
-    await reader.sees('#sentence', HEALTHY);
-    assert.equal(await reader.page.locator('#login:visible, #write:visible').count(), 0);
-    assert.equal(
-      await reader.page.evaluate(() => localStorage.length + sessionStorage.length + document.cookie.length),
-      0,
-    );
+  // Last, since they need users.
+  describe('with users', () => {
+    const PASSWORD = 'pässword of ana';
+
+    before(async () => {
+      await cluster.endFaults();
+      await cluster.raftctl(['role', 'add', 'readers']);
+      await cluster.raftctl(['role', 'grant', 'readers', 'read', '--prefix', 'app/']);
+      await cluster.raftctl(['user', 'add', 'ana'], { RAFTCTL_NEW_PASSWORD: PASSWORD });
+      await cluster.raftctl(['user', 'grant', 'ana', 'readers']);
+      await cluster.raftctl(['auth', 'enable'], { RAFTCTL_NEW_PASSWORD: 'password of root' });
+    });
+
+    test('asks for a password, and offers no write to a user who may only read', async (t) => {
+      const reader = await Reader.open(t, browser, new URL(cluster.url).origin);
+      await reader.signIn('ana', 'wrong');
+      await reader.sees('#login-prompt', /^Not signed in: .*wrong user name or password/);
+      await reader.signIn('ana', PASSWORD);
+      await reader.sees('#sentence', HEALTHY);
+      assert.equal(await reader.page.locator('#login:visible, #write:visible').count(), 0);
+      assert.equal(
+        await reader.page.evaluate(() => localStorage.length + sessionStorage.length + document.cookie.length),
+        0,
+      );
+    });
+
+    test('takes a corrected password while the wrong one is still being checked', async (t) => {
+      const reader = await Reader.open(t, browser, new URL(cluster.url).origin);
+      const isWrong = (request) => request.headers().authorization === `Basic ${btoa('ana:wrong')}`;
+      let release;
+      const released = new Promise((resolve) => {
+        release = resolve;
+      });
+      await reader.page.route('**/view/events', async (route) => {
+        if (isWrong(route.request())) await released;
+        await route.continue();
+      });
+      await Promise.all([reader.page.waitForRequest(isWrong), reader.signIn('ana', 'wrong')]);
+      await reader.sees('#login-prompt', /^Signing in…$/);
+      await reader.signIn('ana', PASSWORD);
+      release();
+      await reader.sees('#sentence', HEALTHY);
+      assert.equal(await reader.page.locator('#login:visible').count(), 0);
+    });
   });
 });

@@ -158,14 +158,9 @@ describe('the data browser', NEEDS_BROWSER, () => {
       await cluster.raftctl(line.split(' '), { RAFTCTL_NEW_PASSWORD: 'pässword' });
     }
     const reader = await open(t, 'user/008');
-    const logIn = async (password) => {
-      await reader.page.getByLabel('User').fill('alice');
-      await reader.page.getByLabel('Password').fill(password);
-      await reader.click('Sign in');
-    };
-    await logIn('wrong');
+    await reader.signIn('alice', 'wrong');
     await reader.sees('#login-prompt', /wrong user name or password/);
-    await logIn('pässword');
+    await reader.signIn('alice', 'pässword');
     await reader.sees('#tree', /^config\/ \d keys?user\/ 1 key007 0 B$/);
     await reader.sees('#facts', /cannot be shown/);
     await choose(reader, '007');

@@ -73,6 +73,12 @@ export class Reader {
     return this.page.getByRole('button', { name }).click();
   }
 
+  async signIn(user, password) {
+    await this.page.getByLabel('User').fill(user);
+    await this.page.getByLabel('Password').fill(password);
+    await this.click('Sign in');
+  }
+
   /** Steps through everything that is recorded by now, and returns each sentence with its source. */
   async readAll() {
     const sentences = [];

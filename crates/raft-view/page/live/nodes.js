@@ -44,17 +44,16 @@ export async function post(url, body, { authorization, credentials, timeoutMs })
 const TIMEOUT_MS = 10_000;
 
 export class Nodes {
+  /** How often the reader has signed in. A response may be to a request that was sent with an earlier password. */
+  logins = 0;
   /** @type {string | undefined} */
   #authorization;
-
-  get hasLogin() {
-    return this.#authorization !== undefined;
-  }
 
   /** @param {string} user @param {string} password */
   logIn(user, password) {
     const bytes = new TextEncoder().encode(`${user}:${password}`);
     this.#authorization = `Basic ${btoa(String.fromCharCode(...bytes))}`;
+    this.logins++;
   }
 
   /** @param {string} address @param {string | undefined} after a cursor */

@@ -49,6 +49,7 @@ export function goLive(view) {
     nodes.logIn(user, password);
     login.reset();
     feed.catchUp();
+    view.refresh();
   });
   // The controls of another run of the cluster have another token.
   addEventListener('hashchange', () => location.reload());
@@ -57,12 +58,14 @@ export function goLive(view) {
 
 /** @param {Cluster} cluster */
 function drawLogin({ feed, nodes }) {
-  const failure = [feed.home, ...feed.sources.values()].find((source) => source.failure?.status === 401)?.failure;
-  element('login').hidden = !failure;
-  show(
-    'login-prompt',
-    html`${failure && (nodes.hasLogin ? `Not signed in: ${failure.message}.` : 'This cluster has users.')}`,
-  );
+  const sources = [feed.home, ...feed.sources.values()];
+  const refusal = sources.find((source) => source.refusal)?.refusal;
+  let prompt;
+  if (refusal) prompt = nodes.logins > 0 ? `Not signed in: ${refusal.message}.` : 'This cluster has users.';
+  // The form stays until a server has accepted the password, so that it keeps the focus for a correction.
+  else if (sources.every((source) => source.failure?.status === 401)) prompt = 'Signing in…';
+  element('login').hidden = !prompt;
+  show('login-prompt', html`${prompt}`);
 }
 
 /** Says why the page shows less than it could. @param {Cluster} cluster */

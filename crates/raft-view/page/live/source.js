@@ -25,6 +25,8 @@ export class Source {
   #pending;
   #failures = 0;
   #retryAt = 0;
+  /** The number of the login with which a poll has last failed. */
+  #failedLogin = 0;
 
   /**
    * @param {Nodes} nodes
@@ -35,6 +37,11 @@ export class Source {
     this.#nodes = nodes;
     this.address = address;
     this.#cursor = isNew ? '0-0' : undefined;
+  }
+
+  /** Why the server refuses the present login, if it does. */
+  get refusal() {
+    return this.failure?.status === 401 && this.#failedLogin === this.#nodes.logins ? this.failure : undefined;
   }
 
   /** Polls, unless a poll is pending. Resolves when it ends, or at once if that is not worth waiting for. */
@@ -58,6 +65,7 @@ export class Source {
   }
 
   async #read() {
+    const login = this.#nodes.logins;
     try {
       do {
         const events = await this.#nodes.events(this.address, this.#cursor);
@@ -68,8 +76,9 @@ export class Source {
       [this.failure, this.#failures, this.respondedAt] = [undefined, 0, performance.now()];
     } catch (error) {
       this.failure = error instanceof Failure ? error : new Failure(`invalid response from ${this.address}`);
-      // Each wrong password costs the server a hash, and may lock the user out.
-      if (this.failure.status === 401) this.#retryAt = Infinity;
+      this.#failedLogin = login;
+      // Only another password can help, and a wrong one waits in the same queue as the logins of others.
+      if (this.refusal) this.#retryAt = Infinity;
       else if (++this.#failures > EAGER_RETRIES) this.#retryAt = performance.now() + RETRY_MS;
     }
   }
