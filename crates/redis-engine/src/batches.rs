@@ -14,6 +14,9 @@ use crate::clients::Delivery;
 
 /// The entries of a large batch are proposed a few at a time, so that those of other clients of the log get between them.
 const MAX_PROPOSALS: usize = 4;
+/// With this many entries uncommitted, nothing is executed: the next proposals are ready, and more would only delay all replies.
+/// Their bytes are no measure of that. A batch of 30 KiB may also keep a thousand old leaves of the map in memory.
+const MAX_ENTRIES: usize = 2 * MAX_PROPOSALS;
 /// With this many entries uncommitted, the open batch grows instead of being sealed. Larger batches cost less for each command.
 const MAX_SMALL_BATCHES: usize = 2;
 /// The pause before a proposal or a read is repeated.
@@ -98,6 +101,11 @@ impl Batches {
     /// Whether a small batch with changes should be sealed now.
     pub(crate) fn is_hungry(&self) -> bool {
         self.entries.len() < MAX_SMALL_BATCHES
+    }
+
+    /// Whether the executor must wait for a commit before it makes more.
+    pub(crate) fn is_full(&self) -> bool {
+        self.entries.len() >= MAX_ENTRIES
     }
 
     /// Whether another epoch has begun, or the log has taken nothing for long.

@@ -12,7 +12,7 @@ use crate::clients::{Client, Close, Delivery};
 use crate::commands;
 use crate::environment::{ClientId, Clock, Cluster, Peer, Settings, User};
 use crate::error::Error;
-use crate::limits::{MAX_BACKLOG_BYTES, MAX_UNCOMMITTED_BYTES};
+use crate::limits::{BACKLOG_SHARES, MAX_UNCOMMITTED_BYTES};
 use crate::server::{Login, Server};
 
 /// A round of requests ends after this time, so that a pipeline of slow ones does not keep replies and other clients waiting.
@@ -107,9 +107,12 @@ impl Executor {
         if !bytes.is_empty() {
             self.server.receipts.acknowledge(&mut self.server.db, id);
         }
-        if let Some(client) = self.wake(id) {
+        let Some(client) = self.server.clients.all.get_mut(&id) else { return };
+        client.uncredited_bytes += bytes.len();
+        if !client.is_closing {
             client.input.unsplit(bytes);
         }
+        self.server.runnable.push_back(id);
     }
 
     /// Handles a client that has closed its half of the connection. It still gets the replies to what it has sent.
@@ -181,12 +184,12 @@ impl Executor {
 
     /// Executes what has arrived, and returns the actions.
     pub fn flush(&mut self) -> Actions {
-        let deliveries = self.batches.take_released();
+        let mut deliveries = self.batches.take_released();
         self.unaudited_bytes += deliveries.iter().map(|delivery| delivery.bytes.len()).sum::<usize>();
         if !self.is_draining {
             let start = self.server.clock.monotonic();
             self.run_timers();
-            self.run_requests();
+            self.run_requests(&mut deliveries);
             self.audit_buffers();
             self.batches.note_busy(start, self.server.clock.monotonic());
         }
@@ -214,8 +217,9 @@ impl Executor {
         }
     }
 
-    fn run_requests(&mut self) {
-        if let Some(id) = self.interrupted {
+    fn run_requests(&mut self, credits: &mut Vec<Delivery>) {
+        // A round that can run nothing costs nobody a turn.
+        if let Some(id) = self.interrupted.filter(|_| !self.is_log_behind()) {
             self.server.runnable.retain(|other| *other != id);
             self.server.runnable.push_back(id);
         }
@@ -225,6 +229,7 @@ impl Executor {
         {
             if !self.server.run_next(id) {
                 self.server.runnable.pop_front();
+                credits.extend(self.server.clients.credit(id));
             }
             self.logins.extend(self.server.login.take());
             if self.server.db.draft.is_large() {
@@ -273,7 +278,8 @@ impl Executor {
     /// Whether so much waits for its turn or its commit that the driver should read no more from connections.
     #[must_use]
     pub fn is_congested(&self) -> bool {
-        self.is_log_behind() || (self.interrupted.is_some() && self.backlog_bytes() >= MAX_BACKLOG_BYTES)
+        let max_backlog_bytes = self.server.settings.buffer_bytes / BACKLOG_SHARES;
+        self.is_log_behind() || (self.interrupted.is_some() && self.backlog_bytes() >= max_backlog_bytes)
     }
 
     /// The size of the requests that wait for the next round.
@@ -283,8 +289,8 @@ impl Executor {
     }
 
     /// Whether so much waits for its commit that nothing is executed.
-    const fn is_log_behind(&self) -> bool {
-        self.batches.size_bytes() + self.server.open_bytes() >= MAX_UNCOMMITTED_BYTES
+    fn is_log_behind(&self) -> bool {
+        self.batches.is_full() || self.batches.size_bytes() + self.server.open_bytes() >= MAX_UNCOMMITTED_BYTES
     }
 
     /// Whether the epoch has ended. The driver must then close all connections: the outcome of what they wait for is unknown,

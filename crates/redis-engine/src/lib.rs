@@ -49,6 +49,7 @@ pub use bench::Bench;
 pub use clients::{Close, Delivery};
 pub use environment::{Anybody, ClientId, Clock, Cluster, Peer, Right, Settings, Standing, User};
 pub use executor::{Actions, Executor, Statistics};
+pub use limits::WINDOW_BYTES;
 pub use server::Login;
 
 /// The README's example is compiled as a test.

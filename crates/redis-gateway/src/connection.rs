@@ -12,6 +12,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::node::Caller;
 use crate::upstream::{Event, Mailbox, Upstream};
+use crate::window::Window;
 
 const MIN_READ_BYTES: usize = 4 << 10;
 const MAX_READ_BYTES: usize = 64 << 10;
@@ -29,7 +30,7 @@ pub(crate) async fn serve(stream: Stream, id: ClientId, caller: Caller, upstream
         biased;
         () = mailbox.killed.notified() => false,
         written = write(&mut writer, &socket, id, &mailbox, &upstream) => written.is_ok(),
-        _ = read(&mut reader, id, &upstream) => false,
+        _ = read(&mut reader, id, &mailbox.window, &upstream) => false,
         () = async { upstream.closed().await; sleep(LINGER).await } => false,
     };
     let _ = upstream.send((id, Event::Closed)).await;
@@ -39,15 +40,22 @@ pub(crate) async fn serve(stream: Stream, id: ClientId, caller: Caller, upstream
 }
 
 /// Returns only if the connection fails.
-async fn read(reader: &mut (impl AsyncRead + Unpin), id: ClientId, upstream: &Upstream) -> io::Result<()> {
+async fn read(
+    reader: &mut (impl AsyncRead + Unpin),
+    id: ClientId,
+    window: &Window,
+    upstream: &Upstream,
+) -> io::Result<()> {
     let (mut buffer, mut wanted_bytes) = (BytesMut::new(), MIN_READ_BYTES);
     loop {
+        window.room().await;
         if buffer.capacity() < wanted_bytes / 4 {
             buffer.reserve(wanted_bytes);
         }
         // Some libraries close a connection by resetting it. To the executor, the client has then ended it like any other.
         let result = reader.read_buf(&mut buffer).await;
         let count = *result.as_ref().unwrap_or(&0);
+        window.spend(count);
         // An idle connection keeps a small buffer, and a pipeline gets a large one.
         wanted_bytes = (count * 4).clamp(MIN_READ_BYTES, MAX_READ_BYTES);
         let event = if count == 0 { Event::InputEnded } else { Event::Input(buffer.split()) };

@@ -83,6 +83,10 @@ impl<N: Node> Epoch<N> {
             while let Some(Ok(answer)) = self.answers.try_join_next() {
                 self.handle_answer(answer);
             }
+            // An answer may have made room, which the next round would fill again before any other client is heard.
+            if arrived.is_empty() && !self.executor.is_congested() {
+                arrived.extend(std::iter::from_fn(|| events.try_recv().ok()));
+            }
             arrived.drain(..).for_each(|(id, event)| self.handle_event(id, event));
         }
     }

@@ -12,7 +12,7 @@
 //! | module | content |
 //! |---|---|
 //! | `gateway` | the thread, and which upstream it has; start here |
-//! | `connection` | one client's socket |
+//! | `connection`, `window` | one client's socket, and how far it is read ahead |
 //! | `epoch` | the executor as an upstream |
 //! | `relay` | the link as an upstream, and the leader's end of it |
 //! | `upstream`, `node`, `clock` | what these exchange, what they need from the node, and the time |
@@ -24,6 +24,7 @@ mod gateway;
 mod node;
 mod relay;
 mod upstream;
+mod window;
 
 pub use gateway::Gateway;
 pub use node::{Caller, Node, Route, View};

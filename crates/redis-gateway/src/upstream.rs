@@ -9,6 +9,7 @@ use redis_engine::{ClientId, Delivery};
 use tokio::sync::{Notify, mpsc, watch};
 
 use crate::node::Caller;
+use crate::window::Window;
 
 /// With so many events that the upstream has not taken, connections stop reading their sockets.
 pub(crate) const MAX_EVENTS: usize = 256;
@@ -41,6 +42,8 @@ pub(crate) struct Mailbox {
     arrived: Notify,
     /// Notified for a delivery that closes at once, which must not wait behind a write.
     pub(crate) killed: Notify,
+    /// Takes the credits, which must not wait behind a write either.
+    pub(crate) window: Window,
 }
 
 impl Mailbox {
@@ -48,7 +51,17 @@ impl Mailbox {
         if delivery.close == Some(redis_engine::Close::Now) {
             self.killed.notify_one();
         }
-        self.deliveries.borrow_mut().push(delivery);
+        self.window.credit(delivery.credit_bytes);
+        let Delivery { client, credit_bytes, .. } = delivery;
+        let is_only_credit = delivery == Delivery { client, credit_bytes, ..Delivery::default() };
+        let mut deliveries = self.deliveries.borrow_mut();
+        match deliveries.last_mut() {
+            // They would pile up for a client that sends and never reads.
+            Some(last) if is_only_credit && last.client == client => {
+                last.credit_bytes = last.credit_bytes.saturating_add(credit_bytes);
+            }
+            _ => deliveries.push(delivery),
+        }
         self.arrived.notify_one();
     }
 
@@ -105,5 +118,21 @@ impl Switch {
         if self.present.receiver_count() == 0 {
             self.demand.notified().await;
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn credits_add_up_for_each_client() {
+        let credit = |id, credit_bytes| Delivery { client: ClientId(id), credit_bytes, ..Delivery::default() };
+        let reply = |credit_bytes| Delivery { bytes: b"+".into(), ..credit(1, credit_bytes) };
+        let mailbox = Mailbox::default();
+        for delivery in [credit(1, 1), credit(1, 2), reply(0), credit(1, 4), credit(2, 8)] {
+            mailbox.add(delivery);
+        }
+        assert_eq!(mailbox.deliveries.take(), [credit(1, 3), reply(4), credit(2, 8)]);
     }
 }

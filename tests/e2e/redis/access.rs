@@ -131,7 +131,7 @@ fn a_certificate_names_the_user_and_only_a_peer_may_relay() {
         assert_eq!(ask_over_tls(&secured, id, None, set), "-ERR a client certificate is required");
         assert!(Redis::connect(&secured.cluster.address(id)).unwrap().ask("PING").starts_with("ERR TLS is required"));
     }
-    assert_eq!(ask_over_tls(&secured, 1, Some("root"), b"RELAY 1\n"), "");
+    assert_eq!(ask_over_tls(&secured, 1, Some("root"), b"RELAY 2\n"), "");
     secured.cluster.node(1).wait_for_log("it wants to relay Redis clients, and is not a peer");
 }
 
@@ -140,6 +140,6 @@ fn a_relay_of_another_cluster_is_closed() {
     let mut cluster = Cluster::start_with(3, &STEADY);
     let (leader, _) = roles(&cluster);
     let mut link = TcpStream::connect(cluster.address(leader)).unwrap();
-    link.write_all(b"RELAY 1\n\x03\0\0\0\0\x01\x02").unwrap();
+    link.write_all(b"RELAY 2\n\x03\0\0\0\0\x01\x02").unwrap();
     cluster.node(leader).wait_for_log("closed a relay of Redis clients: it belongs to another cluster");
 }

@@ -62,6 +62,30 @@ fn a_client_that_closes_its_half_gets_its_replies_and_an_oversized_request_its_e
 }
 
 #[test]
+fn a_bulk_load_waits_in_its_own_socket() {
+    const REQUESTS: usize = 1_000;
+    let cluster = Cluster::start_with(3, &STEADY);
+    let (leader, follower) = roles(&cluster);
+    for address in [leader, follower].map(|id| cluster.address(id)) {
+        let mut loader = Redis::ready(&address);
+        // Each reply tells how much input waited at the executor. The first request is slow, so that the others pile up.
+        loader.send(&["EVAL", "for _ = 1, 1000000 do end", "0"]).unwrap();
+        for _ in 0..REQUESTS {
+            loader.send(&["SET", "key", &"v".repeat(4_000)]).unwrap();
+            loader.send(&["CLIENT", "INFO"]).unwrap();
+        }
+        loader.receive().unwrap();
+        for _ in 0..REQUESTS {
+            let [set, info] = [(); 2].map(|()| loader.receive().unwrap());
+            let waiting_bytes: usize =
+                info.split(' ').find_map(|field| field.strip_prefix("qbuf=")).unwrap().parse().unwrap();
+            // The window, and the read that has filled it.
+            assert!(set == "OK" && waiting_bytes <= 512 << 10, "{set} {info}");
+        }
+    }
+}
+
+#[test]
 fn a_full_store_refuses_more_and_evicts_nothing() {
     let cluster = Cluster::start_with(1, &["--redis-quota", "64KiB"]);
     let mut redis = Redis::ready(&cluster.address(1));

@@ -20,7 +20,7 @@ fn foreign_bytes() -> Vec<(&'static str, Vec<u8>)> {
         ("zeros", vec![0; 4096]),
         ("ones", vec![0xFF; 4096]),
         ("a malformed Redis command", b"*1\r\n$x\r\nPING\r\n".to_vec()),
-        ("the start of a relay", b"RELAY 1\n\xff\xff\xff\xff".to_vec()),
+        ("the start of a relay", b"RELAY 2\n\xff\xff\xff\xff".to_vec()),
     ];
     // A length in either byte order, with and without data after it.
     for length in [0, 1, 7, 8, 1 << 20, 1 << 21, (1 << 21) + 1, 1 << 23, 1 << 31, u32::MAX] {

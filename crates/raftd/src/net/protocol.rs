@@ -38,7 +38,7 @@ const BEGINNINGS: [(&[u8], Protocol); 16] = [
     (b"TRACE ", Protocol::Http1),
     (b"*", Protocol::Redis),
     (b"PING", Protocol::Redis),
-    (b"RELAY 1\n", Protocol::Relay),
+    (b"RELAY 2\n", Protocol::Relay),
     (b"PROXY ", Protocol::Proxy),
     (b"\r\n\r\n\0", Protocol::Proxy),
 ];

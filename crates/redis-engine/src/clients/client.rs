@@ -26,6 +26,8 @@ pub(crate) struct Client {
 
     /// Received, and not executed yet.
     pub(crate) input: BytesMut,
+    /// Received since the last credit.
+    pub(crate) uncredited_bytes: usize,
     pub(crate) decoder: RequestDecoder,
     /// Whether the client has closed its half of the connection.
     pub(crate) has_ended: bool,
@@ -76,6 +78,7 @@ impl Client {
             logging_in: None,
             login: None,
             input: BytesMut::new(),
+            uncredited_bytes: 0,
             decoder: RequestDecoder::default(),
             has_ended: false,
             is_closing: false,

@@ -6,6 +6,7 @@ use redis_resp::Reply;
 
 use super::client::{Client, Replies};
 use crate::environment::ClientId;
+use crate::limits::WINDOW_BYTES;
 
 /// A connection reports what it has written after so many bytes, or when a receipt waits for that.
 const REPORT_EVERY_BYTES: u64 = 256 << 10;
@@ -21,6 +22,8 @@ pub struct Delivery {
     pub wants_report: bool,
     /// Whether the connection ends after them.
     pub close: Option<Close>,
+    /// So many bytes of its input no longer count against its [window](WINDOW_BYTES).
+    pub credit_bytes: usize,
 }
 
 /// How a connection ends.
@@ -72,6 +75,15 @@ impl Clients {
         if client.sent_bytes - client.asked_at_bytes >= REPORT_EVERY_BYTES {
             (client.asked_at_bytes, delivery.wants_report) = (client.sent_bytes, true);
         }
+    }
+
+    /// Reopens the window of a client that has no request to run, if half of it is used.
+    ///
+    /// That includes one that is blocked, closing or behind with its replies: it may read only after it has written everything.
+    /// A credit says nothing about the data, so it belongs to no batch.
+    pub(crate) fn credit(&mut self, id: ClientId) -> Option<Delivery> {
+        let client = self.all.get_mut(&id).filter(|client| client.uncredited_bytes >= WINDOW_BYTES / 2)?;
+        Some(Delivery { client: id, credit_bytes: std::mem::take(&mut client.uncredited_bytes), ..Delivery::default() })
     }
 
     pub(crate) fn has_deliveries(&self) -> bool {

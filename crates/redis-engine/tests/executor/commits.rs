@@ -37,25 +37,33 @@ pub(crate) struct Node {
     /// Those that are not answered yet.
     requests: Vec<Request>,
     received: [Vec<u8>; 2],
+    pub(crate) credit_bytes: [usize; 2],
 }
 
 impl Node {
     pub(crate) fn new() -> Self {
+        Self::with(Settings::default())
+    }
+
+    pub(crate) fn with(settings: Settings) -> Self {
         let (mut state, clock) = (State::default(), TestClock::default());
         clock.now.set(Duration::from_secs(1));
         let epoch = state.apply(&Entry::Begin.encode()).epoch;
-        let mut executor = Executor::new(state.draft(epoch).unwrap(), Settings::default(), Box::new(clock.clone()), 1);
+        let mut executor = Executor::new(state.draft(epoch).unwrap(), settings, Box::new(clock.clone()), 1);
         for id in 0..2 {
             let peer = Peer { address: SocketAddr::from(([127, 0, 0, 1], 1)), user: Arc::new(Anybody) };
             executor.handle_connected(ClientId(id), peer);
         }
-        Self { executor, state, clock, requests: Vec::new(), received: Default::default() }
+        Self { executor, state, clock, requests: Vec::new(), received: Default::default(), credit_bytes: [0; 2] }
     }
 
-    fn flush(&mut self) {
+    pub(crate) fn flush(&mut self) {
         let actions = self.executor.flush();
         self.requests.extend(actions.requests);
-        actions.deliveries.into_iter().for_each(|it| self.received[it.client.0 as usize].extend(it.bytes));
+        for delivery in actions.deliveries {
+            self.credit_bytes[delivery.client.0 as usize] += delivery.credit_bytes;
+            self.received[delivery.client.0 as usize].extend(delivery.bytes);
+        }
     }
 
     pub(crate) fn send(&mut self, client: u64, requests: &str) {
@@ -74,7 +82,7 @@ impl Node {
         self.flush();
     }
 
-    fn succeed(&mut self, index: usize) {
+    pub(crate) fn succeed(&mut self, index: usize) {
         self.carry_out(index, false);
     }
 

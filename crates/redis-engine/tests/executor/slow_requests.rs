@@ -111,17 +111,6 @@ fn a_pipeline_that_was_interrupted_goes_on_without_an_event() {
 }
 
 #[test]
-fn a_client_that_sends_faster_than_its_requests_run_is_not_read() {
-    let (node, request) = (&mut node_after("PING"), format!("*2; $3; GET; $1000000; {}; ", "k".repeat(1_000_000)));
-    node.send(0, &request.repeat(10));
-    assert!(node.executor.is_congested());
-    node.wait();
-    assert!(!node.executor.is_congested());
-    node.settle();
-    assert_eq!(node.take(0), ["$-1"; 10].join(" "));
-}
-
-#[test]
 fn the_time_of_a_slow_request_is_no_stall_of_the_log() {
     let (name, [pattern, _]) = slow_matches();
     let mut node = Node::new();

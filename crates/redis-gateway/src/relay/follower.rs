@@ -53,13 +53,14 @@ impl Link {
 
 async fn receive(reader: &mut Reader<ReadHalf<Stream>>, mailboxes: &Mailboxes) -> io::Result<Infallible> {
     loop {
-        let (Down::Delivery { client, wants_report, closes, is_killed }, bytes) = reader.next().await? else {
+        let (Down::Delivery { client, wants_report, closes, is_killed, credit_bytes }, bytes) = reader.next().await?
+        else {
             continue;
         };
         let (client, close) =
             (ClientId(client), closes.then_some(if is_killed { Close::Now } else { Close::AfterWriting }));
         if let Some(mailbox) = mailboxes.borrow().get(&client) {
-            mailbox.add(Delivery { client, bytes: bytes.into(), wants_report, close });
+            mailbox.add(Delivery { client, bytes: bytes.into(), wants_report, close, credit_bytes });
         }
     }
 }

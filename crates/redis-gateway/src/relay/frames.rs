@@ -10,7 +10,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use crate::node::Caller;
 
 /// The first bytes of a link. The digit is the version of its frames.
-pub const RELAY_MAGIC: &[u8] = b"RELAY 1\n";
+pub const RELAY_MAGIC: &[u8] = b"RELAY 2\n";
 
 /// A longer delivery takes several frames.
 pub(super) const MAX_PAYLOAD_BYTES: usize = 256 << 10;
@@ -45,7 +45,7 @@ pub(super) enum Down {
     /// The first frame: there is an executor.
     Ready,
     /// The payload is for the client.
-    Delivery { client: u64, wants_report: bool, closes: bool, is_killed: bool },
+    Delivery { client: u64, wants_report: bool, closes: bool, is_killed: bool, credit_bytes: usize },
 }
 
 pub(super) fn invalid(what: &str) -> io::Error {
@@ -118,14 +118,18 @@ mod tests {
             [Up::Hello { cluster_id: 1, unix_ms: 2 }, Up::Opened(7, caller), Up::Input(7), written, Up::Closed(7)];
         let mut bytes = Vec::new();
         frames.iter().for_each(|frame| put(frame, b"", &mut bytes));
-        put(&Down::Delivery { client: 7, wants_report: true, closes: false, is_killed: false }, b"+", &mut bytes);
+        put(
+            &Down::Delivery { client: 7, wants_report: true, closes: false, is_killed: false, credit_bytes: 5 },
+            b"+",
+            &mut bytes,
+        );
         let expected: [&[u8]; 6] = [
             &[3, 0, 0, 0, 0, 1, 2],
             &[13, 0, 0, 0, 2, 7, 0, 127, 0, 0, 1, 9, 0, 1, 1, b'u', 0],
             &[2, 0, 0, 0, 3, 7],
             &[4, 0, 0, 0, 5, 7, 3, 1],
             &[2, 0, 0, 0, 6, 7],
-            &[6, 0, 0, 0, 1, 7, 1, 0, 0, b'+'],
+            &[7, 0, 0, 0, 1, 7, 1, 0, 0, 5, b'+'],
         ];
         assert_eq!(bytes, expected.concat());
         let mut reader = Reader::new(&*bytes);

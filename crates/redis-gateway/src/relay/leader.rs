@@ -7,7 +7,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use raft_net::Stream;
-use redis_engine::{ClientId, Close};
+use redis_engine::{ClientId, Close, Delivery};
 use tokio::io::{AsyncReadExt, ReadHalf, WriteHalf};
 use tokio::sync::watch;
 use tokio::time::timeout;
@@ -114,24 +114,20 @@ async fn send(
         if deliveries.is_empty() {
             return Ok(());
         }
-        for delivery in deliveries {
-            let Some(client) = relayed.borrow().theirs.get(&delivery.client).copied() else { continue };
-            let mut rest = &*delivery.bytes;
+        for Delivery { client, bytes, wants_report, close, credit_bytes } in deliveries {
+            let Some(client) = relayed.borrow().theirs.get(&client).copied() else { continue };
+            let mut rest = &*bytes;
             while let Some((chunk, more @ [_, ..])) = rest.split_at_checked(MAX_PAYLOAD_BYTES) {
                 frames::put(
-                    &Down::Delivery { client, wants_report: false, closes: false, is_killed: false },
+                    &Down::Delivery { client, wants_report: false, closes: false, is_killed: false, credit_bytes: 0 },
                     chunk,
                     &mut out,
                 );
                 frames::send(writer, &mut out).await?;
                 rest = more;
             }
-            let (closes, is_killed) = (delivery.close.is_some(), delivery.close == Some(Close::Now));
-            frames::put(
-                &Down::Delivery { client, wants_report: delivery.wants_report, closes, is_killed },
-                rest,
-                &mut out,
-            );
+            let (closes, is_killed) = (close.is_some(), close == Some(Close::Now));
+            frames::put(&Down::Delivery { client, wants_report, closes, is_killed, credit_bytes }, rest, &mut out);
             if out.len() >= MAX_PAYLOAD_BYTES {
                 frames::send(writer, &mut out).await?;
             }
