@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # raftd beside Valkey, with valkey-benchmark: requests per second, the pause at a failover, and memory. Set RAFTD to a release build.
-# The arguments choose among the parts `durable`, `plain`, `failover` and `memory`.
+# The arguments choose among the parts `durable`, `plain`, `bulk`, `failover` and `memory`.
 # shellcheck source=tests/redis/common.sh
 source "$(dirname "$0")/common.sh"
 
 ROUNDS=${ROUNDS:-5} DURATION=${DURATION:-3} KILLS=${KILLS:-21} ELEMENTS=${ELEMENTS:-1000000}
-(($# > 0)) || set -- durable plain failover memory
+(($# > 0)) || set -- durable plain bulk failover memory
 need_valkey
 
 median() { sort -g "$1" | awk '{ all[NR] = $1 } END { print (all[int((NR + 1) / 2)] + all[int(NR / 2) + 1]) / 2 }'; }
@@ -81,6 +81,39 @@ plain() {
     side_by_side "ZADD" 1 "-- ZADD sorted __rand_int__ member:__rand_1st__"
 }
 
+# load_beside_pings NAME HOST:PORT PROCESS
+load_beside_pings() {
+    local loader begin_us
+    valkey-cli -p "${2#*:}" --pipe < load > loader.log &
+    loader=$!
+    while kill -0 "$loader" 2> /dev/null; do
+        begin_us=${EPOCHREALTIME/[.,]/}
+        ask "$2" PING > /dev/null || fail "$1 has not answered a PING"
+        echo $(((${EPOCHREALTIME/[.,]/} - begin_us) / 1000)) >> "$1.waits"
+        sleep 0.02
+    done
+    wait "$loader" || fail "the load of $1 has failed"
+    awk '/^VmHWM/ { print int($2 / 1024) }' "/proc/${PIDS[$3]}/status" >> "$1.peaks"
+}
+
+bulk() {
+    local round name
+    echo "One client pipes $ELEMENTS SETs of scattered keys, while others connect and send PING."
+    awk -v count="$ELEMENTS" 'BEGIN {
+        for (i = 0; i < count; i++) printf "*3\r\n$3\r\nSET\r\n$14\r\nkey:%010d\r\n$5\r\nvalue\r\n", i * 7919 % count
+    }' > load
+    for ((round = 0; round < ROUNDS; round++)); do
+        start_nodes
+        start_durable_valkey
+        load_beside_pings raftd "$ADDRESS" "$LEADER"
+        load_beside_pings Valkey "$VALKEY" primary
+        stop_all
+    done
+    for name in raftd Valkey; do
+        echo "$name: a PING takes $(median $name.waits) ms ($(range_of $name.waits)), and memory peaks at $(median $name.peaks) MiB"
+    done
+}
+
 failover() {
     local kill node survivor begin_us
     start_nodes
@@ -135,8 +168,8 @@ memory() {
 
 for part; do
     case $part in
-        durable | plain | failover | memory) "$part" ;;
-        *) fail "usage: $0 [durable] [plain] [failover] [memory]" ;;
+        durable | plain | bulk | failover | memory) "$part" ;;
+        *) fail "usage: $0 [durable] [plain] [bulk] [failover] [memory]" ;;
     esac
     stop_all
 done

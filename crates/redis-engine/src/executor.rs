@@ -16,7 +16,8 @@ use crate::limits::{BACKLOG_SHARES, MAX_UNCOMMITTED_BYTES};
 use crate::server::{Login, Server};
 
 /// A round of requests ends after this time, so that a pipeline of slow ones does not keep replies and other clients waiting.
-const MAX_ROUND: Duration = Duration::from_millis(50);
+/// Sockets and the node are attended to only between rounds, so another client's reply takes about six of them.
+const MAX_ROUND: Duration = Duration::from_millis(10);
 /// So many keys expire between two rounds of requests.
 const EXPIRIES_PER_FLUSH: usize = 1_000;
 /// Keys expire in the background at most this often, so that a stream of deadlines does not make an entry for each.

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use redis_engine::{Actions, ClientId, Executor, Peer, Request, Settings, Statistics, User};
 use redis_state::{Entry, Progress};
 use tokio::sync::watch;
-use tokio::task::JoinSet;
+use tokio::task::{JoinSet, yield_now};
 use tokio::time::{Instant, sleep_until, timeout};
 use tracing::info;
 
@@ -78,6 +78,8 @@ impl<N: Node> Epoch<N> {
                 Some(Ok(answer)) = self.answers.join_next() => self.handle_answer(answer),
                 Ok(()) = view.changed() => self.follow(&mut view),
                 1.. = events.recv_many(&mut arrived, MAX_EVENTS), if !self.executor.is_congested() => {}
+                // The timer would round up to a millisecond, which is a tenth of a round.
+                () = yield_now(), if due <= Instant::now() => {}
                 () = &mut timer => {}
             }
             while let Some(Ok(answer)) = self.answers.try_join_next() {
