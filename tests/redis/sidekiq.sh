@@ -9,17 +9,24 @@ debian_create() (
     for package in ./*.deb; do dpkg-deb -x "$package" . || exit; done
 )
 
+from_debian() {
+    local gems
+    need apt-get
+    install_once "sidekiq 6.4.1" debian_create ruby-sidekiq=6.4.1+dfsg-1 ruby-redis ruby-connection-pool ruby-rack
+    gems=$INSTALLED/usr/share/rubygems-integration/all/gems
+    RUBYLIB=$(printf %s: "$gems"/*/lib)$INSTALLED/usr/lib/ruby/vendor_ruby
+    export RUBYLIB PATH=$gems/sidekiq-6.4.1/bin:$PATH
+}
+
 read_kills "$@"
-need ruby apt-get
-install_once "sidekiq 6.4.1" debian_create ruby-sidekiq=6.4.1+dfsg-1 ruby-redis ruby-connection-pool ruby-rack
-gems=$INSTALLED/usr/share/rubygems-integration/all/gems
-RUBYLIB=$(printf %s: "$gems"/*/lib)$INSTALLED/usr/lib/ruby/vendor_ruby
-export RUBYLIB
+need ruby
+# The one on the PATH, so that any version can be tried.
+command -v sidekiq > /dev/null || from_debian
 start_nodes
 
 program=$SCRIPTS/programs/sidekiq_jobs.rb
-start worker ruby "$gems/sidekiq-6.4.1/bin/sidekiq" --require "$program" --concurrency 10
+start worker ruby -S sidekiq --require "$program" --concurrency 10
 timeout 60 ruby "$program" check
 enqueue_under_kills ruby "$program" produce
 drain 15
-report_jobs Sidekiq
+report_jobs "$(ruby -S sidekiq --version)"

@@ -5,8 +5,15 @@
 require "sidekiq"
 require "sidekiq/api"
 
-Sidekiq.options[:poll_interval_average] = 0.2
-Redis.silence_deprecations = true
+# Version 7 has changed its configuration and its Redis library, and speaks RESP3.
+if Gem::Version.new(Sidekiq::VERSION) >= Gem::Version.new("7")
+  Sidekiq.default_configuration[:poll_interval_average] = 0.2
+  FAILURES = [RedisClient::Error].freeze
+else
+  Sidekiq.options[:poll_interval_average] = 0.2
+  Redis.silence_deprecations = true
+  FAILURES = [Redis::BaseError, Errno::ECONNRESET].freeze # The library does not wrap a reset while it connects.
+end
 
 def note(file, text)
   File.write(file, "#{text}\n", mode: "a")
@@ -55,7 +62,7 @@ def produce
     Note.perform_async("run", number)
     note("acknowledged", number)
     sleep 0.002
-  rescue Redis::BaseError, Errno::ECONNRESET => e # The library does not wrap a reset while it connects.
+  rescue *FAILURES => e
     warn "job #{number}: #{e.message}"
     sleep 0.02
   end
