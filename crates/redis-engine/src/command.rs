@@ -68,7 +68,7 @@ pub(crate) const NO_AUTH: u16 = NO_SCRIPT | 1 << 7;
 pub(crate) const SUBSCRIBER: u16 = 1 << 8;
 /// It needs the role `root`.
 pub(crate) const ADMIN: u16 = NO_SCRIPT | 1 << 9;
-/// It reads keys without publishing `keymiss` for those that do not exist.
+/// It reads keys, and decides itself which lookups count as hits or misses and publish `keymiss`.
 pub(crate) const QUIET: u16 = READ | 1 << 10;
 
 /// Which arguments are keys. The name of the command is at index 0.

@@ -14,8 +14,9 @@ pub(crate) struct Counters {
     pub(crate) started_at: Duration,
     pub(crate) connections: u64,
     pub(crate) commands: u64,
+    /// The error replies, also those within transactions and scripts.
     pub(crate) errors: u64,
-    pub(crate) errors_by_code: BTreeMap<String, u64>,
+    pub(crate) errors_by_code: BTreeMap<Vec<u8>, u64>,
     pub(crate) peak_bytes: u64,
     /// By the address of the command's row, which is found much faster than its name.
     pub(crate) by_command: BTreeMap<usize, Calls>,
@@ -52,18 +53,23 @@ impl Counters {
         self.calls_of(command).rejected += 1;
     }
 
+    /// Counts a reply if it is an error.
+    pub(crate) fn note_reply(&mut self, reply: &Reply) {
+        if let Reply::Error(text) = reply {
+            self.note_error(text);
+        }
+    }
+
     pub(crate) fn note_error(&mut self, text: &[u8]) {
         /// A script can make up any number of codes.
         const MAX_CODES: usize = 128;
+        /// As in Redis, a longer first word is no code.
+        const MAX_CODE_BYTES: usize = 30;
         self.errors += 1;
-        let code: String = text
-            .iter()
-            .take(32)
-            .take_while(|byte| byte.is_ascii_alphanumeric() || **byte == b'_')
-            .map(|byte| char::from(*byte))
-            .collect();
-        if self.errors_by_code.len() < MAX_CODES || self.errors_by_code.contains_key(&code) {
-            *self.errors_by_code.entry(code).or_default() += 1;
+        let end = text.iter().take(MAX_CODE_BYTES + 1).position(|byte| *byte == b' ');
+        let code = end.and_then(|end| text.get(..end)).unwrap_or(b"ERR");
+        if self.errors_by_code.len() < MAX_CODES || self.errors_by_code.contains_key(code) {
+            *self.errors_by_code.entry(code.to_vec()).or_default() += 1;
         }
     }
 }

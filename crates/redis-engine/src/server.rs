@@ -221,9 +221,7 @@ impl Server {
 
     /// Sends the reply to a request, and counts it if it is an error. Returns whether the client wants it.
     pub(crate) fn reply(&mut self, id: ClientId, reply: &Reply) -> bool {
-        if let Reply::Error(text) = reply {
-            self.counters.note_error(text);
-        }
+        self.counters.note_reply(reply);
         self.clients.reply(id, reply)
     }
 

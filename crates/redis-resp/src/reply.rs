@@ -59,7 +59,7 @@ impl Reply {
 
     /// Plain text for people.
     #[must_use]
-    pub fn text(text: String) -> Self {
+    pub fn text(text: impl Into<Bytes>) -> Self {
         Self::Verbatim(*b"txt", text.into())
     }
 

@@ -107,14 +107,21 @@ pub(crate) fn normalize_messages(request: &[Word], frames: &mut [Frame]) {
     }
 }
 
-/// `SORT` looks its patterns up in the order of a hash table. If chance picks the elements, it also picks the keys of `GET`.
+/// If chance picks the elements of a `SORT`, it also picks the keys that its `GET` looks up.
+pub(crate) fn reads_by_chance(request: &[Word]) -> bool {
+    let (command, _) = forwarded(request);
+    let picks_some = is_sorted_by_chance(command) && has_keyword(command, "limit");
+    keyword(command, 0).starts_with("sort") && picks_some && has_keyword(command, "get")
+}
+
+/// `SORT` looks its patterns up in the order of a hash table.
 pub(crate) fn normalize_misses(request: &[Word], frames: &mut Vec<Frame>) {
     let (command, _) = forwarded(request);
     if !keyword(command, 0).starts_with("sort") {
         return;
     }
     let is_miss = |frame: &Frame| frame.items.iter().any(|item| item.string.ends_with(b"keymiss"));
-    if is_sorted_by_chance(command) && has_keyword(command, "limit") && has_keyword(command, "get") {
+    if reads_by_chance(request) {
         frames.retain(|frame| !is_miss(frame));
     }
     frames.chunk_by_mut(|a, b| is_miss(a) && is_miss(b)).for_each(<[Frame]>::sort);

@@ -5,12 +5,15 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use raftd_local::skips;
 
-use crate::frame::{Frame, encode, words};
+use crate::frame::{Frame, encode, keyword, show, words};
 use crate::game::{Tally, play};
+use crate::grammar::Grammar;
 use crate::ours::Ours;
+use crate::promises::{forwarded, is_comparable, reads_by_chance};
 use crate::side::{Event, START_MS, Side};
 use crate::theirs::{PROGRAM, Theirs, check_version};
 use crate::twins::Twins;
+use crate::values::Random;
 
 const SEEDS: u64 = 120;
 
@@ -236,6 +239,66 @@ fn commands_are_counted_as_in_redis() {
     });
     let [ours, theirs] = counts.unwrap();
     assert_eq!(ours, theirs);
+}
+
+/// The hits, misses and errors that each server has counted.
+fn statistics(twins: &mut Twins<'_>) -> [Vec<String>; 2] {
+    let is_count =
+        |line: &&[u8]| ["keyspace_", "total_error", "errorstat_"].iter().any(|name| line.starts_with(name.as_bytes()));
+    let counts = twins.ask_each(1, |ask| {
+        let text = ask(&words("info stats errorstats"))?.string;
+        Ok(text.split(|byte| *byte == b'\n').filter(is_count).map(|line| line.escape_ascii().to_string()).collect())
+    });
+    counts.unwrap()
+}
+
+#[test]
+fn random_requests_count_the_hits_misses_and_errors_that_they_count_in_redis() {
+    let Some(mut theirs) = redis() else { return };
+    let (mut ours, mut differences) = (Ours::default(), Vec::new());
+    for seed in 0..SEEDS / 3 {
+        let (mut twins, random) = (Twins::new(&mut ours, &mut theirs).unwrap(), &mut Random::new(seed));
+        let grammar = Grammar::new(random);
+        // `Game` compares the replies, and makes the sets equal again after an `SPOP`.
+        let requests = std::iter::repeat_with(|| grammar.request(random)).take(150);
+        for mut request in requests.filter(|request| is_comparable(request, true) && !reads_by_chance(request)) {
+            // Redis leaves open which keys a part of a scan visits.
+            if keyword(forwarded(&request).0, 0) == "scan" {
+                request.extend(words("count 100000"));
+            }
+            let reset = Event::Send(0, "CONFIG RESETSTAT\r\n".into());
+            for event in [reset, Event::Send(0, encode(&request)), Event::Reconnect(0)] {
+                twins.compare(show(&request), &event, |_, frames| frames.clear()).unwrap();
+            }
+            let [ours, theirs] = statistics(&mut twins);
+            differences.extend((ours != theirs).then(|| format!("{}\n  {ours:?}\n  {theirs:?}", show(&request))));
+        }
+    }
+    assert!(differences.is_empty(), "raftd, and then Redis:\n{}", differences.join("\n"));
+}
+
+#[test]
+fn errors_of_transactions_and_scripts_are_counted_as_in_redis() {
+    let Some(mut theirs) = redis() else { return };
+    let mut ours = Ours::default();
+    let mut twins = Twins::new(&mut ours, &mut theirs).unwrap();
+    let long = |length| format!("return {{err = '{} x'}}", "A".repeat(length));
+    for script in [
+        "redis.call('llen', 'a')",
+        "return redis.pcall('llen', 'a')",
+        "redis.pcall('llen', 'a') redis.pcall('incr', 'a') redis.pcall('nonsense') redis.call('get')",
+        "redis.pcall('llen', 'a') error('another')",
+        r"return redis.error_reply('\\255a:#b c')",
+        "return {err = 'alone'}",
+        &long(30),
+        &long(31),
+    ] {
+        let eval = format!("EVAL \"{script}\" 0\r\n");
+        let requests = format!("CONFIG RESETSTAT\r\nSET a x\r\n{eval}MULTI\r\nINCR a\r\n{eval}EXEC\r\n");
+        twins.compare(script.to_owned(), &Event::Send(0, requests.into()), |_, _| {}).unwrap();
+        let [ours, theirs] = statistics(&mut twins);
+        assert_eq!(ours, theirs, "{script}");
+    }
 }
 
 /// An executor that reads one word of requests as another.

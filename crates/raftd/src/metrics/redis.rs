@@ -43,8 +43,7 @@ pub(super) fn add_to(
     all.gauge("raftd_redis_blocked_clients", "Redis clients of all nodes that wait at this leader.")
         .set(blocked_clients);
     all.counter("raftd_redis_commands_total", "Redis commands that this node has executed.").set(commands);
-    all.counter("raftd_redis_errors_total", "Errors that this node has sent to Redis clients as the leader.")
-        .set(errors);
+    all.counter("raftd_redis_errors_total", "Errors of Redis commands at this node as the leader.").set(errors);
     all.counter("raftd_redis_expired_keys_total", "Redis keys that this node has expired.").set(expired_keys);
     all.counter("raftd_redis_returned_elements_total", "Popped elements pushed back because their reply may be lost.")
         .set(returned_elements);

@@ -72,7 +72,7 @@ fn setinfo(server: &mut Server, args: &mut Args<'_>) -> Result {
 fn lines(server: &Server, is_wanted: impl Fn(ClientId, &Client) -> bool) -> Reply {
     let is_visible = |client: &Client| server.db.user.as_ref().is_none_or(|user| user.name() == client.user.name());
     let clients = server.clients.connected().filter(|(id, client)| is_wanted(*id, client) && is_visible(client));
-    Reply::text(clients.map(|(id, client)| line(server, id, client)).collect())
+    Reply::text(clients.map(|(id, client)| line(server, id, client)).collect::<String>())
 }
 
 fn line(server: &Server, id: ClientId, client: &Client) -> String {

@@ -181,6 +181,6 @@ fn set_one(server: &mut Server, known: &'static str, present: &str, value: &Byte
 
 fn resetstat(server: &mut Server, _: &mut Args<'_>) -> Result {
     server.counters = Counters { started_at: server.counters.started_at, ..Counters::default() };
-    server.db.expired_keys = 0;
+    (server.db.expired_keys, server.db.hits, server.db.misses) = (0, 0, 0);
     Ok(Reply::OK)
 }

@@ -1,8 +1,6 @@
 //! `INFO`. Every node reports the executor's figures, so every node says that it is the master. Counters start again with
 //! each epoch, as they do in a Redis that is restarted.
 
-use std::fmt::Write;
-
 use redis_resp::Reply;
 
 use super::sentinel::host_and_port;
@@ -17,11 +15,12 @@ use crate::server::{Command, REDIS_VERSION, Server};
 pub(super) const COMMANDS: &[Command] =
     &[server("info", -1, 0, NO_KEYS, info), data("role", 1, NO_SCRIPT, NO_KEYS, role)];
 
-type Fields = Vec<(String, String)>;
+/// Names and values. A name may contain the code of an error, for which a script can choose any bytes.
+type Fields = Vec<(Vec<u8>, String)>;
 type Section = (&'static str, fn(&mut Server) -> Fields);
 
 macro_rules! fields {
-    ($($name:ident: $value:expr),* $(,)?) => { vec![$((stringify!($name).to_owned(), $value.to_string())),*] };
+    ($($name:ident: $value:expr),* $(,)?) => { vec![$((stringify!($name).into(), $value.to_string())),*] };
 }
 
 const SECTIONS: [Section; 10] = [
@@ -46,12 +45,10 @@ fn info(server: &mut Server, args: &mut Args<'_>) -> Result {
     let (wants_all, wants_default) = (has("all") || has("everything"), wanted.is_empty() || has("default"));
     let is_wanted = |(title, _): &Section| wants_all || has(title) || (wants_default && *title != "Commandstats");
     let sections = SECTIONS.into_iter().filter(is_wanted).map(|(title, fields)| {
-        fields(server).iter().fold(format!("# {title}\r\n"), |mut text, (name, value)| {
-            let _ = write!(text, "{name}:{value}\r\n");
-            text
-        })
+        let lines = fields(server).into_iter().flat_map(|(name, value)| [name, format!(":{value}\r\n").into()]);
+        format!("# {title}\r\n").into_bytes().into_iter().chain(lines.flatten()).collect()
     });
-    Ok(Reply::text(sections.collect::<Vec<_>>().join("\r\n")))
+    Ok(Reply::text(sections.collect::<Vec<Vec<u8>>>().join(&b"\r\n"[..])))
 }
 
 fn about_server(server: &mut Server) -> Fields {
@@ -119,6 +116,8 @@ fn stats(server: &mut Server) -> Fields {
         total_commands_processed: server.counters.commands,
         expired_keys: server.db.expired_keys,
         evicted_keys: 0,
+        keyspace_hits: server.db.hits,
+        keyspace_misses: server.db.misses,
         pubsub_channels: server.channels.names(Subscription::Channel).count(),
         pubsub_patterns: server.channels.names(Subscription::Pattern).count(),
         total_error_replies: server.counters.errors,
@@ -134,7 +133,7 @@ fn commands(server: &mut Server) -> Fields {
         let figures = format!(
             "calls={answered},usec={usec},usec_per_call={mean:.2},rejected_calls={rejected},failed_calls={failed}"
         );
-        (format!("cmdstat_{name}"), figures)
+        (format!("cmdstat_{name}").into(), figures)
     };
     let mut fields: Fields = server.counters.by_command.values().map(line).collect();
     fields.sort();
@@ -142,14 +141,15 @@ fn commands(server: &mut Server) -> Fields {
 }
 
 fn errors(server: &mut Server) -> Fields {
-    let counts = server.counters.errors_by_code.iter();
-    counts.map(|(code, count)| (format!("errorstat_{code}"), format!("count={count}"))).collect()
+    let harmless = |byte: &u8| if b"#:\r\n".contains(byte) { b'_' } else { *byte };
+    let name = |code: &[u8]| b"errorstat_".iter().chain(code).map(harmless).collect();
+    server.counters.errors_by_code.iter().map(|(code, count)| (name(code), format!("count={count}"))).collect()
 }
 
 fn keyspace(server: &mut Server) -> Fields {
     let line = |db: &mut Db| {
         let (database, keys, expires) = (db.database, db.key_count(), db.deadline_count());
-        (keys > 0).then(|| (format!("db{database}"), format!("keys={keys},expires={expires},avg_ttl=0")))
+        (keys > 0).then(|| (format!("db{database}").into(), format!("keys={keys},expires={expires},avg_ttl=0")))
     };
     (0..DATABASES).filter_map(|database| server.db.in_database(database, line)).collect()
 }

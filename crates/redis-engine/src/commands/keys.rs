@@ -28,7 +28,7 @@ pub(super) const COMMANDS: &[Command] = &[
     data("memory|usage", -3, QUIET, SECOND, memory_usage),
     server("memory|help", 2, 0, NO_KEYS, help),
     data("object|encoding", 3, QUIET, SECOND, encoding),
-    data("object|refcount", 3, QUIET, SECOND, |db, args| Ok(db.head(args.bytes()?)?.map(|_| 1_i64).into())),
+    data("object|refcount", 3, QUIET, SECOND, |db, args| Ok(object(db, args)?.map(|_| 1_i64).into())),
     server("object|help", 2, 0, NO_KEYS, help),
 ];
 
@@ -113,7 +113,7 @@ fn randomkey(db: &mut Db, _: &mut Args<'_>) -> Result {
     let count = db.key_count();
     let start = db.random(count.max(1));
     // What the first search deletes does not change the ranks below it.
-    Ok([start..count, 0..start].into_iter().find_map(|ranks| db.keys(ranks, 1, |_, _, _| true).pop()).into())
+    Ok([start..count, 0..start].into_iter().find_map(|ranks| db.keys(ranks, 1, |_, _| true).pop()).into())
 }
 
 fn select(db: &mut Db, args: &mut Args<'_>) -> Result {
@@ -149,6 +149,13 @@ fn memory_usage(db: &mut Db, args: &mut Args<'_>) -> Result {
     Ok(db.head(key)?.map(|head| db.size_bytes(key, head, samples)).into())
 }
 
+/// `OBJECT` counts as a read, although it publishes no miss.
+fn object(db: &mut Db, args: &mut Args<'_>) -> Result<Option<Kind>> {
+    let head = db.head(args.bytes()?)?;
+    db.count_read(head.is_some());
+    Ok(head.map(|head| head.kind))
+}
+
 /// Each type has one layout. It gets the name of Redis' encoding for large values, whose costs are most like it.
 fn encoding(db: &mut Db, args: &mut Args<'_>) -> Result {
     let name = |kind| match kind {
@@ -158,5 +165,5 @@ fn encoding(db: &mut Db, args: &mut Args<'_>) -> Result {
         Kind::SortedSet => "skiplist",
         Kind::Stream => "stream",
     };
-    Ok(db.head(args.bytes()?)?.map(|head| name(head.kind)).into())
+    Ok(object(db, args)?.map(name).into())
 }

@@ -19,14 +19,18 @@ pub(super) const MAX_WHOLE_ELEMENTS: usize = 128;
 
 fn keys(db: &mut Db, args: &mut Args<'_>) -> Result {
     let scan = Scan { pattern: Some(args.bytes()?), ..Scan::default() };
-    Ok(Reply::array(db.keys(scan.candidates(db), usize::MAX, |db, key, _| scan.matches(db, key))))
+    Ok(Reply::array(db.keys(scan.candidates(db), usize::MAX, |db, key| scan.matches(db, key))))
 }
 
 fn scan(db: &mut Db, args: &mut Args<'_>) -> Result {
     let scan = Scan::parse(cursor(args)?, args)?;
     let (ranks, next) = db.scan(None, scan.candidates(db), scan.cursor, scan.count);
-    let has_kind = |kind: Kind| scan.kind.is_none_or(|name| name.eq_ignore_ascii_case(kind.name().as_bytes()));
-    let keys = db.keys(ranks, usize::MAX, |db, key, kind| scan.matches(db, key) && has_kind(kind));
+    let mut keys = db.keys(ranks, usize::MAX, |db, key| scan.matches(db, key));
+    if let Some(name) = scan.kind {
+        // As in Redis, each key that is asked for its type counts as a hit.
+        db.hits += keys.len() as u64;
+        keys.retain(|key| db.kind_of(key).is_some_and(|kind| name.eq_ignore_ascii_case(kind.name().as_bytes())));
+    }
     Ok(step(next, keys.into_iter().map(Reply::from).collect()))
 }
 

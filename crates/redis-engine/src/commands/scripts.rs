@@ -77,10 +77,14 @@ fn run(server: &mut Server, invocation: &Invocation<'_>, flags: Flags, args: &Ar
         is_read_only: is_read_only || flags.no_writes,
         may_grow: flags.has_shebang,
         mark: server.db.mark(),
+        last_error: None,
         server,
     };
     script.server.db.is_in_script = true;
     let result = interpreter.run(invocation, &mut script);
+    // An error that the script passes on is counted once, as its reply.
+    script.last_error.take_if(|last| matches!(&result, Ok(Reply::Error(text)) if text.starts_with(last)));
+    script.count_last_error();
     (script.server.db.is_in_script, script.server.db.time_limit) = (false, outer_limit);
     let checked = script.server.db.check_changes(script.mark);
     (server.interpreter, server.db.database, server.db.protocol) = (Some(interpreter), database, invocation.protocol);
@@ -102,9 +106,17 @@ struct Script<'a> {
     /// A script that has begun to write may finish, even if that fills the store.
     may_grow: bool,
     mark: Mark,
+    /// The last error of a command, if it is not counted yet.
+    last_error: Option<Bytes>,
 }
 
 impl Script<'_> {
+    fn count_last_error(&mut self) {
+        if let Some(text) = self.last_error.take() {
+            self.server.counters.note_error(&text);
+        }
+    }
+
     fn admit(&mut self, request: &[Bytes]) -> Result<&'static Command> {
         let table = self.server.table;
         let command = match (table.find(request), request) {
@@ -139,7 +151,13 @@ impl Script<'_> {
 impl Host for Script<'_> {
     fn call(&mut self, arguments: Vec<Bytes>, protocol: Protocol) -> Reply {
         self.server.db.protocol = protocol;
-        self.admit(&arguments).map_or_else(Reply::from, |command| self.server.call_nested(command, &arguments))
+        let reply =
+            self.admit(&arguments).map_or_else(Reply::from, |command| self.server.call_nested(command, &arguments));
+        if let Reply::Error(text) = &reply {
+            self.count_last_error();
+            self.last_error = Some(text.clone());
+        }
+        reply
     }
 
     fn may_call(&mut self, arguments: &[Bytes]) -> std::result::Result<bool, Bytes> {

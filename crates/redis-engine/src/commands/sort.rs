@@ -7,7 +7,7 @@ use bytes::Bytes;
 use redis_resp::{Reply, parse_double};
 
 use crate::args::Args;
-use crate::command::{FIRST, GROW, Keys, READ, SOURCES, data};
+use crate::command::{FIRST, GROW, Keys, QUIET, SOURCES, data};
 use crate::db::{Class, Db, End, Kind, Mark};
 use crate::error::{Error, Result, SYNTAX, WRONG_TYPE};
 use crate::limits::MAX_REPLY_BYTES;
@@ -17,7 +17,7 @@ use crate::types::sorted_set::SortedSet;
 
 pub(super) const COMMANDS: &[Command] = &[
     data("sort", -2, GROW | SOURCES, Keys::Sorted, |db, args| sort(db, args, true)),
-    data("sort_ro", -2, READ, FIRST, |db, args| sort(db, args, false)),
+    data("sort_ro", -2, QUIET, FIRST, |db, args| sort(db, args, false)),
 ];
 
 /// What `BY` or `GET` makes of an element.

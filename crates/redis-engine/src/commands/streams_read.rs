@@ -100,8 +100,8 @@ fn xread(db: &mut Db, args: &mut Args<'_>) -> Result {
     };
     let positions = keys.iter().zip(ids).map(position).collect::<Result<Vec<_>>>()?;
     // Redis looks each key up a second time to read it.
-    for (_, stream) in positions.iter().filter(|(_, stream)| !stream.collection.exists()) {
-        db.note_miss(&stream.collection.key);
+    for (_, Stream { collection, .. }) in &positions {
+        db.note_read(&collection.key, collection.exists());
     }
     let entries = |(id, stream): &(Id, Stream)| stream.after(db, *id).take(count).map(Reply::from).collect();
     let lists = bounded(positions.iter().map(entries).map(unless_empty).map(Ok))?;

@@ -50,7 +50,9 @@ fn exec(server: &mut Server, _: &mut Args<'_>) -> Result {
         let reply =
             server.check_rights(command, request).map_or_else(Reply::from, |()| server.call_nested(command, request));
         let no_login = Error::fixed("ERR a password cannot be verified inside MULTI; log in first");
-        Ok(server.login.take().map_or(reply, |_| no_login.into()))
+        let reply = server.login.take().map_or(reply, |_| no_login.into());
+        server.counters.note_reply(&reply);
+        Ok(reply)
     };
     bounded(commands.into_iter().zip(&transaction.requests).map(run)).map(Reply::Array)
 }

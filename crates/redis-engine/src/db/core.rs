@@ -36,7 +36,7 @@ pub(crate) struct Db {
     pub(crate) user: Option<Arc<dyn User>>,
     /// Whether a script has called the command.
     pub(crate) is_in_script: bool,
-    /// Whether a key that is not found is a `keymiss`.
+    /// Whether a key that is looked up counts as a hit or a miss.
     pub(crate) is_reading: bool,
     pub(crate) effects: Vec<Effect>,
     /// Set by a command that would block. In a transaction or a script nobody looks at it, so there the command does not.
@@ -45,6 +45,9 @@ pub(crate) struct Db {
     pub(crate) popped: Option<Popped>,
     /// How many keys have expired in this epoch.
     pub(crate) expired_keys: u64,
+    /// How many keys reads have found in this epoch, and how many they have not.
+    pub(crate) hits: u64,
+    pub(crate) misses: u64,
     /// No key has an earlier deadline.
     pub(super) earliest_deadline_ms: Option<i64>,
     /// The collections that have lost elements in this command.
@@ -101,6 +104,8 @@ impl Db {
             wait: None,
             popped: None,
             expired_keys: 0,
+            hits: 0,
+            misses: 0,
             earliest_deadline_ms: Some(0),
             shrunk: Vec::new(),
             is_denied: false,
@@ -252,8 +257,19 @@ impl Db {
         result
     }
 
-    /// Notes that a read has not found `key`.
-    pub(crate) fn note_miss(&mut self, key: &Bytes) {
+    /// Counts a read of `key`, and publishes it if it is a miss.
+    pub(crate) fn note_read(&mut self, key: &Bytes, is_found: bool) {
+        self.count_read(is_found);
+        if !is_found {
+            self.note_miss(key);
+        }
+    }
+
+    pub(crate) const fn count_read(&mut self, is_found: bool) {
+        if is_found { self.hits += 1 } else { self.misses += 1 }
+    }
+
+    pub(super) fn note_miss(&mut self, key: &Bytes) {
         if self.classes.has(Class::Miss) {
             self.effect_bytes += size_of::<Effect>() + key.len();
             self.effects.push(Effect::Missed(Key { database: self.database, name: key.clone() }));

@@ -21,8 +21,8 @@ impl Db {
         if let Some(expired) = head.take_if(|head| head.has_expired(self.now_ms)) {
             self.expire(key, expired);
         }
-        if head.is_none() && self.is_reading {
-            self.note_miss(key);
+        if self.is_reading {
+            self.note_read(key, head.is_some());
         }
         Ok(head)
     }

@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use super::core::{Collection, Db};
 use super::effects::Effect;
-use super::layout::{DATABASES, Head, Kind, Region, split_deadline_key};
+use super::layout::{DATABASES, Head, Region, split_deadline_key};
 use crate::environment::Right;
 use crate::error::{KEY_DENIED, Result};
 
@@ -45,14 +45,14 @@ impl Db {
         &mut self,
         ranks: Range<usize>,
         limit: usize,
-        is_wanted: impl Fn(&Self, &[u8], Kind) -> bool,
+        is_wanted: impl Fn(&Self, &[u8]) -> bool,
     ) -> Vec<Bytes> {
         let (mut found, mut expired) = (Vec::new(), Vec::new());
         for (key, head) in self.stored_keys(ranks).filter_map(|(key, head)| Some((key, Head::decode(head)?.0))) {
             if found.len() == limit {
                 break;
             }
-            if !is_wanted(self, key, head.kind) || !self.may_read(key) {
+            if !is_wanted(self, key) || !self.may_read(key) {
                 continue;
             }
             if head.has_expired(self.now_ms) {
