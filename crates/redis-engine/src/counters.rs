@@ -7,7 +7,7 @@ use redis_resp::Reply;
 
 use crate::command::Command;
 
-/// What has happened in this epoch.
+/// What has happened in this epoch, since it was last cleared.
 #[derive(Debug, Default)]
 pub(crate) struct Counters {
     /// On the monotonic clock.
@@ -20,6 +20,15 @@ pub(crate) struct Counters {
     pub(crate) peak_bytes: u64,
     /// By the address of the command's row, which is found much faster than its name.
     pub(crate) by_command: BTreeMap<usize, Calls>,
+    pub(crate) cleared: Cleared,
+}
+
+/// What `CONFIG RESETSTAT` has cleared. The node's metrics still include it, because a counter that falls looks like a restart.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Cleared {
+    pub(crate) commands: u64,
+    pub(crate) errors: u64,
+    pub(crate) expired_keys: u64,
 }
 
 /// How a command has been used.

@@ -45,7 +45,7 @@ pub struct Statistics {
     pub blocked_clients: usize,
     /// The commands that have run, also within transactions and scripts.
     pub commands: u64,
-    /// The replies that were errors.
+    /// The errors, also within transactions and scripts.
     pub errors: u64,
     /// The keys that have expired.
     pub expired_keys: u64,
@@ -320,13 +320,13 @@ impl Executor {
     /// What the executor has done in its epoch, and what it has now.
     #[must_use]
     pub fn statistics(&self) -> Statistics {
-        let server = &self.server;
+        let (server, cleared) = (&self.server, self.server.counters.cleared);
         Statistics {
             clients: server.clients.all.len(),
             blocked_clients: server.waiters.len(),
-            commands: server.counters.commands,
-            errors: server.counters.errors,
-            expired_keys: server.db.expired_keys,
+            commands: cleared.commands + server.counters.commands,
+            errors: cleared.errors + server.counters.errors,
+            expired_keys: cleared.expired_keys + server.db.expired_keys,
             returned_elements: server.receipts.returned_elements,
         }
     }

@@ -180,7 +180,11 @@ fn set_one(server: &mut Server, known: &'static str, present: &str, value: &Byte
 }
 
 fn resetstat(server: &mut Server, _: &mut Args<'_>) -> Result {
-    server.counters = Counters { started_at: server.counters.started_at, ..Counters::default() };
+    let Counters { started_at, commands, errors, mut cleared, .. } = server.counters;
+    cleared.commands += commands;
+    cleared.errors += errors;
+    cleared.expired_keys += server.db.expired_keys;
+    server.counters = Counters { started_at, cleared, ..Counters::default() };
     (server.db.expired_keys, server.db.hits, server.db.misses) = (0, 0, 0);
     Ok(Reply::OK)
 }

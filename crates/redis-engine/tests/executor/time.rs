@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use redis_engine::Bench;
+use redis_engine::{Bench, Statistics};
 
 use crate::support::{Talk, stored};
 
@@ -115,4 +115,17 @@ fn notifications_stay_enabled_after_a_failover() {
     bench.ask(listener, "SUBSCRIBE __keyevent@0__:expired");
     bench.advance(Duration::from_secs(2));
     assert_eq!(bench.ask(listener, ""), "*3 message __keyevent@0__:expired a");
+}
+
+#[test]
+fn a_client_clears_the_counts_of_info_but_not_those_of_the_metrics() {
+    let mut bench = Bench::default();
+    for round in 1..=2 {
+        bench.run("SET a x PX 1; INCR a");
+        bench.advance(100 * MILLISECOND);
+        let info = bench.run("CONFIG RESETSTAT; INFO stats");
+        assert!(info.contains("expired_keys:0") && info.contains("total_error_replies:0"), "{info}");
+        let Statistics { commands, errors, expired_keys, .. } = bench.executor.statistics();
+        assert_eq!([commands, errors, expired_keys], [4 * round, round, round]);
+    }
 }
