@@ -45,7 +45,7 @@ spec:
               labelSelector: {matchLabels: {app: raftd}}
       containers:
         - name: raftd
-          image: raftd:0.1.1
+          image: raftd:0.1.3
           env:
             - name: ID
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}
