@@ -4,31 +4,23 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use bytes::Bytes;
-use lua_gc::HeapGuard;
-use lua_types::{GcRef, LuaClosure, LuaError, LuaProto, LuaValue, LuaVersion};
-use lua_vm::api;
-use lua_vm::debug::{self, LuaDebug};
-use lua_vm::state::{self, LuaState};
 use redis_resp::{Protocol, Reply};
 
 use crate::digest::Digest;
-use crate::host::{Exhausted, Host, MAX_MEMORY_BYTES};
-use crate::library::{self, Globals};
+use crate::host::{Exhausted, Host};
 use crate::run::{self, Run};
 use crate::shebang::{self, Flags};
-use crate::values::{
-    NULL_TEXT, Result, argument, as_table, field, function, give_string, set_field, set_item, string, to_text,
-    until_zero,
-};
-use crate::{budget, callable, compiler, errors, replies};
+use crate::values::{push_string, until_zero};
+use crate::vm::{Error, Lua, Result, State, Value};
+use crate::{budget, compiler, library, replies};
 
-/// The stack that the interpreter's thread needs for the deepest recursion that a script can reach. Without
-/// optimisation, the 200 nested calls that the machine allows take more than 8 MiB.
+/// The stack that the interpreter's thread needs for the deepest recursion that a script can reach. Only the part
+/// that a script has used takes memory.
 pub const STACK_BYTES: usize = 32 << 20;
 
 /// When the compiled scripts are so many or their heap is so large, all are dropped. Those in use soon come back.
 const MAX_SCRIPTS: usize = 4096;
-const MAX_IDLE_HEAP_BYTES: usize = 32 << 20;
+const MAX_IDLE_HEAP_BYTES: usize = 16 << 20;
 
 /// After a run that leaves so much garbage, it is freed at once and not in the course of later runs.
 const MUCH_GARBAGE_BYTES: usize = 4 << 20;
@@ -71,11 +63,9 @@ impl Interpreter {
             return Ok(flags);
         }
         let (flags, code) = shebang::split(source)?;
-        let machine = match self.machine.take().filter(|machine| !machine.is_full()) {
-            Some(machine) => machine,
-            None => Machine::new().map_err(|_| "ERR Lua could not be started")?,
-        };
-        self.machine.insert(machine).compile(digest, flags, code).map(|()| flags)
+        self.machine.take_if(|machine| machine.is_full());
+        self.machine.get_or_insert_with(Machine::new).compile(digest, flags, code)?;
+        Ok(flags)
     }
 
     /// The flags of a script, or `None` if it is not in the cache.
@@ -97,7 +87,7 @@ impl Interpreter {
         self.runs += 1;
         let outcome = machine.run(code, invocation, host, library::random_state(self.runs));
         if outcome.is_err() {
-            // The machine now refuses every instruction, and its heap may be large.
+            // The run was stopped at an arbitrary point, and the heap may be large.
             self.machine = None;
         }
         outcome
@@ -105,166 +95,136 @@ impl Interpreter {
 }
 
 struct Script {
-    /// It is a root of the collector for as long as the machine lives.
-    code: GcRef<LuaProto>,
+    /// The number under which the state keeps the function.
+    code: i32,
     flags: Flags,
 }
 
 struct Machine {
-    lua: LuaState,
-    globals: Globals,
-    error_handler: LuaValue,
+    state: State,
+    /// The number under which the state keeps [`note_error_place`].
+    error_handler: i32,
     scripts: BTreeMap<Digest, Script>,
+    /// The size of the heap when it last had no garbage.
+    live_bytes: usize,
 }
 
 impl Machine {
-    fn new() -> Result<Self> {
-        let mut lua = state::new_state().ok_or(LuaError::Memory)?;
-        let _heap = HeapGuard::push(&lua.global().heap);
-        lua.global_mut().lua_version = LuaVersion::V51;
-        state::set_versioned_registry_slots(&mut lua)?;
-        compiler::install(&mut lua);
-        callable::install(&mut lua);
-        let globals = library::install(&mut lua)?;
-        budget::install(&mut lua);
-        let error_handler = function(&mut lua, describe_error);
-        Ok(Self { lua, globals, error_handler, scripts: BTreeMap::new() })
-    }
-
-    fn heap_bytes(&self) -> usize {
-        self.lua.global().total_bytes()
+    fn new() -> Self {
+        let mut state = State::new();
+        let error_handler = state.with_stack(|lua| {
+            library::install(lua);
+            lua.push_function(note_error_place);
+            lua.keep()
+        });
+        let live_bytes = state.meter().heap_bytes();
+        Self { state, error_handler, scripts: BTreeMap::new(), live_bytes }
     }
 
     fn is_full(&self) -> bool {
-        self.scripts.len() >= MAX_SCRIPTS || self.heap_bytes() > MAX_IDLE_HEAP_BYTES
+        self.scripts.len() >= MAX_SCRIPTS || self.state.meter().heap_bytes() > MAX_IDLE_HEAP_BYTES
     }
 
     fn compile(&mut self, digest: Digest, flags: Flags, source: &[u8]) -> std::result::Result<(), Bytes> {
-        let _heap = HeapGuard::push(&self.lua.global().heap);
-        self.lua.gc_check_step();
-        let closure = compiler::compile(&mut self.lua, source, b"@user_script").map_err(|error| {
-            let message = until_zero(error.message_bytes().unwrap_or_default());
-            replies::one_line(&[b"ERR Error compiling script (new function): ", message].concat())
-        })?;
-        self.lua.external_root_value(LuaValue::Function(LuaClosure::Lua(closure)));
-        self.scripts.insert(digest, Script { code: closure.proto, flags });
+        self.state.meter().start();
+        let code = self.state.with_stack(|lua| {
+            if compiler::compile(lua, source, b"@user_script").is_ok() {
+                return Ok(lua.keep());
+            }
+            let message = until_zero(lua.coerce_to_text(lua.top()).unwrap_or_default());
+            Err(replies::one_line([b"ERR Error compiling script (new function): ", message].concat()))
+        });
+        self.free_garbage();
+        self.scripts.insert(digest, Script { code: code?, flags });
         Ok(())
     }
 
     fn run(
         &mut self,
-        code: GcRef<LuaProto>,
+        code: i32,
         invocation: &Invocation<'_>,
         host: &mut dyn Host,
         random: u64,
     ) -> std::result::Result<Reply, Exhausted> {
-        let _heap = HeapGuard::push(&self.lua.global().heap);
-        let start_bytes = self.heap_bytes();
-        let mut run = Run::new(host, random, start_bytes + MAX_MEMORY_BYTES);
-        let reply = run.enter(|| self.call(code, invocation));
-        if let Some(budget) = run.exhausted {
+        self.state.meter().start();
+        let mut run = Run::new(host, random);
+        let reply = run.enter(|| self.state.with_metered_stack(|lua| call(lua, code, self.error_handler, invocation)));
+        if let Some(budget) = self.state.meter().exhausted() {
             return Err(budget);
         }
-        if self.heap_bytes() > start_bytes + MUCH_GARBAGE_BYTES {
-            self.lua.gc_clear_dead_stack_tails();
-            self.lua.gc().full_collect();
-        }
+        self.free_garbage();
         // Outside of the script itself, nothing but an allocation can fail.
         reply.map_err(|_| Exhausted::Memory)
     }
 
-    fn call(&mut self, code: GcRef<LuaProto>, invocation: &Invocation<'_>) -> Result<Reply> {
-        let lua = &mut self.lua;
-        budget::start(lua);
-        lua.gc_check_step();
-        for (name, items) in [("KEYS", invocation.keys), ("ARGV", invocation.arguments)] {
-            let list = lua.new_table_with_sizes(items.len() as u32, 0)?;
-            for (index, item) in (1..).zip(items) {
-                let item = string(lua, item)?;
-                set_item(lua, list, index, item)?;
-            }
-            set_field(lua, self.globals.content, name, LuaValue::Table(list))?;
+    fn free_garbage(&mut self) {
+        if self.state.meter().heap_bytes() <= self.live_bytes + MUCH_GARBAGE_BYTES {
+            return;
         }
-        let script = compiler::instantiate(lua, code, self.globals.view);
-        lua.push(self.error_handler);
-        lua.push(script);
-        let reply = match lua.protected_call(0, 1, -2) {
-            Ok(()) => {
-                let result = lua.pop();
-                replies::to_reply(lua, result, run::with(|run| run.protocol))?
+        // One collection only halves the stack and the table of strings.
+        loop {
+            let before_bytes = self.state.meter().heap_bytes();
+            self.state.with_stack(|lua| lua.collect_garbage());
+            self.live_bytes = self.state.meter().heap_bytes();
+            if self.live_bytes >= before_bytes {
+                return;
             }
-            Err(error) => {
-                let text = error.message_bytes().unwrap_or(b"ERR unknown error");
-                // The handler has put a zero byte where the name of the script belongs.
-                let parts: Vec<&[u8]> = text.splitn(2, |byte| *byte == 0).collect();
-                replies::error_reply(&parts.join(invocation.digest.to_string().as_bytes()))
-            }
-        };
-        api::set_top(lua, 0)?;
-        for name in ["KEYS", "ARGV"] {
-            set_field(lua, self.globals.content, name, LuaValue::Bool(false))?;
         }
-        Ok(reply)
     }
 }
 
-/// Makes the text of the reply from what a script has thrown, while the place of the error is still on the stack.
-fn describe_error(lua: &mut LuaState) -> Result<usize> {
-    errors::complete(lua)?;
-    let mut text = match as_table(argument(lua, 1)) {
-        Some(table) => {
-            let message = field(lua, table, "err")?;
-            to_text(lua, message)?.map_or(b"ERR unknown error".to_vec(), |text| text.as_bytes().to_vec())
+fn call(lua: &mut Lua<'_>, code: i32, error_handler: i32, invocation: &Invocation<'_>) -> Result<Reply> {
+    let globals = lua.push_globals();
+    for (name, items) in [("KEYS", invocation.keys), ("ARGV", invocation.arguments)] {
+        let list = lua.push_table(items.len());
+        for (index, item) in (1..).zip(items) {
+            budget::spend(lua, 1)?;
+            push_string(lua, item)?;
+            lua.set_item(list, index);
         }
-        None if matches!(argument(lua, 1), LuaValue::LightUserData(_)) => format!("ERR {NULL_TEXT}").into_bytes(),
-        None => [b"ERR ".to_vec(), lua.to_display_string(1)?].concat(),
+        lua.set_field(globals, name);
+    }
+
+    let error_handler = lua.push_kept(error_handler);
+    let result = lua.push_kept(code);
+    let outcome = lua.call(0, Some(error_handler));
+    // These two are the only way from the globals to the script's data.
+    for name in ["KEYS", "ARGV"] {
+        lua.push_boolean(false);
+        lua.set_field(globals, name);
+    }
+    match outcome {
+        Ok(()) if lua.top() < result => Ok(Reply::Null),
+        Ok(()) => replies::to_reply(lua, result, run::with(|run| run.protocol)),
+        Err(Error::Handled) => describe_error(lua, result, invocation.digest),
+        Err(error) => Err(error),
+    }
+}
+
+/// The error handler of a script. It runs while the place of the error is still on the stack.
+fn note_error_place(lua: &mut Lua<'_>) -> Result<usize> {
+    // An error of a native function is attributed to its caller.
+    let frame = lua.frame(1).filter(|frame| !frame.is_native).or_else(|| lua.frame(2));
+    let place = frame.map(|frame| [frame.source, format!(":{}", frame.line).as_bytes()].concat());
+    run::with(|run| run.error_place = place);
+    Ok(1)
+}
+
+/// The reply for the value that a script has thrown.
+fn describe_error(lua: &mut Lua<'_>, thrown: usize, digest: Digest) -> Result<Reply> {
+    budget::make_room(lua, 0)?;
+    let prefix: &[u8] = if lua.value(thrown) == Value::Table {
+        lua.push_field(thrown, "err");
+        b""
+    } else {
+        let globals = lua.push_globals();
+        lua.push_field(globals, "tostring");
+        lua.push_copy(thrown);
+        lua.call(1, None)?;
+        b"ERR "
     };
-    text.truncate(until_zero(&text).len());
-    let mut place = LuaDebug::default();
-    let mut level = 1;
-    // An error of a native function is attributed to the Lua code that has called it.
-    while debug::get_stack(lua, level, &mut place)
-        && debug::get_info(lua, b"Sl", &mut place)
-        && place.what == Some(b"C")
-    {
-        level += 1;
-    }
-    if place.currentline > 0 {
-        text.extend_from_slice(b" script: \0, on ");
-        text.extend_from_slice(until_zero(&place.source.unwrap_or_default()));
-        text.extend_from_slice(format!(":{}.", place.currentline).as_bytes());
-    }
-    give_string(lua, text)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    struct Idle;
-
-    impl Host for Idle {
-        fn call(&mut self, _: Vec<Bytes>, _: Protocol) -> Reply {
-            Reply::Null
-        }
-        fn may_call(&mut self, _: &[Bytes]) -> std::result::Result<bool, Bytes> {
-            Ok(true)
-        }
-        fn is_exhausted(&mut self) -> bool {
-            false
-        }
-    }
-
-    #[test]
-    fn runs_do_not_lengthen_the_list_of_native_functions() {
-        let source = b"string.gmatch('a', 'a') table.sort({1, 2}, rawequal) xpcall(type, type) return 1";
-        let (mut interpreter, digest) = (Interpreter::default(), Digest::of(source));
-        interpreter.compile(digest, source).unwrap();
-        let invocation = Invocation { digest, keys: &[], arguments: &[], protocol: Protocol::Resp2 };
-        let [first, second] = [(); 2].map(|()| {
-            assert_eq!(interpreter.run(&invocation, &mut Idle), Ok(Reply::Integer(1)));
-            interpreter.machine.as_ref().unwrap().lua.global().c_functions.len()
-        });
-        assert_eq!(first, second);
-    }
+    let message = lua.coerce_to_text(lua.top()).map_or(&b"ERR unknown error"[..], until_zero);
+    let place = run::with(|run| run.error_place.take());
+    let suffix = place.map(|place| [format!(" script: {digest}, on ").as_bytes(), &place, b"."].concat());
+    Ok(replies::error_reply([prefix, message, &suffix.unwrap_or_default()].concat()))
 }

@@ -14,38 +14,26 @@
 //! | `library` | everything that a script can call |
 //! | `replies` | the conversions between replies and Lua's values |
 //! | `compiler`, `shebang` | from a source to a function and its flags |
-//! | `rewriter` | the changes to compiled code |
-//! | `concatenation` | the check that is compiled in before each `..` |
-//! | `callable` | tables that can be called |
-//! | `errors` | the places and words that some of the machine's errors lack |
-//! | `readonly` | tables that no script can change |
-//! | `budget` | counting instructions and memory, and ending a script |
+//! | `meter`, `budget` | counting instructions and memory, and ending a script |
 //! | `run` | what belongs to the present run |
 //! | `values` | arguments, results and errors of functions written in Rust |
 //! | `host`, `digest` | the server as a script sees it, and the name of a script |
-//!
-//! The virtual machine is that of omniLua. Its own crates are used and not its facade, which gives no access to hooks,
-//! call frames and compiled code.
-//!
-//! **Invariant:** the collector knows only of values that the Lua stack or a root reaches. It runs when Lua code is
-//! called, in `budget::make_room`, and in the functions of `lua_vm::api` that allocate. No other value may be held
-//! across these. The constructors in `values` never collect, so a result can be built first and pushed afterwards.
+//! | `numbers` | reading and writing numbers as C does |
+//! | `vm` | the C implementation of Lua behind a safe interface |
 
 mod budget;
-mod callable;
 mod compiler;
-mod concatenation;
 mod digest;
-mod errors;
 mod host;
 mod interpreter;
 mod library;
-mod readonly;
+mod meter;
+mod numbers;
 mod replies;
-mod rewriter;
 mod run;
 mod shebang;
 mod values;
+mod vm;
 
 pub use digest::Digest;
 pub use host::{Exhausted, Host, MAX_INSTRUCTIONS, MAX_MEMORY_BYTES};

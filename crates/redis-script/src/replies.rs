@@ -1,164 +1,202 @@
 //! The conversions between replies and Lua's values.
 
 use bytes::Bytes;
-use lua_types::LuaValue;
-use lua_vm::state::LuaState;
 use redis_resp::{Protocol, Reply, format_double};
 
 use crate::budget;
-use crate::values::{
-    Result, Table, as_number, as_table, as_text, entries, field, is_nil, record, set, set_field, set_item, string,
-    truncate, until_zero,
-};
+use crate::numbers::truncate;
+use crate::values::{push_string, until_zero, wrap_in_table};
+use crate::vm::{Lua, Result, Value};
 
 /// A reply is encoded and dropped by recursion, also on threads with small stacks.
 const MAX_DEPTH: usize = 200;
 
-/// The table that stands for an error. A text of one word gets the code `ERR`.
-pub(crate) fn error_table(lua: &mut LuaState, text: &[u8]) -> Result<Table> {
+/// What an item takes in a table of Lua.
+const ITEM_BYTES: usize = 16;
+
+/// Pushes the table that stands for an error. A text of one word gets the code `ERR`.
+pub(crate) fn push_error(lua: &mut Lua<'_>, text: &[u8]) -> Result<usize> {
+    budget::make_room(lua, text.len())?;
+    budget::spend_bytes(lua, text.len())?;
     let text = until_zero(text);
     let (code, mut message) = memchr::memchr(b' ', text).map_or((&b"ERR "[..], text), |space| text.split_at(space + 1));
     while let [b'\r' | b'\n', rest @ ..] | [rest @ .., b'\r' | b'\n'] = message {
         message = rest;
     }
-    let text = string(lua, [code, message].concat())?;
-    record(lua, "err", text)
+    lua.push_text([code, message].concat());
+    Ok(wrap_in_table(lua, "err"))
 }
 
-/// The value that a script gets for the reply of a command, when it speaks `protocol`.
-pub(crate) fn to_value(lua: &mut LuaState, reply: &Reply, protocol: Protocol) -> Result<LuaValue> {
+/// Pushes the value that a script gets for the reply of a command, when it speaks `protocol`. Each part of the reply
+/// is freed as soon as it is converted.
+pub(crate) fn push_reply(lua: &mut Lua<'_>, reply: Reply, protocol: Protocol) -> Result<usize> {
     use Protocol::{Resp2, Resp3};
     budget::step(lua, 0)?;
-    let (name, value) = match (reply, protocol) {
-        (Reply::Integer(number), _) => return Ok(LuaValue::Float(*number as f64)),
+    Ok(match (reply, protocol) {
+        (Reply::Integer(number), _) => lua.push_number(number as f64),
         (Reply::Bulk(bytes), _) | (Reply::BigNumber(bytes) | Reply::Verbatim(_, bytes), Resp2) => {
-            return string(lua, bytes);
+            push_string(lua, bytes)?
         }
-        (Reply::Null | Reply::NullArray, Resp2) => return Ok(LuaValue::Bool(false)),
-        (Reply::Null | Reply::NullArray, Resp3) => return Ok(LuaValue::Nil),
-        (Reply::Boolean(is_true), Resp2) => return Ok(LuaValue::Float(u8::from(*is_true).into())),
-        (Reply::Boolean(is_true), Resp3) => return Ok(LuaValue::Bool(*is_true)),
-        (Reply::Double(number), Resp2) => return string(lua, format_double(*number)),
+        (Reply::Null | Reply::NullArray, Resp2) => lua.push_boolean(false),
+        (Reply::Null | Reply::NullArray, Resp3) => lua.push_nil(),
+        (Reply::Boolean(is_true), Resp2) => lua.push_number(u8::from(is_true).into()),
+        (Reply::Boolean(is_true), Resp3) => lua.push_boolean(is_true),
+        (Reply::Double(number), Resp2) => lua.push_text(format_double(number)),
         (Reply::Array(items) | Reply::Push(items), _) | (Reply::Set(items), Resp2) => {
-            return to_list(lua, items.len(), items.iter(), protocol);
+            push_list(lua, items.len(), items.into_iter(), protocol)?
         }
         (Reply::Map(pairs), Resp2) => {
-            return to_list(lua, pairs.len() * 2, pairs.iter().flat_map(|(key, value)| [key, value]), protocol);
+            push_list(lua, pairs.len() * 2, pairs.into_iter().flat_map(|(key, value)| [key, value]), protocol)?
         }
         (Reply::Error(text), _) => {
-            let table = error_table(lua, text)?;
-            set_field(lua, table, "ignore_error_stats_update", LuaValue::Bool(true))?;
-            return Ok(LuaValue::Table(table));
+            let table = push_error(lua, &text)?;
+            lua.push_boolean(true);
+            lua.set_field(table, "ignore_error_stats_update");
+            table
         }
-        (Reply::Status(text), _) => ("ok", string(lua, text)?),
-        (Reply::Double(number), Resp3) => ("double", LuaValue::Float(*number)),
-        (Reply::BigNumber(digits), Resp3) => ("big_number", string(lua, digits)?),
-        (Reply::Map(pairs), Resp3) => ("map", to_map(lua, pairs.iter().map(|(key, value)| (key, value)))?),
-        (Reply::Set(items), Resp3) => ("set", to_map(lua, items.iter().map(|item| (item, &Reply::Boolean(true))))?),
+        (Reply::Status(text), _) => {
+            push_string(lua, text)?;
+            wrap_in_table(lua, "ok")
+        }
+        (Reply::Double(number), Resp3) => {
+            lua.push_number(number);
+            wrap_in_table(lua, "double")
+        }
+        (Reply::BigNumber(digits), Resp3) => {
+            push_string(lua, digits)?;
+            wrap_in_table(lua, "big_number")
+        }
+        (Reply::Map(pairs), Resp3) => {
+            push_map(lua, pairs.into_iter())?;
+            wrap_in_table(lua, "map")
+        }
+        (Reply::Set(items), Resp3) => {
+            push_map(lua, items.into_iter().map(|item| (item, Reply::Boolean(true))))?;
+            wrap_in_table(lua, "set")
+        }
         (Reply::Verbatim(format, text), Resp3) => {
-            let (format, text) = (string(lua, format)?, string(lua, text)?);
-            let table = record(lua, "string", text)?;
-            set_field(lua, table, "format", format)?;
-            ("verbatim_string", LuaValue::Table(table))
+            push_string(lua, text)?;
+            let table = wrap_in_table(lua, "string");
+            lua.push_text(format);
+            lua.set_field(table, "format");
+            wrap_in_table(lua, "verbatim_string")
         }
-    };
-    record(lua, name, value).map(LuaValue::Table)
+    })
 }
 
-fn to_list<'a>(
-    lua: &mut LuaState,
+fn push_list(
+    lua: &mut Lua<'_>,
     length: usize,
-    items: impl Iterator<Item = &'a Reply>,
+    items: impl Iterator<Item = Reply>,
     protocol: Protocol,
-) -> Result<LuaValue> {
-    budget::step(lua, length * size_of::<LuaValue>())?;
-    let table = lua.new_table_with_sizes(length as u32, 0)?;
+) -> Result<usize> {
+    // In RESP3 an item can be nil. Then `#` depends on how the table has grown, so it must grow as it does in Redis.
+    let capacity = if protocol == Protocol::Resp2 { length } else { 0 };
+    budget::make_room(lua, capacity * ITEM_BYTES)?;
+    let table = lua.push_table(capacity);
     for (index, item) in (1..).zip(items) {
-        let value = to_value(lua, item, protocol)?;
-        set_item(lua, table, index, value)?;
+        push_reply(lua, item, protocol)?;
+        lua.set_item(table, index);
     }
-    Ok(LuaValue::Table(table))
+    Ok(table)
 }
 
-fn to_map<'a>(lua: &mut LuaState, pairs: impl Iterator<Item = (&'a Reply, &'a Reply)>) -> Result<LuaValue> {
-    let table = lua.new_table();
+fn push_map(lua: &mut Lua<'_>, pairs: impl Iterator<Item = (Reply, Reply)>) -> Result<()> {
+    let table = lua.push_table(0);
     for (key, value) in pairs {
-        let (key, value) = (to_value(lua, key, Protocol::Resp3)?, to_value(lua, value, Protocol::Resp3)?);
-        set(lua, table, key, value)?;
+        push_reply(lua, key, Protocol::Resp3)?;
+        push_reply(lua, value, Protocol::Resp3)?;
+        lua.set(table)?;
     }
-    Ok(LuaValue::Table(table))
+    Ok(())
 }
 
 /// The reply for the result of a script that spoke `protocol` at its end. No metatable is asked.
-pub(crate) fn to_reply(lua: &mut LuaState, value: LuaValue, protocol: Protocol) -> Result<Reply> {
-    ReplyBuilder { lua, protocol, size_bytes: 0 }.build(value, 0)
+pub(crate) fn to_reply(lua: &mut Lua<'_>, slot: usize, protocol: Protocol) -> Result<Reply> {
+    ReplyBuilder { protocol, size_bytes: 0 }.build(lua, slot, 0)
 }
 
 /// The text of an error or a status, which has no line breaks.
-pub(crate) fn one_line(text: &[u8]) -> Bytes {
-    text.iter().map(|byte| if matches!(byte, b'\r' | b'\n') { b' ' } else { *byte }).collect()
+pub(crate) fn one_line(mut text: Vec<u8>) -> Bytes {
+    for byte in text.iter_mut().filter(|byte| matches!(byte, b'\r' | b'\n')) {
+        *byte = b' ';
+    }
+    text.into()
 }
 
-struct ReplyBuilder<'a> {
-    lua: &'a mut LuaState,
+/// An error with a script's own text, which loses the line breaks at its end.
+pub(crate) fn error_reply(mut text: Vec<u8>) -> Reply {
+    while matches!(text.last(), Some(b'\r' | b'\n')) {
+        text.pop();
+    }
+    Reply::Error(one_line(text))
+}
+
+fn cut_at_zero(mut text: Vec<u8>) -> Vec<u8> {
+    text.truncate(until_zero(&text).len());
+    text
+}
+
+struct ReplyBuilder {
     protocol: Protocol,
     /// A value is copied as often as it occurs, so a reply can be far larger than the tables that it is made from.
     size_bytes: usize,
 }
 
-impl ReplyBuilder<'_> {
-    fn grow(&mut self, bytes: usize) -> Result<()> {
+impl ReplyBuilder {
+    fn grow(&mut self, lua: &Lua<'_>, bytes: usize) -> Result<()> {
         self.size_bytes += bytes;
-        budget::step(self.lua, self.size_bytes)
+        budget::step(lua, self.size_bytes)
     }
 
-    fn build(&mut self, value: LuaValue, depth: usize) -> Result<Reply> {
-        self.grow(size_of::<Reply>())?;
-        Ok(match value {
-            LuaValue::Str(text) => {
-                self.grow(text.len())?;
-                text.as_bytes().into()
+    fn build(&mut self, lua: &mut Lua<'_>, slot: usize, depth: usize) -> Result<Reply> {
+        self.grow(lua, size_of::<Reply>())?;
+        Ok(match lua.value(slot) {
+            Value::Text(text) => {
+                self.grow(lua, text.len())?;
+                text.into()
             }
-            LuaValue::Int(number) => Reply::Integer(number),
-            LuaValue::Float(number) => Reply::Integer(truncate(number)),
-            LuaValue::Bool(is_true) if self.protocol == Protocol::Resp3 => Reply::Boolean(is_true),
-            LuaValue::Bool(true) => Reply::Integer(1),
-            LuaValue::Table(_) if depth == MAX_DEPTH => Reply::Error("ERR reached lua stack limit".into()),
-            LuaValue::Table(table) => match self.build_scalar(table)? {
-                Some(reply) => reply,
-                None => self.build_collection(table, depth + 1)?,
-            },
-            LuaValue::Nil
-            | LuaValue::Bool(false)
-            | LuaValue::Function(_)
-            | LuaValue::UserData(_)
-            | LuaValue::LightUserData(_)
-            | LuaValue::Thread(_) => Reply::Null,
+            Value::Number(number) => Reply::Integer(truncate(number)),
+            Value::Boolean(is_true) if self.protocol == Protocol::Resp3 => Reply::Boolean(is_true),
+            Value::Boolean(true) => Reply::Integer(1),
+            Value::Table if depth == MAX_DEPTH => Reply::Error("ERR reached lua stack limit".into()),
+            Value::Table => {
+                let top = lua.top();
+                let reply = match self.build_scalar(lua, slot)? {
+                    Some(reply) => reply,
+                    None => self.build_collection(lua, slot, depth + 1)?,
+                };
+                lua.pop(lua.top() - top);
+                reply
+            }
+            Value::Nil | Value::Boolean(false) | Value::Function | Value::Coroutine | Value::Null => Reply::Null,
         })
     }
 
-    fn text_field(&mut self, table: Table, name: &str) -> Result<Option<Vec<u8>>> {
-        let Some(text) = as_text(field(self.lua, table, name)?) else { return Ok(None) };
-        self.grow(text.len())?;
-        Ok(Some(text.as_bytes().to_vec()))
+    fn text_field(&mut self, lua: &mut Lua<'_>, table: usize, name: &str) -> Result<Option<Vec<u8>>> {
+        let field = lua.push_field(table, name);
+        let Value::Text(text) = lua.value(field) else { return Ok(None) };
+        self.grow(lua, text.len())?;
+        Ok(Some(text.to_vec()))
     }
 
-    fn build_scalar(&mut self, table: Table) -> Result<Option<Reply>> {
-        if let Some(text) = self.text_field(table, "err")? {
-            return Ok(Some(error_reply(until_zero(&text))));
+    fn build_scalar(&mut self, lua: &mut Lua<'_>, table: usize) -> Result<Option<Reply>> {
+        if let Some(text) = self.text_field(lua, table, "err")? {
+            return Ok(Some(error_reply(cut_at_zero(text))));
         }
-        if let Some(text) = self.text_field(table, "ok")? {
-            return Ok(Some(Reply::Status(one_line(until_zero(&text)))));
+        if let Some(text) = self.text_field(lua, table, "ok")? {
+            return Ok(Some(Reply::Status(one_line(cut_at_zero(text)))));
         }
-        if let Some(number) = as_number(field(self.lua, table, "double")?) {
+        let double = lua.push_field(table, "double");
+        if let Value::Number(number) = lua.value(double) {
             return Ok(Some(Reply::Double(number)));
         }
-        if let Some(digits) = self.text_field(table, "big_number")? {
-            return Ok(Some(Reply::BigNumber(one_line(&digits))));
+        if let Some(digits) = self.text_field(lua, table, "big_number")? {
+            return Ok(Some(Reply::BigNumber(one_line(digits))));
         }
-        if let Some(verbatim) = as_table(field(self.lua, table, "verbatim_string")?)
-            && let Some(format) = self.text_field(verbatim, "format")?
-            && let Some(text) = self.text_field(verbatim, "string")?
+        if let Some(verbatim) = table_field(lua, table, "verbatim_string")
+            && let Some(format) = self.text_field(lua, verbatim, "format")?
+            && let Some(text) = self.text_field(lua, verbatim, "string")?
         {
             let format = std::array::from_fn(|index| until_zero(&format).get(index).copied().unwrap_or(b' '));
             return Ok(Some(Reply::Verbatim(format, text.into())));
@@ -166,23 +204,41 @@ impl ReplyBuilder<'_> {
         Ok(None)
     }
 
-    fn build_collection(&mut self, table: Table, depth: usize) -> Result<Reply> {
-        if let Some(map) = as_table(field(self.lua, table, "map")?) {
-            let pairs = entries(map).map(|(key, value)| Ok((self.build(key, depth)?, self.build(value, depth)?)));
-            return pairs.collect::<Result<_>>().map(Reply::Map);
+    /// Spare capacity is not counted, so every vector gives it back.
+    fn build_collection(&mut self, lua: &mut Lua<'_>, table: usize, depth: usize) -> Result<Reply> {
+        if let Some(map) = table_field(lua, table, "map") {
+            let mut pairs = Vec::new();
+            lua.all_entries(map, |lua, key, value| {
+                pairs.push((self.build(lua, key, depth)?, self.build(lua, value, depth)?));
+                Ok(true)
+            })?;
+            pairs.shrink_to_fit();
+            return Ok(Reply::Map(pairs));
         }
-        if let Some(set) = as_table(field(self.lua, table, "set")?) {
-            return entries(set).map(|(key, _)| self.build(key, depth)).collect::<Result<_>>().map(Reply::Set);
+        let mut items = Vec::new();
+        if let Some(set) = table_field(lua, table, "set") {
+            lua.all_entries(set, |lua, key, _| {
+                items.push(self.build(lua, key, depth)?);
+                Ok(true)
+            })?;
+            items.shrink_to_fit();
+            return Ok(Reply::Set(items));
         }
-        let items = (1..).map(|index| table.get_int(index)).take_while(|item| !is_nil(*item));
-        items.map(|item| self.build(item, depth)).collect::<Result<_>>().map(Reply::Array)
+        for index in 1.. {
+            let item = lua.push_item(table, index);
+            if lua.value(item) == Value::Nil {
+                break;
+            }
+            items.push(self.build(lua, item, depth)?);
+            lua.pop(1);
+        }
+        items.shrink_to_fit();
+        Ok(Reply::Array(items))
     }
 }
 
-/// An error with a script's own text, which loses the line breaks at its end.
-pub(crate) fn error_reply(mut text: &[u8]) -> Reply {
-    while let [rest @ .., b'\r' | b'\n'] = text {
-        text = rest;
-    }
-    Reply::Error(one_line(text))
+/// Pushes a field, and returns its slot if it is a table.
+fn table_field(lua: &mut Lua<'_>, table: usize, name: &str) -> Option<usize> {
+    let field = lua.push_field(table, name);
+    (lua.value(field) == Value::Table).then_some(field)
 }

@@ -3,7 +3,7 @@
 use redis_resp::Protocol;
 use scoped_tls_hkt::scoped_thread_local;
 
-use crate::host::{Exhausted, Host};
+use crate::host::Host;
 
 /// All that a script can change outside of Lua's values. Each run gets a new one, so nothing reaches the next.
 pub(crate) struct Run<'a> {
@@ -13,12 +13,8 @@ pub(crate) struct Run<'a> {
     /// The state of `math.random`.
     pub(crate) random: u64,
     pub(crate) json: JsonSettings,
-    pub(crate) instructions: u64,
-    /// The count of instructions at which the host is asked next.
-    pub(crate) next_question: u64,
-    /// The size of the heap that the script must stay below.
-    pub(crate) heap_limit_bytes: usize,
-    pub(crate) exhausted: Option<Exhausted>,
+    /// Where the error that ends the script was thrown, such as `@user_script:1`.
+    pub(crate) error_place: Option<Vec<u8>>,
 }
 
 /// The settings of `cjson`. A switch holds the index of its word among `off`, `on` and `null`.
@@ -66,17 +62,8 @@ impl Lend for Run<'_> {
 }
 
 impl<'a> Run<'a> {
-    pub(crate) fn new(host: &'a mut dyn Host, random: u64, heap_limit_bytes: usize) -> Self {
-        Self {
-            host,
-            protocol: Protocol::Resp2,
-            random,
-            json: JsonSettings::DEFAULT,
-            instructions: 0,
-            next_question: 0,
-            heap_limit_bytes,
-            exhausted: None,
-        }
+    pub(crate) fn new(host: &'a mut dyn Host, random: u64) -> Self {
+        Self { host, protocol: Protocol::Resp2, random, json: JsonSettings::DEFAULT, error_place: None }
     }
 
     /// Makes this the present run while `body` is executed.
@@ -87,7 +74,8 @@ impl<'a> Run<'a> {
 
 /// Gives access to the present run. `body` must not call into Lua.
 pub(crate) fn with<T>(body: impl FnOnce(&mut Run<'_>) -> T) -> T {
-    let (mut body, mut result) = (Some(body), None);
+    let mut body = Some(body);
+    let mut result = None;
     CURRENT.with(|current| current.lend(&mut |run| result = body.take().map(|body| body(run))));
     result.expect("a run lends itself exactly once")
 }

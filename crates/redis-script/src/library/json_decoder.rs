@@ -1,36 +1,35 @@
 //! `cjson.decode`. It accepts more than JSON, such as bytes that are no UTF-8, and its errors name its tokens.
 
-use lua_types::{LuaError, LuaValue};
-use lua_vm::state::LuaState;
-
 use crate::budget;
+use crate::numbers::read_number;
 use crate::run::{self, JsonSettings};
-use crate::values::{Result, error, give, read_number, set, set_item, string, text_argument, until_zero};
+use crate::values::{error, push_string, text_argument, until_zero};
+use crate::vm::{Error, Lua, Result};
 
-/// The value of `cjson.null`.
-pub(super) const NULL: LuaValue = LuaValue::LightUserData(std::ptr::null_mut());
-
-pub(super) fn decode(lua: &mut LuaState) -> Result<usize> {
+pub(super) fn decode(lua: &mut Lua<'_>) -> Result<usize> {
     let json = text_argument(lua, 1)?;
-    if let [0, _, ..] | [_, 0, ..] = json.as_bytes() {
+    if let [0, _, ..] | [_, 0, ..] = json {
         return Err(error(lua, "JSON parser does not support UTF-16 or UTF-32"));
     }
-    budget::make_room(lua, json.len())?;
+    budget::spend_bytes(lua, json.len())?;
     let settings = run::with(|run| run.json);
-    let mut decoder = Decoder { lua, settings, json: until_zero(json.as_bytes()), at: 0, token_start: 0 };
+    let mut decoder = Decoder { lua, settings, json: until_zero(json), at: 0, token_start: 0 };
     let first = decoder.read_token()?;
-    let value = decoder.read_value(first, 0)?;
+    decoder.read_value(first, 0)?;
     match decoder.read_token()? {
-        Token::End => give(lua, value),
+        Token::End => Ok(1),
         token @ (Token::Mark(_) | Token::Scalar(_) | Token::Invalid(_)) => Err(decoder.unexpected("the end", token)),
     }
 }
+
+const STRING: &str = "T_STRING";
 
 #[derive(Clone, Copy)]
 enum Token {
     /// A bracket, a brace, a comma or a colon.
     Mark(u8),
-    Scalar(LuaValue),
+    /// A value that has been pushed, with the name of its kind.
+    Scalar(&'static str),
     Invalid(&'static str),
     End,
 }
@@ -48,18 +47,15 @@ impl Token {
             Self::Mark(b']') => "T_ARR_END",
             Self::Mark(b':') => "T_COLON",
             Self::Mark(_) => "T_COMMA",
-            Self::Scalar(LuaValue::Str(_)) => "T_STRING",
-            Self::Scalar(LuaValue::Float(_)) => "T_NUMBER",
-            Self::Scalar(LuaValue::Bool(_)) => "T_BOOLEAN",
-            Self::Scalar(_) => "T_NULL",
-            Self::Invalid(reason) => reason,
+            Self::Scalar(name) | Self::Invalid(name) => name,
             Self::End => "T_END",
         }
     }
 }
 
-struct Decoder<'a> {
-    lua: &'a mut LuaState,
+/// It pushes each value that it reads.
+struct Decoder<'a, 'lua> {
+    lua: &'a mut Lua<'lua>,
     settings: JsonSettings,
     json: &'a [u8],
     at: usize,
@@ -67,47 +63,50 @@ struct Decoder<'a> {
     token_start: usize,
 }
 
-impl<'a> Decoder<'a> {
+impl<'a> Decoder<'a, '_> {
     fn rest(&self) -> &'a [u8] {
         self.json.get(self.at..).unwrap_or_default()
     }
 
-    fn unexpected(&self, expected: &str, found: Token) -> LuaError {
+    fn unexpected(&self, expected: &str, found: Token) -> Error {
         error(self.lua, format!("Expected {expected} but found {} at character {}", found.name(), self.token_start + 1))
     }
 
-    fn read_value(&mut self, first: Token, depth: usize) -> Result<LuaValue> {
+    fn read_value(&mut self, first: Token, depth: usize) -> Result<()> {
         budget::step(self.lua, 0)?;
         match first {
-            Token::Scalar(value) => Ok(value),
+            Token::Scalar(_) => Ok(()),
             Token::Mark(b'[') => self.read_table(b']', depth + 1),
             Token::Mark(b'{') => self.read_table(b'}', depth + 1),
             Token::Mark(_) | Token::Invalid(_) | Token::End => Err(self.unexpected("value", first)),
         }
     }
 
-    fn read_table(&mut self, closer: u8, depth: usize) -> Result<LuaValue> {
+    fn read_table(&mut self, closer: u8, depth: usize) -> Result<()> {
         if depth > self.settings.decode_max_depth.min(JsonSettings::MAX_DEPTH) {
             let message = format!("Found too many nested data structures ({depth}) at character {}", self.at);
             return Err(error(self.lua, message));
         }
-        let (table, mut token, mut length) = (self.lua.new_table(), self.read_token()?, 0);
+        let table = self.lua.push_table(0);
+        let mut token = self.read_token()?;
+        let mut length = 0;
         if token.is(closer) {
-            return Ok(LuaValue::Table(table));
+            return Ok(());
         }
         loop {
             if closer == b']' {
-                let item = self.read_value(token, depth)?;
+                self.read_value(token, depth)?;
                 length += 1;
-                set_item(self.lua, table, length, item)?;
+                self.lua.set_item(table, length);
             } else {
-                let (key, first) = (self.read_key(token)?, self.read_token()?);
-                let value = self.read_value(first, depth)?;
-                set(self.lua, table, key, value)?;
+                self.read_key(token)?;
+                let first = self.read_token()?;
+                self.read_value(first, depth)?;
+                self.lua.set(table)?;
             }
             token = self.read_token()?;
             if token.is(closer) {
-                return Ok(LuaValue::Table(table));
+                return Ok(());
             }
             if !token.is(b',') {
                 let expected = if closer == b']' { "comma or array end" } else { "comma or object end" };
@@ -117,12 +116,12 @@ impl<'a> Decoder<'a> {
         }
     }
 
-    fn read_key(&mut self, first: Token) -> Result<LuaValue> {
-        let Token::Scalar(key @ LuaValue::Str(_)) = first else {
+    fn read_key(&mut self, first: Token) -> Result<()> {
+        let Token::Scalar(STRING) = first else {
             return Err(self.unexpected("object key string", first));
         };
         let colon = self.read_token()?;
-        if colon.is(b':') { Ok(key) } else { Err(self.unexpected("colon", colon)) }
+        if colon.is(b':') { Ok(()) } else { Err(self.unexpected("colon", colon)) }
     }
 
     fn read_token(&mut self) -> Result<Token> {
@@ -132,16 +131,25 @@ impl<'a> Decoder<'a> {
             [] => (Token::End, 0),
             [mark @ (b'{' | b'}' | b'[' | b']' | b',' | b':'), ..] => (Token::Mark(*mark), 1),
             [b'"', ..] => return self.read_string(),
-            [b't', b'r', b'u', b'e', ..] => (Token::Scalar(LuaValue::Bool(true)), 4),
-            [b'f', b'a', b'l', b's', b'e', ..] => (Token::Scalar(LuaValue::Bool(false)), 5),
-            [b'n', b'u', b'l', b'l', ..] => (Token::Scalar(NULL), 4),
+            [b't', b'r', b'u', b'e', ..] => {
+                self.lua.push_boolean(true);
+                (Token::Scalar("T_BOOLEAN"), 4)
+            }
+            [b'f', b'a', b'l', b's', b'e', ..] => {
+                self.lua.push_boolean(false);
+                (Token::Scalar("T_BOOLEAN"), 5)
+            }
+            [b'n', b'u', b'l', b'l', ..] => {
+                self.lua.push_null();
+                (Token::Scalar("T_NULL"), 4)
+            }
             text => self.number_token(text),
         };
         self.at += length;
         Ok(token)
     }
 
-    fn number_token(&self, text: &[u8]) -> (Token, usize) {
+    fn number_token(&mut self, text: &[u8]) -> (Token, usize) {
         let allows_unusual = self.settings.decode_invalid_numbers == 1;
         let is_unusual = matches!(
             text.strip_prefix(b"-").unwrap_or(text),
@@ -149,7 +157,8 @@ impl<'a> Decoder<'a> {
         );
         match (read_number(text), text) {
             (Some((number, length)), [first, ..]) if *first != b'.' && (allows_unusual || !is_unusual) => {
-                (Token::Scalar(LuaValue::Float(number)), length)
+                self.lua.push_number(number);
+                (Token::Scalar("T_NUMBER"), length)
             }
             (_, [b'-' | b'0'..=b'9', ..]) => (Token::Invalid("invalid number"), 0),
             (_, [b'+', ..]) if allows_unusual => (Token::Invalid("invalid number"), 0),
@@ -163,13 +172,18 @@ impl<'a> Decoder<'a> {
         let reason = loop {
             let rest = self.rest();
             let (plain, rest) = rest.split_at(memchr::memchr2(b'"', b'\\', rest).unwrap_or(rest.len()));
-            text.extend_from_slice(plain);
+            // Most strings have no escapes, and need no copy.
+            let is_whole = text.is_empty() && rest.starts_with(b"\"");
+            if !is_whole {
+                text.extend_from_slice(plain);
+            }
             self.at += plain.len();
             let (character, length) = match rest {
                 [] => break "unexpected end of string",
                 [b'"', ..] => {
                     self.at += 1;
-                    return string(self.lua, text).map(Token::Scalar);
+                    push_string(self.lua, if is_whole { plain } else { &text })?;
+                    return Ok(Token::Scalar(STRING));
                 }
                 [_, byte @ (b'"' | b'\\' | b'/'), ..] => (char::from(*byte), 2),
                 [_, b'b', ..] => ('\x08', 2),

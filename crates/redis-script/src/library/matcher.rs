@@ -1,10 +1,8 @@
 //! Matches the patterns of Lua 5.1 by backtracking, within the budgets and with a bounded depth.
 
-use lua_types::{LuaError, LuaValue};
-use lua_vm::state::LuaState;
-
 use crate::budget;
-use crate::values::{Result, error, string, until_zero};
+use crate::values::{error, push_string, until_zero};
+use crate::vm::{Error, Lua, Result};
 
 /// Each capture and each repeated item of a pattern is one level of recursion. Later versions of Lua have this limit.
 const MAX_DEPTH: usize = 200;
@@ -21,18 +19,18 @@ enum Capture {
     Position(usize),
 }
 
-pub(super) struct Matcher<'a> {
-    pub(super) lua: &'a mut LuaState,
+pub(super) struct Matcher<'a, 'lua> {
+    pub(super) lua: &'a mut Lua<'lua>,
     subject: &'a [u8],
     pattern: &'a [u8],
     captures: Vec<Capture>,
     unreported_steps: usize,
 }
 
-impl<'a> Matcher<'a> {
+impl<'a, 'lua> Matcher<'a, 'lua> {
     /// A pattern ends at its first zero byte.
-    pub(super) fn new(lua: &'a mut LuaState, subject: &'a [u8], pattern: &'a [u8]) -> Self {
-        Self { lua, subject, pattern: until_zero(pattern), captures: Vec::new(), unreported_steps: 0 }
+    pub(super) fn new(lua: &'a mut Lua<'lua>, subject: &'a [u8], pattern: &'a [u8]) -> Self {
+        Self { lua, subject, pattern: until_zero(pattern), captures: Vec::new(), unreported_steps: pattern.len() / 8 }
     }
 
     /// Returns the end of the match that starts at `start`, if there is one.
@@ -45,20 +43,19 @@ impl<'a> Matcher<'a> {
         self.captures.len()
     }
 
-    /// A capture of the last match. If the pattern has none, the first is the `whole` match.
-    pub(super) fn capture(&mut self, index: usize, whole: (usize, usize)) -> Result<LuaValue> {
+    /// Pushes a capture of the last match. If the pattern has none, the first is the `whole` match.
+    pub(super) fn push_capture(&mut self, index: usize, whole: (usize, usize)) -> Result<usize> {
         let (start, end) = match self.captures.get(index) {
             Some(Capture::Closed(start, end)) => (*start, *end),
-            Some(Capture::Position(at)) => return Ok(LuaValue::Float((at + 1) as f64)),
+            Some(Capture::Position(at)) => return Ok(self.lua.push_number((at + 1) as f64)),
             Some(Capture::Open(_)) => return Err(self.error("unfinished capture")),
             None if index == 0 => whole,
             None => return Err(self.error("invalid capture index")),
         };
-        budget::step(self.lua, end - start)?;
-        string(self.lua, self.subject.get(start..end).unwrap_or_default())
+        push_string(self.lua, self.subject.get(start..end).unwrap_or_default())
     }
 
-    fn error(&self, message: &str) -> LuaError {
+    fn error(&self, message: &str) -> Error {
         error(self.lua, message)
     }
 
@@ -102,7 +99,8 @@ impl<'a> Matcher<'a> {
                 },
             };
             let Some(next) = next else { return Ok(None) };
-            (at, pattern) = (next, rest);
+            at = next;
+            pattern = rest;
         }
     }
 

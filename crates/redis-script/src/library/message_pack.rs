@@ -1,22 +1,20 @@
 //! The table `cmsgpack`: MessagePack without its binary and extension types.
 
-use lua_types::LuaValue;
-use lua_vm::state::LuaState;
-
 use crate::budget;
-use crate::readonly::readable;
+use crate::numbers::truncate;
 use crate::values::{
-    Native, Result, Table, argument, argument_count, argument_error, as_number, entries, error, functions, give_all,
-    give_string, integer_argument, optional_integer, reserve_results, set, set_field, set_item, string, text_argument,
-    truncate,
+    argument_error, as_index, error, give_string, integer_argument, may_return, optional_integer, push_string,
+    set_functions, text_argument,
 };
+use crate::vm::{Lua, Native, Result, Value};
 
 const FUNCTIONS: &[(&str, Native)] = &[
     ("pack", pack),
     ("unpack", |lua| unpack(lua, 0, 0)),
     ("unpack_one", |lua| optional_integer(lua, 2, 0).and_then(|offset| unpack(lua, 1, offset))),
     ("unpack_limit", |lua| {
-        let (limit, offset) = (integer_argument(lua, 2)?, optional_integer(lua, 3, 0)?);
+        let limit = integer_argument(lua, 2)?;
+        let offset = optional_integer(lua, 3, 0)?;
         unpack(lua, limit, offset)
     }),
 ];
@@ -29,52 +27,44 @@ const MAX_UNPACKED_DEPTH: usize = 1000;
 
 const NIL: u8 = 0xc0;
 
-pub(super) fn library(lua: &mut LuaState) -> Result<Table> {
-    let library = functions(lua, FUNCTIONS)?;
+pub(super) fn fill(lua: &mut Lua<'_>, library: usize) {
+    set_functions(lua, library, FUNCTIONS);
     for (name, text) in [
         ("_NAME", "cmsgpack"),
         ("_VERSION", "lua-cmsgpack 0.4.0"),
         ("_COPYRIGHT", "Copyright (C) 2012, Salvatore Sanfilippo"),
         ("_DESCRIPTION", "MessagePack C implementation for Lua"),
     ] {
-        let text = string(lua, text)?;
-        set_field(lua, library, name, text)?;
+        lua.push_text(text);
+        lua.set_field(library, name);
     }
-    Ok(library)
 }
 
-fn pack(lua: &mut LuaState) -> Result<usize> {
-    if argument_count(lua) == 0 {
+fn pack(lua: &mut Lua<'_>) -> Result<usize> {
+    if lua.argument_count() == 0 {
         return Err(argument_error(lua, 0, "MessagePack pack needs input."));
     }
     let mut out = Vec::new();
-    for position in 1..=argument_count(lua) {
-        write(lua, argument(lua, position), 0, &mut out)?;
+    for position in 1..=lua.argument_count() {
+        write(lua, position, 0, &mut out)?;
     }
-    budget::make_room(lua, out.len())?;
     give_string(lua, out)
 }
 
-fn write(lua: &mut LuaState, value: LuaValue, depth: usize, out: &mut Vec<u8>) -> Result<()> {
-    match value {
-        LuaValue::Bool(is_true) => out.push(0xc2 + u8::from(is_true)),
-        LuaValue::Int(number) => write_number(number as f64, out),
-        LuaValue::Float(number) => write_number(number, out),
-        LuaValue::Str(text) => {
+fn write(lua: &mut Lua<'_>, slot: usize, depth: usize, out: &mut Vec<u8>) -> Result<()> {
+    match lua.value(slot) {
+        Value::Boolean(is_true) => out.push(0xc2 + u8::from(is_true)),
+        Value::Number(number) => write_number(number, out),
+        Value::Text(text) => {
             match text.len() as u64 {
                 length @ ..32 => out.push(0xa0 + length as u8),
                 length @ ..0x100 => write_tagged(0xd9, length, 1, out),
                 length => write_long_length(0xda, length, out),
             }
-            budget::append(lua, out, text.as_bytes())?;
+            budget::append(lua, out, text)?;
         }
-        LuaValue::Table(table) if depth < MAX_PACKED_DEPTH => write_table(lua, readable(table), depth + 1, out)?,
-        LuaValue::Nil
-        | LuaValue::Table(_)
-        | LuaValue::Function(_)
-        | LuaValue::UserData(_)
-        | LuaValue::LightUserData(_)
-        | LuaValue::Thread(_) => out.push(NIL),
+        Value::Table if depth < MAX_PACKED_DEPTH => write_table(lua, slot, depth + 1, out)?,
+        Value::Nil | Value::Table | Value::Function | Value::Coroutine | Value::Null => out.push(NIL),
     }
     budget::step(lua, out.len())
 }
@@ -111,10 +101,16 @@ fn write_number(number: f64, out: &mut Vec<u8>) {
     write_tagged(tag, integer.cast_unsigned(), width_bytes, out);
 }
 
-fn write_table(lua: &mut LuaState, table: Table, depth: usize, out: &mut Vec<u8>) -> Result<()> {
-    let count = entries(table).count() as u64;
-    let is_index = |key: f64| key.fract() == 0.0 && (1.0..=count as f64).contains(&key);
-    let is_array = entries(table).all(|(key, _)| as_number(key).is_some_and(is_index));
+fn write_table(lua: &mut Lua<'_>, table: usize, depth: usize, out: &mut Vec<u8>) -> Result<()> {
+    let mut count = 0;
+    let mut greatest_index = Some(0);
+    lua.all_entries(table, |lua, key, _| {
+        budget::spend(lua, 1)?;
+        count += 1;
+        greatest_index = greatest_index.and_then(|greatest| Some(as_index(lua.value(key))?.max(greatest)));
+        Ok(true)
+    })?;
+    let is_array = greatest_index == Some(count as usize);
     let (short_tag, long_tag) = if is_array { (0x90, 0xdc) } else { (0x80, 0xde) };
     if count < 16 {
         out.push(short_tag + count as u8);
@@ -122,45 +118,59 @@ fn write_table(lua: &mut LuaState, table: Table, depth: usize, out: &mut Vec<u8>
         write_long_length(long_tag, count, out);
     }
     if is_array {
-        (1..=count as i64).try_for_each(|index| write(lua, table.get_int(index), depth, out))
+        for index in 1..=count as i32 {
+            let item = lua.push_item(table, index);
+            write(lua, item, depth, out)?;
+            lua.pop(1);
+        }
     } else {
-        entries(table).flat_map(|(key, value)| [key, value]).try_for_each(|item| write(lua, item, depth, out))
+        lua.all_entries(table, |lua, key, value| {
+            write(lua, key, depth, out)?;
+            write(lua, value, depth, out)?;
+            Ok(true)
+        })?;
     }
+    Ok(())
 }
 
 /// With a limit or an offset, the first result is the offset of the next value, or -1 at the end.
-fn unpack(lua: &mut LuaState, limit: i64, offset: i64) -> Result<usize> {
+fn unpack(lua: &mut Lua<'_>, limit: i64, offset: i64) -> Result<usize> {
     let input = text_argument(lua, 1)?;
     let length = input.len();
     if offset < 0 || limit < 0 {
         return Err(error(lua, format!("Invalid request to unpack with offset of {offset} and limit of {length}.")));
     }
-    let Some(rest) = input.as_bytes().get(offset as usize..) else {
+    let Some(rest) = input.get(offset as usize..) else {
         return Err(error(lua, format!("Start offset {offset} greater than input length {length}.")));
     };
-    budget::make_room(lua, 0)?;
     let wants_all = limit == 0 && offset == 0;
-    let (mut reader, mut results) = (Reader { lua, rest }, Vec::new());
-    while !reader.rest.is_empty() && (wants_all || results.len() < limit as usize) {
-        results.push(reader.read(0)?);
-        if !reserve_results(reader.lua, results.len() + 1) {
+    let next_offset = lua.push_nil();
+    let mut reader = Reader { lua, rest };
+    let mut count = 0;
+    while !reader.rest.is_empty() && (wants_all || count < limit as usize) {
+        reader.read(0)?;
+        count += 1;
+        if !may_return(reader.lua, count + 1) {
             let reason = "too many return values at once; use unpack_one or unpack_limit instead.";
             return Err(error(lua, format!("stack overflow ({reason})")));
         }
     }
-    if !wants_all {
-        let next = if reader.rest.is_empty() { -1.0 } else { (length - reader.rest.len()) as f64 };
-        results.insert(0, LuaValue::Float(next));
+    if wants_all {
+        return Ok(count);
     }
-    give_all(lua, &results)
+    let next = if reader.rest.is_empty() { -1.0 } else { (length - reader.rest.len()) as f64 };
+    lua.push_number(next);
+    lua.replace(next_offset);
+    Ok(count + 1)
 }
 
-struct Reader<'a> {
-    lua: &'a mut LuaState,
+/// It pushes each value that it reads, and returns the slot.
+struct Reader<'a, 'lua> {
+    lua: &'a mut Lua<'lua>,
     rest: &'a [u8],
 }
 
-impl<'a> Reader<'a> {
+impl<'a> Reader<'a, '_> {
     fn take(&mut self, length: u64) -> Result<&'a [u8]> {
         self.rest.split_off(..length as usize).ok_or_else(|| error(self.lua, "Missing bytes in input."))
     }
@@ -169,7 +179,7 @@ impl<'a> Reader<'a> {
         Ok(self.take(width_bytes)?.iter().fold(0, |bits, byte| bits << 8 | u64::from(*byte)))
     }
 
-    fn read(&mut self, depth: usize) -> Result<LuaValue> {
+    fn read(&mut self, depth: usize) -> Result<usize> {
         budget::step(self.lua, 0)?;
         if depth > MAX_UNPACKED_DEPTH {
             return Err(error(self.lua, "stack overflow (in function mp_decode_to_lua_array)"));
@@ -184,25 +194,25 @@ impl<'a> Reader<'a> {
             _ => return self.read_scalar(tag),
         };
         if matches!(tag, 0xa0..0xc0 | 0xd9..=0xdb) {
-            return self.take(length).and_then(|bytes| string(self.lua, bytes));
+            return self.take(length).and_then(|bytes| push_string(self.lua, bytes));
         }
-        let table = self.lua.new_table();
-        for index in 1..=length as i64 {
-            let item = self.read(depth + 1)?;
+        let table = self.lua.push_table(0);
+        for index in 1..=length {
+            self.read(depth + 1)?;
             if matches!(tag, 0x90..0xa0 | 0xdc | 0xdd) {
-                set_item(self.lua, table, index, item)?;
+                self.lua.set_item(table, index as i32);
             } else {
-                let value = self.read(depth + 1)?;
-                set(self.lua, table, item, value)?;
+                self.read(depth + 1)?;
+                self.lua.set(table)?;
             }
         }
-        Ok(LuaValue::Table(table))
+        Ok(table)
     }
 
-    fn read_scalar(&mut self, tag: u8) -> Result<LuaValue> {
-        Ok(LuaValue::Float(match tag {
-            NIL => return Ok(LuaValue::Nil),
-            0xc2 | 0xc3 => return Ok(LuaValue::Bool(tag == 0xc3)),
+    fn read_scalar(&mut self, tag: u8) -> Result<usize> {
+        let number = match tag {
+            NIL => return Ok(self.lua.push_nil()),
+            0xc2 | 0xc3 => return Ok(self.lua.push_boolean(tag == 0xc3)),
             ..0x80 | 0xe0.. => tag.cast_signed().into(),
             0xca => f32::from_bits(self.read_bits(4)? as u32).into(),
             0xcb => f64::from_bits(self.read_bits(8)?),
@@ -214,6 +224,7 @@ impl<'a> Reader<'a> {
                 ((self.read_bits(width_bytes)? << unused_bits).cast_signed() >> unused_bits) as f64
             }
             _ => return Err(error(self.lua, "Bad data format in input.")),
-        }))
+        };
+        Ok(self.lua.push_number(number))
     }
 }

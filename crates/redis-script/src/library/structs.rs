@@ -1,13 +1,12 @@
 //! The table `struct`, which packs values as a C program would lay them out on a 64-bit little-endian machine.
 
-use lua_types::LuaValue;
-use lua_vm::state::LuaState;
-
 use crate::budget;
+use crate::numbers::truncate;
 use crate::values::{
-    Native, Result, argument_error, error, give_all, give_number, give_string, number_argument, optional_integer,
-    reserve_results, string, text_argument, to_number, truncate, until_zero,
+    argument_error, error, give_number, give_string, may_return, number_argument, optional_integer, push_string,
+    text_argument, until_zero,
 };
+use crate::vm::{Lua, Native, Result};
 
 pub(super) const FUNCTIONS: &[(&str, Native)] = &[("pack", pack), ("unpack", unpack), ("size", size)];
 
@@ -39,11 +38,12 @@ struct Format<'a> {
 }
 
 impl<'a> Format<'a> {
-    fn new(text: &'a [u8]) -> Self {
-        Self { rest: until_zero(text), is_big_endian: false, alignment: 1 }
+    fn new(lua: &Lua<'_>, text: &'a [u8]) -> Result<Self> {
+        budget::spend_bytes(lua, text.len())?;
+        Ok(Self { rest: until_zero(text), is_big_endian: false, alignment: 1 })
     }
 
-    fn read_count(&mut self, lua: &LuaState, default: usize) -> Result<usize> {
+    fn read_count(&mut self, lua: &Lua<'_>, default: usize) -> Result<usize> {
         let digits;
         (digits, self.rest) = self.rest.split_at(self.rest.iter().take_while(|byte| byte.is_ascii_digit()).count());
         if digits.is_empty() {
@@ -54,7 +54,7 @@ impl<'a> Format<'a> {
     }
 
     /// The field that follows `offset` bytes.
-    fn next_field(&mut self, lua: &mut LuaState, offset: usize) -> Result<Option<Field>> {
+    fn next_field(&mut self, lua: &mut Lua<'_>, offset: usize) -> Result<Option<Field>> {
         while let Some(&letter) = self.rest.split_off_first() {
             budget::step(lua, 0)?;
             let integer = if letter.is_ascii_lowercase() { Kind::Signed } else { Kind::Unsigned };
@@ -85,7 +85,7 @@ impl<'a> Format<'a> {
         Ok(None)
     }
 
-    fn apply_option(&mut self, lua: &mut LuaState, letter: u8) -> Result<()> {
+    fn apply_option(&mut self, lua: &mut Lua<'_>, letter: u8) -> Result<()> {
         match letter {
             b' ' => {}
             b'<' | b'>' => self.is_big_endian = letter == b'>',
@@ -107,9 +107,11 @@ impl<'a> Format<'a> {
     }
 }
 
-fn pack(lua: &mut LuaState) -> Result<usize> {
+fn pack(lua: &mut Lua<'_>) -> Result<usize> {
     let format = text_argument(lua, 1)?;
-    let (mut format, mut out, mut position) = (Format::new(format.as_bytes()), Vec::new(), 1);
+    let mut format = Format::new(lua, format)?;
+    let mut out = Vec::new();
+    let mut position = 1;
     while let Some(Field { kind, size_bytes, gap_bytes }) = format.next_field(lua, out.len())? {
         out.resize(out.len() + gap_bytes, 0);
         position += usize::from(kind != Kind::Padding);
@@ -128,7 +130,7 @@ fn pack(lua: &mut LuaState) -> Result<usize> {
             }
             Kind::Characters | Kind::Terminated => {
                 let text = text_argument(lua, position)?;
-                let bytes = text.as_bytes().get(..if size_bytes == 0 { text.len() } else { size_bytes });
+                let bytes = text.get(..if size_bytes == 0 { text.len() } else { size_bytes });
                 let bytes = bytes.ok_or_else(|| argument_error(lua, position + 1, "string too short"))?;
                 budget::append(lua, &mut out, bytes)?;
                 out.extend((kind == Kind::Terminated).then_some(0));
@@ -138,44 +140,52 @@ fn pack(lua: &mut LuaState) -> Result<usize> {
     give_string(lua, out)
 }
 
-fn unpack(lua: &mut LuaState) -> Result<usize> {
-    let (format, data) = (text_argument(lua, 1)?, text_argument(lua, 2)?);
+fn unpack(lua: &mut Lua<'_>) -> Result<usize> {
+    let format = text_argument(lua, 1)?;
+    let data = text_argument(lua, 2)?;
     let Some(mut at) = (optional_integer(lua, 3, 1)? as usize).checked_sub(1) else {
         return Err(argument_error(lua, 3, "offset must be 1 or greater"));
     };
-    let (mut format, mut results) = (Format::new(format.as_bytes()), Vec::new());
+    let mut format = Format::new(lua, format)?;
     while let Some(Field { kind, mut size_bytes, gap_bytes }) = format.next_field(lua, at)? {
         if kind == Kind::Characters && size_bytes == 0 {
-            let previous = results.pop().and_then(to_number);
+            let previous = if result_count(lua) > 0 { lua.coerce_to_number(lua.top()) } else { None };
             size_bytes = truncate(previous.ok_or_else(|| error(lua, "format 'c0' needs a previous size"))?) as usize;
+            lua.pop(1);
         }
         at = at.saturating_add(gap_bytes);
-        let Some((rest, bytes)) = data.as_bytes().get(at..).and_then(|rest| Some((rest, rest.get(..size_bytes)?)))
-        else {
+        let Some((rest, bytes)) = data.get(at..).and_then(|rest| Some((rest, rest.get(..size_bytes)?))) else {
             return Err(argument_error(lua, 2, "data string too short"));
         };
-        if !reserve_results(lua, results.len() + 2) {
+        if !may_return(lua, result_count(lua) + 2) {
             return Err(error(lua, "stack overflow (too many results)"));
         }
         match kind {
             Kind::Padding => {}
             Kind::Signed | Kind::Unsigned | Kind::Float => {
-                results.push(LuaValue::Float(read_number(kind, &format.reorder(bytes.to_vec()))));
+                lua.push_number(read_number(kind, &format.reorder(bytes.to_vec())));
             }
-            Kind::Characters => results.push(string(lua, bytes)?),
+            Kind::Characters => {
+                push_string(lua, bytes)?;
+            }
             Kind::Terminated => {
                 let text = until_zero(rest);
+                budget::spend_bytes(lua, text.len())?;
                 if text.len() == rest.len() {
                     return Err(error(lua, "unfinished string in data"));
                 }
-                results.push(string(lua, text)?);
+                push_string(lua, text)?;
                 at += text.len() + 1;
             }
         }
         at += size_bytes;
     }
-    results.push(LuaValue::Float(at as f64 + 1.0));
-    give_all(lua, &results)
+    lua.push_number(at as f64 + 1.0);
+    Ok(result_count(lua))
+}
+
+fn result_count(lua: &Lua<'_>) -> usize {
+    lua.top() - lua.argument_count()
 }
 
 /// Of an integer with more than eight bytes, the lowest eight count.
@@ -191,9 +201,10 @@ fn read_number(kind: Kind, little_endian: &[u8]) -> f64 {
     }
 }
 
-fn size(lua: &mut LuaState) -> Result<usize> {
+fn size(lua: &mut Lua<'_>) -> Result<usize> {
     let format = text_argument(lua, 1)?;
-    let (mut format, mut total_bytes) = (Format::new(format.as_bytes()), 0);
+    let mut format = Format::new(lua, format)?;
+    let mut total_bytes = 0;
     while let Some(field) = format.next_field(lua, total_bytes)? {
         match (field.kind, field.size_bytes) {
             (Kind::Terminated, _) => return Err(argument_error(lua, 1, "option 's' has no fixed size")),

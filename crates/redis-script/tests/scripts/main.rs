@@ -2,6 +2,7 @@
 
 #![cfg(test)]
 
+mod advisories;
 mod hostile;
 mod like_redis;
 mod runs;

@@ -44,7 +44,7 @@ fn nothing_that_a_script_changes_reaches_the_next() {
         cjson.encode_max_depth(1) redis.setresp(3) KEYS[2] = 'more'
         pcall(function() getmetatable('').__index.x = 1 end)
         pcall(function() select(2, pairs(string)).x = 1 end)
-        redis.setresp(2) pcall(function() _ENV = {} end)
+        redis.setresp(2) pcall(function() _G = {} end)
         return seen";
     for _ in 0..2 {
         assert_eq!(run(&mut interpreter, script), "*4 :1000 :1 :1 :1");
