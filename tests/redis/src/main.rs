@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `game` | one seed: requests, pauses and reconnections, and at the end all data; start here |
 //! | `commands.txt`, `grammar`, `values` | the forms of requests, and their arguments |
+//! | `lua_programs` | generated scripts, with their grammar and their prelude |
 //! | `twins`, `promises` | how replies are compared, and where Redis leaves them open |
 //! | `side`, `ours`, `theirs`, `clock.c` | the two servers, with one clock |
 //! | `frame` | the bytes on the wire |
@@ -11,6 +12,7 @@
 mod frame;
 mod game;
 mod grammar;
+mod lua_programs;
 mod ours;
 mod promises;
 mod side;
@@ -43,15 +45,19 @@ struct Arguments {
     /// Plays this one alone, and shows its requests and replies
     #[arg(long, conflicts_with_all = ["seeds", "from"])]
     seed: Option<u64>,
+    /// Sends generated Lua programs instead of commands
+    #[arg(long)]
+    lua: bool,
 }
 
 fn main() -> Result<ExitCode> {
-    let Arguments { seeds, from, seed: only } = Arguments::parse();
+    let Arguments { seeds, from, seed: only, lua } = Arguments::parse();
+    let play = if lua { lua_programs::play } else { game::play };
     let seeds = only.map_or(from..from + seeds, |seed| seed..seed + 1);
     let (mut ours, mut theirs, mut tally, mut failures) = (Ours::default(), Theirs::start()?, Tally::new(), 0);
     for seed in seeds.clone() {
         let mut twins = Twins::new(&mut ours, &mut theirs)?;
-        let outcome = game::play(&mut twins, seed, &mut tally);
+        let outcome = play(&mut twins, seed, &mut tally);
         if only.is_some() {
             println!("{}", twins.transcript.join("\n"));
         }

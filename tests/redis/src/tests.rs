@@ -21,7 +21,7 @@ const SEEDS: u64 = 120;
 const ABOUT_THE_SERVER: [&str; 9] =
     ["client", "command", "config", "function", "info", "role", "sentinel", "wait", "waitaof"];
 
-fn redis() -> Option<Theirs> {
+pub(crate) fn redis() -> Option<Theirs> {
     check_version().inspect_err(|error| skips::skip(PROGRAM, error)).ok().map(|()| Theirs::start().unwrap())
 }
 
