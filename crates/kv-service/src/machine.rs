@@ -12,7 +12,7 @@ use redis_state::{Progress, State};
 
 pub use self::restoring::MachineCheck;
 
-const _: () = assert!(redis_state::FEATURE_LEVEL <= FEATURE_LEVEL);
+const _: () = assert!(redis_state::LARGE_VALUES_LEVEL <= FEATURE_LEVEL);
 
 /// A [`KvStore`] driven by the log, with the data of Redis clients beside it.
 #[derive(Clone, Debug)]
@@ -132,6 +132,8 @@ impl StateMachine for KvMachine {
     fn apply_slice(&mut self, index: LogIndex, stamp: ClusterTime, command: &Bytes, effort: usize) -> Option<Reply> {
         self.was_redis = self.is_for_redis(command);
         Some(Reply(if self.was_redis {
+            // A machine that was restored or cloned has not seen the raise.
+            self.redis.set_feature_level(self.feature_level());
             PartReply::Redis(self.redis.apply(command))
         } else {
             PartReply::Store(self.store.apply_slice(index.0, Stamp(stamp.0), command, effort)?)
@@ -183,6 +185,7 @@ impl StateMachine for KvMachine {
 
     fn raise_feature_level(&mut self, level: u32) {
         self.store.raise_feature_level(level);
+        self.redis.set_feature_level(self.feature_level());
     }
 
     fn revision(&self) -> u64 {

@@ -59,6 +59,7 @@
 //! | 3 | operations ([`ops`]): ranges, nested transactions, leases in transactions, values of 1.5 MiB |
 //! | 4 | a request is one revision, however many keys it deletes or compares; small replies to transactions that read; long keys; imported keys; the roster of members |
 //! | 5 | nothing in the store: a larger state machine may have entries of its own, and an annex in snapshots |
+//! | 6 | nothing in the store: that annex may have a second version |
 //!
 //! # Limits
 //! `model/limits.rs` has the limits of the store, each with its reason and what happens there.

@@ -1,7 +1,7 @@
 //! The three changes of the map, and their bytes. docs/internals/formats-redis.md has the layout.
 
 use crate::encoding::{put_bytes, put_number, take_bytes, take_size};
-use crate::tree::Tree;
+use crate::tree::{Garbage, Tree};
 
 const PUT: u8 = 1;
 const SPLICE: u8 = 2;
@@ -102,7 +102,7 @@ impl<'a> Change<'a> {
     }
 
     /// Applies the change, and returns its effort. One that does not fit the map does nothing, on every replica alike.
-    fn apply(self, tree: &mut Tree) -> usize {
+    fn apply(self, tree: &mut Tree, garbage: &mut Garbage) -> usize {
         let mut effort = 0;
         let mut put = |tree: &mut Tree, key, value: &[u8]| {
             tree.put(key, value, |old| effort += effort_of(key, old) - 1);
@@ -121,10 +121,7 @@ impl<'a> Change<'a> {
             }
             Self::Delete { key, count } => {
                 let first = tree.rank(key);
-                tree.remove(first..first.saturating_add(count), |key, value| {
-                    effort += effort_of(key, value);
-                    true
-                });
+                effort += tree.remove(first..first.saturating_add(count), garbage);
             }
         }
         effort
@@ -132,7 +129,7 @@ impl<'a> Change<'a> {
 }
 
 /// Applies the whole changes at the start of `changes`, takes them from it, and returns their effort.
-pub(crate) fn apply_all(changes: &mut &[u8], tree: &mut Tree) -> usize {
+pub(crate) fn apply_all(changes: &mut &[u8], tree: &mut Tree, garbage: &mut Garbage) -> usize {
     /// About as many cache misses as a processor waits for at once.
     const CHANGES_AHEAD: usize = 16;
     let (mut ahead, mut effort) = (Vec::with_capacity(CHANGES_AHEAD), 0);
@@ -142,6 +139,6 @@ pub(crate) fn apply_all(changes: &mut &[u8], tree: &mut Tree) -> usize {
             return effort;
         }
         tree.prefetch(ahead.iter().map(Change::key));
-        effort += ahead.drain(..).map(|change| change.apply(tree)).sum::<usize>();
+        effort += ahead.drain(..).map(|change| change.apply(tree, garbage)).sum::<usize>();
     }
 }

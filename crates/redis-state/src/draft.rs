@@ -8,7 +8,8 @@ use bytes::Bytes;
 
 use crate::change::{Change, apply_all, effort_of};
 use crate::entry::{Entry, Part, Progress};
-use crate::tree::Tree;
+use crate::level::{Level, SECOND_LAYOUTS_KEY};
+use crate::tree::{Garbage, Tree};
 
 /// The size of the changes in one entry.
 const MAX_PART_BYTES: usize = 512 << 10;
@@ -33,6 +34,7 @@ pub struct Draft {
     /// The effort since the last cut.
     effort: usize,
     versions: Weak<Versions>,
+    level: Level,
 }
 
 /// A moment in the open batch of a [`Draft`].
@@ -44,8 +46,8 @@ pub struct Mark {
 }
 
 impl Draft {
-    pub(crate) fn new(tree: Tree, sealed: Progress, versions: Weak<Versions>) -> Self {
-        Self { base: tree.clone(), tree, sealed, changes: Vec::new(), cuts: Vec::new(), effort: 0, versions }
+    pub(crate) fn new(tree: Tree, sealed: Progress, versions: Weak<Versions>, level: Level) -> Self {
+        Self { base: tree.clone(), tree, sealed, changes: Vec::new(), cuts: Vec::new(), effort: 0, versions, level }
     }
 
     /// The map with all changes.
@@ -72,6 +74,16 @@ impl Draft {
         self.changes.len() >= MAX_PART_BYTES / 2 || self.effort >= MAX_PART_EFFORT / 2 || !self.cuts.is_empty()
     }
 
+    /// Marks the map as one with the second version of the layouts, if the feature level allows that. Returns whether it does.
+    #[doc(hidden)]
+    pub fn try_use_second_layouts(&mut self) -> bool {
+        let is_allowed = self.level.allows_large_values();
+        if is_allowed && self.tree.get(SECOND_LAYOUTS_KEY).is_none() {
+            self.put(SECOND_LAYOUTS_KEY, &[]);
+        }
+        is_allowed
+    }
+
     /// Stores a pair. Returns whether the key is new.
     pub fn put(&mut self, key: &[u8], value: &[u8]) -> bool {
         let (mut change, mut is_new, mut effort) = (Change::Put { key, value }, true, effort_of(key, value));
@@ -86,21 +98,43 @@ impl Draft {
     pub fn delete(&mut self, key: &[u8]) -> bool {
         let (rank, Some(value)) = self.tree.find(key) else { return false };
         self.record(Change::Delete { key, count: 1 }, effort_of(key, value));
-        self.tree.remove(rank..rank + 1, |_, _| true);
+        self.remove(rank..rank + 1);
         true
     }
 
     /// Deletes the pairs that have these ranks.
     pub fn delete_ranks(&mut self, mut ranks: Range<usize>) {
+        ranks.end = ranks.end.min(self.tree.len());
         while let Some((first, _)) = self.tree.pairs(ranks.clone()).next() {
-            let (key, mut count, mut effort) = (first.to_vec(), 0, 0);
-            self.tree.remove(ranks.clone(), |key, value| {
-                (count, effort) = (count + 1, effort + effort_of(key, value));
-                effort < MAX_PART_EFFORT
-            });
+            let key = first.to_vec();
+            let (count, effort) = if self.level.allows_large_values() {
+                (ranks.len(), self.remove(ranks.clone()))
+            } else {
+                self.remove_one_part(ranks.clone())
+            };
             self.record(Change::Delete { key: &key, count }, effort);
             ranks.end -= count;
         }
+    }
+
+    /// Removes as many of these pairs as fit into a part for release 0.1.2, which visits each. Returns their number and that effort.
+    fn remove_one_part(&mut self, ranks: Range<usize>) -> (usize, usize) {
+        let mut count = 0;
+        let mut effort = 0;
+        for (key, value) in self.tree.pairs(ranks.clone()) {
+            count += 1;
+            effort += effort_of(key, value);
+            if effort >= MAX_PART_EFFORT {
+                break;
+            }
+        }
+        self.remove(ranks.start..ranks.start + count);
+        (count, effort)
+    }
+
+    /// Returns the effort. Dropping the garbage at once frees only what the open batch has added: the state shares all the rest.
+    fn remove(&mut self, ranks: Range<usize>) -> usize {
+        self.tree.remove(ranks, &mut Garbage::default())
     }
 
     fn record(&mut self, change: Change<'_>, effort: usize) {
@@ -130,7 +164,7 @@ impl Draft {
             self.changes.truncate(mark.size_bytes);
             self.cuts.truncate(mark.cuts);
             (self.tree, self.effort) = (self.base.clone(), mark.effort);
-            apply_all(&mut &*self.changes, &mut self.tree);
+            apply_all(&mut &*self.changes, &mut self.tree, &mut Garbage::default());
         }
     }
 

@@ -17,6 +17,7 @@
 //! | `state` | the state machine, and the epochs that fence a writer; start here |
 //! | `draft` | the writer's copy, which records its changes and cuts them into entries |
 //! | `entry`, `change`, `encoding` | the bytes in the log |
+//! | `level` | what a writer may do at which feature level |
 //! | `snapshot` | the bytes in a snapshot |
 //! | `tree` | the map: a B+ tree that counts, and whose clones share their memory |
 
@@ -24,6 +25,7 @@ mod change;
 mod draft;
 mod encoding;
 mod entry;
+mod level;
 mod snapshot;
 mod state;
 #[cfg(test)]
@@ -33,12 +35,10 @@ mod tree;
 pub use change::Change;
 pub use draft::{Draft, Mark};
 pub use entry::{Entry, Part, Progress};
+pub use level::{FEATURE_LEVEL, LARGE_VALUES_LEVEL};
 pub use snapshot::{Restoring, Snapshot, SnapshotError};
 pub use state::State;
 pub use tree::{Pairs, Tree};
-
-/// The feature level from which the log may contain these entries.
-pub const FEATURE_LEVEL: u32 = 5;
 
 /// The README's example is compiled as a test.
 #[cfg(doctest)]

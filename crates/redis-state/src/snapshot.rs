@@ -6,10 +6,13 @@ use bytes::Bytes;
 
 use crate::encoding::{put_bytes, put_number, take_bytes, take_number, take_size};
 use crate::entry::Progress;
+use crate::level::SECOND_LAYOUTS_KEY;
 use crate::state::{State, Unfinished};
-use crate::tree::{Sums, Tree};
+use crate::tree::{Garbage, Sums, Tree};
 
-const VERSION: u8 = 1;
+/// The versions have the same blocks. The second only keeps a release from opening a map whose layouts it would misread.
+const FIRST_VERSION: u8 = 1;
+const VERSION: u8 = 2;
 
 /// A snapshot that is being written.
 #[derive(Debug)]
@@ -27,7 +30,8 @@ impl Snapshot {
     pub fn of(state: &State) -> Self {
         let parts = state.unfinished.as_ref().map(|unfinished| unfinished.parts.clone()).unwrap_or_default();
         let head = (state.progress.epoch > 0).then(|| {
-            let mut head = vec![VERSION];
+            let has_second_layouts = state.tree.get(SECOND_LAYOUTS_KEY).is_some();
+            let mut head = vec![if has_second_layouts { VERSION } else { FIRST_VERSION }];
             for number in [state.progress.epoch, state.progress.parts, state.tree.len() as u64, parts.len() as u64] {
                 put_number(number, &mut head);
             }
@@ -59,7 +63,7 @@ impl Snapshot {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SnapshotError {
     /// A later release has written it.
-    #[error("the Redis data has version {0}, this server reads version {VERSION}; upgrade this server")]
+    #[error("the Redis data has version {0}, this server reads up to version {VERSION}; upgrade this server")]
     UnknownVersion(u8),
     /// No state can have written these blocks, or its memory was corrupt.
     #[error("the Redis data is corrupt: {0}; discard the snapshot and take one from another node")]
@@ -97,7 +101,7 @@ impl Restoring {
     /// Whatever the bytes, a [`SnapshotError`] and never a panic.
     pub fn push(&mut self, block: &[u8]) -> Result<(), SnapshotError> {
         let (is_valid, problem) = match (&mut self.expected, block) {
-            (None, [VERSION, head @ ..]) => (self.take_head(head).is_some(), "its head cannot be read"),
+            (None, [FIRST_VERSION..=VERSION, head @ ..]) => (self.take_head(head).is_some(), "its head cannot be read"),
             (None, _) => return Err(SnapshotError::UnknownVersion(block.first().copied().unwrap_or_default())),
             (Some(Expected { pairs: 1.., .. }), _) => {
                 (self.take_pairs(block).is_some(), "its keys are cut off, out of order or too many")
@@ -106,7 +110,8 @@ impl Restoring {
             (Some(Expected { parts, .. }), _) => {
                 *parts -= 1;
                 let State { tree, unfinished, .. } = &mut self.state;
-                unfinished.get_or_insert_with(|| Unfinished::of(tree)).add(Bytes::copy_from_slice(block));
+                let unfinished = unfinished.get_or_insert_with(|| Unfinished::of(tree));
+                unfinished.add(Bytes::copy_from_slice(block), &mut Garbage::default());
                 return Ok(());
             }
         };
@@ -128,7 +133,7 @@ impl Restoring {
             let (key, value) = (take_bytes(&mut block).filter(|key| last_key < Some(key))?, take_bytes(&mut block)?);
             (expected.pairs, last_key) = (expected.pairs.checked_sub(1)?, Some(key));
             match &mut self.checked {
-                Some(sums) => sums.add(key, value),
+                Some(sums) => *sums += Sums::of(key, value),
                 None => self.state.tree.put(key, value, |_| {}),
             }
         }

@@ -14,6 +14,7 @@ use xxhash_rust::xxh3::xxh3_128;
 use crate::change::apply_all;
 use crate::draft::{Draft, Versions};
 use crate::entry::{Entry, Part, Progress};
+use crate::level::Level;
 use crate::tree::{Garbage, Tree};
 
 /// The nodes that each entry frees beside those that it may have replaced, so that a busy replica frees garbage too.
@@ -28,6 +29,7 @@ pub struct State {
     pub(crate) unfinished: Option<Unfinished>,
     /// Those of the present epoch's writer, if it runs on this node. They are no part of the state.
     versions: Arc<Versions>,
+    level: Level,
     garbage: Garbage,
     last_effort: usize,
 }
@@ -61,11 +63,11 @@ impl Unfinished {
     }
 
     /// Applies the changes of the next part, and returns their effort.
-    pub(crate) fn add(&mut self, changes: Bytes) -> usize {
+    pub(crate) fn add(&mut self, changes: Bytes, garbage: &mut Garbage) -> usize {
         self.rest.extend_from_slice(&changes);
         self.parts.push(changes);
         let mut rest = &*self.rest;
-        let effort = apply_all(&mut rest, &mut self.tree);
+        let effort = apply_all(&mut rest, &mut self.tree, garbage);
         self.rest.drain(..self.rest.len() - rest.len());
         effort
     }
@@ -101,7 +103,14 @@ impl State {
     #[must_use]
     pub fn draft(&self, epoch: u64) -> Option<Draft> {
         let is_at_start = self.progress == Progress { epoch, parts: 0 };
-        is_at_start.then(|| Draft::new(self.tree.clone(), self.progress, Arc::downgrade(&self.versions)))
+        is_at_start
+            .then(|| Draft::new(self.tree.clone(), self.progress, Arc::downgrade(&self.versions), self.level.clone()))
+    }
+
+    /// Tells the writer on this node which feature level the node has applied. Entries are applied alike at every level.
+    #[doc(hidden)]
+    pub fn set_feature_level(&mut self, level: u32) {
+        self.level.set(level);
     }
 
     /// Applies an entry if it is the next one, and returns how far the state has come.
@@ -140,10 +149,10 @@ impl State {
             return part.changes.len() / 64;
         }
         if part.is_last && self.unfinished.is_none() {
-            return apply_all(&mut &*part.changes, &mut self.tree);
+            return apply_all(&mut &*part.changes, &mut self.tree, &mut self.garbage);
         }
         let unfinished = self.unfinished.get_or_insert_with(|| Unfinished::of(&self.tree));
-        let effort = unfinished.add(entry.slice_ref(part.changes));
+        let effort = unfinished.add(entry.slice_ref(part.changes), &mut self.garbage);
         if let Some(finished) = self.unfinished.take_if(|_| part.is_last) {
             self.replace_tree(finished.tree);
         }

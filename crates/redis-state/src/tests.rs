@@ -42,6 +42,7 @@ enum Step {
     Mark,
     RollBack,
     Seal,
+    RaiseLevel,
 }
 
 /// Some keys are long and alike, so that separators are long too.
@@ -59,6 +60,7 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
         1 => Just(Step::Mark),
         1 => Just(Step::RollBack),
         2 => Just(Step::Seal),
+        1 => Just(Step::RaiseLevel),
     ];
     vec(step, 0..30)
 }
@@ -83,6 +85,7 @@ proptest! {
                     let mut ranks = 0..;
                     model.retain(|_, _| !(first..first + count).contains(&ranks.next().unwrap()));
                 }
+                Step::RaiseLevel => leader.set_feature_level(LARGE_VALUES_LEVEL),
                 Step::Mark => marked = (draft.mark(), model.clone()),
                 Step::RollBack => {
                     draft.roll_back(marked.0);
@@ -164,7 +167,7 @@ fn a_large_batch_takes_effect_with_its_last_part_or_never() {
 }
 
 #[test]
-fn deleting_many_pairs_takes_many_short_entries_and_frees_them_gradually() {
+fn at_level_5_deleting_many_pairs_takes_many_short_entries_and_frees_them_gradually() {
     let (_, mut state, mut draft) = begin();
     (0..40_000_u32).for_each(|number| _ = draft.put(&number.to_be_bytes(), &[0; 300]));
     draft.seal().iter().for_each(|entry| _ = state.apply(entry));
@@ -176,6 +179,76 @@ fn deleting_many_pairs_takes_many_short_entries_and_frees_them_gradually() {
         assert!(state.sweep(10) <= 40_000);
     }
     assert_eq!((state.tree().len(), state.tree().hash(), state.tree().size_bytes()), (0, 0, 0));
+}
+
+#[test]
+fn deleting_any_range_takes_one_cheap_entry_and_frees_it_gradually() {
+    let (mut leader, mut follower, mut draft) = begin();
+    leader.set_feature_level(LARGE_VALUES_LEVEL);
+    (0..60_000_u32).for_each(|number| _ = draft.put(&number.to_be_bytes(), &[0; 300]));
+    draft.seal().iter().for_each(|entry| _ = follower.apply(entry));
+    for ranks in [1..20_000, 9_000..25_000, 0..8_999, 7_000..usize::MAX, 0..usize::MAX] {
+        let left = draft.tree().len() - draft.tree().pairs(ranks.clone()).len();
+        draft.delete_ranks(ranks);
+        let [entry] = draft.seal().try_into().unwrap();
+        follower.apply(&entry);
+        assert!(entry.len() < 20 && follower.last_effort() < 150 && follower.has_garbage());
+        while follower.has_garbage() {
+            assert!(follower.sweep(10) <= 40_000);
+        }
+        // Restoring computes the hash and the size from the pairs.
+        let restored = restore(Restoring::default(), &blocks(&follower, 5_000)).unwrap();
+        assert_eq!(restored.tree().len(), left);
+        assert_eq!(restored.tree().size_bytes(), follower.tree().size_bytes());
+    }
+}
+
+#[test]
+fn a_range_of_merged_nodes_is_deleted_with_its_hash_and_size() {
+    let (mut leader, _, mut draft) = begin();
+    leader.set_feature_level(LARGE_VALUES_LEVEL);
+    draft.put(b"", b"stays");
+    let expected = draft.tree().clone();
+    (0..20_000_u32).for_each(|number| _ = draft.put(&number.to_be_bytes(), &[0; 300]));
+    // Nine in ten pairs are deleted, so nodes merge on every level.
+    (1..=2_000).for_each(|rank| draft.delete_ranks(rank..rank + 9));
+    draft.delete_ranks(1..usize::MAX);
+    assert_eq!(draft.tree().hash(), expected.hash());
+    assert_eq!(draft.tree().size_bytes(), expected.size_bytes());
+}
+
+#[test]
+fn writes_free_what_was_deleted_faster_than_they_replace_it() {
+    for (count, value_bytes) in [(20_000_u32, 300), (1_000, 8_000)] {
+        let (mut leader, mut follower, mut draft) = begin();
+        leader.set_feature_level(LARGE_VALUES_LEVEL);
+        for written in [count, count / 4] {
+            draft.delete_ranks(0..usize::MAX);
+            for number in 0..written {
+                draft.put(&number.to_be_bytes(), &vec![0; value_bytes]);
+                if draft.is_large() {
+                    draft.seal().iter().for_each(|entry| assert_eq!(leader.apply(entry), follower.apply(entry)));
+                }
+            }
+        }
+        assert!(!leader.has_garbage() && !follower.has_garbage());
+    }
+}
+
+/// Release 0.1.2 refuses every version but the first.
+#[test]
+fn a_snapshot_has_the_second_version_once_the_map_has_the_second_layouts() {
+    let (mut leader, mut follower, mut draft) = begin();
+    leader.set_feature_level(FEATURE_LEVEL);
+    assert!(!draft.try_use_second_layouts());
+    leader.set_feature_level(LARGE_VALUES_LEVEL);
+    follower.apply(&batch(&mut draft, b"1"));
+    assert_eq!(blocks(&follower, 1)[0][0], 1);
+
+    assert!(draft.try_use_second_layouts());
+    follower.apply(&batch(&mut draft, b"2"));
+    let restored = restore(Restoring::default(), &blocks(&follower, 1)).unwrap();
+    assert_eq!(blocks(&restored, 1)[0][0], 2);
 }
 
 #[test]
@@ -224,7 +297,7 @@ fn a_snapshot_with_a_wrong_pair_or_without_a_block_is_refused() {
     let good = blocks(&state, 1);
     assert!(restore(Restoring::checking(), &good).is_ok());
     let edits: [fn(&mut Vec<Vec<u8>>); 6] = [
-        |blocks| blocks[0][0] = 2,
+        |blocks| blocks[0][0] = 3,
         |blocks| blocks[0].truncate(9),
         |blocks| *blocks[1].last_mut().unwrap() ^= 1,
         |blocks| blocks.swap(1, 2),

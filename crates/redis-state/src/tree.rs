@@ -2,49 +2,30 @@
 //!
 //! A clone costs one pointer. That makes a snapshot, the writer's copy and a rollback cheap. The counts give the rank of a key
 //! and the pair at a rank in logarithmic time, and with them the length of a collection and the element at an index.
+//!
+//! Inner nodes also know the hash and the size of the pairs below them. So a range of any length is removed by detaching whole
+//! subtrees, whose memory is freed later.
 
 #![expect(clippy::indexing_slicing, reason = "each index comes from a search in the same node")]
 
 mod node;
 mod packed;
 mod separators;
+mod sums;
 
 use std::fmt;
 use std::ops::Range;
 use std::sync::Arc;
 
-use xxhash_rust::xxh3::{xxh3_64, xxh3_128_with_seed};
-
-use self::node::{Node, Subtree, prefetch_owners};
+use self::node::{Node, Put, Removal, Subtree, prefetch_owners};
 use self::packed::{Packed, Run, prefetch};
-
-/// What a pair costs beside its bytes, on average.
-const PAIR_OVERHEAD_BYTES: u64 = 16;
+pub(crate) use self::sums::Sums;
 
 /// An ordered map of bytes.
 #[derive(Clone)]
 pub struct Tree {
     root: Subtree,
     sums: Sums,
-}
-
-/// What is maintained about all pairs. It depends on neither their order nor the shape of the tree.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Sums {
-    pub(crate) hash: u128,
-    size_bytes: u64,
-}
-
-impl Sums {
-    pub(crate) fn add(&mut self, key: &[u8], value: &[u8]) {
-        self.hash = self.hash.wrapping_add(xxh3_128_with_seed(value, xxh3_64(key)));
-        self.size_bytes += (key.len() + value.len()) as u64 + PAIR_OVERHEAD_BYTES;
-    }
-
-    fn subtract(&mut self, key: &[u8], value: &[u8]) {
-        self.hash = self.hash.wrapping_sub(xxh3_128_with_seed(value, xxh3_64(key)));
-        self.size_bytes -= (key.len() + value.len()) as u64 + PAIR_OVERHEAD_BYTES;
-    }
 }
 
 impl Default for Tree {
@@ -164,34 +145,32 @@ impl Tree {
 
     /// Stores a pair. `replaced` is called with the value that the key had, if any.
     pub(crate) fn put(&mut self, key: &[u8], value: &[u8], mut replaced: impl FnMut(&[u8])) {
-        let Self { root, sums } = self;
-        sums.add(key, value);
-        let split = root.put(key, value, &mut |old| {
-            sums.subtract(key, old);
-            replaced(old);
-        });
+        let mut put = Put { key, value, growth: Sums::of(key, value), replaced: &mut replaced };
+        let split = self.root.put(&mut put);
+        self.sums += put.growth;
         if let Some(split) = split {
-            *root = Subtree::above(root.clone(), split);
+            self.root = Subtree::above(self.root.clone(), split, self.sums);
         }
     }
 
-    /// Removes the pairs that have these ranks, in order. `removed` is called with each, and returns whether to go on.
-    pub(crate) fn remove(&mut self, ranks: Range<usize>, mut removed: impl FnMut(&[u8], &[u8]) -> bool) {
-        let Self { root, sums } = self;
-        let (mut left, mut goes_on) = (ranks.end.min(root.len).saturating_sub(ranks.start), true);
-        while left > 0 && goes_on {
-            root.remove(ranks.start, left, &mut |key, value| {
-                sums.subtract(key, value);
-                (left, goes_on) = (left - 1, removed(key, value));
-                goes_on
-            });
-            // The root always has two children, so it never loses its last one.
-            while let Node::Inner(inner) = &root.node
-                && let [only] = &*inner.children
-            {
-                *root = only.clone();
-            }
+    /// Removes the pairs that have these ranks, and returns the effort, which is bounded however many they are.
+    pub(crate) fn remove(&mut self, ranks: Range<usize>, garbage: &mut Garbage) -> usize {
+        let ranks = ranks.start..ranks.end.min(self.len());
+        if ranks.is_empty() {
+            return 0;
         }
+        if ranks.len() == self.len() {
+            garbage.add(std::mem::take(self));
+            return 1;
+        }
+        let mut removal = Removal { detached: &mut garbage.0, effort: 0 };
+        self.sums -= self.root.remove(ranks, &mut removal);
+        while let Node::Inner(inner) = &self.root.node
+            && let [only] = &*inner.children
+        {
+            self.root = only.clone();
+        }
+        removal.effort
     }
 }
 
@@ -247,6 +226,8 @@ impl Garbage {
 
     /// Frees about so many nodes, and returns the size of the leaves among them.
     pub(crate) fn sweep(&mut self, mut nodes: usize) -> u64 {
+        /// Freeing so many bytes of long pairs counts as one node. An entry still frees far more than it can allocate.
+        const LONG_BYTES_PER_NODE: usize = 256 << 10;
         let mut freed_bytes = 0;
         while nodes > 0
             && let Some(node) = self.0.pop()
@@ -257,10 +238,14 @@ impl Garbage {
                     prefetch_owners(inner.children.iter().map(|child| &child.node));
                     self.0.extend(inner.children.into_iter().map(|child| child.node));
                 }
-                Node::Leaf(pairs) if pairs.owners() == 1 => freed_bytes += pairs.packed_bytes() as u64,
+                Node::Leaf(pairs) if pairs.owners() == 1 => {
+                    let long_bytes = pairs.unshared_long_bytes();
+                    freed_bytes += (pairs.packed_bytes() + long_bytes) as u64;
+                    nodes = nodes.saturating_sub(long_bytes / LONG_BYTES_PER_NODE);
+                }
                 Node::Leaf(_) => continue,
             }
-            nodes -= 1;
+            nodes = nodes.saturating_sub(1);
         }
         freed_bytes
     }

@@ -11,4 +11,4 @@ pub const OPS_LEVEL: u32 = 3;
 pub const ANY_SIZE_LEVEL: u32 = 4;
 
 /// The highest [feature level](crate#feature-levels) that this crate knows.
-pub const FEATURE_LEVEL: u32 = 5;
+pub const FEATURE_LEVEL: u32 = 6;

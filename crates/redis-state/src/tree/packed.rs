@@ -12,6 +12,8 @@ use std::iter::repeat_n;
 use std::ops::Range;
 use std::sync::Arc;
 
+use super::sums::Sums;
+
 /// A longer pair lies outside its node, so that a copy of the node shares it.
 const MAX_PACKED_PAIR_BYTES: usize = 768;
 const COUNT_BYTES: usize = 2;
@@ -23,13 +25,15 @@ const CACHE_LINE_BYTES: usize = 64;
 pub(super) struct Packed {
     block: Arc<[u8]>,
     /// In order; `None` if there are none.
-    long: Option<Arc<Vec<Long>>>,
+    long: Option<Arc<Vec<Arc<Long>>>>,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 struct Long {
-    bytes: Arc<Vec<u8>>,
+    bytes: Box<[u8]>,
     key_bytes: usize,
+    /// Kept so that removing the pair, or moving it to another node, does not read its bytes.
+    hash: u128,
 }
 
 /// What lies before a pair, in 16 bits each: the bytes of keys, the bytes of values, and the long pairs, which add no bytes. As one
@@ -78,7 +82,7 @@ pub(super) struct Run<'a> {
     offsets: &'a [[u8; OFFSETS_BYTES]],
     keys: &'a [u8],
     values: &'a [u8],
-    long: &'a [Long],
+    long: &'a [Arc<Long>],
 }
 
 impl<'a> Run<'a> {
@@ -105,14 +109,28 @@ impl<'a> Run<'a> {
 
     pub(super) fn pair(&self, index: usize) -> (&'a [u8], &'a [u8]) {
         match self.part(index..index + 1).contents() {
-            (_, _, [Long { bytes, key_bytes }]) => bytes.split_at(*key_bytes),
+            (_, _, [long]) => long.bytes.split_at(long.key_bytes),
             (key, value, _) => (key, value),
         }
     }
 
+    /// The sums of the pair at `index`.
+    #[inline]
+    pub(super) fn sums_at(&self, index: usize) -> Sums {
+        match self.part(index..index + 1).contents() {
+            (_, _, [long]) => Sums::of_hashed(long.hash, long.bytes.len()),
+            (key, value, _) => Sums::of(key, value),
+        }
+    }
+
+    /// The sums of all pairs.
+    pub(super) fn sums(&self) -> Sums {
+        (0..self.len()).map(|index| self.sums_at(index)).sum()
+    }
+
     /// The packed keys, the packed values, and the long pairs.
     #[inline]
-    fn contents(&self) -> (&'a [u8], &'a [u8], &'a [Long]) {
+    fn contents(&self) -> (&'a [u8], &'a [u8], &'a [Arc<Long>]) {
         let (start, end) = (self.offsets(0), self.offsets(self.len()));
         (
             &self.keys[start.keys()..end.keys()],
@@ -193,6 +211,17 @@ impl Packed {
         self.block.len()
     }
 
+    /// The number of pairs that lie outside the node.
+    pub(super) fn long_pairs(&self) -> usize {
+        self.long.as_ref().map_or(0, |long| long.len())
+    }
+
+    /// The size of the long pairs that no other node has.
+    pub(super) fn unshared_long_bytes(&self) -> usize {
+        let Some(long) = &self.long else { return 0 };
+        long.iter().filter(|pair| Arc::strong_count(pair) == 1).map(|pair| pair.bytes.len()).sum()
+    }
+
     /// How many clones share the memory.
     pub(super) fn owners(&self) -> usize {
         Arc::strong_count(&self.block)
@@ -204,8 +233,8 @@ impl Packed {
         prefetch::<8>(&self.block);
     }
 
-    /// Replaces the pairs at `indices` with one.
-    pub(super) fn replace(&mut self, indices: Range<usize>, key: &[u8], value: &[u8]) {
+    /// Replaces the pairs at `indices` with one, which has this hash.
+    pub(super) fn replace(&mut self, indices: Range<usize>, key: &[u8], value: &[u8], hash: u128) {
         let run = self.run();
         let (old_key, old_value, old_long) = run.part(indices.clone()).contents();
         if indices.len() == 1 && old_long.is_empty() && old_value.len() == value.len() && old_key == key {
@@ -213,7 +242,7 @@ impl Packed {
             return Arc::make_mut(&mut self.block)[start..start + value.len()].copy_from_slice(value);
         }
         let long = (key.len() + value.len() > MAX_PACKED_PAIR_BYTES)
-            .then(|| Long { bytes: Arc::new([key, value].concat()), key_bytes: key.len() });
+            .then(|| Arc::new(Long { bytes: [key, value].concat().into(), key_bytes: key.len(), hash }));
         let (keys, values) = if long.is_some() { Default::default() } else { (key, value) };
         let offsets = &[Offsets::ZERO, Offsets::new(keys.len(), values.len(), long.iter().len())].map(Offsets::encode);
         let new = Run { offsets, keys, values, long: long.as_slice() };

@@ -49,7 +49,8 @@ impl Separators {
     }
 
     pub(super) fn insert(&mut self, index: usize, key: &[u8]) {
-        self.keys.replace(index..index, key, &[]);
+        // Separators are no pairs of the map, so their hashes are never read.
+        self.keys.replace(index..index, key, &[], 0);
         *self = Self::new(self.keys.clone());
     }
 
