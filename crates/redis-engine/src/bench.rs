@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use redis_state::{Entry, Progress, State};
+use redis_state::{Entry, LARGE_VALUES_LEVEL, Progress, State};
 
 use crate::batches::Request;
 use crate::environment::{Anybody, ClientId, Clock, Peer, Settings, User};
@@ -68,7 +68,8 @@ impl Bench {
     #[must_use]
     pub fn new(settings: Settings) -> Self {
         let clock = ManualClock(Rc::new(Cell::new(Duration::from_secs(1_700_000_000))));
-        let mut replicas = Default::default();
+        let mut replicas: [State; 2] = Default::default();
+        replicas.iter_mut().for_each(|replica| replica.set_feature_level(LARGE_VALUES_LEVEL));
         let executor = begin(&mut replicas, &settings, &clock);
         Self {
             executor,
@@ -86,6 +87,12 @@ impl Bench {
     pub const fn state(&self) -> &State {
         let [_, follower] = &self.replicas;
         follower
+    }
+
+    /// Sets the feature level, which is the highest at first.
+    #[doc(hidden)]
+    pub fn set_feature_level(&mut self, level: u32) {
+        self.replicas.iter_mut().for_each(|replica| replica.set_feature_level(level));
     }
 
     /// Opens a connection that may do everything.

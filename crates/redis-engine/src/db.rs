@@ -6,6 +6,7 @@
 //! | file | content |
 //! |---|---|
 //! | `keys` | finding, storing, deleting and copying whole keys |
+//! | `strings`, `stored_string` | writing and reading strings, of which long ones lie in chunks |
 //! | `collection` | the elements of a collection, on which `types` builds |
 //! | `keyspace` | whole databases: scans, expiry in the background, flushing |
 //! | `layout` | the bytes in the replicated map |
@@ -19,8 +20,12 @@ mod events;
 mod keys;
 mod keyspace;
 mod layout;
+mod stored_string;
+mod strings;
 
 pub(crate) use self::core::{Collection, Db, Mark, NOTIFICATIONS};
 pub(crate) use self::effects::{Effect, End, Key, Popped, Wait};
 pub(crate) use self::events::{Class, Classes};
 pub(crate) use self::layout::{DATABASES, Kind, Region, SCRIPTS};
+pub(crate) use self::stored_string::StoredString;
+pub(crate) use self::strings::Patch;

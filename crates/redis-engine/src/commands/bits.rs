@@ -3,13 +3,12 @@
 use std::collections::BTreeMap;
 use std::ops::{Range, RangeInclusive};
 
-use bytes::Bytes;
 use redis_resp::{Reply, parse_integer};
 
 use crate::args::{Args, integer};
 use crate::command::{FIRST, GROW, Keys, READ, SOURCES, data};
-use crate::db::{Class, Db};
-use crate::error::{Error, Result, STRING_TOO_LONG, SYNTAX};
+use crate::db::{Class, Db, Patch, StoredString};
+use crate::error::{Error, Result, SYNTAX};
 use crate::limits::MAX_VALUE_BYTES;
 use crate::server::Command;
 
@@ -27,6 +26,10 @@ fn bit_at(string: &[u8], offset: usize) -> bool {
     string.get(offset / 8).is_some_and(|byte| byte & 0x80 >> (offset % 8) != 0)
 }
 
+fn stored_bit_at(string: StoredString<'_>, offset: usize) -> bool {
+    bit_at(&[string.byte(offset / 8)], offset % 8)
+}
+
 fn set_bit_at(string: &mut [u8], offset: usize, bit: bool) {
     if let Some(byte) = string.get_mut(offset / 8) {
         let mask = 0x80 >> (offset % 8);
@@ -42,27 +45,9 @@ fn offset(text: &[u8], unit_bits: usize) -> Result<usize> {
         .ok_or(Error::fixed("ERR bit offset is not an integer or out of range"))
 }
 
-/// A copy of a string that has at least so many bits.
-fn extended(string: &[u8], bits: usize) -> Result<Vec<u8>> {
-    let size_bytes = string.len().max(bits.div_ceil(8));
-    if size_bytes > MAX_VALUE_BYTES {
-        return Err(STRING_TOO_LONG);
-    }
-    let mut copy = Vec::with_capacity(size_bytes);
-    copy.extend_from_slice(string);
-    copy.resize(size_bytes, 0);
-    Ok(copy)
-}
-
-fn store(db: &mut Db, key: &Bytes, string: &[u8]) -> Result<()> {
-    db.change_string(key, string)?;
-    db.notify(Class::String, "setbit", key);
-    Ok(())
-}
-
 fn getbit(db: &mut Db, args: &mut Args<'_>) -> Result {
     let (key, offset) = (args.bytes()?, offset(args.bytes()?, 1)?);
-    Ok(bit_at(db.string(key)?.unwrap_or_default(), offset).into())
+    Ok(stored_bit_at(db.string(key)?.unwrap_or_default(), offset).into())
 }
 
 fn setbit(db: &mut Db, args: &mut Args<'_>) -> Result {
@@ -73,11 +58,12 @@ fn setbit(db: &mut Db, args: &mut Args<'_>) -> Result {
         _ => return Err(Error::fixed("ERR bit is not an integer or out of range")),
     };
     let old = db.string(key)?.unwrap_or_default();
-    let old_bit = bit_at(old, offset);
+    let mut byte = [old.byte(offset / 8)];
+    let old_bit = bit_at(&byte, offset % 8);
     if old_bit != bit || offset / 8 >= old.len() {
-        let mut string = extended(old, offset + 1)?;
-        set_bit_at(&mut string, offset, bit);
-        store(db, key, &string)?;
+        set_bit_at(&mut byte, offset % 8, bit);
+        db.patch_string(key, &[Patch { start: offset / 8, bytes: byte }])?;
+        db.notify(Class::String, "setbit", key);
     }
     Ok(old_bit.into())
 }
@@ -94,7 +80,7 @@ fn unit_bits(args: &mut Args<'_>) -> Result<usize> {
 }
 
 /// The bits of the units from `first` to `last`. As with `GETRANGE`, a range that ends before the string has its first unit.
-fn bits_between(string: &[u8], first: i64, last: i64, unit_bits: usize) -> Range<usize> {
+fn bits_between(string: StoredString<'_>, first: i64, last: i64, unit_bits: usize) -> Range<usize> {
     let units = (string.len() * 8 / unit_bits) as i64;
     let absolute = |index: i64| if index < 0 { (index + units).max(0) } else { index.min(units) };
     let (start, end) = (absolute(first), (absolute(last) + 1).min(units));
@@ -102,10 +88,10 @@ fn bits_between(string: &[u8], first: i64, last: i64, unit_bits: usize) -> Range
 }
 
 /// Splits a range of bits into its whole bytes, and the bits before and after them.
-fn split(string: &[u8], bits: Range<usize>) -> (Range<usize>, &[u8], Range<usize>) {
+fn split(bits: Range<usize>) -> (Range<usize>, Range<usize>, Range<usize>) {
     let start = bits.start.next_multiple_of(8).min(bits.end);
     let end = (bits.end / 8 * 8).max(start);
-    (bits.start..start, string.get(start / 8..end / 8).unwrap_or_default(), end..bits.end)
+    (bits.start..start, start / 8..end / 8, end..bits.end)
 }
 
 fn bitcount(db: &mut Db, args: &mut Args<'_>) -> Result {
@@ -118,11 +104,16 @@ fn bitcount(db: &mut Db, args: &mut Args<'_>) -> Result {
     if last < first && first < 0 {
         return Ok(Reply::Integer(0));
     }
-    let (before, bytes, after) = split(string, bits_between(string, first, last, unit_bits(args)?));
+    let (before, bytes, after) = split(bits_between(string, first, last, unit_bits(args)?));
+    let in_bytes: u32 = string.pieces(bytes).map(count_ones).sum();
+    let at_ends = before.chain(after).filter(|offset| stored_bit_at(string, *offset)).count();
+    Ok((in_bytes as usize + at_ends).into())
+}
+
+fn count_ones(bytes: &[u8]) -> u32 {
     let (words, rest) = bytes.as_chunks();
     let in_words = words.iter().map(|word| u64::from_ne_bytes(*word).count_ones());
-    let in_bytes: u32 = in_words.chain(rest.iter().map(|byte| byte.count_ones())).sum();
-    Ok((in_bytes as usize + before.chain(after).filter(|offset| bit_at(string, *offset)).count()).into())
+    in_words.chain(rest.iter().map(|byte| byte.count_ones())).sum()
 }
 
 fn bitpos(db: &mut Db, args: &mut Args<'_>) -> Result {
@@ -137,10 +128,11 @@ fn bitpos(db: &mut Db, args: &mut Args<'_>) -> Result {
     let (first, last) = (args.optional().map_or(Ok(0), |first| integer(first))?, args.optional());
     let unit_bits = unit_bits(args)?;
     let bits = bits_between(string, first, last.map_or(Ok(-1), |last| integer(last))?, unit_bits);
-    let (before, bytes, _) = split(string, bits.clone());
-    let skipped_bytes = bytes.iter().take_while(|byte| **byte == if bit { 0 } else { u8::MAX }).count();
+    let (before, bytes, _) = split(bits.clone());
+    let without_bit = if bit { 0 } else { u8::MAX };
+    let skipped_bytes = string.pieces(bytes).flatten().take_while(|byte| **byte == without_bit).count();
     let rest = before.end + skipped_bytes * 8..bits.end;
-    let found = before.chain(rest).find(|offset| bit_at(string, *offset) == bit);
+    let found = before.chain(rest).find(|offset| stored_bit_at(string, *offset) == bit);
     // A range without an end includes the zeros that follow the string.
     let beyond = (!bit && last.is_none() && !bits.is_empty()).then_some(bits.end);
     Ok(found.or(beyond).map_or(Reply::Integer(-1), Reply::from))
@@ -168,13 +160,13 @@ fn bitop(db: &mut Db, args: &mut Args<'_>) -> Result {
     // Each source is read once, however often it is named, so the work is bounded by the size of the data.
     let (destination, mut is_odd, mut size_bytes) = (args.bytes()?, BTreeMap::<_, bool>::new(), 0);
     for key in args.rest() {
-        size_bytes = size_bytes.max(db.read_string(key)?.map_or(0, <[u8]>::len));
+        size_bytes = size_bytes.max(db.read_string(key)?.map_or(0, StoredString::len));
         *is_odd.entry(key).or_default() ^= true;
     }
     let mut result = vec![if matches!(operator, Operator::And | Operator::Not) { u8::MAX } else { 0 }; size_bytes];
     for (key, is_odd) in is_odd {
-        let source = db.string(key)?.unwrap_or_default();
-        let pairs = result.iter_mut().zip(source);
+        let source = db.string(key)?.unwrap_or_default().read_all();
+        let pairs = result.iter_mut().zip(source.iter());
         match operator {
             Operator::And => {
                 pairs.for_each(|(byte, other)| *byte &= other);
@@ -197,8 +189,10 @@ fn bitop(db: &mut Db, args: &mut Args<'_>) -> Result {
 
 // --- BITFIELD ----------------------------------------------------------------------------------------------------
 
-/// An integer within a string.
+/// An integer within a string. Its methods take the string from the field's first byte on.
 struct Field {
+    first_byte: usize,
+    /// Counted from that byte.
     bits: Range<usize>,
     is_signed: bool,
 }
@@ -230,7 +224,11 @@ impl Field {
         };
         let text = args.bytes()?;
         let start = text.strip_prefix(b"#").map_or_else(|| offset(text, 1), |index| offset(index, width))?;
-        Ok(Self { bits: start..start + width, is_signed })
+        Ok(Self { first_byte: start / 8, bits: start % 8..start % 8 + width, is_signed })
+    }
+
+    const fn bytes(&self) -> Range<usize> {
+        self.first_byte..self.first_byte + self.bits.end.div_ceil(8)
     }
 
     fn values(&self) -> RangeInclusive<i128> {
@@ -285,21 +283,51 @@ fn take_operations(args: &mut Args<'_>) -> Result<Vec<(Field, Operation, Overflo
     Ok(operations)
 }
 
+/// Copies the parts of a string in which these fields lie, in order, as if it had grown to `len`.
+fn copy_parts<'a>(
+    string: StoredString<'_>,
+    len: usize,
+    fields: impl Iterator<Item = &'a Field>,
+) -> Vec<Patch<Vec<u8>>> {
+    /// Fields that are this close share a part, so that a chunk is not rewritten for each of them.
+    const MAX_GAP_BYTES: usize = 1_024;
+    let mut ranges: Vec<_> = fields.map(Field::bytes).filter(|bytes| bytes.start < len).collect();
+    ranges.sort_unstable_by_key(|bytes| bytes.start);
+    ranges.dedup_by(|next, kept| {
+        let is_close = next.start <= kept.end + MAX_GAP_BYTES;
+        if is_close {
+            kept.end = kept.end.max(next.end);
+        }
+        is_close
+    });
+    let copy = |Range { start, end }| Patch { start, bytes: string.read_padded(start..len.min(end)) };
+    ranges.into_iter().map(copy).collect()
+}
+
+/// The copied bytes from `start` on; `None` beyond the end of the string.
+fn part_from(parts: &mut [Patch<Vec<u8>>], start: usize) -> Option<&mut [u8]> {
+    let index = parts.partition_point(|part| part.start <= start).checked_sub(1)?;
+    let part = parts.get_mut(index)?;
+    part.bytes.get_mut(start - part.start..)
+}
+
 fn bitfield(db: &mut Db, args: &mut Args<'_>, may_write: bool) -> Result {
     let (key, operations) = (args.bytes()?, take_operations(args)?);
     let writes = operations.iter().filter(|(_, operation, _)| *operation != Operation::Get);
-    let Some(end) = writes.map(|(field, ..)| field.bits.end).max() else {
+    let Some(end) = writes.map(|(field, ..)| field.bytes().end).max() else {
         let string = db.read_string(key)?.unwrap_or_default();
-        return Ok(Reply::array(operations.iter().map(|(field, ..)| field.get(string))));
+        return Ok(Reply::array(operations.iter().map(|(field, ..)| field.get(&string.read(field.bytes())))));
     };
     if !may_write {
         return Err(Error::fixed("ERR BITFIELD_RO only supports the GET subcommand"));
     }
     let old = db.string(key)?.unwrap_or_default();
-    let mut string = extended(old, end)?;
-    let (has_grown, mut has_changed) = (string.len() > old.len(), false);
+    let mut parts = copy_parts(old, end.max(old.len()), operations.iter().map(|(field, ..)| field));
+    let has_grown = end > old.len();
+    let mut has_changed = false;
     let reply = Reply::array(operations.into_iter().map(|(field, operation, overflow)| {
-        let old = field.get(&string);
+        let bytes = part_from(&mut parts, field.first_byte).unwrap_or_default();
+        let old = field.get(bytes);
         let wanted = match operation {
             Operation::Get => return Some(old),
             Operation::Set(value) if field.is_signed => value.into(),
@@ -307,15 +335,16 @@ fn bitfield(db: &mut Db, args: &mut Args<'_>, may_write: bool) -> Result {
             Operation::Set(value) => value.cast_unsigned().into(),
             Operation::Increment(amount) => i128::from(old) + i128::from(amount),
         };
-        let new = field.set(&mut string, wanted, overflow)?;
+        let new = field.set(bytes, wanted, overflow)?;
         has_changed |= has_grown || new != old;
         Some(if matches!(operation, Operation::Set(_)) { old } else { new })
     }));
     if has_changed {
-        store(db, key, &string)?;
+        db.patch_string(key, &parts)?;
+        db.notify(Class::String, "setbit", key);
     } else if has_grown {
         // All writes have failed. The string has grown all the same, but Redis does not count that as a change.
-        db.unwatched(|db| db.change_string(key, &string))?;
+        db.unwatched(|db| db.patch_string(key, &parts))?;
     }
     Ok(reply)
 }

@@ -104,7 +104,7 @@ fn runs(first: &[u8], second: &[u8]) -> Vec<Run> {
 fn take_string(db: &mut Db, args: &mut Args<'_>) -> Result<Vec<u8>> {
     match db.string(args.bytes()?) {
         Err(error) if error == WRONG_TYPE => Err(Error::fixed("ERR The specified keys must contain string values")),
-        result => Ok(result?.unwrap_or_default().to_vec()),
+        result => Ok(result?.unwrap_or_default().read_all().into_owned()),
     }
 }
 

@@ -63,12 +63,13 @@ impl Lookups {
                 let key = Bytes::from([before, element, after].concat());
                 self.spent_bytes += key.len() + field.map_or(0, <[u8]>::len);
                 let found = match field {
-                    Some(field) => db.reading(|db| db.collection(&key, Kind::Hash)).map(|hash| db.get(&hash, field)),
-                    None => db.read_string(&key),
+                    Some(field) => {
+                        let hash = db.reading(|db| db.collection(&key, Kind::Hash));
+                        hash.map(|hash| db.get(&hash, field).map(<[u8]>::to_vec))
+                    }
+                    None => db.read_string(&key).map(|found| found.map(|string| string.read_all().into_owned())),
                 };
-                found
-                    .or_else(|error| if error == WRONG_TYPE { Ok(None) } else { Err(error) })?
-                    .map(Bytes::copy_from_slice)
+                found.or_else(|error| if error == WRONG_TYPE { Ok(None) } else { Err(error) })?.map(Bytes::from)
             }
         };
         self.spent_bytes += size_of::<Reply>() + value.as_ref().map_or(0, Bytes::len);

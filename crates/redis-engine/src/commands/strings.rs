@@ -6,9 +6,8 @@ use redis_resp::Reply;
 use super::expiry::{Time, expire_at, invalid_time, persist};
 use crate::args::{Args, integer};
 use crate::command::{ALL, FIRST, GROW, Keys, READ, WRITE, data};
-use crate::db::{Class, Db};
-use crate::error::{Error, NOT_A_FLOAT, OVERFLOW, Result, STRING_TOO_LONG, SYNTAX, WRONG_TYPE, bounded};
-use crate::limits::MAX_VALUE_BYTES;
+use crate::db::{Class, Db, Patch, StoredString};
+use crate::error::{Error, NOT_A_FLOAT, OVERFLOW, Result, SYNTAX, WRONG_TYPE, bounded};
 use crate::long_double::LongDouble;
 use crate::server::Command;
 
@@ -24,7 +23,7 @@ pub(super) const COMMANDS: &[Command] = &[
     data("getset", 3, GROW, FIRST, getset),
     data("getdel", 2, WRITE, FIRST, getdel),
     data("getex", -2, WRITE, FIRST, getex),
-    data("strlen", 2, READ, FIRST, |db, args| Ok(db.string(args.bytes()?)?.map_or(0, <[u8]>::len).into())),
+    data("strlen", 2, READ, FIRST, |db, args| Ok(db.string(args.bytes()?)?.map_or(0, StoredString::len).into())),
     data("append", 3, GROW, FIRST, append),
     data("getrange", 4, READ, FIRST, getrange),
     data("substr", 4, READ, FIRST, getrange),
@@ -162,10 +161,10 @@ fn getex(db: &mut Db, args: &mut Args<'_>) -> Result {
 
 fn append(db: &mut Db, args: &mut Args<'_>) -> Result {
     let (key, more) = (args.bytes()?, args.bytes()?);
-    let value = [db.string(key)?.unwrap_or_default(), more].concat();
-    db.change_string(key, &value)?;
+    let old_len = db.string(key)?.unwrap_or_default().len();
+    db.patch_string(key, &[Patch { start: old_len, bytes: more }])?;
     db.notify(Class::String, "append", key);
-    Ok(value.len().into())
+    Ok((old_len + more.len()).into())
 }
 
 /// Unlike the ranges of lists, one that ends before the string still has the first byte.
@@ -173,25 +172,20 @@ fn getrange(db: &mut Db, args: &mut Args<'_>) -> Result {
     let (key, first, last) = (args.bytes()?, args.integer()?, args.integer()?);
     let value = db.string(key)?.filter(|_| !(last < first && first < 0)).unwrap_or_default();
     let absolute = |index: i64| if index < 0 { (index + value.len() as i64).max(0) } else { index } as usize;
-    Ok(value.get(absolute(first)..(absolute(last) + 1).min(value.len())).unwrap_or_default().into())
+    let part = value.read(absolute(first)..absolute(last) + 1);
+    Ok(Reply::Bulk(part.into_owned().into()))
 }
 
 fn setrange(db: &mut Db, args: &mut Args<'_>) -> Result {
     let (key, offset, part) = (args.bytes()?, args.integer()?, args.bytes()?);
     let start = usize::try_from(offset).map_err(|_| Error::fixed("ERR offset is out of range"))?;
-    let (old, end) = (db.string(key)?.unwrap_or_default(), start + part.len());
+    let old_len = db.string(key)?.unwrap_or_default().len();
     if part.is_empty() {
-        return Ok(old.len().into());
+        return Ok(old_len.into());
     }
-    if end > MAX_VALUE_BYTES {
-        return Err(STRING_TOO_LONG);
-    }
-    let mut value = old.to_vec();
-    value.resize(old.len().max(end), 0);
-    value.splice(start..end, part.iter().copied());
-    db.change_string(key, &value)?;
+    db.patch_string(key, &[Patch { start, bytes: part }])?;
     db.notify(Class::String, "setrange", key);
-    Ok(value.len().into())
+    Ok(old_len.max(start + part.len()).into())
 }
 
 fn decrby(db: &mut Db, args: &mut Args<'_>) -> Result {
@@ -200,7 +194,8 @@ fn decrby(db: &mut Db, args: &mut Args<'_>) -> Result {
 
 fn incrbyfloat(db: &mut Db, args: &mut Args<'_>) -> Result {
     let key = args.bytes()?;
-    let old = db.string(key)?.map_or(Some(LongDouble::ZERO), LongDouble::parse).ok_or(NOT_A_FLOAT)?;
+    let old = db.string(key)?.map_or(Some(LongDouble::ZERO), |old| LongDouble::parse(&old.read_all()));
+    let old = old.ok_or(NOT_A_FLOAT)?;
     let sum = old.sum_as_text(LongDouble::parse(args.bytes()?).ok_or(NOT_A_FLOAT)?)?;
     db.change_string(key, sum.as_bytes())?;
     db.notify(Class::String, "incrbyfloat", key);
@@ -208,7 +203,8 @@ fn incrbyfloat(db: &mut Db, args: &mut Args<'_>) -> Result {
 }
 
 fn increment(db: &mut Db, key: &Bytes, amount: i64) -> Result {
-    let sum = db.string(key)?.map_or(Ok(0), integer)?.checked_add(amount).ok_or(OVERFLOW)?;
+    let old = db.string(key)?.map_or(Ok(0), |old| integer(&old.read_all()))?;
+    let sum = old.checked_add(amount).ok_or(OVERFLOW)?;
     db.change_string(key, sum.to_string().as_bytes())?;
     db.notify(Class::String, "incrby", key);
     Ok(sum.into())

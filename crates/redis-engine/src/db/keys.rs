@@ -8,8 +8,7 @@ use super::core::{Db, Mark};
 use super::effects::{Effect, Key};
 use super::events::Class;
 use super::layout::{Head, Kind, Number, Region, deadline_key};
-use crate::error::{KEY_DENIED, Result, STRING_TOO_LONG, WRONG_TYPE};
-use crate::limits::MAX_VALUE_BYTES;
+use crate::error::{KEY_DENIED, Result, WRONG_TYPE};
 
 impl Db {
     /// Finds a key. One that has expired is deleted here, so that no later leader with an earlier clock finds it again.
@@ -65,52 +64,13 @@ impl Db {
         }
     }
 
-    /// Finds a string for a writing command that also returns it or uses it as a source.
-    pub(crate) fn read_string(&mut self, key: &Bytes) -> Result<Option<&[u8]>> {
-        let head = self.reading(|db| db.head_of_kind(key, Kind::String))?;
-        Ok(head.and_then(|_| self.stored(key)).map(|(_, string)| string))
-    }
-
-    pub(crate) fn string(&mut self, key: &Bytes) -> Result<Option<&[u8]>> {
-        Ok(self.head_of_kind(key, Kind::String)?.and_then(|_| self.stored(key)).map(|(_, string)| string))
-    }
-
-    /// Stores a string in place of whatever the key has, with this deadline.
-    pub(crate) fn set_string(&mut self, key: &Bytes, string: &[u8], deadline_ms: Option<i64>) -> Result<()> {
-        let old = self.head(key)?;
-        self.replace_with_string(key, old, string, deadline_ms)
-    }
-
-    /// Stores a string in place of whatever the key has, and keeps its deadline.
-    pub(crate) fn change_string(&mut self, key: &Bytes, string: &[u8]) -> Result<()> {
-        let old = self.head(key)?;
-        self.replace_with_string(key, old, string, old.and_then(|old| old.deadline_ms))
-    }
-
-    fn replace_with_string(
-        &mut self,
-        key: &Bytes,
-        old: Option<Head>,
-        string: &[u8],
-        deadline_ms: Option<i64>,
-    ) -> Result<()> {
-        if string.len() > MAX_VALUE_BYTES {
-            return Err(STRING_TOO_LONG);
-        }
-        if let Some(number) = old.and_then(|old| old.number) {
-            self.draft.delete_ranks(self.elements(number));
-        }
-        self.store(key, old, Head { kind: Kind::String, deadline_ms, number: None }, string);
-        Ok(())
-    }
-
     /// Changes the deadline of a key that has this head.
     pub(crate) fn set_deadline(&mut self, key: &Bytes, head: Head, deadline_ms: Option<i64>) {
-        let string = self.stored_string(key);
-        self.store(key, Some(head), Head { deadline_ms, ..head }, &string);
+        let string = self.content_of_head(key);
+        self.store_again(key, Some(head), Head { deadline_ms, ..head }, &string);
     }
 
-    fn stored_string(&self, key: &[u8]) -> Vec<u8> {
+    fn content_of_head(&self, key: &[u8]) -> Vec<u8> {
         self.stored(key).map(|(_, string)| string.to_vec()).unwrap_or_default()
     }
 
@@ -169,16 +129,16 @@ impl Db {
     /// Gives the key that has this head another name, in place of whatever that has.
     pub(crate) fn rename(&mut self, from: &Bytes, head: Head, to: &Bytes) -> Result<()> {
         self.delete_key(to)?;
-        let string = self.stored_string(from);
+        let string = self.content_of_head(from);
         self.remove_head(from, head);
         self.touch(from);
-        self.store(to, None, head, &string);
+        self.store_again(to, None, head, &string);
         Ok(())
     }
 
     /// Copies the key that has this head to a database, in place of whatever `to` has there.
     pub(crate) fn copy(&mut self, from: &Bytes, head: Head, database: u8, to: &Bytes) -> Result<()> {
-        let (tree, string) = (self.tree().clone(), self.stored_string(from));
+        let (tree, string) = (self.tree().clone(), self.content_of_head(from));
         let source = head.number.map(|number| (number.key(self.database, &[]).len(), self.elements(number)));
         self.in_database(database, |db| {
             db.delete_key(to)?;
@@ -193,7 +153,7 @@ impl Db {
             if let Some((original, copy)) = head.number.zip(number) {
                 db.copy_times(original, copy);
             }
-            db.store(to, None, Head { number, ..head }, &string);
+            db.store_again(to, None, Head { number, ..head }, &string);
             Ok(())
         })
     }

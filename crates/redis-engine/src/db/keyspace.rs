@@ -5,10 +5,14 @@ use std::ops::Range;
 use bytes::Bytes;
 
 use super::core::{Collection, Db};
+use super::cursors::{Position, Setbacks};
 use super::effects::Effect;
 use super::layout::{DATABASES, Head, Region, split_deadline_key};
 use crate::environment::Right;
 use crate::error::{KEY_DENIED, Result};
+
+/// Deleting so many elements takes at most about as long as the expiry of a small key.
+const ELEMENTS_PER_EXPIRY: usize = 128;
 
 impl Db {
     /// The number of keys, with those that have expired and are not deleted yet.
@@ -68,7 +72,7 @@ impl Db {
     }
 
     /// Takes a step of a scan through the keys that have these ranks, or through the elements of a collection that have them.
-    /// Returns the ranks of the next `count`, and the cursor for the step after that, which is 0 at the end.
+    /// Returns the ranks of the next `count` or more, and the cursor for the step after that, which is 0 at the end.
     pub(crate) fn scan(
         &mut self,
         collection: Option<&Collection>,
@@ -76,17 +80,29 @@ impl Db {
         cursor: u64,
         count: usize,
     ) -> (Range<usize>, u64) {
-        let position = self.cursors.position(cursor);
-        let start = collection.map_or_else(|| self.key_rank(position), |collection| self.rank(collection, position));
+        let position = self.cursors.resume(cursor);
+        let from = position.as_ref().map_or(&[][..], |position| &position.from);
+        let start = collection.map_or_else(|| self.key_rank(from), |collection| self.rank(collection, from));
         let start = start.clamp(ranks.start, ranks.end);
-        let end = start.saturating_add(count).min(ranks.end);
-        let next = match collection {
-            _ if end == ranks.end => return (start..end, 0),
-            Some(collection) => self.pairs(collection, end..end + 1).next(),
-            None => self.stored_keys(end..end + 1).next(),
+
+        let is_forgotten = cursor != 0 && position.is_none();
+        let is_outpaced = position.is_some_and(|position| ranks.end - start > position.max_left);
+        let mut setbacks = Setbacks::of(cursor);
+        if is_forgotten || is_outpaced {
+            setbacks.add_one();
+        }
+        let end = start.saturating_add(setbacks.step_len(count)).min(ranks.end);
+        if end == ranks.end {
+            return (start..end, 0);
+        }
+
+        let from = match collection {
+            Some(collection) => separator(self.pairs(collection, end - 1..end + 1)),
+            None => separator(self.stored_keys(end - 1..end + 1)),
         };
-        let (position, random) = (next.map(|(key, _)| key.to_vec()).unwrap_or_default(), self.random(usize::MAX));
-        (start..end, self.cursors.add(position, random as u64))
+        let max_left = (ranks.end - end) + (end - start) / 2;
+        let random = self.random(usize::MAX) as u64;
+        (start..end, self.cursors.add(Position { from, max_left }, setbacks, random))
     }
 
     /// Deletes all keys of the selected database.
@@ -136,7 +152,7 @@ impl Db {
         self.earliest_deadline_ms
     }
 
-    /// Deletes up to `limit` keys that have expired, from all databases.
+    /// Deletes up to `limit` keys that have expired, from all databases. A large key counts as several.
     pub(crate) fn expire_due(&mut self, mut limit: usize) {
         if self.earliest_deadline_ms.is_some_and(|earliest_ms| earliest_ms < self.now_ms) {
             let left = (0..DATABASES).filter_map(|database| self.in_database(database, |db| db.expire_own(&mut limit)));
@@ -153,8 +169,17 @@ impl Db {
                 return Some(deadline_ms);
             }
             let (name, (head, _)) = (Bytes::copy_from_slice(name), self.stored(name)?);
+            let elements = head.number.map_or(0, |number| self.elements(number).len());
             self.expire(&name, head);
-            *limit -= 1;
+            *limit = limit.saturating_sub(1 + elements / ELEMENTS_PER_EXPIRY);
         }
     }
+}
+
+/// The shortest start of the second key that is above the first. Names can have megabytes, and the table of cursors is small.
+fn separator<'a>(mut pairs: impl Iterator<Item = (&'a [u8], &'a [u8])>) -> Vec<u8> {
+    let (passed, _) = pairs.next().unwrap_or_default();
+    let (next, _) = pairs.next().unwrap_or_default();
+    let common_bytes = passed.iter().zip(next).take_while(|(left, right)| left == right).count();
+    next.get(..=common_bytes).unwrap_or(next).to_vec()
 }

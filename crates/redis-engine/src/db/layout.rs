@@ -13,6 +13,9 @@ pub(crate) const SETTINGS: u8 = 2;
 /// The first byte of the first region of database 0.
 const FIRST_REGION: u8 = 0x40;
 
+/// The size of each chunk of a long string but the last. With its key, a chunk fits into 8 KiB, which is a size class of allocators.
+pub(super) const CHUNK_BYTES: usize = 8_176;
+
 /// A part of a database.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Region {
@@ -99,6 +102,11 @@ impl Number {
         key.extend_from_slice(element);
         key
     }
+
+    /// The key of a chunk of the string that has this number.
+    pub(super) fn chunk_key(self, database: u8, index: usize) -> Vec<u8> {
+        self.key(database, &(index as u32).to_be_bytes())
+    }
 }
 
 /// What is stored under the name of a key, without a string's bytes.
@@ -107,11 +115,13 @@ pub(crate) struct Head {
     pub(crate) kind: Kind,
     /// The last millisecond in which the key exists, since 1970.
     pub(crate) deadline_ms: Option<i64>,
-    /// `None` for a string.
+    /// `None` for a string that is not in chunks.
     pub(super) number: Option<Number>,
 }
 
 const HAS_DEADLINE: u8 = 0x80;
+/// Stored in place of the [`Kind`] of a string that is in chunks.
+const CHUNKED_STRING: u8 = 6;
 
 impl Head {
     /// The deadline and the type come last, so that changing the former leaves the start of a long string as it is.
@@ -122,19 +132,24 @@ impl Head {
             None => bytes.extend_from_slice(string),
         }
         bytes.extend(self.deadline_ms.into_iter().flat_map(i64::to_be_bytes));
-        bytes.push(self.kind as u8 | if self.deadline_ms.is_some() { HAS_DEADLINE } else { 0 });
+        let is_chunked = self.kind == Kind::String && self.number.is_some();
+        let layout = if is_chunked { CHUNKED_STRING } else { self.kind as u8 };
+        bytes.push(layout | if self.deadline_ms.is_some() { HAS_DEADLINE } else { 0 });
         bytes
     }
 
     /// Returns the head, and the bytes of a string.
     pub(super) fn decode(bytes: &[u8]) -> Option<(Self, &[u8])> {
         let (tag, mut content) = bytes.split_last()?;
-        let (kind, mut deadline_ms) = (*Kind::ALL.get(usize::from(tag & !HAS_DEADLINE))?, None);
+        let layout = tag & !HAS_DEADLINE;
+        let kind = if layout == CHUNKED_STRING { Kind::String } else { *Kind::ALL.get(usize::from(layout))? };
+        let mut deadline_ms = None;
         if tag & HAS_DEADLINE != 0 {
             let (before, deadline) = content.split_last_chunk()?;
-            (content, deadline_ms) = (before, Some(i64::from_be_bytes(*deadline)));
+            content = before;
+            deadline_ms = Some(i64::from_be_bytes(*deadline));
         }
-        let number = if kind == Kind::String { None } else { Some(Number::decode(content)?) };
+        let number = if layout == Kind::String as u8 { None } else { Some(Number::decode(content)?) };
         Some((Self { kind, deadline_ms, number }, content))
     }
 

@@ -20,6 +20,23 @@ fn strings_and_deadlines() {
 }
 
 #[test]
+fn long_strings() {
+    let mut bench = Bench::default();
+    bench.run("SETRANGE a 16384 x; PEXPIREAT a 2199023255553");
+    check(
+        &bench,
+        &[
+            "00 =",
+            "40 61 = 0101 0000020000000001 86",
+            &format!("41 0101 00000000 = {}", "00".repeat(8_176)),
+            &format!("41 0101 00000001 = {}", "00".repeat(8_176)),
+            &format!("41 0101 00000002 = {} 78", "00".repeat(32)),
+            "42 0000020000000001 61 =",
+        ],
+    );
+}
+
+#[test]
 fn the_heads_of_collections() {
     let mut bench = Bench::default();
     bench.run("RPUSH a x; HSET b x y; SADD c x; ZADD d 1 x; XADD e 1 x y; PEXPIREAT e 2199023255553");

@@ -4,6 +4,7 @@
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test that fails may panic")]
 
 mod commits;
+mod costs;
 mod flow;
 mod formats;
 mod full;
