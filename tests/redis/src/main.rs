@@ -5,6 +5,7 @@
 //! | `game` | one seed: requests, pauses and reconnections, and at the end all data; start here |
 //! | `commands.txt`, `grammar`, `values` | the forms of requests, and their arguments |
 //! | `lua_programs` | generated scripts, with their grammar and their prelude |
+//! | `sizes`, `sizes.txt`, `long_strings` | large collections and strings |
 //! | `twins`, `promises` | how replies are compared, and where Redis leaves them open |
 //! | `side`, `ours`, `theirs`, `clock.c` | the two servers, with one clock |
 //! | `frame` | the bytes on the wire |
@@ -12,10 +13,12 @@
 mod frame;
 mod game;
 mod grammar;
+mod long_strings;
 mod lua_programs;
 mod ours;
 mod promises;
 mod side;
+mod sizes;
 #[cfg(test)]
 mod tests;
 mod theirs;
@@ -48,10 +51,28 @@ struct Arguments {
     /// Sends generated Lua programs instead of commands
     #[arg(long)]
     lua: bool,
+    /// Compares collections of so many elements instead, and strings of ten times as many bytes
+    #[arg(long, conflicts_with_all = ["seeds", "from", "seed", "lua"], value_parser = clap::value_parser!(u32).range(1_000..=1_000_000))]
+    elements: Option<u32>,
+}
+
+/// Compares large values in both versions of the protocol.
+fn compare_sizes(theirs: &mut Theirs, elements: usize) -> Result<()> {
+    let mut ours = Ours::default();
+    for protocol in [2, 3] {
+        sizes::play(&mut Twins::new(&mut ours, theirs)?, elements, protocol)?;
+        long_strings::play(&mut Twins::new(&mut ours, theirs)?, 10 * elements, protocol)?;
+    }
+    Ok(())
 }
 
 fn main() -> Result<ExitCode> {
-    let Arguments { seeds, from, seed: only, lua } = Arguments::parse();
+    let Arguments { seeds, from, seed: only, lua, elements } = Arguments::parse();
+    if let Some(elements) = elements {
+        compare_sizes(&mut Theirs::start()?, elements as usize)?;
+        println!("{elements} elements: no reply differs");
+        return Ok(ExitCode::SUCCESS);
+    }
     let play = if lua { lua_programs::play } else { game::play };
     let seeds = only.map_or(from..from + seeds, |seed| seed..seed + 1);
     let (mut ours, mut theirs, mut tally, mut failures) = (Ours::default(), Theirs::start()?, Tally::new(), 0);

@@ -38,7 +38,9 @@ impl Side for Ours {
             Event::SetTime(now_ms) => bench.set_time(Duration::from_millis(*now_ms)),
         }
         let receive = |id: &mut ClientId| {
-            let mut received = bench.send(*id, b"");
+            // The executor holds back further replies until a client has read those before them.
+            let reads = std::iter::repeat_with(|| bench.send(*id, b""));
+            let mut received = reads.take_while(|bytes| !bytes.is_empty()).collect::<Vec<_>>().concat();
             if bench.closed.contains(id) {
                 received.extend(CLOSED);
                 *id = bench.connect();

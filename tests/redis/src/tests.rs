@@ -16,6 +16,8 @@ use crate::twins::Twins;
 use crate::values::Random;
 
 const SEEDS: u64 = 120;
+/// Enough for batches of several entries, and for collections that span several inner nodes of the tree.
+const ELEMENTS: usize = 5_000;
 
 /// The commands that describe the server or its connections, so that no two servers answer alike.
 const ABOUT_THE_SERVER: [&str; 9] =
@@ -48,6 +50,12 @@ fn random_requests_get_the_replies_of_redis_and_use_every_command() {
     // There is never a script to kill, and no debugger. `SESSIONS` turns the latter off.
     unused.retain(|name| !tally.contains_key(name) && name != "script|kill" && name != "script|debug");
     assert!(unused.is_empty(), "these have never succeeded; add them to commands.txt: {unused:?}");
+}
+
+#[test]
+fn large_collections_and_long_strings_get_the_replies_of_redis() {
+    let Some(mut theirs) = redis() else { return };
+    crate::compare_sizes(&mut theirs, ELEMENTS).unwrap();
 }
 
 #[test]

@@ -23,6 +23,8 @@ pub(crate) const PROGRAM: &str = "redis-server";
 const PATIENCE: Duration = Duration::from_secs(60);
 /// Redis writes 64 KiB to a connection in one turn of its loop, so after this much there may be more.
 const LARGE_BYTES: usize = 16 << 10;
+/// Redis reads so much from a connection in one turn of its loop.
+const READ_BYTES: usize = 16 << 10;
 
 const SETTINGS: [(&str, &str); 9] = [
     ("--port", "0"),
@@ -97,6 +99,17 @@ impl Theirs {
         }
     }
 
+    /// Gives Redis time to read each piece of a long request, so that [`Self::settle`] holds for the last.
+    fn send(&mut self, index: usize, bytes: &[u8]) -> Result<()> {
+        for (number, piece) in bytes.chunks(READ_BYTES).enumerate() {
+            if number > 0 {
+                self.settle()?;
+            }
+            self.connections.get(index).context("no such connection")?.write_all(piece)?;
+        }
+        Ok(())
+    }
+
     /// Redis reads all connections in one turn of its loop, and then writes to all. So what was sent before has run when the
     /// first command is answered, and its replies are written when the second is.
     fn settle(&mut self) -> Result<()> {
@@ -122,9 +135,7 @@ impl Side for Theirs {
 
     fn handle(&mut self, event: &Event) -> Result<Vec<Vec<u8>>> {
         match event {
-            Event::Send(index, bytes) => {
-                self.connections.get(*index).context("no such connection")?.write_all(bytes)?
-            }
+            Event::Send(index, bytes) => self.send(*index, bytes)?,
             Event::Reconnect(index) => {
                 *self.connections.get_mut(*index).context("no such connection")? = connect(self.folder.path())?;
             }

@@ -2,7 +2,8 @@
 
 use anyhow::{Context, Result, ensure};
 
-use crate::frame::{Frame, Word, encode, list, show};
+use crate::frame::{Frame, Word, encode, keyword, list, show};
+use crate::promises::normalize;
 use crate::side::{Event, Side};
 
 /// What each connection has received.
@@ -44,6 +45,27 @@ impl<'a> Twins<'a> {
         Ok([ours, theirs])
     }
 
+    /// Compares the replies to a pipeline on the first connection, and returns how many are errors. They may have millions of
+    /// elements, so it keeps no transcript and reports only the first difference. A `SPOP` must take its whole set.
+    pub(crate) fn compare_large(&mut self, pipeline: &[Vec<Word>]) -> Result<usize> {
+        let requests: Vec<_> = pipeline.iter().map(|request| encode(request)).collect();
+        let event = Event::Send(0, requests.concat());
+        let [ours, theirs] = self.sides.each_mut().map(|side| receive(*side, &event));
+        let [mut ours, mut theirs] = [ours?, theirs?].map(|received| received.into_iter().flatten());
+        let mut errors = 0;
+        for request in pipeline {
+            let mut ours = ours.next().with_context(|| format!("raftd does not answer {:.200}", show(request)))?;
+            let mut theirs = theirs.next().with_context(|| format!("Redis does not answer {:.200}", show(request)))?;
+            for reply in [&mut ours, &mut theirs] {
+                if keyword(request, 0) == "spop" { reply.items.sort() } else { normalize(request, reply) }
+            }
+            ensure!(ours == theirs, "{:.200}\n  {}", show(request), first_difference(&ours, &theirs));
+            errors += usize::from(ours.is_error(""));
+        }
+        ensure!(ours.chain(theirs).next().is_none(), "a server sends more than the replies");
+        Ok(errors)
+    }
+
     /// Lets each server answer questions of its own, which must change nothing.
     pub(crate) fn ask_each<T>(
         &mut self,
@@ -57,6 +79,14 @@ impl<'a> Twins<'a> {
             })
         });
         Ok([ours?, theirs?])
+    }
+}
+
+fn first_difference(ours: &Frame, theirs: &Frame) -> String {
+    let mut items = ours.items.iter().zip(&theirs.items).enumerate();
+    match items.find(|(_, (ours, theirs))| ours != theirs) {
+        Some((index, (ours, theirs))) => format!("item {index}: {}", first_difference(ours, theirs)),
+        None => format!("raftd {:.200}, Redis {:.200}", ours.to_string(), theirs.to_string()),
     }
 }
 
