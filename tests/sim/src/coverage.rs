@@ -200,6 +200,7 @@ counts! {
     RedisDrained => "deliveries of an executor that was draining",
     RedisUnknown => "Redis commands whose connection ended before their reply",
     RedisScript => "Lua scripts sent",
+    RedisLongString => "answered operations on a Redis string in chunks",
     RedisJob => "jobs that reached a worker or stayed in their list",
     RedisJobReturned => "jobs that were pushed back from their receipt",
     RedisJobAgain => "jobs that were found again, with receipts",

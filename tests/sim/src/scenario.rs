@@ -45,6 +45,8 @@ pub(crate) struct RedisPlan {
     pub(crate) mishap_per_mille: u64,
     /// How many executors learn only seconds later that their server has lost the leadership.
     pub(crate) oblivious_per_mille: u64,
+    /// Whether one of the strings is long enough to be stored in chunks.
+    pub(crate) has_long_string: bool,
 }
 
 /// The conditions of a run.
@@ -247,6 +249,7 @@ impl Scenario {
         settings.leader_priorities = draw_priorities(seed, nodes + joining_nodes);
         let mut of_versions = Random::new(seed, 11);
         settings.supported_levels = draw_levels(&mut of_versions, nodes + joining_nodes);
+        let redis = draw_redis(&mut Random::new(seed, 50), &settings);
         let is_upgraded = settings.supported_levels.iter().any(|level| *level < LATEST_LEVEL);
         let mut of_users = Random::new(seed, 13);
         // A third of all clusters; mostly those that need not wait for an upgrade.
@@ -276,7 +279,7 @@ impl Scenario {
             twin,
             has_users,
             ops_per_mille: Random::new(seed, 15).pick(&[0, 300, 700]),
-            redis: draw_redis(&mut Random::new(seed, 50)),
+            redis,
             clients,
             operations,
             settings,
@@ -381,13 +384,15 @@ fn draw_leases(random: &mut Random, nodes: usize, election_timeout_ms: u64) -> V
 }
 
 /// In a fifth of the runs. Scripts and large batches are rare, because they take long.
-fn draw_redis(random: &mut Random) -> Option<RedisPlan> {
+fn draw_redis(random: &mut Random, settings: &Settings) -> Option<RedisPlan> {
     random.chance(200).then(|| RedisPlan {
         has_receipts: random.chance(700),
         has_scripts: random.chance(150),
         large_batches: random.pick(&[0, 0, 0, 3]),
         mishap_per_mille: random.pick(&[0, 20, 50, 100]),
         oblivious_per_mille: random.pick(&[0, 500, 1_000]),
+        // In smaller pieces, the transfer of a snapshot with that string would take most of a run.
+        has_long_string: settings.snapshot_chunk_bytes >= 8 << 10 && random.chance(700),
     })
 }
 

@@ -1,7 +1,7 @@
 //! The commands of Redis clients, and what the checkers learn from their replies.
 //!
 //! The strings of slot 0 are stored under two keys, which a transaction sets and `MGET` reads. So a reader would notice a
-//! transaction that has taken effect in part.
+//! transaction that has taken effect in part. In some runs, the number of one other string is a field of a long bitmap.
 
 use redis_resp::{Reply, encode_request, parse_integer};
 
@@ -14,6 +14,12 @@ use crate::world::World;
 /// So many writes are more than one entry takes.
 const LARGE_WRITES: usize = 2_100;
 const INCREMENT_SCRIPT: &str = "local n = (redis.call('GET', KEYS[1]) or 0) + 1 redis.call('SET', KEYS[1], n) return n";
+/// Only this string is ever long, so that the state stays small.
+const LONG_STRING: usize = 1;
+/// The offset of its number, whose lowest byte is the first of the third chunk. So a write changes two chunks.
+const FIELD_BIT: &str = "130760";
+/// Each write also sets this bit, which makes the string too long to be stored whole.
+const LAST_BIT: &str = "131072";
 
 /// What a client does.
 #[derive(Clone, Copy, Debug)]
@@ -35,6 +41,8 @@ pub(super) enum Call {
     Status,
     /// It completes an operation on a string.
     String(Ticket, Action),
+    /// The same for the long string.
+    LongString(Ticket),
     Push(i64),
     Pop,
     List,
@@ -59,6 +67,29 @@ impl Pipeline<'_> {
     fn add(&mut self, words: &[&str], call: Call) {
         encode_request(words, self.bytes);
         self.calls.push(call);
+    }
+
+    fn add_for_long_string(&mut self, ticket: Ticket, action: Action) {
+        let call = Call::LongString(ticket);
+        match action {
+            Action::Get => self.add(&["BITFIELD_RO", "long", "GET", "i64", FIELD_BIT], call),
+            Action::Swap(value) => self.add_field_write("long", "SET", value, call),
+            Action::Increment => self.add_field_write("long", "INCRBY", 1, call),
+            // A new string takes the name, which deletes the chunks of the old one as a range.
+            Action::Set(value) => {
+                self.add(&["MULTI"], Call::Status);
+                self.add_field_write("new", "SET", value, Call::Status);
+                self.add(&["RENAME", "new", "long"], Call::Status);
+                self.add(&["EXEC"], call);
+            }
+        }
+    }
+
+    fn add_field_write(&mut self, key: &str, operation: &str, number: i64, call: Call) {
+        self.add(
+            &["BITFIELD", key, operation, "i64", FIELD_BIT, &number.to_string(), "SET", "u1", LAST_BIT, "1"],
+            call,
+        );
     }
 }
 
@@ -102,6 +133,10 @@ impl Redis {
 
     fn add_operation(&mut self, world: &mut World, pipeline: &mut Pipeline<'_>, slot: usize, action: Action) {
         let ticket = world.checkers.redis_strings.called(slot, pipeline.client, action);
+        let is_long = self.plan.has_long_string && ticket.string == LONG_STRING && slot != 0;
+        if is_long {
+            return pipeline.add_for_long_string(ticket, action);
+        }
         let (key, twin) = (&*format!("s{}", ticket.string), &*format!("t{}", ticket.string));
         let call = Call::String(ticket, action);
         match action {
@@ -153,6 +188,12 @@ impl Redis {
                     world.require(Err(Violation::new("A Redis transaction is all or nothing", what)));
                 }
                 world.checkers.redis_strings.returned(ticket, outcome_of(reply)?);
+            }
+            (Call::LongString(ticket), Reply::Array(_)) => {
+                world.coverage.count(Count::RedisLongString);
+                // A field of a key that does not exist reads as zero, which no client writes.
+                let outcome = outcome_of(reply)?.filter(|number| *number != 0);
+                world.checkers.redis_strings.returned(ticket, outcome);
             }
             (Call::Push(job), Reply::Integer(1..)) => world.checkers.redis_jobs.acknowledged(job),
             (Call::Pop, Reply::Array(popped)) => self.find_job(world, popped.get(1)?)?,
