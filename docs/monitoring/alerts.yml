@@ -100,6 +100,13 @@ groups:
         annotations:
           summary: "The state of {{ $labels.instance }} diverged from the majority. Test its memory."
 
+      - alert: RaftdClocksDiffer
+        expr: abs(raftd_network_peer_clock_offset_seconds) > 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clocks of {{ $labels.instance }} and node {{ $labels.To }} differ by more than a second. Run NTP."
+
       # The excluded limits are reached in normal operation: their oldest contents make room, or their users wait.
       - alert: RaftdLimitAlmostReached
         expr: raftd_limit_used{limit!~"history_bytes|recorded_events|voters|learners|backups|unapplied_keys|requests_in_flight|unsent_event_.*"} / raftd_limit > 0.8

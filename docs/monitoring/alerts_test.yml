@@ -219,3 +219,14 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd}
             exp_annotations: {summary: "No node of raftd has sent a backup for 26 hours. Check the backup job."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'raftd_network_peer_clock_offset_seconds{job="raftd",instance="a",To="2"}', values: '-3600x30'}
+      - {series: 'raftd_network_peer_clock_offset_seconds{job="raftd",instance="a",To="3"}', values: '0.9x30'}
+    alert_rule_test:
+      - alertname: RaftdClocksDiffer
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, instance: a, To: "2"}
+            exp_annotations: {summary: "The clocks of a and node 2 differ by more than a second. Run NTP."}

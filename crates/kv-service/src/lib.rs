@@ -28,6 +28,7 @@
 //! | `members`, `backup` | the answers about members, and the pieces of a backup |
 //! | `recording` | who sees how much of the protocol's events |
 //! | `maintenance` | when the leader proposes compactions, expiries and the quota |
+//! | `shared_quota` | how much of a shared quota the data of Redis clients leaves to the store |
 //! | `latencies`, `clients`, `slow_log`, `waits` | what is measured: of all requests, of each connection, and of a slow request |
 //! | `request`, `context`, `response`, `errors` | what all of them work with: a request in progress, the node, and the answers |
 //!
@@ -57,6 +58,7 @@ mod response;
 mod sender_network;
 mod service;
 mod settings;
+mod shared_quota;
 mod slow_log;
 mod users;
 mod waits;

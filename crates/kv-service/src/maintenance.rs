@@ -10,8 +10,10 @@ use raft_core::{ClusterTime, Instant, Raft};
 use raft_node::Answer;
 
 use crate::context::Node;
+use crate::machine::KvMachine;
 use crate::request::Waiting;
 use crate::settings::DEFAULT_HISTORY_AGE;
+use crate::shared_quota;
 
 /// How often the store is checked. A lease expires late by at most this, and the time to commit that.
 const INTERVAL: Duration = Duration::from_millis(50);
@@ -24,13 +26,15 @@ const COMPACTION_BYTES: u64 = 128 << 10;
 /// Enough at a time to keep up with any load.
 const MAX_COMPACTIONS: u64 = 64;
 
-/// One round of commands at a time: a due one, and as many compactions as the history is too long for.
+/// One round of commands at a time: the quota, another due one, and as many compactions as the history is too long for.
 #[derive(Debug)]
 pub(crate) struct Maintenance {
     /// How old the history may get; `None` for no limit.
     pub(crate) history_age: Option<Duration>,
     /// For a cluster whose quota is [`DEFAULT_QUOTA_BYTES`].
     pub(crate) former_policy: Option<Policy>,
+    /// Whether the data of Redis clients counts against the configured quota.
+    pub(crate) is_quota_shared: bool,
     pending_commands: usize,
     next_check: Instant,
     is_leader: bool,
@@ -41,6 +45,7 @@ impl Default for Maintenance {
         Self {
             history_age: Some(DEFAULT_HISTORY_AGE),
             former_policy: None,
+            is_quota_shared: false,
             pending_commands: 0,
             next_check: Instant::default(),
             is_leader: false,
@@ -51,7 +56,23 @@ impl Default for Maintenance {
 impl Maintenance {
     /// The policy for `store`, of a node that is `configured` with this one.
     pub(crate) fn policy(&self, configured: &Policy, store: &KvStore) -> Policy {
-        self.former_policy.filter(|_| store.quota_bytes() == Some(DEFAULT_QUOTA_BYTES)).unwrap_or(*configured)
+        self.kept_policy(store).unwrap_or(*configured)
+    }
+
+    fn kept_policy(&self, store: &KvStore) -> Option<Policy> {
+        self.former_policy.filter(|_| store.quota_bytes() == Some(DEFAULT_QUOTA_BYTES))
+    }
+
+    /// The command that gives the store the quota that it should have, if it has another.
+    fn due_quota(&self, configured: &Policy, machine: &KvMachine) -> Option<ClusterCommand> {
+        let store = machine.store();
+        let mut quota_bytes = self.policy(configured, store).quota_bytes;
+        if self.is_quota_shared && self.kept_policy(store).is_none() {
+            let redis_bytes = machine.redis().tree().size_bytes();
+            quota_bytes =
+                quota_bytes.map(|shared| shared_quota::left_for_store(shared, redis_bytes, store.quota_bytes()));
+        }
+        (quota_bytes != store.quota_bytes()).then_some(ClusterCommand::SetQuota { quota_bytes })
     }
 
     /// Proposes what is due. Returns whether it did.
@@ -66,14 +87,19 @@ impl Maintenance {
             node.replica.compare_states_soon();
         }
         let store = node.machine().store();
-        let policy = &self.policy(policy, store);
+        // A shared quota may move in every round, so it is proposed beside the rest. Otherwise leases would not expire meanwhile.
+        let quota = self.due_quota(policy, node.machine());
+        let policy = &Policy { quota_bytes: store.quota_bytes(), ..self.policy(policy, store) };
         let age_ns = self.history_age.and_then(|age| u64::try_from(age.as_nanos()).ok()).unwrap_or(u64::MAX);
-        let Some(first) = store.due_maintenance_within(Stamp(time.0), policy, age_ns) else { return false };
+        let first = store.due_maintenance_within(Stamp(time.0), policy, age_ns);
+        if quota.is_none() && first.is_none() {
+            return false;
+        }
         let excess_bytes = store.history_bytes().saturating_sub(policy.history_bytes);
         let compactions = (excess_bytes / COMPACTION_BYTES).min(MAX_COMPACTIONS);
         let compaction = store.compaction_within(Stamp(time.0), policy, age_ns).filter(|_| compactions > 0);
         let more = compaction.iter().flat_map(|compaction| (0..compactions).map(move |_| compaction));
-        let commands: Vec<_> = std::iter::once(&first).chain(more).map(ClusterCommand::encode).collect();
+        let commands: Vec<_> = quota.iter().chain(&first).chain(more).map(ClusterCommand::encode).collect();
         commands.into_iter().for_each(|command| self.propose(now, command, node));
         true
     }

@@ -111,6 +111,14 @@ impl ClientService {
         self
     }
 
+    /// Counts the data of Redis clients against the quota of [`ServiceLimits::policy`].
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn with_shared_quota(mut self) -> Self {
+        self.maintenance.is_quota_shared = true;
+        self
+    }
+
     /// Sets how this node is listed in the roster.
     #[doc(hidden)]
     #[must_use]

@@ -13,7 +13,7 @@
 //! | `etcd` | one more source: the translation of etcd's command line |
 //! | `rules`, `warning` | what is invalid, or suspicious, about several settings together |
 //! | `valid`, `network` | the result, a [`Config`] |
-//! | `budget` | how much memory the process may use, and the limits that follow |
+//! | `system_memory`, `budget` | how much memory the process may use, and the limits that follow |
 //! | `print`, `error` | the output of `--check-config`, and the errors |
 //! | `compat` | the released enum [`Setting`], as a view of the table |
 
@@ -36,6 +36,7 @@ mod row;
 mod rules;
 mod source;
 mod syntax;
+mod system_memory;
 mod table;
 #[cfg(test)]
 mod tests;

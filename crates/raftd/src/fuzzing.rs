@@ -11,11 +11,18 @@ use tokio::io::AsyncReadExt;
 use tokio_util::sync::CancellationToken;
 
 use crate::http::{self, Routes};
-use crate::metrics::Monitor;
+use crate::metrics::{Clocks, MemoryWatch, Monitor};
 use crate::net::{HttpConnection, Protocol, Tls, read_proxy_header};
 
 static ROUTES: LazyLock<Arc<Routes>> = LazyLock::new(|| {
-    let monitor = Monitor::start(Path::new(""), None, Arc::default(), Tls::default(), http::limits);
+    let monitor = Monitor::start(
+        Path::new(""),
+        MemoryWatch::default(),
+        Clocks::default(),
+        Arc::default(),
+        Tls::default(),
+        http::limits,
+    );
     Arc::new(Routes::without_node(monitor.expect("a test can start a thread")))
 });
 

@@ -8,12 +8,14 @@
 //! | `sampler` | when the event loop is asked, and whether it is live |
 //! | `node`, `system` | what is read from the node, and from the operating system |
 //! | `memory` | whether the process is within its budget |
+//! | `clocks` | whether the members' wall clocks agree |
 //! | `readiness` | whether the node is ready |
 //! | `catalog`, `families` | the names of the metrics, and their text |
 //! | `etcd` | the metrics under etcd's names |
 //! | `top` | what `raftctl top` receives |
 
 mod catalog;
+mod clocks;
 mod etcd;
 mod families;
 mod memory;
@@ -31,16 +33,16 @@ use std::sync::{Arc, OnceLock};
 use bytes::Bytes;
 use raft_node::metrics::Limit;
 
+pub(crate) use self::clocks::{Clocks, with_time};
 use self::etcd::EtcdCalls;
 pub(crate) use self::families::Format;
-use self::memory::MemoryWatch;
+pub(crate) use self::memory::MemoryWatch;
 use self::node::{NodeHandle, NodeSample};
 pub(crate) use self::readiness::{Check, Effect, Failure};
 pub(crate) use self::redis::Executed;
 use self::sampler::{Missing, Sampler};
 use self::system::System;
 pub(crate) use self::system::resident_bytes;
-use crate::config::Budget;
 use crate::net::{ConnectionCounts, Tls};
 
 /// The version of this program.
@@ -52,6 +54,7 @@ pub(crate) struct Monitor {
     node: OnceLock<NodeHandle>,
     system: System,
     memory: MemoryWatch,
+    clocks: Clocks,
     connections: Arc<ConnectionCounts>,
     tls: Tls,
     /// Present if etcd's metrics are served.
@@ -76,10 +79,11 @@ impl From<Result<NodeSample, Missing>> for Sample {
 }
 
 impl Monitor {
-    /// Starts sampling, in a task of the current runtime.
+    /// Starts sampling and comparing clocks, in tasks of the current runtime.
     pub(crate) fn start(
         data_dir: &Path,
-        budget: Option<Budget>,
+        memory: MemoryWatch,
+        clocks: Clocks,
         connections: Arc<ConnectionCounts>,
         tls: Tls,
         limits: impl Fn() -> Vec<Limit> + Send + Sync + 'static,
@@ -88,7 +92,8 @@ impl Monitor {
             sampler: Sampler::new(Sample::from(Err(Missing::Recovering))),
             node: OnceLock::new(),
             system: System::start(data_dir)?,
-            memory: MemoryWatch::new(budget),
+            memory,
+            clocks,
             connections,
             tls,
             etcd_calls: OnceLock::new(),
@@ -99,6 +104,11 @@ impl Monitor {
         tokio::spawn(async move {
             let is_waiting_for_disk = || this.node.get().is_some_and(NodeHandle::is_waiting_for_disk);
             this.sampler.run(|| this.sample_node(), is_waiting_for_disk).await;
+        });
+        let this = Arc::clone(&monitor);
+        tokio::spawn(async move {
+            let members = || this.sampler.latest().node.as_ref().map(clocks::comparable_members).unwrap_or_default();
+            this.clocks.run(members).await;
         });
         Ok(monitor)
     }
@@ -134,10 +144,12 @@ impl Monitor {
         let families = || {
             let (node, executed) = (sample.node.as_ref().ok(), self.redis.get().map(|executed| executed()));
             let mut limits = (self.limits)();
+            limits.extend(node.and_then(|node| self.memory.shared_quota(node)));
             limits.extend(redis::quota(node, executed));
             let mut all =
                 catalog::all(sample.node.as_ref(), self.is_live(), &self.system, &self.connections, &self.tls, &limits);
             redis::add_to(&mut all, node, &self.connections, executed);
+            self.clocks.add_to(&mut all);
             self.etcd_calls.get().inspect(|calls| calls.add_to(&mut all, node));
             all
         };
@@ -167,7 +179,7 @@ impl Monitor {
     async fn sample_node(&self) -> Result<NodeSample, Missing> {
         let node = self.node.get().ok_or(Missing::Recovering)?;
         let mut sample = NodeSample::take(node).await.ok_or(Missing::Stopped)?;
-        self.memory.complete(&mut sample.memory, sample.quota_bytes);
+        self.memory.complete(&mut sample);
         let (statistics, memory) = (top::statistics(&sample, &self.system), sample.memory);
         let inform = node.with_service(move |service, _| {
             service.set_statistics(statistics);

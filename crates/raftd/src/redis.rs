@@ -4,10 +4,12 @@
 //! |---|---|
 //! | `node` | the node as the gateway sees it |
 //! | `follow` | what the event loop publishes for the gateway: the leader, the members and the users |
+//! | `quota` | how much data the clients may store |
 //! | `users` | rights and logins |
 
 mod follow;
 mod node;
+mod quota;
 mod users;
 
 use std::sync::Arc;
@@ -19,6 +21,7 @@ use redis_gateway::{Caller, Gateway, Route};
 
 use self::follow::{Follower, Published};
 use self::node::RedisNode;
+use self::quota::{Quota, UNLIMITED};
 use crate::config::{Budget, Config};
 use crate::exit::RunError;
 use crate::metrics::{Executed, Monitor};
@@ -40,9 +43,10 @@ impl Redis {
         router: &mut ProtocolRouter,
         service: ClientService,
     ) -> Result<(Self, ClientService), RunError> {
-        let (published, settings) = (Arc::<Published>::default(), settings(config));
-        let quota_bytes = Some(settings.quota_bytes).filter(|quota_bytes| *quota_bytes < UNLIMITED);
-        let node = RedisNode::new(config, tls, local_clients.clone(), Arc::clone(&published));
+        let quota = Quota::of(config);
+        let settings = settings(config, quota);
+        let published = Arc::<Published>::default();
+        let node = RedisNode::new(config, tls, local_clients.clone(), Arc::clone(&published), quota);
         let gateway = Gateway::start(node, settings)
             .map(Arc::new)
             .map_err(|error| RunError::failed_at("cannot start the thread for Redis clients", error))?;
@@ -54,8 +58,10 @@ impl Redis {
             Box::pin(serve(for_router.upgrade(), Arc::clone(&seen), awaits_root, connection))
         });
         router.serve_redis = Some(serve);
+        let for_quota = Arc::clone(&published);
         monitor.redis.get_or_init(|| {
             Box::new(move || {
+                let quota_bytes = Some(quota.bytes_beside(for_quota.store_bytes())).filter(|bytes| *bytes < UNLIMITED);
                 let Statistics { blocked_clients, commands, errors, expired_keys, returned_elements, .. } =
                     for_metrics.upgrade().map(|gateway| gateway.statistics()).unwrap_or_default();
                 Executed { quota_bytes, blocked_clients, commands, errors, expired_keys, returned_elements }
@@ -76,16 +82,10 @@ impl Redis {
     }
 }
 
-/// The highest quota that a reply can state.
-const UNLIMITED: u64 = i64::MAX as u64;
-
-fn settings(config: &Config) -> Settings {
+fn settings(config: &Config, quota: Quota) -> Settings {
     let (given, budget, default) = (config.settings(), Budget::of(config), Settings::default());
-    let share = budget.and_then(|budget| budget.policy().quota_bytes).unwrap_or(default.quota_bytes);
     Settings {
-        quota_bytes: given
-            .redis_quota
-            .map_or(share, |quota_bytes| if quota_bytes == 0 { UNLIMITED } else { quota_bytes }),
+        quota_bytes: quota.bytes_beside(0),
         buffer_bytes: budget.map_or(default.buffer_bytes, |budget| budget.buffer_bytes(8, default.buffer_bytes)),
         has_receipts: given.redis_receipts.unwrap_or(default.has_receipts),
         master_name: given.redis_master_name.clone().unwrap_or(default.master_name),

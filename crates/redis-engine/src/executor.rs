@@ -95,6 +95,12 @@ impl Executor {
         self.server.cluster = cluster;
     }
 
+    /// Replaces [`Settings::quota_bytes`], for a node that shares the quota with other data.
+    #[doc(hidden)]
+    pub const fn set_quota_bytes(&mut self, quota_bytes: u64) {
+        self.server.settings.quota_bytes = quota_bytes;
+    }
+
     /// Handles a new connection.
     pub fn handle_connected(&mut self, id: ClientId, peer: Peer) {
         self.server.begin_own_work();

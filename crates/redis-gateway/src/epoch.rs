@@ -82,6 +82,9 @@ impl<N: Node> Epoch<N> {
                 () = yield_now(), if due <= Instant::now() => {}
                 () = &mut timer => {}
             }
+            if let Some(quota_bytes) = self.node.quota_bytes() {
+                self.executor.set_quota_bytes(quota_bytes);
+            }
             while let Some(Ok(answer)) = self.answers.try_join_next() {
                 self.handle_answer(answer);
             }

@@ -28,6 +28,12 @@ pub trait Node: Send + 'static {
     /// Connects to the member `id` at its address for peers, as a peer.
     fn dial(&self, id: u64, address: &str) -> impl Future<Output = io::Result<Stream>>;
 
+    /// The current quota of the data, if it replaces that of the settings. It is read before each round of commands.
+    #[doc(hidden)]
+    fn quota_bytes(&self) -> Option<u64> {
+        None
+    }
+
     /// The user of a client that has not logged in.
     fn user(&self, caller: &Caller) -> Arc<dyn User>;
 

@@ -2,6 +2,7 @@
 
 mod backups;
 mod big_and_slow;
+mod clocks;
 mod configuration_file;
 mod embedded_server;
 mod etcd_flags;

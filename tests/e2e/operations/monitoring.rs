@@ -61,7 +61,7 @@ fn quantities(text: &str) -> Vec<f64> {
 #[test]
 fn every_limit_of_the_manual_is_a_metric_with_the_same_bound() {
     const DEPEND_ON_OPEN_FILES: [&str; 4] = ["open_files", "clients", "handshakes", "http_connections"];
-    const DEPEND_ON_MEMORY: [&str; 3] = ["memory_bytes", "quota_bytes", "redis_quota_bytes"];
+    const DEPEND_ON_MEMORY: [&str; 4] = ["memory_bytes", "quota_bytes", "redis_quota_bytes", "shared_quota_bytes"];
     // With less, buffers are smaller than the manual's table says.
     let cluster = Cluster::start_with(1, &["--memory", "8GiB"]);
     // The leader proposes its quota.

@@ -2,6 +2,7 @@
 
 mod access;
 mod failover;
+mod quota;
 mod serving;
 mod storage;
 

@@ -26,7 +26,7 @@ use super::response::{Content, holding, json, response, text};
 use super::view::{self, Call, Viewer};
 use super::{data_page, kv};
 use crate::config::{Config, Protocols};
-use crate::metrics::{Check, Effect, Format, Monitor, VERSION};
+use crate::metrics::{Check, Effect, Format, Monitor, VERSION, with_time};
 use crate::net::{LocalClients, Restriction};
 
 const INDEX: &str = "\
@@ -342,7 +342,7 @@ impl Routes {
                 let format = accepted_format(request);
                 response(StatusCode::OK, format.content_type(), self.monitor.scrape(format).await)
             }
-            Route::Livez(single) => probes::livez(self.monitor.is_live(), single, &query),
+            Route::Livez(single) => with_time(probes::livez(self.monitor.is_live(), single, &query)),
             Route::Readyz(single) => {
                 probes::readyz(self.readiness(state).await, self.monitor.is_learner(), single, &query)
             }

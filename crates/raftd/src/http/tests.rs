@@ -13,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::connection::{AGE_LIMIT, DRAIN_LIMIT, FIRST_REQUEST_LIMIT, IDLE_LIMIT};
 use super::*;
-use crate::metrics::Monitor;
+use crate::metrics::{Clocks, MemoryWatch, Monitor};
 use crate::net::{HttpConnection, Restriction, Tls};
 
 /// The preface, empty settings, and `GET /` on stream 1.
@@ -27,7 +27,15 @@ struct Connection {
 }
 
 async fn send(request: &[u8], probes_only: Option<Restriction>) -> Connection {
-    let monitor = Monitor::start(Path::new("no-such-folder"), None, Arc::default(), Tls::default(), limits).unwrap();
+    let monitor = Monitor::start(
+        Path::new("no-such-folder"),
+        MemoryWatch::default(),
+        Clocks::default(),
+        Arc::default(),
+        Tls::default(),
+        limits,
+    )
+    .unwrap();
     let ((mut stream, theirs), stopping) = (tokio::io::duplex(request.len().max(256)), CancellationToken::new());
     stream.write_all(request).await.unwrap();
     let connection = HttpConnection {

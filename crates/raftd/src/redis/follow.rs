@@ -1,5 +1,6 @@
 //! What the event loop publishes for the gateway's thread. The gateway never waits for the loop to learn it.
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, PoisonError, RwLock, RwLockReadGuard, Weak};
 use std::time::Duration;
 
@@ -22,9 +23,16 @@ pub(super) struct Published {
     pub(super) node: OnceLock<(Handle<KvMachine, ClientService>, String)>,
     pub(super) view: watch::Sender<View>,
     auth: RwLock<Auth>,
+    /// Not in the view, because each write to the key-value store would then wake the gateway.
+    store_bytes: AtomicU64,
 }
 
 impl Published {
+    /// The size of the key-value store, as its quota counts it.
+    pub(super) fn store_bytes(&self) -> u64 {
+        self.store_bytes.load(Ordering::Relaxed)
+    }
+
     pub(super) fn auth(&self) -> RwLockReadGuard<'_, Auth> {
         self.auth.read().unwrap_or_else(PoisonError::into_inner)
     }
@@ -70,7 +78,9 @@ impl Observer for Follower {
         if replica.is_restoring() {
             return;
         }
+        let Some(published) = self.published.upgrade() else { return };
         let machine = replica.machine();
+        published.store_bytes.store(machine.store().live_bytes(), Ordering::Relaxed);
         let facts = Facts {
             leader: replica.leader().zip(replica.raft().map(Raft::term).map(|term| term.0)),
             has_level: machine.feature_level() >= redis_state::FEATURE_LEVEL,
@@ -81,7 +91,6 @@ impl Observer for Follower {
         if facts == self.facts && now < self.next_refresh {
             return;
         }
-        let Some(published) = self.published.upgrade() else { return };
         let Some((_, shared_address)) = published.node.get() else { return };
         // Sentinel must not send clients to a port that refuses them.
         let is_shared = self.shares_port.unwrap_or(machine.store().auth().is_enabled());

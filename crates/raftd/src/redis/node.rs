@@ -15,6 +15,7 @@ use redis_state::{Draft, Progress};
 use tokio::sync::watch;
 
 use super::follow::Published;
+use super::quota::Quota;
 use super::users::Users;
 use crate::config::{Config, TlsMode};
 use crate::net::{LocalClients, Tls};
@@ -24,6 +25,7 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 
 pub(super) struct RedisNode {
     published: Arc<Published>,
+    quota: Quota,
     users: Users,
     /// Present if peers are dialled with TLS.
     encryption: Option<raft_tls::Context>,
@@ -32,10 +34,17 @@ pub(super) struct RedisNode {
 }
 
 impl RedisNode {
-    pub(super) fn new(config: &Config, tls: &Tls, local_clients: LocalClients, published: Arc<Published>) -> Self {
+    pub(super) fn new(
+        config: &Config,
+        tls: &Tls,
+        local_clients: LocalClients,
+        published: Arc<Published>,
+        quota: Quota,
+    ) -> Self {
         Self {
             users: Users::new(local_clients, Arc::clone(&published)),
             published,
+            quota,
             encryption: tls.peers.clone().filter(|_| config.network().peer_tls >= TlsMode::Dial),
             dial: config.dial().iter().map(|(id, address)| (id.as_u64(), address.to_string())).collect(),
         }
@@ -67,6 +76,10 @@ impl Node for RedisNode {
         let dialer = Dialer::new(self.dial.get(&id).map_or(address, String::as_str));
         let encryption = self.encryption.as_ref().map(|context| context as &dyn Encryption);
         dialer.stream(encryption, TIMEOUT).await.map_err(io::Error::other)
+    }
+
+    fn quota_bytes(&self) -> Option<u64> {
+        Some(self.quota.bytes_beside(self.published.store_bytes()))
     }
 
     fn user(&self, caller: &Caller) -> Arc<dyn User> {

@@ -57,7 +57,10 @@ pub(super) fn service(config: &Config, budget: Option<Budget>) -> ClientService 
     let history_age = Some(settings.history_age).filter(|age| !age.is_zero());
     let (peer_urls, client_urls) = (settings.etcd_peer_urls.clone(), settings.etcd_client_urls.clone());
     let profile = settings.etcd_name.clone().map(|name| Profile { name, peer_urls, client_urls });
-    let service = ClientService::new(service_limits(config, policy)).with_former_policy(former_policy);
+    let mut service = ClientService::new(service_limits(config, policy)).with_former_policy(former_policy);
+    if budget.is_some() && settings.quota_bytes.is_none() {
+        service = service.with_shared_quota();
+    }
     let slow = Some(settings.slow_request_threshold).filter(|threshold| !threshold.is_zero());
     service.with_history_age(history_age).with_profile(profile).with_slow_log(slow)
 }

@@ -15,7 +15,7 @@ use crate::config::{Budget, Config};
 use crate::exit::RunError;
 use crate::http::{self, Routes};
 use crate::logging;
-use crate::metrics::Monitor;
+use crate::metrics::{Clocks, MemoryWatch, Monitor};
 use crate::net::{Arrivals, ConnectionCounts, HttpThreads, LocalClients, ProtocolRouter, RootSocket, ServeHttp, Tls};
 use crate::redis::Redis;
 
@@ -58,7 +58,9 @@ impl<'a> Startup<'a> {
         let (counts, limited) = (Arc::new(ConnectionCounts::default()), local_clients.clone());
         let limits =
             move || http::limits().into_iter().chain(limited.limits()).chain([http::kv_limit(&limited)]).collect();
-        let monitor = Monitor::start(config.data_dir(), budget, Arc::clone(&counts), tls.clone(), limits)
+        let memory = MemoryWatch::new(config, budget);
+        let clocks = Clocks::new(config, &tls);
+        let monitor = Monitor::start(config.data_dir(), memory, clocks, Arc::clone(&counts), tls.clone(), limits)
             .map_err(|error| RunError::failed_at("cannot start the thread that measures disk space", error))?;
 
         let routes = Arc::new(Routes::new(config, Arc::clone(&monitor), local_clients.clone(), tls.clients.clone()));

@@ -11,17 +11,13 @@ use redis_engine::{ClientId, Close, Delivery};
 use tokio::io::{AsyncReadExt, ReadHalf, WriteHalf};
 use tokio::sync::watch;
 use tokio::time::timeout;
-use tracing::warn;
 
 use super::frames::{self, Down, MAX_PAYLOAD_BYTES, RELAY_MAGIC, Reader, Up, invalid};
-use crate::clock::since_1970;
 use crate::node::{Route, View};
 use crate::upstream::{Event, Mailbox, Switch, Upstream};
 
 /// A follower that is silent for so long has stalled. Its clients are disconnected, so that they are handed no more jobs.
 const MAX_SILENCE: Duration = Duration::from_secs(10);
-/// Beyond this difference of two nodes' clocks, a failover visibly moves the deadlines of keys.
-const MAX_SKEW: Duration = Duration::from_secs(1);
 
 /// The connections of one link, by the follower's numbers and by ours.
 #[derive(Default)]
@@ -32,23 +28,14 @@ struct Relayed {
 
 /// Serves a link until it or the epoch ends.
 pub(crate) async fn serve(mut stream: Stream, switch: &Switch, view: watch::Receiver<View>) -> io::Result<()> {
-    let from = stream.socket().peer_address();
     stream.read_exact(&mut [0; RELAY_MAGIC.len()]).await?;
     let (reader, mut writer) = tokio::io::split(stream);
     let mut reader = Reader::new(reader);
-    let (Up::Hello { cluster_id, unix_ms }, _) = timeout(MAX_SILENCE, reader.next()).await?? else {
+    let (Up::Hello { cluster_id, .. }, _) = timeout(MAX_SILENCE, reader.next()).await?? else {
         return Err(invalid("the first frame is no greeting"));
     };
     if cluster_id != view.borrow().cluster_id {
         return Err(invalid("it belongs to another cluster"));
-    }
-    let skew = since_1970().abs_diff(Duration::from_millis(unix_ms));
-    if skew > MAX_SKEW {
-        warn!(
-            ?from,
-            ?skew,
-            "a follower's clock differs from this node's, so a failover will move the deadlines of Redis keys; run NTP"
-        );
     }
     // A node that does not lead would only relay further.
     let leads = || matches!(view.borrow().route, Route::Own { .. });
