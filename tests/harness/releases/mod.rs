@@ -8,6 +8,7 @@
 
 pub mod api;
 mod commands;
+mod redis_commands;
 mod scenarios;
 mod session;
 mod transcript;

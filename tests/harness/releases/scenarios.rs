@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use serde_json::Value;
 
 use super::commands::commands;
+use super::redis_commands::{CHANGE, LOAD_SCRIPT, READ, WRITE};
 use super::session::{Session, copy};
 use super::transcript::{Output, Transcript};
 use super::{ANSWERS, entries, folder};
@@ -21,7 +22,7 @@ const TRIES: u32 = 2_000;
 /// Creates a situation in an empty folder, and returns the commands to record, one a line.
 type Scenario = fn(&mut Session) -> String;
 
-const SCENARIOS: [(&str, Scenario); 11] = [
+const SCENARIOS: [(&str, Scenario); 13] = [
     ("log", log),
     ("snapshot", snapshot),
     ("backup", backup),
@@ -32,6 +33,8 @@ const SCENARIOS: [(&str, Scenario); 11] = [
     ("users", users),
     ("users-snapshot", users_in_a_snapshot),
     ("http", http),
+    ("redis", redis),
+    ("redis-snapshot", redis_in_a_snapshot),
     ("commands", commands),
 ];
 
@@ -472,4 +475,34 @@ fn http(session: &mut Session) -> String {
         stop
         "#
     .to_owned()
+}
+
+// --- the situations since 0.1.2, which serves Redis clients ----------------------------------------------------------
+
+/// Writes the data, and returns the commands that read it, change it and read it again.
+fn begin_with_redis(session: &mut Session, flags: &str) -> String {
+    let member = session.cluster().member(1);
+    session.run(&format!("start 1 --cluster {member} {flags}"));
+    session.run(AWAIT_LEVEL);
+    run_all(session, WRITE);
+    let loaded: Value = serde_json::from_str(&session.run(LOAD_SCRIPT).concat()).expect("a reply is printed as JSON");
+    let digest = loaded.get("reply").and_then(Value::as_str).expect("a script has a digest");
+    format!("{READ}{CHANGE}redis EVALSHA {digest} 1 counter 1\n{READ}")
+}
+
+/// The log of a single node with Redis data, which is changed at the highest feature level and then replayed.
+fn redis(session: &mut Session) -> String {
+    let usage = begin_with_redis(session, SMALL);
+    format!("{}start 1\n({AWAIT_LEVEL}) > /dev/null\n{usage}stop\nstart 1\n{READ}stop", files("n1"))
+}
+
+/// The same in a snapshot, which is changed at the first level that has Redis, and in a backup.
+fn redis_in_a_snapshot(session: &mut Session) -> String {
+    let usage = begin_with_redis(session, SNAPSHOTS);
+    fill_until_compacted(session, "raftctl");
+    session.run("raftctl backup monday.raftd");
+    let held = format!("start 1 {SNAPSHOTS} --max-feature-level {}", redis_state::FEATURE_LEVEL);
+    let restore =
+        "rm -r n1; raftd restore --from monday.raftd --data-dir n1 --id 1 --cluster 1=127.0.0.1:7001 > /dev/null";
+    format!("{}{held}\n{usage}stop\n{restore}\nstart 1\n({AWAIT_LEVEL}) > /dev/null\n{usage}stop", files("n1"))
 }

@@ -13,6 +13,7 @@ use kv_store::{ClientId, Command as StoreCommand, Principal, SessionHeader, Stam
 use raft_net::{Frame, FrameKind, Hello, MAGIC, PROTOCOL_VERSIONS, Role, Welcome};
 use rustix::process::Signal;
 
+use super::redis_commands;
 use super::transcript::Output;
 use crate::programs::{Programs, xtask};
 use crate::{Cluster, Started, http};
@@ -53,6 +54,7 @@ settings() { sed -n 's/ = /=/; s/  #.*//p'; }
 /// | `settle` | waits until all nodes have the same state |
 /// | `http PATH [BODY]` | prints the status and the JSON of node 1's response to a GET, or with a body to a POST |
 /// | `metrics` | prints each metric of node 1 with its type |
+/// | `redis COMMAND [; COMMAND ..]` | prints the replies of node 1 to a Redis client |
 /// | `send HEX` | sends these bytes as a client, from the first one of its connection, and prints the body of the response |
 #[derive(Debug)]
 pub struct Session {
@@ -115,6 +117,7 @@ impl Session {
             }
             "http" => Output { status: 0, lines: http_response(&self.cluster.address(1), rest) },
             "metrics" => Output { status: 0, lines: metric_types(&self.cluster.address(1)) },
+            "redis" => Output { status: 0, lines: redis_commands::replies(&self.cluster.address(1), rest) },
             "send" => {
                 let response = response_to(&self.cluster.address(1), &from_hex(rest));
                 let body = postcard::to_allocvec(&response.body).expect("memory can be written");

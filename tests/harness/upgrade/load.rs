@@ -1,6 +1,6 @@
 //! Clients of both releases that write, read, watch and keep leases alive during the upgrade.
 //!
-//! Each is a `raftctl` that runs a script. A writer increments its key, so each answer verifies all earlier writes: one that was lost or
+//! Each native client is a `raftctl` that runs a script. A writer increments its key, so each answer verifies all earlier writes: one that was lost or
 //! applied twice shows at once. A watcher must see each value once.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
+use super::redis_writer::RedisWriter;
 use crate::{Ctl, Script};
 
 /// The rounds that each client must complete between two steps of an upgrade.
@@ -69,6 +70,17 @@ impl Load {
             load.spawn(format!("the {release} writer"), move |progress| write(&ctl, &key, &progress));
         }
         load
+    }
+
+    /// Adds a Redis client of the nodes at these addresses.
+    pub(super) fn add_redis_writer(&mut self, addresses: Vec<String>) {
+        self.spawn("the Redis writer".to_owned(), move |progress| {
+            let mut writer = RedisWriter::new(addresses);
+            while !progress.is_over.load(Ordering::SeqCst) {
+                writer.advance();
+                progress.advance();
+            }
+        });
     }
 
     fn spawn(&mut self, name: String, work: impl FnOnce(Progress) + Send + 'static) {

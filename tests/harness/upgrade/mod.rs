@@ -3,12 +3,14 @@
 //! | module | does |
 //! |---|---|
 //! | `load` | clients that detect lost and repeated writes, stale reads and missing events |
+//! | `redis_writer` | the same for a Redis client, if the earlier release serves any |
 //! | `commands` | every command of `raftctl`, and which parts of the answers must not depend on the release |
 //!
 //! `cargo xtask upgrade` runs it. It panics with what was broken, and the servers' logs.
 
 mod commands;
 mod load;
+mod redis_writer;
 
 use std::collections::BTreeMap;
 
@@ -113,13 +115,16 @@ impl<'a> Trial<'a> {
         cluster.start_all();
         cluster.leader();
         let clients = [("old", cluster.ctl().run_by(&old.raftctl)), ("new", cluster.ctl())];
-        let load = Load::start(&clients);
+        let mut load = Load::start(&clients);
         load.advance();
         let answers = commands::run_all(old, &cluster.address(1), cluster.folder());
         let runs = cluster.ids().into_iter().map(|id| (id, Release::Old)).collect();
         let status = cluster.ctl().run(&["status"]).done();
         // Releases without feature levels support 0.
         let old_level = status.pointer("/feature_level/supported").and_then(Value::as_u64).unwrap_or(0);
+        if old_level >= u64::from(redis_state::FEATURE_LEVEL) {
+            load.add_redis_writer(cluster.endpoints());
+        }
         let trial = Self { cluster, old, runs, load, old_level, answers };
         trial.check("no node upgraded");
         trial
