@@ -7,3 +7,7 @@ mod release_6d72e9b;
 #[rustfmt::skip]
 #[path = "releases/ed48b78/api.rs"]
 mod release_ed48b78;
+
+#[rustfmt::skip]
+#[path = "releases/8fe6092/api.rs"]
+mod release_8fe6092;

@@ -3,16 +3,23 @@
 //! `cargo xtask upgrade --record` adds a release.
 
 use std::path::{Path, PathBuf};
+use std::sync::Mutex;
 
 use raftd_local::cargo::workspace_root;
 use raftd_tests::programs::programs;
 use raftd_tests::releases::{check, folder, situations, untried_flags};
 
+/// Each release adds a dozen situations. All at once would overload a small machine, and recorded timeouts would elapse.
+const CONCURRENT_CHECKS: usize = 8;
+
 #[test]
 fn data_and_commands_of_every_release_keep_working() {
     let programs = programs();
+    let waiting = Mutex::new(situations());
+    let next = || waiting.lock().unwrap().pop();
+    let check_waiting = || std::iter::from_fn(next).for_each(|path| check(programs, &path));
     std::thread::scope(|scope| {
-        let checks: Vec<_> = situations().into_iter().map(|path| scope.spawn(move || check(programs, &path))).collect();
+        let checks: Vec<_> = (0..CONCURRENT_CHECKS).map(|_| scope.spawn(check_waiting)).collect();
         let failed = checks.into_iter().filter_map(|check| check.join().err()).count();
         assert_eq!(failed, 0, "situations with changed answers, see above");
     });

@@ -42,7 +42,7 @@ fn each_store_gets_what_the_other_leaves_and_replicas_agree() {
     assert!((0..23).all(|number| set_redis(&mut redis, number)));
     wait_for_store_quota(&cluster, |bytes| bytes < 3.5e6);
     let stored = (0..4).take_while(|number| set_native(&cluster, *number)).count();
-    assert!((2..=3).contains(&stored), "{stored}");
+    assert_eq!(stored, 3);
     assert!(set_native(&cluster, 0), "an overwrite needs no room");
 
     let metrics = scrape(&leader);

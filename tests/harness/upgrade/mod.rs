@@ -68,7 +68,7 @@ pub fn upgrade(old: &Programs) {
         trial.check_under_both_leaders("two nodes upgraded, after a crash of each");
         trial.restart(second, Release::Old, End::Graceful);
         trial.check("one of them downgraded again");
-        trial.exchange_backups();
+        trial.exchange_backups(Release::Old);
         trial.restart(second, Release::New, End::Graceful);
         trial.admit(Release::Old);
         trial.admit(Release::New);
@@ -78,8 +78,8 @@ pub fn upgrade(old: &Programs) {
         if u64::from(KvMachine::new().feature_levels().supported) > trial.old_level {
             trial.wait_for_level();
             trial.check("the feature level is raised");
-            // Old clients can still make backups, with which a downgrade stays possible.
-            trial.exchange_backups();
+            // Old clients can still make backups, with which a downgrade stays possible unless the data has a new layout.
+            trial.exchange_backups(trial.layout_after_raise());
             trial.reject_old_release();
         }
         trial.finish();
@@ -260,8 +260,14 @@ impl<'a> Trial<'a> {
         println!("  the old release is rejected: it can neither open a directory nor join");
     }
 
-    /// Restores with each release the backup that the other one's client has made.
-    fn exchange_backups(&self) {
+    /// The release whose layout the data has at the raised level. The Redis writer's string is then stored in chunks.
+    fn layout_after_raise(&self) -> Release {
+        let without_chunks = u64::from(redis_state::FEATURE_LEVEL)..u64::from(redis_state::LARGE_VALUES_LEVEL);
+        if without_chunks.contains(&self.old_level) { Release::New } else { Release::Old }
+    }
+
+    /// Restores with each release the backup that the other one's client has made. The old one must refuse a new `layout`.
+    fn exchange_backups(&self, layout: Release) {
         for (client, server) in [(Release::Old, Release::New), (Release::New, Release::Old)] {
             let programs =
                 Programs { raftctl: self.programs(client).raftctl.clone(), raftd: self.programs(server).raftd.clone() };
@@ -274,10 +280,11 @@ impl<'a> Trial<'a> {
                 self.load.advance();
             }
             let restored = run("raftd restore --from monday.raftd --data-dir n7 --id 7 --cluster 7=127.0.0.1:7007");
-            assert_eq!(restored.status, 0, "backed up by {client}, restored by {server}: {restored:?}");
-            assert_eq!(run("rm -r monday.raftd n7").status, 0);
+            let is_readable = server == Release::New || layout == Release::Old;
+            assert_eq!(restored.status == 0, is_readable, "backed up by {client}, restored by {server}: {restored:?}");
+            assert_eq!(run("rm monday.raftd && rm -rf n7").status, 0);
         }
-        println!("  each release restored the backup of the other");
+        println!("  the releases exchanged backups with the layout of {layout}");
     }
 
     fn finish(mut self) {

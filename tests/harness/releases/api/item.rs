@@ -229,7 +229,8 @@ impl<'a> Keep<'a> {
 
     /// Constructs a struct or a variant from all its fields.
     fn construct(self, generics: &Generics, constructor: &str, fields: &[Id]) -> Option<String> {
-        let types = self.types("Self");
+        let this = named(self.path, generics);
+        let types = self.types(&this);
         let (mut parameters, mut literal) = (Vec::new(), Vec::new());
         for field in self.get(fields) {
             let ItemEnum::StructField(type_) = &field.inner else { return None };
@@ -243,7 +244,7 @@ impl<'a> Keep<'a> {
         } else {
             format!("{constructor} {{ {} }}", literal.join(", "))
         };
-        let signature = format!("({}) -> {}", parameters.join(", "), named(self.path, generics));
+        let signature = format!("({}) -> {this}", parameters.join(", "));
         Some(line(&Scope::of(generics, types)?, &signature, &body))
     }
 
@@ -340,7 +341,10 @@ impl<'a> Keep<'a> {
                     let output =
                         function.sig.output.as_ref().map_or(Some("()".to_owned()), |output| types.write(output))?;
                     let generics = types.parameters(&function.generics.params)?.join(", ");
-                    items += &format!("fn {name}<{generics}>({inputs}) -> {output} {{ panic!() }} ");
+                    // The compiler infers an opaque type from the body, and a bare panic is no future.
+                    let is_future = output.starts_with("(impl std::future::Future<");
+                    let body = if is_future { "async { panic!() }" } else { "panic!()" };
+                    items += &format!("fn {name}<{generics}>({inputs}) -> {output} {{ {body} }} ");
                 }
                 ItemEnum::Function(_) => {}
                 other => panic!("{}::{name}: nothing is known about keeping a {:?}", self.path, other.item_kind()),

@@ -37,6 +37,7 @@ const ELSEWHERE: &[(&str, &str)] = &[
     ("tokio::sync::mpsc::bounded::Receiver", "tokio::sync::mpsc::Receiver"),
     ("tokio::sync::mpsc::bounded::Sender", "tokio::sync::mpsc::Sender"),
     ("tokio::sync::oneshot::Sender", "tokio::sync::oneshot::Sender"),
+    ("tokio::sync::watch::Receiver", "tokio::sync::watch::Receiver"),
     ("tokio_util::codec::decoder::Decoder", "tokio_util::codec::Decoder"),
     ("tokio_util::codec::encoder::Encoder", "tokio_util::codec::Encoder"),
     ("tokio_util::codec::framed::Framed", "tokio_util::codec::Framed"),
