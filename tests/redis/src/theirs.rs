@@ -26,12 +26,14 @@ const LARGE_BYTES: usize = 16 << 10;
 /// Redis reads so much from a connection in one turn of its loop.
 const READ_BYTES: usize = 16 << 10;
 
-const SETTINGS: [(&str, &str); 9] = [
+const SETTINGS: [(&str, &str); 10] = [
     ("--port", "0"),
     ("--unixsocket", "socket"),
     ("--save", ""),
     ("--enable-debug-command", "local"),
     ("--locale-collate", "C"),
+    // That thread sleeps until a time of the replaced clock, which has long passed. So it would keep a core busy.
+    ("--jemalloc-bg-thread", "no"),
     // The limit of raftd.
     ("--proto-max-bulk-len", "16mb"),
     // The other encoding of sorted sets keeps the sign of zero.
