@@ -38,6 +38,8 @@ pub use entry::{Entry, Part, Progress};
 pub use level::{FEATURE_LEVEL, LARGE_VALUES_LEVEL};
 pub use snapshot::{Restoring, Snapshot, SnapshotError};
 pub use state::State;
+#[doc(hidden)]
+pub use tree::{Excerpt, Order};
 pub use tree::{Pairs, Tree};
 
 /// The README's example is compiled as a test.

@@ -6,7 +6,7 @@
 //! the next entry of the present epoch. One that is stale, repeated or out of order does nothing, and Raft needs to know none of
 //! this.
 
-use std::sync::{Arc, PoisonError};
+use std::sync::{Arc, PoisonError, Weak};
 
 use bytes::Bytes;
 use xxhash_rust::xxh3::xxh3_128;
@@ -111,6 +111,13 @@ impl State {
     #[doc(hidden)]
     pub fn set_feature_level(&mut self, level: u32) {
         self.level.set(level);
+    }
+
+    /// Returns a copy for a reader that could begin no epoch. It is current for as long as the progress stays the same.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn read_only_draft(&self) -> Draft {
+        Draft::new(self.tree.clone(), self.progress, Weak::new(), self.level.clone())
     }
 
     /// Applies an entry if it is the next one, and returns how far the state has come.

@@ -8,6 +8,7 @@
 
 #![expect(clippy::indexing_slicing, reason = "each index comes from a search in the same node")]
 
+mod excerpt;
 mod node;
 mod packed;
 mod separators;
@@ -17,6 +18,7 @@ use std::fmt;
 use std::ops::Range;
 use std::sync::Arc;
 
+pub use self::excerpt::{Excerpt, Order};
 use self::node::{Node, Put, Removal, Subtree, prefetch_owners};
 use self::packed::{Packed, Run, prefetch};
 pub(crate) use self::sums::Sums;

@@ -15,7 +15,7 @@ use std::sync::Arc;
 use super::sums::Sums;
 
 /// A longer pair lies outside its node, so that a copy of the node shares it.
-const MAX_PACKED_PAIR_BYTES: usize = 768;
+pub(super) const MAX_PACKED_PAIR_BYTES: usize = 768;
 const COUNT_BYTES: usize = 2;
 const OFFSETS_BYTES: usize = 6;
 const CACHE_LINE_BYTES: usize = 64;
@@ -220,6 +220,11 @@ impl Packed {
     pub(super) fn unshared_long_bytes(&self) -> usize {
         let Some(long) = &self.long else { return 0 };
         long.iter().filter(|pair| Arc::strong_count(pair) == 1).map(|pair| pair.bytes.len()).sum()
+    }
+
+    /// Equal for the clones that share the memory.
+    pub(super) fn address(&self) -> usize {
+        self.block.as_ptr().addr()
     }
 
     /// How many clones share the memory.
