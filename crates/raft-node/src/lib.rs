@@ -109,6 +109,8 @@ pub use io::network::{Gate, Incoming, Network, Routed, Router};
 pub use machine::{FeatureLevels, RestoreError, Small, SmallMachine, StateMachine};
 pub use node::Node;
 pub use raft_core::{ChangeRefusal, ClusterTime, LogIndex, MemberRole, NodeId, Term};
+#[doc(hidden)]
+pub use replica::LeadershipHold;
 pub use replica::{
     IMMEDIATELY, LeaderChange, LevelBlocked, LevelBlockedReason, LogRead, LogReadDone, MemberRequest, MemberStatus,
     Replica, Status,

@@ -131,6 +131,13 @@ pub trait StateMachine: Send + Sized + 'static {
         1
     }
 
+    /// Whether `command` completes work that the leader has accepted before. A full disk does not reject it, so its proposer
+    /// must stop accepting work then.
+    #[doc(hidden)]
+    fn completes_accepted_work(_command: &Bytes) -> bool {
+        false
+    }
+
     /// What a recording shows of `command`.
     ///
     /// Default: only that it is a command.

@@ -113,8 +113,9 @@ impl DiskFull {
     }
 
     /// Whether the disk of this leader is full, or those of too many followers to commit a command.
-    fn is_out_of_space(&self, shared: &Shared) -> bool {
-        self.is_full || !has_majority(shared, 1 + self.count_with_space(shared.now, &other_voters(shared)))
+    pub(super) fn is_out_of_space(&self, shared: &Shared) -> bool {
+        let lacks_majority = || !has_majority(shared, 1 + self.count_with_space(shared.now, &other_voters(shared)));
+        self.is_full || (!self.full_peers.is_empty() && lacks_majority())
     }
 
     pub(super) fn is_peer_full(&self, now: Instant, peer: NodeId) -> bool {

@@ -15,6 +15,7 @@ mod consequences;
 mod disk_full;
 mod evicted;
 mod formation;
+mod hold;
 mod leader_changes;
 mod log_repair;
 mod membership;
@@ -43,6 +44,7 @@ use self::evicted::Evicted;
 pub(crate) use self::evicted::UNAPPLIED_TAILS;
 pub use self::evicted::{LogRead, LogReadDone};
 use self::formation::Forming;
+pub use self::hold::LeadershipHold;
 pub use self::leader_changes::LeaderChange;
 use self::leader_changes::LeaderChanges;
 use self::log_repair::LogRepair;
@@ -259,6 +261,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             Some(self.membership.next_introduction()),
             self.shared.formed.is_some().then(|| self.state_check.wakeup(&self.shared)),
             self.disk_full.wakeup(),
+            self.shared.holds.wakeup(),
             self.snapshots.wakeup(),
             self.log_repair.wakeup(&self.shared),
             self.scrubbing.wakeup(),
@@ -279,6 +282,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             self.shared.step(Input::Tick);
             self.settle();
         }
+        self.shared.begin_delayed_transfer();
         self.disk_full.tick(&mut self.shared);
         if self.state_check.tick(&mut self.shared) {
             self.compare_states();
@@ -310,7 +314,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         let has_leader = self.shared.leader().is_some();
         self.shared.clock.advance(now, has_leader);
         let disk_full = &self.disk_full;
-        self.requests.send_batches(&mut self.shared, |shared| {
+        self.requests.send_batches(&mut self.shared, M::completes_accepted_work, |shared| {
             // A quarantined leader's commands are applied on other servers only, so it could never answer them.
             disk_full.refusal(shared).or(shared.is_quarantined.then_some(Failure::NoLeader))
         });

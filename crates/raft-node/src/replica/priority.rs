@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use raft_core::{Input, Instant, LogIndex, Member, MemberRole, NodeId, Raft, Term};
+use raft_core::{Instant, LogIndex, Member, MemberRole, NodeId, Raft, Term};
 
 use super::shared::Shared;
 use crate::event::NodeEvent;
@@ -44,7 +44,7 @@ impl Priorities {
         let priority_of = |id, member: &Member| is_sound(id).then(|| announced(id, member).unwrap_or(DEFAULT_PRIORITY));
         if let Some(to) = self.choose(shared, priority_of) {
             shared.events.push(NodeEvent::PrefersLeader { to });
-            shared.step(Input::Transfer { to: Some(to) });
+            shared.plan_transfer(Some(to));
         }
     }
 
@@ -63,7 +63,7 @@ impl Priorities {
         let best = self.observe(shared, raft, better);
         // With priority 0 it waits only until a former leader that is stopping has fallen silent.
         let steady = protocol.election_timeout_max * if own == 0 { 1 } else { STEADY_TIMEOUTS };
-        let is_free = now >= self.transfer_after && !shared.is_transferring() && !shared.is_stopping;
+        let is_free = now >= self.transfer_after && !shared.wants_transfer() && !shared.is_stopping;
         let (to, _) = best.filter(|(_, since)| is_free && now.since(*since) >= steady)?;
         self.transfer_after = now.after(protocol.election_timeout_max * (STEADY_TIMEOUTS << self.failures));
         self.failures = MAX_DOUBLINGS.min(self.failures + 1);

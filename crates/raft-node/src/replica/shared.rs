@@ -14,6 +14,7 @@ use raft_core::{
 
 use super::ReplicaConfig;
 use super::cluster_clock::ClusterClock;
+use super::hold::{Delayed, Holds};
 use super::pending::RequestId;
 use crate::answer::{Answer, Failure, Leadership};
 use crate::counters::Counters;
@@ -49,6 +50,7 @@ pub(super) struct Shared {
     /// The state is wrong: nothing is applied or read until a snapshot has replaced it.
     pub(super) is_quarantined: bool,
     pub(super) is_stopping: bool,
+    pub(super) holds: Holds,
     /// Whether the driver reads the log back, so that entries may be evicted.
     pub(super) is_log_on_disk: bool,
     pub(super) clock: ClusterClock,
@@ -111,6 +113,7 @@ impl Shared {
             restoring: None,
             is_quarantined: false,
             is_stopping: false,
+            holds: Holds::default(),
             is_log_on_disk: false,
             clock,
             counters: Counters::default(),
@@ -171,6 +174,26 @@ impl Shared {
     /// Whether this leader is transferring its leadership (§3.10).
     pub(super) fn is_transferring(&self) -> bool {
         self.raft().is_some_and(|raft| raft.transfer_target().is_some())
+    }
+
+    /// Whether a transfer is in progress, or waits for a hold.
+    pub(super) fn wants_transfer(&self) -> bool {
+        self.holds.delayed.is_some() || self.is_transferring()
+    }
+
+    /// Begins a transfer that is not urgent, as soon as the leadership is not held.
+    pub(super) fn plan_transfer(&mut self, to: Option<NodeId>) {
+        match self.raft().map(Raft::term).filter(|_| self.holds.is_held()) {
+            Some(term) => self.holds.delayed = Some(Delayed { to, term, since: self.now }),
+            None => self.step(Input::Transfer { to }),
+        }
+    }
+
+    pub(super) fn begin_delayed_transfer(&mut self) {
+        let Some(Delayed { to, term, .. }) = self.holds.take_due(self.now) else { return };
+        if self.raft().map(Raft::term) == Some(term) {
+            self.step(Input::Transfer { to });
+        }
     }
 
     /// Whether commands may be applied to the state machine, and reads served from it.

@@ -5,6 +5,7 @@ use raft_core::{
     Raft, RoleName, Term,
 };
 
+use super::hold::LeadershipHold;
 use super::membership::is_unconfigured;
 use super::shared::Formed;
 use super::{LeaderChange, LevelBlocked, MAX_PENDING_READS, Replica, log_repair};
@@ -109,6 +110,24 @@ impl<M: StateMachine, W> Replica<M, W> {
     /// Whether this server leads and is transferring its leadership.
     pub fn is_transferring(&self) -> bool {
         self.shared.is_transferring()
+    }
+
+    /// Delays requested transfers, and those to a preferred leader, until the result is dropped.
+    #[doc(hidden)]
+    pub fn hold_leadership(&self) -> LeadershipHold {
+        self.shared.holds.add()
+    }
+
+    /// Whether a transfer is in progress, or waits for a hold.
+    #[doc(hidden)]
+    pub fn wants_transfer(&self) -> bool {
+        self.shared.wants_transfer()
+    }
+
+    /// Whether its own disk is full, or those of too many others to commit a command.
+    #[doc(hidden)]
+    pub fn is_out_of_space(&self) -> bool {
+        self.disk_full.is_out_of_space(&self.shared)
     }
 
     /// The last applied entry.

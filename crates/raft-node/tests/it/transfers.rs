@@ -32,6 +32,27 @@ fn start_transfer() -> (Cluster, NodeId, NodeId, Request) {
 // --- requests for a transfer -------------------------------------------------------------------------------------
 
 #[test]
+fn a_transfer_waits_for_a_hold_but_not_for_long() {
+    for is_released in [true, false] {
+        let mut cluster = Cluster::formed(3, 1);
+        let old = cluster.leader();
+        let hold = cluster.replica(old).hold_leadership();
+        let request = cluster.transfer(old, None);
+        cluster.run_for(Duration::from_millis(500));
+        assert!(cluster.replica(old).wants_transfer() && cluster.leader() == old);
+        let write = cluster.propose(old);
+        applied_at(&cluster.wait_for_answer(write));
+        let second = cluster.transfer(old, None);
+        assert_eq!(cluster.wait_for_answer(second), Answer::Failed(Failure::TransferUnderWay));
+
+        let _kept = (!is_released).then_some(hold);
+        cluster.run_for(Duration::from_millis(50));
+        assert_eq!(cluster.answer(request).is_some(), is_released);
+        assert_ne!(leadership(&cluster.wait_for_answer(request)).leader, old);
+    }
+}
+
+#[test]
 fn leadership_is_transferred_to_the_target_from_any_server() {
     let mut cluster = Cluster::formed(3, 1);
     for asked in cluster.ids() {

@@ -110,6 +110,7 @@ impl Commands {
         &mut self,
         shared: &mut Shared,
         forwards: &mut Forwards,
+        is_accepted: fn(&Bytes) -> bool,
         refusal: impl Fn(&Shared) -> Option<Failure>,
     ) {
         loop {
@@ -120,7 +121,15 @@ impl Commands {
             match shared.leader() {
                 Some(leader) if leader == shared.id() => match refusal(shared) {
                     None => self.append(shared, batch),
-                    Some(failure) => batch.into_iter().for_each(|command| self.refuse(shared, &command, failure)),
+                    Some(failure) => {
+                        let passes =
+                            |queued: &QueuedCommand| failure == Failure::NoSpace && is_accepted(&queued.command);
+                        let (accepted, refused): (Vec<_>, Vec<_>) = batch.into_iter().partition(passes);
+                        refused.iter().for_each(|command| self.refuse(shared, command, failure));
+                        if !accepted.is_empty() {
+                            self.append(shared, accepted);
+                        }
+                    }
                 },
                 leader => batch.into_iter().for_each(|command| self.forward(shared, forwards, leader, command)),
             }

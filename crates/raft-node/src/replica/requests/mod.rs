@@ -102,13 +102,19 @@ impl Requests {
     }
 
     /// Makes batches of what has come in. `refusal` returns why this server, as leader, rejects commands, if it does.
-    pub(super) fn send_batches(&mut self, shared: &mut Shared, refusal: impl Fn(&Shared) -> Option<Failure>) {
+    /// A full disk does not reject those for which `is_accepted` holds.
+    pub(super) fn send_batches(
+        &mut self,
+        shared: &mut Shared,
+        is_accepted: fn(&Bytes) -> bool,
+        refusal: impl Fn(&Shared) -> Option<Failure>,
+    ) {
         if self.transfers.end_wait(shared) && shared.leader().is_none() {
             self.commands.fail_log(shared);
         }
         let is_waiting = self.transfers.are_requests_waiting();
         if !is_waiting {
-            self.commands.propose(shared, &mut self.forwards, refusal);
+            self.commands.propose(shared, &mut self.forwards, is_accepted, refusal);
         }
         // During a transfer this server still leads and can serve reads.
         if !is_waiting || shared.is_transferring() {

@@ -3,7 +3,7 @@
 //! During a transfer requests wait for the new leader, within their usual limits and deadlines. Commands in the log
 //! keep waiting too: the transfer target has all of them, or it would not have been told to campaign.
 
-use raft_core::{Input, Instant, NodeId, Term, TransferFailure};
+use raft_core::{Instant, NodeId, Term, TransferFailure};
 
 use crate::answer::{Answer, Failure, Leadership};
 use crate::replica::pending::RequestId;
@@ -31,11 +31,11 @@ impl Transfers {
         let Some(Leadership { leader, term }) = shared.leadership() else { return };
         if to == Some(leader) {
             shared.answer(request, Answer::Transferred(Leadership { leader, term }));
-        } else if shared.is_transferring() {
+        } else if shared.wants_transfer() {
             shared.fail(request, Failure::TransferUnderWay);
         } else {
             self.started.push(Started { request, to, term });
-            shared.step(Input::Transfer { to });
+            shared.plan_transfer(to);
         }
     }
 

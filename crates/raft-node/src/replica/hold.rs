@@ -1,0 +1,54 @@
+//! A leader may run work beside the log that it wants to finish before a planned transfer (§3.10). It then keeps a
+//! [`LeadershipHold`], and drops that when it is ready. Transfers because of a fault do not wait.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use raft_core::{Instant, NodeId, Term};
+
+/// A transfer begins after this time even if the leadership is still held. It is well within a client's usual timeout.
+const MAX_DELAY: Duration = Duration::from_millis(1_500);
+/// A hold may be dropped on any thread, which wakes nobody.
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
+
+/// Delays planned transfers of the leadership until it is dropped.
+#[derive(Clone, Debug, Default)]
+pub struct LeadershipHold(Arc<()>);
+
+/// A transfer that waits for the holds.
+#[derive(Debug)]
+pub(super) struct Delayed {
+    pub(super) to: Option<NodeId>,
+    /// The term of the leadership that is to be transferred.
+    pub(super) term: Term,
+    pub(super) since: Instant,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Holds {
+    /// All holds are clones of this one.
+    original: LeadershipHold,
+    pub(super) delayed: Option<Delayed>,
+    poll_at: Instant,
+}
+
+impl Holds {
+    pub(super) fn add(&self) -> LeadershipHold {
+        self.original.clone()
+    }
+
+    pub(super) fn is_held(&self) -> bool {
+        Arc::strong_count(&self.original.0) > 1
+    }
+
+    pub(super) fn wakeup(&self) -> Option<Instant> {
+        self.delayed.as_ref().map(|_| self.poll_at)
+    }
+
+    /// Takes the transfer that has waited, if it may begin.
+    pub(super) fn take_due(&mut self, now: Instant) -> Option<Delayed> {
+        let is_held = self.is_held();
+        self.poll_at = now.after(POLL_INTERVAL);
+        self.delayed.take_if(|delayed| !is_held || now.since(delayed.since) >= MAX_DELAY)
+    }
+}
