@@ -10,7 +10,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use redis_state::Progress;
 
-use crate::clients::Delivery;
+use crate::clients::Parcels;
 
 /// The entries of a large batch are proposed a few at a time, so that those of other clients of the log get between them.
 const MAX_PROPOSALS: usize = 4;
@@ -43,8 +43,7 @@ pub enum Request {
 
 #[derive(Debug)]
 struct Held {
-    deliveries: Vec<Delivery>,
-    size_bytes: usize,
+    parcels: Parcels,
     /// How many parts must be applied.
     parts: u64,
     /// For a batch without changes: the first read that begins after it.
@@ -63,7 +62,7 @@ pub(crate) struct Batches {
     reads: u64,
     confirmed_reads: u64,
     held: VecDeque<Held>,
-    /// Of the entries and the deliveries.
+    /// Of the entries and the parcels.
     size_bytes: usize,
     /// Set after a failure. Then all that is not applied is requested again.
     retry_at: Option<Duration>,
@@ -99,7 +98,7 @@ impl Batches {
     }
 
     /// Whether a small batch with changes should be sealed now.
-    pub(crate) fn is_hungry(&self) -> bool {
+    pub(crate) fn should_seal(&self) -> bool {
         self.entries.len() < MAX_SMALL_BATCHES
     }
 
@@ -123,20 +122,14 @@ impl Batches {
         retry_at.or_else(|| (!self.is_empty()).then(|| self.waiting_since + MAX_STALL))
     }
 
-    pub(crate) fn add(&mut self, entries: Vec<Bytes>, deliveries: Vec<Delivery>, now: Duration) {
+    pub(crate) fn add(&mut self, entries: Vec<Bytes>, parcels: Parcels, now: Duration) {
         if self.is_empty() {
             self.waiting_since = now;
         }
-        let size_bytes = deliveries.iter().map(|delivery| delivery.bytes.len() + size_of::<Delivery>()).sum();
-        self.size_bytes += size_bytes + entries.iter().map(Bytes::len).sum::<usize>();
+        self.size_bytes += parcels.size_bytes() + entries.iter().map(Bytes::len).sum::<usize>();
         let read = entries.is_empty().then_some(self.reads + 1);
         self.entries.extend(entries);
-        self.held.push_back(Held {
-            deliveries,
-            size_bytes,
-            parts: self.applied.parts + self.entries.len() as u64,
-            read,
-        });
+        self.held.push_back(Held { parcels, parts: self.applied.parts + self.entries.len() as u64, read });
     }
 
     /// Takes what must be asked of the node now.
@@ -156,14 +149,18 @@ impl Batches {
         self.unanswered_proposals += requests.len();
         // Only the last batch can need a read: any other is confirmed by that read, or by the changes after it.
         if !self.is_reading && self.held.back().is_some_and(|last| last.read > Some(self.confirmed_reads)) {
-            (self.is_reading, self.reads) = (true, self.reads + 1);
+            self.is_reading = true;
+            self.reads += 1;
             requests.push(Request::Read { number: self.reads });
         }
         requests
     }
 
     pub(crate) fn handle_answer(&mut self, request: &Request, progress: Option<Progress>, now: Duration) {
-        self.is_fenced |= progress.is_some_and(|progress| progress.epoch != self.applied.epoch);
+        // An executor that only reads has no epoch of its own, so any part is that of another writer.
+        let sealed_parts = self.applied.parts + self.entries.len() as u64;
+        self.is_fenced |=
+            progress.is_some_and(|progress| progress.epoch != self.applied.epoch || progress.parts > sealed_parts);
         let parts = progress.filter(|_| !self.is_fenced).map(|progress| progress.parts);
         let has_succeeded = match *request {
             Request::Propose { part, .. } => {
@@ -176,9 +173,12 @@ impl Batches {
                 parts.is_some()
             }
         };
-        if has_succeeded {
+        // Reads go on while the log takes nothing.
+        let is_progress = self.entries.is_empty() || parts > Some(self.applied.parts);
+        if has_succeeded && is_progress {
             self.waiting_since = now;
-        } else {
+        }
+        if !has_succeeded {
             self.retry_at.get_or_insert(now + RETRY_AFTER);
         }
         while Some(self.applied.parts) < parts
@@ -188,16 +188,16 @@ impl Batches {
         }
     }
 
-    /// Takes the deliveries that have become true.
-    pub(crate) fn take_released(&mut self) -> Vec<Delivery> {
-        let (applied, confirmed_reads) = (self.applied.parts, self.confirmed_reads);
-        let is_true =
-            |held: &mut Held| applied > held.parts || (applied == held.parts && held.read <= Some(confirmed_reads));
-        let mut released = Vec::new();
-        while let Some(held) = self.held.pop_front_if(is_true) {
-            self.size_bytes -= held.size_bytes;
-            released.extend(held.deliveries);
-        }
-        released
+    /// Takes the parcels of the oldest batch, if they have become true.
+    pub(crate) fn take_released(&mut self) -> Option<Parcels> {
+        let held = self.held.pop_front_if(|held| {
+            let is_committed = self.applied.parts >= held.parts;
+            // A later commit proves as well as a read does that the epoch was still the present one.
+            let is_confirmed =
+                self.applied.parts > held.parts || held.read.is_none_or(|read| read <= self.confirmed_reads);
+            is_committed && is_confirmed
+        })?;
+        self.size_bytes -= held.parcels.size_bytes();
+        Some(held.parcels)
     }
 }

@@ -113,6 +113,16 @@ impl Bench {
     pub fn send(&mut self, id: ClientId, bytes: &[u8]) -> Vec<u8> {
         self.executor.handle_input(id, bytes.into());
         self.settle();
+        let mut received = Vec::new();
+        while let pages @ [_, ..] = &*self.read_once(id) {
+            received.extend_from_slice(pages);
+        }
+        received
+    }
+
+    /// Reads what was delivered to a connection so far. Of a long reply, that is a few pages.
+    #[doc(hidden)]
+    pub fn read_once(&mut self, id: ClientId) -> Vec<u8> {
         let (unread, read_bytes) = self.connections.entry(id).or_default();
         let received = std::mem::take(unread);
         *read_bytes += received.len() as u64;

@@ -3,20 +3,29 @@
 //! | file | content |
 //! |---|---|
 //! | `client` | one connection |
-//! | `outbox` | all connections, and the bytes for them that belong to the open batch |
+//! | `incoming`, `outgoing` | its requests that have not run, and its replies between their commit and its socket |
+//! | `outbox` | all connections, and their replies |
+//! | `postponed`, `closures` | whose request must run again; why the server ends a connection |
 //! | `channels` | who has subscribed to what |
 //! | `watches` | who has sent `WATCH` for which key |
 //! | `waiters` | who is blocked on which key, and until when |
 
 mod channels;
 mod client;
+mod closures;
+mod incoming;
 mod outbox;
+mod outgoing;
+mod postponed;
 mod waiters;
 mod watches;
 
 pub(crate) use self::channels::{Channels, Subscription};
 pub(crate) use self::client::{Client, Replies, Transaction};
-pub(crate) use self::outbox::Clients;
+pub use self::closures::{Closures, Reason};
+pub(crate) use self::incoming::request_bytes;
+pub(crate) use self::outbox::{Clients, Parcels};
 pub use self::outbox::{Close, Delivery};
+pub(crate) use self::postponed::{Obstacle, Postponed};
 pub(crate) use self::waiters::{Waiter, Waiters};
 pub(crate) use self::watches::Watches;

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use crate::args::{Args, leading_integer};
 use crate::db::Db;
 use crate::error::{Error, Result};
+use crate::response::Response;
 
 /// A row. `S` is the server, which knows this type in turn.
 #[derive(Debug)]
@@ -24,6 +25,8 @@ pub(crate) struct Command<S> {
 pub(crate) enum Run<S> {
     Data(fn(&mut Db, &mut Args<'_>) -> Result),
     Server(fn(&mut S, &mut Args<'_>) -> Result),
+    Large(fn(&mut Db, &mut Args<'_>) -> Result<Response>),
+    ServerLarge(fn(&mut S, &mut Args<'_>) -> Result<Response>),
 }
 
 /// The row of a command that needs only the data.
@@ -46,6 +49,28 @@ pub(crate) const fn server<S>(
     run: fn(&mut S, &mut Args<'_>) -> Result,
 ) -> Command<S> {
     Command { name, arity, flags, keys, run: Run::Server(run) }
+}
+
+/// Like [`data`], for a command whose reply can have any number of items.
+pub(crate) const fn large<S>(
+    name: &'static str,
+    arity: i32,
+    flags: u16,
+    keys: Keys,
+    run: fn(&mut Db, &mut Args<'_>) -> Result<Response>,
+) -> Command<S> {
+    Command { name, arity, flags, keys, run: Run::Large(run) }
+}
+
+/// Like [`server`], for a command whose reply can have any number of items.
+pub(crate) const fn server_large<S>(
+    name: &'static str,
+    arity: i32,
+    flags: u16,
+    keys: Keys,
+    run: fn(&mut S, &mut Args<'_>) -> Result<Response>,
+) -> Command<S> {
+    Command { name, arity, flags, keys, run: Run::ServerLarge(run) }
 }
 
 /// It reads keys and changes none.

@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use redis_resp::Reply;
-
 use crate::command::Command;
+use crate::response::Response;
 
 /// What has happened in this epoch, since it was last cleared.
 #[derive(Debug, Default)]
@@ -51,10 +50,10 @@ impl Counters {
         self.by_command.entry(address).or_insert_with(|| Calls { name: command.name, ..Calls::default() })
     }
 
-    pub(crate) fn note_call<S>(&mut self, command: &'static Command<S>, reply: &Reply, time: Duration) {
+    pub(crate) fn note_call<S>(&mut self, command: &'static Command<S>, response: &Response, time: Duration) {
         let calls = self.calls_of(command);
         calls.answered += 1;
-        calls.failed += u64::from(matches!(reply, Reply::Error(_)));
+        calls.failed += u64::from(response.error().is_some());
         calls.time += time;
     }
 
@@ -63,8 +62,8 @@ impl Counters {
     }
 
     /// Counts a reply if it is an error.
-    pub(crate) fn note_reply(&mut self, reply: &Reply) {
-        if let Reply::Error(text) = reply {
+    pub(crate) fn note_reply(&mut self, response: &Response) {
+        if let Some(text) = response.error() {
             self.note_error(text);
         }
     }

@@ -9,6 +9,7 @@
 //! | `strings`, `stored_string` | writing and reading strings, of which long ones lie in chunks |
 //! | `collection` | the elements of a collection, on which `types` builds |
 //! | `keyspace` | whole databases: scans, expiry in the background, flushing |
+//! | `replies` | replies that may be large |
 //! | `layout` | the bytes in the replicated map |
 //! | `effects`, `events`, `cursors` | what else a command causes; keyspace notifications; the positions of scans |
 
@@ -20,9 +21,11 @@ mod events;
 mod keys;
 mod keyspace;
 mod layout;
+mod replies;
 mod stored_string;
 mod strings;
 
+pub(crate) use self::collection::Version;
 pub(crate) use self::core::{Collection, Db, Mark, NOTIFICATIONS};
 pub(crate) use self::effects::{Effect, End, Key, Popped, Wait};
 pub(crate) use self::events::{Class, Classes};

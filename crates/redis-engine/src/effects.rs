@@ -6,18 +6,19 @@ use std::time::Duration;
 
 use redis_resp::Reply;
 
-use crate::clients::Close;
+use crate::clients::{Close, Reason, Subscription};
 use crate::db::{Effect, Key, Kind};
-use crate::environment::ClientId;
+use crate::environment::{ClientId, Standing};
 use crate::error::Error;
-use crate::server::Server;
+use crate::limits::MAX_UNREAD_BYTES;
+use crate::server::{Server, may_receive};
 use crate::time_limit::TimeLimit;
 
 const TOO_MUCH_WOKEN: Error =
     Error::fixed("ERR serving the clients that woke together took too much time or memory; repeat the command");
 
 /// What all the clients that one request wakes may use together. No other request runs before they are served, and the limits for each
-/// are not enough: every reader of a stream gets its own copy of an entry, and a reader of many streams runs again for each.
+/// are not enough: every reader of a stream gets its own copy of a short entry, and a reader of many streams runs again for each.
 struct Allowance {
     time: TimeLimit,
     /// The size to which the open batch may grow.
@@ -41,7 +42,7 @@ impl Server {
             open_bytes: self.open_bytes().saturating_add(self.settings.buffer_bytes),
         };
         loop {
-            ready.extend(self.drain_effects().into_iter().filter(|key| listed.insert(key.clone())));
+            ready.extend(self.drain_effects(&allowance).into_iter().filter(|key| listed.insert(key.clone())));
             let Some(key) = ready.pop_front() else { return };
             listed.remove(&key);
             self.serve_waiters(&key, &allowance);
@@ -49,7 +50,7 @@ impl Server {
     }
 
     /// Returns the keys whose waiters must run again, perhaps with repetitions.
-    fn drain_effects(&mut self) -> Vec<Key> {
+    fn drain_effects(&mut self, allowance: &Allowance) -> Vec<Key> {
         let (mut effects, mut ready) = (std::mem::take(&mut self.db.effects), Vec::new());
         self.db.time_limit.restart();
         for effect in effects.drain(..) {
@@ -74,7 +75,10 @@ impl Server {
                 Effect::Woken(key) => ready.extend(Some(key).filter(|key| self.waiters.is_awaited(key))),
                 Effect::Missed(_) => {}
                 Effect::Published { is_shard, channel, message, receivers } => {
-                    self.publish(receivers.unwrap_or_else(|| self.messages(is_shard, &channel, &message)));
+                    let mut messages = receivers
+                        .unwrap_or_else(|| self.channels.messages(is_shard, &channel, &message, &self.db.time_limit));
+                    messages.retain(|(id, _)| self.check_subscriber(*id, &channel));
+                    self.publish(&message, messages, allowance);
                 }
             }
         }
@@ -83,19 +87,37 @@ impl Server {
         ready
     }
 
-    /// A message cannot wait for a subscriber that does not read, so that one is disconnected, as in Redis. So are those whose patterns
-    /// could not be matched in time, because they may have missed it.
-    fn publish(&mut self, messages: Vec<(ClientId, Reply)>) {
-        if self.db.time_limit.is_exceeded() {
-            self.channels.pattern_subscribers().into_iter().for_each(|id| self.close(id, Close::Now));
-        }
-        for (id, message) in messages {
-            let is_full = self.clients.open_bytes() > self.settings.buffer_bytes;
-            if is_full || self.clients.all.get(&id).is_some_and(|client| client.is_behind()) {
-                self.close(id, Close::Now);
-            } else {
-                self.clients.send(id, &message);
+    /// Returns whether a subscriber gets a message on `channel`. As in Redis, it is disconnected if it is far behind, or has lost the
+    /// right that it had when it subscribed.
+    fn check_subscriber(&mut self, id: ClientId, channel: &[u8]) -> bool {
+        let Some(client) = self.clients.all.get(&id).filter(|client| !client.is_closing) else { return false };
+        if !may_receive(client, channel) {
+            // A pattern may match channels that its user never had a right to.
+            let names_it =
+                [Subscription::Channel, Subscription::Shard].iter().any(|kind| self.channels.has(id, *kind, channel));
+            if names_it || client.user.standing() == Standing::Anonymous {
+                self.disconnect(id, Close::AfterWriting, Reason::REVOKED);
             }
+            return false;
+        }
+        let is_far_behind = client.outgoing.unread_bytes() > MAX_UNREAD_BYTES;
+        if is_far_behind {
+            self.disconnect(id, Close::Now, Reason::SLOW_SUBSCRIBER);
+        }
+        !is_far_behind
+    }
+
+    /// A subscriber that may miss a message is disconnected, so that it knows.
+    fn publish(&mut self, text: &[u8], messages: Vec<(ClientId, Reply)>, allowance: &Allowance) {
+        let mut missing =
+            if self.db.time_limit.is_exceeded() { self.channels.pattern_subscribers() } else { BTreeSet::new() };
+        if self.open_bytes() > allowance.open_bytes {
+            missing.extend(messages.into_iter().map(|(id, _)| id));
+        } else {
+            self.clients.send_messages(text, messages);
+        }
+        for id in missing {
+            self.disconnect(id, Close::AfterWriting, Reason::MISSED_MESSAGE);
         }
     }
 
@@ -109,7 +131,7 @@ impl Server {
                 return;
             }
             if allowance.is_spent(self.open_bytes()) {
-                self.unblock(id, &TOO_MUCH_WOKEN.into());
+                self.unblock(id, TOO_MUCH_WOKEN.into());
                 continue;
             }
             if kind != Some(waiter.kind) && !waiter.wakes_on_removal {
@@ -118,12 +140,14 @@ impl Server {
             let request = waiter.request.clone();
             let command = self.table.find(&request).expect("it has run before");
             self.act_for(id);
-            self.db.begin_request();
-            let reply = self.call(command, &request);
+            let Some(reply) = self.attempt(command, &request) else {
+                self.waiters.remove(id);
+                continue;
+            };
             if self.db.wait.take().is_none() {
                 self.waiters.remove(id);
                 self.counters.note_call(command, &reply, Duration::ZERO);
-                self.answer(command, &reply);
+                self.answer(command, reply);
                 self.runnable.push_back(id);
             }
         }

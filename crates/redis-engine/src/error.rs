@@ -5,8 +5,6 @@ use std::fmt::Display;
 use bytes::Bytes;
 use redis_resp::Reply;
 
-use crate::limits::MAX_REPLY_BYTES;
-
 /// The text of an error, which begins with its code.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Error(pub(crate) Bytes);
@@ -23,6 +21,8 @@ pub(crate) const WRONG_TYPE: Error = Error::fixed("WRONGTYPE Operation against a
 pub(crate) const STRING_TOO_LONG: Error = Error::fixed("ERR string exceeds maximum allowed size (proto-max-bulk-len)");
 pub(crate) const KEY_DENIED: Error = Error::fixed("NOPERM No permissions to access a key");
 pub(crate) const OUT_OF_MEMORY: Error = Error::fixed("OOM command not allowed when used memory > 'maxmemory'.");
+pub(crate) const DISK_FULL: Error =
+    Error::fixed("MISCONF Errors writing to the log: No space left on device. Writes resume when some space is free.");
 
 impl Error {
     /// An error whose text has its code already.
@@ -41,10 +41,6 @@ impl Error {
         Self(parts.iter().flat_map(|part| part.iter().copied().take_while(|byte| *byte != 0)).collect())
     }
 
-    pub(crate) fn reply_too_large() -> Self {
-        Self::new(format_args!("the reply would exceed {} MiB; ask for less", MAX_REPLY_BYTES >> 20))
-    }
-
     pub(crate) fn arity(command: &str) -> Self {
         Self::new(format_args!("wrong number of arguments for '{command}' command"))
     }
@@ -54,17 +50,4 @@ impl From<Error> for Reply {
     fn from(Error(text): Error) -> Self {
         Self::Error(text)
     }
-}
-
-/// Collects the items of a reply that a short request can make larger than the database, such as by naming one key many times.
-pub(crate) fn bounded(items: impl IntoIterator<Item = Result>) -> Result<Vec<Reply>> {
-    let mut size_bytes = 0;
-    let count = |item: Result| {
-        size_bytes += item.as_ref().map_or(0, Reply::size_bytes);
-        if size_bytes > MAX_REPLY_BYTES {
-            return Err(Error::reply_too_large());
-        }
-        item
-    };
-    items.into_iter().map(count).collect()
 }

@@ -1,6 +1,8 @@
 //! The executor of one epoch. Its driver reports events, calls [`Executor::flush`], and carries out the [`Actions`].
 
-use std::collections::BTreeSet;
+mod ending;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,12 +10,13 @@ use bytes::{Bytes, BytesMut};
 use redis_state::{Draft, Progress};
 
 use crate::batches::{Batches, Request};
-use crate::clients::{Client, Close, Delivery};
+use crate::clients::{Client, Close, Closures, Delivery, Reason};
 use crate::commands;
 use crate::environment::{ClientId, Clock, Cluster, Peer, Settings, User};
 use crate::error::Error;
 use crate::limits::{BACKLOG_SHARES, MAX_UNCOMMITTED_BYTES};
-use crate::server::{Login, Server};
+use crate::memory::Auditor;
+use crate::server::{Login, Server, Stage};
 
 /// A round of requests ends after this time, so that a pipeline of slow ones does not keep replies and other clients waiting.
 /// Sockets and the node are attended to only between rounds, so another client's reply takes about six of them.
@@ -59,32 +62,43 @@ pub struct Executor {
     server: Server,
     batches: Batches,
     logins: Vec<Login>,
-    /// The bytes of requests and replies since the buffers were last added up.
-    unaudited_bytes: usize,
+    auditor: Auditor,
     /// When keys may expire in the background next, on the monotonic clock.
     next_expiry: Duration,
     /// The client whose turn the last round has ended in. It goes last in the next, after those that have sent something since.
     interrupted: Option<ClientId>,
-    is_draining: bool,
+    /// Whether it has no epoch of its own.
+    is_read_only: bool,
 }
 
 impl Executor {
     /// Starts the executor of the epoch that `draft` belongs to.
     #[must_use]
     pub fn new(draft: Draft, settings: Settings, clock: Box<dyn Clock>, seed: u64) -> Self {
-        let batches = Batches::new(draft.sealed());
-        let mut server = Server::new(commands::table(), draft, settings, clock.into(), seed);
+        let mut executor = Self { is_read_only: false, ..Self::read_only(draft, settings, clock, seed) };
+        executor.set_disk_full(false);
+        let server = &mut executor.server;
         server.begin_own_work();
         server.receipts.return_all(&mut server.db);
         server.spread_effects();
+        executor
+    }
+
+    /// Starts an executor for a log that has no space to begin an epoch. It proposes nothing, and is over when anybody else does.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn read_only(draft: Draft, settings: Settings, clock: Box<dyn Clock>, seed: u64) -> Self {
+        let batches = Batches::new(draft.sealed());
+        let mut server = Server::new(commands::table(), draft, settings, clock.into(), seed);
+        server.db.is_disk_full = true;
         Self {
             server,
             batches,
             logins: Vec::new(),
-            unaudited_bytes: 0,
+            auditor: Auditor::default(),
             next_expiry: Duration::ZERO,
             interrupted: None,
-            is_draining: false,
+            is_read_only: true,
         }
     }
 
@@ -101,23 +115,32 @@ impl Executor {
         self.server.settings.quota_bytes = quota_bytes;
     }
 
+    /// Notes whether the log is out of space. Then writes are refused, and only what has run is still proposed.
+    #[doc(hidden)]
+    pub const fn set_disk_full(&mut self, is_disk_full: bool) {
+        self.server.db.is_disk_full = is_disk_full || self.is_read_only;
+    }
+
     /// Handles a new connection.
     pub fn handle_connected(&mut self, id: ClientId, peer: Peer) {
         self.server.begin_own_work();
         self.server.counters.connections += 1;
         self.server.clients.all.insert(id, Box::new(Client::new(peer, self.server.db.now_ms)));
+        if let Stage::Ended(reason) = self.server.stage {
+            self.server.disconnect(id, Close::AfterWriting, reason);
+        }
     }
 
     /// Handles bytes from a connection.
     pub fn handle_input(&mut self, id: ClientId, bytes: BytesMut) {
-        self.unaudited_bytes += bytes.len();
+        self.auditor.note_input(bytes.len());
         if !bytes.is_empty() {
             self.server.receipts.acknowledge(&mut self.server.db, id);
         }
         let Some(client) = self.server.clients.all.get_mut(&id) else { return };
-        client.uncredited_bytes += bytes.len();
+        client.incoming.uncredited_bytes += bytes.len();
         if !client.is_closing {
-            client.input.unsplit(bytes);
+            client.incoming.add(bytes);
         }
         self.server.runnable.push_back(id);
     }
@@ -130,7 +153,7 @@ impl Executor {
         }
         // At once, or a request that runs first might hand it an element.
         if self.server.waiters.get(id).is_some() {
-            self.server.close(id, Close::AfterWriting);
+            self.server.close(id);
         }
     }
 
@@ -147,16 +170,16 @@ impl Executor {
 
     /// The same for a client that had closed its half of the connection, and so may be gone. Its receipts stay.
     pub fn handle_written_in_doubt(&mut self, id: ClientId, written_bytes: u64) {
-        if let Some(client) = self.wake(id) {
-            client.written_bytes = written_bytes;
-        }
+        self.server.clients.note_written(id, written_bytes);
+        self.wake(id);
     }
 
     /// Handles the end of a connection, whichever side has closed it.
     pub fn handle_disconnected(&mut self, id: ClientId) {
         let server = &mut self.server;
-        server.clients.all.remove(&id);
         server.forget(id);
+        server.leaving.remove(&id);
+        server.clients.remove(id);
         server.begin_own_work();
         server.receipts.return_of(&mut server.db, id);
         server.spread_effects();
@@ -176,11 +199,6 @@ impl Executor {
         self.batches.handle_answer(request, progress, self.server.clock.monotonic());
     }
 
-    /// Executes no more requests, because the node is about to lose its leadership. Those that have run are still answered.
-    pub const fn drain(&mut self) {
-        self.is_draining = true;
-    }
-
     fn wake(&mut self, id: ClientId) -> Option<&mut Client> {
         let client = self.server.clients.all.get_mut(&id).filter(|client| !client.is_closing)?;
         self.server.runnable.push_back(id);
@@ -191,31 +209,55 @@ impl Executor {
 
     /// Executes what has arrived, and returns the actions.
     pub fn flush(&mut self) -> Actions {
-        let mut deliveries = self.batches.take_released();
-        self.unaudited_bytes += deliveries.iter().map(|delivery| delivery.bytes.len()).sum::<usize>();
-        if !self.is_draining {
-            let start = self.server.clock.monotonic();
-            self.run_timers();
+        let start = self.server.clock.monotonic();
+        while let Some(parcels) = self.batches.take_released() {
+            self.server.clients.release(parcels);
+        }
+        let max_unwritten_bytes = self.server.settings.buffer_bytes / 8;
+        let mut deliveries = self.server.clients.deliver(max_unwritten_bytes, &mut self.server.runnable);
+        // While the log is behind, the driver passes on no reports.
+        if !self.is_log_behind() {
+            self.auditor.audit_replies(&mut self.server, start);
+        }
+        self.auditor.pass_turn(&mut self.server, start);
+        if self.server.stage.runs_requests() {
+            self.run_timers(start);
+        }
+        self.advance_handover(start);
+        // After the end all clients are closing, and only get credit.
+        if self.server.stage.runs_requests() || self.server.stage.has_ended() {
             self.run_requests(&mut deliveries);
-            self.audit_buffers();
+            self.auditor.audit_requests(&mut self.server);
             self.batches.note_busy(start, self.server.clock.monotonic());
         }
-        if self.server.db.draft.open_bytes() == 0 || self.batches.is_hungry() {
+        if self.server.stage.has_ended() {
+            // These only close connections, which says nothing about the data.
+            let parcels = self.server.clients.seal();
+            self.server.clients.release(parcels);
+            deliveries.extend(self.server.clients.deliver(max_unwritten_bytes, &mut self.server.runnable));
+        } else if self.server.db.draft.open_bytes() == 0 || self.batches.should_seal() {
             self.seal();
         }
         let requests = self.batches.take_requests(self.server.clock.monotonic());
         Actions { requests, deliveries, logins: std::mem::take(&mut self.logins) }
     }
 
-    fn run_timers(&mut self) {
-        let (now, is_log_behind, server) = (self.server.clock.monotonic(), self.is_log_behind(), &mut self.server);
+    /// Takes the connections that the executor has ended since the last call.
+    #[doc(hidden)]
+    pub fn take_closures(&mut self) -> BTreeMap<Reason, Closures> {
+        std::mem::take(&mut self.server.clients.closures)
+    }
+
+    fn run_timers(&mut self, now: Duration) {
+        let may_write = self.may_write_in_background();
+        let server = &mut self.server;
         while let Some((_, id)) = server.waiters.first_deadline().filter(|(deadline, _)| *deadline <= now) {
-            server.unblock(id, &redis_resp::Reply::NullArray);
+            server.unblock(id, redis_resp::Reply::NullArray.into());
         }
         while let Some((_, id)) = server.receipts.first_deadline().filter(|(deadline, _)| *deadline <= now) {
             server.receipts.acknowledge(&mut server.db, id);
         }
-        if now >= self.next_expiry && !is_log_behind {
+        if now >= self.next_expiry && may_write {
             server.begin_own_work();
             server.db.expire_due(EXPIRIES_PER_FLUSH);
             server.spread_effects();
@@ -231,12 +273,13 @@ impl Executor {
             self.server.runnable.push_back(id);
         }
         let end = self.server.clock.monotonic() + MAX_ROUND;
-        while !self.is_log_behind()
-            && let Some(&id) = self.server.runnable.front()
-        {
-            if !self.server.run_next(id) {
-                self.server.runnable.pop_front();
-                credits.extend(self.server.clients.credit(id));
+        while !self.is_log_behind() {
+            if !self.server.run_postponed() {
+                let Some(&id) = self.server.runnable.front() else { break };
+                if !self.server.run_next(id) {
+                    self.server.runnable.pop_front();
+                    credits.extend(self.auditor.credit(&mut self.server, id));
+                }
             }
             self.logins.extend(self.server.login.take());
             if self.server.db.draft.is_large() {
@@ -251,32 +294,9 @@ impl Executor {
 
     fn seal(&mut self) {
         let server = &mut self.server;
-        if server.db.draft.open_bytes() > 0 || server.clients.has_deliveries() {
+        if server.db.draft.open_bytes() > 0 || server.clients.has_open() {
             server.counters.peak_bytes = server.counters.peak_bytes.max(server.db.tree().size_bytes());
             self.batches.add(server.db.draft.seal(), server.clients.seal(), server.clock.monotonic());
-        }
-    }
-
-    /// Closes the connections that hold most, until all together are within the limit.
-    fn audit_buffers(&mut self) {
-        let server = &mut self.server;
-        // Adding up takes time, and a subscription takes some dozen times the bytes of its request.
-        if self.unaudited_bytes < server.settings.buffer_bytes / 256 {
-            return;
-        }
-        self.unaudited_bytes = 0;
-        let size_bytes = |id, client: &Client| {
-            let listed = server.channels.size_bytes(id) + server.watches.size_bytes(id) + server.waiters.size_bytes(id);
-            if client.is_closing { client.unread_bytes() as usize } else { client.buffer_bytes() + listed }
-        };
-        let mut sizes: Vec<_> = server.clients.all.iter().map(|(id, client)| (size_bytes(*id, client), *id)).collect();
-        sizes.sort_unstable();
-        let mut total_bytes: usize = sizes.iter().map(|(size_bytes, _)| size_bytes).sum();
-        while total_bytes > server.settings.buffer_bytes
-            && let Some((size_bytes, id)) = sizes.pop()
-        {
-            server.close(id, Close::Now);
-            total_bytes -= size_bytes;
         }
     }
 
@@ -286,13 +306,18 @@ impl Executor {
     #[must_use]
     pub fn is_congested(&self) -> bool {
         let max_backlog_bytes = self.server.settings.buffer_bytes / BACKLOG_SHARES;
-        self.is_log_behind() || (self.interrupted.is_some() && self.backlog_bytes() >= max_backlog_bytes)
+        let has_backlog = self.interrupted.is_some() && self.server.stage.runs_requests();
+        self.is_log_behind() || (has_backlog && self.backlog_bytes() >= max_backlog_bytes)
     }
 
     /// The size of the requests that wait for the next round.
     fn backlog_bytes(&self) -> usize {
         let waiting: BTreeSet<_> = self.server.runnable.iter().collect();
-        waiting.into_iter().filter_map(|id| self.server.clients.all.get(id)).map(|client| client.input.len()).sum()
+        waiting
+            .into_iter()
+            .filter_map(|id| self.server.clients.all.get(id))
+            .map(|client| client.incoming.undecoded_bytes())
+            .sum()
     }
 
     /// Whether so much waits for its commit that nothing is executed.
@@ -300,27 +325,34 @@ impl Executor {
         self.batches.is_full() || self.batches.size_bytes() + self.server.open_bytes() >= MAX_UNCOMMITTED_BYTES
     }
 
-    /// Whether the epoch has ended. The driver must then close all connections: the outcome of what they wait for is unknown,
-    /// and a client would take any error to mean that its command was not applied.
-    #[must_use]
-    pub fn is_over(&self) -> bool {
-        let is_drained = self.is_draining && self.batches.is_empty() && self.server.db.draft.open_bytes() == 0;
-        is_drained || self.batches.is_over(self.server.clock.monotonic())
+    fn may_write_in_background(&self) -> bool {
+        !self.is_log_behind() && !self.server.db.is_disk_full
     }
 
     /// When [`Self::flush`] is due even without an event, on the monotonic clock.
     #[must_use]
     pub fn next_wakeup(&self) -> Option<Duration> {
         let server = &self.server;
-        let expiry = server.db.earliest_deadline_ms().filter(|_| !self.is_log_behind()).map(|deadline_ms| {
+        let next_page = server.clients.can_deliver().then(|| server.clock.monotonic());
+        let next_audit = self.auditor.next_wakeup(server).filter(|_| !self.is_log_behind());
+        let next_work = self.next_work().filter(|_| server.stage.runs_requests());
+        let pause = if let Stage::Settling { until } = server.stage { Some(until) } else { None };
+        [next_page, next_audit, next_work, pause, self.batches.next_wakeup()].into_iter().flatten().min()
+    }
+
+    /// When a request or a timer can run next.
+    fn next_work(&self) -> Option<Duration> {
+        let server = &self.server;
+        let expiry = server.db.earliest_deadline_ms().filter(|_| self.may_write_in_background()).map(|deadline_ms| {
             let left = (Duration::from_millis(deadline_ms as u64 + 1)).saturating_sub(server.clock.wall());
             self.next_expiry.max(server.clock.monotonic() + left.min(MAX_EXPIRY_SLEEP))
         });
-        let next_round = self.interrupted.filter(|_| !self.is_log_behind()).map(|_| server.clock.monotonic());
+        let has_requests = self.interrupted.is_some() || server.lifted_obstacle().is_some();
+        let next_round = (has_requests && !self.is_log_behind()).then(|| server.clock.monotonic());
         let of_clients = [server.waiters.first_deadline(), server.receipts.first_deadline()];
         let timers =
             of_clients.into_iter().map(|first| first.map(|(deadline, _)| deadline)).chain([expiry, next_round]);
-        timers.filter(|_| !self.is_draining).chain([self.batches.next_wakeup()]).flatten().min()
+        timers.flatten().min()
     }
 
     /// What the executor has done in its epoch, and what it has now.

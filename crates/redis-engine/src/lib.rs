@@ -18,6 +18,7 @@
 //! | `commands` | one file for each family; a command is one row (`command`) and one function |
 //! | `db`, `types` | keys, expiry and rights; the layouts of lists, sorted sets and streams |
 //! | `clients`, `receipts`, `sources` | connections and what they wait for; pops whose reply may be lost; scripts |
+//! | `response`, `memory` | replies of any size; what waits when the memory of connections is short |
 //! | `args`, `error`, `glob`, `limits`, `time_limit`, `environment` | what all of them use |
 //! | `long_double` | the arithmetic of `INCRBYFLOAT` |
 //! | `bench` | an executor whose log commits at once, for tests |
@@ -37,8 +38,10 @@ mod executor;
 mod glob;
 mod limits;
 mod long_double;
+mod memory;
 mod receipts;
 mod requests;
+mod response;
 mod server;
 mod sources;
 mod time_limit;
@@ -47,6 +50,8 @@ mod types;
 pub use batches::Request;
 pub use bench::Bench;
 pub use clients::{Close, Delivery};
+#[doc(hidden)]
+pub use clients::{Closures, Reason};
 pub use environment::{Anybody, ClientId, Clock, Cluster, Peer, Right, Settings, Standing, User};
 pub use executor::{Actions, Executor, Statistics};
 pub use limits::WINDOW_BYTES;

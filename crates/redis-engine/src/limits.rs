@@ -1,5 +1,6 @@
 //! The limits. docs/guide/redis.md states them for users.
 
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 /// The size of a key, a string or an element. Its entries keep the log busy for some tens of milliseconds.
@@ -8,10 +9,18 @@ pub(crate) const MAX_VALUE_BYTES: usize = 16 << 20;
 pub(crate) const MAX_TRANSACTION_BYTES: usize = 64 << 20;
 /// The number of arguments of a request.
 pub(crate) const MAX_ARGUMENTS: usize = 2 << 20;
-/// The size of a reply that repeats data.
-pub(crate) const MAX_REPLY_BYTES: usize = 256 << 20;
+/// The least and the most that one request may use for its reply and for what it computes. The least holds several values.
+pub(crate) const REQUEST_ROOM_BYTES: RangeInclusive<usize> = 64 << 20..=1 << 30;
+/// A reply copies at most this much of a collection, and refers to the rest. Its client's next command then waits until it is read.
+pub(crate) const MAX_COPIED_BYTES: usize = 256 << 10;
+/// A reply up to this size never waits for memory, so that the large replies of others do not delay it.
+pub(crate) const SMALL_REPLY_BYTES: usize = 16 << 10;
+/// What an idle connection takes: its task, its socket and its entries in the tables.
+pub(crate) const CONNECTION_BYTES: usize = 3 << 10;
+/// A client that reads nothing for this long is closed, if others need the memory that it holds.
+pub(crate) const MAX_STALL: Duration = Duration::from_secs(10);
 /// With so many bytes of replies that it has not read, a client's next command waits, and a message for it ends its connection.
-pub(crate) const MAX_UNREAD_BYTES: u64 = 32 << 20;
+pub(crate) const MAX_UNREAD_BYTES: usize = 32 << 20;
 /// With so many bytes of changes and replies that wait for a commit, no further command is executed.
 pub(crate) const MAX_UNCOMMITTED_BYTES: usize = 8 << 20;
 /// A connection reads no more once so many bytes of its input have not been [credited](crate::Delivery::credit_bytes).

@@ -56,6 +56,17 @@ impl Receipts {
             self.deadlines.insert((*deadline, client));
             written.push(receipt);
         }
+        if pending.is_empty() {
+            self.pending.remove(&client);
+        }
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.pending.is_empty() && self.written.is_empty()
+    }
+
+    pub(crate) fn has_any_of(&self, client: ClientId) -> bool {
+        self.pending.contains_key(&client) || self.written.contains_key(&client)
     }
 
     fn take_written(&mut self, client: ClientId) -> Vec<Pending> {

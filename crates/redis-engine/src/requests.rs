@@ -3,24 +3,27 @@
 use bytes::Bytes;
 use redis_resp::{Limits, Protocol, Reply};
 
-use crate::clients::{Close, Transaction, Waiter};
+use crate::clients::{Close, Reason, Transaction, Waiter, request_bytes};
 use crate::command::{BLOCKING, IMMEDIATE, NO_AUTH, SUBSCRIBER};
 use crate::db::{Key, Wait};
 use crate::environment::{ClientId, Standing};
 use crate::error::{Error, Result};
 use crate::limits::{MAX_ARGUMENTS, MAX_TRANSACTION_BYTES, MAX_VALUE_BYTES};
+use crate::response::Response;
 use crate::server::{Command, Server};
 
 impl Server {
     /// Runs the next request of a client. Returns `false` if it has none that can run now.
     pub(crate) fn run_next(&mut self, id: ClientId) -> bool {
+        let max_unread_bytes = self.max_unread_bytes();
         let Some(client) = self.clients.all.get_mut(&id).filter(|client| !client.is_closing) else { return false };
-        if client.logging_in.is_some() || client.is_behind() {
+        client.outgoing.holds_requests_up = client.is_behind(max_unread_bytes);
+        if client.logging_in.is_some() || client.postponed.is_some() || client.outgoing.holds_requests_up {
             return false;
         }
-        if self.waiters.get(id).is_some() || client.input.is_empty() {
+        if self.waiters.get(id).is_some() || client.incoming.undecoded_bytes() == 0 {
             if client.has_ended {
-                self.close(id, Close::AfterWriting);
+                self.close(id);
             }
             return false;
         }
@@ -32,26 +35,36 @@ impl Server {
             is_authenticated: standing != Standing::Anonymous,
         };
         let client = self.client();
-        match client.decoder.decode(&mut client.input, &limits) {
+        match client.incoming.decode(&limits) {
             Ok(Some(request)) => {
                 self.handle_request(id, request);
                 return true;
             }
-            Ok(None) if client.has_ended => self.close(id, Close::AfterWriting),
+            Ok(None) if client.has_ended => self.close(id),
             Ok(None) => {}
             Err(error) => {
-                self.clients.send(id, &Error::new(error).into());
-                self.close(id, Close::AfterWriting);
+                self.clients.send(id, Error::new(error).into());
+                self.disconnect(id, Close::AfterWriting, Reason::PROTOCOL);
             }
         }
         false
+    }
+
+    /// Runs a postponed request again. Returns `false` if none can run now.
+    pub(crate) fn run_postponed(&mut self) -> bool {
+        let Some(id) = self.lifted_obstacle().and_then(|obstacle| self.postponed.take(obstacle)) else { return false };
+        if let Some(request) = self.clients.all.get_mut(&id).and_then(|client| client.postponed.take()) {
+            self.handle_request(id, request);
+            self.runnable.push_back(id);
+        }
+        true
     }
 
     pub(crate) fn handle_request(&mut self, id: ClientId, request: Vec<Bytes>) {
         // A web page can make a browser send HTTP to any port, with commands in its body.
         if request.first().is_some_and(|name| name.eq_ignore_ascii_case(b"post") || name.eq_ignore_ascii_case(b"host:"))
         {
-            return self.close(id, Close::Now);
+            return self.disconnect(id, Close::Now, Reason::HTTP);
         }
         self.begin_own_work();
         let (standing, now_ms) = (self.act_for(id), self.db.now_ms);
@@ -64,12 +77,12 @@ impl Server {
         match found.and_then(admit) {
             Ok(command) if is_queuing && !command.is(IMMEDIATE) => {
                 let reply = self.enqueue(request).unwrap_or_else(|error| self.refuse(error));
-                self.reply(id, &reply);
+                self.reply(id, reply.into());
             }
             Ok(command) => self.run(command, request),
             Err(error) => {
                 let reply = self.refuse(error);
-                self.reply(id, &reply);
+                self.reply(id, reply.into());
             }
         }
         self.spread_effects();
@@ -111,6 +124,7 @@ impl Server {
     fn enqueue(&mut self, request: Vec<Bytes>) -> Result {
         if let Some(transaction) = self.client().transaction.as_mut().filter(|transaction| !transaction.has_failed) {
             transaction.size_bytes += request.iter().map(|word| word.len() + size_of::<Bytes>()).sum::<usize>();
+            transaction.held_bytes += request_bytes(&request);
             transaction.requests.push(request);
             if transaction.size_bytes > MAX_TRANSACTION_BYTES {
                 return Err(Error::new(format_args!(
@@ -123,8 +137,7 @@ impl Server {
     }
 
     fn run(&mut self, command: &'static Command, request: Vec<Bytes>) {
-        self.db.begin_request();
-        let reply = self.call(command, &request);
+        let Some(reply) = self.attempt(command, &request) else { return };
         let database = self.db.database;
         self.client().database = database;
         if self.login.is_some() {
@@ -134,22 +147,23 @@ impl Server {
         } else {
             // The wall clock was read when the request began, so it takes only one more reading.
             self.counters.note_call(command, &reply, self.clock.wall().saturating_sub(self.now));
-            self.answer(command, &reply);
+            self.answer(command, reply);
         }
         if std::mem::take(&mut self.is_quitting) {
-            self.close(self.sender, Close::AfterWriting);
+            self.close(self.sender);
         }
     }
 
     /// Sends the reply of a command that has run, with a receipt if it is that of a blocking pop.
-    pub(crate) fn answer(&mut self, command: &Command, reply: &Reply) {
-        let popped = self.db.popped.take().filter(|_| command.is(BLOCKING) && self.settings.has_receipts);
+    pub(crate) fn answer(&mut self, command: &Command, reply: Response) {
+        let leaves_receipt = self.leaves_receipt(command);
+        let popped = self.db.popped.take().filter(|_| leaves_receipt);
         if self.reply(self.sender, reply)
             && let Some(popped) = popped
         {
-            let sent_bytes = self.client().sent_bytes;
+            let sent_bytes = self.client().outgoing.sent_bytes;
             self.receipts.issue(&mut self.db, self.sender, sent_bytes, &popped);
-            self.clients.delivery(self.sender).wants_report = true;
+            self.clients.parcel(self.sender).wants_report = true;
         }
     }
 

@@ -1,7 +1,9 @@
 //! All that commands work on, and the two steps of each: it is admitted, and then called. A request, a transaction and a
 //! script take the same steps.
 
-use std::collections::{BTreeMap, VecDeque};
+mod shortage;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -11,14 +13,15 @@ use redis_script::Interpreter;
 use redis_state::Draft;
 
 use crate::args::Args;
-use crate::clients::{Channels, Client, Clients, Close, Waiters, Watches};
+use crate::clients::{Channels, Client, Clients, Close, Closures, Postponed, Reason, Waiters, Watches};
 use crate::command::{self, ADMIN, GROW, QUIET, READ, Run, SOURCES, Table, WRITE};
 use crate::counters::Counters;
 use crate::db::{Db, Effect};
 use crate::environment::{ClientId, Clock, Cluster, Right, Settings, Standing};
-use crate::error::{Error, KEY_DENIED, OUT_OF_MEMORY, Result};
-use crate::limits::MAX_ADDRESSED_MESSAGES;
+use crate::error::{DISK_FULL, Error, KEY_DENIED, OUT_OF_MEMORY, Result};
+use crate::limits::{MAX_ADDRESSED_MESSAGES, MAX_STALL};
 use crate::receipts::Receipts;
+use crate::response::Response;
 use crate::sources::Sources;
 use crate::time_limit::TimeLimit;
 
@@ -41,6 +44,14 @@ pub(crate) struct Server {
     pub(crate) clients: Clients,
     /// The clients that may have a request to run.
     pub(crate) runnable: VecDeque<ClientId>,
+    pub(crate) postponed: Postponed,
+    /// The clients whose node is about to stop.
+    pub(crate) leaving: BTreeSet<ClientId>,
+    pub(crate) stage: Stage,
+    /// The old data that listings kept in memory at the last audit.
+    pub(crate) retained_bytes: usize,
+    /// Whether that made the store full. It must not depend on the changes of a request that it postpones.
+    pub(crate) is_too_much_retained: bool,
     pub(crate) channels: Channels,
     /// How many messages of the present request have their receiver already.
     pub(crate) addressed_messages: usize,
@@ -57,6 +68,32 @@ pub(crate) struct Server {
     /// What `CONFIG SET` has made of the settings that have no effect here.
     pub(crate) tunings: BTreeMap<&'static str, i64>,
     pub(crate) counters: Counters,
+}
+
+/// How near the epoch is to its end.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Stage {
+    Serving,
+    /// No job is handed out, so that the receipts run out. The time is on the monotonic clock.
+    Settling {
+        until: Duration,
+    },
+    /// Nothing runs, and the leadership may move.
+    Paused,
+    /// Nothing will run again, and what has run may still be committed.
+    Draining,
+    /// Only what is committed is still delivered, and all connections are closed for this reason.
+    Ended(Reason),
+}
+
+impl Stage {
+    pub(crate) const fn has_ended(self) -> bool {
+        matches!(self, Self::Ended(_))
+    }
+
+    pub(crate) const fn runs_requests(self) -> bool {
+        matches!(self, Self::Serving | Self::Settling { .. })
+    }
 }
 
 /// A password to verify.
@@ -102,6 +139,11 @@ impl Server {
             sender: ClientId::default(),
             clients: Clients::default(),
             runnable: VecDeque::new(),
+            postponed: Postponed::default(),
+            leaving: BTreeSet::new(),
+            stage: Stage::Serving,
+            retained_bytes: 0,
+            is_too_much_retained: false,
             channels: Channels::default(),
             addressed_messages: 0,
             watches: Watches::default(),
@@ -142,10 +184,14 @@ impl Server {
 
     /// Whether commands that add data are refused. Nothing is ever evicted.
     pub(crate) fn is_full(&self) -> bool {
-        self.cluster.is_full || self.db.tree().size_bytes() > self.settings.quota_bytes
+        let used_bytes = self.db.tree().size_bytes() + self.excess_retained_bytes();
+        self.cluster.is_full || self.db.is_disk_full || used_bytes > self.settings.quota_bytes
     }
 
     pub(crate) fn check_room(&self, command: &Command) -> Result<()> {
+        if command.is(WRITE) && self.db.is_disk_full {
+            return Err(DISK_FULL);
+        }
         if command.is(GROW) && self.is_full() { Err(OUT_OF_MEMORY) } else { Ok(()) }
     }
 
@@ -162,21 +208,25 @@ impl Server {
     }
 
     /// Runs and counts a command of a transaction or a script.
-    pub(crate) fn call_nested(&mut self, command: &'static Command, request: &[Bytes]) -> Reply {
+    pub(crate) fn call_nested(&mut self, command: &'static Command, request: &[Bytes]) -> Response {
         let reply = self.call(command, request);
         self.counters.note_call(command, &reply, Duration::ZERO);
         reply
     }
 
     /// Runs a command that was admitted. If it fails, it has changed nothing.
-    pub(crate) fn call(&mut self, command: &Command, request: &[Bytes]) -> Reply {
+    pub(crate) fn call(&mut self, command: &Command, request: &[Bytes]) -> Response {
         self.counters.commands += 1;
         let (mark, args) = (self.db.mark(), &mut Args::new(command.name, request));
         self.db.is_reading = command.is(READ) && !command.is(QUIET);
+        let used_bytes = self.db.room.used_bytes();
         let result = match command.run {
-            Run::Data(run) => run(&mut self.db, args),
-            Run::Server(run) => run(self, args),
+            Run::Data(run) => run(&mut self.db, args).map(Response::Value),
+            Run::Server(run) => run(self, args).map(Response::Value),
+            Run::Large(run) => run(&mut self.db, args),
+            Run::ServerLarge(run) => run(self, args),
         };
+        self.db.room.free_to(used_bytes);
         self.db.is_reading = false;
         self.db.delete_empty_collections();
         result.and_then(|reply| self.db.check_changes(mark).map(|()| reply)).unwrap_or_else(|error| {
@@ -187,13 +237,8 @@ impl Server {
 
     /// Who receives a message on `channel`: the subscribers that have the right to.
     pub(crate) fn messages(&self, is_shard: bool, channel: &Bytes, message: &Bytes) -> Vec<(ClientId, Reply)> {
-        let may_receive = |client: &Client| match client.user.standing() {
-            Standing::Open | Standing::Root => true,
-            Standing::Restricted => client.user.has(Right::Read(&channel_in_roles(channel))),
-            Standing::Anonymous => false,
-        };
         let mut messages = self.channels.messages(is_shard, channel, message, &self.db.time_limit);
-        messages.retain(|(id, _)| self.clients.all.get(id).is_some_and(|client| may_receive(client)));
+        messages.retain(|(id, _)| self.clients.all.get(id).is_some_and(|client| may_receive(client, channel)));
         messages
     }
 
@@ -220,15 +265,15 @@ impl Server {
     }
 
     /// Sends the reply to a request, and counts it if it is an error. Returns whether the client wants it.
-    pub(crate) fn reply(&mut self, id: ClientId, reply: &Reply) -> bool {
-        self.counters.note_reply(reply);
+    pub(crate) fn reply(&mut self, id: ClientId, reply: Response) -> bool {
+        self.counters.note_reply(&reply);
         self.clients.reply(id, reply)
     }
 
     /// Ends the wait of a client with `reply`. Returns whether it was blocked.
-    pub(crate) fn unblock(&mut self, id: ClientId, reply: &Reply) -> bool {
+    pub(crate) fn unblock(&mut self, id: ClientId, reply: Response) -> bool {
         if let Some(command) = self.waiters.get(id).and_then(|waiter| self.table.find(&waiter.request).ok()) {
-            self.counters.note_call(command, reply, Duration::ZERO);
+            self.counters.note_call(command, &reply, Duration::ZERO);
         }
         let was_blocked = self.waiters.remove(id);
         if was_blocked {
@@ -238,20 +283,51 @@ impl Server {
         was_blocked
     }
 
-    /// Ends a connection, when the open batch is committed.
-    pub(crate) fn close(&mut self, id: ClientId, close: Close) {
+    /// Ends a connection as its client wishes, when the open batch is committed and delivered.
+    pub(crate) fn close(&mut self, id: ClientId) {
+        self.end_connection(id, Close::AfterWriting);
+    }
+
+    /// Ends a connection against the wish of its client.
+    pub(crate) fn disconnect(&mut self, id: ClientId, close: Close, reason: Reason) {
         let Some(client) = self.clients.all.get_mut(&id) else { return };
-        (client.is_closing, client.transaction) = (true, None);
-        (client.input, client.decoder) = Default::default();
-        self.clients.delivery(id).close = Some(close);
+        // One that is closing has its reason already, unless it now loses replies.
+        let has_stalled = std::mem::take(&mut client.outgoing.stalled_for) >= MAX_STALL;
+        if !client.is_closing || has_stalled {
+            self.clients.closures.entry(reason).or_insert(Closures { count: 0, first: client.peer.address }).count += 1;
+        }
+        self.end_connection(id, close);
+    }
+
+    fn end_connection(&mut self, id: ClientId, close: Close) {
+        let Some(client) = self.clients.all.get_mut(&id) else { return };
+        client.is_closing = true;
+        client.transaction = None;
+        client.incoming.discard();
+        // It may read only after it has written everything.
+        if client.incoming.needs_credit() {
+            self.runnable.push_back(id);
+        }
+        self.clients.close(id, close);
         self.forget(id);
     }
 
     /// Ends all that a client waits for.
     pub(crate) fn forget(&mut self, id: ClientId) {
+        if self.clients.all.get_mut(&id).and_then(|client| client.postponed.take()).is_some() {
+            self.postponed.remove(id);
+        }
         self.channels.remove(id);
         self.watches.remove(id);
         self.waiters.remove(id);
+    }
+}
+
+pub(crate) fn may_receive(client: &Client, channel: &[u8]) -> bool {
+    match client.user.standing() {
+        Standing::Open | Standing::Root => true,
+        Standing::Restricted => client.user.has(Right::Read(&channel_in_roles(channel))),
+        Standing::Anonymous => false,
     }
 }
 

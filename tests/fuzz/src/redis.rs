@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
-use redis_engine::Bench;
+use redis_engine::{Bench, Settings};
 use redis_resp::{Limits, Protocol, ProtocolError, Reply, RequestDecoder, encode_request};
 use redis_script::{Digest, Host, Interpreter, Invocation, STACK_BYTES};
 
@@ -115,7 +115,8 @@ fn check_encodings(reply: &Reply) {
 /// request. Replicas agree after each, which the bench checks. Deleting all keys leaves no part of any.
 pub fn redis_commands(bytes: &[u8]) {
     on_script_stack(|| {
-        let mut bench = Bench::default();
+        // The default would let one request take a GiB.
+        let mut bench = Bench::new(Settings { buffer_bytes: 64 << 20, ..Settings::default() });
         let mut connections = [(); 3].map(|()| bench.connect());
         for line in bytes.split(|byte| *byte == b'\n') {
             match line {

@@ -201,6 +201,8 @@ counts! {
     RedisUnknown => "Redis commands whose connection ended before their reply",
     RedisScript => "Lua scripts sent",
     RedisLongString => "answered operations on a Redis string in chunks",
+    RedisLongReply => "Redis replies that arrived in several pages",
+    RedisHandover => "executors that got ready for a transfer",
     RedisJob => "jobs that reached a worker or stayed in their list",
     RedisJobReturned => "jobs that were pushed back from their receipt",
     RedisJobAgain => "jobs that were found again, with receipts",

@@ -57,6 +57,10 @@ impl Channels {
         self.subscriptions.get(&(client, kind)).map_or(0, BTreeSet::len)
     }
 
+    pub(crate) fn has(&self, client: ClientId, kind: Subscription, name: &[u8]) -> bool {
+        self.subscriptions.get(&(client, kind)).is_some_and(|names| names.contains(name))
+    }
+
     fn all_of(&self, client: ClientId) -> impl Iterator<Item = &Bytes> {
         let of_client = self.subscriptions.range((client, Subscription::Channel)..=(client, Subscription::Shard));
         of_client.flat_map(|(_, names)| names)

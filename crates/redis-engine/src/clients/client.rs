@@ -2,12 +2,14 @@
 
 use std::sync::Arc;
 
-use bytes::{Bytes, BytesMut};
-use redis_resp::{Protocol, RequestDecoder};
+use bytes::Bytes;
+use redis_resp::Protocol;
 
+use super::incoming::{Incoming, request_bytes};
+use super::outgoing::Outgoing;
 use crate::environment::{Peer, User};
 use crate::error::Result;
-use crate::limits::MAX_UNREAD_BYTES;
+use crate::limits::CONNECTION_BYTES;
 
 #[derive(Debug)]
 pub(crate) struct Client {
@@ -23,22 +25,15 @@ pub(crate) struct Client {
     pub(crate) logging_in: Option<Vec<Bytes>>,
     /// The result of that, for the second run of the request.
     pub(crate) login: Option<Result<Arc<dyn User>>>,
+    /// The request that was undone, and runs again before any later one.
+    pub(crate) postponed: Option<Vec<Bytes>>,
 
-    /// Received, and not executed yet.
-    pub(crate) input: BytesMut,
-    /// Received since the last credit.
-    pub(crate) uncredited_bytes: usize,
-    pub(crate) decoder: RequestDecoder,
+    pub(crate) incoming: Incoming,
+    pub(crate) outgoing: Outgoing,
     /// Whether the client has closed its half of the connection.
     pub(crate) has_ended: bool,
     /// Whether the connection is about to be closed. It executes and receives nothing more.
     pub(crate) is_closing: bool,
-    /// Counts the bytes of all replies.
-    pub(crate) sent_bytes: u64,
-    /// How many of them had been sent when a report was last asked for.
-    pub(super) asked_at_bytes: u64,
-    /// How many of them are known to be written to the socket.
-    pub(crate) written_bytes: u64,
 
     pub(crate) name: Bytes,
     pub(crate) library_name: Bytes,
@@ -61,7 +56,10 @@ pub(crate) enum Replies {
 #[derive(Debug, Default)]
 pub(crate) struct Transaction {
     pub(crate) requests: Vec<Vec<Bytes>>,
+    /// As its limit counts it.
     pub(crate) size_bytes: usize,
+    /// The memory, which includes the framing.
+    pub(crate) held_bytes: usize,
     /// Whether one was refused, so that none will run.
     pub(crate) has_failed: bool,
 }
@@ -77,14 +75,11 @@ impl Client {
             transaction: None,
             logging_in: None,
             login: None,
-            input: BytesMut::new(),
-            uncredited_bytes: 0,
-            decoder: RequestDecoder::default(),
+            postponed: None,
+            incoming: Incoming::default(),
+            outgoing: Outgoing::default(),
             has_ended: false,
             is_closing: false,
-            sent_bytes: 0,
-            asked_at_bytes: 0,
-            written_bytes: 0,
             name: Bytes::new(),
             library_name: Bytes::new(),
             library_version: Bytes::new(),
@@ -94,18 +89,20 @@ impl Client {
         }
     }
 
-    pub(crate) const fn unread_bytes(&self) -> u64 {
-        self.sent_bytes.saturating_sub(self.written_bytes)
+    /// Whether it must read before its next request runs. So it keeps the listings of one request at most.
+    pub(crate) const fn is_behind(&self, max_unread_bytes: usize) -> bool {
+        self.outgoing.listings > 0 || self.outgoing.unread_bytes() > max_unread_bytes
     }
 
-    /// Whether it must read before it gets more.
-    pub(crate) const fn is_behind(&self) -> bool {
-        self.unread_bytes() > MAX_UNREAD_BYTES
+    /// The memory that it holds while it is idle.
+    pub(crate) const fn own_bytes(&self) -> usize {
+        CONNECTION_BYTES + self.name.len() + self.library_name.len() + self.library_version.len()
     }
 
-    /// The memory for its requests and replies.
-    pub(crate) fn buffer_bytes(&self) -> usize {
-        let queued_bytes = self.transaction.as_ref().map_or(0, |transaction| transaction.size_bytes);
-        self.input.len() + self.decoder.held_bytes() + queued_bytes + self.unread_bytes() as usize
+    /// The memory for its requests that have not run.
+    pub(crate) fn request_bytes(&self) -> usize {
+        let queued_bytes = self.transaction.as_ref().map_or(0, |transaction| transaction.held_bytes);
+        let kept_bytes = self.postponed.as_deref().or(self.logging_in.as_deref()).map_or(0, request_bytes);
+        self.incoming.undecoded_bytes() + self.incoming.argument_bytes() + queued_bytes + kept_bytes
     }
 }

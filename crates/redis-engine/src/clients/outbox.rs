@@ -1,15 +1,22 @@
-//! The connections, and the bytes for them that belong to the open batch. They leave when the batch is committed.
+//! The connections and their replies. A reply is in the open batch, then held with that until its commit, and then delivered as
+//! fast as its client reads. Its memory is counted all the way.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
-use redis_resp::Reply;
+use bytes::Bytes;
+use redis_resp::{Protocol, Reply};
+use redis_state::Excerpt;
 
 use super::client::{Client, Replies};
+use super::closures::{Closures, Reason};
+use super::outgoing::Pace;
 use crate::environment::ClientId;
-use crate::limits::WINDOW_BYTES;
+use crate::response::{Output, Response};
 
-/// A connection reports what it has written after so many bytes, or when a receipt waits for that.
-const REPORT_EVERY_BYTES: u64 = 256 << 10;
+/// One round encodes about this much of long replies, which takes a millisecond or two.
+const PAGED_BYTES_PER_ROUND: usize = 256 << 10;
+/// The receivers of a shorter message get a copy each, which costs less than to share it.
+const MIN_SHARED_BYTES: usize = 1 << 10;
 
 /// Bytes for a connection.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -22,7 +29,7 @@ pub struct Delivery {
     pub wants_report: bool,
     /// Whether the connection ends after them.
     pub close: Option<Close>,
-    /// So many bytes of its input no longer count against its [window](WINDOW_BYTES).
+    /// So many bytes of its input no longer count against its [window](crate::WINDOW_BYTES).
     pub credit_bytes: usize,
 }
 
@@ -35,11 +42,52 @@ pub enum Close {
     Now,
 }
 
+/// What one batch has for one client.
+#[derive(Debug, Default)]
+pub(crate) struct Parcel {
+    pub(super) output: Output,
+    pub(crate) wants_report: bool,
+    pub(super) close: Option<Close>,
+}
+
+impl Parcel {
+    fn close(&mut self, close: Option<Close>) {
+        if self.close != Some(Close::Now) {
+            self.close = close.or(self.close);
+        }
+    }
+}
+
+/// What one batch has for all clients.
+#[derive(Debug, Default)]
+pub(crate) struct Parcels {
+    by_client: BTreeMap<ClientId, Parcel>,
+    held_bytes: usize,
+}
+
+impl Parcels {
+    pub(crate) fn size_bytes(&self) -> usize {
+        self.held_bytes + self.by_client.len() * size_of::<Parcel>()
+    }
+}
+
 #[derive(Debug, Default)]
 pub(crate) struct Clients {
     pub(crate) all: BTreeMap<ClientId, Box<Client>>,
-    open: BTreeMap<ClientId, Delivery>,
-    open_bytes: usize,
+    /// Those that the driver has not taken.
+    pub(crate) closures: BTreeMap<Reason, Closures>,
+    open: Parcels,
+    /// The clients that get their next page, in turn.
+    queue: VecDeque<ClientId>,
+    /// The memory of replies at each stage of their way.
+    uncommitted_bytes: usize,
+    undelivered_bytes: usize,
+    unwritten_bytes: usize,
+    /// The long messages that some receiver may still hold, the oldest first, and their size.
+    shared: VecDeque<Bytes>,
+    shared_bytes: usize,
+    /// What else subscribers held when that was last counted, plus the messages since.
+    copied_message_bytes: usize,
 }
 
 impl Clients {
@@ -48,55 +96,185 @@ impl Clients {
         self.all.iter().filter(|(_, client)| !client.is_closing).map(|(id, client)| (*id, &**client))
     }
 
-    pub(crate) fn delivery(&mut self, id: ClientId) -> &mut Delivery {
-        self.open.entry(id).or_insert_with(|| Delivery { client: id, ..Delivery::default() })
+    pub(crate) fn remove(&mut self, id: ClientId) {
+        let Some(client) = self.all.remove(&id) else { return };
+        self.undelivered_bytes -= client.outgoing.parcel.output.held_bytes();
+        self.unwritten_bytes -= client.outgoing.unwritten_bytes();
+    }
+
+    // --- the open batch ------------------------------------------------------------------------------------------
+
+    pub(crate) fn parcel(&mut self, id: ClientId) -> &mut Parcel {
+        self.open.by_client.entry(id).or_default()
+    }
+
+    pub(crate) fn close(&mut self, id: ClientId, close: Close) {
+        self.parcel(id).close(Some(close));
     }
 
     /// Sends the reply to a request, unless the client has turned replies off. Returns whether it did.
-    pub(crate) fn reply(&mut self, id: ClientId, reply: &Reply) -> bool {
+    pub(crate) fn reply(&mut self, id: ClientId, response: Response) -> bool {
         let Some(client) = self.all.get_mut(&id) else { return false };
-        let is_wanted = client.replies == Replies::On || matches!(reply, Reply::Push(_));
+        let is_wanted = client.replies == Replies::On || matches!(response, Response::Value(Reply::Push(_)));
         if let Replies::Skip(left) = client.replies {
             client.replies = if left > 1 { Replies::Skip(left - 1) } else { Replies::On };
         }
         if is_wanted {
-            self.send(id, reply);
+            self.send(id, response);
         }
         is_wanted
     }
 
-    pub(crate) fn send(&mut self, id: ClientId, reply: &Reply) {
-        let Some(client) = self.all.get_mut(&id) else { return };
-        let delivery = self.open.entry(id).or_insert_with(|| Delivery { client: id, ..Delivery::default() });
-        let before = delivery.bytes.len();
-        reply.encode(client.protocol, &mut delivery.bytes);
-        self.open_bytes += delivery.bytes.len() - before;
-        client.sent_bytes += (delivery.bytes.len() - before) as u64;
-        if client.sent_bytes - client.asked_at_bytes >= REPORT_EVERY_BYTES {
-            (client.asked_at_bytes, delivery.wants_report) = (client.sent_bytes, true);
+    pub(crate) fn send(&mut self, id: ClientId, response: Response) {
+        self.write(id, |output, protocol| output.push(response, protocol));
+    }
+
+    /// Sends a published message to its receivers. Each form of it has `text` as its last item.
+    pub(crate) fn send_messages(&mut self, text: &[u8], messages: Vec<(ClientId, Reply)>) {
+        let is_shared = text.len() >= MIN_SHARED_BYTES && messages.len() > 1;
+        let shared = is_shared.then(|| Bytes::copy_from_slice(text));
+        let before = self.uncommitted_bytes;
+        for (id, message) in messages {
+            match (message, &shared) {
+                (Reply::Push(mut items), Some(text)) => {
+                    items.pop();
+                    self.write(id, |output, protocol| output.push_shared(&items, text, protocol));
+                }
+                (message, _) => self.send(id, message.into()),
+            }
         }
+        self.copied_message_bytes += self.uncommitted_bytes - before;
+        self.shared_bytes += shared.as_ref().map_or(0, Bytes::len);
+        self.shared.extend(shared);
     }
 
-    /// Reopens the window of a client that has no request to run, if half of it is used.
-    ///
-    /// That includes one that is blocked, closing or behind with its replies: it may read only after it has written everything.
-    /// A credit says nothing about the data, so it belongs to no batch.
-    pub(crate) fn credit(&mut self, id: ClientId) -> Option<Delivery> {
-        let client = self.all.get_mut(&id).filter(|client| client.uncredited_bytes >= WINDOW_BYTES / 2)?;
-        Some(Delivery { client: id, credit_bytes: std::mem::take(&mut client.uncredited_bytes), ..Delivery::default() })
+    fn write(&mut self, id: ClientId, write: impl FnOnce(&mut Output, Protocol)) {
+        let Some(client) = self.all.get_mut(&id) else { return };
+        let output = &mut self.open.by_client.entry(id).or_default().output;
+        let encoded_before = output.encoded_bytes();
+        let held_before = output.held_bytes();
+        let listings_before = output.listings();
+        write(output, client.protocol);
+
+        client.outgoing.sent_bytes += (output.encoded_bytes() - encoded_before) as u64;
+        client.outgoing.listings += output.listings() - listings_before;
+        self.open.held_bytes += output.held_bytes() - held_before;
+        self.uncommitted_bytes += output.held_bytes() - held_before;
     }
 
-    pub(crate) fn has_deliveries(&self) -> bool {
-        !self.open.is_empty()
+    pub(crate) fn has_open(&self) -> bool {
+        !self.open.by_client.is_empty()
     }
 
     pub(crate) const fn open_bytes(&self) -> usize {
-        self.open_bytes
+        self.open.held_bytes
     }
 
-    /// Takes the deliveries of the open batch.
-    pub(crate) fn seal(&mut self) -> Vec<Delivery> {
-        self.open_bytes = 0;
-        std::mem::take(&mut self.open).into_values().collect()
+    /// Takes the parcels of the open batch.
+    pub(crate) fn seal(&mut self) -> Parcels {
+        std::mem::take(&mut self.open)
+    }
+
+    /// Drops the open batch, when those before it were dropped.
+    pub(crate) fn discard_open(&mut self) {
+        self.open = Parcels::default();
+        self.uncommitted_bytes = 0;
+    }
+
+    // --- after the commit ----------------------------------------------------------------------------------------
+
+    /// Takes the parcels of a batch that is committed.
+    pub(crate) fn release(&mut self, parcels: Parcels) {
+        self.uncommitted_bytes -= parcels.held_bytes;
+        // Short replies go before the next pages of long ones, and keep their order.
+        for (id, parcel) in parcels.by_client.into_iter().rev() {
+            let Some(Client { outgoing, .. }) = self.all.get_mut(&id).map(Box::as_mut) else { continue };
+            self.undelivered_bytes += parcel.output.held_bytes();
+            outgoing.parcel.output.append(parcel.output);
+            outgoing.parcel.wants_report |= parcel.wants_report;
+            outgoing.parcel.close(parcel.close);
+            if std::mem::replace(&mut outgoing.is_queued, true) {
+                continue;
+            }
+            if outgoing.is_short() { self.queue.push_front(id) } else { self.queue.push_back(id) }
+        }
+    }
+
+    pub(crate) fn note_written(&mut self, id: ClientId, written_bytes: u64) {
+        let Some(Client { outgoing, .. }) = self.all.get_mut(&id).map(Box::as_mut) else { return };
+        self.unwritten_bytes -= outgoing.unwritten_bytes();
+        outgoing.note_written(written_bytes);
+        self.unwritten_bytes += outgoing.unwritten_bytes();
+        if !outgoing.parcel.output.is_empty() && !std::mem::replace(&mut outgoing.is_queued, true) {
+            self.queue.push_back(id);
+        }
+    }
+
+    pub(crate) fn can_deliver(&self) -> bool {
+        !self.queue.is_empty()
+    }
+
+    /// Returns the deliveries of one round, and makes the clients runnable that may have waited for them. Pages are small while
+    /// more than `max_unwritten_bytes` are under way.
+    pub(crate) fn deliver(&mut self, max_unwritten_bytes: usize, runnable: &mut VecDeque<ClientId>) -> Vec<Delivery> {
+        let mut deliveries = Vec::with_capacity(self.queue.len());
+        let mut paged_bytes = 0;
+        while paged_bytes < PAGED_BYTES_PER_ROUND
+            && let Some(id) = self.queue.pop_front()
+        {
+            let Some(client) = self.all.get_mut(&id) else { continue };
+            let outgoing = &mut client.outgoing;
+            let pace = if self.unwritten_bytes < max_unwritten_bytes { Pace::FULL } else { Pace::FRUGAL };
+            if outgoing.can_deliver(pace) {
+                self.undelivered_bytes -= outgoing.parcel.output.held_bytes();
+                self.unwritten_bytes -= outgoing.unwritten_bytes();
+                let is_short = outgoing.is_short();
+                let delivery = outgoing.deliver(id, pace);
+                self.undelivered_bytes += outgoing.parcel.output.held_bytes();
+                self.unwritten_bytes += outgoing.unwritten_bytes();
+                paged_bytes += if is_short { 0 } else { delivery.bytes.len() };
+                deliveries.push(delivery);
+            }
+            outgoing.is_queued = outgoing.can_deliver(pace);
+            if outgoing.is_queued {
+                self.queue.push_back(id);
+            } else if std::mem::take(&mut outgoing.holds_requests_up) {
+                runnable.push_back(id);
+            }
+        }
+        while let Some(text) = self.shared.pop_front_if(|text| text.is_unique()) {
+            self.shared_bytes -= text.len();
+        }
+        deliveries
+    }
+
+    // --- memory --------------------------------------------------------------------------------------------------
+
+    /// The memory of all replies and messages.
+    pub(crate) const fn held_bytes(&self) -> usize {
+        self.uncommitted_bytes + self.undelivered_bytes + self.unwritten_bytes + self.shared_bytes
+    }
+
+    /// No more of that belongs to messages.
+    pub(crate) fn message_bytes(&self) -> usize {
+        self.held_bytes().min(self.shared_bytes + self.copied_message_bytes)
+    }
+
+    pub(crate) fn recount_messages(&mut self, is_subscriber: impl Fn(ClientId) -> bool) {
+        self.shared.retain(|text| !text.is_unique());
+        self.shared_bytes = self.shared.iter().map(Bytes::len).sum();
+        let sizes = self.all.iter().map(|(id, client)| (*id, client.outgoing.held_bytes()));
+        let of_subscribers = sizes.filter(|(id, held_bytes)| *held_bytes > 0 && is_subscriber(*id));
+        self.copied_message_bytes = of_subscribers.map(|(_, held_bytes)| held_bytes).sum();
+    }
+
+    /// Whether a client has not read what is committed for it.
+    pub(crate) const fn has_unwritten(&self) -> bool {
+        self.undelivered_bytes + self.unwritten_bytes > 0
+    }
+
+    /// Those of all committed listings.
+    pub(crate) fn excerpts(&self) -> impl Iterator<Item = &Excerpt> {
+        self.all.values().flat_map(|client| client.outgoing.parcel.output.excerpts())
     }
 }

@@ -1,35 +1,42 @@
 //! Unions, intersections and differences of sets and of sorted sets. A set counts as a sorted set whose scores are all 1.
 
-use std::collections::BTreeMap;
+use std::collections::btree_map::{BTreeMap, Entry};
 
 use bytes::Bytes;
-use redis_resp::{Reply, parse_double};
+use redis_resp::parse_double;
 
 use self::Operation::{Difference, Intersection, Union};
-use super::sorted_sets::{Members, store};
+use super::sorted_sets::store;
 use crate::args::Args;
-use crate::command::{ALL, GROW, Keys, READ, SOURCES, data};
+use crate::command::{ALL, GROW, Keys, READ, SOURCES, data, large};
 use crate::db::{Collection, Db, Kind};
 use crate::error::{Error, Result, SYNTAX};
+use crate::response::{Response, Shape};
 use crate::server::Command;
 use crate::types::sorted_set::SortedSet;
 
 pub(super) const COMMANDS: &[Command] = &[
-    data("sunion", -2, READ, ALL, |db, args| list_sets(db, args, Union)),
-    data("sinter", -2, READ, ALL, |db, args| list_sets(db, args, Intersection)),
-    data("sdiff", -2, READ, ALL, |db, args| list_sets(db, args, Difference)),
+    large("sunion", -2, READ, ALL, |db, args| list_sets(db, args, Union)),
+    large("sinter", -2, READ, ALL, |db, args| list_sets(db, args, Intersection)),
+    large("sdiff", -2, READ, ALL, |db, args| list_sets(db, args, Difference)),
     data("sunionstore", -3, GROW | SOURCES, ALL, |db, args| store_sets(db, args, Union)),
     data("sinterstore", -3, GROW | SOURCES, ALL, |db, args| store_sets(db, args, Intersection)),
     data("sdiffstore", -3, GROW | SOURCES, ALL, |db, args| store_sets(db, args, Difference)),
     data("sintercard", -3, READ, Keys::Counted(1), sintercard),
-    data("zunion", -3, READ, Keys::Counted(1), |db, args| list_sorted(db, args, Union)),
-    data("zinter", -3, READ, Keys::Counted(1), |db, args| list_sorted(db, args, Intersection)),
-    data("zdiff", -3, READ, Keys::Counted(1), |db, args| list_sorted(db, args, Difference)),
+    large("zunion", -3, READ, Keys::Counted(1), |db, args| list_sorted(db, args, Union)),
+    large("zinter", -3, READ, Keys::Counted(1), |db, args| list_sorted(db, args, Intersection)),
+    large("zdiff", -3, READ, Keys::Counted(1), |db, args| list_sorted(db, args, Difference)),
     data("zunionstore", -4, GROW | SOURCES, Keys::StoredAndCounted, |db, args| store_sorted(db, args, Union)),
     data("zinterstore", -4, GROW | SOURCES, Keys::StoredAndCounted, |db, args| store_sorted(db, args, Intersection)),
     data("zdiffstore", -4, GROW | SOURCES, Keys::StoredAndCounted, |db, args| store_sorted(db, args, Difference)),
     data("zintercard", -3, READ, Keys::Counted(1), zintercard),
 ];
+
+/// Different members, with their scores.
+type Members<'a> = Vec<(&'a [u8], f64)>;
+
+/// The memory for a member of a result: in a map whose nodes are half full, and then in a vector.
+const MEMBER_BYTES: usize = 3 * size_of::<(&[u8], f64)>();
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Operation {
@@ -113,20 +120,26 @@ fn has_time_for(db: &Db, member: &[u8]) -> bool {
     db.time_limit.allows(STEPS_PER_SEARCH + member.len())
 }
 
-fn union<'a>(db: &'a Db, operands: &mut [Operand], aggregate: Aggregate) -> BTreeMap<&'a [u8], f64> {
+fn union<'a>(db: &'a Db, operands: &mut [Operand], aggregate: Aggregate) -> Result<Members<'a>> {
     // Redis adds in this order, and the rounding of a sum depends on it.
     operands.sort_by_key(|operand| operand.len);
     let mut result = BTreeMap::new();
     for (member, score) in operands.iter().flat_map(|operand| operand.members(db)) {
-        result.entry(member).and_modify(|so_far| *so_far = aggregate.of(*so_far, score)).or_insert(score);
+        match result.entry(member) {
+            Entry::Occupied(mut so_far) => _ = so_far.insert(aggregate.of(*so_far.get(), score)),
+            Entry::Vacant(new) => {
+                db.room.take(MEMBER_BYTES)?;
+                new.insert(score);
+            }
+        }
     }
-    result
+    Ok(result.into_iter().collect())
 }
 
 /// Looks for the members of the smallest operand in the others.
 fn intersection<'a>(
     db: &'a Db,
-    operands: &'a mut [Operand],
+    operands: &mut [Operand],
     aggregate: Aggregate,
 ) -> impl Iterator<Item = (&'a [u8], f64)> {
     operands.sort_by_key(|operand| operand.len);
@@ -138,7 +151,8 @@ fn intersection<'a>(
     })
 }
 
-fn difference<'a>(db: &'a Db, operands: &[Operand]) -> BTreeMap<&'a [u8], f64> {
+fn difference<'a>(db: &'a Db, operands: &[Operand]) -> Result<Members<'a>> {
+    db.room.take(operands.first().map_or(0, |first| first.len * MEMBER_BYTES))?;
     let mut result: BTreeMap<_, _> = operands.iter().take(1).flat_map(|first| first.members(db)).collect();
     for other in operands.iter().skip(1).take_while(|_| !db.time_limit.is_exceeded()) {
         if other.len < result.len() {
@@ -147,16 +161,44 @@ fn difference<'a>(db: &'a Db, operands: &[Operand]) -> BTreeMap<&'a [u8], f64> {
             result.retain(|member, _| other.score(db, member).is_none());
         }
     }
-    result
+    Ok(result.into_iter().collect())
 }
 
 /// The result, in no particular order.
-fn combine(db: &Db, operation: Operation, operands: &mut [Operand], aggregate: Aggregate) -> Members {
-    let copy = |(member, score)| (Bytes::copy_from_slice(member), score);
+fn combine<'a>(
+    db: &'a Db,
+    operation: Operation,
+    operands: &mut [Operand],
+    aggregate: Aggregate,
+) -> Result<Members<'a>> {
     match operation {
-        Union => union(db, operands, aggregate).into_iter().map(copy).collect(),
-        Difference => difference(db, operands).into_iter().map(copy).collect(),
-        Intersection => intersection(db, operands, aggregate).map(copy).collect(),
+        Union => union(db, operands, aggregate),
+        Difference => difference(db, operands),
+        Intersection => db.room.collect(intersection(db, operands, aggregate)),
+    }
+}
+
+/// A result that is copied out of the map, so that it can be stored there.
+struct Copied {
+    bytes: Vec<u8>,
+    lengths_and_scores: Vec<(usize, f64)>,
+}
+
+impl Copied {
+    fn of(db: &Db, members: Members<'_>) -> Result<Self> {
+        let size_bytes = members.iter().map(|(member, _)| member.len()).sum();
+        db.room.take(size_bytes)?;
+        let mut bytes = Vec::with_capacity(size_bytes);
+        members.iter().for_each(|(member, _)| bytes.extend_from_slice(member));
+        let lengths_and_scores = members.into_iter().map(|(member, score)| (member.len(), score)).collect();
+        Ok(Self { bytes, lengths_and_scores })
+    }
+
+    fn members(&self) -> impl ExactSizeIterator<Item = (&[u8], f64)> {
+        let mut rest = &*self.bytes;
+        self.lengths_and_scores
+            .iter()
+            .map(move |(length, score)| (rest.split_off(..*length).unwrap_or_default(), *score))
     }
 }
 
@@ -175,17 +217,17 @@ fn sets(db: &mut Db, keys: &[Bytes]) -> Result<Vec<Operand>> {
     db.reading(|db| keys.iter().map(|key| Operand::set(db, key)).collect())
 }
 
-fn combine_sets(db: &mut Db, args: &mut Args<'_>, operation: Operation) -> Result<Members> {
-    sets(db, args.rest()).map(|mut operands| combine(db, operation, &mut operands, Aggregate::Sum))
-}
-
-fn list_sets(db: &mut Db, args: &mut Args<'_>, operation: Operation) -> Result {
-    Ok(Reply::Set(combine_sets(db, args, operation)?.into_iter().map(|(member, _)| member.into()).collect()))
+fn list_sets(db: &mut Db, args: &mut Args<'_>, operation: Operation) -> Result<Response> {
+    let mut operands = sets(db, args.rest())?;
+    let members = combine(db, operation, &mut operands, Aggregate::Sum)?;
+    db.build(Shape::Set, members.into_iter().map(|(member, _)| member))
 }
 
 fn store_sets(db: &mut Db, args: &mut Args<'_>, operation: Operation) -> Result {
-    let (destination, members) = (args.bytes()?, combine_sets(db, args, operation)?);
-    store(db, destination, Kind::Set, &members, args.command)
+    let destination = args.bytes()?;
+    let mut operands = sets(db, args.rest())?;
+    let result = Copied::of(db, combine(db, operation, &mut operands, Aggregate::Sum)?)?;
+    store(db, destination, Kind::Set, result.members(), args.command)
 }
 
 fn sintercard(db: &mut Db, args: &mut Args<'_>) -> Result {
@@ -205,8 +247,15 @@ fn sorted_sets(db: &mut Db, args: &mut Args<'_>) -> Result<Vec<Operand>> {
 }
 
 /// Returns the result in order, and whether its scores were asked for.
-fn combine_sorted(db: &mut Db, args: &mut Args<'_>, operation: Operation, lists: bool) -> Result<(Members, bool)> {
-    let (mut operands, mut aggregate, mut with_scores) = (sorted_sets(db, args)?, Aggregate::Sum, false);
+fn combine_sorted<'a>(
+    db: &'a Db,
+    mut operands: Vec<Operand>,
+    args: &mut Args<'_>,
+    operation: Operation,
+    lists: bool,
+) -> Result<(Members<'a>, bool)> {
+    let mut aggregate = Aggregate::Sum;
+    let mut with_scores = false;
     while let Some(word) = args.keyword() {
         match &*word {
             "weights" if operation != Difference && args.len() >= operands.len() => {
@@ -227,23 +276,33 @@ fn combine_sorted(db: &mut Db, args: &mut Args<'_>, operation: Operation, lists:
             _ => return Err(SYNTAX),
         }
     }
-    let mut members = combine(db, operation, &mut operands, aggregate);
+    let mut members = combine(db, operation, &mut operands, aggregate)?;
     // Adding zero turns -0 into 0, so that the two are equal.
     members
-        .sort_unstable_by(|left, right| (left.1 + 0.0).total_cmp(&(right.1 + 0.0)).then_with(|| left.0.cmp(&right.0)));
+        .sort_unstable_by(|left, right| (left.1 + 0.0).total_cmp(&(right.1 + 0.0)).then_with(|| left.0.cmp(right.0)));
     Ok((members, with_scores))
 }
 
-fn list_sorted(db: &mut Db, args: &mut Args<'_>, operation: Operation) -> Result {
-    Ok(match combine_sorted(db, args, operation, true)? {
-        (members, true) => Reply::pairs(db.protocol, members),
-        (members, false) => Reply::array(members.into_iter().map(|(member, _)| member)),
-    })
+fn list_sorted(db: &mut Db, args: &mut Args<'_>, operation: Operation) -> Result<Response> {
+    let operands = sorted_sets(db, args)?;
+    let (members, with_scores) = combine_sorted(db, operands, args, operation, true)?;
+    let mut items = db.builder();
+    for (member, score) in members {
+        if with_scores {
+            items.push_pair([member.into(), score.into()])?;
+        } else {
+            items.push(member)?;
+        }
+    }
+    Ok(items.finish(Shape::Array))
 }
 
 fn store_sorted(db: &mut Db, args: &mut Args<'_>, operation: Operation) -> Result {
-    let (destination, (members, _)) = (args.bytes()?, combine_sorted(db, args, operation, false)?);
-    store(db, destination, Kind::SortedSet, &members, args.command)
+    let destination = args.bytes()?;
+    let operands = sorted_sets(db, args)?;
+    let (members, _) = combine_sorted(db, operands, args, operation, false)?;
+    let result = Copied::of(db, members)?;
+    store(db, destination, Kind::SortedSet, result.members(), args.command)
 }
 
 fn zintercard(db: &mut Db, args: &mut Args<'_>) -> Result {

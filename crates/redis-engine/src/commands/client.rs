@@ -7,7 +7,7 @@ use redis_resp::{Protocol, Reply};
 
 use super::introspection::help;
 use crate::args::Args;
-use crate::clients::{Client, Close, Replies, Subscription};
+use crate::clients::{Client, Close, Reason, Replies, Subscription};
 use crate::command::{ADMIN, NO_KEYS, NO_SCRIPT, data, server};
 use crate::db::Db;
 use crate::environment::ClientId;
@@ -88,8 +88,10 @@ fn line(server: &Server, id: ClientId, client: &Client) -> String {
     let flags = if flags.is_empty() { "N" } else { &flags };
     let (multi, multi_mem) =
         transaction.as_ref().map_or((-1, 0), |queued| (queued.requests.len() as i64, queued.size_bytes));
-    let (qbuf, argv_mem, omem, total) =
-        (client.input.len(), client.decoder.held_bytes(), client.unread_bytes(), client.buffer_bytes());
+    let qbuf = client.incoming.undecoded_bytes();
+    let argv_mem = client.incoming.argument_bytes();
+    let omem = client.outgoing.unread_bytes();
+    let total = server.request_bytes(id, client) + omem;
     let (addr, laddr, user) = (client.peer.address, &server.cluster.address, client.user.name());
     let (id, resp) = (id.0, if client.protocol == Protocol::Resp2 { 2 } else { 3 });
     // The fields that mean nothing here are present, because libraries convert them to numbers.
@@ -160,7 +162,7 @@ fn kill(server: &mut Server, args: &mut Args<'_>) -> Result {
         if id == server.sender {
             server.is_quitting = true;
         } else {
-            server.close(id, Close::Now);
+            server.disconnect(id, Close::Now, Reason::KILLED);
         }
     }
     match (is_old_form, victims.len()) {
@@ -178,7 +180,7 @@ fn unblock(server: &mut Server, args: &mut Args<'_>) -> Result {
         Some(_) => return Err(Error::fixed("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR")),
     };
     args.end().map_err(|_| args.bad_options())?;
-    Ok(server.unblock(ClientId(crate::args::integer(id)? as u64), &reply).into())
+    Ok(server.unblock(ClientId(crate::args::integer(id)? as u64), reply.into()).into())
 }
 
 fn reply(server: &mut Server, args: &mut Args<'_>) -> Result {

@@ -4,10 +4,11 @@ use redis_resp::{Reply, parse_integer};
 
 use super::scan::scan_collection;
 use crate::args::Args;
-use crate::command::{FIRST, GROW, READ, WRITE, data};
+use crate::command::{FIRST, GROW, READ, WRITE, data, large};
 use crate::db::{Class, Collection, Db, Kind};
-use crate::error::{Error, NOT_A_FLOAT, OVERFLOW, Result, bounded};
+use crate::error::{Error, NOT_A_FLOAT, OVERFLOW, Result};
 use crate::long_double::LongDouble;
+use crate::response::{Form, Response, Shape};
 use crate::server::Command;
 
 pub(super) const COMMANDS: &[Command] = &[
@@ -20,12 +21,12 @@ pub(super) const COMMANDS: &[Command] = &[
     data("hget", 3, READ, FIRST, |db, args| Ok(value(db, args)?.into())),
     data("hexists", 3, READ, FIRST, |db, args| Ok(value(db, args)?.is_some().into())),
     data("hstrlen", 3, READ, FIRST, |db, args| Ok(value(db, args)?.map_or(0, <[u8]>::len).into())),
-    data("hmget", -3, READ, FIRST, hmget),
+    large("hmget", -3, READ, FIRST, hmget),
     data("hlen", 2, READ, FIRST, |db, args| find(db, args).map(|hash| db.len(&hash).into())),
-    data("hgetall", 2, READ, FIRST, |db, args| Ok(Reply::map(all(db, args)?))),
-    data("hkeys", 2, READ, FIRST, |db, args| Ok(Reply::array(all(db, args)?.map(|(field, _)| field)))),
-    data("hvals", 2, READ, FIRST, |db, args| Ok(Reply::array(all(db, args)?.map(|(_, value)| value)))),
-    data("hscan", -3, READ, FIRST, hscan),
+    large("hgetall", 2, READ, FIRST, |db, args| list(db, args, Form::MAP)),
+    large("hkeys", 2, READ, FIRST, |db, args| list(db, args, Form::NAMES)),
+    large("hvals", 2, READ, FIRST, |db, args| list(db, args, Form::VALUES)),
+    large("hscan", -3, READ, FIRST, hscan),
 ];
 
 fn find(db: &mut Db, args: &mut Args<'_>) -> Result<Collection> {
@@ -37,9 +38,9 @@ fn value<'a>(db: &'a mut Db, args: &mut Args<'_>) -> Result<Option<&'a [u8]>> {
     Ok(db.get(&hash, args.bytes()?))
 }
 
-fn all<'a>(db: &'a mut Db, args: &mut Args<'_>) -> Result<impl Iterator<Item = (&'a [u8], &'a [u8])> + use<'a>> {
+fn list(db: &mut Db, args: &mut Args<'_>, form: Form) -> Result<Response> {
     let hash = find(db, args)?;
-    Ok(db.pairs(&hash, 0..usize::MAX))
+    Ok(db.list_all(&hash, form))
 }
 
 fn hset(db: &mut Db, args: &mut Args<'_>) -> Result {
@@ -92,15 +93,15 @@ fn hdel(db: &mut Db, args: &mut Args<'_>) -> Result {
     Ok(deleted.into())
 }
 
-fn hmget(db: &mut Db, args: &mut Args<'_>) -> Result {
+fn hmget(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
     let hash = find(db, args)?;
-    bounded(args.rest().iter().map(|field| Ok(db.get(&hash, field).into()))).map(Reply::Array)
+    db.build(Shape::Array, args.rest().iter().map(|field| db.get(&hash, field)))
 }
 
-fn hscan(db: &mut Db, args: &mut Args<'_>) -> Result {
+fn hscan(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
     let all = |db: &Db, hash: &Collection| 0..db.len(hash);
-    scan_collection(db, args, Kind::Hash, all, |db, hash, ranks, is_wanted| {
+    scan_collection(db, args, Kind::Hash, all, |db, hash, ranks, is_wanted, found| {
         let wanted = db.pairs(hash, ranks).filter(|(field, _)| is_wanted(field));
-        wanted.flat_map(|(field, value)| [field.into(), value.into()]).collect()
+        found.extend(wanted.flat_map(|(field, value)| [field, value]))
     })
 }

@@ -87,11 +87,13 @@ fn clients(server: &mut Server) -> Fields {
 fn memory(server: &mut Server) -> Fields {
     let used = server.db.tree().size_bytes();
     let peak = server.counters.peak_bytes.max(used);
+    let request_bytes: usize = server.clients.all.iter().map(|(id, client)| server.request_bytes(*id, client)).sum();
     fields![
         used_memory: used,
         used_memory_human: human(used),
         used_memory_peak: peak,
         used_memory_peak_human: human(peak),
+        mem_clients_normal: request_bytes + server.clients.held_bytes() + server.retained_bytes,
         number_of_cached_scripts: server.sources.len(&server.db),
         maxmemory: server.settings.quota_bytes,
         maxmemory_human: human(server.settings.quota_bytes),

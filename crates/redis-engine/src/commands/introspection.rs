@@ -3,14 +3,17 @@
 use redis_resp::Reply;
 
 use crate::args::Args;
-use crate::command::{ADMIN, BLOCKING, Family, GROW, Keys, NO_AUTH, NO_KEYS, NO_SCRIPT, READ, WRITE, server};
-use crate::error::{Error, Result, SYNTAX, bounded};
+use crate::command::{
+    ADMIN, BLOCKING, Family, GROW, Keys, NO_AUTH, NO_KEYS, NO_SCRIPT, READ, WRITE, server, server_large,
+};
+use crate::error::{Error, Result, SYNTAX};
 use crate::glob;
+use crate::response::{Response, Shape};
 use crate::server::{Command, Server};
 
 pub(super) const COMMANDS: &[Command] = &[
-    server("command", -1, 0, NO_KEYS, info),
-    server("command|info", -2, 0, NO_KEYS, info),
+    server_large("command", -1, 0, NO_KEYS, info),
+    server_large("command|info", -2, 0, NO_KEYS, info),
     server("command|count", 2, 0, NO_KEYS, |server, _| Ok(server.table.0.len().into())),
     server("command|list", -2, 0, NO_KEYS, list),
     server("command|getkeys", -3, 0, NO_KEYS, getkeys),
@@ -27,9 +30,11 @@ const FLAGS: [(u16, &str); 7] = [
     (NO_AUTH, "no_auth"),
 ];
 
-fn info(server: &mut Server, args: &mut Args<'_>) -> Result {
+fn info(server: &mut Server, args: &mut Args<'_>) -> Result<Response> {
     if args.is_empty() {
-        return Ok(Reply::array(server.table.0.iter().map(|(name, family)| describe_family(name, family))));
+        return server
+            .db
+            .build(Shape::Array, server.table.0.iter().map(|(name, family)| describe_family(name, family)));
     }
     let describe_named = |name: &[u8]| {
         let mut words = name.splitn(2, |byte| *byte == b'|');
@@ -39,7 +44,7 @@ fn info(server: &mut Server, args: &mut Args<'_>) -> Result {
             None => Some(describe_family(&name.to_ascii_lowercase(), family)),
         }
     };
-    bounded(args.rest().iter().map(|name| Ok(describe_named(name).into()))).map(Reply::Array)
+    server.db.build(Shape::Array, args.rest().iter().map(|name| describe_named(name)))
 }
 
 fn describe_family(name: &[u8], family: &Family<Server>) -> Reply {

@@ -2,12 +2,14 @@
 
 use bytes::Bytes;
 use redis_resp::Reply;
+use redis_state::Order;
 
 use crate::args::{Args, indices, multi_pop_arguments, timeout_in_seconds};
-use crate::command::{ALL_BUT_LAST, BLOCKING, FIRST, FIRST_TWO, GROW, Keys, READ, WRITE, data};
+use crate::command::{ALL_BUT_LAST, BLOCKING, FIRST, FIRST_TWO, GROW, Keys, READ, WRITE, data, large};
 use crate::db::{Class, Db, End, Kind, Popped, Wait};
 use crate::error::{Error, NO_SUCH_KEY, Result, SYNTAX};
 use crate::limits::MAX_TRANSACTION_BYTES;
+use crate::response::{Form, Response, Shape};
 use crate::server::Command;
 use crate::types::list::List;
 
@@ -16,12 +18,12 @@ pub(super) const COMMANDS: &[Command] = &[
     data("rpush", -3, GROW, FIRST, |db, args| push(db, args, End::Right, true)),
     data("lpushx", -3, GROW, FIRST, |db, args| push(db, args, End::Left, false)),
     data("rpushx", -3, GROW, FIRST, |db, args| push(db, args, End::Right, false)),
-    data("lpop", -2, WRITE, FIRST, |db, args| pop(db, args, End::Left)),
-    data("rpop", -2, WRITE, FIRST, |db, args| pop(db, args, End::Right)),
+    large("lpop", -2, WRITE, FIRST, |db, args| pop(db, args, End::Left)),
+    large("rpop", -2, WRITE, FIRST, |db, args| pop(db, args, End::Right)),
     data("blpop", -3, WRITE | BLOCKING, ALL_BUT_LAST, |db, args| blocking_pop(db, args, End::Left)),
     data("brpop", -3, WRITE | BLOCKING, ALL_BUT_LAST, |db, args| blocking_pop(db, args, End::Right)),
-    data("lmpop", -4, WRITE, Keys::Counted(1), |db, args| multi_pop(db, args, false)),
-    data("blmpop", -5, WRITE | BLOCKING, Keys::Counted(2), |db, args| multi_pop(db, args, true)),
+    large("lmpop", -4, WRITE, Keys::Counted(1), |db, args| multi_pop(db, args, false)),
+    large("blmpop", -5, WRITE | BLOCKING, Keys::Counted(2), |db, args| multi_pop(db, args, true)),
     // A move adds nothing, and workers must be able to empty their queues while the store is full.
     data("lmove", 5, WRITE, FIRST_TWO, |db, args| move_element(db, args, None)),
     data("blmove", 6, WRITE | BLOCKING, FIRST_TWO, |db, args| move_element(db, args, None)),
@@ -30,9 +32,9 @@ pub(super) const COMMANDS: &[Command] = &[
         move_element(db, args, Some((End::Right, End::Left)))
     }),
     data("llen", 2, READ, FIRST, |db, args| Ok(List::find(db, args.bytes()?)?.len(db).into())),
-    data("lrange", 4, READ, FIRST, lrange),
+    large("lrange", 4, READ, FIRST, lrange),
     data("lindex", 3, READ, FIRST, lindex),
-    data("lpos", -3, READ, FIRST, lpos),
+    large("lpos", -3, READ, FIRST, lpos),
     data("lset", 4, GROW, FIRST, lset),
     data("linsert", 5, GROW, FIRST, linsert),
     data("lrem", 4, WRITE, FIRST, lrem),
@@ -47,7 +49,7 @@ fn push(db: &mut Db, args: &mut Args<'_>, end: End, creates: bool) -> Result {
     Ok(list.len(db).into())
 }
 
-fn pop(db: &mut Db, args: &mut Args<'_>, end: End) -> Result {
+fn pop(db: &mut Db, args: &mut Args<'_>, end: End) -> Result<Response> {
     let key = args.bytes()?;
     let count = match args.len() {
         0 => return Ok(List::find(db, key)?.pop(db, end, 1).pop().into()),
@@ -55,45 +57,67 @@ fn pop(db: &mut Db, args: &mut Args<'_>, end: End) -> Result {
         _ => return Err(Error::arity(args.command)),
     };
     let list = List::find(db, key)?;
-    Ok(if list.0.exists() { Reply::array(list.pop(db, end, count)) } else { Reply::NullArray })
+    Ok(if list.0.exists() { list.pop_listed(db, end, count) } else { Reply::NullArray.into() })
 }
 
-/// Pops from the first list that exists, and leaves what a receipt needs.
-fn pop_first<'a>(db: &'a mut Db, keys: &[Bytes], end: End, count: usize) -> Result<Option<&'a Popped>> {
+fn first_existing(db: &mut Db, keys: &[Bytes]) -> Result<Option<List>> {
     for key in keys {
-        let elements = List::find(db, key)?.pop(db, end, count);
-        if !elements.is_empty() {
-            // An empty list is deleted only at the end of the command.
-            let deadline_ms = db.head(key)?.and_then(|head| head.deadline_ms);
-            return Ok(Some(db.popped.insert(Popped { key: key.clone(), end, elements, deadline_ms })));
+        let list = List::find(db, key)?;
+        if list.0.exists() {
+            return Ok(Some(list));
         }
     }
     Ok(None)
 }
 
-fn blocking_pop(db: &mut Db, args: &mut Args<'_>, end: End) -> Result {
-    let (timeout, keys) = (timeout_in_seconds(args.last()?, db.now_ms)?, args.rest());
-    if let Some(Popped { key, elements, .. }) = pop_first(db, keys, end, 1)? {
-        return Ok(Reply::array(std::iter::once(key).chain(elements)));
-    }
-    db.wait = Some(Wait::new(keys, Kind::List, timeout));
-    Ok(Reply::NullArray)
+/// Pops from a list, and leaves what a receipt needs.
+fn pop_for_receipt<'a>(db: &'a mut Db, list: List, end: End, count: usize) -> Result<&'a Popped> {
+    let elements = list.pop(db, end, count);
+    // An empty list is deleted only at the end of the command.
+    let deadline_ms = db.head(&list.0.key)?.and_then(|head| head.deadline_ms);
+    Ok(db.popped.insert(Popped { key: list.0.key, end, elements, deadline_ms }))
 }
 
-fn multi_pop(db: &mut Db, args: &mut Args<'_>, blocks: bool) -> Result {
+fn blocking_pop(db: &mut Db, args: &mut Args<'_>, end: End) -> Result {
+    let (timeout, keys) = (timeout_in_seconds(args.last()?, db.now_ms)?, args.rest());
+    let Some(list) = first_existing(db, keys)? else {
+        db.wait = Some(Wait::new(keys, Kind::List, timeout));
+        return Ok(Reply::NullArray);
+    };
+    let Popped { key, elements, .. } = pop_for_receipt(db, list, end, 1)?;
+    Ok(Reply::array(std::iter::once(key).chain(elements)))
+}
+
+fn multi_pop(db: &mut Db, args: &mut Args<'_>, blocks: bool) -> Result<Response> {
     let (keys, end, count, timeout) = multi_pop_arguments(args, blocks, db.now_ms, end)?;
-    if let Some(Popped { key, elements, .. }) = pop_first(db, keys, end, count)? {
-        // The receipt of a blocking pop is a change like any other.
-        if blocks && elements.iter().map(|element| element.len() + 4).sum::<usize>() > MAX_TRANSACTION_BYTES {
-            return Err(Error::new(format_args!(
-                "the elements exceed {} MiB; lower COUNT",
-                MAX_TRANSACTION_BYTES >> 20
-            )));
-        }
-        return Ok(Reply::Array(vec![key.into(), Reply::array(elements)]));
+    let Some(list) = first_existing(db, keys)? else {
+        db.wait = blocks.then(|| Wait::new(keys, Kind::List, timeout));
+        return Ok(Reply::NullArray.into());
+    };
+    let key = Response::from(&list.0.key);
+    let elements = if blocks {
+        check_receipt(db, &list, end, count)?;
+        let mut elements = db.builder();
+        elements.extend(pop_for_receipt(db, list, end, count)?.elements.iter().map(|element| &**element))?;
+        elements.finish(Shape::Array)
+    } else {
+        list.pop_listed(db, end, count)
+    };
+    db.build(Shape::Array, [key, elements])
+}
+
+/// The receipt of a blocking pop is a change like any other.
+fn check_receipt(db: &Db, list: &List, end: End, count: usize) -> Result<()> {
+    /// The elements are copied for the receipt, into it, into the map and into the log.
+    const COPIES: usize = 4;
+    let elements = list.elements(db, list.outermost(db, end, count));
+    let handle_bytes = elements.len() * size_of::<Bytes>();
+    let size_bytes: usize = elements.map(|element| element.len() + 4).sum();
+    if size_bytes > MAX_TRANSACTION_BYTES {
+        let error = Error::new(format_args!("the elements exceed {} MiB; lower COUNT", MAX_TRANSACTION_BYTES >> 20));
+        return Err(db.room.fail(error));
     }
-    db.wait = blocks.then(|| Wait::new(keys, Kind::List, timeout));
-    Ok(Reply::NullArray)
+    db.room.take(handle_bytes + COPIES * size_bytes)
 }
 
 fn end(args: &mut Args<'_>) -> Result<End> {
@@ -124,10 +148,10 @@ fn move_element(db: &mut Db, args: &mut Args<'_>, ends: Option<(End, End)>) -> R
     Ok(element.into())
 }
 
-fn lrange(db: &mut Db, args: &mut Args<'_>) -> Result {
+fn lrange(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
     let (key, first, last) = (args.bytes()?, args.integer()?, args.integer()?);
     let list = List::find(db, key)?;
-    Ok(Reply::array(list.elements(db, indices(first, last, list.len(db)))))
+    Ok(db.list(&list.0, indices(first, last, list.len(db)), Order::Ascending, Form::VALUES))
 }
 
 fn lindex(db: &mut Db, args: &mut Args<'_>) -> Result {
@@ -162,7 +186,7 @@ fn direction_and_amount(args: &mut Args<'_>) -> Result<(End, usize)> {
     Ok((if amount < 0 { End::Right } else { End::Left }, amount.unsigned_abs() as usize))
 }
 
-fn lpos(db: &mut Db, args: &mut Args<'_>) -> Result {
+fn lpos(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
     let (key, element) = (args.bytes()?, args.bytes()?);
     let (mut from, mut rank, mut count, mut among) = (End::Left, 1, None, 0);
     while let Some(word) = args.keyword() {
@@ -181,10 +205,10 @@ fn lpos(db: &mut Db, args: &mut Args<'_>) -> Result {
     }
     let list = List::find(db, key)?;
     let mut found = find(db, &list, element, from, zero_means_all(among)).skip(rank - 1);
-    Ok(match count {
-        Some(count) => Reply::array(found.take(zero_means_all(count))),
-        None => found.next().into(),
-    })
+    match count {
+        Some(count) => db.build(Shape::Array, found.take(zero_means_all(count))),
+        None => Ok(found.next().into()),
+    }
 }
 
 fn lset(db: &mut Db, args: &mut Args<'_>) -> Result {

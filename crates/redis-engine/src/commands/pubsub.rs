@@ -36,7 +36,7 @@ fn check(server: &Server, right: Right<'_>) -> Result<()> {
 /// Each channel of a request gets a confirmation of its own. This sends all but the last, which is the command's reply.
 fn confirm(server: &mut Server, args: &Args<'_>, kind: Subscription, name: Reply, earlier: Option<Reply>) -> Reply {
     if let Some(earlier) = earlier {
-        server.clients.send(server.sender, &earlier);
+        server.clients.send(server.sender, earlier.into());
     }
     let kinds = if kind == Shard { &[Shard][..] } else { &[Channel, Pattern] };
     let count: usize = kinds.iter().map(|kind| server.channels.count_of(server.sender, *kind)).sum();

@@ -2,23 +2,25 @@
 
 use std::collections::BTreeSet;
 
-use bytes::Bytes;
-use redis_resp::{Protocol, Reply};
+use redis_resp::Reply;
 
 use crate::args::Args;
-use crate::command::{FIRST, READ, WRITE, data};
+use crate::command::{FIRST, READ, WRITE, large};
 use crate::db::{Class, Collection, Db, Kind};
-use crate::error::{Error, Result, SYNTAX, bounded};
-use crate::limits::MAX_REPLY_BYTES;
+use crate::error::{Error, Result, SYNTAX};
+use crate::response::{Form, Response, Shape};
 use crate::server::Command;
 use crate::types::sorted_set::SortedSet;
 
 pub(super) const COMMANDS: &[Command] = &[
-    data("hrandfield", -2, READ, FIRST, |db, args| random_elements(db, args, Kind::Hash, Some("withvalues"))),
-    data("srandmember", -2, READ, FIRST, |db, args| random_elements(db, args, Kind::Set, None)),
-    data("zrandmember", -2, READ, FIRST, |db, args| random_elements(db, args, Kind::SortedSet, Some("withscores"))),
-    data("spop", -2, WRITE, FIRST, spop),
+    large("hrandfield", -2, READ, FIRST, |db, args| random_elements(db, args, Kind::Hash, Some("withvalues"))),
+    large("srandmember", -2, READ, FIRST, |db, args| random_elements(db, args, Kind::Set, None)),
+    large("zrandmember", -2, READ, FIRST, |db, args| random_elements(db, args, Kind::SortedSet, Some("withscores"))),
+    large("spop", -2, WRITE, FIRST, spop),
 ];
+
+/// The memory for a rank in a set, and then in a vector.
+const RANK_BYTES: usize = 24;
 
 /// Up to `count` different ranks below `len`, by Floyd's algorithm.
 fn distinct_ranks(db: &mut Db, len: usize, count: usize) -> BTreeSet<usize> {
@@ -33,30 +35,36 @@ fn distinct_ranks(db: &mut Db, len: usize, count: usize) -> BTreeSet<usize> {
 
 /// A negative count allows repetition.
 fn ranks(db: &mut Db, len: usize, count: i64) -> Result<Vec<usize>> {
-    match count.unsigned_abs() as usize {
-        amount if count >= 0 || len == 0 => Ok(distinct_ranks(db, len, amount).into_iter().collect()),
-        amount if amount > MAX_REPLY_BYTES / size_of::<Reply>() => Err(Error::reply_too_large()),
-        amount => Ok((0..amount).map(|_| db.random(len)).collect()),
-    }
+    let repeats = count < 0 && len > 0;
+    let wanted = count.unsigned_abs() as usize;
+    let amount = if repeats { wanted } else { wanted.min(len) };
+    db.room.take(amount.saturating_mul(RANK_BYTES))?;
+    Ok(if repeats {
+        (0..amount).map(|_| db.random(len)).collect()
+    } else {
+        Vec::from_iter(distinct_ranks(db, len, amount))
+    })
 }
 
 /// The field or member that has this rank, and if that is wanted its value or score.
-fn element(db: &Db, collection: &Collection, kind: Kind, rank: usize, with_value: bool) -> Option<Reply> {
-    let (name, value) = if kind == Kind::SortedSet {
+fn element(
+    db: &Db,
+    collection: &Collection,
+    kind: Kind,
+    rank: usize,
+    with_value: bool,
+) -> Option<(Reply, Option<Reply>)> {
+    Some(if kind == Kind::SortedSet {
         let (member, score) = SortedSet(collection.clone()).members(db, rank..rank + 1).next()?;
         (member.into(), with_value.then(|| score.into()))
     } else {
         let (field, value) = db.pairs(collection, rank..rank + 1).next()?;
         (field.into(), with_value.then(|| value.into()))
-    };
-    Some(match value {
-        Some(value) => Reply::Array(vec![name, value]),
-        None => name,
     })
 }
 
 /// `option` is the word that asks for values too.
-fn random_elements(db: &mut Db, args: &mut Args<'_>, kind: Kind, option: Option<&str>) -> Result {
+fn random_elements(db: &mut Db, args: &mut Args<'_>, kind: Kind, option: Option<&str>) -> Result<Response> {
     let key = args.bytes()?;
     if option.is_none() && args.len() > 1 {
         return Err(SYNTAX);
@@ -72,19 +80,19 @@ fn random_elements(db: &mut Db, args: &mut Args<'_>, kind: Kind, option: Option<
     let ranks = ranks(db, len, count.unwrap_or(1))?;
     let mut elements = ranks.into_iter().filter_map(|rank| element(db, &collection, kind, rank, with_values));
     if count.is_none() {
-        return Ok(elements.next().into());
+        return Ok(elements.next().map(|(name, _)| name).into());
     }
-    let mut items = Vec::new();
-    for element in bounded(elements.map(Ok))? {
-        match (element, db.protocol) {
-            (Reply::Array(pair), Protocol::Resp2) => items.extend(pair),
-            (element, _) => items.push(element),
+    let mut items = db.builder();
+    for element in elements {
+        match element {
+            (name, Some(value)) => items.push_pair([name, value])?,
+            (name, None) => items.push(name)?,
         }
     }
-    Ok(Reply::Array(items))
+    Ok(items.finish(Shape::Array))
 }
 
-fn spop(db: &mut Db, args: &mut Args<'_>) -> Result {
+fn spop(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
     let key = args.bytes()?;
     let count = match args.len() {
         0 => None,
@@ -93,16 +101,28 @@ fn spop(db: &mut Db, args: &mut Args<'_>) -> Result {
     };
     let set = db.collection(key, Kind::Set)?;
     let len = db.len(&set);
-    let ranks = distinct_ranks(db, len, count.unwrap_or(1));
-    let picked = ranks.into_iter().flat_map(|rank| db.pairs(&set, rank..rank + 1));
-    let mut members: Vec<_> = picked.map(|(member, _)| Bytes::copy_from_slice(member)).collect();
-    if members.len() == len {
+    let members = if count.is_some_and(|count| count >= len) {
+        let members = db.list_all(&set, Form::SET);
         db.delete_ranks(&set, 0..len);
+        members
     } else {
-        members.iter().for_each(|member| _ = db.delete(&set, member));
-    }
-    if !members.is_empty() {
+        pop_some(db, &set, len, count)?
+    };
+    if len > 0 && count != Some(0) {
         db.notify(Class::Set, "spop", key);
     }
-    Ok(if count.is_some() { Reply::Set(members.into_iter().map(Reply::from).collect()) } else { members.pop().into() })
+    Ok(members)
+}
+
+fn pop_some(db: &mut Db, set: &Collection, len: usize, count: Option<usize>) -> Result<Response> {
+    let ranks = ranks(db, len, count.unwrap_or(1) as i64)?;
+    let picked = || ranks.iter().flat_map(|rank| db.pairs(set, *rank..rank + 1)).map(|(member, _)| member);
+    let members = if count.is_some() { db.build(Shape::Set, picked())? } else { picked().next().into() };
+    let mark = db.mark();
+    // From the last on, so that the other ranks stay.
+    for rank in ranks.into_iter().rev() {
+        db.delete_ranks(set, rank..rank + 1);
+        db.check_changes(mark)?;
+    }
+    Ok(members)
 }

@@ -3,59 +3,57 @@
 use std::ops::Range;
 
 use bytes::Bytes;
-use redis_resp::Reply;
 
 use crate::args::Args;
-use crate::command::{NO_KEYS, READ, data};
+use crate::command::{NO_KEYS, READ, large};
 use crate::db::{Collection, Db, Kind};
 use crate::error::{Error, Result, SYNTAX};
 use crate::glob;
+use crate::response::{Builder, Response, Shape};
 use crate::server::Command;
 
-pub(super) const COMMANDS: &[Command] = &[data("keys", 2, READ, NO_KEYS, keys), data("scan", -2, READ, NO_KEYS, scan)];
+pub(super) const COMMANDS: &[Command] =
+    &[large("keys", 2, READ, NO_KEYS, keys), large("scan", -2, READ, NO_KEYS, scan)];
 
 /// A collection up to this size comes in one step, as in Redis. Some programs rely on that.
 pub(super) const MAX_WHOLE_ELEMENTS: usize = 128;
 
-fn keys(db: &mut Db, args: &mut Args<'_>) -> Result {
+fn keys(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
     let scan = Scan { pattern: Some(args.bytes()?), ..Scan::default() };
-    Ok(Reply::array(db.keys(scan.candidates(db), usize::MAX, |db, key| scan.matches(db, key))))
+    Ok(scan.keys(db, scan.candidates(db))?.finish(Shape::Array))
 }
 
-fn scan(db: &mut Db, args: &mut Args<'_>) -> Result {
+fn scan(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
     let scan = Scan::parse(cursor(args)?, args)?;
     let (ranks, next) = db.scan(None, scan.candidates(db), scan.cursor, scan.count);
-    let mut keys = db.keys(ranks, usize::MAX, |db, key| scan.matches(db, key));
-    if let Some(name) = scan.kind {
-        // As in Redis, each key that is asked for its type counts as a hit.
-        db.hits += keys.len() as u64;
-        keys.retain(|key| db.kind_of(key).is_some_and(|kind| name.eq_ignore_ascii_case(kind.name().as_bytes())));
-    }
-    Ok(step(next, keys.into_iter().map(Reply::from).collect()))
+    let keys = scan.keys(db, ranks)?;
+    step(db, next, keys)
 }
 
-/// Takes a step of `HSCAN`, `SSCAN` or `ZSCAN`. `section` says which ranks of the collection are scanned. `items` makes the
+/// Takes a step of `HSCAN`, `SSCAN` or `ZSCAN`. `section` says which ranks of the collection are scanned. `items` adds the
 /// items of the reply from those of one step; it gets a test of whether a member is wanted.
 pub(super) fn scan_collection(
     db: &mut Db,
     args: &mut Args<'_>,
     kind: Kind,
     section: impl FnOnce(&Db, &Collection) -> Range<usize>,
-    items: impl FnOnce(&Db, &Collection, Range<usize>, &dyn Fn(&[u8]) -> bool) -> Vec<Reply>,
-) -> Result {
+    items: impl FnOnce(&Db, &Collection, Range<usize>, &dyn Fn(&[u8]) -> bool, &mut Builder) -> Result<()>,
+) -> Result<Response> {
     let (key, cursor) = (args.bytes()?, cursor(args)?);
     let collection = db.collection(key, kind)?;
     if !collection.exists() {
-        return Ok(step(0, Vec::new()));
+        return step(db, 0, db.builder());
     }
     let (scan, all) = (Scan::parse(cursor, args)?, section(db, &collection));
     let (ranks, next) =
         if all.len() <= MAX_WHOLE_ELEMENTS { (all, 0) } else { db.scan(Some(&collection), all, cursor, scan.count) };
-    Ok(step(next, items(db, &collection, ranks, &|member| scan.matches(db, member))))
+    let mut found = db.builder();
+    items(db, &collection, ranks, &|member| scan.matches(db, member), &mut found)?;
+    step(db, next, found)
 }
 
-fn step(next: u64, items: Vec<Reply>) -> Reply {
-    Reply::Array(vec![next.to_string().into(), Reply::Array(items)])
+fn step(db: &Db, next: u64, items: Builder) -> Result<Response> {
+    db.build(Shape::Array, [next.to_string().into(), items.finish(Shape::Array)])
 }
 
 /// Reads a cursor as C's `strtoul` does.
@@ -95,6 +93,20 @@ impl<'a> Scan<'a> {
     /// The ranks of the keys that may match. They are in order, so a pattern that begins with a literal skips all others.
     fn candidates(&self, db: &Db) -> Range<usize> {
         db.keys_with(self.pattern.map_or(&[], |pattern| glob::literal_prefix(pattern)))
+    }
+
+    /// The wanted keys among those that have these ranks.
+    fn keys(&self, db: &mut Db, ranks: Range<usize>) -> Result<Builder> {
+        let mut keys = db.builder();
+        let add = |db: &mut Db, key: Bytes| {
+            let Some(name) = self.kind else { return keys.push(key) };
+            // As in Redis, each key that is asked for its type counts as a hit.
+            db.hits += 1;
+            let has_type = db.kind_of(&key).is_some_and(|kind| name.eq_ignore_ascii_case(kind.name().as_bytes()));
+            keys.extend(has_type.then_some(key))
+        };
+        db.visit_keys(ranks, |db, key| self.matches(db, key), add)?;
+        Ok(keys)
     }
 
     fn matches(&self, db: &Db, name: &[u8]) -> bool {

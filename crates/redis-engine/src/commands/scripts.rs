@@ -9,7 +9,7 @@ use super::introspection::help;
 use crate::args::Args;
 use crate::command::{ADMIN, Keys, NO_KEYS, NO_SCRIPT, WRITE, data, server};
 use crate::db::{Db, Mark};
-use crate::error::{Error, OUT_OF_MEMORY, Result};
+use crate::error::{DISK_FULL, Error, OUT_OF_MEMORY, Result};
 use crate::limits::MAX_SCRIPT_TIME;
 use crate::server::{Command, Server};
 
@@ -65,6 +65,9 @@ fn run(server: &mut Server, invocation: &Invocation<'_>, flags: Flags, args: &Ar
     if flags.has_shebang && !flags.no_writes {
         if is_read_only {
             return Err(Error::fixed("ERR Can not execute a script with write flag using *_ro command."));
+        }
+        if server.db.is_disk_full {
+            return Err(DISK_FULL);
         }
         if server.is_full() && !flags.allow_oom {
             return Err(OUT_OF_MEMORY);
@@ -151,8 +154,8 @@ impl Script<'_> {
 impl Host for Script<'_> {
     fn call(&mut self, arguments: Vec<Bytes>, protocol: Protocol) -> Reply {
         self.server.db.protocol = protocol;
-        let reply =
-            self.admit(&arguments).map_or_else(Reply::from, |command| self.server.call_nested(command, &arguments));
+        let response = self.admit(&arguments).map(|command| self.server.call_nested(command, &arguments));
+        let reply = response.and_then(|response| response.into_value(&self.server.db.room)).unwrap_or_else(Reply::from);
         if let Reply::Error(text) = &reply {
             self.count_last_error();
             self.last_error = Some(text.clone());

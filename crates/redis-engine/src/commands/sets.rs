@@ -1,12 +1,11 @@
 //! Sets. A member is an element of the collection, without a value. See also `algebra` and `random`.
 
-use redis_resp::Reply;
-
 use super::scan::scan_collection;
 use crate::args::Args;
-use crate::command::{FIRST, FIRST_TWO, GROW, READ, WRITE, data};
+use crate::command::{FIRST, FIRST_TWO, GROW, READ, WRITE, data, large};
 use crate::db::{Class, Collection, Db, Kind};
 use crate::error::Result;
+use crate::response::{Form, Response, Shape};
 use crate::server::Command;
 
 pub(super) const COMMANDS: &[Command] = &[
@@ -15,9 +14,9 @@ pub(super) const COMMANDS: &[Command] = &[
     data("smove", 4, WRITE, FIRST_TWO, smove),
     data("scard", 2, READ, FIRST, |db, args| find(db, args).map(|set| db.len(&set).into())),
     data("sismember", 3, READ, FIRST, sismember),
-    data("smismember", -3, READ, FIRST, smismember),
-    data("smembers", 2, READ, FIRST, smembers),
-    data("sscan", -3, READ, FIRST, sscan),
+    large("smismember", -3, READ, FIRST, smismember),
+    large("smembers", 2, READ, FIRST, smembers),
+    large("sscan", -3, READ, FIRST, sscan),
 ];
 
 fn find(db: &mut Db, args: &mut Args<'_>) -> Result<Collection> {
@@ -71,19 +70,19 @@ fn sismember(db: &mut Db, args: &mut Args<'_>) -> Result {
     Ok(db.get(&set, args.bytes()?).is_some().into())
 }
 
-fn smismember(db: &mut Db, args: &mut Args<'_>) -> Result {
+fn smismember(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
     let set = find(db, args)?;
-    Ok(Reply::array(args.rest().iter().map(|member| db.get(&set, member).is_some())))
+    db.build(Shape::Array, args.rest().iter().map(|member| db.get(&set, member).is_some()))
 }
 
-fn smembers(db: &mut Db, args: &mut Args<'_>) -> Result {
+fn smembers(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
     let set = find(db, args)?;
-    Ok(Reply::Set(db.pairs(&set, 0..usize::MAX).map(|(member, _)| member.into()).collect()))
+    Ok(db.list_all(&set, Form::SET))
 }
 
-fn sscan(db: &mut Db, args: &mut Args<'_>) -> Result {
+fn sscan(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
     let all = |db: &Db, set: &Collection| 0..db.len(set);
-    scan_collection(db, args, Kind::Set, all, |db, set, ranks, is_wanted| {
-        db.pairs(set, ranks).filter(|(member, _)| is_wanted(member)).map(|(member, _)| member.into()).collect()
+    scan_collection(db, args, Kind::Set, all, |db, set, ranks, is_wanted, found| {
+        found.extend(db.pairs(set, ranks).map(|(member, _)| member).filter(|member| is_wanted(member)))
     })
 }

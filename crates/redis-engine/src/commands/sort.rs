@@ -1,23 +1,24 @@
 //! `SORT`, which may look up other keys for each element. Their rights are checked as they are read.
 
+use std::borrow::Cow;
 use std::cmp::Ordering;
 use std::ops::Range;
 
 use bytes::Bytes;
-use redis_resp::{Reply, parse_double};
+use redis_resp::parse_double;
 
 use crate::args::Args;
-use crate::command::{FIRST, GROW, Keys, QUIET, SOURCES, data};
-use crate::db::{Class, Db, End, Kind, Mark};
+use crate::command::{FIRST, GROW, Keys, QUIET, SOURCES, large};
+use crate::db::{Class, Db, End, Kind, Mark, Version};
 use crate::error::{Error, Result, SYNTAX, WRONG_TYPE};
-use crate::limits::MAX_REPLY_BYTES;
+use crate::response::{Response, Shape};
 use crate::server::Command;
 use crate::types::list::List;
-use crate::types::sorted_set::SortedSet;
+use crate::types::sorted_set::{SortedSet, split_order_key};
 
 pub(super) const COMMANDS: &[Command] = &[
-    data("sort", -2, GROW | SOURCES, Keys::Sorted, |db, args| sort(db, args, true)),
-    data("sort_ro", -2, QUIET, FIRST, |db, args| sort(db, args, false)),
+    large("sort", -2, GROW | SOURCES, Keys::Sorted, |db, args| sort(db, args, true)),
+    large("sort_ro", -2, QUIET, FIRST, |db, args| sort(db, args, false)),
 ];
 
 /// What `BY` or `GET` makes of an element.
@@ -47,21 +48,23 @@ impl<'a> Pattern<'a> {
     }
 }
 
+/// What a pattern has found for an element.
+type Found<'a> = Option<Cow<'a, [u8]>>;
+
 /// The lookups of one command. Patterns multiply elements, so a short request could otherwise take hours and all memory.
 struct Lookups {
     /// The moment before the first. The notifications of misses since then wait in memory.
     mark: Mark,
-    spent_bytes: usize,
 }
 
 impl Lookups {
-    fn find(&mut self, db: &mut Db, pattern: Pattern<'_>, element: &Bytes) -> Result<Option<Bytes>> {
+    fn find<'a>(&self, db: &mut Db, pattern: Pattern<'_>, element: &'a [u8]) -> Result<Found<'a>> {
         let value = match pattern {
-            Pattern::Element => Some(element.clone()),
+            Pattern::Element => Some(element.into()),
             Pattern::Nothing => None,
             Pattern::Key { before, after, field } => {
                 let key = Bytes::from([before, element, after].concat());
-                self.spent_bytes += key.len() + field.map_or(0, <[u8]>::len);
+                db.room.take(key.len() + field.map_or(0, <[u8]>::len))?;
                 let found = match field {
                     Some(field) => {
                         let hash = db.reading(|db| db.collection(&key, Kind::Hash));
@@ -69,14 +72,11 @@ impl Lookups {
                     }
                     None => db.read_string(&key).map(|found| found.map(|string| string.read_all().into_owned())),
                 };
-                found.or_else(|error| if error == WRONG_TYPE { Ok(None) } else { Err(error) })?.map(Bytes::from)
+                found.or_else(|error| if error == WRONG_TYPE { Ok(None) } else { Err(error) })?.map(Cow::Owned)
             }
         };
-        self.spent_bytes += size_of::<Reply>() + value.as_ref().map_or(0, Bytes::len);
-        if self.spent_bytes > MAX_REPLY_BYTES {
-            let limit = MAX_REPLY_BYTES >> 20;
-            return Err(Error::new(format_args!("BY and GET would read more than {limit} MiB; ask for less")));
-        }
+        let copied_bytes = if let Some(Cow::Owned(copy)) = &value { copy.len() } else { 0 };
+        db.room.take(size_of_val(&value) + copied_bytes)?;
         db.check_changes(self.mark).map(|()| value)
     }
 }
@@ -123,32 +123,37 @@ impl<'a> Options<'a> {
     }
 }
 
-/// The elements that have these ranks in the collection's own order, or in its reverse.
-fn elements(db: &mut Db, key: &Bytes, ranks: Range<usize>, is_reverse: bool) -> Result<Vec<Bytes>> {
-    let from_start = |len: usize| {
-        let Range { start, end } = ranks;
-        if is_reverse { len.saturating_sub(end)..len.saturating_sub(start) } else { start..end }
-    };
-    let mut elements: Vec<_> = match db.reading(|db| db.head(key))?.map(|head| head.kind) {
-        None => Vec::new(),
-        Some(Kind::List) => {
-            let list = List::find(db, key)?;
-            list.elements(db, from_start(list.len(db))).map(Bytes::copy_from_slice).collect()
-        }
-        Some(Kind::Set) => {
-            let set = db.collection(key, Kind::Set)?;
-            db.pairs(&set, from_start(db.len(&set))).map(|(member, _)| Bytes::copy_from_slice(member)).collect()
-        }
-        Some(Kind::SortedSet) => {
-            let set = SortedSet::find(db, key)?;
-            set.members(db, from_start(set.len(db))).map(|(member, _)| Bytes::copy_from_slice(member)).collect()
-        }
-        Some(Kind::String | Kind::Hash | Kind::Stream) => return Err(WRONG_TYPE),
-    };
-    if is_reverse {
-        elements.reverse();
+/// The collection that is sorted.
+#[derive(Default)]
+struct Source {
+    kind: Option<Kind>,
+    version: Version,
+}
+
+impl Source {
+    /// Takes the elements that have these ranks in the collection's own order, or in its reverse.
+    fn find(db: &mut Db, key: &Bytes, ranks: Range<usize>, is_reverse: bool) -> Result<Self> {
+        let kind = db.reading(|db| db.head(key))?.map(|head| head.kind);
+        let collection = match kind {
+            None => return Ok(Self::default()),
+            Some(kind @ (Kind::List | Kind::Set | Kind::SortedSet)) => db.collection(key, kind)?,
+            Some(Kind::String | Kind::Hash | Kind::Stream) => return Err(WRONG_TYPE),
+        };
+        let len =
+            if kind == Some(Kind::SortedSet) { SortedSet(collection.clone()).len(db) } else { db.len(&collection) };
+        let ranks = ranks.start.min(len)..ranks.end.min(len);
+        db.room.take(ranks.len() * size_of::<&[u8]>())?;
+        let from_start = if is_reverse { len - ranks.end..len - ranks.start } else { ranks };
+        Ok(Self { kind, version: db.version(&collection, from_start) })
     }
-    Ok(elements)
+
+    fn elements(&self) -> impl DoubleEndedIterator<Item = &[u8]> {
+        self.version.pairs().map(|(element, value)| match self.kind {
+            Some(Kind::List) => value,
+            Some(Kind::SortedSet) => split_order_key(element).0,
+            _ => element,
+        })
+    }
 }
 
 /// Unlike a score, a weight may be empty or begin with spaces, it ends at a zero byte, and it must not be subnormal.
@@ -162,18 +167,20 @@ fn number(weight: &[u8]) -> Result<f64> {
 }
 
 /// All elements of the collection, sorted. A missing weight is zero, or comes before all strings.
-fn sorted(db: &mut Db, key: &Bytes, options: &Options<'_>, lookups: &mut Lookups) -> Result<Vec<Bytes>> {
-    let weighed = elements(db, key, 0..usize::MAX, false)?.into_iter().map(|element| match options.by {
-        Some(pattern) => Ok((lookups.find(db, pattern, &element)?, element)),
-        None => Ok((Some(element.clone()), element)),
-    });
+fn sorted<'a>(db: &mut Db, source: &'a Source, options: &Options<'_>, lookups: &Lookups) -> Result<Vec<&'a [u8]>> {
+    let by = options.by.unwrap_or(Pattern::Element);
+    let weighed = source.elements().map(|element| Ok((lookups.find(db, by, element)?, element)));
     // Redis looks all weights up, even after one that is no number.
     let mut all = weighed.collect::<Result<Vec<_>>>()?;
     if options.is_alphabetic {
         // Unless it stores the result, Redis compares them as strings of C, which end at a zero byte.
         if options.destination.is_none() {
             for weight in all.iter_mut().filter_map(|(weight, _)| weight.as_mut()) {
-                weight.truncate(weight.iter().take_while(|byte| **byte != 0).count());
+                let length = weight.iter().take_while(|byte| **byte != 0).count();
+                match weight {
+                    Cow::Borrowed(bytes) => *bytes = bytes.split_at(length).0,
+                    Cow::Owned(bytes) => bytes.truncate(length),
+                }
             }
         }
         all.sort_by(|(left, _), (right, _)| options.directed(left.cmp(right)));
@@ -186,33 +193,38 @@ fn sorted(db: &mut Db, key: &Bytes, options: &Options<'_>, lookups: &mut Lookups
     Ok(all.into_iter().map(|(_, element)| element).collect())
 }
 
-fn sort(db: &mut Db, args: &mut Args<'_>, may_store: bool) -> Result {
-    let (key, options, mut lookups) =
-        (args.bytes()?, Options::parse(args, may_store)?, Lookups { mark: db.mark(), spent_bytes: 0 });
+fn sort(db: &mut Db, args: &mut Args<'_>, may_store: bool) -> Result<Response> {
+    let key = args.bytes()?;
+    let options = Options::parse(args, may_store)?;
+    let lookups = Lookups { mark: db.mark() };
     let ranks = options.limit.clone().unwrap_or(0..usize::MAX);
-    let chosen = if options.keeps_order {
-        elements(db, key, ranks, options.is_descending)?
-    } else {
-        sorted(db, key, &options, &mut lookups)?.into_iter().skip(ranks.start).take(ranks.len()).collect()
+    let needed = if options.keeps_order { ranks.clone() } else { 0..usize::MAX };
+    let source = Source::find(db, key, needed, options.is_descending)?;
+    let chosen: Vec<_> = match (options.keeps_order, options.is_descending) {
+        (true, false) => source.elements().collect(),
+        (true, true) => source.elements().rev().collect(),
+        (false, _) => {
+            sorted(db, &source, &options, &lookups)?.into_iter().skip(ranks.start).take(ranks.len()).collect()
+        }
     };
+    let gets = if options.gets.is_empty() { &[Pattern::Element] } else { &*options.gets };
     let mut values = Vec::new();
     for element in chosen {
-        for pattern in &options.gets {
-            values.push(lookups.find(db, *pattern, &element)?);
+        for pattern in gets {
+            values.push(lookups.find(db, *pattern, element)?);
         }
-        values.extend(options.gets.is_empty().then_some(Some(element)));
     }
     match options.destination {
-        Some(destination) => store(db, destination, values.into_iter().map(Option::unwrap_or_default).collect()),
-        None => Ok(Reply::array(values)),
+        Some(destination) => store(db, destination, &values),
+        None => db.build(Shape::Array, values.iter().map(Option::as_deref)),
     }
 }
 
-fn store(db: &mut Db, key: &Bytes, values: Vec<Bytes>) -> Result {
+fn store(db: &mut Db, key: &Bytes, values: &[Found<'_>]) -> Result<Response> {
     if !values.is_empty() {
         let (mark, mut list) = (db.mark(), List(db.replace_with_collection(key, Kind::List)?));
-        for some in values.chunks(1_024) {
-            list.extend(db, End::Right, some);
+        for value in values {
+            list.extend(db, End::Right, [value.as_deref().unwrap_or_default()]);
             db.check_changes(mark)?;
         }
         db.notify(Class::List, "sortstore", key);

@@ -6,9 +6,10 @@ use redis_resp::{Reply, format_double, parse_double};
 
 use super::scan::{MAX_WHOLE_ELEMENTS, scan_collection};
 use crate::args::Args;
-use crate::command::{FIRST, GROW, READ, WRITE, data};
+use crate::command::{FIRST, GROW, READ, WRITE, data, large};
 use crate::db::{Class, Collection, Db, Kind};
 use crate::error::{Error, NOT_A_FLOAT, Result, SYNTAX};
+use crate::response::{Response, Shape};
 use crate::server::Command;
 use crate::types::sorted_set::SortedSet;
 
@@ -18,18 +19,22 @@ pub(super) const COMMANDS: &[Command] = &[
     data("zrem", -3, WRITE, FIRST, zrem),
     data("zcard", 2, READ, FIRST, |db, args| Ok(SortedSet::find(db, args.bytes()?)?.len(db).into())),
     data("zscore", 3, READ, FIRST, |db, args| Ok(SortedSet::find(db, args.bytes()?)?.score(db, args.bytes()?).into())),
-    data("zmscore", -3, READ, FIRST, zmscore),
+    large("zmscore", -3, READ, FIRST, zmscore),
     data("zrank", -3, READ, FIRST, |db, args| rank(db, args, false)),
     data("zrevrank", -3, READ, FIRST, |db, args| rank(db, args, true)),
-    data("zscan", -3, READ, FIRST, zscan),
+    large("zscan", -3, READ, FIRST, zscan),
 ];
 
-/// Different members, with their scores.
-pub(super) type Members = Vec<(Bytes, f64)>;
-
-/// Stores a set or a sorted set in place of whatever `key` has, and replies with its size.
-pub(super) fn store(db: &mut Db, key: &Bytes, kind: Kind, members: &Members, event: &'static str) -> Result {
-    if members.is_empty() {
+/// Stores a set or a sorted set in place of whatever `key` has, and replies with its size. All members differ.
+pub(super) fn store<'a>(
+    db: &mut Db,
+    key: &Bytes,
+    kind: Kind,
+    members: impl ExactSizeIterator<Item = (&'a [u8], f64)>,
+    event: &'static str,
+) -> Result {
+    let count = members.len();
+    if count == 0 {
         if db.delete_key(key)? {
             db.notify(Class::Generic, "del", key);
         }
@@ -40,12 +45,12 @@ pub(super) fn store(db: &mut Db, key: &Bytes, kind: Kind, members: &Members, eve
         if kind == Kind::Set {
             db.put(&mut set.0, member, &[]);
         } else {
-            set.put(db, member, None, *score);
+            set.put(db, member, None, score);
         }
         db.check_changes(mark)?;
     }
     db.notify(if kind == Kind::Set { Class::Set } else { Class::SortedSet }, event, key);
-    Ok(members.len().into())
+    Ok(count.into())
 }
 
 /// The options of `ZADD`.
@@ -127,9 +132,9 @@ fn zrem(db: &mut Db, args: &mut Args<'_>) -> Result {
     Ok(removed.into())
 }
 
-fn zmscore(db: &mut Db, args: &mut Args<'_>) -> Result {
+fn zmscore(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
     let set = SortedSet::find(db, args.bytes()?)?;
-    Ok(Reply::array(args.rest().iter().map(|member| set.score(db, member))))
+    db.build(Shape::Array, args.rest().iter().map(|member| set.score(db, member)))
 }
 
 fn rank(db: &mut Db, args: &mut Args<'_>, is_reversed: bool) -> Result {
@@ -146,15 +151,15 @@ fn rank(db: &mut Db, args: &mut Args<'_>, is_reversed: bool) -> Result {
     Ok(if with_score { Reply::Array(vec![rank, score.into()]) } else { rank })
 }
 
-fn zscan(db: &mut Db, args: &mut Args<'_>) -> Result {
+fn zscan(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
     // A small set comes in one step, and then in its order, as in Redis.
     let section = |db: &Db, set: &Collection| match SortedSet(set.clone()).index(db) {
         index if index.len() <= MAX_WHOLE_ELEMENTS => 0..index.len(),
         index => index,
     };
-    scan_collection(db, args, Kind::SortedSet, section, |db, set, ranks, is_wanted| {
+    scan_collection(db, args, Kind::SortedSet, section, |db, set, ranks, is_wanted, found| {
         let set = SortedSet(set.clone());
         let wanted = set.resolve(db, ranks).filter(|(member, _)| is_wanted(member));
-        wanted.flat_map(|(member, score)| [member.into(), format_double(score).into()]).collect()
+        found.extend(wanted.flat_map(|(member, score)| [Reply::from(member), format_double(score).into()]))
     })
 }

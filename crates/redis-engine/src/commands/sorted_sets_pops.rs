@@ -2,24 +2,26 @@
 //!
 //! Unlike those of lists, these blocking pops leave no receipt. Job queues use them for a signal, and keep the job elsewhere.
 
-use bytes::Bytes;
-use redis_resp::{Protocol, Reply};
+use std::ops::Range;
 
-use super::sorted_sets::Members;
+use redis_resp::Reply;
+use redis_state::Order;
+
 use crate::args::{Args, multi_pop_arguments, timeout_in_seconds};
-use crate::command::{ALL_BUT_LAST, BLOCKING, FIRST, Keys, WRITE, data};
+use crate::command::{ALL_BUT_LAST, BLOCKING, FIRST, Keys, WRITE, data, large};
 use crate::db::{Class, Db, Kind, Wait};
 use crate::error::{Result, SYNTAX};
+use crate::response::{Form, Response, Shape};
 use crate::server::Command;
 use crate::types::sorted_set::SortedSet;
 
 pub(super) const COMMANDS: &[Command] = &[
-    data("zpopmin", -2, WRITE, FIRST, |db, args| pop(db, args, Extreme::Min)),
-    data("zpopmax", -2, WRITE, FIRST, |db, args| pop(db, args, Extreme::Max)),
+    large("zpopmin", -2, WRITE, FIRST, |db, args| pop(db, args, Extreme::Min)),
+    large("zpopmax", -2, WRITE, FIRST, |db, args| pop(db, args, Extreme::Max)),
     data("bzpopmin", -3, WRITE | BLOCKING, ALL_BUT_LAST, |db, args| blocking_pop(db, args, Extreme::Min)),
     data("bzpopmax", -3, WRITE | BLOCKING, ALL_BUT_LAST, |db, args| blocking_pop(db, args, Extreme::Max)),
-    data("zmpop", -4, WRITE, Keys::Counted(1), |db, args| multi_pop(db, args, false)),
-    data("bzmpop", -5, WRITE | BLOCKING, Keys::Counted(2), |db, args| multi_pop(db, args, true)),
+    large("zmpop", -4, WRITE, Keys::Counted(1), |db, args| multi_pop(db, args, false)),
+    large("bzmpop", -5, WRITE | BLOCKING, Keys::Counted(2), |db, args| multi_pop(db, args, true)),
 ];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -28,39 +30,52 @@ enum Extreme {
     Max,
 }
 
-/// Removes up to `count` members, and returns them with the most extreme first.
-fn take(db: &mut Db, key: &Bytes, extreme: Extreme, count: usize) -> Result<Members> {
-    let set = SortedSet::find(db, key)?;
-    let len = set.len(db);
-    let ranks = if extreme == Extreme::Min { 0..count.min(len) } else { len.saturating_sub(count)..len };
-    let copy = |(member, score)| (Bytes::copy_from_slice(member), score);
-    let mut members: Members = set.members(db, ranks.clone()).map(copy).collect();
-    if extreme == Extreme::Max {
-        members.reverse();
+impl Extreme {
+    /// The ranks of up to `count` members at this end.
+    fn ranks(self, db: &Db, set: &SortedSet, count: usize) -> Range<usize> {
+        let len = set.len(db);
+        if self == Self::Min { 0..count.min(len) } else { len.saturating_sub(count)..len }
     }
-    if !members.is_empty() {
-        set.remove_ranks(db, ranks);
-        db.notify(Class::SortedSet, if extreme == Extreme::Min { "zpopmin" } else { "zpopmax" }, key);
+
+    fn remove(self, db: &mut Db, set: &SortedSet, ranks: Range<usize>) {
+        if !ranks.is_empty() {
+            set.remove_ranks(db, ranks);
+            db.notify(Class::SortedSet, if self == Self::Min { "zpopmin" } else { "zpopmax" }, &set.0.key);
+        }
     }
-    Ok(members)
+
+    /// Removes up to `count` members, and lists them with the most extreme first.
+    fn take(self, db: &mut Db, set: &SortedSet, count: usize, form: Form) -> Response {
+        let ranks = self.ranks(db, set, count);
+        let order = if self == Self::Min { Order::Ascending } else { Order::Descending };
+        let members = db.list(&set.0, ranks.clone(), order, form);
+        self.remove(db, set, ranks);
+        members
+    }
 }
 
-fn pop(db: &mut Db, args: &mut Args<'_>, extreme: Extreme) -> Result {
+fn pop(db: &mut Db, args: &mut Args<'_>, extreme: Extreme) -> Result<Response> {
     let key = args.bytes()?;
-    let (count, shape) = match args.len() {
+    let (count, form) = match args.len() {
         // A single pair is flat in both versions.
-        0 => (1, Protocol::Resp2),
-        1 => (args.count()?, db.protocol),
+        0 => (1, SortedSet::FLAT_PAIRS),
+        1 => (args.count()?, SortedSet::pairs_in(db.protocol)),
         _ => return Err(SYNTAX),
     };
-    Ok(Reply::pairs(shape, take(db, key, extreme, count)?))
+    let set = SortedSet::find(db, key)?;
+    Ok(extreme.take(db, &set, count, form))
 }
 
 fn blocking_pop(db: &mut Db, args: &mut Args<'_>, extreme: Extreme) -> Result {
     let (timeout, keys) = (timeout_in_seconds(args.last()?, db.now_ms)?, args.rest());
     for key in keys {
-        if let Some((member, score)) = take(db, key, extreme, 1)?.pop() {
-            return Ok(Reply::Array(vec![key.into(), member.into(), score.into()]));
+        let set = SortedSet::find(db, key)?;
+        let ranks = extreme.ranks(db, &set, 1);
+        let first = set.members(db, ranks.clone()).next();
+        if let Some((member, score)) = first {
+            let reply = Reply::Array(vec![key.into(), member.into(), score.into()]);
+            extreme.remove(db, &set, ranks);
+            return Ok(reply);
         }
     }
     db.wait = Some(Wait::new(keys, Kind::SortedSet, timeout));
@@ -75,15 +90,16 @@ fn extreme(args: &mut Args<'_>) -> Result<Extreme> {
     }
 }
 
-fn multi_pop(db: &mut Db, args: &mut Args<'_>, blocks: bool) -> Result {
+fn multi_pop(db: &mut Db, args: &mut Args<'_>, blocks: bool) -> Result<Response> {
     let (keys, extreme, count, timeout) = multi_pop_arguments(args, blocks, db.now_ms, extreme)?;
     for key in keys {
-        let members = take(db, key, extreme, count)?;
-        if !members.is_empty() {
+        let set = SortedSet::find(db, key)?;
+        if set.0.exists() {
             // These pairs are nested in both versions.
-            return Ok(Reply::Array(vec![key.into(), Reply::pairs(Protocol::Resp3, members)]));
+            let members = extreme.take(db, &set, count, SortedSet::NESTED_PAIRS);
+            return db.build(Shape::Array, [key.into(), members]);
         }
     }
     db.wait = blocks.then(|| Wait::new(keys, Kind::SortedSet, timeout));
-    Ok(Reply::NullArray)
+    Ok(Reply::NullArray.into())
 }

@@ -3,23 +3,25 @@
 use std::ops::Range;
 
 use bytes::Bytes;
-use redis_resp::{Reply, parse_double};
+use redis_resp::parse_double;
+use redis_state::Order;
 
 use super::sorted_sets::store;
 use crate::args::{Args, indices, integer};
-use crate::command::{FIRST, FIRST_TWO, GROW, READ, SOURCES, WRITE, data};
+use crate::command::{FIRST, FIRST_TWO, GROW, READ, SOURCES, WRITE, data, large};
 use crate::db::{Class, Db, Kind};
 use crate::error::{Error, Result, SYNTAX};
+use crate::response::Response;
 use crate::server::Command;
-use crate::types::sorted_set::SortedSet;
+use crate::types::sorted_set::{SortedSet, split_order_key};
 
 pub(super) const COMMANDS: &[Command] = &[
-    data("zrange", -4, READ, FIRST, |db, args| list(db, args, None, None)),
-    data("zrevrange", -4, READ, FIRST, |db, args| list(db, args, Some(By::Rank), Some(true))),
-    data("zrangebyscore", -4, READ, FIRST, |db, args| list(db, args, Some(By::Score), Some(false))),
-    data("zrevrangebyscore", -4, READ, FIRST, |db, args| list(db, args, Some(By::Score), Some(true))),
-    data("zrangebylex", -4, READ, FIRST, |db, args| list(db, args, Some(By::Member), Some(false))),
-    data("zrevrangebylex", -4, READ, FIRST, |db, args| list(db, args, Some(By::Member), Some(true))),
+    large("zrange", -4, READ, FIRST, |db, args| list(db, args, None, None)),
+    large("zrevrange", -4, READ, FIRST, |db, args| list(db, args, Some(By::Rank), Some(true))),
+    large("zrangebyscore", -4, READ, FIRST, |db, args| list(db, args, Some(By::Score), Some(false))),
+    large("zrevrangebyscore", -4, READ, FIRST, |db, args| list(db, args, Some(By::Score), Some(true))),
+    large("zrangebylex", -4, READ, FIRST, |db, args| list(db, args, Some(By::Member), Some(false))),
+    large("zrevrangebylex", -4, READ, FIRST, |db, args| list(db, args, Some(By::Member), Some(true))),
     data("zrangestore", -5, GROW | SOURCES, FIRST_TWO, zrangestore),
     data("zcount", 4, READ, FIRST, |db, args| Ok(find(db, args, By::Score)?.1.len().into())),
     data("zlexcount", 4, READ, FIRST, |db, args| Ok(find(db, args, By::Member)?.1.len().into())),
@@ -163,16 +165,17 @@ fn select(
     Ok(Selection { set, ranks, is_reversed, with_scores })
 }
 
-fn list(db: &mut Db, args: &mut Args<'_>, by: Option<By>, is_reversed: Option<bool>) -> Result {
+fn list(db: &mut Db, args: &mut Args<'_>, by: Option<By>, is_reversed: Option<bool>) -> Result<Response> {
     let Selection { set, ranks, is_reversed, with_scores } = select(db, args, by, is_reversed, true)?;
-    let mut all = set.members(db, ranks);
-    let members = std::iter::from_fn(|| if is_reversed { all.next_back() } else { all.next() });
-    Ok(if with_scores { Reply::pairs(db.protocol, members) } else { Reply::array(members.map(|(member, _)| member)) })
+    let order = if is_reversed { Order::Descending } else { Order::Ascending };
+    let form = if with_scores { SortedSet::pairs_in(db.protocol) } else { SortedSet::MEMBERS };
+    Ok(db.list(&set.0, ranks, order, form))
 }
 
 fn zrangestore(db: &mut Db, args: &mut Args<'_>) -> Result {
     let (destination, Selection { set, ranks, .. }) =
         (args.bytes()?, db.reading(|db| select(db, args, None, None, false))?);
-    let members = set.members(db, ranks).map(|(member, score)| (Bytes::copy_from_slice(member), score)).collect();
-    store(db, destination, Kind::SortedSet, &members, args.command)
+    let source = db.version(&set.0, ranks);
+    let members = source.pairs().map(|(element, _)| split_order_key(element));
+    store(db, destination, Kind::SortedSet, members, args.command)
 }

@@ -2,11 +2,13 @@
 
 use bytes::Bytes;
 use redis_resp::Reply;
+use redis_state::Order;
 
 use crate::args::Args;
-use crate::command::{FIRST, GROW, READ, WRITE, data, server};
+use crate::command::{FIRST, GROW, READ, WRITE, data, large, server};
 use crate::db::{Class, Db};
 use crate::error::{Error, NO_SUCH_KEY, Result, SYNTAX};
+use crate::response::Response;
 use crate::server::{Command, Server};
 use crate::types::stream::{INVALID_ID, Id, NODE_ENTRIES, Stream, Threshold, Trim};
 
@@ -15,8 +17,8 @@ pub(super) const COMMANDS: &[Command] = &[
     server("xtrim", -4, WRITE, FIRST, xtrim),
     server("xdel", -3, WRITE, FIRST, xdel),
     data("xlen", 2, READ, FIRST, |db, args| Ok(Stream::find(db, args.bytes()?)?.len(db).into())),
-    data("xrange", -4, READ, FIRST, |db, args| range(db, args, false)),
-    data("xrevrange", -4, READ, FIRST, |db, args| range(db, args, true)),
+    large("xrange", -4, READ, FIRST, |db, args| range(db, args, Order::Ascending)),
+    large("xrevrange", -4, READ, FIRST, |db, args| range(db, args, Order::Descending)),
     data("xsetid", -3, GROW, FIRST, xsetid),
 ];
 
@@ -172,9 +174,9 @@ fn xdel(server: &mut Server, args: &mut Args<'_>) -> Result {
     Ok(count.into())
 }
 
-fn range(db: &mut Db, args: &mut Args<'_>, is_reverse: bool) -> Result {
+fn range(db: &mut Db, args: &mut Args<'_>, order: Order) -> Result<Response> {
     let (key, from, to) = (args.bytes()?, args.bytes()?, args.bytes()?);
-    let (start, end) = if is_reverse { (to, from) } else { (from, to) };
+    let (start, end) = if order == Order::Descending { (to, from) } else { (from, to) };
     let (first, last, mut count) = (Id::parse_start(start)?, Id::parse_end(end)?, usize::MAX);
     while args.option("count") {
         count = args.integer()?.try_into().unwrap_or(0);
@@ -182,10 +184,9 @@ fn range(db: &mut Db, args: &mut Args<'_>, is_reverse: bool) -> Result {
     args.end()?;
     let stream = Stream::find(db, key)?;
     if count == 0 && stream.collection.exists() {
-        return Ok(Reply::NullArray);
+        return Ok(Reply::NullArray.into());
     }
-    let entries = stream.between(db, first, last);
-    Ok(if is_reverse { Reply::array(entries.rev().take(count)) } else { Reply::array(entries.take(count)) })
+    Ok(stream.list(db, first..=last, order, count))
 }
 
 fn xsetid(db: &mut Db, args: &mut Args<'_>) -> Result {

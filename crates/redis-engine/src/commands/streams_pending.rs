@@ -5,17 +5,18 @@ use redis_resp::Reply;
 
 use super::streams::parse_ids;
 use crate::args::Args;
-use crate::command::{FIRST, READ, WRITE, data};
+use crate::command::{FIRST, READ, WRITE, data, large};
 use crate::db::Db;
-use crate::error::{Error, Result, SYNTAX, bounded};
+use crate::error::{Error, Result, SYNTAX};
+use crate::response::{Response, Shape};
 use crate::server::Command;
 use crate::types::stream::{Consumer, Group, Id, Pending, Stream};
 
 pub(super) const COMMANDS: &[Command] = &[
     data("xack", -4, WRITE, FIRST, xack),
-    data("xpending", -3, READ, FIRST, xpending),
-    data("xclaim", -6, WRITE, FIRST, xclaim),
-    data("xautoclaim", -6, WRITE, FIRST, xautoclaim),
+    large("xpending", -3, READ, FIRST, xpending),
+    large("xclaim", -6, WRITE, FIRST, xclaim),
+    large("xautoclaim", -6, WRITE, FIRST, xautoclaim),
 ];
 
 /// `XAUTOCLAIM` looks at so many pending entries for each that it may claim.
@@ -37,10 +38,10 @@ fn xack(db: &mut Db, args: &mut Args<'_>) -> Result {
     Ok(parse_ids(args.rest())?.into_iter().filter(|id| group.acknowledge(db, *id)).count().into())
 }
 
-fn xpending(db: &mut Db, args: &mut Args<'_>) -> Result {
+fn xpending(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
     let (key, name) = (args.bytes()?, args.bytes()?);
     match args.len() {
-        0 => return find_group(db, key, name).map(|(_, group)| summary(db, &group)),
+        0 => return find_group(db, key, name).and_then(|(_, group)| summary(db, &group)),
         3..=6 => {}
         _ => return Err(SYNTAX),
     }
@@ -49,27 +50,31 @@ fn xpending(db: &mut Db, args: &mut Args<'_>) -> Result {
     let (first, last) = (Id::parse_start(start)?, Id::parse_end(end)?);
     let (_, group) = find_group(db, key, name)?;
     let owner = match args.optional().map(|name| group.consumer(db, name)) {
-        Some(None) => return Ok(Reply::Array(Vec::new())),
+        Some(None) => return Ok(Reply::Array(Vec::new()).into()),
         owner => owner.flatten(),
     };
     let describe = |(id, pending): (Id, Pending)| {
         let (owner, idle_ms) = (group.owner(db, pending), pending.idle_ms(db.now_ms));
-        Ok(Reply::Array(vec![id.into(), owner.into(), idle_ms.into(), pending.deliveries.into()]))
+        Reply::Array(vec![id.into(), owner.into(), idle_ms.into(), pending.deliveries.into()])
     };
     let idle =
         group.pending(db, owner.as_ref(), first, last).filter(|(_, pending)| pending.idle_ms(db.now_ms) >= min_idle_ms);
-    bounded(idle.take(count).map(describe)).map(Reply::Array)
+    db.build(Shape::Array, idle.take(count).map(describe))
 }
 
-fn summary(db: &Db, group: &Group) -> Reply {
+fn summary(db: &Db, group: &Group) -> Result<Response> {
     let ids = || group.pending(db, None, Id::ZERO, Id::MAX).map(|(id, _)| id);
     let share = |consumer: Consumer| {
         let count = group.pending_count(db, Some(&consumer));
         (count > 0).then(|| Reply::array([consumer.name, count.to_string().into()]))
     };
     let count = group.pending_count(db, None);
-    let shares = if count == 0 { Reply::NullArray } else { Reply::array(group.consumers(db).filter_map(share)) };
-    Reply::Array(vec![count.into(), ids().next().into(), ids().next_back().into(), shares])
+    let shares = if count == 0 {
+        Reply::NullArray.into()
+    } else {
+        db.build(Shape::Array, group.consumers(db).filter_map(share))?
+    };
+    db.build(Shape::Array, [count.into(), ids().next().into(), ids().next_back().into(), shares])
 }
 
 /// The terms on which a consumer claims entries.
@@ -85,7 +90,7 @@ struct Terms {
 }
 
 enum Outcome {
-    Claimed(Reply),
+    Claimed(Response),
     /// The entry is gone, so it stops being pending too.
     Deleted,
     Left,
@@ -113,7 +118,7 @@ impl Terms {
     }
 }
 
-fn xclaim(db: &mut Db, args: &mut Args<'_>) -> Result {
+fn xclaim(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
     let ((stream, mut group), name) = (find_group(db, args.bytes()?, args.bytes()?)?, args.bytes()?);
     let mut terms = Terms::new(db, args.integer_or("ERR Invalid min-idle-time argument for XCLAIM")?);
     let (mut ids, mut last_id) = (Vec::new(), Id::ZERO);
@@ -148,16 +153,17 @@ fn xclaim(db: &mut Db, args: &mut Args<'_>) -> Result {
         group.save(db);
     }
     let consumer = group.consumer_or_new(db, name);
-    let claimed =
-        bounded(ids.into_iter().filter_map(|id| match terms.claim(db, &stream, &mut group, &consumer, id) {
-            Outcome::Claimed(reply) => Some(Ok(reply)),
-            Outcome::Deleted | Outcome::Left => None,
-        }))?;
-    group.note_seen(db, &consumer, !claimed.is_empty());
-    Ok(Reply::Array(claimed))
+    let mut claimed = db.builder();
+    for id in ids {
+        if let Outcome::Claimed(entry) = terms.claim(db, &stream, &mut group, &consumer, id) {
+            claimed.push(entry)?;
+        }
+    }
+    group.note_seen(db, &consumer, claimed.len() > 0);
+    Ok(claimed.finish(Shape::Array))
 }
 
-fn xautoclaim(db: &mut Db, args: &mut Args<'_>) -> Result {
+fn xautoclaim(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
     const BAD_COUNT: Error = Error::fixed("ERR COUNT must be > 0");
     let (key, group, name) = (args.bytes()?, args.bytes()?, args.bytes()?);
     // Redis looks the key up first, but reports what is wrong with it last.
@@ -176,16 +182,21 @@ fn xautoclaim(db: &mut Db, args: &mut Args<'_>) -> Result {
     let (stream, mut group) = found?;
     let consumer = group.consumer_or_new(db, name);
     let pending_from = |db: &Db, group: &Group, first| group.pending(db, None, first, Id::MAX).next().map(|(id, _)| id);
-    let (mut next, mut claimed, mut deleted) = (pending_from(db, &group, first), Vec::new(), Vec::new());
+    let mut next = pending_from(db, &group, first);
+    let mut claimed = db.builder();
+    let mut deleted = db.builder();
     for _ in 0..count * ATTEMPTS_PER_CLAIM {
         let Some(id) = next.filter(|_| claimed.len() + deleted.len() < count) else { break };
         match terms.claim(db, &stream, &mut group, &consumer, id) {
-            Outcome::Claimed(reply) => claimed.push(reply),
-            Outcome::Deleted => deleted.push(id),
+            Outcome::Claimed(reply) => claimed.push(reply)?,
+            Outcome::Deleted => deleted.push(id)?,
             Outcome::Left => {}
         }
         next = id.next().and_then(|first| pending_from(db, &group, first));
     }
-    group.note_seen(db, &consumer, !claimed.is_empty());
-    Ok(Reply::Array(vec![next.unwrap_or(Id::ZERO).into(), Reply::Array(claimed), Reply::array(deleted)]))
+    group.note_seen(db, &consumer, claimed.len() > 0);
+    db.build(
+        Shape::Array,
+        [next.unwrap_or(Id::ZERO).into(), claimed.finish(Shape::Array), deleted.finish(Shape::Array)],
+    )
 }

@@ -6,16 +6,17 @@ use bytes::Bytes;
 use redis_resp::{Protocol, Reply};
 
 use crate::args::{Args, timeout_in_milliseconds};
-use crate::command::{BLOCKING, Keys, READ, WRITE, data};
+use crate::command::{BLOCKING, Keys, READ, WRITE, large};
 use crate::db::{Db, Kind, Wait};
-use crate::error::{Error, Result, SYNTAX, bounded};
+use crate::error::{Error, Result, SYNTAX};
+use crate::response::{Builder, Response, Shape};
 use crate::server::Command;
 use crate::types::stream::{Consumer, Group, Id, Pending, Stream};
 
 pub(super) const COMMANDS: &[Command] = &[
-    data("xread", -4, READ | BLOCKING, Keys::Streams(1), xread),
+    large("xread", -4, READ | BLOCKING, Keys::Streams(1), xread),
     // The entries stay pending in the store, so they need no receipt.
-    data("xreadgroup", -7, WRITE | BLOCKING, Keys::Streams(4), xreadgroup),
+    large("xreadgroup", -7, WRITE | BLOCKING, Keys::Streams(4), xreadgroup),
 ];
 
 #[derive(Default)]
@@ -72,21 +73,24 @@ fn timeout(db: &Db, args: &mut Args<'_>) -> Result<Option<Duration>> {
     timeout_in_milliseconds(args.integer_or("ERR timeout is not an integer or out of range")?, db.now_ms)
 }
 
-/// The reply for the streams that have something to say, if any has.
-fn by_stream(protocol: Protocol, keys: &[Bytes], lists: Vec<Reply>) -> Option<Reply> {
-    let mut found = keys.iter().zip(lists).filter(|(_, entries)| *entries != Reply::Null).peekable();
-    found.peek()?;
-    Some(match protocol {
-        Protocol::Resp2 => Reply::array(found.map(|(key, entries)| Reply::Array(vec![key.into(), entries]))),
-        Protocol::Resp3 => Reply::map(found),
-    })
+/// The reply, which names only the streams that have something to say.
+struct ByStream(Builder);
+
+impl ByStream {
+    fn add(&mut self, db: &Db, key: &Bytes, entries: Option<Response>) -> Result<()> {
+        let Some(entries) = entries else { return Ok(()) };
+        match db.protocol {
+            Protocol::Resp2 => self.0.push(db.build(Shape::Array, [key.into(), entries])?),
+            Protocol::Resp3 => self.0.extend([key.into(), entries]),
+        }
+    }
+
+    fn finish(self) -> Option<Response> {
+        (self.0.len() > 0).then(|| self.0.finish(Shape::Map))
+    }
 }
 
-fn unless_empty(entries: Vec<Reply>) -> Reply {
-    if entries.is_empty() { Reply::Null } else { Reply::Array(entries) }
-}
-
-fn xread(db: &mut Db, args: &mut Args<'_>) -> Result {
+fn xread(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
     let Options { count, blocks, timeout, keys, ids, .. } = Options::parse(db, args, false)?;
     let position = |(key, id): (_, &Bytes)| {
         let stream = Stream::find(db, key)?;
@@ -103,9 +107,11 @@ fn xread(db: &mut Db, args: &mut Args<'_>) -> Result {
     for (_, Stream { collection, .. }) in &positions {
         db.note_read(&collection.key, collection.exists());
     }
-    let entries = |(id, stream): &(Id, Stream)| stream.after(db, *id).take(count).map(Reply::from).collect();
-    let lists = bounded(positions.iter().map(entries).map(unless_empty).map(Ok))?;
-    if let Some(reply) = by_stream(db.protocol, keys, lists) {
+    let mut found = ByStream(db.builder());
+    for (id, stream) in &positions {
+        found.add(db, &stream.collection.key, stream.list_after(db, *id, count))?;
+    }
+    if let Some(reply) = found.finish() {
         return Ok(reply);
     }
     if blocks {
@@ -113,7 +119,7 @@ fn xread(db: &mut Db, args: &mut Args<'_>) -> Result {
         let request = before_ids.chain(positions.iter().map(|(id, _)| id.text().into())).collect();
         db.wait = Some(Wait { request: Some(request), ..Wait::new(keys, Kind::Stream, timeout) });
     }
-    Ok(Reply::NullArray)
+    Ok(Reply::NullArray.into())
 }
 
 fn find_group(db: &mut Db, key: &Bytes, name: &Bytes) -> Result<(Stream, Group)> {
@@ -125,7 +131,7 @@ fn find_group(db: &mut Db, key: &Bytes, name: &Bytes) -> Result<(Stream, Group)>
     Ok((stream, group))
 }
 
-fn xreadgroup(db: &mut Db, args: &mut Args<'_>) -> Result {
+fn xreadgroup(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
     let options = Options::parse(db, args, true)?;
     let (group, consumer) = options.reader.ok_or(Error::fixed("ERR Missing GROUP option for XREADGROUP"))?;
     // All is checked before anything is changed, because a rollback is dear. `None` asks for new entries.
@@ -141,28 +147,35 @@ fn xreadgroup(db: &mut Db, args: &mut Args<'_>) -> Result {
         }
     };
     let positions = options.keys.iter().zip(options.ids).map(position).collect::<Result<Vec<_>>>()?;
-    // A request may name a stream twice, so its group is read again each time.
-    let read = |(key, position): (_, Option<Id>)| {
+    let mut found = ByStream(db.builder());
+    for (key, position) in options.keys.iter().zip(positions) {
+        // A request may name a stream twice, so its group is read again each time.
         let (stream, mut group) = find_group(db, key, group)?;
         let consumer = group.consumer_or_new(db, consumer);
-        Ok(match position {
-            Some(first) => deliver_again(db, &stream, &mut group, &consumer, first, options.count),
-            None => deliver_new(db, &stream, &mut group, &consumer, &options),
-        })
-    };
-    let lists = bounded(options.keys.iter().zip(positions).map(read))?;
-    if let Some(reply) = by_stream(db.protocol, options.keys, lists) {
+        let entries = match position {
+            Some(first) => Some(deliver_again(db, &stream, &mut group, &consumer, first, options.count)?),
+            None => deliver_new(db, &stream, &mut group, &consumer, &options)?,
+        };
+        found.add(db, key, entries)?;
+    }
+    if let Some(reply) = found.finish() {
         return Ok(reply);
     }
     if options.blocks {
         db.wait = Some(Wait { wakes_on_removal: true, ..Wait::new(options.keys, Kind::Stream, options.timeout) });
     }
-    Ok(Reply::NullArray)
+    Ok(Reply::NullArray.into())
 }
 
-fn deliver_new(db: &mut Db, stream: &Stream, group: &mut Group, consumer: &Consumer, options: &Options<'_>) -> Reply {
-    let new = stream.after(db, group.state.last_id).take(options.count);
-    let (ids, entries): (Vec<_>, Vec<_>) = new.map(|entry| (entry.id, Reply::from(entry))).unzip();
+fn deliver_new(
+    db: &mut Db,
+    stream: &Stream,
+    group: &mut Group,
+    consumer: &Consumer,
+    options: &Options<'_>,
+) -> Result<Option<Response>> {
+    let entries = stream.list_after(db, group.state.last_id, options.count);
+    let ids = db.room.collect(stream.after(db, group.state.last_id).take(options.count).map(|entry| entry.id))?;
     if !ids.is_empty() {
         let history = stream.history(db);
         ids.iter().for_each(|id| history.advance(&mut group.state, *id));
@@ -171,10 +184,14 @@ fn deliver_new(db: &mut Db, stream: &Stream, group: &mut Group, consumer: &Consu
     let is_active = !ids.is_empty() && !options.skips_acknowledgement;
     if is_active {
         let pending = Pending { consumer: consumer.state.number, delivered_ms: db.now_ms, deliveries: 1 };
-        ids.into_iter().for_each(|id| group.assign(db, id, pending));
+        let mark = db.mark();
+        for id in ids {
+            group.assign(db, id, pending);
+            db.check_changes(mark)?;
+        }
     }
     group.note_seen(db, consumer, is_active);
-    unless_empty(entries)
+    Ok(entries)
 }
 
 /// Delivers the consumer's own pending entries from `first` on. Of one that was deleted, only the ID is left.
@@ -185,14 +202,17 @@ fn deliver_again(
     consumer: &Consumer,
     first: Id,
     count: usize,
-) -> Reply {
+) -> Result<Response> {
     group.note_seen(db, consumer, false);
-    let own: Vec<_> = group.pending(db, Some(consumer), first, Id::MAX).take(count).collect();
-    Reply::array(own.into_iter().map(|(id, old)| {
-        let Some(entry) = stream.entry(db, id).map(Reply::from) else {
-            return Reply::Array(vec![id.into(), Reply::NullArray]);
+    let own = db.room.collect(group.pending(db, Some(consumer), first, Id::MAX).take(count))?;
+    let mut entries = db.builder();
+    for (id, old) in own {
+        let Some(entry) = stream.entry(db, id) else {
+            entries.push(Reply::Array(vec![id.into(), Reply::NullArray]))?;
+            continue;
         };
+        entries.push(entry)?;
         group.assign(db, id, Pending { delivered_ms: db.now_ms, deliveries: old.deliveries.wrapping_add(1), ..old });
-        entry
-    }))
+    }
+    Ok(entries.finish(Shape::Array))
 }

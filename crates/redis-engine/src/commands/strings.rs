@@ -5,15 +5,16 @@ use redis_resp::Reply;
 
 use super::expiry::{Time, expire_at, invalid_time, persist};
 use crate::args::{Args, integer};
-use crate::command::{ALL, FIRST, GROW, Keys, READ, WRITE, data};
+use crate::command::{ALL, FIRST, GROW, Keys, READ, WRITE, data, large};
 use crate::db::{Class, Db, Patch, StoredString};
-use crate::error::{Error, NOT_A_FLOAT, OVERFLOW, Result, SYNTAX, WRONG_TYPE, bounded};
+use crate::error::{Error, NOT_A_FLOAT, OVERFLOW, Result, SYNTAX, WRONG_TYPE};
 use crate::long_double::LongDouble;
+use crate::response::{Response, Shape};
 use crate::server::Command;
 
 pub(super) const COMMANDS: &[Command] = &[
     data("get", 2, READ, FIRST, |db, args| Ok(db.string(args.bytes()?)?.into())),
-    data("mget", -2, READ, ALL, mget),
+    large("mget", -2, READ, ALL, mget),
     data("set", -3, GROW, FIRST, set),
     data("setnx", 3, GROW, FIRST, msetnx),
     data("setex", 4, GROW, FIRST, |db, args| setex(db, args, Time::SECONDS)),
@@ -35,12 +36,15 @@ pub(super) const COMMANDS: &[Command] = &[
     data("incrbyfloat", 3, GROW, FIRST, incrbyfloat),
 ];
 
-fn mget(db: &mut Db, args: &mut Args<'_>) -> Result {
-    let get = |key| match db.string(key) {
-        Err(error) if error == WRONG_TYPE => Ok(Reply::Null),
-        result => result.map(Reply::from),
-    };
-    bounded(args.rest().iter().map(get)).map(Reply::Array)
+fn mget(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
+    let mut strings = db.builder();
+    for key in args.rest() {
+        match db.string(key) {
+            Err(error) if error == WRONG_TYPE => strings.push(Reply::Null)?,
+            found => strings.push(found?)?,
+        }
+    }
+    Ok(strings.finish(Shape::Array))
 }
 
 /// What `SET` or `GETEX` does with the key's deadline.

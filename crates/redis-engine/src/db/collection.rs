@@ -4,6 +4,7 @@
 use std::ops::Range;
 
 use bytes::Bytes;
+use redis_state::Tree;
 
 use super::core::{Collection, Db};
 use super::events::Class;
@@ -16,6 +17,20 @@ const MAX_REMEMBERED_TIMES: usize = 1 << 16;
 impl Collection {
     pub(crate) const fn exists(&self) -> bool {
         self.number.is_some()
+    }
+}
+
+/// Elements that a command can borrow while it changes the map, so that it need not copy them.
+#[derive(Debug, Default)]
+pub(crate) struct Version {
+    tree: Tree,
+    ranks: Range<usize>,
+    prefix_bytes: usize,
+}
+
+impl Version {
+    pub(crate) fn pairs(&self) -> impl DoubleEndedIterator<Item = (&[u8], &[u8])> + ExactSizeIterator {
+        self.tree.pairs(self.ranks.clone()).map(|(key, value)| (key.split_at(self.prefix_bytes).1, value))
     }
 }
 
@@ -39,8 +54,22 @@ impl Db {
         Some(collection.number?.key(self.database, element))
     }
 
+    /// How much of an element's key in the map names its collection.
+    pub(super) fn prefix_bytes(&self, collection: &Collection) -> usize {
+        self.key_in(collection, &[]).map_or(0, |prefix| prefix.len())
+    }
+
+    /// The elements that have these ranks now.
+    pub(crate) fn version(&self, collection: &Collection, ranks: Range<usize>) -> Version {
+        Version {
+            tree: self.tree().clone(),
+            ranks: self.absolute(collection, ranks),
+            prefix_bytes: self.prefix_bytes(collection),
+        }
+    }
+
     /// The ranks in the whole map of the elements that have these ranks.
-    fn absolute(&self, collection: &Collection, ranks: Range<usize>) -> Range<usize> {
+    pub(super) fn absolute(&self, collection: &Collection, ranks: Range<usize>) -> Range<usize> {
         let all = collection.number.map_or(0..0, |number| self.elements(number));
         all.start + ranks.start.min(all.len())..all.start + ranks.end.min(all.len())
     }
@@ -66,7 +95,7 @@ impl Db {
         collection: &Collection,
         ranks: Range<usize>,
     ) -> impl DoubleEndedIterator<Item = (&'a [u8], &'a [u8])> + ExactSizeIterator + Clone + use<'a> {
-        let prefix_bytes = self.key_in(collection, &[]).map_or(0, |prefix| prefix.len());
+        let prefix_bytes = self.prefix_bytes(collection);
         let pairs = self.tree().pairs(self.absolute(collection, ranks));
         pairs.map(move |(key, value)| (key.split_at(prefix_bytes).1, value))
     }

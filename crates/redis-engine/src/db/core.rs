@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::rc::Rc;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -15,8 +16,9 @@ use super::effects::{Effect, Key, Popped, Wait};
 use super::events::{Class, Classes};
 use super::layout::{DATABASES, Kind, Number, Region, SETTINGS};
 use crate::environment::{Right, User};
-use crate::error::{Error, KEY_DENIED, Result};
+use crate::error::{DISK_FULL, Error, KEY_DENIED, Result};
 use crate::limits::{MAX_REQUEST_TIME, MAX_TRANSACTION_BYTES};
+use crate::response::Room;
 use crate::time_limit::TimeLimit;
 
 /// The name of the only setting that is stored in the map.
@@ -30,6 +32,9 @@ pub(crate) struct Db {
     /// The time since 1970. It stays the same during a request, even a transaction or a script.
     pub(crate) now_ms: i64,
     pub(crate) time_limit: TimeLimit,
+    pub(crate) room: Rc<Room>,
+    /// Whether the log has no space for changes. A key whose deadline has passed is then hidden, and deleted later.
+    pub(crate) is_disk_full: bool,
     /// The version in which the reply is encoded.
     pub(crate) protocol: Protocol,
     /// The sender of the request, if its rights are restricted.
@@ -96,6 +101,8 @@ impl Db {
             database: 0,
             now_ms: 0,
             time_limit,
+            room: Rc::default(),
+            is_disk_full: false,
             protocol: Protocol::default(),
             user: None,
             is_in_script: false,
@@ -160,6 +167,10 @@ impl Db {
         if self.is_denied {
             return Err(KEY_DENIED);
         }
+        self.room.check()?;
+        if self.is_disk_full && self.draft.bytes_since(mark.draft) > 0 {
+            return Err(DISK_FULL);
+        }
         if self.time_limit.is_exceeded() {
             let limit = MAX_REQUEST_TIME.as_secs();
             return Err(Error::new(format_args!(
@@ -168,7 +179,8 @@ impl Db {
         }
         if self.draft.bytes_since(mark.draft) + (self.effect_bytes - mark.effect_bytes) > MAX_TRANSACTION_BYTES {
             let limit = MAX_TRANSACTION_BYTES >> 20;
-            return Err(Error::new(format_args!("the changes exceed {limit} MiB and were undone; split the request")));
+            let error = Error::new(format_args!("the changes exceed {limit} MiB and were undone; split the request"));
+            return Err(self.room.fail(error));
         }
         Ok(())
     }
@@ -231,6 +243,10 @@ impl Db {
     pub(crate) fn publish(&mut self, is_shard: bool, channel: Bytes, message: Bytes) {
         self.effect_bytes += size_of::<Effect>() + channel.len() + message.len();
         self.effects.push(Effect::Published { is_shard, channel, message, receivers: None });
+    }
+
+    pub(crate) fn has_published_since(&self, mark: Mark) -> bool {
+        self.effects.iter().skip(mark.effects).any(|effect| matches!(effect, Effect::Published { .. }))
     }
 
     /// Publishes the keyspace notification of an event, if its class is enabled.

@@ -41,6 +41,9 @@ impl Db {
     }
 
     pub(super) fn expire(&mut self, key: &Bytes, head: Head) {
+        if self.is_disk_full {
+            return;
+        }
         self.remove(key, head);
         self.expired_keys += 1;
         self.effects.push(Effect::Expired(Key { database: self.database, name: key.clone() }));

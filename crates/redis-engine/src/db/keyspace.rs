@@ -71,6 +71,24 @@ impl Db {
         found
     }
 
+    /// Passes all those to `add`, a few at a time so that they are not all copied at once.
+    pub(crate) fn visit_keys(
+        &mut self,
+        mut ranks: Range<usize>,
+        is_wanted: impl Fn(&Self, &[u8]) -> bool,
+        mut add: impl FnMut(&mut Self, Bytes) -> Result<()>,
+    ) -> Result<()> {
+        const KEYS_AT_ONCE: usize = 256;
+        while !ranks.is_empty() {
+            let end = ranks.end.min(ranks.start + KEYS_AT_ONCE);
+            let count_before = self.key_count();
+            self.keys(ranks.start..end, usize::MAX, &is_wanted).into_iter().try_for_each(|key| add(self, key))?;
+            let expired = count_before - self.key_count();
+            ranks = end - expired..ranks.end - expired;
+        }
+        Ok(())
+    }
+
     /// Takes a step of a scan through the keys that have these ranks, or through the elements of a collection that have them.
     /// Returns the ranks of the next `count` or more, and the cursor for the step after that, which is 0 at the end.
     pub(crate) fn scan(

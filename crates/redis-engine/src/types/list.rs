@@ -3,9 +3,11 @@
 use std::ops::Range;
 
 use bytes::Bytes;
+use redis_state::Order;
 
 use crate::db::{Class, Collection, Db, End, Kind};
 use crate::error::Result;
+use crate::response::{Form, Response};
 
 const FIRST_POSITION: u64 = 1 << 63;
 /// The gap after a push. It takes twelve insertions at one place, and leaves room for 2^51 pushes at each end.
@@ -39,29 +41,49 @@ impl List {
         db.notify(Class::List, if end == End::Left { "lpush" } else { "rpush" }, &self.0.key);
     }
 
-    pub(crate) fn extend<'e>(&mut self, db: &mut Db, end: End, elements: impl IntoIterator<Item = &'e Bytes>) {
+    pub(crate) fn extend(&mut self, db: &mut Db, end: End, elements: impl IntoIterator<Item: AsRef<[u8]>>) {
         let mut all = db.pairs(&self.0, 0..usize::MAX).map(|(key, _)| position(key));
         let mut outermost = if end == End::Left { all.next() } else { all.next_back() };
         drop(all);
         for element in elements {
             let next = outermost.map_or(FIRST_POSITION, |outermost| beyond(outermost, end));
-            db.put(&mut self.0, &next.to_be_bytes(), element);
+            db.put(&mut self.0, &next.to_be_bytes(), element.as_ref());
             outermost = Some(next);
         }
     }
 
+    /// The indices of up to `count` elements at one end.
+    pub(crate) fn outermost(&self, db: &Db, end: End, count: usize) -> Range<usize> {
+        if end == End::Left { 0..count } else { self.len(db).saturating_sub(count)..usize::MAX }
+    }
+
     /// Removes up to `count` elements, and returns them with the outermost first.
     pub(crate) fn pop(&self, db: &mut Db, end: End, count: usize) -> Vec<Bytes> {
-        let indices = if end == End::Left { 0..count } else { self.len(db).saturating_sub(count)..usize::MAX };
+        let indices = self.outermost(db, end, count);
         let mut elements: Vec<_> = self.elements(db, indices.clone()).map(Bytes::copy_from_slice).collect();
         if end == End::Right {
             elements.reverse();
         }
         if !elements.is_empty() {
-            db.delete_ranks(&self.0, indices);
-            db.notify(Class::List, if end == End::Left { "lpop" } else { "rpop" }, &self.0.key);
+            self.remove_popped(db, end, indices);
         }
         elements
+    }
+
+    /// The same for a list that exists, as a reply that does not copy them all.
+    pub(crate) fn pop_listed(&self, db: &mut Db, end: End, count: usize) -> Response {
+        let indices = self.outermost(db, end, count);
+        let order = if end == End::Left { Order::Ascending } else { Order::Descending };
+        let elements = db.list(&self.0, indices.clone(), order, Form::VALUES);
+        if count > 0 {
+            self.remove_popped(db, end, indices);
+        }
+        elements
+    }
+
+    fn remove_popped(&self, db: &mut Db, end: End, indices: Range<usize>) {
+        db.delete_ranks(&self.0, indices);
+        db.notify(Class::List, if end == End::Left { "lpop" } else { "rpop" }, &self.0.key);
     }
 
     fn position_at(&self, db: &Db, index: usize) -> Option<u64> {

@@ -15,15 +15,19 @@ use std::ops::Range;
 use blake2::digest::consts::U16;
 use blake2::{Blake2b, Digest};
 use bytes::Bytes;
+use redis_resp::Protocol;
 
 use crate::db::{Collection, Db, Kind};
 use crate::error::Result;
+use crate::response::{Form, Shape, Writer};
 
 const ORDER: u8 = 0;
 const SHORT: u8 = 1;
 const HASHED: u8 = 2;
 /// A hash and the time to compute it would save little on a member of this size.
 const MAX_SHORT_BYTES: usize = 32;
+/// Removing a range keeps the keys of so many members in memory.
+const REMOVED_AT_ONCE: usize = 1_024;
 
 const SIGN: u64 = 1 << 63;
 
@@ -57,9 +61,16 @@ fn order_key(score: Score, member: &[u8]) -> Vec<u8> {
     [&[ORDER][..], &score.0.to_be_bytes(), member].concat()
 }
 
-fn split_order_key(key: &[u8]) -> (&[u8], f64) {
+/// The member and the score in an element of the order.
+pub(crate) fn split_order_key(key: &[u8]) -> (&[u8], f64) {
     let (score, member) = Score::split(key.get(1..).unwrap_or_default());
     (member, score.number())
+}
+
+fn write_with_score(writer: &mut Writer<'_>, element: &[u8], _: &[u8]) {
+    let (member, score) = split_order_key(element);
+    writer.string(member);
+    writer.double(score);
 }
 
 fn index_key(member: &[u8]) -> Vec<u8> {
@@ -74,6 +85,22 @@ fn index_key(member: &[u8]) -> Vec<u8> {
 pub(crate) struct SortedSet(pub(crate) Collection);
 
 impl SortedSet {
+    /// The forms in which the order is listed.
+    pub(crate) const MEMBERS: Form = Form::array(|writer, element, _| writer.string(split_order_key(element).0));
+    pub(crate) const FLAT_PAIRS: Form = Form { items_per_element: 2, ..Form::array(write_with_score) };
+    pub(crate) const NESTED_PAIRS: Form = Form::array(|writer, element, value| {
+        writer.begin(Shape::Array, 2);
+        write_with_score(writer, element, value);
+    });
+
+    /// The usual form of members with their scores.
+    pub(crate) const fn pairs_in(protocol: Protocol) -> Form {
+        match protocol {
+            Protocol::Resp2 => Self::FLAT_PAIRS,
+            Protocol::Resp3 => Self::NESTED_PAIRS,
+        }
+    }
+
     pub(crate) fn find(db: &mut Db, key: &Bytes) -> Result<Self> {
         db.collection(key, Kind::SortedSet).map(Self)
     }
@@ -157,11 +184,13 @@ impl SortedSet {
         if ranks.len() == self.len(db) {
             return db.delete_ranks(&self.0, 0..usize::MAX);
         }
-        let keys: Vec<_> = self.members(db, ranks.clone()).map(|(member, _)| index_key(member)).collect();
-        db.delete_ranks(&self.0, ranks);
-        for key in keys {
-            db.delete(&self.0, &key);
+        // The index follows the order, so deleting from it moves no member.
+        for start in ranks.clone().step_by(REMOVED_AT_ONCE) {
+            let some = db.pairs(&self.0, start..ranks.end.min(start + REMOVED_AT_ONCE));
+            let keys: Vec<_> = some.map(|(element, _)| index_key(split_order_key(element).0)).collect();
+            keys.iter().for_each(|key| _ = db.delete(&self.0, key));
         }
+        db.delete_ranks(&self.0, ranks);
     }
 
     /// The ranks of the index among the elements of the collection.

@@ -269,3 +269,38 @@ fn under_any_faults_each_reply_comes_once_in_order_and_after_its_commit() {
         }
     }
 }
+
+#[test]
+fn reads_that_succeed_do_not_hide_a_log_that_takes_nothing() {
+    let mut node = Node::new();
+    node.send(0, "SET a 1");
+    for _ in 0..10 {
+        node.clock.now.update(|now| now + Duration::from_secs(1));
+        node.send(1, "GET a");
+        node.succeed(1);
+    }
+    assert!(node.executor.is_over());
+}
+
+#[test]
+fn an_executor_without_an_epoch_reads_only_until_anybody_writes() {
+    let mut node = Node::new();
+    node.send(0, "RPUSH jobs a b; BLPOP jobs 0");
+    node.settle();
+    node.send(0, "DEL jobs");
+    let Some(Request::Propose { entry: late, .. }) = node.requests.pop() else { panic!("a write is proposed") };
+
+    let clock = Box::new(node.clock.clone());
+    node.executor = Executor::read_only(node.state.read_only_draft(), Settings::default(), clock, 1);
+    node.executor.handle_connected(ClientId(1), Peer { address: ([127, 0, 0, 1], 1).into(), user: Arc::new(Anybody) });
+    node.executor.set_disk_full(false);
+    node.send(1, "LLEN jobs; LPOP jobs");
+    assert_eq!(node.asked(), [0]);
+    node.settle();
+    assert!(node.take(1).starts_with(":1 -MISCONF"));
+
+    node.state.apply(&late);
+    node.send(1, "LLEN jobs");
+    node.settle();
+    assert_eq!((node.executor.is_over(), node.take(1)), (true, String::new()));
+}

@@ -1,5 +1,7 @@
 //! A full store refuses what grows, lets workers go on, and evicts nothing.
 
+use std::time::Duration;
+
 use redis_engine::{Bench, Cluster};
 
 use crate::support::{Talk, bench_with, stored};
@@ -75,4 +77,32 @@ fn a_full_node_refuses_whatever_the_quota() {
     let mut bench = Bench::default();
     bench.executor.set_cluster(Cluster { is_full: true, ..Cluster::default() });
     assert_eq!(bench.run("SET a 1; DEL a"), format!("-{OOM} :0"));
+}
+
+#[test]
+fn on_a_full_disk_reads_go_on_and_nothing_is_written() {
+    let mut bench = Bench::default();
+    bench.run("SET color green; SET session 1 EX 1; RPUSH jobs a");
+    let before = bench.state().progress();
+    bench.executor.set_disk_full(true);
+    bench.advance(Duration::from_secs(2));
+    assert_eq!(bench.run("PING; GET color; GET session; KEYS *"), "+PONG green $-1 *2 color jobs");
+    assert_eq!(bench.run("EVAL \"return redis.call('ttl', 'session')\" 0"), ":-2");
+    assert_eq!(bench.run("SCRIPT LOAD 'return 7'").len(), 40);
+    for request in [
+        "SET a 1",
+        "DEL color",
+        "BLPOP jobs 0",
+        "FLUSHALL ASYNC",
+        "CONFIG SET notify-keyspace-events KEA",
+        "EVAL \"redis.call('del', 'color')\" 0",
+        "EVAL \"#!lua flags=allow-oom\\nredis.call('del', 'color')\" 0",
+    ] {
+        assert!(bench.run(request).starts_with("-MISCONF"), "{request}");
+    }
+    assert_eq!((bench.state().progress(), bench.executor.next_wakeup()), (before, None));
+
+    bench.executor.set_disk_full(false);
+    bench.advance(Duration::from_secs(1));
+    assert_eq!(bench.run("DBSIZE; SET a 1"), ":2 +OK");
 }

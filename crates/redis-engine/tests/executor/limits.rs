@@ -2,15 +2,7 @@
 
 use redis_engine::Bench;
 
-use crate::support::{Talk, bench_with, stored};
-
-const MIB: usize = 1 << 20;
-
-/// A request whose last argument has so many bytes.
-fn ending_in(words: &[&str], size_bytes: usize) -> Vec<u8> {
-    let start: String = words.iter().map(|word| format!("${}\r\n{word}\r\n", word.len())).collect();
-    format!("*{}\r\n{start}${size_bytes}\r\n{}\r\n", words.len() + 1, "x".repeat(size_bytes)).into()
-}
+use crate::support::{MIB, Talk, bench_with, ending_in, stored};
 
 #[test]
 fn a_value_has_at_most_16_mib() {
@@ -53,7 +45,7 @@ fn the_names_of_changed_keys_count_as_changes_once_for_each_command() {
 
 #[test]
 fn a_short_request_cannot_make_an_endless_reply() {
-    let mut bench = Bench::default();
+    let mut bench = bench_with(|settings| settings.buffer_bytes = 32 * MIB);
     let id = bench.connect();
     bench.send(id, &ending_in(&["SET", "a"], 4 * MIB));
     bench.send(id, &ending_in(&["HSET", "h", "a"], 4 * MIB));
@@ -64,7 +56,12 @@ fn a_short_request_cannot_make_an_endless_reply() {
         format!("MULTI; {gets}EXEC"),
         "HRANDFIELD h -70 WITHVALUES".into(),
     ] {
-        assert!(bench.ask(id, &request).ends_with("-ERR the reply would exceed 256 MiB; ask for less"), "{request}");
+        assert!(
+            bench
+                .ask(id, &request)
+                .ends_with("-ERR the request needs more than 64 MiB of memory and was undone; ask for less"),
+            "{request}"
+        );
     }
 }
 
@@ -91,18 +88,13 @@ fn a_subscriber_that_does_not_read_is_disconnected() {
 }
 
 #[test]
-fn an_entry_is_not_copied_for_more_blocked_readers_than_the_buffers_hold() {
+fn an_entry_reaches_more_blocked_readers_than_the_buffers_hold_copies() {
     let mut bench = bench_with(|settings| settings.buffer_bytes = MIB);
     let ([writer, readers @ ..], read) = ([(); 11].map(|()| bench.connect()), "XREAD BLOCK 0 STREAMS news 0");
     readers.iter().for_each(|reader| assert_eq!(bench.ask(*reader, read), ""));
     bench.send(writer, &ending_in(&["XADD", "news", "1-1", "text"], MIB / 4));
     let replies = readers.map(|reader| bench.ask(reader, ""));
-    assert!(replies[..4].iter().all(|reply| reply.len() > MIB / 4));
-    for (reader, reply) in readers.into_iter().zip(&replies).skip(4) {
-        assert!(reply.starts_with("-ERR serving the clients that woke together"), "{reply:.40}");
-        assert!(bench.ask(reader, read) == replies[0]);
-    }
-    assert_eq!(bench.executor.statistics().errors, 6);
+    assert!(replies.iter().all(|reply| reply.len() > MIB / 4));
 }
 
 #[test]

@@ -5,10 +5,13 @@
 
 mod commits;
 mod costs;
+mod delivery;
 mod flow;
 mod formats;
 mod full;
+mod handover;
 mod limits;
+mod memory;
 mod receipts;
 mod scans;
 mod scripts;

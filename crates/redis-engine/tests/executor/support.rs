@@ -68,3 +68,33 @@ pub(crate) fn stored(bench: &Bench) -> Vec<(Vec<u8>, Vec<u8>)> {
     let tree = bench.state().tree();
     tree.pairs(0..tree.len()).map(|(key, value)| (key.to_vec(), value.to_vec())).collect()
 }
+
+pub(crate) const MIB: usize = 1 << 20;
+
+/// A request whose last argument has so many bytes.
+pub(crate) fn ending_in(words: &[&str], size_bytes: usize) -> Vec<u8> {
+    let start: String = words.iter().map(|word| format!("${}\r\n{word}\r\n", word.len())).collect();
+    format!("*{}\r\n{start}${size_bytes}\r\n{}\r\n", words.len() + 1, "x".repeat(size_bytes)).into()
+}
+
+/// Runs `request` for each number from 1 to `count`, with that in place of `#`, and padded to a kilobyte in place of `$`.
+pub(crate) fn fill(bench: &mut Bench, count: usize, request: &str) {
+    let id = bench.connect();
+    for number in 1..=count {
+        let expand = |word: &str| word.replace('#', &number.to_string()).replace('$', &format!("{number:01000}"));
+        let mut bytes = Vec::new();
+        redis_resp::encode_request(&Vec::from_iter(request.split(' ').map(expand)), &mut bytes);
+        assert!(!bench.send(id, &bytes).starts_with(b"-"));
+    }
+}
+
+/// The memory of all connections, as `INFO` reports it.
+pub(crate) fn client_bytes(bench: &mut Bench) -> usize {
+    let info = bench.run("INFO memory");
+    info.split(' ').find_map(|field| field.strip_prefix("mem_clients_normal:")).unwrap().parse().unwrap()
+}
+
+/// How many connections the server has ended since the last call, by reason.
+pub(crate) fn closures(bench: &mut Bench) -> Vec<(&'static str, u64)> {
+    bench.executor.take_closures().into_iter().map(|(reason, closures)| (reason.label, closures.count)).collect()
+}

@@ -170,6 +170,7 @@ fn a_revoked_right_ends_what_was_queued_blocked_or_subscribed() {
     assert_eq!(bench.ask(queuing, "EXEC"), format!("*1 {DENIED}"));
     assert_eq!(bench.run("RPUSH own:jobs a; LLEN own:jobs; PUBLISH own 1; GET own"), ":1 :1 :0 1");
     assert_eq!((bench.ask(blocked, ""), bench.ask(subscriber, "")), (DENIED.into(), String::new()));
+    assert_eq!(crate::support::closures(&mut bench), [("revoked", 1)]);
 }
 
 #[test]

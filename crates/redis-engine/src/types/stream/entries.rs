@@ -4,15 +4,17 @@
 //! their tests have come to expect its results. So a stream counts what its first node would have lost, and takes all others to
 //! be full. The results differ where Redis has smaller nodes: after `XDEL` beyond the first, or when entries fill a node's 4 KiB.
 
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 
 use bytes::Bytes;
-use redis_resp::Reply;
+use redis_resp::Protocol;
+use redis_state::Order;
 
 use super::id::Id;
 use super::layout::{GroupState, META, Meta, Section, decode_fields, encode_fields, id_in};
 use crate::db::{Collection, Db, Kind};
 use crate::error::Result;
+use crate::response::{Form, Output, Response, Shape};
 
 /// The default of `stream-node-max-entries`.
 pub(crate) const NODE_ENTRIES: usize = 100;
@@ -23,15 +25,25 @@ pub(crate) struct Stream {
     pub(crate) meta: Meta,
 }
 
+const ENTRIES: Form = Form::array(|writer, element, fields| {
+    writer.begin(Shape::Array, 2);
+    writer.string(id_in(element).text().as_ref());
+    writer.begin(Shape::Array, decode_fields(fields).count());
+    decode_fields(fields).for_each(|field| writer.string(field));
+});
+
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Entry<'a> {
     pub(crate) id: Id,
     fields: &'a [u8],
 }
 
-impl From<Entry<'_>> for Reply {
+impl From<Entry<'_>> for Response {
     fn from(entry: Entry<'_>) -> Self {
-        Self::Array(vec![entry.id.into(), Self::array(decode_fields(entry.fields))])
+        let mut output = Output::default();
+        // It is the same in both versions.
+        (ENTRIES.write)(&mut output.writer(Protocol::Resp2), &entry.id.0.to_be_bytes(), entry.fields);
+        Self::Encoded(output)
     }
 }
 
@@ -96,6 +108,20 @@ impl Stream {
 
     pub(crate) fn after<'a>(&self, db: &'a Db, id: Id) -> impl Iterator<Item = Entry<'a>> + use<'a> {
         id.next().map(|first| self.between(db, first, Id::MAX)).into_iter().flatten()
+    }
+
+    /// Lists the first `count` of the entries that have these IDs, in this order.
+    pub(crate) fn list(&self, db: &Db, ids: RangeInclusive<Id>, order: Order, count: usize) -> Response {
+        let all = Section::entries().between(db, &self.collection, *ids.start(), *ids.end());
+        let count = count.min(all.len());
+        let start = if order == Order::Ascending { all.start } else { all.end - count };
+        db.list(&self.collection, start..start + count, order, ENTRIES)
+    }
+
+    /// Lists up to `count` entries after `id`; `None` if there is none.
+    pub(crate) fn list_after(&self, db: &Db, id: Id, count: usize) -> Option<Response> {
+        let first = self.after(db, id).next()?;
+        Some(self.list(db, first.id..=Id::MAX, Order::Ascending, count))
     }
 
     pub(crate) fn entry<'a>(&self, db: &'a Db, id: Id) -> Option<Entry<'a>> {

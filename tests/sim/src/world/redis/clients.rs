@@ -157,8 +157,9 @@ impl Redis {
             world.trace.line(world.now, || format!("r{client} ← {call:?}: {reply:?}"));
             self.take_reply(world, call, &reply);
         }
-        // A delivery consists of whole replies, and an executor has no reason to close the connection of such a client.
-        if !connection.unread.is_empty() || delivery.close.is_some() {
+        // Only a page of a long reply ends within one, and an executor has no reason to close the connection of such a client.
+        let is_page = delivery.wants_report && !connection.calls.is_empty();
+        if (!connection.unread.is_empty() && !is_page) || delivery.close.is_some() {
             let what = format!("r{client} gets \"{}\" and {:?}", connection.unread.escape_ascii(), delivery.close);
             world.require(Err(Violation::new("Clients and servers understand each other", what)));
         }

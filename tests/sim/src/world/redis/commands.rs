@@ -13,6 +13,10 @@ use crate::world::World;
 
 /// So many writes are more than one entry takes.
 const LARGE_WRITES: usize = 2_100;
+/// A transaction that lists so many elements of this size so often has a reply of several pages.
+const DRAINED_ELEMENTS: i64 = 3;
+const ELEMENT_BYTES: usize = 2_000;
+const DRAIN_READS: usize = 30;
 const INCREMENT_SCRIPT: &str = "local n = (redis.call('GET', KEYS[1]) or 0) + 1 redis.call('SET', KEYS[1], n) return n";
 /// Only this string is ever long, so that the state stays small.
 const LONG_STRING: usize = 1;
@@ -43,6 +47,8 @@ pub(super) enum Call {
     String(Ticket, Action),
     /// The same for the long string.
     LongString(Ticket),
+    /// It reads and deletes a list of the numbers from this one on.
+    Drain(i64),
     Push(i64),
     Pop,
     List,
@@ -67,6 +73,14 @@ impl Pipeline<'_> {
     fn add(&mut self, words: &[&str], call: Call) {
         encode_request(words, self.bytes);
         self.calls.push(call);
+    }
+
+    fn add_drain(&mut self, first: i64) {
+        self.add(&["MULTI"], Call::Status);
+        drained(first).for_each(|element| self.add(&["RPUSH", "backlog", &element], Call::Status));
+        (0..DRAIN_READS).for_each(|_| self.add(&["LRANGE", "backlog", "0", "-1"], Call::Status));
+        self.add(&["DEL", "backlog"], Call::Status);
+        self.add(&["EXEC"], Call::Drain(first));
     }
 
     fn add_for_long_string(&mut self, ticket: Ticket, action: Action) {
@@ -118,6 +132,7 @@ impl Redis {
                     let job = world.checkers.redis_jobs.next_job();
                     pipeline.add(&["RPUSH", "jobs", &job.to_string()], Call::Push(job));
                 }
+                (Role::Writer, 10) if self.random.chance(200) => pipeline.add_drain(value),
                 // Its expiry is a write that no client has asked for.
                 (Role::Writer, 4) => pipeline.add(&["SET", "lock", "held", "PX", "200"], Call::Status),
                 (Role::Writer, 5..10) => {
@@ -195,6 +210,11 @@ impl Redis {
                 let outcome = outcome_of(reply)?.filter(|number| *number != 0);
                 world.checkers.redis_strings.returned(ticket, outcome);
             }
+            (Call::Drain(first), Reply::Array(replies)) => {
+                world.coverage.count(Count::RedisLongReply);
+                let elements = Reply::array(drained(first));
+                return (replies.iter().filter(|reply| **reply == elements).count() == DRAIN_READS).then_some(());
+            }
             (Call::Push(job), Reply::Integer(1..)) => world.checkers.redis_jobs.acknowledged(job),
             (Call::Pop, Reply::Array(popped)) => self.find_job(world, popped.get(1)?)?,
             (Call::List, Reply::Array(jobs)) => {
@@ -211,6 +231,10 @@ impl Redis {
         world.require_property(NO_JOB_IS_LOST, verdict);
         Some(())
     }
+}
+
+fn drained(first: i64) -> impl Iterator<Item = String> {
+    (first..first + DRAINED_ELEMENTS).map(|number| format!("{number:0ELEMENT_BYTES$}"))
 }
 
 /// The number in a reply, if it has one. That of `EXEC` or `MGET` is in its first element.

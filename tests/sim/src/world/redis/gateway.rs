@@ -26,6 +26,8 @@ use crate::world::World;
 /// The pause between two epochs, and the longest drain, as in `redis-gateway`.
 const RETRY_AFTER: Time = 10 * MILLIS;
 const DRAIN_LIMIT: Time = 500 * MILLIS;
+/// So little that a reply copies only 16 KiB of a list.
+const BUFFER_BYTES: usize = 4 << 20;
 /// The pause between an arrival and the turn that takes it, so that a batch may serve several clients.
 const TURN: Time = MILLIS / 5;
 
@@ -192,7 +194,16 @@ impl Redis {
             epoch.executor.drain();
             epoch.drains_until = Some(world.now + DRAIN_LIMIT);
         }
+        // A transfer that is prepared, and then fails.
+        if !world.is_healed && self.random.chance(10) {
+            epoch.executor.prepare_handover();
+        }
         let Actions { requests, deliveries, .. } = epoch.executor.flush();
+        let resumes = epoch.executor.is_ready_to_hand_over();
+        if resumes {
+            world.coverage.count(Count::RedisHandover);
+            epoch.executor.cancel_handover();
+        }
         for delivery in deliveries {
             let connection = delivery.client;
             let Some(arrives_at) = epoch.connections.get_mut(&connection) else { continue };
@@ -204,7 +215,7 @@ impl Redis {
             return false;
         }
         let wakeup = epoch.executor.next_wakeup().map(|wakeup| wakeup.as_nanos() as Time);
-        if let Some(at) = wakeup.into_iter().chain(epoch.drains_until).min() {
+        if let Some(at) = wakeup.into_iter().chain(epoch.drains_until).chain(resumes.then_some(world.now)).min() {
             gateway.plan_turn(world, node, at);
         }
         requests.into_iter().all(|request| self.carry_out(world, node, gateway, request))
@@ -215,7 +226,8 @@ impl Redis {
         world.trace.line(world.now, || format!("n{} executes Redis commands in epoch {epoch}", node + 1));
         let start = Duration::from_secs(1_700_000_000) + Duration::from_nanos(self.random.below(2 * SECONDS));
         let clock = Box::new(SimClock { now: Rc::clone(&self.now), start });
-        let settings = Settings { has_receipts: self.plan.has_receipts, ..Settings::default() };
+        let settings =
+            Settings { has_receipts: self.plan.has_receipts, buffer_bytes: BUFFER_BYTES, ..Settings::default() };
         let executor = Executor::new(draft, settings, clock, self.random.bits());
         Some(Epoch { executor, connections: BTreeMap::new(), drains_until: None })
     }

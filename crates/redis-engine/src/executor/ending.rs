@@ -1,0 +1,97 @@
+//! How an epoch ends without repeating a job or cutting a reply short.
+//!
+//! The next epoch pushes back every job that still has a receipt. Deleting the receipts at once would be worse, because a worker
+//! may need another command to keep its job. So before a planned end, the executor hands out no more jobs and serves everything
+//! else, until the receipts are gone in the usual way.
+
+use std::time::Duration;
+
+use redis_state::State;
+
+use super::Executor;
+use crate::batches::Batches;
+use crate::clients::{Close, Reason};
+use crate::environment::ClientId;
+use crate::server::{Server, Stage};
+
+/// Several times the grace of a receipt. Only a worker that does not read its job takes longer.
+const MAX_SETTLING: Duration = Duration::from_secs(1);
+
+impl Executor {
+    /// Prepares for a planned end of the epoch. See [`Self::is_ready_to_hand_over`].
+    #[doc(hidden)]
+    pub fn prepare_handover(&mut self) {
+        if self.server.stage == Stage::Serving {
+            self.server.stage = Stage::Settling { until: self.server.clock.monotonic() + MAX_SETTLING };
+        }
+    }
+
+    /// Whether nothing runs, and all that has run is committed.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_ready_to_hand_over(&self) -> bool {
+        self.server.stage == Stage::Paused && self.is_committed()
+    }
+
+    /// Serves as before, because the leadership stays after all.
+    #[doc(hidden)]
+    pub const fn cancel_handover(&mut self) {
+        if matches!(self.server.stage, Stage::Settling { .. } | Stage::Paused) {
+            self.server.stage = Stage::Serving;
+        }
+    }
+
+    /// Handles a client whose node is about to stop. It gets no more jobs, and is closed when no such client has a receipt.
+    #[doc(hidden)]
+    pub fn handle_leaving(&mut self, id: ClientId) {
+        if self.server.clients.all.contains_key(&id) {
+            self.server.leaving.insert(id);
+        }
+    }
+
+    pub(super) fn advance_handover(&mut self, now: Duration) {
+        let server = &mut self.server;
+        if matches!(server.stage, Stage::Settling { until } if now >= until || server.receipts.is_empty()) {
+            server.stage = Stage::Paused;
+        }
+        if !server.leaving.is_empty() && server.leaving.iter().all(|id| !server.receipts.has_any_of(*id)) {
+            for id in std::mem::take(&mut server.leaving) {
+                server.disconnect(id, Close::AfterWriting, Reason::STOPPING);
+            }
+        }
+    }
+
+    /// Executes no more requests, because the node is about to lose its leadership. Those that have run are still answered.
+    pub const fn drain(&mut self) {
+        self.server.stage = Stage::Draining;
+    }
+
+    /// Whether the epoch has ended. The driver must then close all connections: the outcome of what they wait for is unknown,
+    /// and a client would take any error to mean that its command was not applied.
+    #[must_use]
+    pub fn is_over(&self) -> bool {
+        let is_drained = self.server.stage == Stage::Draining && self.is_committed();
+        is_drained || self.batches.is_over(self.server.clock.monotonic())
+    }
+
+    fn is_committed(&self) -> bool {
+        self.batches.is_empty() && self.server.db.draft.open_bytes() == 0
+    }
+
+    /// Gives up what is not committed, and closes each connection once it has got what is. The executor takes no more answers,
+    /// and has finished when it has no clients.
+    #[doc(hidden)]
+    pub fn end(&mut self, reason: Reason) {
+        // A slow reader must not keep the whole map and the scripts in memory.
+        let draft = State::default().read_only_draft();
+        self.batches = Batches::new(draft.sealed());
+        let Server { table, settings, clock, clients, .. } = &mut self.server;
+        let clients = std::mem::take(clients);
+        let empty = Server::new(table, draft, settings.clone(), clock.clone(), 0);
+        self.server = Server { clients, stage: Stage::Ended(reason), ..empty };
+        self.server.clients.discard_open();
+        for id in Vec::from_iter(self.server.clients.all.keys().copied()) {
+            self.server.disconnect(id, Close::AfterWriting, reason);
+        }
+    }
+}
