@@ -67,6 +67,15 @@ impl Redis {
         }
     }
 
+    /// Waits for the end of the connection, and returns the bytes that came before.
+    ///
+    /// # Errors
+    /// If the connection breaks instead.
+    pub fn read_to_end(mut self) -> io::Result<Vec<u8>> {
+        self.stream.read_to_end(&mut self.input)?;
+        Ok(self.input)
+    }
+
     /// Sends the words of `request`, and waits for the reply.
     ///
     /// # Errors

@@ -165,6 +165,11 @@ impl StateMachine for KvMachine {
         self.store.expected_keys(command)
     }
 
+    /// Redis commands run ahead of the log, and no later read is answered before their changes are applied.
+    fn completes_accepted_work(command: &Bytes) -> bool {
+        matches!(redis_state::Entry::decode(command), Some(redis_state::Entry::Part(_)))
+    }
+
     fn describe_command(command: &Bytes) -> raft_view::Command {
         match redis_state::Entry::decode(command) {
             Some(redis_state::Entry::Begin) => return raft_view::Command::new("redis-begin"),

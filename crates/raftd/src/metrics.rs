@@ -145,7 +145,7 @@ impl Monitor {
             let (node, executed) = (sample.node.as_ref().ok(), self.redis.get().map(|executed| executed()));
             let mut limits = (self.limits)();
             limits.extend(node.and_then(|node| self.memory.shared_quota(node)));
-            limits.extend(redis::quota(node, executed));
+            limits.extend(redis::quota(node, executed.as_ref()));
             let mut all =
                 catalog::all(sample.node.as_ref(), self.is_live(), &self.system, &self.connections, &self.tls, &limits);
             redis::add_to(&mut all, node, &self.connections, executed);

@@ -64,7 +64,17 @@ impl Redis {
                 let quota_bytes = Some(quota.bytes_beside(for_quota.store_bytes())).filter(|bytes| *bytes < UNLIMITED);
                 let Statistics { blocked_clients, commands, errors, expired_keys, returned_elements, .. } =
                     for_metrics.upgrade().map(|gateway| gateway.statistics()).unwrap_or_default();
-                Executed { quota_bytes, blocked_clients, commands, errors, expired_keys, returned_elements }
+                let closed_connections =
+                    for_metrics.upgrade().map(|gateway| gateway.closed_connections()).unwrap_or_default();
+                Executed {
+                    quota_bytes,
+                    blocked_clients,
+                    commands,
+                    errors,
+                    expired_keys,
+                    returned_elements,
+                    closed_connections,
+                }
             })
         });
         let service = service.with_observer(Box::new(Follower::new(config, Arc::downgrade(&published))));
@@ -76,7 +86,12 @@ impl Redis {
         self.published.node.get_or_init(|| (node, address));
     }
 
-    /// Sends the replies that are held, and closes all connections.
+    /// Lets workers keep their jobs, executes nothing more, and waits for the commit of what has run.
+    pub(crate) async fn release_node(&self) {
+        self.gateway.release_node().await;
+    }
+
+    /// Sends the rest of the replies, and closes all connections.
     pub(crate) async fn stop(&self) {
         self.gateway.stop().await;
     }
@@ -103,7 +118,7 @@ async fn serve(
         // A new cluster with an initial password is never open to everybody.
         RedisConnection::Client { stream, .. } if awaits_root && !published.auth().was_enabled() => {
             let error = "LOADING this node is starting, or cannot set the initial root password yet; see its log";
-            Gateway::refuse(stream, error).await;
+            gateway.refuse_counted(stream, error).await;
         }
         RedisConnection::Client { stream, needs_users: true, .. } if !published.auth().is_enabled() => {
             // A node that has not replayed its log does not know its users yet.
@@ -112,14 +127,14 @@ async fn serve(
             } else {
                 "DENIED Redis clients need a loopback address without a proxy, users, --protocols redis, or --redis-listen"
             };
-            Gateway::refuse(stream, error).await;
+            gateway.refuse_counted(stream, error).await;
         }
         RedisConnection::Client { stream, caller, needs_users, guard } => {
             let Some(address) = caller.address else { return };
             let caller = Caller { address, is_encrypted: caller.is_encrypted, user: caller.user, needs_users };
             gateway.serve_client(stream, caller, guard).await;
         }
-        RedisConnection::Refused(stream, error) => Gateway::refuse(stream, error).await,
+        RedisConnection::Refused(stream, error) => gateway.refuse_counted(stream, error).await,
         RedisConnection::Relay(stream, guard) => gateway.serve_relay(stream, guard).await,
     }
 }

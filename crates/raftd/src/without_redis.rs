@@ -27,5 +27,7 @@ impl Redis {
 
     pub(crate) fn attach(&self, _: Handle<KvMachine, ClientService>, _: String) {}
 
+    pub(crate) async fn release_node(&self) {}
+
     pub(crate) async fn stop(&self) {}
 }

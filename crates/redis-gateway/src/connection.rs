@@ -1,69 +1,100 @@
 //! One client's socket. The connection knows nothing of the protocol: it moves bytes, and reports how many it has written.
 
+use std::cell::RefCell;
 use std::io;
+use std::pin::Pin;
 use std::rc::Rc;
+use std::task::{Poll, ready};
 use std::time::Duration;
 
 use bytes::BytesMut;
 use raft_net::{Socket, Stream};
-use redis_engine::ClientId;
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use redis_engine::{ClientId, Reason};
+use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, ReadBuf};
 use tokio::time::{sleep, timeout};
 
+use crate::closed::{Closed, RELAY_LOST};
 use crate::node::Caller;
 use crate::upstream::{Event, Mailbox, Upstream};
 use crate::window::Window;
 
-const MIN_READ_BYTES: usize = 4 << 10;
+const CONGESTED_READ_BYTES: usize = 4 << 10;
 const MAX_READ_BYTES: usize = 64 << 10;
 /// How long a connection that is closed still waits for its client to read.
 const LINGER: Duration = Duration::from_secs(1);
 
+thread_local! {
+    /// All connections read into this, so that an idle one has no buffer, and input takes no more memory than its length.
+    static SCRATCH: RefCell<Vec<u8>> = RefCell::new(vec![0; MAX_READ_BYTES]);
+}
+
+/// Who has ended a connection whose bytes are all written.
+enum Ending {
+    Executor,
+    Upstream,
+}
+
 /// Serves a client until its connection or the upstream ends.
-pub(crate) async fn serve(stream: Stream, id: ClientId, caller: Caller, upstream: Upstream) {
+pub(crate) async fn serve(stream: Stream, id: ClientId, caller: Caller, upstream: Upstream, closed: &Closed) {
+    let address = caller.address;
     let (mailbox, socket) = (Rc::new(Mailbox::default()), stream.socket().clone());
     // The executor limits what a client has not read. A worker may be busy for minutes.
     let _ = socket.allow_slow_reader();
     let (mut reader, mut writer) = tokio::io::split(stream);
     let _ = upstream.send((id, Event::Opened(caller, Rc::clone(&mailbox)))).await;
-    let is_orderly = tokio::select! {
+    let result = tokio::select! {
         biased;
-        () = mailbox.killed.notified() => false,
-        written = write(&mut writer, &socket, id, &mailbox, &upstream) => written.is_ok(),
-        _ = read(&mut reader, id, &mailbox.window, &upstream) => false,
-        () = async { upstream.closed().await; sleep(LINGER).await } => false,
+        () = mailbox.killed.notified() => Err(None),
+        written = write(&mut writer, &socket, id, &mailbox, &upstream) => written.map_err(reason_of),
+        error = read(&mut reader, id, &mailbox.window, &upstream) => Err(reason_of(error)),
+        () = async { upstream.closed().await; sleep(LINGER).await } => Err(Some(RELAY_LOST)),
     };
+    // The executor counts the connections that it ends.
+    match result {
+        Ok(Ending::Executor) | Err(None) => {}
+        Ok(Ending::Upstream) => closed.add_one(RELAY_LOST, address),
+        Err(Some(reason)) => closed.add_one(reason, address),
+    }
     let _ = upstream.send((id, Event::Closed)).await;
-    if is_orderly {
+    if result.is_ok() {
         finish(reader.unsplit(writer), b"").await;
     }
 }
 
+/// The system ends a connection whose client has taken nothing for a minute. Any other error comes from the client.
+fn reason_of(error: io::Error) -> Option<Reason> {
+    (error.kind() == io::ErrorKind::TimedOut).then_some(Reason::STALLED)
+}
+
 /// Returns only if the connection fails.
-async fn read(
-    reader: &mut (impl AsyncRead + Unpin),
-    id: ClientId,
-    window: &Window,
-    upstream: &Upstream,
-) -> io::Result<()> {
-    let (mut buffer, mut wanted_bytes) = (BytesMut::new(), MIN_READ_BYTES);
+async fn read(reader: &mut (impl AsyncRead + Unpin), id: ClientId, window: &Window, upstream: &Upstream) -> io::Error {
     loop {
         window.room().await;
-        if buffer.capacity() < wanted_bytes / 4 {
-            buffer.reserve(wanted_bytes);
-        }
-        // Some libraries close a connection by resetting it. To the executor, the client has then ended it like any other.
-        let result = reader.read_buf(&mut buffer).await;
-        let count = *result.as_ref().unwrap_or(&0);
-        window.spend(count);
-        // An idle connection keeps a small buffer, and a pipeline gets a large one.
-        wanted_bytes = (count * 4).clamp(MIN_READ_BYTES, MAX_READ_BYTES);
-        let event = if count == 0 { Event::InputEnded } else { Event::Input(buffer.split()) };
-        if upstream.send((id, event)).await.is_err() || count == 0 {
-            result?;
-            return std::future::pending().await;
+        match read_some(reader, upstream).await {
+            Ok(input) if !input.is_empty() => {
+                window.spend(input.len());
+                let _ = upstream.send((id, Event::Input(input))).await;
+            }
+            // Some libraries close a connection by resetting it. To the executor, the client has then ended it like any other.
+            ended => {
+                let _ = upstream.send((id, Event::InputEnded)).await;
+                let Err(error) = ended else { return std::future::pending().await };
+                return error;
+            }
         }
     }
+}
+
+fn read_some(reader: &mut (impl AsyncRead + Unpin), upstream: &Upstream) -> impl Future<Output = io::Result<BytesMut>> {
+    std::future::poll_fn(|context| {
+        SCRATCH.with_borrow_mut(|scratch| {
+            // Each of thousands of connections may wait for a congested upstream with what it has read.
+            let max_bytes = if upstream.capacity() == 0 { CONGESTED_READ_BYTES } else { MAX_READ_BYTES };
+            let mut buffer = ReadBuf::new(scratch.split_at_mut(max_bytes).0);
+            ready!(Pin::new(&mut *reader).poll_read(context, &mut buffer))?;
+            Poll::Ready(Ok(buffer.filled().into()))
+        })
+    })
 }
 
 /// Returns when all is written that the client will get.
@@ -73,22 +104,25 @@ async fn write(
     id: ClientId,
     mailbox: &Mailbox,
     upstream: &Upstream,
-) -> io::Result<()> {
+) -> io::Result<Ending> {
     let mut bytes = 0;
     loop {
         let deliveries = mailbox.take(upstream).await;
-        // A write to a client that has left succeeds once, so that must be asked before.
-        let report = deliveries.iter().any(|delivery| delivery.wants_report).then(|| !socket.has_peer_closed());
-        for delivery in &deliveries {
+        if deliveries.is_empty() {
+            return Ok(Ending::Upstream);
+        }
+        for delivery in deliveries {
+            // A write to a client that has left succeeds once, so that must be asked before.
+            let report = delivery.wants_report.then(|| !socket.has_peer_closed());
             writer.write_all(&delivery.bytes).await?;
+            writer.flush().await?;
             bytes += delivery.bytes.len() as u64;
-        }
-        writer.flush().await?;
-        if let Some(was_present) = report {
-            let _ = upstream.send((id, Event::Written { bytes, was_present })).await;
-        }
-        if deliveries.is_empty() || deliveries.iter().any(|delivery| delivery.close.is_some()) {
-            return Ok(());
+            if let Some(was_present) = report {
+                let _ = upstream.send((id, Event::Written { bytes, was_present })).await;
+            }
+            if delivery.close.is_some() {
+                return Ok(Ending::Executor);
+            }
         }
     }
 }

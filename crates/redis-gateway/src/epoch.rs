@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use redis_engine::{Actions, ClientId, Executor, Peer, Request, Settings, Statistics, User};
+use redis_engine::{Actions, ClientId, Executor, Peer, Reason, Request, Settings, Statistics, User};
 use redis_state::{Entry, Progress};
 use tokio::sync::watch;
 use tokio::task::{JoinSet, yield_now};
@@ -14,11 +14,14 @@ use tokio::time::{Instant, sleep_until, timeout};
 use tracing::info;
 
 use crate::clock::SystemClock;
-use crate::node::{Caller, Node, View};
+use crate::closed::{Closed, DISK_HAS_SPACE, EPOCH_ENDED};
+use crate::node::{Caller, Node, Route, View};
 use crate::upstream::{Event, Events, MAX_EVENTS, Mailbox};
 
 /// How long an executor whose node has lost the leadership waits for the commit of what it has run.
 const DRAIN_LIMIT: Duration = Duration::from_millis(500);
+/// How long a node that stops waits for its workers to keep their jobs.
+const HANDOVER_LIMIT: Duration = Duration::from_millis(1_500);
 /// How long it sleeps when nothing is due.
 const IDLE: Duration = Duration::from_secs(3_600);
 
@@ -26,6 +29,7 @@ const IDLE: Duration = Duration::from_secs(3_600);
 enum Answer {
     Node(Request, Option<Progress>),
     Login(ClientId, Result<Arc<dyn User>, Bytes>),
+    Hold(Option<Box<dyn Send>>),
 }
 
 pub(crate) struct Epoch<N> {
@@ -34,17 +38,39 @@ pub(crate) struct Epoch<N> {
     clock: SystemClock,
     connections: BTreeMap<ClientId, (Caller, Rc<Mailbox>)>,
     answers: JoinSet<Answer>,
-    /// What the gateway reports, and what it had counted before this epoch.
-    statistics: (Arc<Mutex<Statistics>>, Statistics),
+    closed: Arc<Closed>,
+    /// Whether the disk was too full to begin an epoch, so that the executor only reads.
+    is_read_only: bool,
+    /// Keeps a planned transfer waiting until the executor is ready for it.
+    hold: Option<Box<dyn Send>>,
+    is_handing_over: bool,
+    is_stopping: bool,
+    /// What the gateway reports, and what it had counted before this epoch; `None` after its end.
+    statistics: Option<(Arc<Mutex<Statistics>>, Statistics)>,
 }
 
 impl<N: Node> Epoch<N> {
     /// Begins the next epoch; `None` if that fails.
-    pub(crate) async fn begin(node: &Rc<N>, settings: &Settings, statistics: &Arc<Mutex<Statistics>>) -> Option<Self> {
-        let epoch = node.propose(Entry::Begin.encode()).await?.epoch;
-        let (draft, clock) = (node.draft(epoch).await?, SystemClock { start: Instant::now() });
-        info!(epoch, "executing the commands of Redis clients");
-        let executor = Executor::new(draft, settings.clone(), Box::new(clock), getrandom::u64().unwrap_or(epoch));
+    pub(crate) async fn begin(
+        node: &Rc<N>,
+        settings: &Settings,
+        statistics: &Arc<Mutex<Statistics>>,
+        closed: &Arc<Closed>,
+    ) -> Option<Self> {
+        let hold = node.hold_leadership().await;
+        let clock = SystemClock { start: Instant::now() };
+        let seed = getrandom::u64().unwrap_or_default();
+        let is_read_only = node.condition().is_disk_full;
+        let executor = if is_read_only {
+            let draft = node.read_only_draft().await?;
+            info!("executing only the reads of Redis clients, because the disk is full");
+            Executor::read_only(draft, settings.clone(), Box::new(clock), seed)
+        } else {
+            let epoch = node.propose(Entry::Begin.encode()).await?.epoch;
+            let draft = node.draft(epoch).await?;
+            info!(epoch, "executing the commands of Redis clients");
+            Executor::new(draft, settings.clone(), Box::new(clock), seed ^ epoch)
+        };
         let statistics = (Arc::clone(statistics), *statistics.lock().unwrap_or_else(PoisonError::into_inner));
         Some(Self {
             node: Rc::clone(node),
@@ -52,12 +78,46 @@ impl<N: Node> Epoch<N> {
             clock,
             connections: BTreeMap::new(),
             answers: JoinSet::new(),
-            statistics,
+            closed: Arc::clone(closed),
+            is_read_only,
+            hold,
+            is_handing_over: false,
+            is_stopping: false,
+            statistics: Some(statistics),
         })
     }
 
-    /// Serves connections until the epoch is over. It may be cancelled at any time, and called again.
-    pub(crate) async fn serve(&mut self, events: &mut Events) {
+    /// Serves connections until the epoch is over, and returns why.
+    pub(crate) async fn serve(&mut self, events: &mut Events) -> Reason {
+        let can_write_again = |epoch: &Self| epoch.is_read_only && !epoch.node.condition().is_disk_full;
+        self.run_until(events, can_write_again).await;
+        if can_write_again(self) { DISK_HAS_SPACE } else { EPOCH_ENDED }
+    }
+
+    /// Serves them until the node can stop without a job being repeated.
+    pub(crate) async fn prepare_to_stop(&mut self, events: &mut Events) {
+        self.is_stopping = true;
+        let _ = timeout(HANDOVER_LIMIT, self.run_until(events, |epoch| epoch.executor.is_ready_to_hand_over())).await;
+    }
+
+    /// Executes nothing more, and ends the epoch when what has run is committed, or cannot be soon.
+    pub(crate) async fn drain(&mut self, events: &mut Events, reason: Reason) {
+        self.executor.drain();
+        let _ = timeout(DRAIN_LIMIT, self.run_until(events, |_| false)).await;
+        self.report(Statistics { clients: 0, blocked_clients: 0, ..self.executor.statistics() });
+        self.statistics = None;
+        self.answers = JoinSet::new();
+        self.hold = None;
+        self.executor.end(reason);
+    }
+
+    /// Delivers the rest of what is committed. The next upstream need not wait for that.
+    pub(crate) async fn finish(mut self, mut events: Events) {
+        self.run_until(&mut events, |epoch| epoch.connections.is_empty()).await;
+    }
+
+    /// Also returns when the epoch is over. It may be cancelled at any time.
+    async fn run_until(&mut self, events: &mut Events, is_done: impl Fn(&Self) -> bool) {
         let (mut view, mut arrived) = (self.node.view(), Vec::new());
         self.follow(&mut view);
         let mut timer = std::pin::pin!(sleep_until(Instant::now()));
@@ -65,7 +125,10 @@ impl<N: Node> Epoch<N> {
             let actions = self.executor.flush();
             self.carry_out(actions);
             self.report(self.executor.statistics());
-            if self.executor.is_over() {
+            if self.executor.is_ready_to_hand_over() {
+                self.hold = None;
+            }
+            if self.executor.is_over() || is_done(self) {
                 return;
             }
             // Moving a timer costs more than waking once for nothing.
@@ -96,15 +159,21 @@ impl<N: Node> Epoch<N> {
         }
     }
 
-    /// Executes nothing more, and sends the replies that are held if their batches are committed soon.
-    pub(crate) async fn drain(mut self, mut events: Events) {
-        self.executor.drain();
-        let _ = timeout(DRAIN_LIMIT, self.serve(&mut events)).await;
-        self.report(Statistics { clients: 0, blocked_clients: 0, ..self.executor.statistics() });
-    }
-
     fn follow(&mut self, view: &mut watch::Receiver<View>) {
         self.executor.set_cluster(view.borrow_and_update().cluster.clone());
+        let condition = self.node.condition();
+        self.executor.set_disk_full(condition.is_disk_full);
+
+        let has_ended = self.statistics.is_none();
+        let still_leads = matches!(view.borrow().route, Route::Own { .. }) && !has_ended;
+        if condition.is_handing_over || self.is_stopping {
+            self.is_handing_over = true;
+            self.executor.prepare_handover();
+        } else if still_leads && std::mem::take(&mut self.is_handing_over) {
+            self.executor.cancel_handover();
+            let node = Rc::clone(&self.node);
+            self.answers.spawn_local(async move { Answer::Hold(node.hold_leadership().await) });
+        }
     }
 
     fn carry_out(&mut self, Actions { requests, deliveries, logins }: Actions) {
@@ -124,6 +193,9 @@ impl<N: Node> Epoch<N> {
                 mailbox.add(delivery);
             }
         }
+        for (reason, closures) in self.executor.take_closures() {
+            self.closed.add(reason, closures);
+        }
         for login in logins {
             if let Some((caller, _)) = self.connections.get(&login.client) {
                 let (node, caller) = (Rc::clone(&self.node), caller.clone());
@@ -136,6 +208,7 @@ impl<N: Node> Epoch<N> {
         match answer {
             Answer::Node(request, progress) => self.executor.handle_answer(&request, progress),
             Answer::Login(id, result) => self.executor.handle_login(id, result),
+            Answer::Hold(hold) => self.hold = hold,
         }
     }
 
@@ -149,6 +222,7 @@ impl<N: Node> Epoch<N> {
             Event::InputEnded => self.executor.handle_input_ended(id),
             Event::Written { bytes, was_present: true } => self.executor.handle_written(id, bytes),
             Event::Written { bytes, was_present: false } => self.executor.handle_written_in_doubt(id, bytes),
+            Event::Leaving(all) => all.into_iter().for_each(|id| self.executor.handle_leaving(id)),
             Event::Closed => {
                 self.connections.remove(&id);
                 self.executor.handle_disconnected(id);
@@ -157,7 +231,7 @@ impl<N: Node> Epoch<N> {
     }
 
     fn report(&self, own: Statistics) {
-        let (shared, before) = &self.statistics;
+        let Some((shared, before)) = &self.statistics else { return };
         *shared.lock().unwrap_or_else(PoisonError::into_inner) = Statistics {
             commands: before.commands + own.commands,
             errors: before.errors + own.errors,

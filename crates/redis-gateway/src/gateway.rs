@@ -1,5 +1,6 @@
 //! The gateway's thread. It has one upstream at a time, which follows the leadership.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::rc::Rc;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -14,6 +15,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::TaskTracker;
 use tracing::{debug, warn};
 
+use crate::closed::{Closed, LEADER_CHANGED, OUT_OF_FILES, refused};
 use crate::connection;
 use crate::epoch::Epoch;
 use crate::node::{Caller, Node, Route};
@@ -24,13 +26,19 @@ use crate::upstream::Switch;
 const RETRY_AFTER: Duration = Duration::from_millis(10);
 /// The time to connect to the leader, which may have to begin its epoch first.
 const LINK_LIMIT: Duration = Duration::from_secs(3);
+/// A link whose leader is replaced stays open for this time. If that node is alive, it announces the end of its epoch by then.
+const NOTICE_LIMIT: Duration = Duration::from_millis(500);
+/// How long a follower that stops keeps its node running, while the leader closes its connections.
+const LEAVE_LIMIT: Duration = Duration::from_secs(1);
+/// How long clients may take to read long replies when the gateway stops.
+const DELIVERY_LIMIT: Duration = Duration::from_secs(3);
 /// How long connections may take to write their last replies when the gateway stops.
 const STOP_LIMIT: Duration = Duration::from_millis(200);
 
 /// Libraries repeat a command after this code, which is right: it was not executed.
-const NO_LEADER: &[u8] = b"-LOADING raftd has no leader yet; check that a majority of its nodes runs\r\n";
-const BELOW_LEVEL: &[u8] =
-    b"-LOADING Redis clients need feature level 5, which not all nodes allow yet; see `raftctl status`\r\n";
+const NO_LEADER: &str = "LOADING raftd has no leader yet; check that a majority of its nodes runs";
+const BELOW_LEVEL: &str =
+    "LOADING Redis clients need feature level 5, which not all nodes allow yet; see `raftctl status`";
 
 /// A connection for the thread, with something that is dropped when it ends.
 enum Arrival {
@@ -43,7 +51,10 @@ enum Arrival {
 pub struct Gateway {
     arrivals: mpsc::Sender<Arrival>,
     statistics: Arc<Mutex<Statistics>>,
+    closed: Arc<Closed>,
     stopping: CancellationToken,
+    /// Cancelled when the thread needs its node no more.
+    released: CancellationToken,
     _stops_on_drop: DropGuard,
 }
 
@@ -56,16 +67,34 @@ impl Gateway {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_io().enable_time().build()?;
         let ((arrivals, arrived), stopping) = (mpsc::channel(1_024), CancellationToken::new());
         let statistics = Arc::<Mutex<Statistics>>::default();
-        let shared = (Arc::clone(&statistics), stopping.clone());
+        let closed = Arc::<Closed>::default();
+        let released = CancellationToken::new();
+        let gateway = Self {
+            arrivals,
+            statistics: Arc::clone(&statistics),
+            closed: Arc::clone(&closed),
+            stopping: stopping.clone(),
+            released: released.clone(),
+            _stops_on_drop: stopping.clone().drop_guard(),
+        };
         let run = move || {
-            let (node, switch, (statistics, stopping)) = (Rc::new(node), Rc::default(), shared);
-            let thread = Thread { node, settings, switch, statistics, stopping, connections: TaskTracker::new() };
+            let thread = Thread {
+                node: Rc::new(node),
+                settings,
+                switch: Rc::default(),
+                statistics,
+                closed,
+                stopping,
+                released,
+                former_upstreams: TaskTracker::new(),
+                connections: TaskTracker::new(),
+            };
             let tasks = LocalSet::new();
             // As a task, it takes its turn among the connections. So the requests that arrive together become one batch.
             let _ = tasks.block_on(&runtime, tasks.spawn_local(thread.run(arrived)));
         };
         std::thread::Builder::new().name("raftd-redis".to_owned()).stack_size(redis_script::STACK_BYTES).spawn(run)?;
-        Ok(Self { arrivals, statistics, _stops_on_drop: stopping.clone().drop_guard(), stopping })
+        Ok(gateway)
     }
 
     /// Serves a client. `guard` is dropped when its connection ends.
@@ -76,6 +105,15 @@ impl Gateway {
     /// Answers a client with this error, and closes its connection. That takes up to a second, on the caller's runtime.
     pub async fn refuse(stream: Stream, error: &str) {
         connection::finish(stream, format!("-{error}\r\n").as_bytes()).await;
+    }
+
+    /// The same, and logs and counts it.
+    #[doc(hidden)]
+    pub async fn refuse_counted(&self, stream: Stream, error: &'static str) {
+        if let Some(address) = stream.socket().peer_address() {
+            self.closed.add_one(refused(error), address);
+        }
+        Self::refuse(stream, error).await;
     }
 
     /// Serves the link of a follower, which begins with [`RELAY_MAGIC`](crate::RELAY_MAGIC). It must come from a peer, because
@@ -95,6 +133,20 @@ impl Gateway {
         *self.statistics.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// How many connections this node has ended or refused, by reason.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn closed_connections(&self) -> BTreeMap<&'static str, u64> {
+        self.closed.totals()
+    }
+
+    /// The first part of [`Self::stop`], after which the node may stop too. Clients may still be reading long replies.
+    #[doc(hidden)]
+    pub async fn release_node(&self) {
+        self.stopping.cancel();
+        self.released.cancelled().await;
+    }
+
     /// Executes nothing more, sends the replies that are held, and closes all connections.
     pub async fn stop(&self) {
         self.stopping.cancel();
@@ -107,39 +159,58 @@ struct Thread<N> {
     settings: Settings,
     switch: Rc<Switch>,
     statistics: Arc<Mutex<Statistics>>,
+    closed: Arc<Closed>,
     stopping: CancellationToken,
+    /// Cancelled when the thread needs its node no more.
+    released: CancellationToken,
+    /// Earlier upstreams that still deliver what is committed.
+    former_upstreams: TaskTracker,
     connections: TaskTracker,
 }
 
 impl<N: Node> Thread<N> {
     async fn run(self, mut arrived: mpsc::Receiver<Arrival>) {
+        let closed = Arc::clone(&self.closed);
+        tokio::task::spawn_local(async move { closed.keep_logging().await });
+        // A worker may need a new connection to keep its job, so this goes on while the gateway stops.
         let accepting = async {
-            while let Some(arrival) = self.stopping.run_until_cancelled(arrived.recv()).await.flatten() {
+            while let Some(arrival) = self.released.run_until_cancelled(arrived.recv()).await.flatten() {
                 self.accept(arrival);
             }
         };
         let routing = async {
+            let _releases = self.released.clone().drop_guard();
             while !self.stopping.is_cancelled() {
                 self.run_upstream().await;
             }
         };
         tokio::join!(accepting, routing);
+        self.former_upstreams.close();
+        let _ = timeout(DELIVERY_LIMIT, self.former_upstreams.wait()).await;
         self.connections.close();
         let _ = timeout(STOP_LIMIT, self.connections.wait()).await;
+        self.closed.log();
     }
 
     fn accept(&self, arrival: Arrival) {
         let (Arrival::Client(stream, ..) | Arrival::Relay(stream, _)) = &arrival;
         if stream.socket().move_to_current_runtime().is_err() {
+            if let Some(address) = stream.socket().peer_address() {
+                self.closed.add_one(OUT_OF_FILES, address);
+            }
             return;
         }
         let (switch, view) = (Rc::clone(&self.switch), self.node.view());
+        let closed = Arc::clone(&self.closed);
         self.connections.spawn_local(async move {
             match arrival {
                 Arrival::Client(stream, caller, _guard) => match switch.upstream().await {
-                    Some(upstream) => connection::serve(stream, switch.next_client(), caller, upstream).await,
-                    None if view.borrow().route == Route::BelowLevel => connection::finish(stream, BELOW_LEVEL).await,
-                    None => connection::finish(stream, NO_LEADER).await,
+                    Some(upstream) => connection::serve(stream, switch.next_client(), caller, upstream, &closed).await,
+                    None => {
+                        let error = if view.borrow().route == Route::BelowLevel { BELOW_LEVEL } else { NO_LEADER };
+                        closed.add_one(refused(error), caller.address);
+                        Gateway::refuse(stream, error).await;
+                    }
                 },
                 Arrival::Relay(stream, _guard) => match leader::serve(stream, &switch, view).await {
                     Err(error) if error.kind() == io::ErrorKind::InvalidData => {
@@ -158,7 +229,7 @@ impl<N: Node> Thread<N> {
             Route::Unknown | Route::BelowLevel => _ = self.during(&route, std::future::pending::<()>()).await,
             Route::Own { .. } => _ = self.execute(&route).await,
             Route::Leader { id, address, .. } => {
-                if let Some(Err(error)) = self.during(&route, self.relay(*id, address)).await {
+                if let Err(error) = self.relay(&route, *id, address).await {
                     debug!(leader = id, "the relay of Redis clients has ended: {error}");
                 }
             }
@@ -184,20 +255,46 @@ impl<N: Node> Thread<N> {
             if !self.node.view().borrow().is_used {
                 self.switch.demanded().await;
             }
-            Epoch::begin(&self.node, &self.settings, &self.statistics).await
+            Epoch::begin(&self.node, &self.settings, &self.statistics, &self.closed).await
         };
         let mut epoch = self.during(route, beginning).await??;
         let mut events = self.switch.open();
-        self.during(route, epoch.serve(&mut events)).await;
+        let reason = self.during(route, epoch.serve(&mut events)).await.unwrap_or(LEADER_CHANGED);
+        if self.stopping.is_cancelled() {
+            epoch.prepare_to_stop(&mut events).await;
+        }
         self.switch.close();
-        epoch.drain(events).await;
+        epoch.drain(&mut events, reason).await;
+        self.former_upstreams.spawn_local(epoch.finish(events));
         Some(())
     }
 
-    async fn relay(&self, leader: u64, address: &str) -> io::Result<std::convert::Infallible> {
+    async fn relay(&self, route: &Route, leader: u64, address: &str) -> io::Result<()> {
+        let Some(link) = self.during(route, self.open_link(leader, address)).await.transpose()? else { return Ok(()) };
+        let ending = CancellationToken::new();
+        let mut serving = Box::pin(link.serve(self.switch.open(), self.stopping.clone(), ending.clone()));
+        if let Some(Some(ended)) = self.during(route, ending.run_until_cancelled(&mut serving)).await {
+            return ended;
+        }
+        self.switch.close();
+        let is_stopping = self.stopping.is_cancelled();
+        if is_stopping && let Ok(ended) = timeout(LEAVE_LIMIT, &mut serving).await {
+            return ended;
+        }
+        // The former leader may still deliver what is committed. If it hangs, its clients must not wait for it.
+        self.former_upstreams.spawn_local(async move {
+            let is_open = timeout(NOTICE_LIMIT, &mut serving).await.is_err();
+            if is_open && (ending.is_cancelled() || is_stopping) {
+                let _ = serving.await;
+            }
+        });
+        Ok(())
+    }
+
+    async fn open_link(&self, leader: u64, address: &str) -> io::Result<follower::Link> {
         self.switch.demanded().await;
         let cluster_id = self.node.view().borrow().cluster_id;
         let opening = async { follower::Link::open(self.node.dial(leader, address).await?, cluster_id).await };
-        timeout(LINK_LIMIT, opening).await??.serve(&mut self.switch.open()).await
+        timeout(LINK_LIMIT, opening).await?
     }
 }

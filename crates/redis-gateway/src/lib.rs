@@ -15,9 +15,11 @@
 //! | `connection`, `window` | one client's socket, and how far it is read ahead |
 //! | `epoch` | the executor as an upstream |
 //! | `relay` | the link as an upstream, and the leader's end of it |
+//! | `closed` | the log and the counts of connections that the server ends |
 //! | `upstream`, `node`, `clock` | what these exchange, what they need from the node, and the time |
 
 mod clock;
+mod closed;
 mod connection;
 mod epoch;
 mod gateway;
@@ -27,6 +29,8 @@ mod upstream;
 mod window;
 
 pub use gateway::Gateway;
+#[doc(hidden)]
+pub use node::Condition;
 pub use node::{Caller, Node, Route, View};
 pub use relay::RELAY_MAGIC;
 

@@ -39,6 +39,33 @@ pub trait Node: Send + 'static {
 
     /// Verifies a password, and returns the user or the text of an error.
     fn log_in(&self, caller: Caller, login: Login) -> impl Future<Output = Result<Arc<dyn User>, Bytes>>;
+
+    /// What else the executor must know. The view is marked as changed whenever this changes.
+    #[doc(hidden)]
+    fn condition(&self) -> Condition {
+        Condition::default()
+    }
+
+    /// Reads the state linearizably, and returns a copy of its map; `None` if that fails.
+    #[doc(hidden)]
+    fn read_only_draft(&self) -> impl Future<Output = Option<Draft>> {
+        std::future::ready(None)
+    }
+
+    /// Delays planned transfers of the leadership until the result is dropped.
+    #[doc(hidden)]
+    fn hold_leadership(&self) -> impl Future<Output = Option<Box<dyn Send>>> {
+        std::future::ready(None)
+    }
+}
+
+/// What a leader knows beside its [`View`].
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Condition {
+    /// Whether no majority has disk space for further writes.
+    pub is_disk_full: bool,
+    /// Whether it wants to transfer its leadership.
+    pub is_handing_over: bool,
 }
 
 /// What a node knows about its cluster.

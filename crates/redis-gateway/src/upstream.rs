@@ -28,6 +28,8 @@ pub(crate) enum Event {
         bytes: u64,
         was_present: bool,
     },
+    /// The follower that relays these is about to stop. It is one event, since a worker's connections must end together.
+    Leaving(Vec<ClientId>),
     Closed,
 }
 
@@ -111,6 +113,13 @@ impl Switch {
         self.demand.notify_waiters();
         let found = present.wait_for(|upstream| upstream.as_ref().is_some_and(|upstream| !upstream.is_closed()));
         tokio::time::timeout(MAX_WAIT, found).await.ok()?.ok()?.clone()
+    }
+
+    /// Returns when `upstream` takes no more new connections.
+    pub(crate) async fn replaced(&self, upstream: &Upstream) {
+        let is_other =
+            |present: &Option<Upstream>| present.as_ref().is_none_or(|present| !present.same_channel(upstream));
+        let _ = self.present.subscribe().wait_for(is_other).await;
     }
 
     /// Returns when a connection waits for an upstream.

@@ -11,17 +11,25 @@ use std::time::Instant;
 
 use raftd_local::Ports;
 use raftd_local::skips::{USER_MOUNTS, skip};
-use raftd_tests::patience::PATIENCE;
-use raftd_tests::{Ctl, Node};
+use raftd_tests::patience::{PATIENCE, until};
+use raftd_tests::{Ctl, Node, Redis};
 use serde_json::json;
 
 /// The mount point, set in the second run.
 const MOUNTED_AT: &str = "FULL_DISK_TEST_MOUNTED_AT";
-const TEST: &str = "cluster::full_disk::a_server_on_a_full_disk_serves_reads_and_resumes_writes_once_there_is_space";
 const MOUNT_AND_RUN: &str = r#"mount -t tmpfs -o size=4m full "$0" && exec "$@""#;
 
 #[test]
 fn a_server_on_a_full_disk_serves_reads_and_resumes_writes_once_there_is_space() {
+    on_a_small_disk("a_server_on_a_full_disk_serves_reads_and_resumes_writes_once_there_is_space", fill_with_keys);
+}
+
+#[test]
+fn redis_clients_read_from_a_full_disk_and_their_writes_get_an_error() {
+    on_a_small_disk("redis_clients_read_from_a_full_disk_and_their_writes_get_an_error", fill_with_redis);
+}
+
+fn on_a_small_disk(test: &str, run_on: fn(&Path)) {
     if let Some(folder) = std::env::var_os(MOUNTED_AT) {
         return run_on(Path::new(&folder));
     }
@@ -37,7 +45,8 @@ fn a_server_on_a_full_disk_serves_reads_and_resumes_writes_once_there_is_space()
     }
     let mut again = namespace("sh");
     again.args(["-c", MOUNT_AND_RUN]).arg(folder.path()).arg(std::env::current_exe().unwrap());
-    let status = again.args(["--exact", TEST, "--nocapture"]).env(MOUNTED_AT, folder.path()).status().unwrap();
+    let test = format!("cluster::full_disk::{test}");
+    let status = again.args(["--exact", &test, "--nocapture"]).env(MOUNTED_AT, folder.path()).status().unwrap();
     assert!(status.success(), "the run within the namespace failed: {status}");
 }
 
@@ -47,13 +56,18 @@ fn fill(path: &Path) {
     while file.write_all(&[b'x'; 4096]).is_ok() {}
 }
 
-fn run_on(folder: &Path) {
-    let ports = Ports::reserve().unwrap();
+fn start(folder: &Path, ports: &Ports) -> Node {
     let address = ports.address(1);
     let list = format!("1={address}");
     let mut node = Node::new(folder, 1, &["--listen", &address, "--cluster", &list, "--segment-size", "64KiB"]);
     node.start();
-    let ctl = Ctl::new(&address);
+    node
+}
+
+fn fill_with_keys(folder: &Path) {
+    let ports = Ports::reserve().unwrap();
+    let mut node = start(folder, &ports);
+    let ctl = Ctl::new(&ports.address(1));
     ctl.run(&["set", "first", "1"]).done();
 
     let others = folder.join("others");
@@ -96,4 +110,33 @@ fn run_on(folder: &Path) {
     }
     assert_eq!(ctl.run(&["get", "first"]).done()["value"], json!("3"));
     assert!(node.terminate().success());
+}
+
+fn fill_with_redis(folder: &Path) {
+    let ports = Ports::reserve().unwrap();
+    let mut node = start(folder, &ports);
+    let connect = || Redis::ready(&ports.address(1));
+    let writers = [(); 3].map(|()| connect());
+    let others = folder.join("others");
+    fill(&others);
+
+    // Several writes are under way when the disk fills up. Each gets a reply, and keys expire afterwards.
+    let script = "redis.call('set', 'session', 1, 'px', 100) return redis.call('rpush', 'jobs', string.rep('x', 1000))";
+    let write = move |mut redis: Redis| (0..5_000).take_while(|_| !redis.eval(script).starts_with("MISCONF")).count();
+    let threads = writers.map(|redis| std::thread::spawn(move || write(redis)));
+    let acknowledged: usize = threads.into_iter().map(|thread| thread.join().unwrap()).sum();
+    let check_reads = || {
+        until(|| connect().ask("GET session"), |session| session == "nil");
+        assert_eq!(connect().ask("LLEN jobs"), acknowledged.to_string());
+        assert!(connect().ask("DEL jobs").starts_with("MISCONF"));
+    };
+    check_reads();
+
+    fill(&others);
+    node.kill();
+    node.start();
+    check_reads();
+
+    std::fs::remove_file(&others).unwrap();
+    until(|| connect().try_ask("DEL jobs").ok(), |reply| reply.as_deref() == Some("1"));
 }

@@ -6,17 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use raftd_tests::patience::until;
 use raftd_tests::{Cluster, Redis};
 
-use super::{STEADY, roles};
-
-/// Repeats `request` on new connections until it is acknowledged.
-fn insist(redis: &mut Redis, address: &str, request: &str) -> String {
-    loop {
-        match redis.try_ask(request) {
-            Ok(reply) => return reply,
-            Err(_) => *redis = Redis::ready(address),
-        }
-    }
-}
+use super::{STEADY, insist, roles};
 
 #[test]
 fn no_acknowledged_job_is_lost_while_leaders_are_killed() {

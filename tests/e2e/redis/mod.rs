@@ -2,11 +2,12 @@
 
 mod access;
 mod failover;
+mod planned;
 mod quota;
 mod serving;
 mod storage;
 
-use raftd_tests::Cluster;
+use raftd_tests::{Cluster, Redis};
 
 /// An election closes the connections of Redis clients. Tests that do not expect one allow for a busy machine.
 pub(crate) const STEADY: [&str; 2] = ["--election-timeout", "1500ms..3s"];
@@ -15,4 +16,14 @@ pub(crate) const STEADY: [&str; 2] = ["--election-timeout", "1500ms..3s"];
 fn roles(cluster: &Cluster) -> (u64, u64) {
     let leader = cluster.leader();
     (leader, leader % 3 + 1)
+}
+
+/// Repeats `request` on new connections until it is acknowledged.
+fn insist(redis: &mut Redis, address: &str, request: &str) -> String {
+    loop {
+        match redis.try_ask(request) {
+            Ok(reply) => return reply,
+            Err(_) => *redis = Redis::ready(address),
+        }
+    }
 }

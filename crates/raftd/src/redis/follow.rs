@@ -9,7 +9,7 @@ use kv_store::auth::Auth;
 use raft_core::{Instant, NodeId, Raft};
 use raft_node::Handle;
 use redis_engine::Cluster;
-use redis_gateway::{Route, View};
+use redis_gateway::{Condition, Route, View};
 use tokio::sync::watch;
 
 use crate::config::Config;
@@ -22,6 +22,7 @@ pub(super) struct Published {
     /// The node and its address for clients, once it has recovered.
     pub(super) node: OnceLock<(Handle<KvMachine, ClientService>, String)>,
     pub(super) view: watch::Sender<View>,
+    pub(super) condition: RwLock<Condition>,
     auth: RwLock<Auth>,
     /// Not in the view, because each write to the key-value store would then wake the gateway.
     store_bytes: AtomicU64,
@@ -46,6 +47,7 @@ struct Facts {
     has_level: bool,
     is_used: bool,
     is_full: bool,
+    condition: Condition,
     auth_hash: u128,
 }
 
@@ -85,7 +87,12 @@ impl Observer for Follower {
             leader: replica.leader().zip(replica.raft().map(Raft::term).map(|term| term.0)),
             has_level: machine.feature_level() >= redis_state::FEATURE_LEVEL,
             is_used: machine.redis().progress().epoch > 0,
-            is_full: is_full || replica.is_disk_full(),
+            is_full,
+            condition: Condition {
+                // If only this disk is full, the leadership moves and no write needs to fail.
+                is_disk_full: replica.is_out_of_space() && !replica.is_transferring(),
+                is_handing_over: replica.wants_transfer(),
+            },
             auth_hash: machine.store().auth().hash(),
         };
         if facts == self.facts && now < self.next_refresh {
@@ -100,14 +107,18 @@ impl Observer for Follower {
             *published.auth.write().unwrap_or_else(PoisonError::into_inner) = auth;
         }
         (self.facts, self.next_refresh) = (facts, now.after(REFRESH_INTERVAL));
-        publish(&published, view(facts, replica, shared_address, own_address));
+        publish(&published, view(facts, replica, shared_address, own_address), facts.condition);
     }
 }
 
-fn publish(published: &Arc<Published>, view: View) {
-    if *published.view.borrow() != view {
-        published.view.send_replace(view);
-    }
+fn publish(published: &Arc<Published>, view: View, condition: Condition) {
+    published.view.send_if_modified(|old_view| {
+        let mut old_condition = published.condition.write().unwrap_or_else(PoisonError::into_inner);
+        let has_changed = *old_view != view || *old_condition != condition;
+        *old_view = view;
+        *old_condition = condition;
+        has_changed
+    });
 }
 
 /// `own_address` is that of `--redis-listen`, if only that serves Redis.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -10,7 +10,7 @@ use kv_service::{ClientService, KvMachine};
 use raft_net::{Dialer, Encryption, Stream};
 use raft_node::Handle;
 use redis_engine::{Login, User};
-use redis_gateway::{Caller, Node, View};
+use redis_gateway::{Caller, Condition, Node, View};
 use redis_state::{Draft, Progress};
 use tokio::sync::watch;
 
@@ -70,6 +70,18 @@ impl Node for RedisNode {
 
     async fn draft(&self, epoch: u64) -> Option<Draft> {
         self.handle()?.with_service(move |_, replica| replica.machine().redis().draft(epoch)).await?
+    }
+
+    fn condition(&self) -> Condition {
+        *self.published.condition.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    async fn read_only_draft(&self) -> Option<Draft> {
+        self.handle()?.read(TIMEOUT, |machine| machine.redis().read_only_draft()).await.ok()
+    }
+
+    async fn hold_leadership(&self) -> Option<Box<dyn Send>> {
+        Some(Box::new(self.handle()?.with_service(|_, replica| replica.hold_leadership()).await?))
     }
 
     async fn dial(&self, id: u64, address: &str) -> io::Result<Stream> {

@@ -39,13 +39,13 @@ impl Running {
 
     /// Shuts the server down gracefully. When this returns, its ports and its data directory are free.
     pub(crate) async fn stop(self) -> Result<(), RunError> {
+        // First, because it needs logins and commits.
+        self.redis.release_node().await;
         drop(self.root_socket);
         drop(self.arrivals);
         self.http_threads.stopping.cancel();
-        // Before the node, which must still commit what the held replies wait for.
-        self.redis.stop().await;
         let ended = self.node.shutdown().await;
-        self.http_threads.drain().await;
+        tokio::join!(self.redis.stop(), self.http_threads.drain());
         drop(self.http_threads_guard);
         ended.map_err(RunError::failed)
     }

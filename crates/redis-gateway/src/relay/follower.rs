@@ -2,7 +2,6 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::io;
 use std::rc::Rc;
 use std::time::Duration;
@@ -10,13 +9,16 @@ use std::time::Duration;
 use raft_net::Stream;
 use redis_engine::{ClientId, Close, Delivery};
 use tokio::io::{ReadHalf, WriteHalf};
-use tokio::time::interval;
+use tokio::time::{interval, timeout};
+use tokio_util::sync::CancellationToken;
 
-use super::frames::{self, Down, MAX_PAYLOAD_BYTES, RELAY_MAGIC, Reader, Up, invalid};
+use super::frames::{self, Down, ENDING, MAX_PAYLOAD_BYTES, RELAY_MAGIC, Reader, Up, invalid};
 use crate::clock::since_1970;
 use crate::upstream::{Event, Events, MAX_EVENTS, Mailbox};
 
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
+/// A leader whose epoch has ended closes even a client that does not read within a third of this time.
+const MAX_SILENCE_AT_END: Duration = Duration::from_secs(30);
 
 type Mailboxes = RefCell<BTreeMap<ClientId, Rc<Mailbox>>>;
 
@@ -40,21 +42,38 @@ impl Link {
         }
     }
 
-    /// Relays until the link fails.
-    pub(crate) async fn serve(&mut self, events: &mut Events) -> io::Result<Infallible> {
+    /// Relays until the link fails, or has no connections and can get none. It passes `stopping` on to the leader, and cancels `ending`
+    /// when the leader announces the end of its epoch.
+    pub(crate) async fn serve(
+        mut self,
+        mut events: Events,
+        stopping: CancellationToken,
+        ending: CancellationToken,
+    ) -> io::Result<()> {
         let mailboxes = Mailboxes::default();
         tokio::select! {
             biased;
-            failed = receive(&mut self.reader, &mailboxes) => failed,
-            failed = send(&mut self.writer, events, &mailboxes) => failed,
+            failed = receive(&mut self.reader, &mailboxes, &ending) => failed,
+            ended = send(&mut self.writer, &mut events, &mailboxes, &stopping) => ended,
         }
     }
 }
 
-async fn receive(reader: &mut Reader<ReadHalf<Stream>>, mailboxes: &Mailboxes) -> io::Result<Infallible> {
+async fn receive(
+    reader: &mut Reader<ReadHalf<Stream>>,
+    mailboxes: &Mailboxes,
+    ending: &CancellationToken,
+) -> io::Result<()> {
     loop {
-        let (Down::Delivery { client, wants_report, closes, is_killed, credit_bytes }, bytes) = reader.next().await?
-        else {
+        let (header, bytes) = if ending.is_cancelled() {
+            timeout(MAX_SILENCE_AT_END, reader.next()).await??
+        } else {
+            reader.next().await?
+        };
+        let Down::Delivery { client, wants_report, closes, is_killed, credit_bytes } = header else {
+            if bytes == ENDING {
+                ending.cancel();
+            }
             continue;
         };
         let (client, close) =
@@ -65,11 +84,22 @@ async fn receive(reader: &mut Reader<ReadHalf<Stream>>, mailboxes: &Mailboxes) -
     }
 }
 
-async fn send(writer: &mut WriteHalf<Stream>, events: &mut Events, mailboxes: &Mailboxes) -> io::Result<Infallible> {
+async fn send(
+    writer: &mut WriteHalf<Stream>,
+    events: &mut Events,
+    mailboxes: &Mailboxes,
+    stopping: &CancellationToken,
+) -> io::Result<()> {
     let (mut arrived, mut out, mut heartbeats) = (Vec::new(), Vec::new(), interval(HEARTBEAT_INTERVAL));
+    let mut stopped = std::pin::pin!(stopping.cancelled());
+    let mut is_stopping = false;
+    let mut has_unannounced = false;
     loop {
         tokio::select! {
-            1.. = events.recv_many(&mut arrived, MAX_EVENTS) => {}
+            count = events.recv_many(&mut arrived, MAX_EVENTS) => if count == 0 {
+                return Ok(());
+            },
+            () = &mut stopped, if !is_stopping => is_stopping = true,
             _ = heartbeats.tick() => frames::put(&Up::Heartbeat, &[], &mut out),
         }
         for (id @ ClientId(client), event) in arrived.drain(..) {
@@ -80,16 +110,22 @@ async fn send(writer: &mut WriteHalf<Stream>, events: &mut Events, mailboxes: &M
                 }
                 Event::Opened(caller, mailbox) => {
                     mailboxes.borrow_mut().insert(id, mailbox);
+                    has_unannounced = true;
                     Up::Opened(client, caller)
                 }
                 Event::InputEnded => Up::InputEnded(client),
                 Event::Written { bytes, was_present } => Up::Written { client, bytes, was_present },
+                Event::Leaving(_) => unreachable!("only the leader's end of a link sends it"),
                 Event::Closed => {
                     mailboxes.borrow_mut().remove(&id);
                     Up::Closed(client)
                 }
             };
             frames::put(&header, &[], &mut out);
+        }
+        // It is repeated for connections that have opened since.
+        if is_stopping && std::mem::take(&mut has_unannounced) {
+            frames::put(&Up::Heartbeat, ENDING, &mut out);
         }
         frames::send(writer, &mut out).await?;
         out.shrink_to(MAX_PAYLOAD_BYTES);

@@ -12,10 +12,14 @@ use crate::node::Caller;
 /// The first bytes of a link. The digit is the version of its frames.
 pub const RELAY_MAGIC: &[u8] = b"RELAY 2\n";
 
-/// A longer delivery takes several frames.
+/// Neither a page of a reply nor one read of a socket is longer.
 pub(super) const MAX_PAYLOAD_BYTES: usize = 256 << 10;
 const MAX_FRAME_BYTES: usize = 2 * MAX_PAYLOAD_BYTES;
 const READ_BYTES: usize = 64 << 10;
+
+/// The payload of an [`Up::Heartbeat`] from a follower that is about to stop, and of a second [`Down::Ready`] from a leader whose
+/// epoch ends. The leader then closes the link's connections one by one. Release 0.1.2 ignores both frames.
+pub(super) const ENDING: &[u8] = b"ending";
 
 /// From the follower. Its own numbers name the connections.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]

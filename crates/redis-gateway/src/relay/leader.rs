@@ -12,7 +12,7 @@ use tokio::io::{AsyncReadExt, ReadHalf, WriteHalf};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-use super::frames::{self, Down, MAX_PAYLOAD_BYTES, RELAY_MAGIC, Reader, Up, invalid};
+use super::frames::{self, Down, ENDING, MAX_PAYLOAD_BYTES, RELAY_MAGIC, Reader, Up, invalid};
 use crate::node::{Route, View};
 use crate::upstream::{Event, Mailbox, Switch, Upstream};
 
@@ -45,7 +45,7 @@ pub(crate) async fn serve(mut stream: Stream, switch: &Switch, view: watch::Rece
     let (mailbox, relayed) = (Rc::new(Mailbox::default()), RefCell::default());
     let ended = tokio::select! {
         biased;
-        ended = send(&mut writer, &mailbox, &upstream, &relayed) => ended,
+        ended = send(&mut writer, switch, &mailbox, &upstream, &relayed) => ended,
         failed = receive(&mut reader, switch, &mailbox, &upstream, &relayed) => failed,
     };
     for id in relayed.into_inner().theirs.into_keys() {
@@ -63,6 +63,10 @@ async fn receive(
 ) -> io::Result<()> {
     loop {
         let (header, payload) = timeout(MAX_SILENCE, reader.next()).await??;
+        if header == Up::Heartbeat && payload == ENDING {
+            let all = Vec::from_iter(relayed.borrow().theirs.keys().copied());
+            let _ = upstream.send((ClientId::default(), Event::Leaving(all))).await;
+        }
         // The room is taken first, so that no connection is forgotten between here and the executor.
         let Ok(room) = upstream.reserve().await else { continue };
         let Relayed { ours, theirs } = &mut *relayed.borrow_mut();
@@ -89,32 +93,33 @@ async fn receive(
 /// Returns when the epoch has ended and all its deliveries are sent.
 async fn send(
     writer: &mut WriteHalf<Stream>,
+    switch: &Switch,
     mailbox: &Mailbox,
     upstream: &Upstream,
     relayed: &RefCell<Relayed>,
 ) -> io::Result<()> {
     let mut out = Vec::new();
     frames::put(&Down::Ready, &[], &mut out);
+    let mut replaced = std::pin::pin!(switch.replaced(upstream));
+    let mut is_ending = false;
     loop {
         frames::send(writer, &mut out).await?;
-        let deliveries = mailbox.take(upstream).await;
+        let deliveries = tokio::select! {
+            biased;
+            () = &mut replaced, if !is_ending => {
+                is_ending = true;
+                frames::put(&Down::Ready, ENDING, &mut out);
+                continue;
+            }
+            deliveries = mailbox.take(upstream) => deliveries,
+        };
         if deliveries.is_empty() {
             return Ok(());
         }
         for Delivery { client, bytes, wants_report, close, credit_bytes } in deliveries {
             let Some(client) = relayed.borrow().theirs.get(&client).copied() else { continue };
-            let mut rest = &*bytes;
-            while let Some((chunk, more @ [_, ..])) = rest.split_at_checked(MAX_PAYLOAD_BYTES) {
-                frames::put(
-                    &Down::Delivery { client, wants_report: false, closes: false, is_killed: false, credit_bytes: 0 },
-                    chunk,
-                    &mut out,
-                );
-                frames::send(writer, &mut out).await?;
-                rest = more;
-            }
             let (closes, is_killed) = (close.is_some(), close == Some(Close::Now));
-            frames::put(&Down::Delivery { client, wants_report, closes, is_killed, credit_bytes }, rest, &mut out);
+            frames::put(&Down::Delivery { client, wants_report, closes, is_killed, credit_bytes }, &bytes, &mut out);
             if out.len() >= MAX_PAYLOAD_BYTES {
                 frames::send(writer, &mut out).await?;
             }

@@ -1,0 +1,73 @@
+//! Logs and counts each connection that the server ends or refuses.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+use redis_engine::{Closures, Reason};
+use tokio::sync::Notify;
+use tokio::time::sleep;
+use tracing::{info, warn};
+
+/// Clients can connect much faster than a log should grow, so one line stands for all of a reason in this time.
+const LOG_INTERVAL: Duration = Duration::from_secs(1);
+
+pub(crate) const LEADER_CHANGED: Reason =
+    Reason { label: "leader_changed", text: "this node gives up or has lost the leadership" };
+pub(crate) const EPOCH_ENDED: Reason =
+    Reason { label: "epoch_ended", text: "the log has committed nothing for 10 s, or another executor has begun" };
+pub(crate) const DISK_HAS_SPACE: Reason =
+    Reason { label: "epoch_ended", text: "the disk has space again, so an executor that can write takes over" };
+pub(crate) const RELAY_LOST: Reason = Reason { label: "relay_lost", text: "the link to the leader has ended" };
+pub(crate) const OUT_OF_FILES: Reason = refused("the process can open no more files; raise `ulimit -n`");
+
+/// For a connection that gets nothing but an error.
+pub(crate) const fn refused(error: &'static str) -> Reason {
+    Reason { label: "refused", text: error }
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Closed {
+    totals: Mutex<BTreeMap<&'static str, u64>>,
+    unlogged: Mutex<BTreeMap<Reason, Closures>>,
+    added: Notify,
+}
+
+impl Closed {
+    pub(crate) fn add(&self, reason: Reason, closures: Closures) {
+        *self.totals.lock().unwrap_or_else(PoisonError::into_inner).entry(reason.label).or_default() += closures.count;
+        let mut unlogged = self.unlogged.lock().unwrap_or_else(PoisonError::into_inner);
+        unlogged.entry(reason).and_modify(|earlier| earlier.count += closures.count).or_insert(closures);
+        self.added.notify_one();
+    }
+
+    pub(crate) fn add_one(&self, reason: Reason, client: SocketAddr) {
+        self.add(reason, Closures { count: 1, first: client });
+    }
+
+    /// By the label of the reason.
+    pub(crate) fn totals(&self) -> BTreeMap<&'static str, u64> {
+        self.totals.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    pub(crate) async fn keep_logging(&self) {
+        loop {
+            self.added.notified().await;
+            self.log();
+            sleep(LOG_INTERVAL).await;
+        }
+    }
+
+    pub(crate) fn log(&self) {
+        let unlogged = std::mem::take(&mut *self.unlogged.lock().unwrap_or_else(PoisonError::into_inner));
+        for (reason, Closures { count, first }) in unlogged {
+            let is_routine = [LEADER_CHANGED, DISK_HAS_SPACE, Reason::STOPPING].contains(&reason);
+            if is_routine {
+                info!(count, %first, reason = reason.label, "closed Redis connections: {}", reason.text);
+            } else {
+                warn!(count, %first, reason = reason.label, "closed Redis connections: {}", reason.text);
+            }
+        }
+    }
+}
