@@ -65,6 +65,7 @@ const VARYING: &[&str] = &[
     "lease",
     "leases",
     "max_us",
+    "memory",
     "message",
     "mod_revision",
     "ops_per_s",
