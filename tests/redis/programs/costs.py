@@ -99,7 +99,8 @@ def report(result: str, *, has_passed: bool) -> bool:
 
 
 def main() -> None:
-    parts = [*ADD, "setbit"]
+    # Many strings are not one collection: the reply to MGET is built in memory.
+    parts = [kind for kind in ADD if kind != "strings"] + ["setbit"]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--only", nargs="+", choices=parts, default=parts, help="run these parts instead of all")
     verdicts = [check_setbit() if part == "setbit" else check_reads(part) for part in parser.parse_args().only]
