@@ -96,10 +96,10 @@ impl Meter {
         if self.has_room(bytes) { Ok(()) } else { Err(self.exhaust(Exhausted::Memory)) }
     }
 
-    /// Decides about an allocation for which there is no room, unless a part of the heap turns out to be garbage.
-    pub(crate) fn overdraw(&self, bytes: usize) -> Result<(), Exhausted> {
+    /// Decides about the growth of a block for which there is no room, unless a part of the heap turns out to be garbage.
+    pub(crate) fn overdraw(&self, old_bytes: usize, new_bytes: usize) -> Result<(), Exhausted> {
         let ceiling_bytes = self.heap_limit_bytes.get() + MAX_OVERDRAFT_BYTES;
-        let may_fit = bytes <= MAX_MEMORY_BYTES && self.heap_bytes() + bytes <= ceiling_bytes;
+        let may_fit = new_bytes <= MAX_MEMORY_BYTES && self.heap_bytes() - old_bytes + new_bytes <= ceiling_bytes;
         if may_fit { Ok(()) } else { Err(self.exhaust(Exhausted::Memory)) }
     }
 

@@ -187,7 +187,7 @@ unsafe extern "C" fn allocate(
     if new_bytes > old_bytes && !shared.meter.has_room(new_bytes - old_bytes) {
         // Lua 5.1 cannot collect within an allocation, so the next instruction does.
         script_interrupt();
-        if shared.may_raise.get() && shared.meter.overdraw(new_bytes - old_bytes).is_err() {
+        if shared.may_raise.get() && shared.meter.overdraw(old_bytes, new_bytes).is_err() {
             return ptr::null_mut();
         }
     }
