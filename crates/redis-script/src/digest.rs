@@ -28,6 +28,9 @@ impl Digest {
 
 impl fmt::Display for Digest {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.iter().try_for_each(|byte| write!(formatter, "{byte:02x}"))
+        // One write is several times faster than one for each byte.
+        let digit = |value: u8| if value < 10 { b'0' + value } else { b'a' + value - 10 };
+        let digits = self.0.map(|byte| [digit(byte >> 4), digit(byte & 0xf)]);
+        formatter.write_str(str::from_utf8(digits.as_flattened()).expect("the digits are ASCII"))
     }
 }

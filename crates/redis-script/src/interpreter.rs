@@ -10,7 +10,7 @@ use crate::digest::Digest;
 use crate::host::{Exhausted, Host};
 use crate::run::{self, Run};
 use crate::shebang::{self, Flags};
-use crate::values::{push_string, until_zero};
+use crate::values::{push_array, push_error_text, push_string, until_zero};
 use crate::vm::{Error, Lua, Result, State, Value};
 use crate::{budget, compiler, library, replies};
 
@@ -176,7 +176,7 @@ impl Machine {
 fn call(lua: &mut Lua<'_>, code: i32, error_handler: i32, invocation: &Invocation<'_>) -> Result<Reply> {
     let globals = lua.push_globals();
     for (name, items) in [("KEYS", invocation.keys), ("ARGV", invocation.arguments)] {
-        let list = lua.push_table(items.len());
+        let list = push_array(lua, items.len())?;
         for (index, item) in (1..).zip(items) {
             budget::spend(lua, 1)?;
             push_string(lua, item)?;
@@ -214,7 +214,9 @@ fn note_error_place(lua: &mut Lua<'_>) -> Result<usize> {
 fn describe_error(lua: &mut Lua<'_>, thrown: usize, digest: Digest) -> Result<Reply> {
     budget::make_room(lua, 0)?;
     let prefix: &[u8] = if lua.value(thrown) == Value::Table {
-        lua.push_field(thrown, "err");
+        if push_error_text(lua, thrown).is_err() {
+            lua.push_nil();
+        }
         b""
     } else {
         let globals = lua.push_globals();

@@ -5,14 +5,11 @@ use redis_resp::{Protocol, Reply, format_double};
 
 use crate::budget;
 use crate::numbers::truncate;
-use crate::values::{push_string, until_zero, wrap_in_table};
+use crate::values::{push_array, push_string, until_zero, wrap_in_table};
 use crate::vm::{Lua, Result, Value};
 
 /// A reply is encoded and dropped by recursion, also on threads with small stacks.
 const MAX_DEPTH: usize = 200;
-
-/// What an item takes in a table of Lua.
-const ITEM_BYTES: usize = 16;
 
 /// Pushes the table that stands for an error. A text of one word gets the code `ERR`.
 pub(crate) fn push_error(lua: &mut Lua<'_>, text: &[u8]) -> Result<usize> {
@@ -90,10 +87,8 @@ fn push_list(
     items: impl Iterator<Item = Reply>,
     protocol: Protocol,
 ) -> Result<usize> {
-    // In RESP3 an item can be nil. Then `#` depends on how the table has grown, so it must grow as it does in Redis.
-    let capacity = if protocol == Protocol::Resp2 { length } else { 0 };
-    budget::make_room(lua, capacity * ITEM_BYTES)?;
-    let table = lua.push_table(capacity);
+    // In RESP3 an item can be nil, and then the shape of the table is not known in advance.
+    let table = push_array(lua, if protocol == Protocol::Resp2 { length } else { 0 })?;
     for (index, item) in (1..).zip(items) {
         push_reply(lua, item, protocol)?;
         lua.set_item(table, index);

@@ -123,6 +123,23 @@ pub(crate) fn push_string(lua: &mut Lua<'_>, bytes: impl AsRef<[u8]>) -> Result<
     Ok(lua.push_text(bytes))
 }
 
+/// Pushes a table for `length` items. It gets the size that it reaches in Redis, which adds them one by one: once a
+/// script has removed an item, the result of `#` depends on that size.
+pub(crate) fn push_array(lua: &mut Lua<'_>, length: usize) -> Result<usize> {
+    const ITEM_BYTES: usize = 16;
+    let capacity = if length == 0 { 0 } else { length.next_power_of_two() };
+    budget::make_room(lua, capacity * ITEM_BYTES)?;
+    Ok(lua.push_table(capacity))
+}
+
+/// Pushes the field `err` of a table that was thrown. It may come from a metatable.
+pub(crate) fn push_error_text(lua: &mut Lua<'_>, table: usize) -> Result<usize> {
+    let text = lua.push_copy(table);
+    lua.push_text("err");
+    lua.apply(1)?;
+    Ok(text)
+}
+
 /// Replaces the value on top of the stack by a table that has it as its only field, and returns the slot.
 pub(crate) fn wrap_in_table(lua: &mut Lua<'_>, name: &str) -> usize {
     let slot = lua.top();

@@ -1,8 +1,8 @@
 //! The global functions that differ from Lua's own.
 
 use crate::values::{
-    error, give_boolean, give_number, may_return, option_error, optional_integer, optional_text, table_argument,
-    text_argument, type_error,
+    error, give_boolean, give_number, may_return, option_error, optional_integer, optional_text, push_error_text,
+    table_argument, text_argument, type_error,
 };
 use crate::vm::{Error, Lua, Native, Result, Value};
 use crate::{budget, compiler};
@@ -17,7 +17,9 @@ pub(super) const FUNCTIONS: &[(&str, Native)] = &[
 
 /// The collector's settings outlive a script, so attempts to change them do nothing.
 fn collect_garbage(lua: &mut Lua<'_>) -> Result<usize> {
-    match optional_text(lua, 1, b"collect")? {
+    let option = optional_text(lua, 1, b"collect")?;
+    optional_integer(lua, 2, 0)?;
+    match option {
         b"collect" => budget::collect(lua).and_then(|()| give_number(lua, 0.0)),
         b"count" => give_number(lua, lua.meter().heap_bytes() as f64 / 1024.0),
         b"step" => give_boolean(lua, true),
@@ -95,7 +97,7 @@ fn protected_call(lua: &mut Lua<'_>) -> Result<usize> {
     }
     let mut thrown = lua.top();
     if lua.value(thrown) == Value::Table {
-        let text = lua.push_field(thrown, "err");
+        let text = push_error_text(lua, thrown)?;
         if matches!(lua.value(text), Value::Text(_) | Value::Number(_)) {
             thrown = text;
         }

@@ -36,7 +36,8 @@ fn unary(lua: &mut Lua<'_>, operation: fn(u32) -> u32) -> Result<usize> {
 
 fn combine(lua: &mut Lua<'_>, operation: fn(u32, u32) -> u32) -> Result<usize> {
     let mut bits = bits_argument(lua, 1)?;
-    for position in 2..=lua.argument_count() {
+    // Redis reports the last of several invalid arguments.
+    for position in (2..=lua.argument_count()).rev() {
         bits = operation(bits, bits_argument(lua, position)?);
     }
     give_bits(lua, bits)

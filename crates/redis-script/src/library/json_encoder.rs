@@ -74,7 +74,8 @@ impl Encoder {
         let has_only_indexes = lua.all_entries(table, |lua, key, _| {
             budget::spend(lua, 1)?;
             let Some(index) = as_index(lua.value(key)) else { return Ok(false) };
-            length = length.max(index);
+            // An index beyond 31 bits overflows in Redis, so a table with timestamps as keys becomes an object.
+            length = if i32::try_from(index).is_ok() { length.max(index) } else { 0 };
             count += 1;
             Ok(true)
         })?;

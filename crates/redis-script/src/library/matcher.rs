@@ -1,5 +1,7 @@
 //! Matches the patterns of Lua 5.1 by backtracking, within the budgets and with a bounded depth.
 
+use std::ops::RangeInclusive;
+
 use crate::budget;
 use crate::values::{error, push_string, until_zero};
 use crate::vm::{Error, Lua, Result};
@@ -33,10 +35,33 @@ impl<'a, 'lua> Matcher<'a, 'lua> {
         Self { lua, subject, pattern: until_zero(pattern), captures: Vec::new(), unreported_steps: pattern.len() / 8 }
     }
 
-    /// Returns the end of the match that starts at `start`, if there is one.
-    pub(super) fn match_at(&mut self, start: usize) -> Result<Option<usize>> {
-        self.captures.clear();
-        self.match_rest(start, self.pattern, 0)
+    /// Returns the start and the end of the first match that starts within `starts`.
+    pub(super) fn first_match(&mut self, starts: RangeInclusive<usize>) -> Result<Option<(usize, usize)>> {
+        let first_item = self.required_first_item();
+        for start in starts {
+            if let Some(item) = first_item
+                && !self.accepts(item, start)?
+            {
+                continue;
+            }
+            self.captures.clear();
+            if let Some(end) = self.match_rest(start, self.pattern, 0)? {
+                return Ok(Some((start, end)));
+            }
+        }
+        Ok(None)
+    }
+
+    /// A literal or a class that every match starts with. Testing it rules out most places cheaply.
+    fn required_first_item(&self) -> Option<&'a [u8]> {
+        let length = match self.pattern {
+            [] | [b'%'] | [b'(' | b')' | b'[' | b'$', ..] | [b'%', b'b' | b'f' | b'0'..=b'9', ..] => return None,
+            [b'%', ..] => 2,
+            _ => 1,
+        };
+        let (item, rest) = self.pattern.split_at(length);
+        let is_optional = matches!(rest, [b'*' | b'-' | b'?', ..]);
+        (!is_optional).then_some(item)
     }
 
     pub(super) fn capture_count(&self) -> usize {
@@ -59,6 +84,7 @@ impl<'a, 'lua> Matcher<'a, 'lua> {
         error(self.lua, message)
     }
 
+    #[inline(always)]
     fn count(&mut self, steps: usize) -> Result<()> {
         self.unreported_steps += steps;
         if self.unreported_steps < BATCH_STEPS {
@@ -105,6 +131,7 @@ impl<'a, 'lua> Matcher<'a, 'lua> {
     }
 
     /// Splits off the first item, which stands for one byte: a literal, a class or a set.
+    #[inline(always)]
     fn split_item(&mut self, pattern: &'a [u8]) -> Result<(&'a [u8], &'a [u8])> {
         let length = match pattern {
             [b'%'] => return Err(self.error("malformed pattern (ends with '%')")),
@@ -126,6 +153,7 @@ impl<'a, 'lua> Matcher<'a, 'lua> {
         Ok(pattern.split_at(length))
     }
 
+    #[inline(always)]
     fn accepts(&mut self, item: &[u8], at: usize) -> Result<bool> {
         self.count(1 + item.len() / 8)?;
         Ok(self.subject.get(at).is_some_and(|byte| is_in_item(*byte, item)))
@@ -230,6 +258,7 @@ impl<'a, 'lua> Matcher<'a, 'lua> {
     }
 }
 
+#[inline(always)]
 fn is_in_item(byte: u8, item: &[u8]) -> bool {
     match item {
         [b'.'] => true,

@@ -25,15 +25,6 @@ fn split_anchor(pattern: &[u8]) -> (bool, &[u8]) {
     pattern.strip_prefix(b"^").map_or((false, pattern), |rest| (true, rest))
 }
 
-fn first_match(matcher: &mut Matcher<'_, '_>, starts: impl Iterator<Item = usize>) -> Result<Option<(usize, usize)>> {
-    for start in starts {
-        if let Some(end) = matcher.match_at(start)? {
-            return Ok(Some((start, end)));
-        }
-    }
-    Ok(None)
-}
-
 /// Pushes the captures. If there are none and `minimum` is 1, the whole match takes their place.
 fn push_captures(matcher: &mut Matcher<'_, '_>, whole: (usize, usize), minimum: usize) -> Result<usize> {
     let count = matcher.capture_count().max(minimum);
@@ -52,6 +43,17 @@ fn give_bounds(lua: &mut Lua<'_>, (start, end): (usize, usize)) -> Result<usize>
     Ok(2)
 }
 
+fn find_literal(subject: &[u8], literal: &[u8]) -> Option<usize> {
+    /// Up to this length, trying each place is faster than preparing a search in linear time.
+    const SHORT_BYTES: usize = 256;
+    match literal.first() {
+        Some(first) if subject.len() <= SHORT_BYTES => {
+            memchr::memchr_iter(*first, subject).find(|at| subject.split_at(*at).1.starts_with(literal))
+        }
+        _ => memchr::memmem::find(subject, literal),
+    }
+}
+
 fn search(lua: &mut Lua<'_>, wants_bounds: bool) -> Result<usize> {
     let subject = text_argument(lua, 1)?;
     let pattern = text_argument(lua, 2)?;
@@ -59,7 +61,7 @@ fn search(lua: &mut Lua<'_>, wants_bounds: bool) -> Result<usize> {
     let is_literal = || !until_zero(pattern).iter().any(|byte| b"^$*+?.([%-".contains(byte));
     if wants_bounds && (is_true(lua.argument(4)) || is_literal()) {
         let rest = subject.split_at(from).1;
-        let offset = memchr::memmem::find(rest, pattern);
+        let offset = find_literal(rest, pattern);
         budget::spend_bytes(lua, offset.unwrap_or(rest.len()) + pattern.len())?;
         return match offset {
             Some(offset) => give_bounds(lua, (from + offset, from + offset + pattern.len())),
@@ -68,7 +70,7 @@ fn search(lua: &mut Lua<'_>, wants_bounds: bool) -> Result<usize> {
     }
     let (is_anchored, pattern) = split_anchor(pattern);
     let mut matcher = Matcher::new(lua, subject, pattern);
-    match first_match(&mut matcher, from..=if is_anchored { from } else { subject.len() })? {
+    match matcher.first_match(from..=if is_anchored { from } else { subject.len() })? {
         Some(whole) if wants_bounds => Ok(give_bounds(matcher.lua, whole)? + push_captures(&mut matcher, whole, 0)?),
         Some(whole) => push_captures(&mut matcher, whole, 1),
         None => give_nil(lua),
@@ -91,7 +93,7 @@ fn next_match(lua: &mut Lua<'_>) -> Result<usize> {
     let pattern = text_argument(lua, pattern)?;
     let from = integer_argument(lua, from)?;
     let mut matcher = Matcher::new(lua, subject, pattern);
-    let Some((start, end)) = first_match(&mut matcher, from as usize..=subject.len())? else { return Ok(0) };
+    let Some((start, end)) = matcher.first_match(from as usize..=subject.len())? else { return Ok(0) };
     matcher.lua.push_number(end.max(start + 1) as f64);
     matcher.lua.set_captured(2);
     push_captures(&mut matcher, (start, end), 1)
@@ -101,7 +103,7 @@ fn substitute(lua: &mut Lua<'_>) -> Result<usize> {
     let subject = text_argument(lua, 1)?;
     let pattern = text_argument(lua, 2)?;
     let (is_anchored, pattern) = split_anchor(pattern);
-    let limit = optional_integer(lua, 4, i64::MAX)?;
+    let limit = optional_integer(lua, 4, i32::MAX.into())? as i32;
     let template = match type_name(lua.argument(3)) {
         "string" | "number" => Some(text_argument(lua, 3)?),
         "function" | "table" => None,
@@ -115,7 +117,7 @@ fn substitute(lua: &mut Lua<'_>) -> Result<usize> {
     let mut from = 0;
     let last_start = if is_anchored { 0 } else { subject.len() };
     while count < limit
-        && let Some((start, end)) = first_match(&mut matcher, from..=last_start)?
+        && let Some((start, end)) = matcher.first_match(from..=last_start)?
     {
         budget::append(matcher.lua, &mut result, part(copied, start))?;
         match template {

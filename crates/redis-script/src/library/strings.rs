@@ -22,7 +22,7 @@ fn transform(lua: &mut Lua<'_>, change: fn(&mut [u8])) -> Result<usize> {
 
 fn repeat(lua: &mut Lua<'_>) -> Result<usize> {
     let text = text_argument(lua, 1)?;
-    let count = integer_argument(lua, 2)?.max(0) as usize;
+    let count = (integer_argument(lua, 2)? as i32).max(0) as usize;
     budget::make_room(lua, text.len().saturating_mul(count))?;
     give_string(lua, if text.is_empty() { Vec::new() } else { text.repeat(count) })
 }

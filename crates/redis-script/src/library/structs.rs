@@ -98,12 +98,14 @@ impl<'a> Format<'a> {
         Ok(())
     }
 
-    /// Converts between little-endian bytes and the format's order.
-    fn reorder(&self, mut bytes: Vec<u8>) -> Vec<u8> {
-        if self.is_big_endian {
-            bytes.reverse();
+    /// Copies as many bytes as fit, and converts between little-endian and the format's order.
+    fn reorder(&self, bytes: &[u8], buffer: &mut [u8]) {
+        for (place, byte) in buffer.iter_mut().zip(bytes) {
+            *place = *byte;
         }
-        bytes
+        if self.is_big_endian {
+            buffer.reverse();
+        }
     }
 }
 
@@ -112,6 +114,9 @@ fn pack(lua: &mut Lua<'_>) -> Result<usize> {
     let mut format = Format::new(lua, format)?;
     let mut out = Vec::new();
     let mut position = 1;
+    // Redis reports a missing value as nil.
+    lua.push_nil();
+    lua.extend_arguments();
     while let Some(Field { kind, size_bytes, gap_bytes }) = format.next_field(lua, out.len())? {
         out.resize(out.len() + gap_bytes, 0);
         position += usize::from(kind != Kind::Padding);
@@ -124,9 +129,10 @@ fn pack(lua: &mut Lua<'_>) -> Result<usize> {
                     number if number < 0.0 => truncate(number).cast_unsigned(),
                     number => number as u64,
                 };
-                let mut bytes = bits.to_le_bytes().to_vec();
-                bytes.resize(size_bytes, 0);
-                budget::append(lua, &mut out, &format.reorder(bytes))?;
+                let mut buffer = [0; MAX_INTEGER_BYTES];
+                let bytes = buffer.split_at_mut(size_bytes).0;
+                format.reorder(&bits.to_le_bytes(), bytes);
+                budget::append(lua, &mut out, bytes)?;
             }
             Kind::Characters | Kind::Terminated => {
                 let text = text_argument(lua, position)?;
@@ -163,7 +169,10 @@ fn unpack(lua: &mut Lua<'_>) -> Result<usize> {
         match kind {
             Kind::Padding => {}
             Kind::Signed | Kind::Unsigned | Kind::Float => {
-                lua.push_number(read_number(kind, &format.reorder(bytes.to_vec())));
+                let mut buffer = [0; MAX_INTEGER_BYTES];
+                let little_endian = buffer.split_at_mut(size_bytes).0;
+                format.reorder(bytes, little_endian);
+                lua.push_number(read_number(kind, little_endian));
             }
             Kind::Characters => {
                 push_string(lua, bytes)?;

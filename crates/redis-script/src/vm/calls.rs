@@ -87,8 +87,8 @@ impl Lua<'_> {
         self.protect(|| unsafe { ffi::lua_pcall(thread, arguments as c_int, ffi::LUA_MULTRET, handler) })
     }
 
-    /// Replaces a function and its arguments by its first result, or a table and a key by the value. The caller must
-    /// return any error, because the script's handler has already seen it.
+    /// Replaces a function and its arguments by its first result, or a table and a key by the value. An error goes to
+    /// the handler that the script has set, if any.
     pub(crate) fn apply(&mut self, arguments: usize) -> Result<()> {
         assert!(arguments > 0, "a table needs a key");
         let thread = self.shrink(arguments + 1);

@@ -5,6 +5,7 @@
  */
 
 #include <stdint.h>
+#include <stdio.h>
 
 #include "ldebug.h"
 #include "ldo.h"
@@ -108,6 +109,16 @@ void script_spend_numeral(const char **text) {
     /* Any other text is rejected at its first byte, however long it is. */
     int may_be_number = strchr("0123456789+-. \t\n\v\f\riInN", **text) != NULL;
     if (may_be_number && !script_spend_text(*text)) *text = "";
+}
+
+/* Scripts build their keys from IDs, and the C library writes an integer several times faster than a double. */
+void script_write_number(char *text, double number) {
+    int is_id = number >= 1 && number < 1e14 && number == (double)(long long)number;
+    if (is_id) {
+        sprintf(text, "%lld", (long long)number);
+    } else {
+        sprintf(text, LUA_NUMBER_FMT, number);
+    }
 }
 
 /* Compares by bytes whatever the locale is, and counts the work. */

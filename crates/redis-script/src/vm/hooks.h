@@ -8,6 +8,7 @@ int script_spend(size_t instructions);
 void script_step(lua_State *L);
 int script_spend_text(const char *text);
 void script_spend_numeral(const char **text);
+void script_write_number(char *text, double number);
 int script_compare(const char *left, const char *right);
 int script_resume(lua_State *L, lua_State *coroutine, int arguments);
 void script_reserve(lua_State *L, int slots);
@@ -70,6 +71,8 @@ typedef void (*lua_Hook)(lua_State *L, struct lua_Debug *event);
 #ifdef lvm_c
 #define luaH_set(L, table, key) \
     ((table)->marked & SCRIPT_READONLY ? script_check_writable(L, table) : (void)0, luaH_set(L, table, key))
+#undef lua_number2str
+#define lua_number2str script_write_number
 #undef strcoll
 #define strcoll script_compare
 #endif

@@ -32,11 +32,11 @@ fn the_host_ends_every_endless_script() {
         ("local function f() while true do end end while true do xpcall(f, f) end", "Host"),
         ("while true do load(function() while true do end end) end", "Host"),
         ("load(math.random)", "Host"),
-        ("error(setmetatable({}, {__index = function() while true do end end}))", "unknown error"),
+        ("error(setmetatable({}, {__index = function() while true do end end}))", "Host"),
         ("return ('a'):rep(300):find(('.-'):rep(20) .. 'b')", "Host"),
         ("return ('a'):rep(1e5):gsub('a*b', '')", "Host"),
         ("for _ in ('('):rep(1e5):gmatch('%b()') do end", "Host"),
-        ("cjson.encode_sparse_array(false, 0) return cjson.encode({[2^50] = 1})", "Host"),
+        ("cjson.encode_sparse_array(false, 0) return cjson.encode({[2^30] = 1})", "Host"),
         ("table.insert({}, -2^31, 1)", "Host"),
         ("table.sort(cmsgpack.unpack('\\220\\80\\0' .. ('x'):rep(20480)))", "Host"),
         ("local t = {} for i = 1, 16 do t[i] = t end return cmsgpack.pack(t)", "Host"),
@@ -102,9 +102,9 @@ fn work_in_the_library_counts_as_instructions() {
 #[test]
 fn memory_is_bounded() {
     const CASES: &[(&str, &str)] = &[
-        ("return ('x'):rep(1e18)", "Memory"),
+        ("return ('x'):rep(2e9)", "Memory"),
         ("return pcall(string.rep, 'x', 1e9)", "Memory"),
-        ("return (''):rep(1e18)", "$0"),
+        ("return (''):rep(2e9)", "$0"),
         ("local s = 'x' while true do s = s .. s .. s .. s .. s .. s .. s .. s end", "Memory"),
         ("return loadstring('local s = ... ' .. ('s = s .. s '):rep(60))('x')", "Memory"),
         ("return loadstring('local s = ... return s' .. ('.. s'):rep(150))(('x'):rep(3e7))", "Memory"),
