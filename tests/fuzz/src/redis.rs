@@ -12,7 +12,7 @@ const FIRST_DATABASE: u8 = 0x40;
 /// A script is stopped when it has asked so often whether it may go on.
 const MAX_SCRIPT_CHECKS: u32 = 200;
 
-pub(crate) const SEEDS: [(&str, &str, &str); 9] = [
+pub(crate) const SEEDS: [(&str, &str, &str); 10] = [
     (
         "redis_frames",
         "requests",
@@ -60,6 +60,13 @@ pub(crate) const SEEDS: [(&str, &str, &str); 9] = [
         "libraries",
         "local v = cjson.decode('{\"a\":[1.5,null,\"\\\\u00e9\"]}') local s = struct.pack('>I2sd', 7, 'x', 0.5) \
          return {cjson.encode(cmsgpack.unpack(cmsgpack.pack(v.a[1], v))), {struct.unpack('>I2sd', s)}, bit.tohex(bit.rol(5, 31))}",
+    ),
+    (
+        "redis_scripts",
+        "coroutines",
+        "local co = coroutine.wrap(function(...) local weak = setmetatable({{}}, {__mode = 'kv'}) \
+         collectgarbage() return xpcall(loadstring(coroutine.yield(#weak, ...)), tostring) end) \
+         return {co(1, 2), {co('error(rawset(_G, 1, 2))')}, coroutine.resume(coroutine.create(function() co() end))}",
     ),
     (
         "redis_scripts",
