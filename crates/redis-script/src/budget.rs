@@ -32,6 +32,11 @@ pub(crate) fn step(lua: &Lua<'_>, bytes: usize) -> Result<()> {
     spend(lua, 1)
 }
 
+/// Starts a string that is built with [`append`]. Most of them fit without growing.
+pub(crate) fn buffer() -> Vec<u8> {
+    Vec::with_capacity(512)
+}
+
 /// Appends to a string that is being built, if the heap will have room for it.
 #[inline]
 pub(crate) fn append(lua: &Lua<'_>, buffer: &mut Vec<u8>, bytes: &[u8]) -> Result<()> {

@@ -46,6 +46,13 @@ pub(crate) fn significant_digits(number: f64, precision: usize) -> String {
     if whole as f64 == number && whole != 0 && whole.unsigned_abs() < 10_u64.pow(precision as u32) {
         return whole.to_string();
     }
+    if (1e-4..1e14).contains(&number.abs()) {
+        // Most others, such as prices and times, need neither rounding nor an exponent.
+        let shortest = number.to_string();
+        if shortest.bytes().filter(u8::is_ascii_digit).count() <= precision {
+            return shortest;
+        }
+    }
     let scientific = format!("{number:.*e}", precision - 1);
     let (digits, exponent) = scientific.split_once('e').unwrap_or_default();
     let exponent: i32 = exponent.parse().unwrap_or_default();

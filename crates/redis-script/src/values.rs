@@ -113,7 +113,7 @@ pub(crate) fn as_index(key: Value<'_>) -> Option<usize> {
 
 /// The bytes before the first zero, which is all that Redis sees of some strings.
 pub(crate) fn until_zero(bytes: &[u8]) -> &[u8] {
-    bytes.split(|byte| *byte == 0).next().unwrap_or_default()
+    memchr::memchr(0, bytes).map_or(bytes, |end| bytes.split_at(end).0)
 }
 
 /// Pushes a string of any length, if there is room.

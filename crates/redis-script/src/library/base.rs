@@ -120,8 +120,6 @@ fn unpack(lua: &mut Lua<'_>) -> Result<usize> {
         return Err(error(lua, "too many results to unpack"));
     }
     budget::spend(lua, count)?;
-    for index in first..=last {
-        lua.push_item(table, index);
-    }
+    lua.push_items(table, first..=last);
     Ok(count)
 }

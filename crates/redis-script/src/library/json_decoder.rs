@@ -13,24 +13,31 @@ pub(super) fn decode(lua: &mut Lua<'_>) -> Result<usize> {
     }
     budget::spend_bytes(lua, json.len())?;
     let settings = run::with(|run| run.json);
-    let mut decoder = Decoder { lua, settings, json: until_zero(json), at: 0, token_start: 0 };
+    let mut decoder = Decoder { lua, settings, json: until_zero(json), at: 0, token_start: 0, flaw: "" };
     let first = decoder.read_token()?;
     decoder.read_value(first, 0)?;
     match decoder.read_token()? {
         Token::End => Ok(1),
-        token @ (Token::Mark(_) | Token::Scalar(_) | Token::Invalid(_)) => Err(decoder.unexpected("the end", token)),
+        token @ (Token::Mark(_) | Token::Scalar(_) | Token::Invalid) => Err(decoder.unexpected("the end", token)),
     }
 }
 
-const STRING: &str = "T_STRING";
+#[derive(Clone, Copy)]
+enum Kind {
+    Boolean,
+    Null,
+    Number,
+    String,
+}
 
 #[derive(Clone, Copy)]
 enum Token {
     /// A bracket, a brace, a comma or a colon.
     Mark(u8),
-    /// A value that has been pushed, with the name of its kind.
-    Scalar(&'static str),
-    Invalid(&'static str),
+    /// A value that has been pushed.
+    Scalar(Kind),
+    /// The decoder has the reason. A token without it fits into a register.
+    Invalid,
     End,
 }
 
@@ -39,7 +46,7 @@ impl Token {
         matches!(self, Self::Mark(own) if own == mark)
     }
 
-    fn name(self) -> &'static str {
+    fn name(self, flaw: &'static str) -> &'static str {
         match self {
             Self::Mark(b'{') => "T_OBJ_BEGIN",
             Self::Mark(b'}') => "T_OBJ_END",
@@ -47,7 +54,11 @@ impl Token {
             Self::Mark(b']') => "T_ARR_END",
             Self::Mark(b':') => "T_COLON",
             Self::Mark(_) => "T_COMMA",
-            Self::Scalar(name) | Self::Invalid(name) => name,
+            Self::Scalar(Kind::Boolean) => "T_BOOLEAN",
+            Self::Scalar(Kind::Null) => "T_NULL",
+            Self::Scalar(Kind::Number) => "T_NUMBER",
+            Self::Scalar(Kind::String) => "T_STRING",
+            Self::Invalid => flaw,
             Self::End => "T_END",
         }
     }
@@ -61,6 +72,8 @@ struct Decoder<'a, 'lua> {
     at: usize,
     /// Where the last token starts, or where it has turned out to be invalid.
     token_start: usize,
+    /// Why the last token is invalid, if it is.
+    flaw: &'static str,
 }
 
 impl<'a> Decoder<'a, '_> {
@@ -68,8 +81,16 @@ impl<'a> Decoder<'a, '_> {
         self.json.get(self.at..).unwrap_or_default()
     }
 
+    fn invalid(&mut self, flaw: &'static str) -> Token {
+        self.flaw = flaw;
+        Token::Invalid
+    }
+
     fn unexpected(&self, expected: &str, found: Token) -> Error {
-        error(self.lua, format!("Expected {expected} but found {} at character {}", found.name(), self.token_start + 1))
+        error(
+            self.lua,
+            format!("Expected {expected} but found {} at character {}", found.name(self.flaw), self.token_start + 1),
+        )
     }
 
     fn read_value(&mut self, first: Token, depth: usize) -> Result<()> {
@@ -78,7 +99,7 @@ impl<'a> Decoder<'a, '_> {
             Token::Scalar(_) => Ok(()),
             Token::Mark(b'[') => self.read_table(b']', depth + 1),
             Token::Mark(b'{') => self.read_table(b'}', depth + 1),
-            Token::Mark(_) | Token::Invalid(_) | Token::End => Err(self.unexpected("value", first)),
+            Token::Mark(_) | Token::Invalid | Token::End => Err(self.unexpected("value", first)),
         }
     }
 
@@ -117,7 +138,7 @@ impl<'a> Decoder<'a, '_> {
     }
 
     fn read_key(&mut self, first: Token) -> Result<()> {
-        let Token::Scalar(STRING) = first else {
+        let Token::Scalar(Kind::String) = first else {
             return Err(self.unexpected("object key string", first));
         };
         let colon = self.read_token()?;
@@ -133,15 +154,15 @@ impl<'a> Decoder<'a, '_> {
             [b'"', ..] => return self.read_string(),
             [b't', b'r', b'u', b'e', ..] => {
                 self.lua.push_boolean(true);
-                (Token::Scalar("T_BOOLEAN"), 4)
+                (Token::Scalar(Kind::Boolean), 4)
             }
             [b'f', b'a', b'l', b's', b'e', ..] => {
                 self.lua.push_boolean(false);
-                (Token::Scalar("T_BOOLEAN"), 5)
+                (Token::Scalar(Kind::Boolean), 5)
             }
             [b'n', b'u', b'l', b'l', ..] => {
                 self.lua.push_null();
-                (Token::Scalar("T_NULL"), 4)
+                (Token::Scalar(Kind::Null), 4)
             }
             text => self.number_token(text),
         };
@@ -158,11 +179,11 @@ impl<'a> Decoder<'a, '_> {
         match (read_number(text), text) {
             (Some((number, length)), [first, ..]) if *first != b'.' && (allows_unusual || !is_unusual) => {
                 self.lua.push_number(number);
-                (Token::Scalar("T_NUMBER"), length)
+                (Token::Scalar(Kind::Number), length)
             }
-            (_, [b'-' | b'0'..=b'9', ..]) => (Token::Invalid("invalid number"), 0),
-            (_, [b'+', ..]) if allows_unusual => (Token::Invalid("invalid number"), 0),
-            _ => (Token::Invalid("invalid token"), 0),
+            (_, [b'-' | b'0'..=b'9', ..]) => (self.invalid("invalid number"), 0),
+            (_, [b'+', ..]) if allows_unusual => (self.invalid("invalid number"), 0),
+            _ => (self.invalid("invalid token"), 0),
         }
     }
 
@@ -183,7 +204,7 @@ impl<'a> Decoder<'a, '_> {
                 [b'"', ..] => {
                     self.at += 1;
                     push_string(self.lua, if is_whole { plain } else { &text })?;
-                    return Ok(Token::Scalar(STRING));
+                    return Ok(Token::Scalar(Kind::String));
                 }
                 [_, byte @ (b'"' | b'\\' | b'/'), ..] => (char::from(*byte), 2),
                 [_, b'b', ..] => ('\x08', 2),
@@ -201,7 +222,7 @@ impl<'a> Decoder<'a, '_> {
             self.at += length;
         };
         self.token_start = self.at;
-        Ok(Token::Invalid(reason))
+        Ok(self.invalid(reason))
     }
 }
 

@@ -7,7 +7,7 @@ use crate::values::{as_index, as_number, as_text, error, give_string, type_name}
 use crate::vm::{Error, Lua, Result, Value};
 
 pub(super) fn encode(lua: &mut Lua<'_>) -> Result<usize> {
-    let mut encoder = Encoder { settings: run::with(|run| run.json), json: Vec::new() };
+    let mut encoder = Encoder { settings: run::with(|run| run.json), json: budget::buffer() };
     encoder.write(lua, 1, 0)?;
     give_string(lua, encoder.json)
 }

@@ -44,7 +44,7 @@ fn pack(lua: &mut Lua<'_>) -> Result<usize> {
     if lua.argument_count() == 0 {
         return Err(argument_error(lua, 0, "MessagePack pack needs input."));
     }
-    let mut out = Vec::new();
+    let mut out = budget::buffer();
     for position in 1..=lua.argument_count() {
         write(lua, position, 0, &mut out)?;
     }

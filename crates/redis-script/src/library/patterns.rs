@@ -111,7 +111,7 @@ fn substitute(lua: &mut Lua<'_>) -> Result<usize> {
     };
     let part = |start: usize, end: usize| subject.get(start..end).unwrap_or_default();
     let mut matcher = Matcher::new(lua, subject, pattern);
-    let mut result = Vec::new();
+    let mut result = budget::buffer();
     let mut count = 0;
     let mut copied = 0;
     let mut from = 0;

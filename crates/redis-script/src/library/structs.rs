@@ -49,11 +49,12 @@ impl<'a> Format<'a> {
         if digits.is_empty() {
             return Ok(default);
         }
-        let count = String::from_utf8_lossy(digits).parse::<i32>();
-        count.map(|count| count as usize).map_err(|_| error(lua, "integral size overflow"))
+        let count = digits.iter().try_fold(0_i32, |sum, digit| sum.checked_mul(10)?.checked_add((digit - b'0').into()));
+        count.map(|count| count as usize).ok_or_else(|| error(lua, "integral size overflow"))
     }
 
     /// The field that follows `offset` bytes.
+    #[inline(always)]
     fn next_field(&mut self, lua: &mut Lua<'_>, offset: usize) -> Result<Option<Field>> {
         while let Some(&letter) = self.rest.split_off_first() {
             budget::step(lua, 0)?;
@@ -112,7 +113,7 @@ impl<'a> Format<'a> {
 fn pack(lua: &mut Lua<'_>) -> Result<usize> {
     let format = text_argument(lua, 1)?;
     let mut format = Format::new(lua, format)?;
-    let mut out = Vec::new();
+    let mut out = budget::buffer();
     let mut position = 1;
     // Redis reports a missing value as nil.
     lua.push_nil();

@@ -11,7 +11,7 @@ fn concatenate(lua: &mut Lua<'_>) -> Result<usize> {
     let table = table_argument(lua, 1)?;
     let first = optional_integer(lua, 3, 1)? as i32;
     let last = optional_integer(lua, 4, lua.length(table).into())? as i32;
-    let mut result = Vec::new();
+    let mut result = budget::buffer();
     for index in first..=last {
         let item = lua.push_item(table, index);
         let Some(text) = lua.coerce_to_text(item) else {

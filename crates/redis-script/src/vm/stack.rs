@@ -1,6 +1,7 @@
 //! The stack of one function call. Every method checks its slots, so that a mistake panics and corrupts nothing.
 
 use std::ffi::{c_int, c_void};
+use std::ops::RangeInclusive;
 use std::{ptr, slice};
 
 use mlua_sys::{self as ffi, lua_State};
@@ -241,6 +242,14 @@ impl<'a> Lua<'a> {
         // SAFETY: `grow` makes room, and the slot holds a table.
         unsafe { ffi::lua_rawgeti_(self.grow(), table, index) };
         self.top
+    }
+
+    pub(crate) fn push_items(&mut self, table: usize, indexes: RangeInclusive<i32>) {
+        let table = self.table_index(table);
+        for index in indexes {
+            // SAFETY: `grow` makes room, and the slot holds a table.
+            unsafe { ffi::lua_rawgeti_(self.grow(), table, index) };
+        }
     }
 
     pub(crate) fn push_field(&mut self, table: usize, name: &str) -> usize {
