@@ -29,7 +29,7 @@ fn collect_garbage(lua: &mut Lua<'_>) -> Result<usize> {
     }
 }
 
-/// The whole source is read first, so that no Lua code runs in the middle of the parser.
+/// The whole source is read first, so that no Lua code runs in the middle of the parser (CVE-2025-49844).
 fn load(lua: &mut Lua<'_>) -> Result<usize> {
     let name = optional_text(lua, 2, b"=(load)")?;
     if lua.argument(1) != Value::Function {

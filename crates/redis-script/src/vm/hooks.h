@@ -38,7 +38,7 @@ typedef void (*lua_Hook)(lua_State *L, struct lua_Debug *event);
 #endif
 
 #ifdef llex_c
-/* The parser holds strings that the collector cannot see (CVE-2025-49844), so nothing is collected while it runs. */
+/* The parser keeps its strings alive in a table, which may lose entries (see ltable_c). So it must not collect. */
 #undef luaC_checkGC
 #define luaC_checkGC(L) ((void)0)
 #endif

@@ -44,29 +44,18 @@ fn cve_2025_67733_an_error_cannot_inject_a_reply() {
     }
 }
 
-/// The reader frees the name of the code, if it can, and fills its place with other strings of that length.
+/// Lua's parser calls a reader that has nothing to read once more, before it has anchored the name of the code. A
+/// collection in that call frees the name.
 #[test]
-fn cve_2025_49844_the_name_of_the_code_outlives_a_collection() {
-    const READER: &str = "
-        local pieces, filler = {'local a ', 'local b ', 'error(1)'}, {}
+fn cve_2025_49844_no_reader_runs_within_the_parser() {
+    const SCRIPT: &str = "
+        local calls = 0
         local code = load(function()
+            calls = calls + 1
             collectgarbage()
-            for i = 1, 100 do filler[#filler + 1] = '=' .. 100000 + #filler end
-            return table.remove(pieces, 1)
         end)
-        return select(2, pcall(code))";
-    // The parser's own allocations must not free it either. Only the parser has the part before the zero byte.
-    const PARSER: &str = r"
-        local names = {}
-        for i = 1, 3000 do names[i] = 'a' .. 100000 + i end
-        local code = 'error(1) return {' .. table.concat(names, ',') .. '}'
-        names = nil
-        for i = 1, 20 do
-            local _, message = pcall(loadstring(code, '=chunk' .. i % 10 .. '\0'))
-            assert(message == 'chunk' .. i % 10 .. ':1: 1', message)
-        end
-        return 'intact'";
-    check(&[(READER, "(load):1: 1"), (PARSER, "$6 intact")]);
+        return {calls, string.dump(code):match('=%(%a+%)')}";
+    check(&[(SCRIPT, "*2 :1 $7 =(load)")]);
 }
 
 /// The lexer's counter overflows at a delimiter of a gigabyte.
