@@ -21,6 +21,8 @@ class Redis:
         self.port = port
         self.socket = socket.create_connection(("127.0.0.1", port), PATIENCE_S)
         self.input = self.socket.makefile("rb")
+        # The shared port closes a connection whose first bytes do not come in time.
+        self.ask("PING")
 
     def ask(self, *words: Word) -> Reply:
         """Returns the reply to a command, or raises it if it is an error."""

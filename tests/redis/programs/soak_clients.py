@@ -167,11 +167,7 @@ def run_faulty_scripts(nodes: list[Node]) -> Iterator[str]:
 
 def use_pool(nodes: list[Node], size: int) -> Iterator[str]:
     """Keeps `size` connections open, and uses each in every round."""
-    pool = []
-    for node in itertools.islice(itertools.cycle(nodes), size):
-        pool.append(Redis(node.port))
-        # The shared port closes a connection whose first bytes do not come in time.
-        pool[-1].ask("PING")
+    pool = [Redis(node.port) for node in itertools.islice(itertools.cycle(nodes), size)]
     subscribers = [pool.pop() for _ in range(size // CONNECTIONS_PER_SUBSCRIBER)]
     for redis in subscribers:
         redis.ask("SUBSCRIBE", "news")
