@@ -97,6 +97,11 @@ impl Batches {
         self.size_bytes
     }
 
+    /// The number of the last part, whether it is applied or not.
+    fn sealed_parts(&self) -> u64 {
+        self.applied.parts + self.entries.len() as u64
+    }
+
     /// Whether a small batch with changes should be sealed now.
     pub(crate) fn should_seal(&self) -> bool {
         self.entries.len() < MAX_SMALL_BATCHES
@@ -129,7 +134,7 @@ impl Batches {
         self.size_bytes += parcels.size_bytes() + entries.iter().map(Bytes::len).sum::<usize>();
         let read = entries.is_empty().then_some(self.reads + 1);
         self.entries.extend(entries);
-        self.held.push_back(Held { parcels, parts: self.applied.parts + self.entries.len() as u64, read });
+        self.held.push_back(Held { parcels, parts: self.sealed_parts(), read });
     }
 
     /// Takes what must be asked of the node now.
@@ -158,9 +163,9 @@ impl Batches {
 
     pub(crate) fn handle_answer(&mut self, request: &Request, progress: Option<Progress>, now: Duration) {
         // An executor that only reads has no epoch of its own, so any part is that of another writer.
-        let sealed_parts = self.applied.parts + self.entries.len() as u64;
-        self.is_fenced |=
-            progress.is_some_and(|progress| progress.epoch != self.applied.epoch || progress.parts > sealed_parts);
+        let shows_another_writer =
+            |progress: Progress| progress.epoch != self.applied.epoch || progress.parts > self.sealed_parts();
+        self.is_fenced |= progress.is_some_and(shows_another_writer);
         let parts = progress.filter(|_| !self.is_fenced).map(|progress| progress.parts);
         let has_succeeded = match *request {
             Request::Propose { part, .. } => {

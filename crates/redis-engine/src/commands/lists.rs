@@ -71,7 +71,7 @@ fn first_existing(db: &mut Db, keys: &[Bytes]) -> Result<Option<List>> {
 }
 
 /// Pops from a list, and leaves what a receipt needs.
-fn pop_for_receipt<'a>(db: &'a mut Db, list: List, end: End, count: usize) -> Result<&'a Popped> {
+fn pop_for_receipt(db: &mut Db, list: List, end: End, count: usize) -> Result<&Popped> {
     let elements = list.pop(db, end, count);
     // An empty list is deleted only at the end of the command.
     let deadline_ms = db.head(&list.0.key)?.and_then(|head| head.deadline_ms);
