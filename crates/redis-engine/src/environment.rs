@@ -91,7 +91,7 @@ pub struct Peer {
 pub struct Settings {
     /// Above this size of the data, commands that add some are refused.
     pub quota_bytes: u64,
-    /// The memory for the requests and replies of all connections. Beyond it, the one that has most is closed.
+    /// The memory for the requests and replies of all connections. As it runs short, large requests wait.
     pub buffer_bytes: usize,
     /// Whether an element is pushed back if the reply to its blocking pop may not have reached the client.
     pub has_receipts: bool,

@@ -8,7 +8,7 @@
 //!
 //! One [`Executor`] runs the requests of all clients in order, on its own copy of the map and without waiting for commits. So
 //! pipelines, transactions and scripts work as in Redis. What has run becomes a batch, and its replies are held until that is
-//! committed. This crate is a part of raftd, and may change in any release.
+//! committed. This crate is a part of raftd.
 //!
 //! | module | content |
 //! |---|---|

@@ -7,7 +7,7 @@
 //!
 //! A connection only moves bytes between its socket and an *upstream*. On the leader that is the executor. On a follower it is
 //! the link to the leader, which all its connections share. When an upstream ends, so do its connections. This crate is a part of
-//! raftd, and may change in any release.
+//! raftd.
 //!
 //! | module | content |
 //! |---|---|

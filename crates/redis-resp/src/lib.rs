@@ -1,4 +1,4 @@
-//! The Redis protocol (RESP) in its versions 2 and 3, without I/O. This crate is a part of raftd, and may change in any release.
+//! The Redis protocol (RESP) in its versions 2 and 3, without I/O. This crate is a part of raftd.
 //!
 //! ```
 //! use redis_resp::Reply;

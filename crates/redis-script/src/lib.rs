@@ -1,4 +1,4 @@
-//! Lua 5.1 as Redis 7.2 runs it for `EVAL`, with budgets. This crate is a part of raftd, and may change in any release.
+//! Lua 5.1 as Redis 7.2 runs it for `EVAL`, with budgets. This crate is a part of raftd.
 //!
 //! ```
 //! use redis_script::{Digest, Interpreter};

@@ -10,7 +10,7 @@
 //! ```
 //!
 //! The leader executes commands on a [`Draft`], and the log carries only the changes that result. So no command, no clock and no
-//! interpreter is a part of the log's format. This crate is a part of raftd, and may change in any release.
+//! interpreter is a part of the log's format. This crate is a part of raftd.
 //!
 //! | module | content |
 //! |---|---|
