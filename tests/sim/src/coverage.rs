@@ -202,6 +202,8 @@ counts! {
     RedisScript => "Lua scripts sent",
     RedisLongString => "answered operations on a Redis string in chunks",
     RedisLongReply => "Redis replies that arrived in several pages",
+    RedisReadOnly => "executors without an epoch, on a full disk",
+    RedisRefused => "Redis writes refused for a full disk",
     RedisHandover => "executors that got ready for a transfer",
     RedisJob => "jobs that reached a worker or stayed in their list",
     RedisJobReturned => "jobs that were pushed back from their receipt",

@@ -13,6 +13,7 @@ use crate::coverage::{Count, Coverage};
 pub(crate) struct RedisJobs {
     pushed: i64,
     acknowledged: BTreeSet<i64>,
+    refused: BTreeSet<i64>,
     /// Those that a worker has received, or that were in the list at the end.
     found: BTreeSet<i64>,
     unanswered_pops: usize,
@@ -27,6 +28,10 @@ impl RedisJobs {
 
     pub(crate) fn acknowledged(&mut self, job: i64) {
         self.acknowledged.insert(job);
+    }
+
+    pub(crate) fn refused(&mut self, job: i64) {
+        self.refused.insert(job);
     }
 
     pub(crate) const fn pop_unanswered(&mut self) {
@@ -45,6 +50,9 @@ impl RedisJobs {
 
     /// The workers have left, and the list was read.
     pub(crate) fn check_at_end(&self, has_receipts: bool, coverage: &mut Coverage) -> Verdict {
+        if let Some(job) = self.refused.intersection(&self.found).next() {
+            return Err(format!("job {job} exists, though its push was refused"));
+        }
         let lost: Vec<_> = self.acknowledged.difference(&self.found).collect();
         coverage.add(Count::RedisJobLost, lost.len() as u64);
         if lost.len() <= if has_receipts { 0 } else { self.unanswered_pops } {

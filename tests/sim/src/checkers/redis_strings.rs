@@ -89,8 +89,17 @@ impl RedisStrings {
 
     pub(crate) fn returned(&mut self, ticket: Ticket, outcome: Option<i64>) {
         self.clock += 1;
-        let operation = self.histories.get_mut(ticket.string).and_then(|history| history.get_mut(ticket.operation));
-        operation.expect("it was called").returned = Some((self.clock, outcome));
+        self.operation(ticket).returned = Some((self.clock, outcome));
+    }
+
+    /// A refused write must have no effect, like a read without an answer. Returns whether the operation was a write.
+    pub(crate) fn refused(&mut self, ticket: Ticket) -> bool {
+        std::mem::replace(&mut self.operation(ticket).action, Action::Get) != Action::Get
+    }
+
+    fn operation(&mut self, ticket: Ticket) -> &mut Operation<Action, Option<i64>> {
+        let history = self.histories.get_mut(ticket.string);
+        history.and_then(|history| history.get_mut(ticket.operation)).expect("it was called")
     }
 
     /// Whether there is an order for each string that explains its history.

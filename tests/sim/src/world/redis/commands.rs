@@ -61,6 +61,20 @@ impl Call {
             world.checkers.redis_jobs.pop_unanswered();
         }
     }
+
+    /// It is refused for a full disk. Returns `None` if it only reads, and so must be answered.
+    fn refuse(self, world: &mut World) -> Option<()> {
+        world.coverage.count(Count::RedisRefused);
+        match self {
+            Self::String(ticket, _) | Self::LongString(ticket) => {
+                world.checkers.redis_strings.refused(ticket).then_some(())?
+            }
+            Self::Push(job) => world.checkers.redis_jobs.refused(job),
+            Self::Status | Self::Drain(_) | Self::Pop => {}
+            Self::List => return None,
+        }
+        Some(())
+    }
 }
 
 struct Pipeline<'a> {
@@ -195,6 +209,9 @@ impl Redis {
     fn understand(&mut self, world: &mut World, call: Call, reply: &Reply) -> Option<()> {
         match (call, reply) {
             (Call::Status, Reply::Status(_)) | (Call::Pop, Reply::NullArray) => {}
+            (_, Reply::Error(text)) if text.starts_with(b"MISCONF") || text.starts_with(b"EXECABORT") => {
+                call.refuse(world)?
+            }
             (Call::String(ticket, action), _) => {
                 if let (Action::Get, Reply::Array(halves)) = (action, reply)
                     && halves.first() != halves.last()

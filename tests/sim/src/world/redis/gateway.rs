@@ -59,6 +59,11 @@ pub(super) struct Gateway {
     /// The term for which it has proposed an epoch, until that has ended.
     begun_in: Option<Term>,
     begins_at: Time,
+    /// Whether the disk was full then, so that it has read the state instead.
+    is_read_only: bool,
+    is_out_of_space: bool,
+    /// Disks are rarely full, so until this time the gateway merely believes it.
+    false_alarm_until: Time,
     epoch: Option<Epoch>,
     asked: Vec<Asked>,
     answers: Vec<(Option<Request>, Option<Progress>)>,
@@ -92,6 +97,11 @@ impl Gateway {
         epoch.connections.insert(connection, 0);
     }
 
+    /// The audit after healing needs an epoch, which returns the jobs of earlier workers.
+    const fn is_disk_full(&self, world: &World) -> bool {
+        !world.is_healed && (self.is_out_of_space || world.now < self.false_alarm_until)
+    }
+
     fn plan_turn(&mut self, world: &mut World, node: usize, at: Time) {
         let at = at.max(world.now + TURN);
         if self.turn_at.is_none_or(|planned| at < planned) {
@@ -114,6 +124,7 @@ impl Redis {
         let gateway = self.gateways.entry(node).or_default();
         gateway.process = process.number;
         let replica = process.server.replica();
+        gateway.is_out_of_space = replica.is_out_of_space() && !replica.is_transferring();
         let has_level = replica.machine().feature_level() >= redis_state::FEATURE_LEVEL;
         let leads = replica.raft().map(Raft::term).filter(|_| has_level && replica.leader() == Some(replica.id()));
         if std::mem::replace(&mut gateway.leads, leads) != leads {
@@ -172,20 +183,34 @@ impl Redis {
 
     /// Returns `false` if the epoch is over, or could not begin.
     fn advance(&mut self, world: &mut World, node: usize, gateway: &mut Gateway) -> bool {
+        let alarm_per_mille = if gateway.begun_in.is_none() { 50 } else { 2 };
+        if self.random.chance(alarm_per_mille) {
+            gateway.false_alarm_until = world.now + self.random.below(2 * SECONDS);
+        }
+        let is_disk_full = gateway.is_disk_full(world);
         if gateway.begun_in.is_none() {
             if world.now < gateway.begins_at {
                 gateway.plan_turn(world, node, gateway.begins_at);
             } else if gateway.believed.is_some() {
                 gateway.begun_in = gateway.believed;
-                let receiver = gateway.ask(world, node, Some(Entry::Begin.encode()));
+                gateway.is_read_only = is_disk_full;
+                let entry = (!is_disk_full).then(|| Entry::Begin.encode());
+                let receiver = gateway.ask(world, node, entry);
                 gateway.asked.push(Asked { request: None, receiver });
             }
             return true;
         }
+        if gateway.is_read_only && !is_disk_full {
+            return false;
+        }
         for (request, progress) in std::mem::take(&mut gateway.answers) {
             match (request, &mut gateway.epoch) {
                 (Some(request), Some(epoch)) => epoch.executor.handle_answer(&request, progress),
-                _ => gateway.epoch = progress.and_then(|progress| self.begin_epoch(world, node, progress.epoch)),
+                _ => {
+                    let begin =
+                        |progress: Progress| self.begin_epoch(world, node, progress.epoch, gateway.is_read_only);
+                    gateway.epoch = progress.and_then(begin);
+                }
             }
         }
         let is_deposed = gateway.believed != gateway.begun_in;
@@ -194,6 +219,7 @@ impl Redis {
             epoch.executor.drain();
             epoch.drains_until = Some(world.now + DRAIN_LIMIT);
         }
+        epoch.executor.set_disk_full(is_disk_full);
         // A transfer that is prepared, and then fails.
         if !world.is_healed && self.random.chance(10) {
             epoch.executor.prepare_handover();
@@ -221,14 +247,18 @@ impl Redis {
         requests.into_iter().all(|request| self.carry_out(world, node, gateway, request))
     }
 
-    fn begin_epoch(&mut self, world: &mut World, node: usize, epoch: u64) -> Option<Epoch> {
-        let draft = world.node(node).process.as_ref()?.server.replica().machine().redis().draft(epoch)?;
-        world.trace.line(world.now, || format!("n{} executes Redis commands in epoch {epoch}", node + 1));
+    fn begin_epoch(&mut self, world: &mut World, node: usize, epoch: u64, is_read_only: bool) -> Option<Epoch> {
+        let state = world.node(node).process.as_ref()?.server.replica().machine().redis();
+        let draft = if is_read_only { state.read_only_draft() } else { state.draft(epoch)? };
+        let what = if is_read_only { "reads" } else { "commands" };
+        world.trace.line(world.now, || format!("n{} executes Redis {what} in epoch {epoch}", node + 1));
+        world.coverage.add(Count::RedisReadOnly, is_read_only.into());
         let start = Duration::from_secs(1_700_000_000) + Duration::from_nanos(self.random.below(2 * SECONDS));
         let clock = Box::new(SimClock { now: Rc::clone(&self.now), start });
         let settings =
             Settings { has_receipts: self.plan.has_receipts, buffer_bytes: BUFFER_BYTES, ..Settings::default() };
-        let executor = Executor::new(draft, settings, clock, self.random.bits());
+        let create = if is_read_only { Executor::read_only } else { Executor::new };
+        let executor = create(draft, settings, clock, self.random.bits());
         Some(Epoch { executor, connections: BTreeMap::new(), drains_until: None })
     }
 
