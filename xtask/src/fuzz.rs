@@ -82,7 +82,7 @@ fn fuzz(target: &str, minutes: u64) -> Result<bool> {
         std::fs::create_dir_all(folder).with_context(|| format!("cannot create {}", folder.display()))?;
     }
     eprintln!("{target}: {minutes} minutes");
-    // The code is safe Rust: without a sanitizer it runs several times as many inputs.
+    // Without a sanitizer it runs several times as many inputs. All but Lua is safe Rust, and Lua checks the use of its API.
     let mut command = nightly();
     command.args(["cargo", "fuzz", "run", "--fuzz-dir", FUZZ_DIRECTORY, "--sanitizer", "none", "--target-dir"]);
     command.arg(&directory).arg(target).arg(&corpus).arg(Path::new("tests/fuzz/corpus").join(target));
