@@ -16,7 +16,7 @@ pub(crate) const MAX_COPIED_BYTES: usize = 256 << 10;
 /// A reply up to this size never waits for memory, so that the large replies of others do not delay it.
 pub(crate) const SMALL_REPLY_BYTES: usize = 16 << 10;
 /// What an idle connection takes: its task, its socket and its entries in the tables.
-pub(crate) const CONNECTION_BYTES: usize = 3 << 10;
+pub(crate) const CONNECTION_BYTES: usize = 4 << 10;
 /// A client that reads nothing for this long is closed, if others need the memory that it holds.
 pub(crate) const MAX_STALL: Duration = Duration::from_secs(10);
 /// With so many bytes of replies that it has not read, a client's next command waits, and a message for it ends its connection.
