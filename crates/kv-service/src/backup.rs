@@ -1,5 +1,6 @@
-//! Backups: this node's state in pieces.
+//! Backups: this node's state in pieces, without the preface of its snapshot, which only replicas need.
 
+use bytes::Buf;
 use kv_store::api::{Backup, BackupPart, BackupPlace};
 use raft_core::{LogIndex, LogPosition, Term};
 use raft_node::{CopyCursor, StateCopy};
@@ -11,19 +12,44 @@ use crate::request::{ClientRequest, PendingRead, Waiting};
 
 /// Asks the node for a piece.
 pub(crate) fn request_part(mut request: ClientRequest, part: BackupPart, context: &mut Context<'_, '_>) {
-    let Context { now, node, .. } = context;
     match part {
         BackupPart::Begin { consistency } => {
             request.read = Some(PendingRead::Backup);
-            request_read(request, consistency, node);
+            request_read(request, consistency, context.node);
         }
-        BackupPart::First { covers } => node.copy_state(*now, Waiting::Client(request), Some(LogIndex(covers))),
+        BackupPart::First { covers } => request_start(request, Some(LogIndex(covers)), context),
         BackupPart::Next(BackupPlace { term, index, offset, checksum, chunks, data_bytes }) => {
             let last = LogPosition::new(Term(term), LogIndex(index));
             let within = SnapshotPlace { offset, checksum, chunks, data_bytes };
-            node.continue_copy(*now, Waiting::Client(request), CopyCursor { last, within });
+            context.node.continue_copy(context.now, Waiting::Client(request), CopyCursor { last, within });
         }
     }
+}
+
+/// Asks the node for the first piece.
+pub(crate) fn request_start(mut request: ClientRequest, covers: Option<LogIndex>, context: &mut Context<'_, '_>) {
+    request.read = Some(PendingRead::BackupStart { preface_bytes: None });
+    context.node.copy_state(context.now, Waiting::Client(request), covers);
+}
+
+/// Removes from `copy` what belongs to the preface. If nothing else is in it, this asks for the next piece and returns `None`.
+pub(crate) fn skip_preface(
+    mut request: ClientRequest,
+    copy: &mut StateCopy,
+    context: &mut Context<'_, '_>,
+) -> Option<ClientRequest> {
+    let (Some(PendingRead::BackupStart { preface_bytes }), StateCopy::Piece { data, next, .. }) =
+        (&mut request.read, copy)
+    else {
+        return Some(request);
+    };
+    let left_bytes = preface_bytes.get_or_insert_with(|| kv_store::preface_bytes(data));
+    let skipped_bytes = data.len().min(usize::try_from(*left_bytes).unwrap_or(usize::MAX));
+    data.advance(skipped_bytes);
+    *left_bytes -= skipped_bytes as u64;
+    let Some(next) = next.filter(|_| data.is_empty()) else { return Some(request) };
+    context.node.continue_copy(context.now, Waiting::Client(request), next);
+    None
 }
 
 /// The node's answer as the client receives it.

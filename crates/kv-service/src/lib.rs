@@ -81,6 +81,8 @@ pub use request::{ClientRequest, Waiting};
 pub use sender_network::network_of;
 pub use service::ClientService;
 pub use settings::{DEFAULT_HISTORY_AGE, ServiceLimits};
+#[doc(hidden)]
+pub use users::TokenLife;
 
 /// The README's example is compiled as a test.
 #[cfg(doctest)]

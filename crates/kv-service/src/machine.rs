@@ -75,10 +75,10 @@ impl KvMachine {
         &self.redis
     }
 
-    /// See [`KvStore::begin_new_history`].
+    /// See [`KvStore::begin_new_history_at`].
     #[doc(hidden)]
-    pub fn begin_new_history(&mut self) {
-        self.store.begin_new_history();
+    pub fn begin_new_history_at(&mut self, clock: u64) {
+        self.store.begin_new_history_at(clock);
     }
 
     /// Below the feature level the store gets such an entry, and refuses it as an earlier release would.

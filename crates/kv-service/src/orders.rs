@@ -18,6 +18,8 @@ use crate::request::{ClientRequest, Waiting};
 const INTERVAL: Duration = Duration::from_millis(20);
 /// How long one attempt may take. A later order for the same node waits that long.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(2);
+/// The same for a node that has not connected yet. The attempt only has the leader dial it, which tells the node its ID.
+const INVITATION_TIMEOUT: Duration = Duration::from_millis(100);
 /// The pause before anything is repeated. Mostly its result is applied by then.
 const PAUSE: Duration = Duration::from_millis(500);
 
@@ -79,11 +81,12 @@ impl Orders {
         let mut has_requested = false;
         for (id, order) in due.collect::<Vec<_>>() {
             match request_for(node, id, &order) {
-                Ok(None) => {}
-                Ok(Some(request)) => {
+                Ok(request) => {
+                    let is_invitation = matches!(order, Order::Join { .. }) && !has_connected(node, id);
+                    let timeout = if is_invitation { INVITATION_TIMEOUT } else { ATTEMPT_TIMEOUT };
                     self.attempts.insert(id, Attempt { order, repeat_at: None });
                     let waiter = Waiting::Client(ClientRequest::of_order(now, id));
-                    node.change_membership(now, waiter, request, now.after(ATTEMPT_TIMEOUT));
+                    node.change_membership(now, waiter, request, now.after(timeout));
                     has_requested = true;
                 }
                 Err(rejection) => {
@@ -118,23 +121,26 @@ fn is_member(node: &Node<'_>, id: u64) -> bool {
     NodeId::new(id).and_then(member).is_some()
 }
 
+fn has_connected(node: &Node<'_>, id: u64) -> bool {
+    NodeId::new(id).and_then(|id| node.replica.client_address(id)).is_some()
+}
+
 /// The records of nodes that were removed without an order.
 fn outdated(node: &Node<'_>) -> impl Iterator<Item = RosterChange> {
     let is_outdated = |(id, record): &(&u64, &MemberRecord)| record.order.is_none() && !is_member(node, **id);
     node.machine().store().roster().members.iter().filter(is_outdated).map(|(id, _)| RosterChange::Forget(*id))
 }
 
-/// The change that carries out an order; `None` while the node to add has not connected.
-fn request_for(node: &Node<'_>, number: u64, order: &Order) -> Result<Option<MemberRequest>, Rejection> {
+/// The change that carries out an order.
+fn request_for(node: &Node<'_>, number: u64, order: &Order) -> Result<MemberRequest, Rejection> {
     let id = NodeId::new(number).ok_or(Rejection::UnknownMember)?;
-    Ok(Some(match order.clone() {
-        Order::Join { .. } if node.replica.client_address(id).is_none() => return Ok(None),
+    Ok(match order.clone() {
         Order::Join { address, becomes_voter } => MemberRequest::Add { id, address, becomes_voter },
         Order::Move { .. } if !is_member(node, number) => return Err(Rejection::UnknownMember),
         Order::Move { address } => MemberRequest::Add { id, address, becomes_voter: false },
         Order::Promote => MemberRequest::Promote { id },
         Order::Leave => MemberRequest::Remove { id },
-    }))
+    })
 }
 
 /// `None` if another attempt may succeed.

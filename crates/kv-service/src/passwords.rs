@@ -16,9 +16,6 @@ use blake2::digest::Mac;
 use kv_store::Stamp;
 use kv_store::auth::{Password, PasswordHash, Token};
 
-/// The lifetime of a token in cluster time: an hour.
-pub(crate) const TOKEN_LIFETIME_NS: u64 = 3_600_000_000_000;
-
 const BCRYPT_COSTS: std::ops::Range<u32> = 4..32;
 /// bcrypt ignores the rest.
 const BCRYPT_PASSWORD_BYTES: usize = 72;
@@ -81,8 +78,7 @@ fn derive_with_bcrypt(password: &Password, mut hash: PasswordHash) -> Result<Der
 
 impl DerivedKey {
     /// Issues a token if this is the key of the `stored` password.
-    pub(crate) fn token(&self, stored: &PasswordHash, now: Stamp) -> Option<Token> {
-        let expires = now.plus_ns(TOKEN_LIFETIME_NS);
+    pub(crate) fn token(&self, stored: &PasswordHash, expires: Stamp) -> Option<Token> {
         is_key_of(&self.client_key, stored).then(|| Token::new(expires, masked(self.client_key, expires, stored)))
     }
 }
@@ -162,7 +158,7 @@ mod tests {
     fn a_token_is_bound_to_its_expiry_and_its_password() {
         let key = derived("secret", 1, None);
         let token = key.token(&key.hash, Stamp(5)).unwrap();
-        assert!(is_genuine(&token, &key.hash) && token.expires == Stamp(5 + TOKEN_LIFETIME_NS));
+        assert!(is_genuine(&token, &key.hash) && token.expires == Stamp(5));
         assert!(!is_genuine(&token, &derived("secret", 2, None).hash), "the password was set again");
         assert!(!is_genuine(&Token::new(token.expires.plus_ns(1), token.proof), &key.hash), "another expiry");
         let from_backup = masked(key.hash.stored_key, token.expires, &key.hash);

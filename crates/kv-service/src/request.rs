@@ -91,6 +91,10 @@ pub(crate) enum PendingRead {
     /// The revision at which a watch starts.
     Watch,
     Backup,
+    /// Nothing is read: the request waits for the first piece of a backup. It has still to skip so many bytes, if that is known.
+    BackupStart {
+        preface_bytes: Option<u64>,
+    },
     Events(raft_view::Request),
     /// The rights for this call, which is served after that.
     Rights(Box<ApiCall>),
@@ -110,7 +114,7 @@ impl PendingRead {
             Self::Rights(call) => call.right(),
             Self::Users(call) => call.right(),
             Self::Events(_) | Self::Write(_) => Right::User,
-            Self::Members | Self::Backup | Self::Order(_) => Right::Root,
+            Self::Members | Self::Backup | Self::BackupStart { .. } | Self::Order(_) => Right::Root,
             // Its keys are with the pending watch, which checks them.
             Self::Watch => Right::None,
         }
@@ -124,6 +128,7 @@ impl PendingRead {
             Self::Members
             | Self::Watch
             | Self::Backup
+            | Self::BackupStart { .. }
             | Self::Rights(_)
             | Self::Users(_)
             | Self::Order(_)

@@ -127,6 +127,14 @@ impl ClientService {
         self
     }
 
+    /// Sets how long tokens are valid.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn with_token_life(mut self, life: crate::TokenLife) -> Self {
+        self.users.callers.tokens.life = life;
+        self
+    }
+
     /// Logs the reads and writes that take this long.
     #[doc(hidden)]
     #[must_use]

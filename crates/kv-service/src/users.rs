@@ -34,6 +34,7 @@ pub(crate) use self::admission::{Rights, refused};
 pub(crate) use self::callers::Callers;
 use self::changes::InitialRoot;
 use self::queue::{Claim, MAX_WAITING, Queue};
+pub use self::tokens::TokenLife;
 use crate::context::Context;
 use crate::errors::rejection;
 use crate::latencies::Latencies;

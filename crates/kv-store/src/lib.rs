@@ -59,7 +59,7 @@
 //! | 3 | operations ([`ops`]): ranges, nested transactions, leases in transactions, values of 1.5 MiB |
 //! | 4 | a request is one revision, however many keys it deletes or compares; small replies to transactions that read; long keys; imported keys; the roster of members |
 //! | 5 | nothing in the store: a larger state machine may have entries of its own, and an annex in snapshots |
-//! | 6 | nothing in the store: that annex may have a second version |
+//! | 6 | snapshots keep the order in which each revision wrote its keys; the annex may have a second version |
 //!
 //! # Limits
 //! `model/limits.rs` has the limits of the store, each with its reason and what happens there.
@@ -89,6 +89,8 @@ mod store;
 mod v1;
 
 pub use machine::KvStore;
+#[doc(hidden)]
+pub use model::EVENT_ORDER_LEVEL;
 pub use model::{
     COMPACTED_KEYS_PER_COMMAND, ClientId, ClusterCommand, DEFAULT_HISTORY_BYTES, DEFAULT_QUOTA_BYTES,
     EXPIRED_KEYS_PER_COMMAND, EXPIRIES_PER_COMMAND, FEATURE_LEVEL, HISTORY_KEPT_NS, KEPT_HASHES, Keys, LeaseChoice,
@@ -101,6 +103,8 @@ pub use protocol::{
     Details, ENVELOPE_VERSION, Entry, Envelope, EnvelopeError, Expiry, LevelBlocker, LevelStatus, MAX_ENVELOPE_BYTES,
     MemberAddresses, NodeMemory, NodeStatistics, Principal, ReadOptions, Reply, SessionHeader,
 };
+#[doc(hidden)]
+pub use snapshot::preface_bytes;
 pub use snapshot::{
     Damage, RestoringStore, SNAPSHOT_VERSION, SnapshotCheck, SnapshotCursor, SnapshotError, SnapshotSummary,
 };

@@ -49,15 +49,26 @@ impl ClientService {
                 members::reply(&request, body, context);
                 return Ok(());
             }
-            Answer::State(copy) => {
-                self.users.callers.check(&request, Right::Root, context.store().auth())?;
-                self.backups += u64::from(matches!(copy, StateCopy::Piece { next: None, .. }));
-                ResponseBody::Backup(backup::body(copy))
-            }
+            Answer::State(copy) => return self.complete_copy(request, copy, context),
             Answer::Failed(failure) => return self.handle_failure(request, failure, context),
         };
         request.audit.log(Ok(&body));
         context.reply_with(id, Ok(body), payload);
+        Ok(())
+    }
+
+    fn complete_copy(
+        &mut self,
+        request: ClientRequest,
+        mut copy: StateCopy,
+        context: &mut Context<'_, '_>,
+    ) -> Result<(), RequestError> {
+        self.users.callers.check(&request, Right::Root, context.store().auth())?;
+        let Some(request) = backup::skip_preface(request, &mut copy, context) else { return Ok(()) };
+        self.backups += u64::from(matches!(copy, StateCopy::Piece { next: None, .. }));
+        let body = ResponseBody::Backup(backup::body(copy));
+        request.audit.log(Ok(&body));
+        context.reply(request.id, Ok(body));
         Ok(())
     }
 
@@ -86,6 +97,7 @@ impl ClientService {
                 PendingRead::Store(_)
                 | PendingRead::Members
                 | PendingRead::Backup
+                | PendingRead::BackupStart { .. }
                 | PendingRead::Events(_)
                 | PendingRead::Order(_)
                 | PendingRead::Write(_),
@@ -123,9 +135,11 @@ impl ClientService {
             PendingRead::Events(wanted) => {
                 self.last_effort = recording::reply(&request, wanted, &mut self.users, context)?;
             }
-            PendingRead::Order(_) | PendingRead::Write(_) => unreachable!("orders and writes wait for other answers"),
+            PendingRead::BackupStart { .. } | PendingRead::Order(_) | PendingRead::Write(_) => {
+                unreachable!("these wait for other answers")
+            }
             PendingRead::Watch => self.watches.start_pending(&request, &self.users.callers, context)?,
-            PendingRead::Backup => context.node.copy_state(context.now, Waiting::Client(request), None),
+            PendingRead::Backup => backup::request_start(request, None, context),
         }
         Ok(())
     }

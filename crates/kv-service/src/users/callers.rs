@@ -16,7 +16,7 @@ use crate::request::ClientRequest;
 #[derive(Debug, Default)]
 pub(crate) struct Callers {
     connections: BTreeMap<ConnectionId, Connection>,
-    pub(super) tokens: Tokens,
+    pub(crate) tokens: Tokens,
 }
 
 #[derive(Debug)]

@@ -53,7 +53,8 @@ impl Users {
         context: &mut Context<'_, '_>,
     ) -> Result<(), RequestError> {
         let stored = context.store().auth().password(&user);
-        let issued = stored.and_then(|(identity, hash)| Some((identity, key.token(hash, context.cluster_time())?)));
+        let expires = self.callers.tokens.end_after(context.cluster_time());
+        let issued = stored.and_then(|(identity, hash)| Some((identity, key.token(hash, expires)?)));
         let (identity, token) = issued.ok_or_else(|| wrong_password(rights))?;
         self.callers.finish_login(request.id.connection, user, identity, None);
         respond(request, &AuthResponse::Authenticated(token), context);

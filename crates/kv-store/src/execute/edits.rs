@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::draft::Draft;
 use super::rules::cost_of;
 use crate::model::{Edit, KeyValue, Stamp};
-use crate::store::Store;
+use crate::store::{KeptBy, Store};
 
 /// The edits of a draft on their way into the store.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -15,18 +15,19 @@ pub(super) struct Edits {
     /// For each of the others, the place of its operation, and the places of its keys in the revision. `None` if watches get
     /// the keys in their own order.
     runs: Option<Vec<(usize, Range<u32>)>>,
+    order_kept_by: Option<KeptBy>,
 }
 
 impl Edits {
     /// Begins to apply `draft`, and grants the leases that its keys have for themselves.
-    pub(super) fn begin(store: &mut Store, draft: Draft, keeps_order: bool, now: Stamp) -> Self {
+    pub(super) fn begin(store: &mut Store, draft: Draft, order_kept_by: Option<KeptBy>, now: Stamp) -> Self {
         store.leases_mut().skip(draft.drawn_ids);
         for id in draft.puts().filter_map(|put| put.lease) {
             if let Some(ttl_ns) = draft.own_leases.get(&id) {
                 store.leases_mut().insert(id, *ttl_ns, now, true);
             }
         }
-        Self { rest: draft.edits.into_edits().rev().collect(), runs: keeps_order.then(Vec::new) }
+        Self { rest: draft.edits.into_edits().rev().collect(), runs: order_kept_by.map(|_| Vec::new()), order_kept_by }
     }
 
     /// Applies edits until the slice is used up. Returns whether the revision is finished.
@@ -49,8 +50,9 @@ impl Edits {
             self.rest.pop_if(|_| is_done);
         }
         store.finish_revision();
-        if let Some(order) = self.runs.take().map(in_order_written).filter(|order| order.len() > 1) {
-            store.note_order(order);
+        let order = self.runs.take().map(in_order_written).filter(|order| order.len() > 1);
+        if let Some((order, kept_by)) = order.zip(self.order_kept_by) {
+            store.note_order(order, kept_by);
         }
         true
     }

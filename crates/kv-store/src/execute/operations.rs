@@ -7,10 +7,12 @@ use super::compare;
 use super::draft::Draft;
 use super::page::{Budget, stored};
 use super::rules::{check_lease_count, check_revision, incremented, ttl_ns};
+use crate::model::EVENT_ORDER_LEVEL;
 use crate::model::{
     ANY_SIZE_LEVEL, Direction, Get, Keys, MAX_OP_TTL_MS, Op, OpResult, Page, Piece, Put, PutLease, Refusal, Revision,
     Stamp, Txn,
 };
+use crate::store::KeptBy;
 use crate::store::{Lease, Store};
 
 /// How an operation runs. That depends on its form and on the feature level.
@@ -21,6 +23,8 @@ pub(crate) struct Rules {
     pub(super) is_whole: bool,
     /// Whether the client reads from the history afterwards, so that reads return nothing here.
     pub(super) defers_reads: bool,
+    /// Who remembers the order of its writes; `None` if watches get them in key order.
+    pub(super) order_kept_by: Option<KeptBy>,
     pub(super) budget: Budget,
 }
 
@@ -40,7 +44,12 @@ impl Rules {
             Origin::Model => Budget::OF_OP,
             Origin::Command => Budget::OF_V1_TRANSACTION,
         };
-        Self { origin, is_whole: level >= ANY_SIZE_LEVEL, defers_reads: false, budget }
+        let order_kept_by = match (origin, level) {
+            (Origin::Model, EVENT_ORDER_LEVEL..) => Some(KeptBy::Snapshots),
+            (Origin::Model, ANY_SIZE_LEVEL..) => Some(KeptBy::Process),
+            (Origin::Model | Origin::Command, _) => None,
+        };
+        Self { origin, is_whole: level >= ANY_SIZE_LEVEL, defers_reads: false, order_kept_by, budget }
     }
 }
 

@@ -55,7 +55,7 @@ fn run(store: &Store, op: Op, defers_reads: bool, budget: &mut Budget) -> Result
         return Err(Refusal::Unreadable);
     }
     op.validate()?;
-    let rules = Rules { origin: Origin::Model, is_whole: false, defers_reads, budget: *budget };
+    let rules = Rules { origin: Origin::Model, is_whole: false, defers_reads, order_kept_by: None, budget: *budget };
     let mut evaluation = Evaluation::new(op, rules);
     // Only puts look at the time.
     let has_run = evaluation.advance(store, Stamp::default(), &mut Budget::of_slice(usize::MAX));

@@ -112,7 +112,7 @@ impl Task {
 /// The last checks of an operation that has run on its draft. Once they have passed, its reply is certain.
 fn decide(evaluation: Evaluation, store: &mut Store, now: Stamp) -> Result<Stage, Refusal> {
     let Evaluation { rules, mut draft, results, .. } = evaluation;
-    let (changes, keeps_order) = (draft.changes(store), rules.is_whole && rules.origin == Origin::Model);
+    let changes = draft.changes(store);
     let written = match rules.origin {
         Origin::Command => Written::Listed(results),
         Origin::Model => {
@@ -129,5 +129,5 @@ fn decide(evaluation: Evaluation, store: &mut Store, now: Stamp) -> Result<Stage
         }
     };
     draft.check_room(store)?;
-    Ok(Stage::Editing(Edits::begin(store, draft, keeps_order, now), written))
+    Ok(Stage::Editing(Edits::begin(store, draft, rules.order_kept_by, now), written))
 }

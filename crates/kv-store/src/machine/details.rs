@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use super::KvStore;
-use crate::model::{LeaseId, MAX_ANSWER_BYTES};
+use crate::model::{LeaseId, MAX_ANSWER_BYTES, Stamp};
 use crate::protocol::{Details, Expiry};
 use crate::store::Key;
 use crate::v1::{Found, Item};
@@ -14,9 +14,14 @@ const MAX_NAMED_KEYS: usize = 100;
 impl KvStore {
     /// The details of the result of a present read.
     pub fn details(&self, found: &Found) -> Details {
+        self.details_at(found, self.latest_stamp)
+    }
+
+    /// The same at cluster time `now`. On an idle cluster the latest entry can be a minute old.
+    pub(super) fn details_at(&self, found: &Found, now: Stamp) -> Details {
         match found {
-            Found::Value(item) => Details { expiries: self.expiries(item.as_slice()), ..Details::default() },
-            Found::Items { items, .. } => Details { expiries: self.expiries(items), ..Details::default() },
+            Found::Value(item) => Details { expiries: self.expiries(item.as_slice(), now), ..Details::default() },
+            Found::Items { items, .. } => Details { expiries: self.expiries(items, now), ..Details::default() },
             Found::Leases { leases, .. } => {
                 let mut budget_bytes = MAX_ANSWER_BYTES;
                 let keys = leases.iter().map(|lease| self.named_keys(lease.id, &mut budget_bytes)).collect();
@@ -25,14 +30,14 @@ impl KvStore {
         }
     }
 
-    fn expiries(&self, items: &[Item]) -> Vec<Option<Expiry>> {
-        items.iter().map(|item| self.expiry(&item.key)).collect()
+    fn expiries(&self, items: &[Item], now: Stamp) -> Vec<Option<Expiry>> {
+        items.iter().map(|item| self.expiry(&item.key, now)).collect()
     }
 
-    fn expiry(&self, key: &[u8]) -> Option<Expiry> {
+    fn expiry(&self, key: &[u8], now: Stamp) -> Option<Expiry> {
         let id = self.store().lease_of(key)?;
         let lease = self.store().leases().get(id)?;
-        Some(Expiry { left_ms: lease.info(id, self.latest_stamp).left_ms, lease: (!lease.is_of_key).then_some(id) })
+        Some(Expiry { left_ms: lease.info(id, now).left_ms, lease: (!lease.is_of_key).then_some(id) })
     }
 
     fn named_keys(&self, id: LeaseId, budget_bytes: &mut usize) -> Vec<Bytes> {

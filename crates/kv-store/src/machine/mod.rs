@@ -88,9 +88,18 @@ impl KvStore {
     /// the old cluster, and clients must not mistake new changes for those: revisions and leases continue
     /// [`NEW_HISTORY_DISTANCE`] higher, and everything before is compacted. Keys keep their own revisions.
     pub fn begin_new_history(&mut self) {
-        self.store.begin_history(Revision(self.revision().0 + NEW_HISTORY_DISTANCE));
+        self.begin_new_history_at(0);
+    }
+
+    /// The same, but revisions and leases continue at `clock` if that is an increase. With a clock that runs faster than any
+    /// cluster writes, two histories that begin from the same state share no number.
+    #[doc(hidden)]
+    pub fn begin_new_history_at(&mut self, clock: u64) {
+        let beyond = |last: u64| if clock > last { clock } else { last + NEW_HISTORY_DISTANCE };
+        self.store.begin_history(Revision(beyond(self.revision().0)));
         self.store.sweep(usize::MAX);
-        self.store.leases_mut().skip(NEW_HISTORY_DISTANCE);
+        let granted = self.store.leases().granted();
+        self.store.leases_mut().skip(beyond(granted) - granted);
         *self.store.roster_mut() = Roster::default();
     }
 

@@ -12,15 +12,16 @@ impl KvStore {
     /// The response to a client's read at cluster time `now`.
     #[doc(hidden)]
     pub fn respond(&self, read: &AnyRead, now: Stamp) -> ReadResponse {
+        let now = now.max(self.latest_stamp);
         match read {
             AnyRead::Model(read) => {
-                let (results, visited) = execute::read(&self.store, &self.timeline, read, now.max(self.latest_stamp));
+                let (results, visited) = execute::read(&self.store, &self.timeline, read, now);
                 ReadResponse::of_model(results, self.revision(), visited)
             }
-            AnyRead::V1 { query, details: false } => ReadResponse::of_v1(Ok(self.query_counted(query))),
+            AnyRead::V1 { query, details: false } => ReadResponse::of_v1(Ok(v1::query(&self.store, query, now))),
             AnyRead::V1 { query, details: true } => {
-                let (answer, visited) = self.query_counted(query);
-                let details = self.details(&answer.found);
+                let (answer, visited) = v1::query(&self.store, query, now);
+                let details = self.details_at(&answer.found, now);
                 let listed = details.expiries.len() + details.lease_keys.iter().map(Vec::len).sum::<usize>();
                 ReadResponse { payload: details.to_payload(), ..ReadResponse::of_v1(Ok((answer, visited + listed))) }
             }

@@ -38,7 +38,8 @@ impl KvStore {
         self.store.changed_keys(revision)
     }
 
-    /// The order in which that revision wrote them. A store that has it from a snapshot knows only the order of the keys.
+    /// The order in which that revision wrote them. For a revision from below feature level 6, a store that has it from a
+    /// snapshot knows only the order of the keys.
     pub fn order_written(&self, revision: Revision) -> EventOrder {
         self.store.order_written(revision)
     }

@@ -48,7 +48,7 @@ pub(crate) use self::import::is_possible;
 pub use self::import::{Import, ImportedLease, ImportedValue};
 pub use self::keys::Keys;
 pub(crate) use self::keys::KeysRef;
-pub use self::level::{ANY_SIZE_LEVEL, AUTH_LEVEL, FEATURE_LEVEL, OPS_LEVEL};
+pub use self::level::{ANY_SIZE_LEVEL, AUTH_LEVEL, EVENT_ORDER_LEVEL, FEATURE_LEVEL, OPS_LEVEL};
 pub use self::limits::{
     COMPACTED_KEYS_PER_COMMAND, DEFAULT_HISTORY_BYTES, DEFAULT_QUOTA_BYTES, EXPIRED_KEYS_PER_COMMAND,
     EXPIRIES_PER_COMMAND, HISTORY_KEPT_NS, KEPT_HASHES, LISTED_BYTES, Limits, MAX_AHEAD_NS, MAX_ANSWER_BYTES,

@@ -17,12 +17,13 @@
 //!
 //! | item | how many |
 //! |---|---|
+//! | the `preface`, with a checksum of its own | 1 if a revision in the history wrote out of key order |
 //! | block of the `annex` | any number, and mostly none |
 //! | head: version, index, time, revision, hash, limits, counts, the recent hashes, users and roles | 1 |
 //! | session, followed by its kept replies | as the head counts |
 //! | lease | as the head counts |
 //! | key, followed by its versions | as the head counts |
-//! | checksum: XXH3-128 of all bytes before it | 1 |
+//! | checksum: XXH3-128 of all bytes between the preface and it | 1 |
 //!
 //! # Validation
 //! Each item is checked against those before it, and no memory is allocated for announced numbers alone; at the
@@ -33,12 +34,14 @@ mod contents;
 mod fields;
 mod layout;
 mod notes;
+mod preface;
 mod restore;
 mod take;
 
 use crate::model::{LeaseId, Limits, StateHash};
 
 pub use contents::{SnapshotReader, SnapshotRest};
+pub use preface::preface_bytes;
 pub use restore::{RestoringStore, SnapshotCheck, SnapshotSummary};
 pub use take::SnapshotCursor;
 
@@ -272,4 +275,7 @@ pub enum Damage {
         /// Its size.
         size_bytes: u32,
     },
+    /// They do not fit the changes of their revisions.
+    #[error("the orders of the events are invalid")]
+    EventOrders,
 }

@@ -7,14 +7,14 @@ use xxhash_rust::xxh3::Xxh3;
 
 use super::fields::Stop;
 use super::layout::{Head, KeyItem, LeaseItem, ReplyItem, SessionItem, decode_checksum, decode_version};
-use super::{Damage, SnapshotError, annex};
+use super::{Damage, SnapshotError, annex, preface};
 use crate::auth::Auth;
 use crate::compaction::Timeline;
 use crate::encoding::Reader;
 use crate::machine::{KvStore, Restored};
-use crate::model::{ClientId, KeyChange, Limits, MAX_LEASES, Revision, Stamp, StateHash};
+use crate::model::{ClientId, EventOrder, KeyChange, Limits, MAX_LEASES, Revision, Stamp, StateHash};
 use crate::session::{Session, Sessions};
-use crate::store::{Leases, RestoredKeys, Store, Version, key_value};
+use crate::store::{Leases, Notes, RestoredKeys, Store, Version, key_value};
 
 /// The state in a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -72,7 +72,7 @@ impl SnapshotCheck {
 
 /// A store that is being restored from a snapshot. Takes the stream in pieces, split anywhere.
 ///
-/// Stores, beside what it has restored, at most one incomplete item: a little more than a key or a value.
+/// Stores, beside what it has restored, at most one incomplete item: mostly a key or a value.
 pub struct RestoringStore {
     limits: Limits,
     /// The beginning of an incomplete item.
@@ -83,6 +83,8 @@ pub struct RestoringStore {
     checksum: Xxh3,
     /// Present if the keys are only checked.
     checked_keys: Option<CheckedKeys>,
+    /// Those of the preface, until the keys are there.
+    orders: Notes<EventOrder>,
     stage: Stage,
 }
 
@@ -176,7 +178,15 @@ struct OpenKey {
 impl RestoringStore {
     /// Expects a snapshot taken under these limits.
     pub fn new(limits: Limits) -> Self {
-        Self { limits, pending: Vec::new(), offset: 0, checksum: Xxh3::new(), checked_keys: None, stage: Stage::Head }
+        Self {
+            limits,
+            pending: Vec::new(),
+            offset: 0,
+            checksum: Xxh3::new(),
+            checked_keys: None,
+            orders: Notes::default(),
+            stage: Stage::Head,
+        }
     }
 
     /// The same without storing the keys. They are added to `listed`, if there is one.
@@ -229,6 +239,7 @@ impl RestoringStore {
 
     /// Reads all complete items, and returns the rest.
     fn take_items<'a>(&mut self, bytes: &'a [u8], annex: &mut dyn FnMut(&[u8])) -> Result<&'a [u8], SnapshotError> {
+        let Some(bytes) = self.after_preface(bytes)? else { return Ok(bytes) };
         let (mut rest, before) = (bytes, self.offset);
         while !rest.is_empty() {
             let mut reader = Reader { rest };
@@ -246,6 +257,22 @@ impl RestoringStore {
         let (taken, _) = bytes.split_at(bytes.len() - rest.len());
         self.checksum.update(taken);
         Ok(rest)
+    }
+
+    /// Reads the preface if the stream begins with one, and returns what follows; `None` if it is not complete yet.
+    fn after_preface<'a>(&mut self, bytes: &'a [u8]) -> Result<Option<&'a [u8]>, SnapshotError> {
+        if self.offset > 0 {
+            return Ok(Some(bytes));
+        }
+        let mut reader = Reader { rest: bytes };
+        match preface::take(&mut reader) {
+            Ok(orders) => self.orders = orders.unwrap_or_default(),
+            Err(Stop::NeedsMore) => return Ok(None),
+            Err(Stop::Damaged(what)) => return Err(SnapshotError::Damaged { offset: 0, what }),
+            Err(Stop::Refused(error)) => return Err(error),
+        }
+        self.offset = (bytes.len() - reader.rest.len()) as u64;
+        Ok(Some(reader.rest))
     }
 
     /// Reads the next item; `taken` are those before it that are not in the checksum yet.
@@ -268,7 +295,8 @@ impl RestoringStore {
                 }
                 let stage = std::mem::replace(&mut self.stage, Stage::Head);
                 let Stage::Contents(contents) = stage else { unreachable!("matched above") };
-                self.stage = Stage::Whole(Box::new(contents.finish(self.checked_keys.is_none())?));
+                let orders = std::mem::take(&mut self.orders);
+                self.stage = Stage::Whole(Box::new(contents.finish(self.checked_keys.is_none(), orders)?));
                 Ok(())
             }
             Stage::Contents(contents) => contents.take_item(reader, &mut self.checked_keys),
@@ -396,12 +424,16 @@ impl Contents {
     }
 
     /// The store, if its keys have the head's state hash (rule 10). `is_kept` says whether they were stored.
-    fn finish(mut self, is_kept: bool) -> Result<KvStore, Stop> {
+    fn finish(mut self, is_kept: bool, orders: Notes<EventOrder>) -> Result<KvStore, Stop> {
         let (revision, first) = (self.store.revision(), self.store.first_change());
         let has_all = if is_kept { self.store.restore(self.keys) } else { self.changed.are_all(first, revision) };
         if !has_all {
             return Err(Damage::MissingVersions { revision: revision.0 }.into());
         }
+        if is_kept && !preface::fits(&orders, &self.store) {
+            return Err(Damage::EventOrders.into());
+        }
+        self.store.restore_orders(orders);
         let (recomputed, recorded) = (self.store.hash(), self.state_hash);
         if recomputed != recorded {
             return Err(Stop::Refused(SnapshotError::WrongStateHash { recomputed, recorded }));

@@ -9,6 +9,7 @@ use xxhash_rust::xxh3::Xxh3;
 use super::annex::Annex;
 use super::layout::{Head, KEY_OVERHEAD_BYTES, KeyItem, encode_lease, encode_reply, encode_session, encode_version};
 use super::notes::HeadNotes;
+use super::preface;
 use crate::auth::Auth;
 use crate::compaction::Timeline;
 use crate::machine::KvStore;
@@ -30,7 +31,8 @@ pub struct SnapshotCursor {
     revision: Revision,
     /// The revision before the oldest readable one.
     base: Revision,
-    /// Comes first.
+    /// Comes first, and is not in the checksum.
+    preface: Option<preface::Writing>,
     annex: Option<Annex>,
     stage: Stage,
     /// Of all bytes so far.
@@ -171,7 +173,8 @@ impl SnapshotCursor {
         }
         let stage = Stage::Captured { rest: captured.into(), keys };
         let (revision, base) = (store.revision(), store.base());
-        Self { _view: store.open_view(), revision, base, annex: None, stage, checksum: Xxh3::new() }
+        let preface = preface::Writing::begin(store);
+        Self { _view: store.open_view(), revision, base, preface, annex: None, stage, checksum: Xxh3::new() }
     }
 
     /// Puts the rest of a larger state machine before the store. `blocks` returns its next block, of about so many bytes.
@@ -187,6 +190,9 @@ impl SnapshotCursor {
     /// See [`crate::KvStore::snapshot_chunk`].
     pub(crate) fn next_piece(&mut self, store: &Store, budget_bytes: usize) -> Option<Bytes> {
         let budget_bytes = budget_bytes.max(1);
+        if let Some(piece) = self.preface.as_mut().and_then(|preface| preface.next_piece(store, budget_bytes)) {
+            return Some(piece);
+        }
         if let Some(piece) = self.annex.as_mut().and_then(|annex| annex.next_piece(budget_bytes)) {
             self.checksum.update(&piece);
             return Some(piece);

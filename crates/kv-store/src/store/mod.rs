@@ -40,7 +40,7 @@ pub(crate) use self::hash::RecentHashes;
 pub(crate) use self::history::Versions;
 pub(crate) use self::key::Key;
 pub(crate) use self::lease::{Lease, Leases, NS_PER_MS};
-pub(crate) use self::notes::{Extras, LeaseEnds, Notes};
+pub(crate) use self::notes::{Extras, KeptBy, LeaseEnds, Notes};
 pub(crate) use self::reading::{Count, Visit, key_value};
 pub(crate) use self::restored::RestoredKeys;
 use self::retention::Holds;
@@ -68,8 +68,10 @@ pub(crate) struct Store {
     leases: Leases,
     /// `None` before the first write of [`crate::ops`].
     lease_ends: Option<LeaseEnds>,
-    /// Of the revisions that this process has applied, those that wrote out of key order.
+    /// The revisions that wrote out of key order.
     orders: Notes<EventOrder>,
+    /// The orders up to this revision are known only to the replicas that have applied them.
+    last_unreplicated_order: Revision,
     has_had_long_keys: bool,
     has_imported: bool,
     roster: Roster,
@@ -94,7 +96,7 @@ impl Default for Store {
     }
 }
 
-/// Equal in what is replicated: what is only not swept yet makes no difference, nor does the order within a revision.
+/// Equal in what is replicated: what is only not swept yet makes no difference.
 impl PartialEq for Store {
     fn eq(&self, other: &Self) -> bool {
         let numbers =
@@ -105,6 +107,7 @@ impl PartialEq for Store {
             && (self.has_imported, &self.roster) == (other.has_imported, &other.roster)
             && self.leases == other.leases
             && self.lease_ends() == other.lease_ends()
+            && self.replicated_orders(self.oldest).eq(other.replicated_orders(other.oldest))
             && self.latest().eq(other.latest())
             && self.recent_hashes == other.recent_hashes
             && self.kept().eq(other.kept())
@@ -289,6 +292,7 @@ impl Store {
             leases,
             lease_ends: None,
             orders: Notes::default(),
+            last_unreplicated_order: Revision(0),
             has_had_long_keys: false,
             has_imported: false,
             roster: Roster::default(),

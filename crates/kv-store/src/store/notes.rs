@@ -14,6 +14,15 @@ pub(crate) struct Notes<T>(pub(crate) VecDeque<(Revision, T)>);
 /// How the revisions that deleted the keys of a lease came about.
 pub(crate) type LeaseEnds = Notes<LeaseEnd>;
 
+/// Who remembers the order in which a revision wrote its keys.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum KeptBy {
+    /// Only the process that has applied it, because some member cannot read it from a snapshot.
+    Process,
+    /// Every replica.
+    Snapshots,
+}
+
 /// What only a store that uses later features has. It decides the version of a snapshot.
 pub(crate) struct Extras {
     pub(crate) lease_ends: Option<LeaseEnds>,
@@ -65,9 +74,19 @@ impl Store {
         self.lease_ends.as_ref().map(|ends| ends.since(self.oldest))
     }
 
-    /// Snapshots do not have the orders, so that `raftctl` 0.1.1 can verify the backups of a cluster that uses nothing new.
     pub(crate) fn order_written(&self, revision: Revision) -> EventOrder {
         self.orders.at(revision).cloned().unwrap_or_default()
+    }
+
+    /// The orders that a snapshot has, from revision `from` on.
+    pub(crate) fn replicated_orders(&self, from: Revision) -> impl Iterator<Item = (Revision, &[Range<u32>])> {
+        let first = self.orders.0.partition_point(|(at, _)| *at < from || *at <= self.last_unreplicated_order);
+        self.orders.0.range(first..).map(|(at, order)| (*at, order.0.as_deref().unwrap_or_default()))
+    }
+
+    /// Adds the orders of a snapshot.
+    pub(crate) fn restore_orders(&mut self, orders: Notes<EventOrder>) {
+        self.orders = orders;
     }
 
     /// Whether a key was ever longer than [`crate::MAX_KEY_BYTES`].
@@ -100,7 +119,10 @@ impl Store {
     }
 
     /// The latest revision has written its keys in this order.
-    pub(crate) fn note_order(&mut self, runs: Vec<Range<u32>>) {
+    pub(crate) fn note_order(&mut self, runs: Vec<Range<u32>>, kept_by: KeptBy) {
+        if kept_by == KeptBy::Process {
+            self.last_unreplicated_order = self.revision;
+        }
         self.orders.0.push_back((self.revision, EventOrder(Some(runs.into()))));
     }
 }

@@ -1,6 +1,7 @@
 //! Leases, rule by rule: they expire by stamps (rule 6), at an entry of the leader, in batches.
 
 use bytes::Bytes;
+use kv_store::protocol::AnyRead;
 use kv_store::{
     ClusterCommand, Command, Details, EXPIRED_KEYS_PER_COMMAND, Effect, Expiry, Found, LeaseChoice, LeaseId, LeaseInfo,
     MAX_TTL_MS, Outcome, Policy, Query, ReadOptions, Refusal, Revision, Stamp,
@@ -220,6 +221,16 @@ fn details_contain_expiries_and_keys_of_leases() {
     for options in [ReadOptions::default(), ReadOptions::with_details()] {
         assert_eq!(ReadOptions::from_payload(&options.to_payload()), options);
     }
+}
+
+#[test]
+fn a_read_reports_the_time_that_is_left_now_and_not_at_the_last_entry() {
+    let mut shop = Shop::new();
+    shop.at(4 * MS, put("own", LeaseChoice::Own { ttl_ms: 20 })).unwrap();
+    let read = AnyRead::V1 { query: Query::Get { key: bytes("own") }, details: true };
+    let expiries = |now| Details::from_payload(&shop.store.respond(&read, Stamp(now)).payload).unwrap().expiries;
+    assert_eq!(expiries(9 * MS), [Some(Expiry::new(15, None))]);
+    assert_eq!(expiries(0), [Some(Expiry::new(20, None))], "the clock of a follower may lag");
 }
 
 #[test]

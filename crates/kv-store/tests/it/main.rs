@@ -6,6 +6,7 @@ mod auth;
 mod calls;
 mod commands;
 mod envelope;
+mod event_order;
 mod exactly_once;
 mod golden;
 mod golden_any_size;

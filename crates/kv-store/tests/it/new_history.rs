@@ -29,6 +29,22 @@ fn raised_level_alone_keeps_the_first_snapshot_version() {
     }
 }
 
+#[test]
+fn histories_that_begin_from_one_state_at_different_times_share_no_number() {
+    let mut shop = Shop::new();
+    shop.set("a", "1").unwrap();
+    let begin = |clock| {
+        let mut shop = shop.clone();
+        shop.store.begin_new_history_at(clock);
+        let lease = shop.apply(Command::GrantLease { ttl_ms: 10_000 }).unwrap().effect;
+        let Effect::Leased { id, .. } = lease else { panic!("{lease:?}") };
+        (shop.store.revision().0, id)
+    };
+    let [early, late, stopped] = [5_000, 9_000, 1].map(begin);
+    assert_eq!([early.0, late.0, stopped.0], [5_000, 9_000, 1 + NEW_HISTORY_DISTANCE]);
+    assert_ne!(early.1, late.1);
+}
+
 /// The result of `raftd restore`: clients of the old cluster cannot mistake new changes for lost ones.
 #[test]
 fn new_history_begins_above_all_earlier_revisions() {

@@ -25,6 +25,8 @@ pub(crate) struct TableModel {
     states: BTreeMap<Revision, State>,
     /// The keys of those revisions in the order written. Below feature level 4 that order is not kept.
     orders: BTreeMap<Revision, Vec<Bytes>>,
+    /// The last of them that snapshots do not keep.
+    last_unreplicated_order: Revision,
     results: BTreeMap<WriteId, Vec<OpResult>>,
 }
 
@@ -43,6 +45,11 @@ impl TableModel {
     /// The existing ones of `keys` at `revision`, in order.
     pub(crate) fn within(&self, keys: &Keys, revision: Revision) -> Vec<KeyValue> {
         self.at(revision).map(|state| within(state, keys)).unwrap_or_default()
+    }
+
+    /// Whether a server that has `revision` from a snapshot may not know its order.
+    pub(crate) fn may_lack_order(&self, revision: Revision) -> bool {
+        revision <= self.last_unreplicated_order
     }
 
     /// The keys that `revision` has changed in the order written, if servers keep that.
@@ -92,6 +99,9 @@ impl TableModel {
         self.states.insert(after, state);
         if store.feature_level() >= ANY_SIZE_LEVEL {
             self.orders.insert(after, written);
+        }
+        if store.feature_level() < kv_store::EVENT_ORDER_LEVEL {
+            self.last_unreplicated_order = after;
         }
         Ok(())
     }

@@ -1,6 +1,6 @@
 //! What a watch delivers is compared with the reference, event by event: ordered, each once, none missing, whole revisions, the values
 //! before and after. The order in which a revision was written comes from the model of the table.
-//! Snapshots do not keep that order, so a server that has a revision from one may deliver all of it in key order.
+//! Below feature level 6 snapshots do not keep that order, so a server that has a revision from one may deliver all of it in key order.
 
 use bytes::Bytes;
 use kv_store::api::{RequestError, RequestErrorKind, WatchEvent, WatchTarget};
@@ -118,7 +118,8 @@ impl World {
         if !cursor.advance(event) {
             return;
         }
-        let may_lack_order = event.revision <= self.node(link.node).restored_revision;
+        let is_restored = event.revision <= self.node(link.node).restored_revision;
+        let may_lack_order = is_restored && self.checkers.ledger.table.may_lack_order(event.revision);
         let (this, ledger) = (self.watchers.get_mut(watcher).expect("a watcher of this run"), &self.checkers.ledger);
         if next.delivered == 0 {
             this.orders = match this.target {
