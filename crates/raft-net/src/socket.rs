@@ -1,9 +1,10 @@
 //! Socket options.
 
 use std::io;
+use std::net::{Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
-use socket2::{SockRef, TcpKeepalive};
+use socket2::{Domain, SockRef, Socket, TcpKeepalive, Type};
 use tokio::net::TcpStream;
 
 use crate::resolver::ask_system;
@@ -55,6 +56,21 @@ pub fn listen(address: &str) -> io::Result<std::net::TcpListener> {
     // The standard library uses a backlog of 128. A second call changes it.
     SockRef::from(&listener).listen(BACKLOG)?;
     Ok(listener)
+}
+
+/// Listens on every IPv6 address, beside a socket that has the same port on every IPv4 address.
+///
+/// # Errors
+/// If the port is in use, or the machine has no IPv6.
+#[doc(hidden)]
+pub fn listen_on_ipv6_only(port: u16) -> io::Result<std::net::TcpListener> {
+    let socket = Socket::new(Domain::IPV6, Type::STREAM, None)?;
+    socket.set_only_v6(true)?;
+    socket.set_reuse_address(true)?;
+    socket.set_nonblocking(true)?;
+    socket.bind(&SocketAddr::from((Ipv6Addr::UNSPECIFIED, port)).into())?;
+    socket.listen(BACKLOG)?;
+    Ok(socket.into())
 }
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use raft_core::{ClusterId, ClusterTime, DiskId, Incarnation, LogIndex, NodeId};
 use raft_net::{Announcement, HandshakeRefusal, Hello, LinkKind, PROTOCOL_VERSIONS, PeerHello, Role, Welcome};
 
 use crate::machine::FeatureLevels;
-use crate::replica::{PeerIdentity, Replica, Status};
+use crate::replica::{Claim, PeerIdentity, Replica, Status};
 
 /// What a node shows in handshakes, and checks them against. Updated by the event loop.
 #[derive(Clone, Debug)]
@@ -23,6 +23,8 @@ pub struct HandshakeView {
     listed: Vec<NodeId>,
     /// The index of the configuration, and its members with their disks.
     members: (LogIndex, Vec<(NodeId, DiskId)>),
+    /// The servers that this leader has been asked to add.
+    invited: Vec<NodeId>,
     /// The leader and its client address.
     leader: Option<(NodeId, String)>,
     cluster_time: ClusterTime,
@@ -69,6 +71,7 @@ impl HandshakeView {
             cluster: status.cluster,
             listed: status.members.iter().map(|member| member.id).collect(),
             members: (LogIndex(0), Vec::new()),
+            invited: Vec::new(),
             leader: None,
             cluster_time: status.cluster_time,
             levels: FeatureLevels::default(),
@@ -87,6 +90,8 @@ impl HandshakeView {
         if self.leader.as_ref().map(|(id, address)| (*id, address.as_str())) != leader {
             self.leader = leader.map(|(id, address)| (id, address.to_owned()));
         }
+        self.invited.clear();
+        self.invited.extend(replica.awaited_servers());
         if self.cluster.is_none() && replica.cluster().is_some() {
             self.cluster = replica.cluster();
         }
@@ -120,6 +125,15 @@ impl HandshakeView {
             }
         }
         Ok(self.welcome())
+    }
+
+    /// The claim of a dialler that belongs to another cluster, and has a member with another disk at this address.
+    pub(crate) fn claim_in(&self, hello: &Hello, announced: &Announcement) -> Option<Claim> {
+        let Role::Peer(peer) = &hello.role else { return None };
+        let cluster = ClusterId(hello.cluster?);
+        let id = NodeId::new(peer.to)?;
+        let is_other_disk = announced.to_disk? != self.disk.0;
+        (is_other_disk && self.cluster != Some(cluster)).then_some(Claim { cluster, id })
     }
 
     /// The member with this node ID, if its disk is another one. While that member is connected, a process with this
@@ -201,7 +215,9 @@ impl HandshakeView {
     #[must_use]
     pub fn announcement_to(&self, to: NodeId) -> Announcement {
         let disk = self.members.1.iter().find(|(id, _)| *id == to).map(|(_, disk)| disk.0);
-        self.announcement().with_to_disk(disk)
+        let mut announcement = self.announcement().with_to_disk(disk);
+        announcement.is_invitation = self.invited.contains(&to);
+        announcement
     }
 
     /// Checks the feature level that server `id` announces, on a link in either direction: a server that cannot read
@@ -246,6 +262,7 @@ mod tests {
             cluster: Some(ClusterId(7)),
             listed: Vec::new(),
             members: (LogIndex(1), vec![(id(1), DiskId(0xA)), (id(2), DiskId(0xB))]),
+            invited: vec![id(4)],
             leader: None,
             cluster_time: ClusterTime(0),
             levels: FeatureLevels::up_to(2).held_at(Some(1)),
@@ -255,6 +272,7 @@ mod tests {
         };
         assert_eq!(view.announcement_to(id(2)).to_disk, Some(0xB));
         assert_eq!(view.announcement_to(id(3)).to_disk, None, "no member");
+        assert_eq!([2, 3, 4].map(|to| view.announcement_to(id(to)).is_invitation), [false, false, true]);
         assert_eq!(view.announcement(), Announcement::of_level(2).with_raise_to(Some(1)), "of an acceptor");
         assert_eq!(view.check_announcement(2, &Announcement::of_level(1)), Ok(()));
         let refusal = HandshakeRefusal::BelowFeatureLevel { id: 2, supported: 0, level: 1 };

@@ -20,13 +20,13 @@ pub struct NodeConfig {
     /// Address advertised to clients; port 0 stands for the bound port. Default: the address it listens on.
     pub advertise: Option<String>,
     /// Address advertised to peers; port 0 stands for the bound peer port. Default: its address in `cluster`, else the
-    /// address it listens on for peers. An address in the cluster's configuration takes precedence.
+    /// address it listens on for peers. It replaces the address in the cluster's configuration if the node does not respond there.
     pub advertise_peer: Option<String>,
     /// The members that form the cluster, with their peer addresses, this node included. Once the cluster has formed,
     /// these addresses are tried when a member does not answer at its configured address.
     pub cluster: BTreeMap<NodeId, String>,
-    /// Peer addresses of an existing cluster to join, instead of `cluster`. Ignored once the node has received a
-    /// configuration of that cluster.
+    /// Peer addresses of an existing cluster to join, instead of `cluster`. A member that starts without a leader
+    /// looks there for others that have moved.
     pub join: Vec<String>,
     /// Addresses to dial for peers instead of their advertised ones.
     pub dial: BTreeMap<NodeId, String>,

@@ -178,13 +178,21 @@ pub enum NodeEvent {
         /// That voter.
         to: NodeId,
     },
+    /// This server has formed a cluster of one at an address where another cluster has a member. It serves no requests.
+    #[non_exhaustive]
+    Contested {
+        /// The other cluster.
+        cluster: ClusterId,
+        /// Its member at this address.
+        id: NodeId,
+    },
 }
 
 impl std::fmt::Display for NodeEvent {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::WaitsForMembers { missing } => {
-                write!(f, "waiting for {missing:?} to form the cluster; start them or check --cluster, or use --join if the cluster exists already")
+                write!(f, "waiting for {missing:?} to form the cluster; start them or check --cluster. If the cluster exists already, as after a restore, add this node with `raftctl member add`")
             }
             Self::ListIgnored { listed, configured } => write_ignored_list(f, listed, configured),
             Self::Formed { cluster } => write!(f, "formed cluster {cluster}"),
@@ -194,14 +202,13 @@ impl std::fmt::Display for NodeEvent {
                 "this node was removed from the cluster and serves no requests; stop it. To add it again, start it with an empty \
                  data directory",
             ),
-            Self::Displaced { by } => {
-                f.write_str("another disk with this node's ID has taken its place in the cluster")?;
-                by.iter().try_for_each(|address| write!(f, ", at {address}"))?;
-                f.write_str(
-                    ". If that is a mistake, stop the other node: this one then rejoins by itself, or at once with `raftctl \
-                     member add ID=HOST:PORT`",
-                )
-            }
+            Self::Displaced { by } => write_displaced(f, by.as_deref()),
+            Self::Contested { cluster, id } => write!(
+                f,
+                "ALARM: this node has formed a cluster of its own, but cluster {cluster} dials it as its member {id}: serving no \
+                 requests. To rejoin that cluster, restart this node with an empty data directory. To keep the new one, stop the \
+                 nodes of the other"
+            ),
             Self::Moved { id, from, to } => write!(f, "{id} has moved from {from} to {to}: its address in the configuration is updated"),
             Self::PrefersLeader { to } => write!(f, "transferring the leadership to {to}, which has a higher priority"),
             Self::CannotForm { with, reason } => write!(f, "cannot form a cluster with {with}: it {reason}"),
@@ -263,6 +270,15 @@ impl std::fmt::Display for NodeEvent {
             }
         }
     }
+}
+
+fn write_displaced(f: &mut std::fmt::Formatter<'_>, by: Option<&str>) -> std::fmt::Result {
+    f.write_str("another disk with this node's ID has taken its place in the cluster")?;
+    by.iter().try_for_each(|address| write!(f, ", at {address}"))?;
+    f.write_str(
+        ". If that is a mistake, stop the other node: this one then rejoins by itself, or at once with `raftctl \
+         member add ID=HOST:PORT`",
+    )
 }
 
 fn write_ignored_list(

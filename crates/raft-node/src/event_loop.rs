@@ -66,7 +66,7 @@ pub(crate) struct Inbox<M: StateMachine, S: Service<M>> {
 }
 
 pub(crate) struct PeerLinks {
-    /// The peer's address as the server gave it. `--dial` may replace it.
+    /// The addresses that the links dial, separated by commas.
     pub(crate) address: String,
     pub(crate) control: LinkSender,
     /// The process that the control link reaches, as the server knows it. Control messages are meant for that process:
@@ -76,6 +76,15 @@ pub(crate) struct PeerLinks {
 }
 
 impl PeerLinks {
+    /// Whether they may stay if `addresses` are to be dialled from now on.
+    ///
+    /// Links that work are not replaced for having an address to spare. The peer would drop this server's introduction, and
+    /// with it an address, and replace its own links in turn; the two could go on for ever.
+    fn suffice_for(&self, addresses: &str) -> bool {
+        let is_dialled = |address| self.address.split(',').any(|dialled| dialled == address);
+        self.address == addresses || (self.control.is_up() && addresses.split(',').all(is_dialled))
+    }
+
     const fn of(&self, link: LinkKind) -> &LinkSender {
         match link {
             LinkKind::Control => &self.control,
@@ -99,7 +108,7 @@ pub(crate) struct EventLoop<M: StateMachine, S: Service<M>> {
     pub(crate) dialer: PeerDialer,
     /// The queue for the results of inquiries.
     pub(crate) inquiry_results: mpsc::Sender<PeerEvent>,
-    /// The search for members, as long as this joining node knows none.
+    /// The search for members, until this node is a member and has a leader.
     pub(crate) search_task: Option<AbortHandle>,
     pub(crate) clients: BTreeMap<ConnectionId, Client>,
     pub(crate) jobs: SyncSender<DiskJob>,
@@ -328,6 +337,10 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             PeerEvent::Inquired { id, address, answer } => {
                 self.server.handle_inquired(self.now(), Inquiry { id, address }, answer.as_ref());
             }
+            PeerEvent::Claimed(claim) => {
+                let now = self.now();
+                self.server.replica_mut().handle_claim(now, claim);
+            }
             PeerEvent::MemberFound { address, welcome } => self.server.handle_seed(address, &welcome),
         }
     }
@@ -341,8 +354,10 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
                         if link == LinkKind::Control {
                             links.reached = Some(Recipient::from(&welcome));
                         }
-                        if let Some(identity) = admission::identity_of_acceptor(&welcome) {
-                            self.server.handle_announcement(identity, links.of(link).announced());
+                        // The event may be from a link that has been replaced by one that knows nothing yet.
+                        let sender = links.of(link);
+                        if let Some(identity) = admission::identity_of_acceptor(&welcome).filter(|_| sender.is_up()) {
+                            self.server.handle_announcement(identity, sender.announced());
                         }
                     }
                     self.server.handle_link_up(self.now(), peer, link, welcome);
@@ -474,16 +489,18 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             });
         }
         self.publish_leader();
-        if !self.server.seeks_members()
-            && let Some(search_task) = self.search_task.take()
-        {
+        let has_found_cluster = !self.server.seeks_members() && self.server.replica().leader().is_some();
+        if let Some(search_task) = self.search_task.take_if(|_| has_found_cluster) {
             search_task.abort();
         }
     }
 
     /// Opens links to `peers` and closes all others.
-    fn update_links(&mut self, peers: BTreeMap<NodeId, String>) {
-        let is_kept = |id: &NodeId, links: &PeerLinks| peers.get(id) == Some(&links.address);
+    fn update_links(&mut self, mut peers: BTreeMap<NodeId, String>) {
+        for (peer, address) in &self.dial {
+            peers.entry(*peer).and_modify(|known| known.clone_from(address));
+        }
+        let is_kept = |id: &NodeId, links: &PeerLinks| peers.get(id).is_some_and(|wanted| links.suffice_for(wanted));
         let closed: Vec<NodeId> =
             self.links.extract_if(.., |id, links| !is_kept(id, links)).map(|(id, _)| id).collect();
         for peer in closed {
@@ -495,7 +512,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
         }
         for (peer, address) in peers {
             if !self.links.contains_key(&peer) {
-                let (control, bulk) = self.dialer.open_links(peer, self.dial.get(&peer).unwrap_or(&address));
+                let (control, bulk) = self.dialer.open_links(peer, &address);
                 self.links.insert(peer, PeerLinks { address, control, reached: None, bulk });
             }
         }

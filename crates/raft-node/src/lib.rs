@@ -111,6 +111,8 @@ pub use node::Node;
 pub use raft_core::{ChangeRefusal, ClusterTime, LogIndex, MemberRole, NodeId, Term};
 #[doc(hidden)]
 pub use replica::LeadershipHold;
+#[doc(hidden)]
+pub use replica::{CLAIM_WAIT, Claim};
 pub use replica::{
     IMMEDIATELY, LeaderChange, LevelBlocked, LevelBlockedReason, LogRead, LogReadDone, MemberRequest, MemberStatus,
     Replica, Status,

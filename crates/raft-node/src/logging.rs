@@ -92,6 +92,7 @@ const fn is_warning(event: &NodeEvent) -> bool {
         | NodeEvent::NotAdmitted { .. }
         | NodeEvent::Removed
         | NodeEvent::Displaced { .. }
+        | NodeEvent::Contested { .. }
         | NodeEvent::CannotForm { .. }
         | NodeEvent::ForeignDisk { .. }
         | NodeEvent::BelowFeatureLevel { .. }

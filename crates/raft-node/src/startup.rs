@@ -25,7 +25,7 @@ use crate::io::context::AcceptContext;
 use crate::io::dial::{self, PeerDialer};
 use crate::io::event::PeerEvent;
 use crate::io::handshake::LoopEntry;
-use crate::io::listeners::{Listeners, with_port};
+use crate::io::listeners::{Further, Listeners, with_port};
 use crate::io::network::Network;
 use crate::io::peer_links::PeerLinkRegistry;
 use crate::io::{log_reader, log_writer, snapshot_worker};
@@ -64,8 +64,10 @@ pub(crate) fn start<M: StateMachine, S: Service<M>>(
 ) -> Result<Started<M, S>, StartError> {
     let Network {
         router,
-        mut router_listener,
-        mut client_listeners,
+        router_listener,
+        client_listeners,
+        peer_listeners,
+        further_router_listeners,
         peer_encryption,
         authenticates_peers,
         leader_priority,
@@ -74,18 +76,23 @@ pub(crate) fn start<M: StateMachine, S: Service<M>>(
     let clock = MonotonicClock::start();
     let logger = Logger::new(clock);
     let disk = FsDisk::open(&config.data_dir).map_err(StartError::from)?;
+    // No other cluster can know a port that the system chooses.
+    let can_be_claimed = !config.has_unknown_port();
     let mut listeners = learn_own_port(&mut config, listeners)?;
     let (has_router, serves_clients) = (router.is_some(), service.serves_clients());
     let acceptor = Acceptor::start(&config, router, logger.clone())
         .map_err(|source| StartError::system("the thread that accepts connections", source))?;
+    let is_exposed_elsewhere = peer_listeners.iter().any(|socket| socket.local_addr().is_ok_and(is_exposed));
+    let mut further = Further {
+        of_router: router_listener.into_iter().chain(further_router_listeners).collect(),
+        for_clients: client_listeners,
+        for_peers: peer_listeners,
+    };
     let mut bind = || {
         let listeners = listeners.take().map_or_else(|| Listeners::bind(&config), Ok)?;
         let (client, peer) = (listeners.client_address()?, listeners.peer_address()?);
-        Ok::<_, StartError>(Bound {
-            client,
-            peer,
-            idle: listeners.into_sockets(serves_clients, router_listener.take(), std::mem::take(&mut client_listeners)),
-        })
+        let idle = listeners.into_sockets(serves_clients, std::mem::take(&mut further));
+        Ok::<_, StartError>(Bound { client, peer, idle })
     };
     // A router answers probes during recovery. An address in use is reported after a locked directory, which says more.
     let mut early = if has_router { bind().ok() } else { None };
@@ -107,10 +114,21 @@ pub(crate) fn start<M: StateMachine, S: Service<M>>(
     server.replica_mut().set_leader_priority(leader_priority);
     server.replica_mut().record_start(clock.now(), clock.unix_origin());
     server.set_own_address(with_port(config.peer_address(), bound.peer));
-    let is_exposed = is_behind_proxy || !bound.peer.ip().to_canonical().is_loopback();
-    server.set_accepts_plaintext(is_exposed && !authenticates_peers);
+    if let Some(advertised) = &config.advertise_peer {
+        server.replica_mut().advertise(with_port(advertised, bound.peer));
+    }
+    if can_be_claimed {
+        server.replica_mut().wait_for_claims(clock.now());
+    }
+    let is_reachable = is_behind_proxy || is_exposed(bound.peer) || is_exposed_elsewhere;
+    server.set_accepts_plaintext(is_reachable && !authenticates_peers);
     let encryption = peer_encryption.map(|encryption| acceptor.offload(encryption));
     run(&config, recovered, log, Io { clock, logger, acceptor, bound, encryption })
+}
+
+/// Whether other machines can reach a socket with this address.
+fn is_exposed(address: SocketAddr) -> bool {
+    !address.ip().to_canonical().is_loopback()
 }
 
 /// The addresses that a node listens on.
@@ -232,7 +250,7 @@ fn client_address(config: &NodeConfig, bound: SocketAddr) -> String {
     config.advertise.as_deref().map_or_else(|| bound.to_string(), |advertised| with_port(advertised, bound))
 }
 
-/// Where a joining node looks for its cluster, and the queue for what it finds.
+/// Where a node looks for its cluster, and the queue for what it finds.
 struct MemberSearch {
     addresses: Vec<String>,
     found: mpsc::Sender<PeerEvent>,
@@ -295,7 +313,7 @@ fn run_loop<M: StateMachine, S: Service<M>>(
         return Ok(());
     }
     let ended = executor.block_on(async move {
-        if !member_search.addresses.is_empty() && event_loop.server.seeks_members() {
+        if !member_search.addresses.is_empty() {
             let (dialer, logger) = (event_loop.dialer.clone(), event_loop.logger.clone());
             let search_task =
                 tokio::spawn(dial::find_members(member_search.addresses, dialer, logger, member_search.found));

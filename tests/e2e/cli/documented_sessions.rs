@@ -217,7 +217,9 @@ fn example_sessions_show_the_real_output() {
     for page in pages() {
         for session in sessions(&page) {
             let mut stage = Stage::new(&session);
-            if page.ends_with(TUTORIAL) || session.iter().any(Step::needs_curl) {
+            // A stopped node's log shows where the level has risen.
+            let depends_on_level = |step: &Step| step.needs_curl() || step.command.starts_with("raftd ");
+            if page.ends_with(TUTORIAL) || session.iter().any(depends_on_level) {
                 stage.wait_for_feature_level();
             }
             // Later steps may depend on one that cannot be played.

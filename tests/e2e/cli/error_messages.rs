@@ -40,11 +40,11 @@ fn a_new_node_with_a_copied_configuration_is_told_to_join() {
         assert_eq!(log.matches("replace --cluster with --join").count(), attempt, "{log}");
         std::fs::create_dir_all(node.data()).unwrap();
     }
-    // The operator who adds it to the list gets the same advice.
+    // The operator who adds it to the list learns what is left to do.
     let longer = format!("{list},4={address}");
     node.set_flags(&["--listen", &address, "--cluster", &longer]);
     node.start();
-    node.wait_for_log("or use --join if the cluster exists already");
+    node.wait_for_log("raftctl member add");
 }
 
 #[test]

@@ -24,16 +24,20 @@ pub struct Announcement {
     pub accepts_plaintext: bool,
     /// How much the server is preferred as the leader, if its operator has said so.
     pub leader_priority: Option<u8>,
+    /// Whether the dialling leader has been asked to add the server that it dials.
+    #[doc(hidden)]
+    pub is_invitation: bool,
 }
 
 /// The last fields are omitted while they have their defaults, so the bytes of earlier releases stay the same.
 impl Serialize for Announcement {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let first = (self.feature_level, self.to_disk, self.raise_to);
-        match (self.accepts_plaintext, self.leader_priority) {
-            (false, None) => first.serialize(serializer),
-            (true, None) => (first, true).serialize(serializer),
-            (accepts_plaintext, priority) => (first, accepts_plaintext, priority).serialize(serializer),
+        match (self.accepts_plaintext, self.leader_priority, self.is_invitation) {
+            (false, None, false) => first.serialize(serializer),
+            (true, None, false) => (first, true).serialize(serializer),
+            (accepts_plaintext, priority, false) => (first, accepts_plaintext, priority).serialize(serializer),
+            all => (first, all).serialize(serializer),
         }
     }
 }
@@ -42,7 +46,14 @@ impl Announcement {
     /// Announces support for all feature levels up to `feature_level`.
     #[must_use]
     pub const fn of_level(feature_level: u32) -> Self {
-        Self { feature_level, to_disk: None, raise_to: None, accepts_plaintext: false, leader_priority: None }
+        Self {
+            feature_level,
+            to_disk: None,
+            raise_to: None,
+            accepts_plaintext: false,
+            leader_priority: None,
+            is_invitation: false,
+        }
     }
 
     /// Adds the disk that the dialling server expects.
@@ -76,6 +87,7 @@ impl Announcement {
             raise_to: next_field(&mut bytes),
             accepts_plaintext: next_field(&mut bytes),
             leader_priority: next_field(&mut bytes),
+            is_invitation: next_field(&mut bytes),
         }
     }
 }
@@ -105,6 +117,9 @@ mod tests {
         let preferred = Announcement { leader_priority: Some(9), ..whole };
         assert_eq!(postcard::to_allocvec(&preferred).unwrap(), [0xAC, 0x02, 1, 7, 1, 2, 0, 1, 9]);
         assert_eq!(Announcement::read(&[0xAC, 0x02, 1, 7, 1, 2, 0, 1, 9]), preferred);
+        let inviting = Announcement { is_invitation: true, ..whole };
+        assert_eq!(postcard::to_allocvec(&inviting).unwrap(), [0xAC, 0x02, 1, 7, 1, 2, 0, 0, 1]);
+        assert_eq!(Announcement::read(&[0xAC, 0x02, 1, 7, 1, 2, 0, 0, 1]), inviting);
     }
 
     #[test]

@@ -24,13 +24,16 @@ use super::config::{LinkAnnouncements, LinkConfig, LinkEvent, LinkOptions};
 use super::pauses::Pauses;
 use super::queue::{LinkQueue, LinkSender, MAX_WRITE_BYTES, Recipient, queue};
 use crate::dial::{ATTEMPT_DELAY, Dialer};
-use crate::handshake::{ConnectError, StreamConnection, Welcome};
+use crate::handshake::{ConnectError, HandshakeRefusal, StreamConnection, Welcome};
 use crate::stream::{Encryption, Socket, Stream, Writer};
 
 /// The limit for a connection and its handshake.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// The limit at all addresses but the one that answered last, as that may answer again at any time.
 const ALTERNATIVE_TIMEOUT: Duration = Duration::from_secs(1);
+/// The longest pause while the peer's process has exited or is starting. If it has lost its disk, it may know of no other server,
+/// and must be dialled before it forms a cluster of its own.
+const RESTART_PAUSE: Duration = Duration::from_millis(100);
 /// How long the peer may read nothing of what is written.
 pub const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 /// A kernel may delay an acknowledgement by 200 ms.
@@ -94,24 +97,29 @@ struct Down {
     reason: String,
     /// The peer's host refuses the connection: its process has exited.
     is_gone: bool,
-    /// There is no response at all. Nothing will tell when the network has healed.
-    is_cut: bool,
+    /// The longest pause before the next attempt.
+    max_pause: Duration,
 }
 
 impl From<String> for Down {
     fn from(reason: String) -> Self {
-        Self { reason, is_gone: false, is_cut: false }
+        Self { reason, is_gone: false, max_pause: Duration::MAX }
     }
 }
 
 impl From<ConnectError> for Down {
     fn from(error: ConnectError) -> Self {
         let is_gone = error.is_connection_refused();
-        Self {
-            is_gone,
-            is_cut: !is_gone && matches!(error, ConnectError::Unreachable { .. }),
-            reason: error.to_string(),
-        }
+        let is_starting = matches!(error, ConnectError::Refused { refusal: HandshakeRefusal::Starting, .. });
+        let max_pause = if is_gone || is_starting {
+            RESTART_PAUSE
+        } else if matches!(error, ConnectError::Unreachable { .. }) {
+            // There is no response at all, and nothing will tell when the network has healed.
+            ATTEMPT_DELAY
+        } else {
+            Duration::MAX
+        };
+        Self { is_gone, max_pause, reason: error.to_string() }
     }
 }
 
@@ -138,7 +146,7 @@ impl Link {
                 }
                 Err(down) => (down, None),
             };
-            let pause = pauses.pause_after(lasted).min(if down.is_cut { ATTEMPT_DELAY } else { Duration::MAX });
+            let pause = pauses.pause_after(lasted).min(down.max_pause);
             self.report(&down).await;
             tokio::select! {
                 // The pause begins with the attempt, so a long attempt needs none.

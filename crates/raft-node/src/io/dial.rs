@@ -1,4 +1,4 @@
-//! Dials peers, and finds the members for a joining node.
+//! Dials peers, and finds the members at the addresses that a node was given to join.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;

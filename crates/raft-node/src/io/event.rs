@@ -7,6 +7,7 @@ use super::client_handle::ClientHandle;
 use crate::admission::ConnectionId;
 use crate::caller::Caller;
 use crate::peer_message::PeerMessage;
+use crate::replica::Claim;
 
 /// An event of a peer's connection.
 #[derive(Debug)]
@@ -21,7 +22,9 @@ pub(crate) enum PeerEvent {
     LinkLost { peer: NodeId, link: LinkKind },
     /// The result of an inquiry at the address where `id` is expected; `None` if no server responds that accepts peers.
     Inquired { id: NodeId, address: String, answer: Option<Welcome> },
-    /// A server responds at one of the addresses that this joining node was given.
+    /// A peer of another cluster has dialled this server.
+    Claimed(Claim),
+    /// A server responds at one of the addresses that this node was given to join.
     MemberFound { address: String, welcome: Welcome },
 }
 

@@ -87,12 +87,14 @@ async fn serve(arrival: Arrival, context: AcceptContext) {
         max_frame_bytes: context.limits.max_client_frame_bytes.max(MAX_PEER_FRAME_BYTES),
     };
     let (mut slot, mut announcing, mut caller) = (None, None, Caller::default());
+    let mut claim = None;
     let decide = |hello: &Hello, announced: &Announcement| {
         // First, so that a rejected dialer learns nothing about the cluster.
         caller = gate(&hello.role).inspect_err(|refusal| {
             context.logger.info(Subject::Node, format!("rejected a connection from {from}: {refusal}"));
         })?;
         let view = context.view.lock().unwrap_or_else(PoisonError::into_inner);
+        claim = view.claim_in(hello, announced).filter(|_| serves.peers);
         let welcome = view.admit(hello, serves)?;
         if let Role::Peer(peer) = &hello.role {
             // Reported even if the peer is rejected, for the operator.
@@ -116,6 +118,10 @@ async fn serve(arrival: Arrival, context: AcceptContext) {
     };
     let accepted = handshake.ended.run_until_cancelled(raft_net::accept_stream(stream, &limits, decide)).await;
     drop(handshake);
+    if let Some(claim) = claim {
+        // The loop may have ended.
+        let _ = context.peers.send(PeerEvent::Claimed(claim)).await;
+    }
     if let Some((from, announced)) = announcing {
         // The loop may have ended.
         let _ = context.peers.send(PeerEvent::Announced { from, announced }).await;

@@ -33,6 +33,15 @@ pub struct Listeners {
     peers: Option<std::net::TcpListener>,
 }
 
+/// The sockets of a [`Network`](crate::Network).
+#[derive(Default)]
+pub(crate) struct Further {
+    /// These serve neither clients nor peers.
+    pub(crate) of_router: Vec<std::net::TcpListener>,
+    pub(crate) for_clients: Vec<std::net::TcpListener>,
+    pub(crate) for_peers: Vec<std::net::TcpListener>,
+}
+
 /// One socket for clients and peers.
 impl From<std::net::TcpListener> for Listeners {
     fn from(main: std::net::TcpListener) -> Self {
@@ -53,19 +62,16 @@ impl Listeners {
         Ok(Self { main, peers })
     }
 
-    /// Returns the sockets, each with whom it serves. `of_router` serves neither clients nor peers.
-    pub(crate) fn into_sockets(
-        self,
-        serves_clients: bool,
-        of_router: Option<std::net::TcpListener>,
-        for_clients: Vec<std::net::TcpListener>,
-    ) -> Vec<(std::net::TcpListener, Serves)> {
+    /// Returns the sockets, each with whom it serves.
+    pub(crate) fn into_sockets(self, serves_clients: bool, further: Further) -> Vec<(std::net::TcpListener, Serves)> {
         let main = (self.main, Serves { clients: serves_clients, peers: self.peers.is_none() });
-        let peers = self.peers.map(|socket| (socket, Serves { clients: false, peers: true }));
-        let of_router = of_router.map(|socket| (socket, Serves { clients: false, peers: false }));
-        let for_clients =
-            for_clients.into_iter().map(|socket| (socket, Serves { clients: serves_clients, peers: false }));
-        [main].into_iter().chain(peers).chain(of_router).chain(for_clients).collect()
+        let for_peers = self.peers.into_iter().chain(further.for_peers);
+        let mut sockets = vec![main];
+        let serving = |clients, peers| move |socket| (socket, Serves { clients, peers });
+        sockets.extend(for_peers.map(serving(false, true)));
+        sockets.extend(further.of_router.into_iter().map(serving(false, false)));
+        sockets.extend(further.for_clients.into_iter().map(serving(serves_clients, false)));
+        sockets
     }
 
     /// The address where clients connect.

@@ -20,6 +20,12 @@ pub struct Network {
     pub router_listener: Option<std::net::TcpListener>,
     /// Further sockets for clients.
     pub client_listeners: Vec<std::net::TcpListener>,
+    /// Further sockets for peers.
+    #[doc(hidden)]
+    pub peer_listeners: Vec<std::net::TcpListener>,
+    /// More sockets like `router_listener`.
+    #[doc(hidden)]
+    pub further_router_listeners: Vec<std::net::TcpListener>,
     /// Encrypts the connections to peers.
     pub peer_encryption: Option<Arc<dyn Encryption>>,
     /// Whether the router admits only peers that have proven who they are.

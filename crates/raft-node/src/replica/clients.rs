@@ -114,6 +114,10 @@ impl<M: StateMachine, W> Replica<M, W> {
         requester: Requester<W>,
         deadline: Instant,
     ) -> Option<RequestId> {
+        if self.is_contested() {
+            self.reply(requester, Answer::Failed(Failure::NoLeader));
+            return None;
+        }
         let is_of_client = matches!(requester, Requester::Client(_));
         match self.pending.admit(kind, requester, deadline) {
             Ok(request) => {
@@ -164,7 +168,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         if !overdue.is_empty() {
             for (request, kind) in overdue {
                 let failure = match kind {
-                    Kind::MemberChange => self.membership.take_overdue_change(request),
+                    Kind::MemberChange => self.membership.take_overdue_change(&self.shared, request),
                     Kind::Command | Kind::Read | Kind::Transfer | Kind::StateCopy => Failure::Timeout,
                 };
                 self.shared.fail(request, failure);

@@ -43,7 +43,8 @@ use self::disk_full::DiskFull;
 use self::evicted::Evicted;
 pub(crate) use self::evicted::UNAPPLIED_TAILS;
 pub use self::evicted::{LogRead, LogReadDone};
-use self::formation::Forming;
+pub use self::formation::{CLAIM_WAIT, Claim};
+use self::formation::{Contest, Forming};
 pub use self::hold::LeadershipHold;
 pub use self::leader_changes::LeaderChange;
 use self::leader_changes::LeaderChanges;
@@ -141,6 +142,7 @@ pub struct Replica<M: StateMachine, W> {
     answers: Vec<(W, Answer)>,
     /// Present until the cluster has formed.
     forming: Option<Box<Forming>>,
+    contest: Contest,
     requests: Requests,
     membership: Membership,
     snapshots: Snapshots<M>,
@@ -229,6 +231,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             pending: Pending::default(),
             answers: Vec::new(),
             forming,
+            contest: Contest::default(),
             requests: Requests::new(&shared.config.protocol),
             membership: Membership::new(now),
             snapshots: Snapshots::new(now),

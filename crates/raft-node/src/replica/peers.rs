@@ -8,7 +8,7 @@ use raft_net::{Announcement, LinkKind, Welcome};
 
 use super::pending::Requester;
 use super::shared::Formed;
-use super::{Inquiry, PeerIdentity, Replica, formation};
+use super::{Claim, Inquiry, PeerIdentity, Replica, formation};
 use crate::answer::{Answer, Failure};
 use crate::machine::{FeatureLevels, StateMachine};
 use crate::peer_message::PeerMessage;
@@ -185,10 +185,46 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.membership.note_client_address(id, address);
     }
 
-    /// Notes that server `id`, of `cluster` if that has formed, responds at an address that this joining node was
-    /// given.
+    /// Notes the address that this server's settings advertise to peers explicitly. It has moved if that is not its configured one.
+    #[doc(hidden)]
+    pub fn advertise(&mut self, address: String) {
+        self.membership.advertise(address);
+    }
+
+    /// The servers that this leader dials because it has been asked to add them.
+    pub(crate) fn awaited_servers(&self) -> impl Iterator<Item = NodeId> {
+        self.membership.awaited_servers()
+    }
+
+    /// Delays the formation of a cluster of one by [`CLAIM_WAIT`](super::CLAIM_WAIT). For a driver that reports claims.
+    #[doc(hidden)]
+    pub fn wait_for_claims(&mut self, now: Instant) {
+        self.shared.now = now;
+        if let Some(forming) = &mut self.forming {
+            forming.wait_for_claims(&self.shared);
+        }
+    }
+
+    /// Handles a peer of another cluster that has dialled this server.
+    #[doc(hidden)]
+    pub fn handle_claim(&mut self, now: Instant, claim: Claim) {
+        self.shared.now = now;
+        match &mut self.forming {
+            Some(forming) => forming.handle_claim(&mut self.shared, claim),
+            None => self.contest.handle_claim(&mut self.shared, claim),
+        }
+    }
+
+    /// Notes that server `id`, of `cluster` if that has formed, responds at an address that this node was given to join. A member
+    /// finds others there that have moved.
     pub fn note_seed(&mut self, id: NodeId, address: String, cluster: Option<ClusterId>) {
-        if !self.seeks_members() || id == self.id() {
+        if id == self.id() {
+            return;
+        }
+        if !self.seeks_members() {
+            if cluster == self.cluster() {
+                self.membership.note_found(&self.shared, id, address);
+            }
             return;
         }
         self.membership.note_member_address(id, address);

@@ -170,6 +170,12 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.membership.is_displaced(&self.shared)
     }
 
+    /// Whether it has formed a cluster of one at an address that another cluster dials. It rejects all requests meanwhile.
+    #[doc(hidden)]
+    pub fn is_contested(&self) -> bool {
+        self.contest.is_on(self.shared.now)
+    }
+
     /// Whether it has to find the members of its cluster: it is a joining node and knows no address of a member.
     pub fn seeks_members(&self) -> bool {
         self.shared.seeks_members()

@@ -104,3 +104,19 @@ fn member_is_also_dialled_at_its_introduced_address() {
     assert_eq!(introduce(&mut cluster, DiskId(7)), None, "the member has another disk");
     assert_eq!(introduce(&mut cluster, disk), Some(format!("{},{}", address_of(moved), elsewhere(moved))));
 }
+
+#[test]
+fn member_can_move_again_right_after_it_was_found() {
+    let mut cluster = Cluster::formed(3, 5);
+    let (leader, moved) = (cluster.leader(), cluster.follower());
+    let mut left = address_of(moved);
+    for address in [elsewhere(moved), "further:1".to_owned()] {
+        cluster.crash(moved);
+        cluster.moved.extend([(left, leader), (address.clone(), moved)]);
+        cluster.start(moved);
+        cluster.with(moved, |replica, _| replica.advertise(address.clone()));
+
+        assert!(cluster.run_until(|cluster| addresses(cluster, leader)[&moved] == address), "{address}");
+        left = address;
+    }
+}

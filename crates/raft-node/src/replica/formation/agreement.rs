@@ -12,8 +12,8 @@
 //! - a prepared record may be replaced, if a disk was wiped before the cluster had formed; a formed one never is;
 //! - a server that has not formed has never voted, so it may accept any formed record that names its own disk.
 //!
-//! A *joining node* takes no part in the agreement: it has no list, or the cluster formed with another disk under its
-//! node ID. It takes the cluster's ID and no members. So it neither campaigns nor counts until a configuration in its
+//! A *joining node* takes no part in the agreement: it has no list, or the cluster formed without its disk.
+//! It takes the cluster's ID and no members. So it neither campaigns nor counts until a configuration in its
 //! log names it.
 
 use std::collections::BTreeMap;
@@ -49,30 +49,17 @@ pub(super) enum Step {
     Write(Formation),
 }
 
-/// Why this server cannot form a cluster with another one.
+/// Why this server cannot form a cluster with another one: their lists differ.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Obstacle {
-    /// The other server has another list.
-    OtherList { theirs: Vec<u64>, ours: Vec<u64> },
-    /// The other server's cluster was formed without this node ID.
-    ClusterWithoutUs { cluster: ClusterId },
+pub(super) struct Obstacle {
+    theirs: Vec<u64>,
+    ours: Vec<u64>,
 }
 
 impl std::fmt::Display for Obstacle {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            Self::OtherList { theirs, ours } => {
-                write!(
-                    f,
-                    "was started with --cluster listing {theirs:?}, this node with {ours:?}; make the lists equal"
-                )
-            }
-            Self::ClusterWithoutUs { cluster } => write!(
-                f,
-                "belongs to cluster {cluster}, which was formed without a node of this ID; check --id and --cluster, or \
-                 join that cluster with --join"
-            ),
-        }
+        let Self { theirs, ours } = self;
+        write!(f, "was started with --cluster listing {theirs:?}, this node with {ours:?}; make the lists equal")
     }
 }
 
@@ -128,21 +115,15 @@ impl Agreement {
             if self.is_writing() {
                 return Ok(Step::Wait);
             }
-            return match record.disk_of(self.own) {
-                Some(disk) if disk == self.disk => Ok(self.form(record.clone())),
-                // The cluster formed with another disk under this node ID, so this disk joins.
-                Some(_) => Ok(self.join(record.cluster())),
-                // No remaining server knows which disks formed the cluster. This disk has never voted, so it may join
-                // in any case.
-                None if record.members.is_empty() => Ok(self.join(record.cluster())),
-                None => Err(Obstacle::ClusterWithoutUs { cluster: record.cluster() }),
-            };
+            // If the cluster has formed without this disk, it may still join, because it has never voted.
+            let is_founder = record.disk_of(self.own) == Some(self.disk);
+            return Ok(if is_founder { self.form(record.clone()) } else { self.join(record.cluster()) });
         }
         let theirs = listed_in(&state);
         if !theirs.iter().copied().eq(self.listed.keys().map(|id| id.as_u64())) {
             // What it sent with an earlier list is void, too.
             self.peers.remove(&from);
-            return Err(Obstacle::OtherList { theirs, ours: self.listed.keys().map(|id| id.as_u64()).collect() });
+            return Err(Obstacle { theirs, ours: self.listed.keys().map(|id| id.as_u64()).collect() });
         }
         self.peers.insert(from, (disk, state));
         Ok(self.advance(draw))

@@ -1,9 +1,10 @@
 //! The formation of the cluster (rule 2), until all listed members have agreed.
 //!
 //! A server that has not formed has no protocol, so it can neither vote nor campaign. `agreement` has what the members
-//! agree on, and why that is safe.
+//! agree on, and why that is safe. `claim` keeps a server that has lost its disk from forming a second cluster.
 
 mod agreement;
+mod claim;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -12,6 +13,8 @@ use raft_core::{ClusterId, Instant, LogIndex, NodeId, PeerIdentity, Raft, Restor
 use raft_storage::Formation;
 
 use self::agreement::{Agreement, Obstacle, Step};
+pub(super) use self::claim::Contest;
+pub use self::claim::{CLAIM_WAIT, Claim};
 use super::shared::{Formed, Shared};
 use crate::event::NodeEvent;
 use crate::jobs::DiskJob;
@@ -49,6 +52,20 @@ impl Forming {
 
     pub(super) const fn wakeup(&self) -> Instant {
         self.announce_at
+    }
+
+    /// Delays a cluster of one, so that an existing cluster can claim this server first.
+    pub(super) fn wait_for_claims(&mut self, shared: &Shared) {
+        if shared.config.listed.len() == 1 {
+            self.announce_at = shared.now.after(CLAIM_WAIT);
+        }
+    }
+
+    /// Joins the cluster that has this server's node ID on another disk. A server without a list was told where to join.
+    pub(super) fn handle_claim(&mut self, shared: &mut Shared, claim: Claim) {
+        if claim.id == shared.id() && !shared.config.listed.is_empty() {
+            self.join(shared, claim.cluster);
+        }
     }
 
     /// Sends this server's state, and continues the agreement.

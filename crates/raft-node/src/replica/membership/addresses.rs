@@ -2,7 +2,8 @@
 //!
 //! A member may return at another address, for example in a new container. It is dialled at its configured address and,
 //! if that fails, at the address in this server's own list (`--cluster`) and where it introduces itself. So a leader is
-//! elected even if all members have moved. A member without a leader introduces itself with the address of its list.
+//! elected even if all members have moved. A member introduces itself with the address that it advertises, or without a
+//! leader with that of its list. If its settings name the others without their IDs (`--join`), it asks who is there.
 //!
 //! The leader corrects the configuration. It changes an address only if the member does not respond there and its disk
 //! does respond at the other one (`inquiry`), so an outdated list changes nothing.
@@ -16,9 +17,19 @@ use super::inquiry::Found;
 use crate::event::NodeEvent;
 use crate::replica::shared::Shared;
 
-/// What a leader has learned about addresses since its election.
+/// What this server knows about addresses besides the configuration and its list.
 #[derive(Debug, Default)]
 pub(super) struct Addresses {
+    /// Its own address, if its settings advertise one explicitly.
+    advertised: Option<String>,
+    /// The addresses to join at which members have responded. These may lead to a load balancer, so they are only dialled.
+    found: BTreeMap<NodeId, String>,
+    checked: Checked,
+}
+
+/// What a leader has learned about addresses since its election.
+#[derive(Debug, Default)]
+struct Checked {
     /// Configured addresses that were checked and are right, although the list or an introduction differs. They are not
     /// checked again.
     confirmed: BTreeMap<NodeId, String>,
@@ -29,22 +40,38 @@ pub(super) struct Addresses {
 impl Addresses {
     /// Checks the member's address again, as it may return elsewhere.
     pub(super) fn forget(&mut self, id: NodeId) {
-        self.confirmed.remove(&id);
+        self.checked.confirmed.remove(&id);
+    }
+
+    /// The address that this member introduces itself with. The listed one may be outdated, so it is used only if the
+    /// configured one may be why there is no leader.
+    pub(super) fn own(&self, shared: &Shared, configured: &Member) -> String {
+        let listed = shared.config.listed.get(&shared.id()).filter(|_| shared.leader().is_none());
+        self.advertised.as_ref().or(listed).unwrap_or(&configured.address).clone()
     }
 }
 
-/// The address that this member introduces itself with: the configured one, unless that may be why it has no leader.
-pub(super) fn own_address(shared: &Shared, configured: &Member) -> String {
-    let listed = shared.config.listed.get(&shared.id()).filter(|_| shared.leader().is_none());
-    listed.unwrap_or(&configured.address).clone()
-}
-
 impl Membership {
-    /// Where to dial a member: at its configured address, its listed one, and the one it introduced itself with.
+    pub(in crate::replica) fn advertise(&mut self, address: String) {
+        self.addresses.advertised = Some(address);
+    }
+
+    /// Notes that server `id` of this cluster responds at `address`.
+    pub(in crate::replica) fn note_found(&mut self, shared: &Shared, id: NodeId, address: String) {
+        let is_member = shared.configuration().is_some_and(|configuration| configuration.member(id).is_some());
+        if is_member {
+            self.addresses.found.insert(id, address);
+            self.note_change();
+        }
+    }
+
+    /// Where to dial a member: at its configured address, its listed one, the one it introduced itself with, and the one at
+    /// which it was found.
     pub(super) fn addresses_of(&self, shared: &Shared, id: NodeId, member: &Member) -> String {
         let introduced = self.peers.introduced(id).filter(|peer| peer.disk == member.disk).map(|peer| &peer.address);
         let mut addresses = vec![member.address.as_str()];
-        for address in shared.config.listed.get(&id).into_iter().chain(introduced) {
+        for address in [shared.config.listed.get(&id), introduced, self.addresses.found.get(&id)].into_iter().flatten()
+        {
             if !addresses.contains(&address.as_str()) {
                 addresses.push(address);
             }
@@ -56,7 +83,7 @@ impl Membership {
     pub(super) fn correct_addresses(&mut self, shared: &mut Shared) {
         let Some(raft) = shared.raft() else { return };
         if raft.role() != RoleName::Leader {
-            self.addresses = Addresses::default();
+            self.addresses.checked = Checked::default();
             return;
         }
         if !self.inquiries.are_enabled || shared.is_stopping {
@@ -67,7 +94,8 @@ impl Membership {
         let mut moved = Vec::new();
         for (id, member) in members {
             if let Some(address) = self.find_moved(shared, id, &member) {
-                self.addresses.is_list_newer |= id != shared.id() && shared.config.listed.get(&id) == Some(&address);
+                let is_listed_there = shared.config.listed.get(&id) == Some(&address);
+                self.addresses.checked.is_list_newer |= id != shared.id() && is_listed_there;
                 moved.push((id, member, address));
             }
         }
@@ -87,21 +115,24 @@ impl Membership {
     fn find_moved(&mut self, shared: &Shared, id: NodeId, member: &Member) -> Option<String> {
         let listed = shared.config.listed.get(&id);
         let introduced = self.peers.introduced(id).filter(|peer| peer.disk == member.disk).map(|peer| &peer.address);
+        let advertised = self.addresses.advertised.as_ref().filter(|_| id == shared.id());
         let is_there = if id == shared.id() {
             // This server may not reach its own address from behind a router, although others do. So silence there
-            // proves nothing.
-            self.addresses.is_list_newer
+            // proves nothing, unless its settings say that it is elsewhere, or no other member could know better.
+            let is_alone = shared.configuration().is_some_and(|configuration| configuration.members().count() == 1);
+            self.addresses.checked.is_list_newer || advertised.is_some() || is_alone
         } else {
             introduced.is_some()
         };
-        let others = [listed, introduced].into_iter().flatten().filter(|address| **address != member.address);
+        let others = [advertised.or(listed), introduced].into_iter().flatten();
+        let others = others.filter(|address| **address != member.address);
         let others: Vec<String> = others.cloned().collect();
-        if others.is_empty() || !is_there || self.addresses.confirmed.get(&id) == Some(&member.address) {
+        if others.is_empty() || !is_there || self.addresses.checked.confirmed.get(&id) == Some(&member.address) {
             return None;
         }
         let is_here = |found| found == Found::Disk(member.disk);
         if is_here(self.inquiries.server_at(shared.now, id, &member.address)?) {
-            self.addresses.confirmed.insert(id, member.address.clone());
+            self.addresses.checked.confirmed.insert(id, member.address.clone());
             return None;
         }
         others.into_iter().find(|address| self.inquiries.server_at(shared.now, id, address).is_some_and(is_here))

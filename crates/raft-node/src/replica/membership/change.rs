@@ -6,8 +6,13 @@
 //!
 //! An address is accepted only once its server responds there (`inquiry`). If a disk other than the member's responds,
 //! the operator thereby decides that it takes the member's place at once.
+//!
+//! A request for a voter is done only once that server has responded and holds the log. That the configuration names a voter
+//! proves nothing: its disk may be gone, and an operator who relies on it would go on to the next disk.
 
-use raft_core::{ChangeRefusal, DiskId, Instant, LogPosition, Member, MemberChange, MemberRole, NodeId, Raft};
+use raft_core::{
+    ChangeRefusal, DiskId, Instant, LogIndex, LogPosition, Member, MemberChange, MemberRole, NodeId, Raft,
+};
 
 use super::Membership;
 use super::inquiry::Found;
@@ -48,6 +53,8 @@ pub(super) struct MemberChanges(Vec<Change>);
 struct Change {
     request: RequestId,
     wanted: MemberRequest,
+    /// When it was requested.
+    since: Instant,
     /// The position of its configuration in the log, once it is there.
     begun: Option<LogPosition>,
     /// Why it could not begin yet, if known.
@@ -70,7 +77,7 @@ impl Membership {
             Some(_) => match refusal {
                 Some(refusal) => refusal,
                 None => {
-                    self.changes.0.push(Change { request, wanted, begun: None, obstacle: None });
+                    self.changes.0.push(Change { request, wanted, since: shared.now, begun: None, obstacle: None });
                     return self.try_changes(shared);
                 }
             },
@@ -93,7 +100,7 @@ impl Membership {
         if change.begun.is_some() {
             return Ok(());
         }
-        let outcome = match self.resolve(shared, &change.wanted) {
+        let outcome = match self.resolve(shared, change) {
             Ok(Some(changes)) => self.change(shared, changes).map(Some),
             Ok(None) => Ok(None),
             Err(refusal) => Err(refusal),
@@ -116,9 +123,9 @@ impl Membership {
     }
 
     /// Converts the request for the protocol; `None` if the server to add is not known yet.
-    fn resolve(&mut self, shared: &Shared, wanted: &MemberRequest) -> Result<Option<Vec<MemberChange>>, ChangeRefusal> {
+    fn resolve(&mut self, shared: &Shared, change: &Change) -> Result<Option<Vec<MemberChange>>, ChangeRefusal> {
         let member = |id| shared.configuration().and_then(|configuration| configuration.member(id));
-        Ok(match wanted {
+        Ok(match &change.wanted {
             MemberRequest::Promote { id } => Some(vec![MemberChange::Promote { id: *id }]),
             MemberRequest::Remove { id } if member(*id).is_none() => {
                 return Err(ChangeRefusal::UnknownMember { id: *id });
@@ -129,6 +136,9 @@ impl Membership {
                 let known = member(id);
                 let Some(disk) = self.find_disk(shared.now, id, &address, known)? else { return Ok(None) };
                 let is_other = known.is_some_and(|known| known.disk != disk);
+                if becomes_voter && known.is_some() && !is_other && !has_responded(shared, id, change.since) {
+                    return Ok(None);
+                }
                 let member = Member { disk, address };
                 let add = MemberChange::AddLearner { id, member: member.clone(), becomes_voter };
                 Some(if is_other { vec![MemberChange::Replace { id, member }, add] } else { vec![add] })
@@ -147,7 +157,10 @@ impl Membership {
         let introduced = self.peers.introduced(id).map(|introduced| introduced.disk);
         match known {
             // A server must request to join before it is added, which shows that it has found its cluster.
-            None if introduced.is_none() => return Ok(None),
+            None if introduced.is_none() => {
+                self.peers.await_server(now, id, address);
+                return Ok(None);
+            }
             // Nothing changes, so the member need not respond: it may be down.
             Some(known) if known.address == address && introduced.is_none_or(|disk| disk == known.disk) => {
                 return Ok(Some(known.disk));
@@ -199,17 +212,20 @@ impl Membership {
     }
 
     /// Removes the change of `request`, whose deadline has passed, and returns why it was not done.
-    pub(in crate::replica) fn take_overdue_change(&mut self, request: RequestId) -> Failure {
+    pub(in crate::replica) fn take_overdue_change(&mut self, shared: &Shared, request: RequestId) -> Failure {
         let change = self.changes.0.iter().position(|change| change.request == request);
-        let Some(Change { wanted, begun, obstacle, .. }) = change.map(|place| self.changes.0.remove(place)) else {
+        let Some(Change { wanted, since, begun, obstacle, .. }) = change.map(|place| self.changes.0.remove(place))
+        else {
             return Failure::Timeout;
+        };
+        let is_silent = |id| {
+            let is_member = shared.configuration().is_some_and(|configuration| configuration.member(id).is_some());
+            if is_member { !has_responded(shared, id, since) } else { self.peers.introduced(id).is_none() }
         };
         match (begun, obstacle, wanted) {
             (Some(_), ..) => Failure::Timeout,
             (None, Some(obstacle), _) => Failure::ChangeRefused(obstacle),
-            (None, None, MemberRequest::Add { id, .. }) if self.peers.introduced(id).is_none() => {
-                Failure::NotMet { id }
-            }
+            (None, None, MemberRequest::Add { id, .. }) if is_silent(id) => Failure::NotMet { id },
             (None, None, _) => Failure::NotBegun,
         }
     }
@@ -222,6 +238,18 @@ impl Membership {
     }
 }
 
+/// Whether member `id` is this leader, or has acknowledged entries and has been heard after `since`.
+fn has_responded(shared: &Shared, id: NodeId, since: Instant) -> bool {
+    let Some(raft) = shared.raft() else { return false };
+    let is_heard = raft.silence_of(id, shared.now).is_some_and(|silence| silence < shared.now.since(since));
+    id == raft.id() || (is_heard && holds(raft, id, LogIndex(1)))
+}
+
+/// Whether this leader knows that member `id` has the entries up to `index`.
+fn holds(raft: &Raft, id: NodeId, index: LogIndex) -> bool {
+    id == raft.id() || raft.matched().into_iter().any(|(follower, matched)| follower == id && matched >= index)
+}
+
 /// Whether the requested change is in effect and committed.
 fn is_done(raft: &Raft, wanted: &MemberRequest, position: LogPosition) -> bool {
     let was_overwritten = raft.log().position(position.index).is_some_and(|ours| ours != position);
@@ -230,11 +258,11 @@ fn is_done(raft: &Raft, wanted: &MemberRequest, position: LogPosition) -> bool {
     }
     let configuration = raft.configuration();
     let is_settled = raft.configuration_index() <= raft.commit_index() && !configuration.is_joint();
+    let is_voter = |id| is_settled && configuration.member_role(id) == Some(&MemberRole::Voter);
     match wanted {
         MemberRequest::Add { becomes_voter: false, .. } => true,
-        MemberRequest::Add { id, becomes_voter: true, .. } | MemberRequest::Promote { id } => {
-            is_settled && configuration.member_role(*id) == Some(&MemberRole::Voter)
-        }
+        MemberRequest::Add { id, becomes_voter: true, .. } => is_voter(*id) && holds(raft, *id, position.index),
+        MemberRequest::Promote { id } => is_voter(*id),
         MemberRequest::Remove { id } => is_settled && configuration.member(*id).is_none(),
     }
 }

@@ -70,6 +70,11 @@ impl Inquiries {
         None
     }
 
+    /// Drops the results about server `id`.
+    pub(super) fn forget(&mut self, id: NodeId) {
+        self.recent.retain(|inquiry, (_, found)| inquiry.id != id || found.is_none());
+    }
+
     /// Notes the result of an inquiry by a server of `cluster`.
     fn note(&mut self, now: Instant, inquiry: Inquiry, cluster: Option<ClusterId>, answer: Option<&Welcome>) {
         let found = answer.map_or(Found::NoServer, |welcome| match NodeId::new(welcome.id) {

@@ -11,12 +11,12 @@
 
 use std::time::Duration;
 
-use raft_core::{Member, MemberChange, NodeId, PeerIdentity, Raft, RoleName};
+use raft_core::{Configuration, Member, MemberChange, NodeId, PeerIdentity, Raft, RoleName};
 
 use super::Membership;
 use crate::event::NodeEvent;
 use crate::peer_message::PeerMessage;
-use crate::replica::shared::Shared;
+use crate::replica::shared::{Formed, Shared};
 
 /// How long a member must have been silent before another disk with its node ID replaces it automatically. A volume
 /// that is mounted late, or a start on the wrong directory, is noticed and corrected within seconds, and must not cost
@@ -29,6 +29,9 @@ pub(super) struct Joining {
     /// The last reason for a rejection, so that each is logged once.
     rejection: Option<String>,
     id_status: IdStatus,
+    /// Whether this process has seen a configuration that names its disk. A disk that catches up passes through
+    /// configurations from before its time, which say nothing about it.
+    has_been_member: bool,
     /// The place that was logged last.
     logged_state: MemberState,
 }
@@ -50,7 +53,7 @@ enum MemberState {
     /// As in its configuration. A joining node has none.
     #[default]
     Configured,
-    /// Another server treats it as a non-member, and it asks why.
+    /// Another server or its own log treats it as a non-member, and it asks why.
     Unclear,
     /// No member has its node ID.
     Removed,
@@ -62,13 +65,16 @@ impl Joining {
     fn state(&self, shared: &Shared) -> MemberState {
         let Some(raft) = shared.raft() else { return MemberState::Configured };
         let configuration = raft.configuration();
+        let is_catching_up = !self.has_been_member || raft.leader().is_some();
         match (configuration.member(raft.id()), &self.id_status) {
             _ if configuration.is_empty() => MemberState::Configured,
+            (Some(member), _) if member.disk != raft.disk() && is_catching_up => MemberState::Configured,
             (Some(member), _) if member.disk != raft.disk() => MemberState::Displaced,
             (Some(_), IdStatus::Taken(_)) if raft.leader().is_none() => MemberState::Displaced,
             _ if !raft.is_removed() => MemberState::Configured,
-            (None, _) | (Some(_), IdStatus::Free) => MemberState::Removed,
-            (Some(_), IdStatus::Unknown | IdStatus::Taken(_)) => MemberState::Unclear,
+            (None, _) if self.has_been_member => MemberState::Removed,
+            (_, IdStatus::Free) => MemberState::Removed,
+            (_, IdStatus::Unknown | IdStatus::Taken(_)) => MemberState::Unclear,
         }
     }
 }
@@ -96,10 +102,19 @@ impl Membership {
             || matches!(self.joining.state(shared), MemberState::Unclear | MemberState::Displaced)
     }
 
+    /// Whether this server knows the members from its log, so that it need not dial those that it was given.
+    pub(super) fn has_found_its_place(&self, shared: &Shared) -> bool {
+        self.joining.has_been_member && !self.is_joining(shared)
+    }
+
     /// Logs a change of this server's place, once.
     pub(in crate::replica) fn log_state(&mut self, shared: &mut Shared) {
         if shared.leader().is_some() {
             self.joining.id_status = IdStatus::Unknown;
+        }
+        if let Some(Formed { initial, raft, .. }) = shared.formed.as_ref().filter(|_| !self.joining.has_been_member) {
+            let names_disk = |configuration: &Configuration| configuration.has(raft.id(), raft.disk());
+            self.joining.has_been_member = names_disk(initial) || names_disk(raft.configuration());
         }
         let state = self.joining.state(shared);
         if state == std::mem::replace(&mut self.joining.logged_state, state) {

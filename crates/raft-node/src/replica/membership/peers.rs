@@ -17,6 +17,8 @@ use crate::replica::shared::Shared;
 
 /// How often a server introduces itself. A lost introduction costs this long.
 const INTRODUCE_INTERVAL: Duration = Duration::from_secs(1);
+/// How long a server is dialled after the last attempt to add it. Longer than the pause between two requests.
+const AWAITED_FOR: Duration = Duration::from_secs(2);
 /// The maximum number of tracked servers that no configuration names: more than a configuration has members.
 const MAX_TRACKED_NON_MEMBERS: usize = 64;
 /// The maximum number of client addresses: more than the members of a cluster and its joining nodes.
@@ -28,6 +30,8 @@ pub(super) struct Peers {
     introduced: BTreeMap<NodeId, Introduced>,
     /// The members' addresses that this joining node was given.
     member_addresses: BTreeMap<NodeId, String>,
+    /// The servers that an operator has asked this leader to add, with their addresses, and until when they are dialled.
+    awaited: BTreeMap<NodeId, (String, Instant)>,
     /// The links that the driver was last given.
     linked: BTreeMap<NodeId, String>,
     /// Whether `linked` may be outdated.
@@ -64,6 +68,20 @@ impl Peers {
         }
     }
 
+    /// Dials a server that is to be added. So it learns of its cluster even if it was not told to join one, as after a restore.
+    pub(super) fn await_server(&mut self, now: Instant, id: NodeId, address: &str) {
+        if self.awaited.len() < MAX_TRACKED_NON_MEMBERS || self.awaited.contains_key(&id) {
+            self.awaited.insert(id, (address.to_owned(), now.after(AWAITED_FOR)));
+            self.has_changed = true;
+        }
+    }
+
+    fn forget_awaited(&mut self, now: Instant) {
+        let before = self.awaited.len();
+        self.awaited.retain(|_, (_, until)| now < *until);
+        self.has_changed |= self.awaited.len() < before;
+    }
+
     /// Introduces this server at the next tick.
     pub(super) const fn introduce_soon(&mut self, now: Instant) {
         self.introduce_at = now;
@@ -78,6 +96,10 @@ impl Membership {
 
     pub(in crate::replica) fn linked_processes(&self) -> impl Iterator<Item = PeerIdentity> {
         self.peers.reached.values().copied()
+    }
+
+    pub(in crate::replica) fn awaited_servers(&self) -> impl Iterator<Item = NodeId> {
+        self.peers.awaited.keys().copied()
     }
 
     pub(in crate::replica) fn client_address(&self, id: NodeId) -> Option<&str> {
@@ -109,8 +131,11 @@ impl Membership {
         // Later entries win: a configured address takes precedence over that of a server that claims the member's node
         // ID.
         let mut wanted = BTreeMap::new();
+        wanted.extend(self.peers.awaited.iter().map(|(&id, (address, _))| (id, address.clone())));
         wanted.extend(self.peers.introduced.iter().map(|(&id, peer)| (id, peer.address.clone())));
-        wanted.extend(self.peers.member_addresses.clone());
+        if !self.has_found_its_place(shared) {
+            wanted.extend(self.peers.member_addresses.clone());
+        }
         match shared.configuration() {
             Some(configuration) if !configuration.is_empty() => {
                 wanted.extend(configuration.members().map(|(id, member)| (id, self.addresses_of(shared, id, member))));
@@ -139,6 +164,7 @@ impl Membership {
                 self.doubt_announcements(shared);
             }
             self.introduce(shared);
+            self.peers.forget_awaited(shared.now);
         }
     }
 
@@ -147,13 +173,17 @@ impl Membership {
         for &peer in self.peers.linked.keys() {
             self.introduce_to(shared, peer);
         }
+        // A leader without followers gets no introduction that would make it check its own address.
+        if shared.configuration().is_some_and(|configuration| configuration.members().count() == 1) {
+            self.correct_addresses(shared);
+        }
     }
 
     pub(in crate::replica) fn introduce_to(&self, shared: &mut Shared, peer: NodeId) {
         let Some(configuration) = shared.configuration() else { return };
         let is_newcomer = self.is_joining(shared);
         let address = match configuration.member(shared.id()) {
-            Some(member) if !is_newcomer => super::addresses::own_address(shared, member),
+            Some(member) if !is_newcomer => self.addresses.own(shared, member),
             Some(_) | None => shared.config.address.clone(),
         };
         shared.send(peer, PeerMessage::Introduction { address, is_newcomer });
@@ -170,7 +200,12 @@ impl Membership {
         if introduced.len() >= MAX_TRACKED_NON_MEMBERS && !introduced.contains_key(&from.id) {
             return;
         }
-        introduced.insert(from.id, Introduced { disk: from.disk, address: address.clone() });
+        let before = introduced.insert(from.id, Introduced { disk: from.disk, address: address.clone() });
+        if before.is_none_or(|before| before.address != address) {
+            // It may have left the address at which it responded a moment ago.
+            self.addresses.forget(from.id);
+            self.inquiries.forget(from.id);
+        }
         self.peers.has_changed = true;
         let Some(configuration) = shared.configuration() else { return };
         if configuration.has(from.id, from.disk) {
@@ -191,7 +226,6 @@ impl Membership {
 
     /// Drops the introduction of `peer`, whose link is lost.
     pub(in crate::replica) fn forget_introduction(&mut self, peer: NodeId) {
-        self.addresses.forget(peer);
         if self.peers.introduced.remove(&peer).is_some() {
             self.peers.has_changed = true;
         }
