@@ -50,6 +50,8 @@ mod client;
 mod compat;
 mod config;
 mod error;
+#[doc(hidden)]
+pub mod file_kinds;
 mod net;
 mod watch;
 

@@ -133,7 +133,7 @@ pub(crate) fn lease_id(text: &[u8]) -> Result<LeaseId, String> {
     id.ok_or_else(|| format!("invalid lease ID {}: expected one that `lease grant` printed", printable(text)))
 }
 
-/// Parses a time such as `500ms`, `10s`, `5m` or `1h`.
+/// Parses a time such as `500ms`, `10s`, `5m`, `1h` or `7d`.
 pub(crate) fn duration(text: &str) -> Option<Duration> {
     let digits = text.find(|character: char| !character.is_ascii_digit())?;
     let (number, unit) = text.split_at_checked(digits)?;
@@ -142,6 +142,7 @@ pub(crate) fn duration(text: &str) -> Option<Duration> {
         "s" => 1_000,
         "m" => 60_000,
         "h" => 3_600_000,
+        "d" => 86_400_000,
         _ => return None,
     };
     number.parse::<u64>().ok()?.checked_mul(unit_ms).map(Duration::from_millis)

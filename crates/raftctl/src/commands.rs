@@ -20,7 +20,7 @@ mod history;
 mod import;
 pub(crate) mod kv;
 pub(crate) mod lease;
-mod lock;
+pub(crate) mod lock;
 pub(crate) mod member;
 pub(crate) mod range;
 mod record;

@@ -40,6 +40,8 @@ pub mod words;
 #[doc(hidden)]
 pub use compat::{answer, bench, command, completions, execute, failure, help, parse, repl, script, table, text, txn};
 pub use run::run;
+#[doc(hidden)]
+pub use run::run_as_program;
 
 /// The README's examples are compiled as tests.
 #[cfg(doctest)]

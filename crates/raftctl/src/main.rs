@@ -3,5 +3,5 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    raftctl::run(std::env::args_os())
+    raftctl::run_as_program()
 }

@@ -15,6 +15,16 @@ use crate::shell::parser::{self, Origin};
 use crate::shell::{caution, repl, script};
 use crate::spec::{Invocation, Mode};
 
+/// The whole of the program `raftctl`. Unlike [`run`], it may start its own executable again, as the guard of a lock's command.
+#[must_use]
+pub fn run_as_program() -> ExitCode {
+    let arguments: Vec<OsString> = std::env::args_os().collect();
+    match commands::lock::guard::take_over(&arguments) {
+        Some(status) => ExitCode::from(status),
+        None => run(arguments),
+    }
+}
+
 /// Runs `raftctl`; the first argument is its name.
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     let arguments: Vec<OsString> = arguments.into_iter().collect();

@@ -204,11 +204,13 @@ pub(crate) struct Invocation {
     pub(crate) command: Box<dyn AnyCommand>,
     /// The consistency of its reads, if that is not the session's.
     pub(crate) reads: Option<Consistency>,
+    /// What the user should know about how the line was read.
+    pub(crate) note: Option<&'static str>,
 }
 
 impl Invocation {
     pub(crate) const fn new(spec: &'static Spec, command: Box<dyn AnyCommand>) -> Self {
-        Self { spec, command, reads: None }
+        Self { spec, command, reads: None, note: None }
     }
 
     pub(crate) fn mode(&self) -> Mode {

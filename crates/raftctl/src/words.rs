@@ -101,6 +101,23 @@ pub fn split(line: &[u8]) -> Result<Vec<Vec<u8>>, SplitError> {
     Ok(words)
 }
 
+/// Whether `line` has a word that looks like JSON, and that loses double quotes when the line is split.
+pub(crate) fn has_bare_json(line: &[u8]) -> bool {
+    let is_blank = |byte| matches!(byte, b' ' | b'\t');
+    let quotes = |text: &[u8]| text.split(|byte| *byte == b'"').count();
+    let mut at = gap_end(line, 0, is_blank);
+    while let Some(first) = line.get(at)
+        && let Ok((word, end)) = word_at(line, at, is_blank)
+    {
+        let typed = line.get(at..end).unwrap_or_default();
+        if matches!(first, b'{' | b'[') && quotes(&word) < quotes(typed) {
+            return true;
+        }
+        at = gap_end(line, end, is_blank);
+    }
+    false
+}
+
 /// Returns the end of the blanks and escaped line ends that begin at byte `at`.
 pub(crate) fn gap_end(line: &[u8], mut at: usize, is_blank: impl Fn(u8) -> bool) -> usize {
     loop {
@@ -257,6 +274,16 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+
+    #[test]
+    fn json_that_loses_its_quotes_is_noticed() {
+        for line in [r#"set a {"max":1}"#, r#"set a ["x","y"] --ttl 1s"#, r#"cas a 1 [{"a b":1}]"#] {
+            assert!(has_bare_json(line.as_bytes()), "{line}");
+        }
+        for line in [r#"set a '{"max":1}'"#, r#"set a {\"max\":1}"#, r#"set a "{1}""#, "set a [1,2]", r#"set "a" b"#] {
+            assert!(!has_bare_json(line.as_bytes()), "{line}");
+        }
+    }
 
     #[track_caller]
     fn words(line: &str, expected: &[&str]) {

@@ -70,6 +70,42 @@ fn a_signal_reaches_the_command_and_the_lock_is_released() {
     assert_eq!(done(&cluster.ctl(), "count")["count"], 0);
 }
 
+/// The inner shell stands for a worker of a daemon, which the signal would kill.
+#[test]
+fn user_signals_reach_only_the_command_and_the_lock_is_kept() {
+    let cluster = Cluster::start(1);
+    let prelude = "trap 'echo first' USR1; trap 'echo second' USR2; exec 3<&0; sh -c 'read line; echo worked' <&3 &";
+    let mut holder = Holder::start(&cluster.ctl(), "1h", prelude, "until wait; do :; done");
+    for (signal, wanted) in [(Signal::USR1, "first\n"), (Signal::USR2, "second\n")] {
+        kill_process(Pid::from_child(&holder.child), signal).unwrap();
+        let mut line = String::new();
+        holder.output.read_line(&mut line).unwrap();
+        assert_eq!(line, wanted);
+    }
+    assert_eq!(done(&cluster.ctl(), "count")["count"], 1);
+
+    drop(holder.child.stdin.take());
+    assert_eq!(holder.end(), (Some(0), "worked\n".to_owned()));
+}
+
+/// `cat` has lost its parent, and keeps the output open for as long as it lives.
+#[test]
+fn no_process_outlives_a_holder_that_is_killed() {
+    let cluster = Cluster::start(1);
+    let prelude = "trap '' TERM HUP; exec 3<&0; (cat <&3 &);";
+    for signal in [Signal::KILL, Signal::ALARM] {
+        let holder = Holder::start(&cluster.ctl(), "1h", prelude, "read line");
+        kill_process(Pid::from_child(&holder.child), signal).unwrap();
+        let key = holder.key.clone();
+        assert_eq!(holder.end(), (None, String::new()));
+        done(&cluster.ctl(), &format!("del {key}"));
+    }
+
+    let without_guard = Holder::start(&cluster.ctl(), "1h", prelude, "kill -9 $PPID; read line");
+    assert_eq!(without_guard.end(), (Some(137), String::new()));
+    assert_eq!(done(&cluster.ctl(), "count")["count"], 0);
+}
+
 #[test]
 fn the_command_is_asked_to_stop_when_its_key_is_deleted() {
     let cluster = Cluster::start(1);

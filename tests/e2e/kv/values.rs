@@ -89,3 +89,13 @@ fn values_may_contain_any_bytes() {
     assert!(items.iter().any(|item| item["key_b64"].is_string()), "{scan}");
     assert_eq!(script.finish(), 0);
 }
+
+#[test]
+fn json_that_loses_its_quotes_in_a_script_gets_a_note() {
+    let cluster = Cluster::start(1);
+    for (value, stored, has_note) in [(r#"{"max":1}"#, "{max:1}", true), (r#"'{"max":1}'"#, r#"{"max":1}"#, false)] {
+        let answer = cluster.ctl().run_with_input(&[], format!("set limits {value} --ttl 1d").as_bytes());
+        assert_eq!(answer.stderr.contains("single quotes"), has_note, "{answer:?}");
+        assert_eq!(cluster.ctl().run(&["get", "limits"]).done()["value"], stored);
+    }
+}

@@ -1,5 +1,9 @@
 //! `export` and `import file`.
 
+use std::process::Command;
+
+use raftd_local::skips::has_or_skips;
+use raftd_tests::programs::output_of;
 use raftd_tests::shorthand::{done, ended, text};
 use raftd_tests::{Answer, Cluster, Ctl};
 use serde_json::{Value, json};
@@ -123,5 +127,33 @@ fn files_of_windows_and_of_consul_are_imported() {
             ctl.run(&["import", "file", path.to_str().unwrap(), "--prefix", "c/", "--replace"]).done();
             assert_eq!(export(&ctl, &[]), ours, "{text}");
         }
+    }
+}
+
+#[test]
+fn what_etcdctl_prints_is_imported_and_what_is_left_out_is_named() {
+    if !has_or_skips("etcdctl") {
+        return;
+    }
+    let (source, target) = (Cluster::start(1), Cluster::start(1));
+    text(&source.ctl(), "set app/color green\nset app/empty ''\nset app/lock mine --ttl 1h\nset other 1");
+    let printed = |flags: &[&str]| {
+        let mut etcdctl = Command::new("etcdctl");
+        etcdctl.args(["--endpoints", &source.address(1), "get", "", "--prefix", "-w", "json"]).args(flags);
+        output_of(&mut etcdctl).into_bytes()
+    };
+
+    let imported = import(&target.ctl().with("--output", "text"), &["--prefix", "app/"], &printed(&[]));
+    assert_eq!(
+        export(&target.ctl(), &[]),
+        "{\"key\":\"app/color\",\"value\":\"green\"}\n{\"key\":\"app/empty\",\"value\":\"\"}\n"
+    );
+    for note in ["skipped 1 key outside --prefix", "skipped 1 key with a lease", "no value for 1 key"] {
+        assert!(imported.stderr.contains(note), "{imported:?}");
+    }
+
+    for (flag, advice) in [("--keys-only", "without --keys-only"), ("--limit=1", "without --limit")] {
+        let refused = import(&target.ctl(), &[], &printed(&[flag]));
+        assert!(refused.code == 2 && refused.text().contains(advice), "{refused:?}");
     }
 }

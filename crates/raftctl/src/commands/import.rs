@@ -67,7 +67,8 @@ pub(super) const COMMANDS: &[Spec] = &[Spec {
                 or later. Stop its writers first. All databases are copied, or only the one named, with\n\
                 deadlines and consumer groups; then both sides are compared. These databases must be empty\n\
                 here, unless --replace empties them. Other keys than those of Redis are not touched.\n\n\
-                FILE is the output of `export` or of `consul kv export`; - is standard input.\n\
+                FILE is the output of `export`, `consul kv export` or `etcdctl get -w json`, also\n\
+                compressed with gzip; - is standard input.\n\
                 The whole file is checked before anything is written. Its keys overwrite those\n\
                 here, up to 10,000 keys and 1 MiB in each revision.",
     examples: &[

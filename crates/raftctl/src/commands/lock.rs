@@ -1,5 +1,6 @@
 //! `lock`: runs a program while it holds a lock.
 
+pub(crate) mod guard;
 mod program;
 
 use std::ffi::{OsStr, OsString};
@@ -8,7 +9,7 @@ use std::time::Duration;
 
 use kv_client::Lock;
 
-use self::program::{Program, Signals};
+use self::program::{Program, Signals, cannot_run};
 use crate::arguments::{Arguments, duration, time_to_live};
 use crate::error::{CommandError, Exit, FailureKind};
 use crate::output::json::{Json, json};
@@ -34,7 +35,8 @@ pub(super) const COMMANDS: &[Spec] = &[Spec {
     notes: "The exit code is that of COMMAND. It gets the fencing token, which is higher than that\n\
             of every earlier holder, in RAFTCTL_LOCK_TOKEN, and the lock's key in RAFTCTL_LOCK_KEY.\n\
             If the lock is about to be lost, COMMAND and its children get SIGTERM, and a fifth of\n\
-            the TTL later SIGKILL; then the exit code is 6. The lock also excludes `etcdctl lock`.",
+            the TTL later SIGKILL; then the exit code is 6. If raftctl is killed, they are killed too.\n\
+            SIGUSR1 and SIGUSR2 are passed on to COMMAND. The lock also excludes `etcdctl lock`.",
     examples: &["lock nightly -- ./report.sh", "lock deploy --wait 0s -- make install"],
     writes: true,
     parse: Locked::parse,
@@ -79,7 +81,7 @@ impl Locked {
             progress.show(&format!("waiting for the lock {}", printable(&self.name)));
             tokio::select! {
                 () = tokio::time::sleep(self.wait.unwrap_or(Duration::MAX)) => {}
-                _ = signals.next() => "interrupted while waiting for the lock".clone_into(&mut reason),
+                () = signals.interruption() => "interrupted while waiting for the lock".clone_into(&mut reason),
             }
         };
         let host = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
@@ -89,26 +91,31 @@ impl Locked {
     }
 
     async fn supervise(&self, lock: &Lock, signals: &mut Signals) -> Result<Ended, CommandError> {
-        let mut command = std::process::Command::new(&self.program);
-        command.args(&self.arguments).env("RAFTCTL_LOCK_TOKEN", lock.token().to_string());
+        let mut command = guard::guarded(&self.program, &self.arguments);
+        command.env("RAFTCTL_LOCK_TOKEN", lock.token().to_string());
         command.env("RAFTCTL_LOCK_KEY", OsStr::from_bytes(&lock.guard().key));
         let ended = |status, note| Ended { token: lock.token().0, status, note };
         let mut program = match Program::start(&mut command) {
             Ok(program) => program,
             Err(error) => {
-                // The statuses of a shell.
-                let status = if error.kind() == std::io::ErrorKind::NotFound { 127 } else { 126 };
-                return Ok(ended(status, format!("cannot run {}: {error}", printable(self.program.as_bytes()))));
+                let (status, message) = cannot_run(&self.program, &error);
+                return Ok(ended(status, message));
             }
         };
         let grace = self.ttl / GRACE_SHARE;
-        tokio::select! {
+        let end = tokio::select! {
             // If this process was suspended, the program may have ended without the lock.
             biased;
-            () = lock.endangered(grace) => {}
-            status = program.wait(signals) => if !lock.is_lost() {
-                return Ok(ended(status, String::new()));
+            () = lock.endangered(grace) => None,
+            end = program.wait(signals) => Some(end),
+        };
+
+        if let Some(end) = end.filter(|_| !lock.is_lost()) {
+            if end.was_killed {
+                // That was the guard. What it has guarded must be gone before the lock is released.
+                program.stop(Duration::ZERO).await;
             }
+            return Ok(ended(end.status, String::new()));
         }
         program.stop(if lock.is_lost() { Duration::ZERO } else { grace }).await;
         let message = format!("the lock {} was lost, and the command was stopped", printable(&self.name));

@@ -21,6 +21,10 @@ pub(crate) fn run<S>(
         matches!(&*ask(shell, question).unwrap_or_default().trim().to_lowercase(), "y" | "yes")
     };
     let refusal = |message| Ok(Err(invocation.spec.blame(CommandError::usage(message))));
+    if let Some(note) = invocation.note {
+        // The command does not depend on its note.
+        let _ = writeln!(io::stderr(), "note: {note}");
+    }
     if let Mode::Confirm(caution) = invocation.mode() {
         if !can_ask {
             // The command does not depend on its warning.

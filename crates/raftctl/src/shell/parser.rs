@@ -29,6 +29,19 @@ const ELSEWHERE: &[(&[&str], &str)] = &[
     (&["endpoint", "info"], "`status` and `health` describe the nodes"),
 ];
 
+/// Flags of etcdctl and Consul, and what does their job here.
+const FLAGS_ELSEWHERE: &[(&[&str], &str)] = &[
+    (&["-w", "--write-out", "-format", "-detailed"], "`--output json` prints JSON"),
+    (&["-recurse"], "`scan PREFIX` reads several keys, and `del --prefix` deletes them"),
+    (&["--keys-only", "-keys"], "`scan --keys` lists keys"),
+    (&["--print-value-only"], "`get` prints only the value"),
+    (&["--consistency", "-stale"], "`--read local` reads without asking the leader"),
+    (&["--command-timeout", "--dial-timeout"], "`--timeout` limits the time of a command"),
+    (&["-http-addr"], "`--endpoints` names the nodes"),
+    (&["-cas", "-modify-index"], "`cas` and `txn` write under a condition"),
+    (&["-acquire", "-release", "-session"], "`lock` runs a command under a lock"),
+];
+
 /// Where the words come from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Origin {
@@ -171,13 +184,16 @@ fn unknown_flag(spec: &Spec, spelling: &[u8]) -> String {
     let global: Vec<String> =
         Flags::all().get_arguments().filter_map(|flag| Some(format!("--{}", flag.get_long()?))).collect();
     let names = spec.flags.iter().map(|flag| flag.name).chain(global.iter().map(String::as_str));
-    let hint = match nearest(&String::from_utf8_lossy(spelling), names) {
+    let typed = String::from_utf8_lossy(spelling);
+    let elsewhere = FLAGS_ELSEWHERE.iter().find(|(names, _)| names.contains(&&*typed));
+    let hint = match (elsewhere, nearest(&typed, names)) {
         // Users of etcdctl expect `get` to read ranges.
         _ if spec.name == "get" && matches!(spelling, b"--prefix" | b"--from-key" | b"--to-key") => {
             "use `scan` to read several keys, as in `scan config/`".to_owned()
         }
-        Some(near) => format!("did you mean {near}?"),
-        None => "put `--` before a value that begins with a dash".to_owned(),
+        (Some((_, hint)), _) => (*hint).to_owned(),
+        (None, Some(near)) => format!("did you mean {near}?"),
+        (None, None) => "put `--` before a value that begins with a dash".to_owned(),
     };
     format!("`{}` has no flag {}; {hint}", spec.name, printable(spelling))
 }

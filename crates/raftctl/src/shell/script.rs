@@ -17,6 +17,9 @@ pub const MAX_LINE_BYTES: usize = 3 << 20;
 /// The bytes kept of a line that is too long.
 const BEGINNING_BYTES: usize = 64;
 
+const QUOTES_DROPPED: &str =
+    r#"the double quotes are removed, as in a shell; to keep them, put JSON in single quotes: '{"a":1}'"#;
+
 /// A line of the script.
 #[derive(Debug, PartialEq, Eq)]
 enum Line {
@@ -108,7 +111,7 @@ pub(crate) fn parse_line(line: &[u8]) -> Result<Option<Invocation>, CommandError
     let invocation = parser::parse(&words, Origin::Session)?;
     match invocation.mode().only_alone() {
         Some(reason) => Err(invocation.spec.blame(CommandError::usage(reason))),
-        None => Ok(Some(invocation)),
+        None => Ok(Some(Invocation { note: words::has_bare_json(line).then_some(QUOTES_DROPPED), ..invocation })),
     }
 }
 

@@ -9,7 +9,7 @@ use tokio::sync::mpsc;
 
 use super::input::{Source, in_utf8, off_thread};
 use super::reader::{EXPECTED, Reader, is_filler};
-use super::record::Record;
+use super::record::{Lease, Record};
 use crate::arguments::Arguments;
 use crate::batches::Batches;
 use crate::error::CommandError;
@@ -59,14 +59,11 @@ impl ImportFile {
         let (mut reader, mut progress) = (Reader::new(BufReader::new(&file)), Progress::new());
         let mut found = Imported { is_dry_run: self.is_dry_run, ..Imported::default() };
         while let Some(record) = reader.next().map_err(|reason| self.source.error(reason))? {
-            if self.takes(&record) {
-                found.keys += 1;
-                found.size_bytes += record.size_bytes() as u64;
-                found.with_flags += u64::from(record.has_flags);
-            } else {
-                found.expired += u64::from(record.key.starts_with(&self.prefix));
-            }
+            found.count(&record, self.reason_to_skip(&record));
             progress.update(|| format!("checked {}", counted(found.keys, "key")));
+        }
+        if found.keys > 1 && found.without_value == found.keys {
+            return Err(self.source.error("no key has a value; repeat `etcdctl get` without --keys-only"));
         }
         if self.replaces && found.keys == 0 {
             // As when the command before the pipe has failed.
@@ -77,8 +74,14 @@ impl ImportFile {
         Ok((file, found))
     }
 
-    fn takes(&self, record: &Record) -> bool {
-        record.key.starts_with(&self.prefix) && record.ttl_ms != Some(0)
+    fn reason_to_skip(&self, record: &Record) -> Option<Skip> {
+        if !record.key.starts_with(&self.prefix) {
+            return Some(Skip::OutsidePrefix);
+        }
+        if record.ttl_ms == Some(0) {
+            return Some(Skip::Expired);
+        }
+        (record.lease == Lease::OfEtcd).then_some(Skip::Leased)
     }
 
     /// Reads the file again, and passes its records on until nobody receives them.
@@ -87,7 +90,7 @@ impl ImportFile {
         let (mut reader, mut chunk, mut size_bytes) = (Reader::new(BufReader::new(file)), Vec::new(), 0);
         while let Some(record) = reader.next().map_err(|reason| self.source.error(reason))? {
             size_bytes += record.size_bytes();
-            chunk.extend(self.takes(&record).then_some(record));
+            chunk.extend(self.reason_to_skip(&record).is_none().then_some(record));
             if chunk.len() >= CHUNK.0 || size_bytes >= CHUNK.1 {
                 size_bytes = 0;
                 if chunks.blocking_send(std::mem::take(&mut chunk)).is_err() {
@@ -164,6 +167,13 @@ impl Command for ImportFile {
     }
 }
 
+#[derive(Clone, Copy)]
+enum Skip {
+    OutsidePrefix,
+    Expired,
+    Leased,
+}
+
 #[derive(Default)]
 pub(in crate::commands) struct Imported {
     is_dry_run: bool,
@@ -171,11 +181,50 @@ pub(in crate::commands) struct Imported {
     size_bytes: u64,
     /// The keys that are skipped because they had no time left.
     expired: u64,
+    /// The keys that are skipped because they belong to a lease of etcd.
+    leased: u64,
+    outside_prefix: u64,
     with_flags: u64,
+    /// The keys that are imported without their lease or session.
+    made_permanent: u64,
+    without_value: u64,
     /// The keys that `--replace` has deleted.
     deleted: Option<u64>,
     /// The revision of the last write.
     revision: Option<u64>,
+}
+
+impl Imported {
+    fn count(&mut self, record: &Record, skip: Option<Skip>) {
+        match skip {
+            Some(Skip::OutsidePrefix) => self.outside_prefix += 1,
+            Some(Skip::Expired) => self.expired += 1,
+            Some(Skip::Leased) => self.leased += 1,
+            None => {
+                self.keys += 1;
+                self.size_bytes += record.size_bytes() as u64;
+                self.with_flags += u64::from(record.has_flags);
+                self.made_permanent += u64::from(record.lease == Lease::Dropped);
+                self.without_value += u64::from(record.lacks_value);
+            }
+        }
+    }
+
+    /// What the import leaves out, and why.
+    fn notes(&self) -> String {
+        let notes = [
+            ("skipped", self.outside_prefix, "outside --prefix"),
+            ("skipped", self.expired, "with \"ttl_ms\":0"),
+            ("skipped", self.leased, "with a lease: the file does not say when it ends; `import etcd` copies leases"),
+            ("Consul's flags of", self.with_flags, "are not kept"),
+            ("the sessions or leases of", self.made_permanent, "are not kept, so these do not expire"),
+            ("etcd gave no value for", self.without_value, "(it is empty, or --keys-only was used); it is empty here"),
+        ];
+        let applying = notes.into_iter().filter(|(_, keys, _)| *keys > 0);
+        let lines: Vec<_> =
+            applying.map(|(start, keys, end)| format!("{start} {} {end}", counted(keys, "key"))).collect();
+        lines.join("\n")
+    }
 }
 
 impl Report for Imported {
@@ -185,16 +234,14 @@ impl Report for Imported {
         let revision = self.revision.map(|revision| format!(", revision {revision}")).unwrap_or_default();
         let line =
             format!("{deleted}{verb} {} ({}){revision}", counted(self.keys, "key"), units::size(self.size_bytes));
-        let expired = (self.expired > 0).then(|| format!("skipped {} with \"ttl_ms\":0", counted(self.expired, "key")));
-        let flags = (self.with_flags > 0)
-            .then(|| format!("Consul's flags of {} are not kept", counted(self.with_flags, "key")));
-        Text { note: expired.into_iter().chain(flags).collect::<Vec<_>>().join("\n"), ..Text::line(line) }
+        Text { note: self.notes(), ..Text::line(line) }
     }
 
     fn json(&self) -> Json {
         json!({
             "ok": true, "op": "import", "dry_run": self.is_dry_run, "keys": self.keys, "bytes": self.size_bytes,
             "expired": self.expired, "deleted": self.deleted.unwrap_or(0), "revision": self.revision,
+            "leased": self.leased, "outside_prefix": self.outside_prefix, "made_permanent": self.made_permanent,
         })
     }
 }

@@ -1,23 +1,29 @@
 //! Finds the records of a file, one at a time.
 //!
 //! A file is a sequence of flat JSON objects, which may stand in an array. Line breaks mean nothing, so JSON lines, the output of
-//! `jq .` and an export of Consul are all read in the same way, with any line ends.
+//! `jq .` and an export of Consul are all read in the same way, with any line ends. In an answer of
+//! `etcdctl get -w json`, what surrounds the array is skipped.
 
 use std::io::BufRead;
 
 use kv_store::ops::MAX_PUT_BYTES;
 
-use super::record::Record;
+use super::record::{Place, Record};
 
 /// The longest object: the largest key and value, with six characters for each byte.
 const MAX_OBJECT_BYTES: usize = 13 * MAX_PUT_BYTES;
+
+/// More than an answer of etcd has before or after its keys.
+const MAX_ENVELOPE_BYTES: usize = 1 << 10;
+
+const INCOMPLETE_LIST: &str = "the list does not end; is the file complete?";
 
 pub(super) const EXPECTED: &str = r#"expected an object such as {"key":"a","value":"1"}"#;
 
 pub(super) struct Reader<R> {
     input: R,
     lines: Lines,
-    is_in_list: bool,
+    place: Place,
     object: Vec<u8>,
 }
 
@@ -41,38 +47,86 @@ pub(super) const fn is_filler(byte: u8) -> bool {
 
 impl<R: BufRead> Reader<R> {
     pub(super) const fn new(input: R) -> Self {
-        Self { input, lines: Lines { current: 1, is_after_cr: false }, is_in_list: false, object: Vec::new() }
+        Self { input, lines: Lines { current: 1, is_after_cr: false }, place: Place::Alone, object: Vec::new() }
     }
 
     /// The next record; `None` after the last. An error names the line on which the record begins.
     pub(super) fn next(&mut self) -> Result<Option<Record>, String> {
-        let found = self.skip_to_object();
-        let line = self.lines.current;
-        let record = found.and_then(|found| found.then(|| self.read_object()).transpose());
-        record.map_err(|reason| format!("line {line}: {reason}"))
+        loop {
+            let found = self.skip_to_object();
+            let line = self.lines.current;
+            let at_line = |reason| format!("line {line}: {reason}");
+            if !found.map_err(at_line)? {
+                return Ok(None);
+            }
+
+            self.read_object().map_err(at_line)?;
+            match Record::parse(&self.object, self.place) {
+                Err(_) if self.has_read_etcds_header() => self.skip_envelope().map_err(at_line)?,
+                record => return record.map(Some).map_err(at_line),
+            }
+        }
     }
 
     /// Returns whether there is another object.
     fn skip_to_object(&mut self) -> Result<bool, String> {
         loop {
-            let byte = match (self.input.fill_buf().map_err(|error| error.to_string())?.first(), self.is_in_list) {
-                (None, true) => return Err("the list does not end; is the file complete?".to_owned()),
-                (None, false) => return Ok(false),
-                (Some(b'{'), _) => return Ok(true),
-                (Some(&bracket @ b'['), false) | (Some(&bracket @ b']'), true) => {
-                    self.is_in_list = !self.is_in_list;
-                    bracket
-                }
-                (Some(&byte), _) if is_filler(byte) => byte,
-                (Some(_), _) => return Err(EXPECTED.to_owned()),
+            let Some(byte) = self.peek()? else {
+                return if self.place == Place::Alone { Ok(false) } else { Err(INCOMPLETE_LIST.to_owned()) };
             };
-            self.lines.pass(byte);
-            self.input.consume(1);
+            if byte == b'{' {
+                return Ok(true);
+            }
+            self.skip(byte);
+            match (byte, self.place) {
+                (b'[', Place::Alone) => self.place = Place::InList,
+                (b']', Place::InList) => self.place = Place::Alone,
+                (b']', Place::InEtcdAnswer) => self.skip_envelope()?,
+                _ if is_filler(byte) => {}
+                _ => return Err(EXPECTED.to_owned()),
+            }
         }
     }
 
+    /// Whether the bytes up to the first closing brace are the beginning of an answer of etcd.
+    fn has_read_etcds_header(&self) -> bool {
+        let text = self.object.iter().take(MAX_ENVELOPE_BYTES).filter(|byte| !byte.is_ascii_whitespace());
+        let text: String = text.copied().map(char::from).collect();
+        self.place == Place::Alone && text.contains(r#""header":{"cluster_id""#)
+    }
+
+    /// Skips the fields of an answer of etcd up to its keys, or up to its end.
+    fn skip_envelope(&mut self) -> Result<(), String> {
+        let mut text = String::new();
+        while !text.ends_with(['[', '}']) && text.len() < MAX_ENVELOPE_BYTES {
+            let byte = self.peek()?.ok_or(INCOMPLETE_LIST)?;
+            self.skip(byte);
+            text.extend((!byte.is_ascii_whitespace()).then_some(char::from(byte)));
+        }
+
+        if text.contains(r#""more":true"#) {
+            return Err("etcd has left out keys; repeat `etcdctl get` without --limit".to_owned());
+        }
+        self.place = match text.chars().last() {
+            Some('}') => Place::Alone,
+            _ if text.ends_with(r#""kvs":["#) => Place::InEtcdAnswer,
+            _ => return Err("it is an answer of etcd, but not one to `etcdctl get`".to_owned()),
+        };
+        Ok(())
+    }
+
+    fn peek(&mut self) -> Result<Option<u8>, String> {
+        let buffer = self.input.fill_buf().map_err(|error| error.to_string())?;
+        Ok(buffer.first().copied())
+    }
+
+    fn skip(&mut self, byte: u8) {
+        self.lines.pass(byte);
+        self.input.consume(1);
+    }
+
     /// Reads up to the first closing brace outside a string. In an invalid object, the parser finds the fault before that.
-    fn read_object(&mut self) -> Result<Record, String> {
+    fn read_object(&mut self) -> Result<(), String> {
         self.object.clear();
         let (mut is_quoted, mut is_escaped) = (false, false);
         loop {
@@ -87,7 +141,7 @@ impl<R: BufRead> Reader<R> {
             self.object.extend(buffer.iter().take(length));
             self.input.consume(length);
             if is_last {
-                return Record::parse(&self.object, self.is_in_list);
+                return Ok(());
             }
             if self.object.len() > MAX_OBJECT_BYTES {
                 return Err(format!("the object is too long; a value may have {MAX_PUT_BYTES} bytes"));
@@ -141,6 +195,35 @@ mod tests {
             r#"[{"LockIndex":0,"Key":"a","Flags":0,"Value":"MQ==","CreateIndex":7,"ModifyIndex":7},{"Key":"b/","Flags":0,"Value":null}]"#,
         ] {
             assert_eq!(read(file.as_bytes(), 7).as_deref(), Ok(&wanted[..]), "{file}");
+        }
+    }
+
+    #[test]
+    fn what_etcd_writes_is_decoded_and_what_scan_writes_is_not() {
+        let item = r#"{"key":"YWJj","create_revision":2,"mod_revision":2,"version":1,"value":"Z3JlZW4="}"#;
+        let sorted = r#"{"create_revision":2,"key":"YWJj","mod_revision":2,"value":"Z3JlZW4=","version":1}"#;
+        let header = r#""header": {"cluster_id":14841639068965178418,"member_id":1,"revision":2,"raft_term":2}"#;
+        for file in [
+            item.to_owned(),
+            format!("[{item}]"),
+            format!("{{{header},\"kvs\":[{item}],\"count\":1}}\n{{{header}}}\n"),
+            format!("{{\n \"count\": 1,\n {header},\n \"kvs\": [\n{sorted}\n]\n}}"),
+            r#"{"create_revision":"2","key":"YWJj","mod_revision":"2","value":"Z3JlZW4=","version":"1"}"#.to_owned(),
+        ] {
+            assert_eq!(read(file.as_bytes(), 7), Ok(vec![Record::new("abc".into(), "green".into(), None)]), "{file}");
+        }
+
+        let of_scan = r#"{"key":"YWJj","value":"blue","create_revision":2,"mod_revision":2,"version":1}"#;
+        assert_eq!(read(of_scan.as_bytes(), 7), Ok(vec![Record::new("YWJj".into(), "blue".into(), None)]));
+
+        for (file, wanted) in [
+            (sorted.to_owned(), "the fields are sorted"),
+            (format!("{{{header},\"kvs\":[{item}],\"more\":true,\"count\":2}}"), "without --limit"),
+            (format!("{{{header},\"kvs\":[{item}]"), "is the file complete?"),
+            (format!("{{{header},\"members\":[{{}}]}}"), "not one to `etcdctl get`"),
+        ] {
+            let message = read(file.as_bytes(), 7).unwrap_err();
+            assert!(message.contains(wanted), "{file}: {message}");
         }
     }
 

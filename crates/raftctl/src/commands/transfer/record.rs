@@ -4,14 +4,15 @@
 //! {"key":"config/color","value":"green"}
 //! {"key_b64":"/w==","value_b64":"AP8=","ttl_ms":9500}
 //! {"key":"config/color","flags":0,"value":"Z3JlZW4="}      from Consul, which has every value in base64
+//! {"key":"YQ==","create_revision":2,"mod_revision":2,"version":1,"value":"MQ=="}      from etcd, all in base64
 //! ```
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use bytes::Bytes;
 use kv_client::{Op, Put, PutLease};
 use kv_store::ops::MAX_OP_TTL_MS;
-use serde::de::IgnoredAny;
 use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::{Map, Value};
 
 /// The last line of an export that has failed.
 pub(super) const INCOMPLETE: &str = r#"{"error":"this export is incomplete"}"#;
@@ -24,6 +25,28 @@ pub(super) struct Record {
     pub(super) ttl_ms: Option<u64>,
     /// Whether Consul had a number beside the value, which has no place here.
     pub(super) has_flags: bool,
+    pub(super) lease: Lease,
+    /// Whether etcd has left out the value, as it does if that is empty and with `--keys-only`.
+    pub(super) lacks_value: bool,
+}
+
+/// The lease or session to which a key belonged. A record does not say when that ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Lease {
+    None,
+    /// The key is imported without it.
+    Dropped,
+    /// The key is not imported: it stands for a lock or a living process, and must not last for ever.
+    OfEtcd,
+}
+
+/// Where in its file an object stands.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Place {
+    Alone,
+    InList,
+    /// In the list `kvs` of an answer of etcd.
+    InEtcdAnswer,
 }
 
 /// The fields that are written.
@@ -44,7 +67,6 @@ struct Written<'a> {
 /// The fields that are read. Capitals are the spelling of Consul's HTTP API. An unknown field may be a misspelled `ttl_ms`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-#[expect(dead_code, reason = "the last fields are accepted and not used")]
 struct Fields {
     #[serde(alias = "Key")]
     key: Option<String>,
@@ -57,13 +79,75 @@ struct Fields {
     #[serde(alias = "Flags")]
     flags: Option<u64>,
     #[serde(alias = "ModifyIndex")]
-    mod_revision: Option<IgnoredAny>,
+    mod_revision: Option<Value>,
     #[serde(alias = "CreateIndex")]
-    create_revision: Option<IgnoredAny>,
+    create_revision: Option<Value>,
     #[serde(alias = "LockIndex")]
-    version: Option<IgnoredAny>,
+    version: Option<Value>,
     #[serde(alias = "Session")]
-    lease: Option<IgnoredAny>,
+    lease: Option<Value>,
+}
+
+impl Fields {
+    /// Whether etcd has written the object, so that key and value are in base64.
+    ///
+    /// `raftctl scan` writes the same fields as text, but its value comes before the revisions, and these are numbers.
+    fn is_of_etcd(&self, json: &str) -> Result<bool, String> {
+        let has_revisions = self.create_revision.is_some() && self.mod_revision.is_some() && self.version.is_some();
+        let is_of_another = self.flags.is_some() || self.value_b64.is_some() || self.ttl_ms.is_some();
+        let Some(key) = self.key.as_ref().filter(|_| has_revisions && !is_of_another) else { return Ok(false) };
+        let Ok(key) = BASE64_STANDARD.decode(key) else { return Ok(false) };
+
+        let object: Map<String, Value> = serde_json::from_str(json).map_err(explained)?;
+        let place = |name| object.keys().position(|field| field == name);
+        let value_comes_last = place("value").is_none_or(|value| Some(value) > place("version"));
+        if value_comes_last || self.version.as_ref().is_some_and(Value::is_string) {
+            return Ok(true);
+        }
+
+        let are_fields_sorted = object.keys().is_sorted();
+        let hides_text = str::from_utf8(&key).is_ok_and(|text| !text.contains(char::is_control));
+        if are_fields_sorted && hides_text {
+            return Err(
+                "the fields are sorted, so it is unclear whether key and value are in base64, as etcd writes them; \
+                        if so, name them key_b64 and value_b64, and if not, remove the revisions"
+                    .to_owned(),
+            );
+        }
+        Ok(false)
+    }
+
+    fn has_lease(&self) -> bool {
+        self.lease.as_ref().is_some_and(|lease| *lease != 0 && lease != "0" && lease != "")
+    }
+
+    fn record_of_etcd(self) -> Result<Record, String> {
+        let lease = if self.has_lease() { Lease::OfEtcd } else { Lease::None };
+        let key = decoded("key", &self.key.ok_or("\"key\" is missing")?)?;
+        let value = self.value.flatten();
+        let lacks_value = value.is_none();
+        let value = decoded("value", &value.unwrap_or_default())?;
+        Ok(Record { lease, lacks_value, ..Record::new(key, value, None) })
+    }
+
+    fn record(self, place: Place) -> Result<Record, String> {
+        let lease = if self.has_lease() && self.ttl_ms.is_none() { Lease::Dropped } else { Lease::None };
+        let Self { key, key_b64, value, value_b64, ttl_ms, flags, .. } = self;
+        let value = match (value, value_b64, flags) {
+            (Some(value), None, Some(_)) => decoded("value", &value.unwrap_or_default())?,
+            // Text may happen to be valid base64, so a guess could store garbage.
+            (Some(_), None, None) if place == Place::InList => {
+                return Err(
+                    "a list is taken for an export of Consul, but this entry has no \"flags\"; add \"flags\":0 if its \
+                            value is in base64, or else write one object per line, as `jq -c '.[]'` does"
+                        .to_owned(),
+                );
+            }
+            (value, value_b64, _) => either("value", value.flatten(), value_b64)?,
+        };
+        let key = either("key", key, key_b64)?;
+        Ok(Record { has_flags: flags.is_some_and(|flags| flags != 0), lease, ..Record::new(key, value, ttl_ms) })
+    }
 }
 
 fn present<'de, D: Deserializer<'de>>(field: D) -> Result<Option<Option<String>>, D::Error> {
@@ -72,7 +156,7 @@ fn present<'de, D: Deserializer<'de>>(field: D) -> Result<Option<Option<String>>
 
 impl Record {
     pub(super) const fn new(key: Bytes, value: Bytes, ttl_ms: Option<u64>) -> Self {
-        Self { key, value, ttl_ms, has_flags: false }
+        Self { key, value, ttl_ms, has_flags: false, lease: Lease::None, lacks_value: false }
     }
 
     /// Adds its line.
@@ -86,29 +170,17 @@ impl Record {
         out.push(b'\n');
     }
 
-    /// Reads an object, and checks that a store can hold it. `is_in_list` says whether it is an element of an array.
-    pub(super) fn parse(json: &[u8], is_in_list: bool) -> Result<Self, String> {
+    /// Reads an object, and checks that a store can hold it.
+    pub(super) fn parse(json: &[u8], place: Place) -> Result<Self, String> {
         let json = str::from_utf8(json).map_err(|_| "the text is not UTF-8; save the file as UTF-8")?;
         if json == INCOMPLETE {
             return Err("the export that wrote this file has failed; repeat it".to_owned());
         }
-        let Fields { key, key_b64, value, value_b64, ttl_ms, flags, .. } =
-            serde_json::from_str(json).map_err(explained)?;
-        let value = match (value, value_b64, flags) {
-            (Some(value), None, Some(_)) => decoded("value", &value.unwrap_or_default())?,
-            // Text may happen to be valid base64, so a guess could store garbage.
-            (Some(_), None, None) if is_in_list => {
-                return Err(
-                    "a list is taken for an export of Consul, but this entry has no \"flags\"; add \"flags\":0 if its \
-                            value is in base64, or else write one object per line, as `jq -c '.[]'` does"
-                        .to_owned(),
-                );
-            }
-            (value, value_b64, _) => either("value", value.flatten(), value_b64)?,
-        };
-        let record =
-            Self { key: either("key", key, key_b64)?, value, ttl_ms, has_flags: flags.is_some_and(|flags| flags != 0) };
-        if ttl_ms.is_some_and(|ttl_ms| ttl_ms > MAX_OP_TTL_MS) {
+        let fields: Fields = serde_json::from_str(json).map_err(explained)?;
+        let is_of_etcd = place == Place::InEtcdAnswer || fields.is_of_etcd(json)?;
+        let record = if is_of_etcd { fields.record_of_etcd()? } else { fields.record(place)? };
+
+        if record.ttl_ms.is_some_and(|ttl_ms| ttl_ms > MAX_OP_TTL_MS) {
             return Err(format!("\"ttl_ms\" is too high; the limit is {MAX_OP_TTL_MS}"));
         }
         record.put().validate().map_err(|refusal| refusal.to_string())?;
