@@ -75,6 +75,22 @@ impl Gateway {
         Self { observer, ..self }
     }
 
+    /// The same gateway with etcd's `--max-txn-ops`. For `raftd` too.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_max_txn_operations(self, max_operations: usize) -> Self {
+        self.node.max_txn_operations.get_or_init(|| max_operations);
+        self
+    }
+
+    /// The same gateway, which calls `on_snapshot` whenever it has sent one. For `raftd` too.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_snapshot_hook(self, on_snapshot: impl Fn() + Send + Sync + 'static) -> Self {
+        self.node.on_snapshot.get_or_init(|| Box::new(on_snapshot));
+        self
+    }
+
     /// The state of a new connection. Its streams end once `stopping` is cancelled.
     pub fn connection(&self, caller: Caller, stopping: CancellationToken) -> Connection {
         Connection { caller: Arc::new(caller), account: Account::new(&self.pool), stopping }

@@ -91,6 +91,10 @@ pub(crate) struct LocalNode {
     remainders: Mutex<Remainders>,
     /// Where a snapshot is prepared, if not among the system's temporary files.
     pub(crate) spool: OnceLock<PathBuf>,
+    /// The most operations in one list of a transaction, if not etcd's default.
+    pub(crate) max_txn_operations: OnceLock<usize>,
+    /// Called when a snapshot has been sent.
+    pub(crate) on_snapshot: OnceLock<Box<dyn Fn() + Send + Sync>>,
     /// Held while a snapshot is prepared and sent.
     pub(crate) exporting: tokio::sync::Mutex<()>,
 }
@@ -108,6 +112,8 @@ impl LocalNode {
             asking: tokio::sync::Mutex::default(),
             remainders: Mutex::default(),
             spool: OnceLock::new(),
+            max_txn_operations: OnceLock::new(),
+            on_snapshot: OnceLock::new(),
             exporting: tokio::sync::Mutex::default(),
         })
     }

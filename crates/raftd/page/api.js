@@ -7,8 +7,11 @@ import { fromArray, fromField, fromText, toArray, toUrl } from './bytes.js';
  * @typedef {{isFolder: boolean, name: Bytes, amount: number, revision: string}} Item A folder with the number of its keys, or a key with its size.
  * @typedef {{items: Item[], next: Bytes | undefined}} Page
  * @typedef {{value: Bytes, revision: string, version: number, ttlMs: number | undefined}} Entry
- * @typedef {{revision: string, value: Bytes | undefined, madeAt: number | undefined}} Change Without a value, a deletion.
+ * @typedef {{revision: string, value: Bytes | undefined, madeAt: number | undefined, wasExpiring: boolean}} Change Without a value, a deletion.
  */
+
+/** Relative to this module, since a proxy may serve the node below a path. */
+const API = new URL('../kv/', import.meta.url);
 
 /** Longer than the node's own limit, so that its explanation arrives. */
 const TIMEOUT_MS = 15_000;
@@ -80,7 +83,7 @@ export class Api {
     const ttl = response.headers.get('Raftd-Ttl-Ms');
     return {
       value: known && response.status === 304 ? known.value : fromArray(new Uint8Array(await response.arrayBuffer())),
-      // A proxy may have made the tag weak.
+      // A proxy may have made the tag weak, or appended its coding.
       revision: response.headers.get('ETag')?.replace(/\D/g, '') ?? '',
       version: Number(response.headers.get('Raftd-Version')),
       ttlMs: ttl === null ? undefined : Number(ttl),
@@ -95,7 +98,8 @@ export class Api {
       const page = await this.#json(key, `history&limit=${limit - changes.length}${start}`);
       for (const fields of page.changes) {
         const madeAt = fields.age_ms === undefined ? undefined : Date.now() - fields.age_ms;
-        changes.push({ revision: fields.revision, value: fromField(fields, 'value'), madeAt });
+        const wasExpiring = fields.expiring === true;
+        changes.push({ revision: fields.revision, value: fromField(fields, 'value'), madeAt, wasExpiring });
       }
       if (!page.more || changes.length >= limit) return { changes, oldest: /** @type {string} */ (page.oldest) };
       start = `&rev=${page.next}`;
@@ -132,7 +136,7 @@ export class Api {
    * @param {Bytes} [body]
    */
   async #send(method, key, query, headers, body) {
-    const response = await fetch(`/kv/?key=${toUrl(key)}&${query}`, {
+    const response = await fetch(`${API}?key=${toUrl(key)}&${query}`, {
       method,
       headers: {
         ...headers,
@@ -146,9 +150,13 @@ export class Api {
     });
     if (response.ok || (method === 'GET' && [304, 404].includes(response.status))) return response;
     const isJson = response.headers.get('Content-Type') === 'application/json';
-    const { message, maybe_applied } = isJson
-      ? await response.json()
-      : { message: (await response.text()).trim(), maybe_applied: false };
-    throw new Failure(response.status, message, maybe_applied);
+    if (isJson) {
+      const { message, maybe_applied } = await response.json();
+      throw new Failure(response.status, message, maybe_applied);
+    }
+    // A proxy that has lost the node's response cannot say what has become of the request.
+    const isOfProxy = response.headers.get('Content-Type')?.includes('html');
+    const message = isOfProxy ? `a proxy has responded with ${response.status}` : (await response.text()).trim();
+    throw new Failure(response.status, message, method !== 'GET' && [502, 504].includes(response.status));
   }
 }

@@ -7,6 +7,9 @@ const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 /** Characters that are invisible, or that reorder the text around them. */
 const DECEPTIVE = /[\p{Cc}\u061c\u200b\u200e\u200f\u2028-\u202e\u2066-\u2069\ufeff]/gu;
 
+/** In a name, also any other blank or format character, and a space that does not stand between two words. */
+const DECEPTIVE_IN_NAMES = /[^ \P{Z}]|[\p{Cf}\p{Default_Ignorable_Code_Point}]|(?<![^ /]) | (?![^ /])/gu;
+
 /** @param {Uint8Array} array @returns {Bytes} */
 export const fromArray = (array) => Array.from(array, (byte) => String.fromCharCode(byte)).join('');
 
@@ -47,12 +50,18 @@ export const toUrl = (bytes) => bytes.replace(/[^\w./~-]/g, (byte) => `%${hexOf(
 export const fromUrl = (text) =>
   text.replace(/%([0-9a-f]{2})/gi, (_, hex) => String.fromCharCode(Number.parseInt(hex, 16)));
 
+/** @param {string} character */
+const spelledOut = (character) => `\\u{${character.codePointAt(0)?.toString(16)}}`;
+
 /** Spells out what could not be seen, except for the characters in `kept`. @param {string} text */
 export const visible = (text, kept = '') =>
-  text.replace(DECEPTIVE, (found) => (kept.includes(found) ? found : `\\u{${found.charCodeAt(0).toString(16)}}`));
+  text.replace(DECEPTIVE, (found) => (kept.includes(found) ? found : spelledOut(found)));
 
-/** A key as it is shown. @param {Bytes} bytes */
-export const nameOf = (bytes) => visible(toText(bytes) ?? bytes.replace(/[^ -~]/g, (byte) => `\\x${hexOf(byte)}`));
+/** A key as it is shown, so that it differs from the same key with more blanks. @param {Bytes} bytes */
+export function nameOf(bytes) {
+  const text = toText(bytes) ?? bytes.replace(/[^ -~]/g, (byte) => `\\x${hexOf(byte)}`);
+  return visible(text).replace(DECEPTIVE_IN_NAMES, spelledOut);
+}
 
 /** @param {Bytes} bytes */
 export const toHex = (bytes) => Array.from(bytes, hexOf).join(' ');

@@ -48,6 +48,9 @@ export class Editor {
   draw(current) {
     if (current?.revision === this.shown?.revision) return;
     this.shown = current;
+    // Saving over another client's version must not make that permanent by oversight.
+    if (current?.ttlMs !== undefined && this.base?.ttlMs === undefined && !this.ttl)
+      element('ttl', HTMLInputElement).value = 'keep';
     element('conflict').hidden = current?.revision === this.base?.revision;
     const what = current ? `${this.base ? 'changed' : 'created'} at revision ${current.revision}` : 'deleted';
     setText(element('conflict-text'), `The key was ${what} while you were editing it. Your draft is not saved.`);

@@ -153,11 +153,28 @@ export class Selection {
   }
 
   /** @param {Change} change */
-  async #restore({ value, revision }) {
+  async #restore(change) {
     const seen = this.#entry;
-    if (!confirm(`Set ${nameOf(this.key)} to its value of revision ${revision}?`)) return;
-    await this.#write('restored', value, seen, seen?.ttlMs === undefined ? '' : 'keep');
+    const ttl = this.#askToRestore(change, seen);
+    if (ttl === undefined) return;
+    await this.#write('restored', change.value, seen, ttl);
     this.#refresh();
+  }
+
+  /**
+   * Returns the TTL for a restored version; nothing if the user declines. A key that was to expire never becomes permanent
+   * here: it may be a lock that nobody would release.
+   * @param {Change} change
+   * @param {Entry | undefined} seen
+   */
+  #askToRestore({ revision, wasExpiring }, seen) {
+    const question = `Set ${nameOf(this.key)} to its value of revision ${revision}?`;
+    const expiresNow = seen?.ttlMs !== undefined;
+    if (wasExpiring && !expiresNow) {
+      return prompt(`${question} That version was to expire. Enter its time to live:`, '60s')?.trim() || undefined;
+    }
+    if (!confirm(question)) return undefined;
+    return expiresNow ? 'keep' : '';
   }
 
   /**

@@ -5,9 +5,8 @@ use raft_node::{Listeners, Node, NodeConfig, StartError};
 
 use crate::config::Config;
 use crate::exit::RunError;
-use crate::net::Tls;
 use crate::process::daemon;
-use crate::server::{Database, block_on, start_node};
+use crate::server::{Database, start_node};
 
 /// Starts only the node of a server in this process. It serves peers and `kv-client` over plain TCP, and has no TLS,
 /// HTTP or etcd API. This blocks until the node has recovered and listens.
@@ -45,5 +44,5 @@ pub fn start_on(
 /// # Errors
 /// If the server cannot start, or fails.
 pub fn run(config: &Config) -> Result<(), RunError> {
-    block_on(daemon::serve(config, Tls::load(config)?, drop))
+    daemon::run_with(config)
 }

@@ -92,6 +92,13 @@ impl Loaded {
         self.translation.as_ref().map_or(&[], |translation| &translation.notes)
     }
 
+    /// Whether the ID only follows from etcd's URLs, so that the cluster may know this node by another one.
+    pub(crate) fn is_id_a_guess(&self) -> bool {
+        let id_in = |values: &Values| values.get(TABLE.id.name).map(|value| value.text.clone());
+        let guessing = self.translation.as_ref().filter(|translation| translation.is_id_a_guess);
+        guessing.is_some_and(|translation| id_in(&translation.values) == id_in(&self.values))
+    }
+
     /// Loads a configuration from flags and the text of a file.
     pub(crate) fn from_text(SettingFlags(flags): SettingFlags, text: &[u8]) -> Result<Self, ConfigError> {
         Self::from_sources([flags, file::parse(Path::new("raftd.toml"), text)?])

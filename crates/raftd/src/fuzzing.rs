@@ -53,7 +53,14 @@ async fn serve(mut stream: Stream) -> io::Result<()> {
                 (protocol == Protocol::Http2, Caller::default(), CancellationToken::new());
             http::serve(
                 Arc::clone(&ROUTES),
-                HttpConnection { stream, is_http2, caller, probes_only: None, serves_clients: true, stopping },
+                HttpConnection {
+                    stream,
+                    is_http2,
+                    caller,
+                    probes_only: None,
+                    serves: raft_node::Serves { clients: true, peers: true },
+                    stopping,
+                },
             )
             .await;
         }

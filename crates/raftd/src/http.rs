@@ -13,6 +13,7 @@
 //! | `kv` | the HTTP API for keys |
 //! | `probes` | the verdicts of `/livez`, `/readyz` and `/health` |
 //! | `rejection_log` | which of their rejections are logged |
+//! | `relay` | how the live view gets the events of a member that the browser does not reach |
 //! | `routes` | the response to each request |
 //! | `view` | the requests of the live view |
 
@@ -25,6 +26,7 @@ mod http2;
 mod kv;
 mod probes;
 mod rejection_log;
+mod relay;
 mod request;
 mod response;
 mod routes;

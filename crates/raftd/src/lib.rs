@@ -23,6 +23,7 @@
 //! | `http` | `/metrics`, the probes, the live view and the way to the etcd API |
 //! | `redis` | what joins the crate `redis-gateway` with the node and its users |
 //! | `metrics` | the samples of the node behind metrics and probes |
+//! | `data_dir` | whose data a directory holds |
 //! | `offline` | the tools for stopped nodes: `raftd log`, `replay`, `verify`, `restore`, `recover` |
 //! | [`logging`], [`exit`] | the log, which never blocks the server; errors and their exit statuses |
 //! | `compat` | [`start`] and the other released ways to start a server |
@@ -31,6 +32,7 @@
 
 mod compat;
 pub mod config;
+mod data_dir;
 pub mod exit;
 #[doc(hidden)]
 pub mod fuzzing;

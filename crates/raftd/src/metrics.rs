@@ -31,6 +31,7 @@ use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
+use raft_core::{Member, NodeId};
 use raft_node::metrics::Limit;
 
 pub(crate) use self::clocks::{Clocks, with_time};
@@ -134,6 +135,11 @@ impl Monitor {
         readiness::checks(self.sampler.fresh().await.node.as_ref())
     }
 
+    /// Whether there was room for writes at the latest sample.
+    pub(crate) fn space(&self) -> Check {
+        readiness::space(self.sampler.latest().node.as_ref())
+    }
+
     /// Returns the metrics. They include everything that the node did before this call.
     pub(crate) async fn scrape(&self, format: Format) -> Bytes {
         let sample = self.sampler.fresh().await;
@@ -164,6 +170,22 @@ impl Monitor {
     /// Whether users were enabled at the latest sample.
     pub(crate) fn has_users(&self) -> bool {
         self.sampler.latest().node.as_ref().is_ok_and(|node| node.has_users)
+    }
+
+    /// Whether Redis clients had stored anything at the latest sample.
+    pub(crate) fn has_redis_data(&self) -> bool {
+        self.sampler.latest().node.as_ref().is_ok_and(|node| node.has_redis_data)
+    }
+
+    /// Member `id` at the latest sample.
+    pub(crate) fn member(&self, id: NodeId) -> Option<Member> {
+        self.sampler.latest().node.as_ref().ok()?.members.get(&id).cloned()
+    }
+
+    /// This node as a member at the latest sample.
+    pub(crate) fn own_member(&self) -> Option<Member> {
+        let id = self.sampler.latest().node.as_ref().ok()?.status.id;
+        self.member(id)
     }
 
     /// Whether the node was a learner at the latest sample.

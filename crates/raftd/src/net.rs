@@ -9,13 +9,17 @@
 //! | `http_threads` | the threads that serve HTTP connections |
 //! | `redis_door` | which Redis clients get in |
 //! | `local_clients` | clients in this process: those of the etcd API, the live view and an embedding program |
+//! | `expected_id` | the ID by which a cluster dials a node that has none yet |
+//! | `peer_http` | HTTP connections to other members |
 //! | `root_socket` | the socket whose clients are `root` |
 //! | `connection_counts` | what the metrics report about connections |
 
 mod connection_counts;
+mod expected_id;
 mod http_threads;
 mod local_clients;
 mod pace;
+mod peer_http;
 mod policy;
 mod protocol;
 mod redis_door;
@@ -24,9 +28,11 @@ mod router;
 mod tls;
 
 pub(crate) use self::connection_counts::ConnectionCounts;
+pub(crate) use self::expected_id::expected_id;
 pub(crate) use self::http_threads::{HttpConnection, HttpThreads, ServeHttp};
 pub(crate) use self::local_clients::{Arrivals, LocalClientError, LocalClients};
 pub(crate) use self::pace::MAX_HANDSHAKES_PER_SECOND;
+pub(crate) use self::peer_http::PeerHttp;
 pub(crate) use self::policy::Restriction;
 pub(crate) use self::protocol::{Protocol, read_proxy_header};
 #[cfg(feature = "redis")]

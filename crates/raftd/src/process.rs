@@ -21,7 +21,7 @@ use self::cli::{Invocation, ServerFlags};
 use crate::config::{Inputs, Loaded, etcd};
 use crate::exit::{ExitStatus, RunError, report};
 use crate::net::Tls;
-use crate::{logging, offline, server};
+use crate::{data_dir, logging, offline, server};
 
 /// Runs the command line `arguments`, which begins with the program's name, and returns how the process ends. An error
 /// is one line on standard error.
@@ -50,7 +50,7 @@ fn run(
         }
         Invocation::Etcd(arguments) => {
             let variables: Vec<_> = variables.into_iter().collect();
-            match etcd::read(arguments, &variables, server::stored_id)? {
+            match etcd::read(arguments, &variables, data_dir::stored)? {
                 etcd::Request::Serve { translation, check_config } => {
                     serve(Inputs::translated(translation, variables), check_config)
                 }
@@ -68,7 +68,7 @@ fn serve(inputs: Inputs, check_config: bool) -> Result<(), RunError> {
 
 fn check(inputs: &Inputs) -> Result<(), RunError> {
     let loaded = inputs.load()?;
-    server::refuse_data_of_etcd(loaded.config.data_dir())?;
+    data_dir::refuse_foreign_data(loaded.config.data_dir())?;
     server::initial_root(&loaded.config)?;
     let mut text = loaded.to_toml();
     text.extend(Tls::load(&loaded.config)?.warnings().iter().map(|warning| format!("# warning: {warning}\n")));

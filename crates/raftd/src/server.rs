@@ -12,7 +12,6 @@
 //! | `reload`, `password_thread`, `threads` | the work that would block the others |
 //! | `embedded` | [`Server`] and [`ServerBuilder`] |
 
-mod data_dir;
 mod embedded;
 mod node;
 mod password_thread;
@@ -21,7 +20,6 @@ mod running;
 mod startup;
 mod threads;
 
-pub(crate) use self::data_dir::{refuse_data_of_etcd, stored_id};
 pub use self::embedded::{Server, ServerBuilder};
 pub use self::node::Database;
 pub(crate) use self::node::{initial_root, start_node};

@@ -1,11 +1,16 @@
 //! Backups, and new clusters that are restored from them.
 
 use std::collections::BTreeMap;
+use std::io::Write;
 use std::path::Path;
+use std::process::Stdio;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use flate2::Compression;
+use flate2::write::GzEncoder;
 use kv_store::NEW_HISTORY_DISTANCE;
-use raftd_tests::{Cluster, Ctl, Node};
+use raftd_tests::shorthand::done;
+use raftd_tests::{Cluster, Ctl, Node, raftd};
 use serde_json::{Value, json};
 
 use super::{Output, run, start_node_7};
@@ -61,8 +66,8 @@ fn a_backup_under_load_is_the_state_at_its_revision() {
     );
     // Requests with revisions of the old cluster fail, as the new one has another history.
     let last_known = backup["revision"].as_u64().unwrap();
-    let begun = last_known + NEW_HISTORY_DISTANCE;
-    assert_eq!(counter["revision"], json!(begun));
+    let begun = counter["revision"].as_u64().unwrap();
+    assert!(begun >= last_known + NEW_HISTORY_DISTANCE);
     let original = hash_at(&cluster.ctl(), &backup["revision"]);
     assert_eq!(hash_at(&ctl, &json!(begun))["7"], original["1"]);
     for from in [1, last_known, last_known + 1_000_000] {
@@ -100,6 +105,73 @@ fn a_backup_can_be_piped() {
     let named = cluster.folder().join("-");
     cluster.ctl().run(&["backup", named.to_str().unwrap()]).done();
     assert!(named.exists());
+}
+
+fn gzip(bytes: &[u8]) -> Vec<u8> {
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
+    encoder.write_all(bytes).unwrap();
+    encoder.finish().unwrap()
+}
+
+/// Restores what comes through a pipe as node 7.
+fn restore_piped(cluster: &Cluster, input: &[u8]) -> std::process::Output {
+    let mut command = raftd();
+    command.args(["restore", "--from", "-", "--id", "7", "--cluster", &cluster.member(7)]);
+    command.arg("--data-dir").arg(cluster.folder().join("n7"));
+    let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    child.stdin.take().unwrap().write_all(input).unwrap();
+    child.wait_with_output().unwrap()
+}
+
+#[test]
+fn a_compressed_backup_is_read_from_a_file_or_a_pipe_and_each_restore_has_higher_revisions() {
+    let cluster = Cluster::start(1);
+    done(&cluster.ctl(), "set a 1");
+    let compressed = gzip(&cluster.ctl().run(&["backup", "-"]).stdout);
+    let file = cluster.folder().join("monday.raftd.gz");
+    std::fs::write(&file, &compressed).unwrap();
+    let write_and_discard = || {
+        let (mut node, ctl) = start_node_7(&cluster);
+        let (read, written) = (done(&ctl, "get a"), done(&ctl, "set a 2"));
+        assert_eq!(read["value"], "1");
+        node.kill();
+        std::fs::remove_dir_all(node.data()).unwrap();
+        [read, written].map(|answer| answer["revision"].as_u64().unwrap())
+    };
+
+    assert_eq!(restore(&cluster, &file).code, 0);
+    let [_, last_of_first] = write_and_discard();
+    assert!(restore_piped(&cluster, &compressed).status.success());
+    let [first_of_second, _] = write_and_discard();
+    assert!(first_of_second > last_of_first);
+
+    for name in [file.to_str().unwrap(), "-"] {
+        let exported = cluster.ctl().run_with_input(&["export", "--from-backup", name], &compressed);
+        assert_eq!(exported.stdout, b"{\"key\":\"a\",\"value\":\"1\"}\n", "{exported:?}");
+    }
+
+    let cut_off = &compressed[..compressed.len() - 3];
+    assert!(!restore_piped(&cluster, cut_off).status.success());
+    assert!(!cluster.folder().join("n7").exists());
+    let exported = cluster.ctl().run_with_input(&["export", "--from-backup", "-"], cut_off);
+    assert!(exported.stderr.contains("is the file complete?"), "{exported:?}");
+}
+
+#[test]
+fn a_file_of_another_program_is_named_wherever_a_file_is_read() {
+    let cluster = Cluster::start(1);
+    for (start, wanted) in [
+        (b"\x28\xb5\x2f\xfd\x04".to_vec(), "zstd -d"),
+        (b"REDIS0011\xfa".to_vec(), "import redis"),
+        (gzip(b"meta.json\0\0\0"), "consul kv export"),
+    ] {
+        let restored = String::from_utf8(restore_piped(&cluster, &start).stderr).unwrap();
+        let exported = cluster.ctl().run_with_input(&["export", "--from-backup", "-"], &start).stderr;
+        let imported = cluster.ctl().run_with_input(&["import", "file", "-"], &start).json().to_string();
+        for message in [restored, exported, imported] {
+            assert!(message.contains(wanted), "{message}");
+        }
+    }
 }
 
 #[test]

@@ -85,7 +85,7 @@ impl Site {
 #[test]
 fn members_are_added_before_they_start_and_changed_at_any_node() {
     let site = Site::new();
-    let _first = site.start(&[(1, 11)], &[]);
+    let mut first_process = site.start(&[(1, 11)], &[]);
     site.expect(1, &[(1, 11, false)]);
     let added = site.change(1, "add", &json!({"peerURLs": [site.url(12)], "isLearner": true}));
     let second = json!({"ID": added["member"]["ID"]});
@@ -112,6 +112,32 @@ fn members_are_added_before_they_start_and_changed_at_any_node() {
     assert_eq!(left["members"].as_array().map(Vec::len), Some(2), "{left}");
     site.expect(3, &[(2, 12, false), (3, 14, false)]);
     done(&ctl.with("--timeout", "30s"), "set a 1");
+    assert!(first_process.wait(PATIENCE).unwrap().is_some_and(|status| status.success()), "it holds no clients");
+}
+
+#[test]
+fn a_transaction_may_have_as_many_operations_as_the_flag_says() {
+    let site = Site::new();
+    let _node = site.start(&[(1, 11)], &["--max-txn-ops=200"]);
+    let transaction = |count: u32| {
+        let puts: Vec<Value> =
+            (0..count).map(|number| json!({"requestPut": {"key": format!("{number:04}")}})).collect();
+        site.call(1, "kv/txn", &json!({"success": puts}))
+    };
+    until(|| transaction(200), |response| response["succeeded"] == true);
+    assert_eq!(transaction(201)["error"], "etcdserver: too many operations in txn request");
+}
+
+#[test]
+fn a_member_listens_at_all_its_urls_for_peers_and_metrics() {
+    let site = Site::new();
+    let urls = |ports: [u64; 2]| ports.map(|port| site.url(port)).join(",");
+    let flags = [format!("--listen-peer-urls={}", urls([11, 12])), format!("--listen-metrics-urls={}", urls([2, 3]))];
+    let _node = site.start(&[(1, 11)], &[&flags[0], &flags[1]]);
+    for port in [2, 3] {
+        until(|| http::get(&site.ports.address(port), "/health").unwrap().0, |status| *status == 200);
+    }
+    assert!(std::net::TcpStream::connect(site.ports.address(12)).is_ok());
 }
 
 #[test]
@@ -125,6 +151,9 @@ fn a_full_quota_is_an_alarm_and_calls_are_counted_under_the_names_of_etcd() {
     assert_eq!(alarms(), Value::Null);
     assert_eq!(put("Yg==")["error"], "etcdserver: mvcc: database space exceeded");
     assert_eq!(alarms(), json!([{"memberID": id, "alarm": "NOSPACE"}]));
+    let health = |query: &str| http::get(&address, &format!("/health{query}")).unwrap();
+    assert!(matches!(health(""), (503, body) if body.contains("NOSPACE")));
+    assert_eq!(health("?exclude=NOSPACE").0, 200);
     assert!(site.call(1, "maintenance/status", &json!({}))["errors"][0].as_str().unwrap().contains("alarm:NOSPACE"));
     site.call(1, "kv/deleterange", &json!({"key": "YQ=="}));
     assert_eq!(alarms(), Value::Null);

@@ -142,6 +142,26 @@ fn users_see_the_protocol_and_only_root_sees_keys() {
 }
 
 #[test]
+fn a_node_relays_the_events_of_a_member_to_its_own_users_and_without_keys() {
+    let cluster = secured(3);
+    let (address, root) = (cluster.address(1), basic("root", "root"));
+    user(&cluster, "root").run(&["set", "private", "matter"]).done();
+    let relay = |node: u64, headers: &[&str]| {
+        post(&address, "/view/relay", headers, &json!({"node": node}).to_string()).unwrap()
+    };
+
+    let (_, lines) = until(|| relay(2, &[&root]), |(status, _)| *status == 200);
+    assert!(lines.contains(r#""node":2"#) && header(&lines).detail == Detail::Protocol, "{lines}");
+    assert!(!lines.contains("private") && !lines.contains("matter"), "{lines}");
+
+    assert_eq!(relay(2, &[]).0, 401);
+    assert_ne!(relay(9, &[&root]).0, 200);
+    for headers in [&[][..], &["raftd-disk: 1"]] {
+        assert_eq!(post(&address, "/view/member-events", headers, "null").unwrap().0, 403);
+    }
+}
+
+#[test]
 fn a_recording_is_private_omits_values_and_names_missing_nodes() {
     let mut cluster = Cluster::start(3);
     cluster.node(3).kill();

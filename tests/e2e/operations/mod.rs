@@ -15,6 +15,7 @@ mod memory;
 mod monitoring;
 mod offline_tools;
 mod probes_and_metrics;
+mod repairs;
 mod resource_limits;
 mod shared_port;
 mod signals;

@@ -119,7 +119,9 @@ async fn alone<R>(
 }
 
 pub(crate) async fn txn(call: &Call, request: TxnRequest) -> Result<Answer<TxnResponse>, Status> {
-    let (op, client) = (txn::operation(&request)?, call.client().await?);
+    let max_operations = call.node.max_txn_operations.get().copied().unwrap_or(txn::MAX_OPERATIONS);
+    let op = txn::operation(&request, max_operations)?;
+    let client = call.client().await?;
     let ran = client.run(&op, consistency(txn::is_serializable(&request))).await;
     let mut ran = ran.map_err(|error| call.failure(error))?;
     let has_written = ran.has_changed;

@@ -9,7 +9,7 @@ use tokio::time::{sleep, timeout};
 use super::{Call, Local};
 use crate::node::Identity;
 use crate::translate::errors;
-use crate::translate::members::{self, check_urls, member_id};
+use crate::translate::members::{self, check_urls, unused_id};
 
 /// How long a list of members waits to be up to date. Clients need it also without a quorum.
 const CONFIRMATION_LIMIT: Duration = Duration::from_millis(500);
@@ -26,11 +26,9 @@ pub(crate) async fn list(call: Call, _: Empty) -> Result<MemberListResponse, Sta
 
 pub(crate) async fn add(call: Call, request: MemberAddRequest) -> Result<MemberAddResponse, Status> {
     let MemberAddRequest { peer_urls, is_learner } = request;
-    let (before, id) = (present(&call).await?, member_id(peer_urls.iter().map(String::as_str)));
+    let before = present(&call).await?;
     let address = check_urls(None, &peer_urls, &before)?;
-    if before.iter().any(|member| member.id == id) {
-        return Err(errors::MEMBER_EXISTS);
-    }
+    let id = unused_id(&peer_urls, &before);
     if before.iter().filter(|member| member.is_learner == is_learner).count() >= MAX_OF_A_KIND {
         return Err(if is_learner { errors::TOO_MANY_LEARNERS } else { members::too_many_voters() });
     }
@@ -47,7 +45,7 @@ pub(crate) async fn update(call: Call, request: MemberRequest) -> Result<MemberL
     find(&before, id)?;
     let address = check_urls(Some(id), &peer_urls, &before)?;
     if !give(&call, id, Order::Move { address }, peer_urls).await? {
-        let message = "the member has not joined yet, and its ID follows from its URLs; remove it and add it again";
+        let message = "the member has not joined yet; remove it and add it again";
         return Err(Status::new(Code::FailedPrecondition, message));
     }
     listed(&call).await

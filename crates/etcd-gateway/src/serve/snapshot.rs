@@ -42,6 +42,7 @@ pub(crate) async fn save(call: Call, mut requests: RequestStream, mut sink: Sink
         Ok(())
     };
     let (checksum, ()) = tokio::try_join!(off_thread(move || export.finish(open)), send)?;
+    call.node.on_snapshot.get().inspect(|on_snapshot| on_snapshot());
     sink.send(&SnapshotResponse { blob: checksum.into(), ..SnapshotResponse::default() }).await
 }
 

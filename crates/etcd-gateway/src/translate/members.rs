@@ -7,11 +7,18 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::errors;
 
-/// The ID of a new member with these URLs for peers. The node and the cluster that expects it each compute it, so releases must
-/// agree on it. It is short enough to be typed.
+/// The ID that a new member with these URLs for peers is offered first. The founders of a cluster each compute it, and so does a
+/// node that its cluster does not dial, so releases must agree on it. It is short enough to be typed.
 pub fn member_id<'a>(peer_urls: impl IntoIterator<Item = &'a str>) -> u64 {
     let least = peer_urls.into_iter().filter_map(address_of).min().unwrap_or_default();
     (xxh3_64(least.as_bytes()) >> 32).max(1)
+}
+
+/// The ID of a member that is added to `members`. One of them may have had these URLs before it moved.
+pub(crate) fn unused_id(peer_urls: &[String], members: &[Member]) -> u64 {
+    let offered = member_id(peer_urls.iter().map(String::as_str));
+    let is_unused = |id: &u64| members.iter().all(|member| member.id != *id);
+    (offered..).find(is_unused).expect("there are few members")
 }
 
 /// The `HOST:PORT` of a URL, in lower case.
@@ -53,6 +60,10 @@ pub(crate) fn list(configured: &[MemberAddresses], notes: &ClusterNotes, scheme:
         let MemberRecord { profile, order, .. } = records.get(&id).cloned().unwrap_or_default();
         let Profile { name, peer_urls, client_urls } = profile;
         let running = configured.iter().find(|member| member.id == id);
+        let peer_urls = match running.filter(|_| order.is_none()) {
+            Some(member) => follow_move(peer_urls, &member.peers),
+            None => peer_urls,
+        };
         Member {
             id,
             // To etcd's clients, a member without a name has not started.
@@ -66,6 +77,20 @@ pub(crate) fn list(configured: &[MemberAddresses], notes: &ClusterNotes, scheme:
         }
     };
     ids.into_iter().map(member).collect()
+}
+
+/// The URLs of a member that its peers dial at `address`. If it has moved without `member update`, the listed ones are outdated.
+fn follow_move(listed: Vec<String>, address: &str) -> Vec<String> {
+    let port = |address: &str| address.rsplit(':').next().map(str::to_owned);
+    let leads_there = |listed: String| {
+        let is_wildcard = listed.starts_with("0.0.0.0:") || listed.starts_with("[::]:");
+        listed.eq_ignore_ascii_case(address) || (is_wildcard && port(&listed) == port(address))
+    };
+    if listed.iter().filter_map(|url| address_of(url)).any(leads_there) {
+        return listed;
+    }
+    let scheme = listed.first().and_then(|url| url.split_once("://")).map(|(scheme, _)| scheme);
+    scheme.map(|scheme| format!("{scheme}://{address}")).into_iter().collect()
 }
 
 pub(crate) fn rejected(rejection: Rejection) -> Status {
@@ -91,6 +116,22 @@ mod tests {
         assert_eq!(id, member_id(["http://B:2380/", "http://A:2380"]));
         assert_ne!(id, member_id(["https://a:2381"]));
         assert_eq!(id, 2_264_304_407, "members of different releases must agree on it");
+    }
+
+    #[test]
+    fn a_new_member_does_not_get_the_id_of_one_that_had_its_url() {
+        let urls = ["http://a:1".to_owned()];
+        let offered = unused_id(&urls, &[]);
+        assert_eq!(offered, member_id(["http://a:1"]));
+        assert_eq!(unused_id(&urls, &[Member { id: offered, ..Member::default() }]), offered + 1);
+    }
+
+    #[test]
+    fn the_urls_of_a_member_follow_its_address() {
+        let listed = || vec!["https://a:1".to_owned(), "https://0.0.0.0:2".to_owned()];
+        assert_eq!(follow_move(listed(), "A:1"), listed());
+        assert_eq!(follow_move(listed(), "127.0.0.1:2"), listed());
+        assert_eq!(follow_move(listed(), "b:1"), ["https://b:1"]);
     }
 
     #[test]

@@ -12,8 +12,8 @@ use kv_client::{Compare, Condition, Get, Keys, Op, Put, PutLease, Relation, Revi
 
 use super::{errors, keys, lease_id, range, revision};
 
-/// The most comparisons, and operations of a branch, as in etcd. A nested transaction has what its parent leaves.
-const MAX_OPERATIONS: usize = 128;
+/// The default for the most comparisons, and operations of a branch, as in etcd. A nested transaction has what its parent leaves.
+pub(crate) const MAX_OPERATIONS: usize = 128;
 
 /// A transaction whose reads are part of its reply, as a cluster below feature level 4 runs it.
 #[derive(Debug)]
@@ -41,7 +41,7 @@ pub(crate) fn kind(op: &RequestOp) -> Result<Kind<'_>, Status> {
 }
 
 /// Translates a transaction whose reads are done afterwards, so that they only name their keys.
-pub(crate) fn operation(request: &TxnRequest) -> Result<Op, Status> {
+pub(crate) fn operation(request: &TxnRequest, max_operations: usize) -> Result<Op, Status> {
     let mut read = |get: Get, range: Option<&RangeRequest>| {
         let get = Get { limit: 0, count: false, ..get };
         match range.map_or(0, |range| range.revision) {
@@ -52,7 +52,7 @@ pub(crate) fn operation(request: &TxnRequest) -> Result<Op, Status> {
             negative => vec![Op::GetAt(get.clone(), Revision((negative == -1).into())), Op::Get(get)],
         }
     };
-    checked(request, &mut read).map(Op::Txn)
+    checked(request, max_operations, &mut read).map(Op::Txn)
 }
 
 /// Translates a transaction with its reads, except for those of the past.
@@ -61,7 +61,7 @@ pub(crate) fn operation(request: &TxnRequest) -> Result<Op, Status> {
 /// If etcd would reject it.
 pub fn plan(request: &TxnRequest) -> Result<Plan<'_>, Status> {
     let mut past = Vec::new();
-    let txn = checked(request, &mut |get, range| {
+    let txn = checked(request, MAX_OPERATIONS, &mut |get, range| {
         let of_past = range.filter(|range| revision(range.revision).is_some());
         past.extend(of_past);
         if of_past.is_none() { vec![Op::Get(get)] } else { Vec::new() }
@@ -72,8 +72,8 @@ pub fn plan(request: &TxnRequest) -> Result<Plan<'_>, Status> {
 /// Makes the operations for a read, which a range has asked for, or else `prev_kv`.
 type Read<'a, 'r> = &'a mut dyn FnMut(Get, Option<&'r RangeRequest>) -> Vec<Op>;
 
-fn checked<'r>(request: &'r TxnRequest, read: Read<'_, 'r>) -> Result<Txn, Status> {
-    let txn = txn(request, MAX_OPERATIONS, read)?;
+fn checked<'r>(request: &'r TxnRequest, max_operations: usize, read: Read<'_, 'r>) -> Result<Txn, Status> {
+    let txn = txn(request, max_operations, read)?;
     writes(&request.success)?;
     writes(&request.failure)?;
     Ok(txn)

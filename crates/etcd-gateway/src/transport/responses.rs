@@ -56,7 +56,12 @@ impl Encoding {
         let (sender, unsent) = mpsc::channel(MAX_UNSENT_RESPONSES);
         let body = Content::Stream(Box::new(Streamed { encoding: self, unsent, result: Some(result) }));
         let room = Arc::new(Semaphore::new(STREAM_WINDOW_BYTES as usize));
-        (Sink { encoding: self, sender, room, account: Arc::clone(account) }, self.response(body))
+        let mut response = self.response(body);
+        if self != Self::Grpc {
+            // nginx would hold the messages back until its buffer is full.
+            response.headers_mut().insert("x-accel-buffering", HeaderValue::from_static("no"));
+        }
+        (Sink { encoding: self, sender, room, account: Arc::clone(account) }, response)
     }
 
     fn response(self, content: Content) -> Response<ResponseBody> {

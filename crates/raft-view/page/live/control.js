@@ -66,7 +66,7 @@ export class Control {
   /** @param {Action} action @returns {Promise<Status>} */
   async send(action) {
     const options = {
-      authorization: `Bearer ${this.#token}`,
+      headers: { Authorization: `Bearer ${this.#token}` },
       credentials: /** @type {const} */ ('omit'),
       timeoutMs: TIMEOUT_MS,
     };

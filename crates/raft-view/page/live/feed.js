@@ -16,6 +16,9 @@ const MAX_EVENTS = 100_000;
 /** @type {(ms: number) => Promise<void>} */
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
+/** An address as `location.host` would have it: without the default port. @param {string} address */
+const hostOf = (address) => (URL.canParse(`http://${address}`) ? new URL(`${location.protocol}//${address}`).host : '');
+
 export class Feed {
   /** The server that served the page. */
   home;
@@ -132,6 +135,9 @@ export class Feed {
   #followMembers(members) {
     const addresses = new Map(members.map(([id, address]) => [Number(id), address]));
     const isFirst = this.sources.size === 0;
+    // Members respond only to the page of a member. People type `localhost` for one that advertises 127.0.0.1.
+    const hosts = [location.host, location.host.replace(/^localhost:/, '127.0.0.1:')];
+    const isPageOfMember = [...addresses.values()].some((address) => hosts.includes(hostOf(address)));
     // The browser reaches the page's own server by the address that it used, whatever that server advertises.
     if (this.home.header) this.sources.set(this.home.header.node, this.home);
     for (const [id, source] of this.sources) {
@@ -141,7 +147,10 @@ export class Feed {
     }
     for (const [id, address] of addresses) {
       if (this.sources.has(id) || !URL.canParse(`http://${address}`)) continue;
-      this.sources.set(id, new Source(this.#nodes, address, !isFirst));
+      const source = new Source(this.#nodes, address, !isFirst);
+      // The browser reaches every node of a cluster that it has the controls of.
+      if (!this.#control) source.relay = { id, isOnlyWay: !isPageOfMember };
+      this.sources.set(id, source);
       this.#isHurried = true;
     }
   }

@@ -20,13 +20,12 @@ export class Failure extends Error {
  * Sends JSON, and returns the text of a successful response.
  * @param {string} url
  * @param {object} body
- * @param {{authorization?: string, credentials: RequestCredentials, timeoutMs: number}} options
+ * @param {{headers: Record<string, string>, credentials: RequestCredentials, timeoutMs: number}} options
  */
-export async function post(url, body, { authorization, credentials, timeoutMs }) {
-  const headers = { 'Content-Type': 'application/json', ...(authorization && { Authorization: authorization }) };
+export async function post(url, body, { headers, credentials, timeoutMs }) {
   const request = {
     method: 'POST',
-    headers,
+    headers: { 'Content-Type': 'application/json', ...headers },
     credentials,
     body: JSON.stringify(body),
     signal: AbortSignal.timeout(timeoutMs),
@@ -36,12 +35,17 @@ export async function post(url, body, { authorization, credentials, timeoutMs })
   const text = await response.text().catch(noResponse);
   if (response.ok) return text;
   const isJson = response.headers.get('Content-Type')?.includes('json');
+  // A proxy that gets no response says so with a page of its own.
+  if (!isJson && [502, 504].includes(response.status)) return noResponse();
   const { error, maybe_applied = false } = isJson ? JSON.parse(text) : { error: text.trim(), maybe_applied: false };
   throw new Failure(error, response.status, maybe_applied);
 }
 
 /** A paused server accepts a request and never responds. */
 const TIMEOUT_MS = 10_000;
+
+/** Where the page's own server is. A proxy may serve it below a path. */
+export const home = () => `${location.origin}${location.pathname.replace(/\/?$/, '/')}`;
 
 export class Nodes {
   /** How often the reader has signed in. A response may be to a request that was sent with an earlier password. */
@@ -61,6 +65,11 @@ export class Nodes {
     return fromLines(await this.#post(address, 'events', { detail: 'values', after }));
   }
 
+  /** The same through the page's own server, without keys and values. @param {number} node @param {string | undefined} after */
+  async relayedEvents(node, after) {
+    return fromLines(await this.#post(location.host, 'relay', { node, after }));
+  }
+
   /** @param {string} address @param {string} key @param {string} value @param {number} timeoutMs */
   async write(address, key, value, timeoutMs) {
     await this.#post(address, 'write', { key, value, timeout_ms: timeoutMs });
@@ -73,12 +82,14 @@ export class Nodes {
 
   /** @param {string} address @param {string} call @param {object} body */
   #post(address, call, body) {
-    // A browser shows its client certificate to another member only as credentials.
-    const options = {
-      authorization: this.#authorization,
-      credentials: /** @type {const} */ ('include'),
-      timeoutMs: TIMEOUT_MS,
+    const isHome = address === location.host;
+    const headers = {
+      ...(this.#authorization && { Authorization: this.#authorization }),
+      // Behind a proxy, the server knows its own page by this.
+      ...(isHome && { 'X-Requested-With': 'fetch' }),
     };
-    return post(`${location.protocol}//${address}/view/${call}`, body, options);
+    const server = isHome ? home() : `${location.protocol}//${address}/`;
+    // A browser shows its client certificate to another member only as credentials.
+    return post(`${server}view/${call}`, body, { headers, credentials: 'include', timeoutMs: TIMEOUT_MS });
   }
 }

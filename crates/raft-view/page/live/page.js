@@ -6,7 +6,7 @@ import { Cluster } from '#live/cluster';
 import { Control } from '#live/control';
 import { Faults } from '#live/faults';
 import { Feed } from '#live/feed';
-import { Nodes } from '#live/nodes';
+import { home, Nodes } from '#live/nodes';
 import { save } from '#live/save';
 import { WriteBox } from '#live/write';
 import { SECOND } from '#model/format';
@@ -34,6 +34,10 @@ export function goLive(view) {
     show('trouble', html`${troubleOf(cluster)}`);
   };
 
+  // A proxy may serve the page at a path without a closing slash.
+  for (const link of document.querySelectorAll('a[target]')) {
+    link.setAttribute('href', new URL(link.getAttribute('href') ?? '', home()).href);
+  }
   element('link').hidden = true;
   element('live').hidden = false;
   element('save').hidden = false;

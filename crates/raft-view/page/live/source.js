@@ -17,6 +17,10 @@ export class Source {
   respondedAt = -Infinity;
   /** Whether the recording has been told that its events are missing. */
   isSilent = false;
+  /** Whether its events come through the page's own server, since the browser does not reach it. */
+  isRelayed = false;
+  /** How to ask the page's own server for its events. @type {{id: number, isOnlyWay: boolean} | undefined} */
+  relay;
   #nodes;
   #cursor;
   /** @type {Event[]} */
@@ -64,11 +68,31 @@ export class Source {
     return this.#events.splice(0);
   }
 
+  /** Tries the way that has worked last, and then the other. */
+  async #fetch() {
+    const { relay } = this;
+    const direct = () => this.#nodes.events(this.address, this.#cursor);
+    if (!relay) return direct();
+    const relayed = () => this.#nodes.relayedEvents(relay.id, this.#cursor);
+    this.isRelayed ||= relay.isOnlyWay;
+    if (relay.isOnlyWay) return relayed();
+    const [first, second] = this.isRelayed ? [relayed, direct] : [direct, relayed];
+    try {
+      return await first();
+    } catch (error) {
+      const hasResponded = error instanceof Failure && error.status !== undefined && !this.isRelayed;
+      if (hasResponded) throw error;
+      const events = await second().catch(() => Promise.reject(error));
+      this.isRelayed = !this.isRelayed;
+      return events;
+    }
+  }
+
   async #read() {
     const login = this.#nodes.logins;
     try {
       do {
-        const events = await this.#nodes.events(this.address, this.#cursor);
+        const events = await this.#fetch();
         this.header = events.find((event) => event.type === 'header');
         this.#cursor = this.header?.cursor;
         this.#events.push(...events);

@@ -30,8 +30,9 @@ export class WriteBox {
   /** @param {boolean} isOffered */
   draw(isOffered) {
     const { sources, home } = this.#cluster.feed;
-    this.#form.hidden = !isOffered || ![...sources.values()].some(({ header }) => header?.may_write);
-    const ids = [...sources.keys()].sort((a, b) => a - b);
+    const reached = [...sources].filter(([, source]) => !source.isRelayed);
+    this.#form.hidden = !isOffered || !reached.some(([, { header }]) => header?.may_write);
+    const ids = reached.map(([id]) => id).sort((a, b) => a - b);
     const select = element('through', HTMLSelectElement);
     if (ids.join() === [...select.options].map(({ value }) => value).join()) return;
     const chosen = ids.includes(Number(select.value)) ? Number(select.value) : home.header?.node;

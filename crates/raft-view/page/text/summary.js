@@ -54,6 +54,13 @@ function withoutLeader(world) {
   const isSeen = (/** @type {Server} */ one) => !isDown(one) && one.process === 'running' && lookOf(one) !== 'unknown';
   const unknown = servers.filter((one) => lookOf(one) === 'unknown');
   const largest = Math.max(0, ...servers.filter(isSeen).map((one) => world.reachedBy(one).length));
+  const follower = servers.find((one) => isSeen(one) && unknown.some(({ id }) => id === one.leader));
+  const followed = unknown.find(({ id }) => id === follower?.leader);
+  if (follower && followed) {
+    const text = html`${chip(follower)} follows ${chip(followed)} in term ${follower.term}. There are no events from
+      ${listed(unknown.map(chip))}.`;
+    return { text };
+  }
   if (unknown.length > 0) {
     return { text: html`No leader is in sight. There are no events from ${listed(unknown.map(chip))}.` };
   }

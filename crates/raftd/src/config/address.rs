@@ -101,6 +101,15 @@ impl HostPort {
         self.ip().is_some_and(|ip| ip.is_unspecified())
     }
 
+    pub(crate) const fn is_ipv6(&self) -> bool {
+        matches!(self.host, Host::V6(..))
+    }
+
+    /// The same port on every IPv6 address.
+    pub(super) const fn on_all_ipv6(&self) -> Self {
+        Self { host: Host::V6(Ipv6Addr::UNSPECIFIED, None), port: self.port }
+    }
+
     /// The same port on the loopback address of the same family.
     pub(super) fn on_loopback(&self) -> Self {
         let host = match self.host {

@@ -7,7 +7,8 @@
 //! | `flags` | every flag of etcd, and whether it is translated, ignored or refused; start here |
 //! | `given`, `yaml` | the command line, the variables and the file |
 //! | `translate` | timers, storage and logging, and the order of it all |
-//! | `members`, `security` | URLs, names and the initial cluster; TLS and host names |
+//! | `members`, `urls` | the addresses, names and the initial cluster; lists of URLs |
+//! | `security` | TLS, tokens and host names |
 
 mod flags;
 mod given;
@@ -16,6 +17,7 @@ mod security;
 #[cfg(test)]
 mod tests;
 mod translate;
+mod urls;
 mod yaml;
 
 use std::collections::BTreeMap;
@@ -43,6 +45,16 @@ pub(crate) struct Translation {
     pub(super) sources: BTreeMap<&'static str, String>,
     /// What the operator should know about the flags that have no effect, or another one than in etcd.
     pub(super) notes: Vec<String>,
+    /// Whether the data directory is new, so that the ID follows from the URLs.
+    pub(super) is_id_a_guess: bool,
+}
+
+/// What an existing data directory says about its node.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Stored {
+    pub(crate) id: NodeId,
+    /// Whether it belongs to a cluster.
+    pub(crate) is_formed: bool,
 }
 
 /// Why a command line of etcd is refused.
@@ -66,11 +78,11 @@ restricts access is either honoured or refused. --check-config prints the result
 override. docs/operate/etcd-flags.md lists every flag.
 ";
 
-/// Reads the arguments after `etcd`, and the variables. `stored_id` returns the ID in a data directory, if there is one.
+/// Reads the arguments after `etcd`, and the variables. `stored` reads a data directory, if there is one.
 pub(crate) fn read(
     arguments: Vec<OsString>,
     variables: &[(OsString, OsString)],
-    stored_id: impl FnOnce(&Path) -> Option<NodeId>,
+    stored: impl FnOnce(&Path) -> Option<Stored>,
 ) -> Result<Request, RunError> {
     let mut given = Given::from_arguments(arguments)?;
     if given.take_switch("help")? | given.take_switch("h")? {
@@ -88,5 +100,5 @@ pub(crate) fn read(
         let text = super::file::read_text(path).map_err(super::ConfigError::from)?;
         given = given.replaced_by(yaml::parse(path, &text)?)?;
     }
-    Ok(Request::Serve { translation: translate::all(given, stored_id)?, check_config })
+    Ok(Request::Serve { translation: translate::all(given, stored)?, check_config })
 }

@@ -21,7 +21,11 @@ pub(crate) struct NetworkConfig {
     pub(crate) peer_tls: TlsMode,
     pub(crate) allows_shared_ca: bool,
     pub(crate) also_listen: Vec<HostPort>,
+    pub(crate) peer_also_listen: Vec<HostPort>,
     pub(crate) http_listen: Option<HostPort>,
+    pub(crate) http_also_listen: Vec<HostPort>,
+    /// The ports on which some socket has every IPv4 address.
+    pub(crate) ipv4_wildcard_ports: Vec<u16>,
     pub(crate) redis_listen: Option<HostPort>,
     /// `None`: all of them while users are enabled. That is the default unless only loopback addresses are served.
     pub(crate) protocols: Option<Protocols>,
@@ -75,6 +79,14 @@ impl fmt::Display for TlsMode {
 }
 
 impl NetworkConfig {
+    /// Listens on one of the addresses. `[::]` includes IPv4, unless `0.0.0.0` has the same port. May block on a name server.
+    pub(crate) fn listen(&self, address: &HostPort) -> std::io::Result<std::net::TcpListener> {
+        if address.is_wildcard() && address.is_ipv6() && self.ipv4_wildcard_ports.contains(&address.port()) {
+            return raft_net::listen_on_ipv6_only(address.port());
+        }
+        raft_net::listen(&address.to_string())
+    }
+
     pub(super) fn of(settings: &Settings) -> Self {
         let files = |certificate, key, ca| {
             let files = files(certificate, key, ca)?;
@@ -84,6 +96,10 @@ impl NetworkConfig {
         let peer_files = files(&settings.peer_cert_file, &settings.peer_key_file, &settings.peer_trusted_ca_file);
         let default_mode = |files: &Option<Files>| if files.is_some() { TlsMode::Require } else { TlsMode::Off };
         let is_local = settings.most_exposed().is_loopback() && settings.trusted_proxies.is_empty();
+        let single = [Some(&settings.listen), settings.peer_listen.as_ref(), settings.http_listen.as_ref()];
+        let further = [&settings.also_listen, &settings.peer_also_listen, &settings.http_also_listen];
+        let all = single.into_iter().flatten().chain(further.into_iter().flatten());
+        let on_all_ipv4 = all.filter(|address| address.is_wildcard() && !address.is_ipv6());
         Self {
             client_tls: settings.client_tls.unwrap_or(default_mode(&client_files)),
             client_files,
@@ -93,7 +109,10 @@ impl NetworkConfig {
             peer_names: settings.peer_cert_allowed_name.clone(),
             allows_shared_ca: settings.allow_shared_ca,
             also_listen: settings.also_listen.clone(),
+            peer_also_listen: settings.peer_also_listen.clone(),
             http_listen: settings.http_listen.clone(),
+            http_also_listen: settings.http_also_listen.clone(),
+            ipv4_wildcard_ports: on_all_ipv4.map(HostPort::port).collect(),
             redis_listen: settings.redis_listen.clone(),
             protocols: settings.protocols.as_deref().map(Protocols::of).or(is_local.then_some(Protocols::ALL)),
             allowed_hosts: settings.allowed_hosts.clone(),

@@ -122,8 +122,10 @@ fn parse_age(text: &str) -> Result<Duration, Problem> {
     let split = |(unit, seconds): &(&str, u64)| Some((text.strip_suffix(unit).filter(is_number)?, *seconds));
     let (number, seconds) = AGE_UNITS
         .iter()
+        // Accepted, but not printed: earlier releases must be able to read what `--check-config` prints.
+        .chain(&[("d", 86_400)])
         .find_map(split)
-        .ok_or(Problem::Expected("a whole number with h, m or s, such as 24h; or 0 for no limit"))?;
+        .ok_or(Problem::Expected("a whole number with d, h, m or s, such as 24h; or 0 for no limit"))?;
     Ok(Duration::from_secs(parse_number(number)?.checked_mul(seconds).ok_or(UnitError::TooLarge)?))
 }
 

@@ -15,6 +15,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use ipnet::IpNet;
+use kv_store::protocol::MAX_LARGE_OP_PARTS;
 use kv_store::{MAX_KEY_BYTES, MAX_TRANSACTION_OPERATIONS, MAX_VALUE_BYTES};
 use raft_core::NodeId;
 use raft_storage::MAX_ENTRY_BYTES;
@@ -169,4 +170,17 @@ settings! {
     redis_receipts: Option<bool> = "redis-receipts", SWITCH, Optional;
     /// Name under which Sentinel's commands report the leader, by default mymaster
     redis_master_name: Option<String> = "redis-master-name", MEMBER_NAME, Optional;
+
+    /// Further addresses to listen on for peers
+    peer_also_listen: Vec<HostPort> = "peer-also-listen", FIXED_LISTEN_ADDRESSES, Optional;
+    /// Further addresses like --http-listen
+    http_also_listen: Vec<HostPort> = "http-also-listen", FIXED_LISTEN_ADDRESSES, Optional, needs ["http-listen"];
+    /// Exit once this node is removed from its cluster, so that clients turn to the others
+    exit_when_removed: bool = "exit-when-removed", SWITCH, Optional;
+    /// Maximum operations in one list of a transaction of the etcd API, by default 128
+    etcd_max_txn_ops: Option<u64> = "etcd-max-txn-ops", NUMBER in 1..=MAX_LARGE_OP_PARTS as u64, Optional;
+    /// How long a token stays valid without being used, by default 1h
+    token_ttl: Option<Duration> = "token-ttl", AGE in Duration::from_secs(1)..=Duration::from_secs(366 * 86_400), Optional;
+    /// Count --token-ttl from the login, whether the token is used or not
+    token_ttl_fixed: bool = "token-ttl-fixed", SWITCH, Optional;
 }

@@ -160,8 +160,8 @@ const REFUSED: &str = r#"
 --max-request-bytes 2097153 => expected a value from 1KiB to 2MiB
 --max-request-bytes 1MiB => a request with the largest key and value has up to 1029KiB; raise max-request-bytes to that, or lower max-key-bytes or max-value-bytes
 --log-format xml => expected pretty or json
---history-age 5 => expected a whole number with h, m or s, such as 24h; or 0 for no limit
---history-age 1.5h => expected a whole number with h, m or s, such as 24h; or 0 for no limit
+--history-age 5 => expected a whole number with d, h, m or s, such as 24h; or 0 for no limit
+--history-age 1.5h => expected a whole number with d, h, m or s, such as 24h; or 0 for no limit
 --max-feature-level x => expected a number
 --max-feature-level 4294967296 => the value is too large
 "#;

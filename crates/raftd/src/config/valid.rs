@@ -80,6 +80,17 @@ impl Config {
         Ok(self)
     }
 
+    /// The same for a node that has another ID than its settings suggest.
+    pub(crate) fn with_id(mut self, id: NodeId) -> Self {
+        let suggested = std::mem::replace(&mut self.settings.id, id);
+        if let Some(cluster) = &mut self.settings.cluster
+            && let Some(address) = cluster.remove(&suggested)
+        {
+            cluster.insert(id, address);
+        }
+        self
+    }
+
     /// The value of every setting. The public methods are views of some of them, and a new setting needs none.
     pub(crate) const fn settings(&self) -> &Settings {
         &self.settings
@@ -235,6 +246,12 @@ impl Settings {
     /// The address that this node listens on for peers.
     pub(crate) fn listen_for_peers(&self) -> &HostPort {
         self.peer_listen.as_ref().unwrap_or(&self.listen)
+    }
+
+    /// An address for peers that other machines can reach, if there is one; else the first.
+    pub(crate) fn most_exposed_to_peers(&self) -> &HostPort {
+        let mut all = [self.listen_for_peers()].into_iter().chain(&self.peer_also_listen);
+        all.find(|address| !address.is_loopback()).unwrap_or(self.listen_for_peers())
     }
 
     /// An address for clients that other machines can reach, if there is one; else `listen`.

@@ -119,7 +119,7 @@ pub(super) fn all(settings: &Settings, network: &NetworkConfig) -> Vec<Warning> 
 fn exposure(settings: &Settings, network: &NetworkConfig) -> Vec<Warning> {
     let shared = settings.most_exposed();
     let for_redis = settings.redis_listen.as_ref().filter(|own| shared.is_loopback() && !own.is_loopback());
-    let (listen, for_peers) = (for_redis.unwrap_or(shared).clone(), settings.listen_for_peers());
+    let (listen, for_peers) = (for_redis.unwrap_or(shared).clone(), settings.most_exposed_to_peers());
     let peers = (network.peer_tls < TlsMode::Require).then(|| Warning::OpenToPeers { listen: for_peers.clone() });
     if network.client_tls >= TlsMode::Require {
         peers.into_iter().collect()

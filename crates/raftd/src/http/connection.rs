@@ -70,13 +70,13 @@ pub(crate) fn limits() -> Vec<Limit> {
 
 /// Serves the requests of a connection until it ends.
 pub(crate) async fn serve(routes: Arc<Routes>, connection: HttpConnection) {
-    let HttpConnection { stream, is_http2, caller, probes_only, serves_clients, stopping } = connection;
+    let HttpConnection { stream, is_http2, caller, probes_only, serves, stopping } = connection;
     let state = Arc::new(ConnectionState {
         viewer: Viewer::new(caller.clone()),
         sender: kv::Sender::new(caller.clone()),
         client: routes.clients.add(caller.clone()),
         probes_only,
-        serves_clients,
+        serves,
         stopping,
         responses: Arc::new(Semaphore::new(MAX_RESPONSES)),
         etcd: OnceLock::new(),

@@ -5,7 +5,8 @@ use hyper::{Response, StatusCode};
 
 use super::response::{page, response};
 
-pub(super) const PATH: &str = "/data/";
+/// Its address from the live view. Both pages name all addresses relatively, so that a proxy may serve them below a path.
+pub(super) const LINK: &str = "data/";
 
 const TEMPLATE: &str = include_str!("../../page/index.html");
 const STYLE: &str = include_str!("../../page/style.css");
@@ -29,12 +30,15 @@ const MODULES: &[(&str, &str)] = modules![
     "words.js"
 ];
 
-/// The page, or one of its modules; `None` if there is no such file.
-pub(super) fn file(name: &str) -> Option<Response<Bytes>> {
+/// The page, or one of its modules; `None` if there is no such file. `path` is that of the request.
+pub(super) fn file(name: &str, path: &str) -> Option<Response<Bytes>> {
     if name.is_empty() {
         return Some(page(|nonce| {
-            let document =
-                TEMPLATE.replace("{{nonce}}", nonce).replace("{{style}}", &[raft_view::STYLE, STYLE].concat());
+            let root = if path.ends_with('/') { "../" } else { "./" };
+            let document = TEMPLATE
+                .replace("{{nonce}}", nonce)
+                .replace("{{root}}", root)
+                .replace("{{style}}", &[raft_view::STYLE, STYLE].concat());
             let policy = format!(
                 "default-src 'none'; script-src 'nonce-{nonce}'; style-src 'nonce-{nonce}'; img-src data:; connect-src 'self'; \
                  base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
@@ -54,7 +58,7 @@ mod tests {
     fn every_module_is_served_and_none_turns_text_into_markup() {
         for entry in std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/page")).unwrap() {
             let name = entry.unwrap().file_name().into_string().unwrap();
-            assert_eq!(file(&name).is_some(), name.ends_with(".js"), "{name}");
+            assert_eq!(file(&name, "").is_some(), name.ends_with(".js"), "{name}");
         }
         assert!(MODULES.iter().all(|(_, source)| !source.contains("HTML =") && !source.contains("HTML(")));
     }

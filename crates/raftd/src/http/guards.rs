@@ -5,11 +5,14 @@
 //! | point its own name at this server (DNS rebinding) | `Host` must be an address, a known name, or one that TLS has proven |
 //! | send a request to another origin | `Origin` must be this server or another member |
 //! | submit a form without asking the server first | with an `Origin`, a change of state must be JSON |
+//!
+//! A proxy may replace the `Host`, and then the origin of this server's own page looks foreign. The browser vouches for such
+//! a page ([`Known::is_own_page`]).
 
 use std::net::{Ipv4Addr, Ipv6Addr};
 
 use hyper::StatusCode;
-use hyper::header::{CONTENT_TYPE, HOST, HeaderValue, ORIGIN};
+use hyper::header::{CONTENT_TYPE, HOST, HeaderMap, HeaderValue, ORIGIN};
 use hyper::http::request::Parts;
 use hyper::http::uri::Authority;
 use raft_tls::Certificates;
@@ -21,7 +24,9 @@ pub(super) enum Rejection {
     InvalidHost,
     #[error("unknown host name {0}; use the server's address, or add the name to its --allowed-hosts")]
     UnknownHost(String),
-    #[error("foreign Origin: only pages of this cluster's members may send requests")]
+    #[error(
+        "foreign Origin: only pages of this cluster's members may send requests; behind a proxy, add its name to --allowed-hosts"
+    )]
     ForeignOrigin,
     #[error("a request with an Origin that changes state needs Content-Type: application/json")]
     NotJson,
@@ -58,7 +63,9 @@ pub(super) fn validate<'r>(
         return Err(Rejection::UnknownHost(unknown.to_owned()));
     }
     let Some(origin) = request.headers.get(ORIGIN) else { return Ok(None) };
-    if !request.headers.get_all(ORIGIN).iter().all(|origin| known.has_origin(origin, target.as_ref(), is_encrypted)) {
+    let is_known =
+        |origin| known.has_origin(origin, target.as_ref(), is_encrypted) || known.is_own_page(origin, &request.headers);
+    if !request.headers.get_all(ORIGIN).iter().all(is_known) {
         return Err(Rejection::ForeignOrigin);
     }
     let media_type = request.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()?.split(';').next());
@@ -87,6 +94,19 @@ impl Known<'_> {
             || self.hosts.iter().any(|name| name == "*")
             || self.hosts.iter().chain(self.members).filter_map(|name| name.split(':').next()).any(is_host)
             || self.certificates.is_some_and(|certificates| certificates.is_for_host(host))
+    }
+
+    /// Whether the browser has sent the request to the origin of its page.
+    ///
+    /// It says so itself over HTTPS and on localhost, where no other name can be pointed at this server. Elsewhere a page
+    /// shows it by a header that it could send to another origin only with a permission, which this server never gives. That
+    /// leaves DNS rebinding, so the name must be known.
+    fn is_own_page(&self, origin: &HeaderValue, headers: &HeaderMap) -> bool {
+        if let Some(site) = headers.get("sec-fetch-site") {
+            return site == "same-origin";
+        }
+        let authority = origin.to_str().ok().and_then(|origin| Authority::try_from(origin.split_once("://")?.1).ok());
+        headers.contains_key("x-requested-with") && authority.is_some_and(|authority| self.has_host(authority.host()))
     }
 
     fn has_origin(&self, origin: &HeaderValue, target: Option<&Authority>, is_encrypted: bool) -> bool {
@@ -147,6 +167,21 @@ mod tests {
         }
         assert_eq!(get("https://n2.example:7001", true), Ok(()));
         assert_eq!(get("http://n2.example:7001", true), Err(Rejection::ForeignOrigin));
+    }
+
+    #[test]
+    fn behind_a_proxy_the_browser_vouches_for_the_own_page() {
+        let get = |origin, signs: &[(&str, &str)]| {
+            validated("GET", &[&[("host", "127.0.0.1:7001"), ("origin", origin)], signs].concat(), false, "db.example")
+        };
+        let (marked, same, other) =
+            (("x-requested-with", "fetch"), ("sec-fetch-site", "same-origin"), ("sec-fetch-site", "same-site"));
+        assert_eq!(get("https://proxy.example", &[same]), Ok(()));
+        assert_eq!(get("http://db.example:8080", &[marked]), Ok(()));
+        assert_eq!(get("http://10.0.0.9", &[marked]), Ok(()));
+        assert_eq!(get("http://db.example:8080", &[]), Err(Rejection::ForeignOrigin));
+        assert_eq!(get("https://db.example:8443", &[marked, other]), Err(Rejection::ForeignOrigin));
+        assert_eq!(get("http://rebound.example", &[marked]), Err(Rejection::ForeignOrigin));
     }
 
     #[test]

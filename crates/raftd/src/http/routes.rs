@@ -16,18 +16,20 @@ use hyper::{Method, Response, StatusCode};
 use raft_tls::Context;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
+use tracing::warn;
 
 use super::clients::{HttpClient, HttpClients};
 use super::guards::{self, Known, Rejection};
 use super::probes::{self, Query};
 use super::rejection_log::RejectionLog;
+use super::relay::{self, Relay};
 use super::request::RequestBody;
 use super::response::{Content, holding, json, response, text};
 use super::view::{self, Call, Viewer};
 use super::{data_page, kv};
 use crate::config::{Config, Protocols};
 use crate::metrics::{Check, Effect, Format, Monitor, VERSION, with_time};
-use crate::net::{LocalClients, Restriction};
+use crate::net::{LocalClients, PeerHttp, Restriction, Tls};
 
 const INDEX: &str = "\
 raftd, a replicated key-value database. Read and write it with raftctl.
@@ -60,6 +62,7 @@ pub(crate) struct Routes {
     local_clients: LocalClients,
     pub(crate) clients: Arc<HttpClients>,
     kv: kv::Api,
+    relay: Relay,
     etcd: etcd_gateway::Gateway,
     /// `None`: all of them while users are enabled.
     protocols: Option<Protocols>,
@@ -70,7 +73,8 @@ pub(super) struct ConnectionState {
     pub(super) viewer: Viewer,
     pub(super) sender: kv::Sender,
     pub(super) client: HttpClient,
-    pub(super) serves_clients: bool,
+    /// Whether it came to the address for clients, and whether it may act as a peer.
+    pub(super) serves: raft_node::Serves,
     pub(super) probes_only: Option<Restriction>,
     pub(super) stopping: CancellationToken,
     /// One for each response that is not written yet, except those of the etcd API, which counts bytes.
@@ -113,6 +117,7 @@ impl<'a> Route<'a> {
             "/version" => Some(Self::Version),
             "/health" => Some(Self::Health),
             "/view/events" => Some(Self::View(Call::Events)),
+            "/view/relay" => Some(Self::View(Call::Relay)),
             "/view/write" => Some(Self::View(Call::Write)),
             "/view/read" => Some(Self::View(Call::Read)),
             "/data" => Some(Self::Data("")),
@@ -127,12 +132,7 @@ impl<'a> Route<'a> {
 }
 
 impl Routes {
-    pub(crate) fn new(
-        config: &Config,
-        monitor: Arc<Monitor>,
-        local_clients: LocalClients,
-        tls: Option<Context>,
-    ) -> Self {
+    pub(crate) fn new(config: &Config, monitor: Arc<Monitor>, local_clients: LocalClients, tls: &Tls) -> Self {
         let (advertised, network) = (config.client_address(0), config.network());
         let listed = config.settings().own_cluster_address();
         let own =
@@ -145,10 +145,21 @@ impl Routes {
             .chain(network.allowed_hosts.clone())
             .collect();
         let protocols = network.protocols;
-        let observer = config.settings().etcd_metrics.then(|| monitor.serve_etcd_metrics());
-        let etcd = local_clients.etcd_gateway().serving(config.data_dir().to_owned(), observer);
+        let etcd = etcd_gateway(config, &local_clients, &monitor);
+        let relay = Relay::new(PeerHttp::new(config, tls), Arc::clone(&monitor));
         let (rejections, clients, kv) = (RejectionLog::default(), Arc::default(), kv::Api::new(local_clients.clone()));
-        Self { monitor, hosts, tls, rejections, local_clients, clients, kv, etcd, protocols }
+        Self {
+            monitor,
+            hosts,
+            tls: tls.clients.clone(),
+            rejections,
+            local_clients,
+            clients,
+            kv,
+            relay,
+            etcd,
+            protocols,
+        }
     }
 
     /// The routes of a server whose node never starts, for tests.
@@ -157,6 +168,7 @@ impl Routes {
         let (rejections, protocols) = (RejectionLog::default(), Some(Protocols::ALL));
         let (kv, etcd) = (kv::Api::new(local_clients.clone()), local_clients.etcd_gateway());
         Self {
+            relay: Relay::new(PeerHttp::default(), Arc::clone(&monitor)),
             monitor,
             hosts: Vec::new(),
             tls: None,
@@ -268,6 +280,9 @@ impl Routes {
         if let Some(Route::Livez(_) | Route::Readyz(_) | Route::Health) = route {
             return self.route(route, request, body, state).await.map(Content::Whole);
         }
+        if request.uri.path() == relay::PATH && state.serves.peers && self.serves_view() {
+            return self.relay.serve(&self.local_clients, &request.headers, body).await.map(Content::Whole);
+        }
         if let Some(restriction) = state.probes_only {
             let status = match restriction {
                 Restriction::Plaintext | Restriction::NoCertificate => StatusCode::FORBIDDEN,
@@ -330,12 +345,12 @@ impl Routes {
                 Err(reason) => text(StatusCode::OK, &format!("{INDEX}\n\n{reason}")),
             },
             Route::Data(name) => match self.check_kv(state) {
-                Ok(()) => data_page::file(name).unwrap_or_else(not_found),
+                Ok(()) => data_page::file(name, request.uri.path()).unwrap_or_else(not_found),
                 Err(reason) => text(StatusCode::FORBIDDEN, &reason),
             },
             Route::View(_) if request.method == Method::OPTIONS => view::preflight(),
             Route::View(call) => match self.check_view(state) {
-                Ok(()) => state.viewer.respond(&self.local_clients, call, &request.headers, body).await,
+                Ok(()) => state.viewer.respond((&self.local_clients, &self.relay), call, &request.headers, body).await,
                 Err(reason) => text(StatusCode::FORBIDDEN, &reason),
             },
             Route::Metrics => {
@@ -346,7 +361,11 @@ impl Routes {
             Route::Readyz(single) => {
                 probes::readyz(self.readiness(state).await, self.monitor.is_learner(), single, &query)
             }
-            Route::Health => probes::health(self.readiness(state).await, &query),
+            Route::Health => {
+                let mut checks = self.readiness(state).await;
+                checks.push(self.monitor.space());
+                probes::health(checks, &query)
+            }
             Route::Version => self.version(state),
         }
     }
@@ -360,6 +379,11 @@ impl Routes {
 
     fn check_view(&self, state: &ConnectionState) -> Result<(), String> {
         self.check_protocol(("the live view", "view"), self.protocols.map(|protocols| protocols.view), state)
+    }
+
+    /// Whether the live view is served on any address.
+    fn serves_view(&self) -> bool {
+        self.protocols.map_or_else(|| self.monitor.has_users(), |protocols| protocols.view)
     }
 
     fn check_kv(&self, state: &ConnectionState) -> Result<(), String> {
@@ -378,7 +402,7 @@ impl Routes {
         state: &ConnectionState,
     ) -> Result<(), String> {
         match is_listed {
-            _ if !state.serves_clients => Err(format!("{what} is served on the address for clients only")),
+            _ if !state.serves.clients => Err(format!("{what} is served on the address for clients only")),
             Some(false) => Err(format!("{what} is not among this node's --protocols")),
             None if !self.monitor.has_users() => {
                 Err(format!("{what} needs a loopback address without a proxy, users, or --protocols {name}"))
@@ -393,6 +417,25 @@ impl Routes {
         let own = format!(r#""version":"{VERSION}","feature_level":{level},"supported_feature_level":{supported}"#);
         let etcd = format!(r#","etcdserver":"{ETCD_VERSION}","etcdcluster":"{ETCD_CLUSTER_VERSION}""#);
         json(StatusCode::OK, format!("{{{own}{}}}", if self.check_etcd(state).is_ok() { &etcd } else { "" }))
+    }
+}
+
+fn etcd_gateway(config: &Config, local_clients: &LocalClients, monitor: &Arc<Monitor>) -> etcd_gateway::Gateway {
+    let settings = config.settings();
+    let observer = settings.etcd_metrics.then(|| monitor.serve_etcd_metrics());
+    let monitor = Arc::clone(monitor);
+    let warn_of_redis = move || {
+        if monitor.has_redis_data() {
+            warn!(
+                "a snapshot in etcd's format was saved, which leaves out the data of Redis clients; `raftctl backup` saves all"
+            );
+        }
+    };
+    let gateway = local_clients.etcd_gateway().serving(config.data_dir().to_owned(), observer);
+    let gateway = gateway.with_snapshot_hook(warn_of_redis);
+    match settings.etcd_max_txn_ops.and_then(|limit| usize::try_from(limit).ok()) {
+        Some(limit) => gateway.with_max_txn_operations(limit),
+        None => gateway,
     }
 }
 

@@ -43,7 +43,7 @@ async fn send(request: &[u8], probes_only: Option<Restriction>) -> Connection {
         is_http2: request.starts_with(b"PRI"),
         caller: Caller::default(),
         probes_only,
-        serves_clients: false,
+        serves: raft_node::Serves { clients: false, peers: false },
         stopping: stopping.clone(),
     };
     Connection { stream, stopping, served: tokio::spawn(serve(Arc::new(Routes::without_node(monitor)), connection)) }

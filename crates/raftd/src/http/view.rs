@@ -8,11 +8,13 @@ use http_body_util::{BodyExt, Limited};
 use hyper::header::{self, HeaderMap, HeaderValue};
 use hyper::{Response, StatusCode};
 use kv_client::{Client, Consistency, Credentials, ErrorKind};
+use raft_core::NodeId;
 use raft_node::Caller;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::json;
 
+use super::relay::Relay;
 use super::request::RequestBody;
 use super::response::{self, json, response};
 use super::{basic_auth, data_page};
@@ -28,8 +30,16 @@ const MAX_TIMEOUT: Duration = Duration::from_secs(30);
 #[derive(Clone, Copy)]
 pub(super) enum Call {
     Events,
+    /// The events of another member.
+    Relay,
     Write,
     Read,
+}
+
+#[derive(Deserialize)]
+struct Relayed {
+    node: u64,
+    after: Option<raft_view::Cursor>,
 }
 
 #[derive(Deserialize)]
@@ -69,12 +79,12 @@ impl Viewer {
 
     pub(super) async fn respond(
         &self,
-        local_clients: &LocalClients,
+        nodes: (&LocalClients, &Relay),
         call: Call,
         headers: &HeaderMap,
         body: RequestBody,
     ) -> Response<Bytes> {
-        let result = self.call(local_clients, call, headers, body).await;
+        let result = self.call(nodes, call, headers, body).await;
         result.unwrap_or_else(|Failure { status, message, maybe_applied }| {
             json(status, json!({ "error": message, "maybe_applied": maybe_applied }))
         })
@@ -82,7 +92,7 @@ impl Viewer {
 
     async fn call(
         &self,
-        local_clients: &LocalClients,
+        (local_clients, relay): (&LocalClients, &Relay),
         call: Call,
         headers: &HeaderMap,
         body: RequestBody,
@@ -97,16 +107,16 @@ impl Viewer {
             )
         };
         match call {
-            Call::Events => match login.client.protocol_events(&login.client.address(), parse(&body)?).await {
-                Ok(lines) => {
-                    // The login is kept only now, so that an unauthenticated caller cannot hold a viewer's slot.
-                    *self.login.lock().unwrap_or_else(PoisonError::into_inner) = Some(login);
-                    Ok(response(StatusCode::OK, "application/x-ndjson", lines))
-                }
-                // Every user may see events.
-                Err(error) if error.is_denied() => Err(Failure::new(StatusCode::UNAUTHORIZED, error)),
-                Err(error) => Err(error.into()),
-            },
+            Call::Events => Ok(lines(self.own_events(login, parse(&body)?).await?)),
+            Call::Relay => {
+                let Relayed { node, after } = parse(&body)?;
+                let id =
+                    NodeId::new(node).ok_or_else(|| Failure::new(StatusCode::BAD_REQUEST, "node IDs start at 1"))?;
+                // A viewer who may see the events of this node may see those of the others.
+                self.own_events(login, raft_view::Request::default()).await?;
+                let failed = |error| Failure::new(StatusCode::BAD_GATEWAY, format!("no events from {id}: {error}"));
+                Ok(lines(relay.fetch(id, after).await.map_err(failed)?))
+            }
             Call::Write => {
                 let Write { key, value, timeout_ms } = parse(&body)?;
                 let written = client_for(timeout_ms)?.set(key, value).await?;
@@ -124,6 +134,19 @@ impl Viewer {
         }
     }
 
+    async fn own_events(&self, login: Login, request: raft_view::Request) -> Result<Bytes, Failure> {
+        match login.client.protocol_events(&login.client.address(), request).await {
+            Ok(events) => {
+                // The login is kept only now, so that an unauthenticated caller cannot hold a viewer's slot.
+                *self.login.lock().unwrap_or_else(PoisonError::into_inner) = Some(login);
+                Ok(events)
+            }
+            // Every user may see events.
+            Err(error) if error.is_denied() => Err(Failure::new(StatusCode::UNAUTHORIZED, error)),
+            Err(error) => Err(error.into()),
+        }
+    }
+
     fn login(&self, local_clients: &LocalClients, authorization: Option<&HeaderValue>) -> Result<Login, Failure> {
         let last = self.login.lock().unwrap_or_else(PoisonError::into_inner).clone();
         if let Some(login) = last.filter(|login| login.authorization.as_ref() == authorization) {
@@ -136,13 +159,18 @@ impl Viewer {
     }
 }
 
+fn lines(events: Bytes) -> Response<Bytes> {
+    response(StatusCode::OK, "application/x-ndjson", events)
+}
+
 /// The page, which links to the data browser if that is served.
 pub(super) fn page(has_data_page: bool) -> Response<Bytes> {
-    let link = has_data_page.then_some(("Data", data_page::PATH));
+    let link = has_data_page.then_some(("Data", data_page::LINK));
     response::page(|nonce| (raft_view::live_page_with_link(nonce, link), raft_view::content_security_policy(nonce)))
 }
 
-/// Lets the page of another member send its requests. The guards have checked its origin.
+/// Lets the page of another member send its requests. The guards have checked its origin. They take `X-Requested-With` for a
+/// sign of this node's own page, so it must not be allowed here.
 pub(super) fn preflight() -> Response<Bytes> {
     let headers = [
         (header::ACCESS_CONTROL_ALLOW_HEADERS, "authorization, content-type"),

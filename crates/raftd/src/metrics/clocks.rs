@@ -11,7 +11,6 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use raft_core::NodeId;
-use raft_net::{Dialer, Encryption};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use tracing::{info, warn};
@@ -19,8 +18,8 @@ use tracing::{info, warn};
 pub(crate) use self::probe::with_time;
 use super::families::Families;
 use super::node::NodeSample;
-use crate::config::{Config, HostPort, TlsMode};
-use crate::net::Tls;
+use crate::config::Config;
+use crate::net::{PeerHttp, Tls};
 
 /// Short enough to notice a clock that was set, and long enough that a connection for each comparison costs nothing.
 const INTERVAL: Duration = Duration::from_secs(5);
@@ -48,39 +47,26 @@ impl Comparison {
 /// What a node knows about the clocks of the others.
 #[derive(Default)]
 pub(crate) struct Clocks {
-    /// Present if peers are dialled with TLS.
-    encryption: Option<raft_tls::Context>,
-    /// `--dial`.
-    dial: BTreeMap<NodeId, HostPort>,
+    peers: Arc<PeerHttp>,
     comparisons: Mutex<BTreeMap<NodeId, Comparison>>,
 }
 
 impl Clocks {
     pub(crate) fn new(config: &Config, tls: &Tls) -> Self {
-        Self {
-            encryption: tls.peers.clone().filter(|_| config.network().peer_tls >= TlsMode::Dial),
-            dial: config.dial().clone(),
-            comparisons: Mutex::default(),
-        }
+        Self { peers: Arc::new(PeerHttp::new(config, tls)), comparisons: Mutex::default() }
     }
 
     /// Compares forever. `members` returns the current [`comparable_members`].
     pub(super) async fn run(&self, members: impl Fn() -> BTreeMap<NodeId, String>) {
-        // A dialer remembers its lookup, so a name server that hangs does not collect one for each round.
-        let mut dialers = BTreeMap::<String, Arc<Dialer>>::new();
         loop {
             sleep(INTERVAL).await;
             let members = members();
             self.comparisons().retain(|id, _| members.contains_key(id));
 
-            let mut former_dialers = std::mem::take(&mut dialers);
             let mut probes = JoinSet::new();
             for (id, address) in members {
-                let address = self.dial.get(&id).map_or(address, ToString::to_string);
-                let dialer = former_dialers.remove(&address).unwrap_or_else(|| Arc::new(Dialer::new(&address)));
-                dialers.insert(address, Arc::clone(&dialer));
-                let encryption = self.encryption.clone();
-                probes.spawn(async move { Some((id, measure(&dialer, encryption).await?)) });
+                let peers = Arc::clone(&self.peers);
+                probes.spawn(async move { Some((id, measure(&peers, id, address).await?)) });
             }
             for (id, offset_ms) in probes.join_all().await.into_iter().flatten() {
                 self.record(id, offset_ms);
@@ -133,9 +119,8 @@ pub(super) fn comparable_members(node: &NodeSample) -> BTreeMap<NodeId, String> 
 }
 
 /// Returns `None` if the member does not respond. The links between the nodes report why.
-async fn measure(dialer: &Dialer, encryption: Option<raft_tls::Context>) -> Option<i64> {
-    let encryption = encryption.as_ref().map(|context| context as &dyn Encryption);
-    let stream = dialer.stream(encryption, TIMEOUT).await.ok()?;
+async fn measure(peers: &PeerHttp, id: NodeId, address: String) -> Option<i64> {
+    let stream = peers.connect(id, address, TIMEOUT).await.ok()?;
     timeout(TIMEOUT, probe::offset_ms(stream)).await.ok()?
 }
 

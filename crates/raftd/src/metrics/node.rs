@@ -1,10 +1,12 @@
 //! A sample of the node. The event loop only copies numbers; other threads do the rest.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kv_service::latencies::Latencies;
 use kv_service::{ClientService, KvMachine};
 use kv_store::NodeMemory;
+use raft_core::{Configuration, Member, NodeId};
 use raft_node::metrics::{Limit, Metrics};
 use raft_node::{Handle, MemberRole, Status};
 
@@ -20,7 +22,13 @@ pub(super) struct NodeSample {
     pub(super) incarnation: u64,
     pub(super) feature_level: u32,
     pub(super) is_disk_full: bool,
+    /// Whether the store has refused a write for its quota and has no more room since, or an operator has raised an alarm.
+    pub(super) is_store_full: bool,
+    pub(super) is_contested: bool,
     pub(super) has_users: bool,
+    pub(super) has_redis_data: bool,
+    /// The members of the configuration.
+    pub(super) members: Arc<BTreeMap<NodeId, Member>>,
     pub(super) keys: usize,
     pub(super) quota_bytes: Option<u64>,
     pub(super) memory: NodeMemory,
@@ -47,6 +55,7 @@ impl NodeSample {
                 (replica.machine().redis().tree().size_bytes(), replica.machine().redis().progress().epoch);
             (memory.key_bytes, memory.history_bytes) = (of_store.key_bytes + redis_bytes, of_store.history_bytes);
             memory.log_bytes = status.log_bytes as u64;
+            let members = replica.configuration().into_iter().flat_map(Configuration::members);
             Self {
                 member_addresses: addresses.map(str::to_owned).collect(),
                 status,
@@ -56,6 +65,10 @@ impl NodeSample {
                 incarnation: replica.incarnation().0,
                 feature_level: replica.feature_level(),
                 is_disk_full: replica.is_disk_full(),
+                is_store_full: store.is_full() || !store.roster().alarms.is_empty(),
+                is_contested: replica.is_contested(),
+                has_redis_data: redis_bytes > 0,
+                members: Arc::new(members.map(|(id, member)| (id, member.clone())).collect()),
                 has_users: store.auth().is_enabled(),
                 keys: store.key_count(),
                 quota_bytes: store.quota_bytes(),

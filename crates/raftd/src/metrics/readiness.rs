@@ -67,6 +67,12 @@ pub(super) fn checks(node: Result<&NodeSample, &Missing>) -> Vec<Check> {
     }
 }
 
+/// The check that `/health` adds. A full store is still ready: clients must reach it to read, and to delete.
+pub(super) fn space(node: Result<&NodeSample, &Missing>) -> Check {
+    let is_full = node.is_ok_and(|node| node.is_store_full || node.memory.is_short);
+    Check { name: "space", failure: is_full.then(|| Effect::NoSpace.because("writes that add data are refused")) }
+}
+
 /// Why the node is not ready, by the first check that fails.
 pub(super) fn first_failure(node: Result<&NodeSample, &Missing>) -> Option<String> {
     checks(node).into_iter().find_map(|check| check.failure).map(|failure| failure.reason)
@@ -82,8 +88,10 @@ fn recovered(NodeSample { status, .. }: &NodeSample) -> Option<Failure> {
     }
 }
 
-fn member(NodeSample { status, .. }: &NodeSample) -> Option<&'static str> {
-    if status.is_removed {
+fn member(NodeSample { status, is_contested, .. }: &NodeSample) -> Option<&'static str> {
+    if *is_contested {
+        Some("the node has formed a cluster of its own at the address of another cluster's member")
+    } else if status.is_removed {
         Some("the node was removed from the cluster")
     } else if status.is_newcomer {
         Some("the node has not joined the cluster yet")
@@ -138,6 +146,8 @@ mod tests {
         assert_eq!(failed(|node| node.status.is_quarantined = true), "recovered: Corrupt");
         assert_eq!(failed(|node| node.status.is_restoring = true), "recovered: NoState");
         assert_eq!(failed(|node| node.status.floor = Some(Default::default())), "recovered: NoConsensus");
+        assert_eq!(failed(|node| node.is_contested = true), "member: NoState");
+        assert_eq!(failed(|node| node.is_store_full = true), "");
         assert_eq!(failed(|node| node.status.is_removed = true), "member: NoState");
         assert_eq!(failed(|node| node.status.is_newcomer = true), "member: NoState");
         assert_eq!(failed(|node| node.status.leader = None), "leader: NoConsensus");

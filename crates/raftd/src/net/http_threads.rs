@@ -29,8 +29,8 @@ pub(crate) struct HttpConnection {
     pub(crate) caller: Caller,
     /// A restricted connection lasts no longer than a handshake may.
     pub(crate) probes_only: Option<Restriction>,
-    /// Whether it came to the address for clients.
-    pub(crate) serves_clients: bool,
+    /// Whether it came to the address for clients, and whether it may act as a peer where it came.
+    pub(crate) serves: raft_node::Serves,
     /// Cancelled when the server begins to stop.
     pub(crate) stopping: CancellationToken,
 }

@@ -96,6 +96,13 @@ impl LocalClients {
         Ok(builder.timeout(timeout).one_shot().build()?)
     }
 
+    /// Creates a client for another member that relays events to its viewer. It acts as the node itself.
+    pub(crate) fn for_member(&self, timeout: Duration) -> Result<Client, LocalClientError> {
+        let mut owner = Caller::default();
+        owner.user = Some(kv_store::auth::ROOT.to_owned());
+        self.for_viewer(&owner, None, timeout)
+    }
+
     /// Creates a client for a connection of the HTTP API, or for the login of a Redis client.
     pub(crate) fn for_caller(
         &self,

@@ -76,11 +76,13 @@ impl ProtocolRouter {
     pub(crate) fn into_network(mut self) -> Result<Network, StartError> {
         let mut network = Network::default();
         let listen = |address: &HostPort| {
-            let address = address.to_string();
-            raft_net::listen(&address).map_err(|source| StartError::Listen { address, source })
+            self.config.listen(address).map_err(|source| StartError::Listen { address: address.to_string(), source })
         };
+        let listen_on_all = |addresses: &[HostPort]| addresses.iter().map(listen).collect::<Result<Vec<_>, _>>();
         network.router_listener = self.config.http_listen.as_ref().map(listen).transpose()?;
-        network.client_listeners = self.config.also_listen.iter().map(listen).collect::<Result<_, _>>()?;
+        network.further_router_listeners = listen_on_all(&self.config.http_also_listen)?;
+        network.client_listeners = listen_on_all(&self.config.also_listen)?;
+        network.peer_listeners = listen_on_all(&self.config.peer_also_listen)?;
         let for_redis = self.config.redis_listen.as_ref().map(listen).transpose()?;
         self.redis_address = for_redis.as_ref().and_then(|socket| socket.local_addr().ok());
         network.client_listeners.extend(for_redis);
@@ -120,8 +122,8 @@ impl ProtocolRouter {
                 let is_http_listen = serves == Serves { clients: false, peers: false };
                 let probes_only = policy::restriction(&self.config, proof).filter(|_| !is_http_listen);
                 let (is_http2, stopping) = (protocol == Protocol::Http2, self.http_threads.stopping.clone());
-                let connection =
-                    HttpConnection { stream, is_http2, caller, probes_only, serves_clients: serves.clients, stopping };
+                let serves = Serves { peers: serves.peers && policy::may_be_peer(&self.config, proof), ..serves };
+                let connection = HttpConnection { stream, is_http2, caller, probes_only, serves, stopping };
                 self.pass_to_http_thread(connection, &slots).await;
                 Ok(Routed::Done)
             }

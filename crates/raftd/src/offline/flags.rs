@@ -61,7 +61,7 @@ pub struct VerifyFlags {
 /// The flags of `raftd restore`.
 #[derive(Debug, Args)]
 pub struct RestoreFlags {
-    /// Backup file, written by `raftctl backup` or by `etcdctl snapshot save`
+    /// File of `raftctl backup` or `etcdctl snapshot save`, which may be gzipped; - for standard input
     #[arg(long, value_name = "FILE")]
     pub from: PathBuf,
     /// Data directory of the new node; created if missing, otherwise it must be empty

@@ -4,11 +4,12 @@
 //! rejected in the handshake, and votes given there do not count here. Forming a cluster needs all members at once, and
 //! only one has the state, so the others are added later (docs/internals/adr/0003).
 //!
-//! Clients of the old cluster may have seen changes after this state. So revisions and lease IDs continue far beyond
-//! any that they can know ([`kv_store::KvStore::begin_new_history`]). That needs a feature level above 0: the cluster starts at
+//! Clients of the old cluster may have seen changes after this state. So revisions and lease IDs continue at the clock,
+//! far beyond any that they can know, even from an earlier restore of the same state (ADR 0031). That needs a feature level above 0: the cluster starts at
 //! the highest one that this program supports.
 
 use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
 use std::{fs, io};
 
 use kv_service::KvMachine;
@@ -22,12 +23,15 @@ use raft_storage::{Formation, FsDisk, OpenError, Options, SnapshotError, Snapsho
 
 use super::output::Progress;
 use crate::config::parse_members;
+use crate::data_dir;
 use crate::exit::RunError;
 
 /// The size of one write of the state.
 const CHUNK_BYTES: usize = 1 << 20;
 /// The term of the snapshot's last included entry. The first election starts a later one.
 const TERM: Term = Term(1);
+/// The start of 2020, after that of 1970. Microseconds since then stay below 2^53, which JSON holds exactly, until 2305.
+const CLOCK_ORIGIN: Duration = Duration::from_secs(1_577_836_800);
 
 /// The only member of the new cluster.
 pub(crate) struct FirstNode {
@@ -58,7 +62,7 @@ impl FirstNode {
     /// restore.
     pub(crate) fn create(&self, machine: &mut KvMachine, index: LogIndex) -> Result<ClusterId, RunError> {
         machine.raise_feature_level(kv_store::FEATURE_LEVEL);
-        machine.begin_new_history();
+        machine.begin_new_history_at(clock());
         let disk = FsDisk::open(&self.directory)?;
         // Again, under the lock: another restore may have been faster.
         check_empty(&self.directory)?;
@@ -89,6 +93,7 @@ impl FirstNode {
         storage.write_formation(formation(false)).map_err(unwritten)?;
         write_state(&mut Snapshots::new(disk, identity), &snapshot, machine).map_err(OpenError::from)?;
         storage.write_formation(formation(true)).map_err(unwritten)?;
+        data_dir::keep_etcd_out(&self.directory);
         Ok(cluster)
     }
 
@@ -99,9 +104,16 @@ impl FirstNode {
         format!(
             "revisions continue far above those of the old cluster; watches that resume from before fail with `compacted`\n\
              start it:       raftd --id {id} --data-dir {directory} --listen {address}\n\
-             add others:     start each with an empty data directory and --join {address}, then raftctl member add ID=HOST:PORT --wait\n"
+             add others:     start each with an empty data directory and its usual --cluster or --join {address}, then raftctl member add ID=HOST:PORT --wait\n"
         )
     }
+}
+
+/// Microseconds since 2020; 0 if the clock is not set.
+#[expect(clippy::disallowed_methods, reason = "nothing else tells two restores of one backup apart")]
+fn clock() -> u64 {
+    let since_origin = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH + CLOCK_ORIGIN).unwrap_or_default();
+    u64::try_from(since_origin.as_micros()).unwrap_or_default()
 }
 
 fn unwritten(error: WriteError) -> RunError {

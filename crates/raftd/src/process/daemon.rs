@@ -14,7 +14,7 @@ use super::{memory, reload};
 use crate::config::{Config, HostPort, Inputs};
 use crate::exit::RunError;
 use crate::logging;
-use crate::net::Tls;
+use crate::net::{Tls, expected_id};
 use crate::server::{Startup, block_on, on_a_thread, start_reloading};
 
 /// The time for a graceful shutdown. Everything acknowledged is durable, so ending the process earlier loses nothing.
@@ -26,20 +26,39 @@ pub(super) fn run(inputs: Inputs) -> Result<(), RunError> {
     memory::refuse_huge_pages();
     let loaded = inputs.load()?;
     let config = loaded.config.clone();
+    let is_id_a_guess = loaded.is_id_a_guess();
     let tls = Tls::load(&config)?;
     logging::start_with(config.log_format(), &config.settings().log_filter);
     logging::report_panics();
     loaded.notes().iter().for_each(|note| warn!("{note}"));
     let reloads = start_reloading(&config, tls.clone(), move || reload::reload_config(&inputs, &loaded))?;
-    // If a request is waiting already, it will read the latest file.
-    block_on(serve(&config, tls, |reloading| drop(reloads.try_send(reloading))))
+    block_on(async {
+        // The handlers come first, so that no signal meets the default handler while a file is open.
+        let mut signals = Signals::install()?;
+        let expected = tokio::select! {
+            expected = async { if is_id_a_guess { expected_id(&config, &tls).await } else { None } } => expected,
+            _ = signals.stop(), if is_id_a_guess => return Ok(()),
+        };
+        let config = expected.into_iter().fold(config, Config::with_id);
+        // If a request is waiting already, it will read the latest file.
+        serve(&config, tls, signals, |reloading| drop(reloads.try_send(reloading))).await
+    })
+}
+
+/// Serves with a configuration that a program has loaded, and that is never reloaded.
+pub(crate) fn run_with(config: &Config) -> Result<(), RunError> {
+    let tls = Tls::load(config)?;
+    block_on(async { serve(config, tls, Signals::install()?, drop).await })
 }
 
 /// Serves until SIGTERM or SIGINT; a second signal ends the process at once. SIGHUP calls `reload`, which must not block,
 /// and which drops its argument when the reload is done.
-pub(crate) async fn serve(config: &Config, tls: Tls, reload: impl Fn(Option<Reloading>)) -> Result<(), RunError> {
-    // The handlers come first, so that no signal meets the default handler while a file is open.
-    let mut signals = Signals::install()?;
+async fn serve(
+    config: &Config,
+    tls: Tls,
+    mut signals: Signals,
+    reload: impl Fn(Option<Reloading>),
+) -> Result<(), RunError> {
     raise_open_file_limit();
     let startup = Startup::prepare(config, tls)?;
     let manager = ServiceManager::connect(startup.liveness())
@@ -63,9 +82,11 @@ pub(crate) async fn serve(config: &Config, tls: Tls, reload: impl Fn(Option<Relo
     manager.report_ready();
 
     let trimming = tokio::spawn(memory::trim_when_idle(server.node().handle()));
+    let mut removal = pin!(server.removal(config));
     loop {
         tokio::select! {
             ended = server.serve() => return ended,
+            () = &mut removal => break,
             request = signals.next() => match request {
                 SignalRequest::Stop(name) => break info!("{name}: stopping"),
                 SignalRequest::Reload => reload(Some(manager.report_reloading())),

@@ -148,8 +148,11 @@ async fn serve(
     let mut server = Startup::prepare(&config, tls)?.recover().await?;
     // If the program no longer waits for the start, it has cancelled `stop` as well.
     let _ = started.send((server.node.address(), server.local_clients.clone()));
-    match stop.run_until_cancelled(server.serve()).await {
-        Some(ended) => ended,
-        None => server.stop().await,
+    let removal = server.removal(&config);
+    tokio::select! {
+        ended = server.serve() => return ended,
+        () = stop.cancelled() => {}
+        () = removal => {}
     }
+    server.stop().await
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use kv_service::{ClientService, KvMachine, ServiceLimits};
+use kv_service::{ClientService, KvMachine, ServiceLimits, TokenLife};
 use kv_store::Policy;
 use kv_store::auth::{Password, PasswordError, PasswordHash};
 use kv_store::protocol::Profile;
@@ -62,6 +62,8 @@ pub(super) fn service(config: &Config, budget: Option<Budget>) -> ClientService 
         service = service.with_shared_quota();
     }
     let slow = Some(settings.slow_request_threshold).filter(|threshold| !threshold.is_zero());
+    let ttl = settings.token_ttl.unwrap_or(TokenLife::default().ttl);
+    let service = service.with_token_life(TokenLife { ttl, is_extended: !settings.token_ttl_fixed });
     service.with_history_age(history_age).with_profile(profile).with_slow_log(slow)
 }
 

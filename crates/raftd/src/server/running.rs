@@ -1,11 +1,18 @@
 //! A server from the end of its recovery until it has stopped.
 
+use std::time::Duration;
+
 use tokio_util::sync::DropGuard;
+use tracing::info;
 
 use super::node::Database;
+use crate::config::Config;
 use crate::exit::RunError;
 use crate::net::{Arrivals, HttpThreads, LocalClients, RootSocket};
 use crate::redis::Redis;
+
+/// How often a node that is to stop after its removal checks for that.
+const REMOVAL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// A server that has recovered and listens. Dropping it stops the server without waiting.
 pub(crate) struct Running {
@@ -34,6 +41,24 @@ impl Running {
                 Some((stream, caller)) = self.arrivals.recv() => self.node.serve_client(stream, caller),
                 (stream, root) = self.root_socket.accept(&handle) => self.node.serve_client(stream, root),
             }
+        }
+    }
+
+    /// Waits until the node has been removed from its cluster, if it is to stop then.
+    pub(crate) fn removal(&self, config: &Config) -> impl Future<Output = ()> + use<> {
+        let (handle, exits) = (self.node.handle(), config.settings().exit_when_removed);
+        async move {
+            if !exits {
+                return std::future::pending().await;
+            }
+            // At the second check, the client that has asked this node for its removal has its response.
+            let mut checks_in_a_row = 0;
+            while checks_in_a_row < 2 {
+                tokio::time::sleep(REMOVAL_INTERVAL).await;
+                let is_removed = handle.with_service(|_, replica| replica.is_removed()).await == Some(true);
+                checks_in_a_row = if is_removed { checks_in_a_row + 1 } else { 0 };
+            }
+            info!("this node is no longer a member: stopping");
         }
     }
 

@@ -7,11 +7,11 @@ use raft_node::Node;
 use tokio_util::sync::DropGuard;
 use tracing::{info, warn};
 
-use super::data_dir::refuse_data_of_etcd;
 use super::node::{initial_root, node_config, service, start_error, start_node};
 use super::running::Running;
 use super::threads::on_a_thread;
 use crate::config::{Budget, Config};
+use crate::data_dir;
 use crate::exit::RunError;
 use crate::http::{self, Routes};
 use crate::logging;
@@ -36,7 +36,7 @@ pub(crate) struct Startup<'a> {
 impl<'a> Startup<'a> {
     /// Connects the parts of a server. The current runtime samples its metrics, and must last as long as the server.
     pub(crate) fn prepare(config: &'a Config, tls: Tls) -> Result<Self, RunError> {
-        refuse_data_of_etcd(config.data_dir())?;
+        data_dir::refuse_foreign_data(config.data_dir())?;
         for warning in config.warnings() {
             warn!(node = config.id().as_u64(), "{warning}");
         }
@@ -63,7 +63,7 @@ impl<'a> Startup<'a> {
         let monitor = Monitor::start(config.data_dir(), memory, clocks, Arc::clone(&counts), tls.clone(), limits)
             .map_err(|error| RunError::failed_at("cannot start the thread that measures disk space", error))?;
 
-        let routes = Arc::new(Routes::new(config, Arc::clone(&monitor), local_clients.clone(), tls.clients.clone()));
+        let routes = Arc::new(Routes::new(config, Arc::clone(&monitor), local_clients.clone(), &tls));
         let service = service.with_foreign_clients(Arc::clone(&routes.clients) as _);
         let serve_http: ServeHttp = Box::new(move |connection| Box::pin(http::serve(Arc::clone(&routes), connection)));
         let mut router =
@@ -110,7 +110,11 @@ impl<'a> Startup<'a> {
         let recovery = on_a_thread("raftd-start", move || {
             let mut network = router.into_network()?;
             network.leader_priority = leader_priority;
-            start_node(node_config, service, |config, service| Node::start_behind(network, config, machine, service))
+            let directory = node_config.data_dir.clone();
+            let node = start_node(node_config, service, |config, service| {
+                Node::start_behind(network, config, machine, service)
+            });
+            node.inspect(|_| data_dir::keep_etcd_out(&directory))
         })?;
         let node = recovery.await.map_err(RunError::failed)?.map_err(start_error)?;
 

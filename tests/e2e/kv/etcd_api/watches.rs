@@ -2,10 +2,11 @@
 
 use bytes::Bytes;
 use etcd_api::*;
-use raftd_tests::Cluster;
 use raftd_tests::etcd::connect;
 use raftd_tests::etcd_calls::*;
 use raftd_tests::patience::until;
+use raftd_tests::{Cluster, http};
+use serde_json::json;
 
 /// The stalled stream is behind by many times what all buffers on its way hold.
 #[tokio::test]
@@ -143,4 +144,27 @@ async fn streams_leave_room_for_other_calls_and_end_with_their_clients() {
     put(&client, "other", "").await;
     drop(streams);
     until(|| watch().0, |first| first.contains(r#""created":true"#));
+}
+
+#[tokio::test]
+async fn a_node_that_has_a_revision_from_a_snapshot_delivers_its_events_in_the_order_written() {
+    let mut cluster = Cluster::start(1);
+    let ctl = cluster.ctl();
+    cluster.node(1).wait_for_log(&format!("feature level {}", kv_store::FEATURE_LEVEL));
+    let puts = ["Yw==", "YQ==", "Yg=="].map(|key| json!({"requestPut": {"key": key}}));
+    let written = http::post(&cluster.address(1), "/v3/kv/txn", &[], &json!({"success": puts}).to_string());
+    assert_eq!(written.unwrap().0, 200);
+    // A backup takes a snapshot, and must be one that earlier releases can verify.
+    let backup = ctl.run(&["backup", "-"]).stdout;
+    assert!(!backup.is_empty() && kv_store::preface_bytes(&backup) == 0);
+    cluster.node(1).terminate();
+    cluster.node(1).start();
+    cluster.leader();
+
+    let client = connect(&cluster.address(1)).await;
+    let all = WatchCreateRequest { start_revision: 2, range_end: "z".into(), ..of_key("a") };
+    let mut watcher = Watcher::open(&client, [all]).await;
+    assert!(watcher.next().await.created);
+    let keys: Vec<Bytes> = watcher.events_until(2).await.into_iter().map(|event| event.kv.unwrap().key).collect();
+    assert_eq!(keys, ["c", "a", "b"]);
 }

@@ -31,12 +31,14 @@ pub(super) const VALUES: &[&str] = &[
     "listen-peer-urls",
     "log-format",
     "log-level",
+    "max-txn-ops",
     "name",
     "quota-backend-bytes",
 ];
 
 /// These restrict access. They have values too.
 pub(super) const RESTRICTIONS: &[&str] = &[
+    "auth-token-ttl",
     "cert-file",
     "cipher-suites",
     "host-whitelist",
@@ -68,7 +70,6 @@ pub(super) const REFUSED: &[(&[&str], &str)] = &[
         &["client-cert-allowed-hostname", "client-cert-allowed-cn"],
         "raftd does not restrict the names of clients; enable users, or give the clients a CA of their own",
     ),
-    (&["auth-token-ttl"], "a token is valid for an hour in raftd; remove this flag if that is acceptable"),
     (
         &["discovery", "discovery-srv", "discovery-token", "discovery-endpoints", "discovery-config"],
         "raftd has no discovery; list the members in --initial-cluster",
@@ -131,7 +132,6 @@ pub(super) const IGNORED: &[&str] = &[
     "max-learners",
     "max-request-bytes",
     "max-snapshots",
-    "max-txn-ops",
     "max-wals",
     "memory-mlock",
     "metrics",

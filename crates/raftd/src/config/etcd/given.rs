@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
 use std::fmt::Display;
 use std::os::unix::ffi::OsStrExt;
+use std::str::FromStr;
+use std::time::Duration;
 
 use super::Refusal;
 use super::flags::{self, COMMANDS, RESTRICTING_SWITCHES, RESTRICTIONS, Treatment};
@@ -43,6 +45,13 @@ impl Flag {
 
     pub(super) fn refusal(&self, why: impl Display) -> Refusal {
         Refusal(format!("{} {}: {why}", self.source, shorten(&self.as_text())))
+    }
+
+    /// A whole number. Templates such as Helm's write a large one as a float: `8.589934592e+09`.
+    pub(super) fn as_integer<T: FromStr>(&self) -> Option<T> {
+        let text = self.as_text().replace('_', "");
+        // A float is printed without an exponent, and a whole one without a fraction.
+        text.parse().ok().or_else(|| text.parse::<f64>().ok()?.to_string().parse().ok())
     }
 
     /// A truth value, as Go or YAML 1.1 writes it.
@@ -134,10 +143,6 @@ impl Given {
         Ok(self.take_if_on(name)?.is_some())
     }
 
-    pub(super) fn ignore(&mut self, flag: Flag) {
-        self.ignored.push(flag.source);
-    }
-
     /// Fails if a flag asks for what raftd does not do.
     pub(super) fn check_refused(&self) -> Result<(), Refusal> {
         let check = |(name, flag): (&String, &Flag)| match flags::treatment(name) {
@@ -157,6 +162,20 @@ impl Given {
         ignored.sort();
         Ok(ignored)
     }
+}
+
+/// A duration of Go, such as `1h30m` or `0.5h`.
+pub(super) fn parse_duration(mut text: &str) -> Option<Duration> {
+    let (is_of_number, mut sum) = (|c: char| c.is_ascii_digit() || c == '.', Duration::ZERO);
+    while !text.is_empty() {
+        let (number, rest) = text.split_at(text.find(|c| !is_of_number(c))?);
+        let (unit, rest) = rest.split_at(rest.find(is_of_number).unwrap_or(rest.len()));
+        let units = [("h", 3_600.0), ("m", 60.0), ("s", 1.0), ("ms", 1e-3), ("us", 1e-6), ("µs", 1e-6), ("ns", 1e-9)];
+        let (_, seconds) = units.into_iter().find(|(name, _)| *name == unit)?;
+        sum = sum.checked_add(Duration::try_from_secs_f64(number.parse::<f64>().ok()? * seconds).ok()?)?;
+        text = rest;
+    }
+    Some(sum)
 }
 
 /// The name of a flag, and its value if that follows `=`.

@@ -1,20 +1,37 @@
 //! The flags that restrict access. Each is honoured or refused.
 
-use super::given::{Flag, Given};
+use super::given::{Flag, Given, parse_duration};
 use super::members::Schemes;
 use super::{Refusal, Translation};
 use crate::config::table::TABLE;
+
+/// The defaults of etcd.
+const DEFAULT_JWT_TTL: &str = "5m";
+const DEFAULT_SIMPLE_TTL_SECONDS: u32 = 300;
 
 pub(super) fn translate(given: &mut Given, schemes: Schemes, settings: &mut Translation) -> Result<(), Refusal> {
     clients(given, schemes.clients_use_tls, settings)?;
     peers(given, schemes.peers_use_tls, settings)?;
     versions(given, settings)?;
     settings.copy(&TABLE.allowed_hosts, &given.take_or("host-whitelist", "*"));
-    if let Some(tokens) = given.take("auth-token") {
-        if tokens.items().iter().any(|item| item.starts_with("ttl=")) {
-            return Err(tokens.refusal("a token is valid for an hour in raftd; remove ttl if that is acceptable"));
-        }
-        given.ignore(tokens);
+    tokens(given, settings)
+}
+
+/// raftd has one kind of token. Like etcd's simple ones it lasts while it is used, unless JWTs are asked for.
+fn tokens(given: &mut Given, settings: &mut Translation) -> Result<(), Refusal> {
+    let kind = given.take_or("auth-token", "simple");
+    let options = kind.items();
+    if options.first().is_some_and(|name| name == "jwt") {
+        let ttl = options.iter().find_map(|option| option.strip_prefix("ttl=")).unwrap_or(DEFAULT_JWT_TTL);
+        let ttl = parse_duration(ttl).ok_or_else(|| kind.refusal("expected a ttl such as 10m"))?;
+        settings.set_seconds(&TABLE.token_ttl, ttl, &kind.source);
+        settings.set(&TABLE.token_ttl_fixed, "true", &kind.source);
+        settings.notes.push(format!("{}: tokens are not JWTs here, so only their ttl has an effect", kind.source));
+    } else if let Some(flag) = given.take("auth-token-ttl") {
+        let seconds = flag.as_integer::<u32>().ok_or_else(|| flag.refusal("expected a number of seconds"))?;
+        // As in etcd, 0 asks for the default.
+        let seconds = if seconds == 0 { DEFAULT_SIMPLE_TTL_SECONDS } else { seconds };
+        settings.set(&TABLE.token_ttl, format!("{seconds}s"), &flag.source);
     }
     Ok(())
 }

@@ -16,12 +16,12 @@ const KUBEADM: &str = "--advertise-client-urls=https://10.0.0.1:2379 --cert-file
     --watch-progress-notify-interval=5s";
 
 /// Loads a line whose words before the first flag are variables.
-fn load_stored(line: &str, stored_id: u64) -> Result<Loaded, String> {
+fn load_stored(line: &str, stored: Option<Stored>) -> Result<Loaded, String> {
     let (mut words, mut variables) = (line.split_whitespace().peekable(), Vec::new());
     while let Some(variable) = words.next_if(|word| !word.starts_with('-')) {
         variables.extend(variable.split_once('=').map(|(name, text)| (name.into(), text.into())));
     }
-    match read(words.map(Into::into).collect(), &variables, |_| NodeId::new(stored_id)) {
+    match read(words.map(Into::into).collect(), &variables, |_| stored) {
         Ok(Request::Serve { translation, .. }) => {
             Inputs::translated(translation, variables).load().map_err(|error| error.to_string())
         }
@@ -31,7 +31,7 @@ fn load_stored(line: &str, stored_id: u64) -> Result<Loaded, String> {
 }
 
 fn load(line: &str) -> Result<Loaded, String> {
-    load_stored(line, 0)
+    load_stored(line, None)
 }
 
 fn load_file(text: impl AsRef<[u8]>, flags: &str) -> Result<Loaded, String> {
@@ -87,8 +87,13 @@ fn the_flags_of_kubeadm_are_translated() {
 
 #[test]
 fn a_data_directory_keeps_its_id_whatever_the_flags_say() {
-    check(load_stored(KUBEADM, 7), "id=7 cluster=7=10.0.0.1:2380");
-    check(load_stored("--initial-cluster-state existing", 7), "id=7 cluster= join=");
+    let stored = |is_formed| Some(Stored { id: NodeId::new(7).unwrap(), is_formed });
+    assert!(!check(load_stored(KUBEADM, stored(false)), "id=7 cluster=7=10.0.0.1:2380").is_id_a_guess());
+    check(load_stored("--initial-cluster-state existing", stored(true)), "id=7 cluster= join= advertise-peer=");
+    let moved = "--name a --initial-cluster a=http://new-a:1,b=http://new-b:1";
+    check(load_stored(moved, stored(true)), "id=7 cluster= join=new-b:1 advertise-peer=new-a:1");
+    assert!(load(moved).unwrap().is_id_a_guess());
+    assert!(!load(&format!("RAFTD_ID=3 {moved} --initial-cluster-state existing")).unwrap().is_id_a_guess());
 }
 
 #[test]
@@ -103,11 +108,16 @@ fn values_are_written_as_in_go_and_flags_override_variables() {
             "listen=0.0.0.0:1 advertise=127.0.0.1:1",
         ),
         ("--advertise-client-urls http://127.0.0.1:1,http://db:1", "advertise=db:1"),
-        ("--listen-peer-urls http://127.0.0.1:2,http://[::2]:2", "peer-listen=127.0.0.1:2"),
-        (
-            "--listen-peer-urls http://127.0.0.1:2,http://[::2]:2 --initial-advertise-peer-urls http://db:2",
-            "peer-listen=[::2]:2",
-        ),
+        ("--listen-peer-urls http://127.0.0.1:2,http://[::2]:2", "peer-listen=127.0.0.1:2 peer-also-listen=[::2]:2"),
+        ("--listen-peer-urls http://localhost:2,http://127.0.0.1:2", "peer-listen=localhost:2 peer-also-listen="),
+        ("--listen-peer-urls http://127.0.0.1:2,http://[::]:2", "peer-listen=[::]:2 peer-also-listen="),
+        ("--listen-metrics-urls http://a:1,http://b:1", "http-listen=a:1 http-also-listen=b:1"),
+        ("--quota-backend-bytes 8.589934592e+09 --election-timeout 1e3", "quota-bytes=8GiB election-timeout=1s..2s"),
+        ("--max-txn-ops 1024", "etcd-max-txn-ops=1024"),
+        ("--max-txn-ops 1000000", "etcd-max-txn-ops=65536"),
+        ("--auth-token-ttl 600", "token-ttl=10m token-ttl-fixed="),
+        ("--auth-token jwt,pub-key=a,priv-key=b,sign-method=RS256,ttl=1h30m", "token-ttl=90m token-ttl-fixed=true"),
+        ("--auth-token jwt", "token-ttl=5m token-ttl-fixed=true"),
         ("--heartbeat-interval 500 --election-timeout 5000", "heartbeat-interval=500ms election-timeout=5s..10s"),
         ("--quota-backend-bytes 8589934592", "quota-bytes=8GiB"),
         ("--quota-backend-bytes -1", "quota-bytes=0"),
@@ -170,7 +180,8 @@ fn errors_name_the_flag_of_etcd_and_the_cure() {
         ("--initial-cluster a=http://a:1", "this node, \"default\", is not in the list"),
         ("--initial-cluster-state existing", "there is no cluster to join"),
         ("--auto-compaction-retention 1d", "expected a number of hours, or a duration"),
-        ("--auth-token jwt,ttl=1m", "remove ttl"),
+        ("--auth-token jwt,ttl=soon", "expected a ttl such as 10m"),
+        ("--quota-backend-bytes 1.5", "expected a number of bytes"),
         ("--force-new-cluster", "--force-new-cluster is not supported: use `raftd recover`"),
     ] {
         let found = load(line).unwrap_err();
@@ -214,7 +225,7 @@ peer-transport-security:
 
 #[test]
 fn a_file_replaces_flags_and_variables_however_it_was_saved() {
-    let expected = "data-dir=n1.etcd also-listen=10.0.0.1:2379,127.0.0.1:2382 peer-listen=10.0.0.1:2380 cert-file=c \
+    let expected = "data-dir=n1.etcd also-listen=10.0.0.1:2379,127.0.0.1:2382 peer-also-listen=10.0.0.1:2380 cert-file=c \
                     trusted-ca-file=a peer-cert-file=pc peer-cert-allowed-name=CN=one,CN=two election-timeout=5s..10s";
     for text in [FILE.to_owned(), format!("\u{feff}---\n{}", FILE.trim_end()).replace('\n', "\r\n")] {
         let loaded = check(load_file(text, "--data-dir other --cert-file c"), expected);
@@ -226,11 +237,23 @@ fn a_file_replaces_flags_and_variables_however_it_was_saved() {
 }
 
 #[test]
+fn aliases_stand_for_their_values_within_a_limit() {
+    let text = "listen-client-urls: &urls [https://a:1, https://b:1]\nadvertise-client-urls: *urls\n\
+                listen-peer-urls: https://a:2\nname: &name n\ndata-dir: *name\n\
+                client-transport-security: &tls {cert-file: c, key-file: k, trusted-ca-file: a}\n\
+                peer-transport-security: {<<: *tls, key-file: pk}";
+    check(load_file(text, ""), "etcd-client-urls=https://a:1,https://b:1 data-dir=n peer-cert-file=c peer-key-file=pk");
+
+    let doubling: String = (1..60).map(|n| format!("a{n}: &a{n} [*a{0}, *a{0}]\n", n - 1)).collect();
+    assert!(load_file(format!("a0: &a0 x\n{doubling}"), "").unwrap_err().contains("too large"));
+}
+
+#[test]
 fn errors_in_a_file_name_its_line() {
     for (text, flags, error) in [
         ("name: a\nelection-timeout: soon", "", "etcd.yml:2: election-timeout soon: expected milliseconds"),
         ("name: a\n  b: c", "", "etcd.yml:2: invalid YAML"),
-        ("name: &a b\ndata-dir: *a", "", "etcd.yml:2: write the value instead of an alias"),
+        ("name: a\nb: &b [*b]", "", "etcd.yml:2: an alias stands within its own anchor"),
         ("ETCD_NAME=a", "", "etcd.yml:1: expected lines such as"),
         ("client-transport-security:\n  allowed-hostname: [a]", "", "etcd.yml:2: allowed-hostname is not supported"),
         ("name: a", "--client-cert-auth", "move it into the file"),

@@ -4,28 +4,30 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::time::Duration;
 
-use raft_core::NodeId;
+use kv_store::protocol::MAX_LARGE_OP_PARTS;
 
-use super::given::{Flag, Given};
-use super::{Refusal, Translation, members, security};
+use super::given::{Flag, Given, parse_duration};
+use super::{Refusal, Stored, Translation, members, security};
 use crate::config::row::Row;
 use crate::config::source::{Origin, Value};
 use crate::config::table::TABLE;
 
-pub(super) fn all(mut given: Given, stored_id: impl FnOnce(&Path) -> Option<NodeId>) -> Result<Translation, Refusal> {
+pub(super) fn all(mut given: Given, stored: impl FnOnce(&Path) -> Option<Stored>) -> Result<Translation, Refusal> {
     given.check_refused()?;
     let mut settings = Translation::default();
     let name = given.take_or("name", "default");
     let data_dir = given.take_or("data-dir", format!("{}.etcd", name.as_text()));
     settings.copy(&TABLE.data_dir, &data_dir);
-    let schemes = members::translate(&mut given, &name, stored_id(Path::new(&data_dir.text)), &mut settings)?;
+    let schemes = members::translate(&mut given, &name, stored(Path::new(&data_dir.text)), &mut settings)?;
     security::translate(&mut given, schemes, &mut settings)?;
     timers(&mut given, &mut settings)?;
     storage(&mut given, &mut settings)?;
+    transactions(&mut given, &mut settings)?;
     logging(&mut given, &mut settings)?;
     settings.copy(&TABLE.etcd_name, &name);
     settings.set(&TABLE.protocols, "etcd", "raftd etcd");
     settings.set(&TABLE.etcd_metrics, "true", "raftd etcd");
+    settings.set(&TABLE.exit_when_removed, "true", "raftd etcd");
     let ignored = given.finish()?;
     if !ignored.is_empty() {
         settings.notes.push(format!("these settings of etcd have no effect here: {}", ignored.join(", ")));
@@ -39,6 +41,12 @@ impl Translation {
         self.sources.insert(row.name, source.to_owned());
     }
 
+    /// Gives a setting a duration, rounded up to whole seconds.
+    pub(super) fn set_seconds(&mut self, row: &Row, duration: Duration, source: &str) {
+        let seconds = duration.as_secs().saturating_add(u64::from(duration.subsec_nanos() > 0));
+        self.set(row, format!("{seconds}s"), source);
+    }
+
     /// Gives a setting the value of a flag.
     pub(super) fn copy(&mut self, row: &Row, flag: &Flag) {
         self.set(row, &flag.text, &flag.source);
@@ -48,7 +56,7 @@ impl Translation {
 /// etcd draws its timeouts from [T, 2T] too. Its defaults stay, since the network may need them.
 fn timers(given: &mut Given, settings: &mut Translation) -> Result<(), Refusal> {
     let milliseconds =
-        |flag: &Flag| flag.as_text().parse::<u32>().map(u64::from).map_err(|_| flag.refusal("expected milliseconds"));
+        |flag: &Flag| flag.as_integer::<u32>().map(u64::from).ok_or_else(|| flag.refusal("expected milliseconds"));
     let (heartbeat, election) = (given.take_or("heartbeat-interval", "100"), given.take_or("election-timeout", "1000"));
     settings.set(&TABLE.heartbeat_interval, format!("{}ms", milliseconds(&heartbeat)?), &heartbeat.source);
     let least = milliseconds(&election)?;
@@ -59,7 +67,7 @@ fn timers(given: &mut Given, settings: &mut Translation) -> Result<(), Refusal> 
 fn storage(given: &mut Given, settings: &mut Translation) -> Result<(), Refusal> {
     let quota = given.take_or("quota-backend-bytes", "0");
     // In etcd, 0 asks for the default, and less for no quota.
-    match quota.as_text().parse::<i64>().map_err(|_| quota.refusal("expected a number of bytes"))? {
+    match quota.as_integer::<i64>().ok_or_else(|| quota.refusal("expected a number of bytes"))? {
         0 => {}
         bytes => settings.set(&TABLE.quota_bytes, bytes.max(0).to_string(), &quota.source),
     }
@@ -76,26 +84,23 @@ fn storage(given: &mut Given, settings: &mut Translation) -> Result<(), Refusal>
         }
         _ => return Err(mode.refusal("expected periodic or revision")),
     };
-    let seconds = age.as_secs().saturating_add(u64::from(age.subsec_nanos() > 0));
-    settings.set(&TABLE.history_age, format!("{seconds}s"), &retention.source);
+    settings.set_seconds(&TABLE.history_age, age, &retention.source);
     Ok(())
 }
 
-/// A whole number of hours, or a duration of Go such as `1h30m` or `0.5h`.
-fn parse_retention(mut text: &str) -> Option<Duration> {
-    if let Ok(hours) = text.parse::<u32>() {
-        return Some(Duration::from_secs(3_600) * hours);
+fn transactions(given: &mut Given, settings: &mut Translation) -> Result<(), Refusal> {
+    let Some(flag) = given.take("max-txn-ops") else { return Ok(()) };
+    let wanted = flag.as_integer::<usize>().ok_or_else(|| flag.refusal("expected a number"))?;
+    if wanted > MAX_LARGE_OP_PARTS {
+        settings.notes.push(format!("{}: a transaction has at most {MAX_LARGE_OP_PARTS} operations here", flag.source));
     }
-    let (is_of_number, mut sum) = (|c: char| c.is_ascii_digit() || c == '.', Duration::ZERO);
-    while !text.is_empty() {
-        let (number, rest) = text.split_at(text.find(|c| !is_of_number(c))?);
-        let (unit, rest) = rest.split_at(rest.find(is_of_number).unwrap_or(rest.len()));
-        let units = [("h", 3_600.0), ("m", 60.0), ("s", 1.0), ("ms", 1e-3), ("us", 1e-6), ("µs", 1e-6), ("ns", 1e-9)];
-        let (_, seconds) = units.into_iter().find(|(name, _)| *name == unit)?;
-        sum = sum.checked_add(Duration::try_from_secs_f64(number.parse::<f64>().ok()? * seconds).ok()?)?;
-        text = rest;
-    }
-    Some(sum)
+    settings.set(&TABLE.etcd_max_txn_ops, wanted.clamp(1, MAX_LARGE_OP_PARTS).to_string(), &flag.source);
+    Ok(())
+}
+
+/// A whole number of hours, or a duration.
+fn parse_retention(text: &str) -> Option<Duration> {
+    text.parse::<u32>().map_or_else(|_| parse_duration(text), |hours| Some(Duration::from_secs(3_600) * hours))
 }
 
 fn logging(given: &mut Given, settings: &mut Translation) -> Result<(), Refusal> {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use hyper::header::HeaderMap;
+use hyper::header::{self, HeaderMap};
 use hyper::{Method, StatusCode, Uri};
 use kv_client::{Consistency, Keys, PutLease, Revision};
 use kv_store::protocol::{History, HistoryPlace};
@@ -70,7 +70,10 @@ impl Call {
                 Self::History { wanted, consistency }
             }
             Method::GET | Method::HEAD => Self::Get { key: checked(key)?, when: query.when()? },
-            Method::PUT => Self::Put { key: checked(key)?, lease: query.lease()? },
+            Method::PUT => {
+                check_is_value(headers)?;
+                Self::Put { key: checked(key)?, lease: query.lease()? }
+            }
             Method::DELETE => Self::Delete { key: checked(key)? },
             _ => {
                 let message = "use GET, PUT or DELETE, as in: curl -X PUT --data-binary VALUE URL";
@@ -79,6 +82,26 @@ impl Call {
         };
         query.finish().map(|()| call)
     }
+}
+
+/// Refuses a body that is a part of the value, or has it wrapped: stored as it is, it would be the wrong value.
+fn check_is_value(headers: &HeaderMap) -> Result<(), Failure> {
+    let text_of =
+        |name| headers.get(name).map(|value| String::from_utf8_lossy(value.as_bytes()).trim().to_ascii_lowercase());
+    let unsupported = |message| Err(Failure::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "usage", message));
+    // RFC 9110, section 14.5.
+    if headers.contains_key(header::CONTENT_RANGE) {
+        return Err(Failure::usage("a value cannot be written in parts; send all of it, without Content-Range"));
+    }
+    if text_of(header::CONTENT_ENCODING).is_some_and(|coding| !["", "identity"].contains(&coding.as_str())) {
+        return unsupported(
+            "a value is stored as it is sent; unpack it, or omit Content-Encoding to store the packed bytes",
+        );
+    }
+    if text_of(header::CONTENT_TYPE).is_some_and(|media_type| media_type.starts_with("multipart/form-data")) {
+        return unsupported("the body is a form; send the value itself, as in: curl -T FILE URL");
+    }
+    Ok(())
 }
 
 fn checked(key: Bytes) -> Result<Bytes, Failure> {
@@ -203,7 +226,7 @@ impl Query {
 
 /// A TTL in milliseconds.
 fn parse_ttl(text: &str) -> Option<u64> {
-    let units = [("ms", 1), ("s", 1_000), ("m", 60_000), ("h", 3_600_000)];
+    let units = [("ms", 1), ("s", 1_000), ("m", 60_000), ("h", 3_600_000), ("d", 86_400_000)];
     let (number, unit_ms) = units.into_iter().find_map(|(unit, ms)| Some((text.strip_suffix(unit)?, ms)))?;
     number.parse::<u64>().ok()?.checked_mul(unit_ms).filter(|ttl_ms| (1..=MAX_TTL_MS).contains(ttl_ms))
 }
@@ -245,10 +268,23 @@ mod tests {
 
     #[test]
     fn a_ttl_has_a_unit() {
-        for (ttl, ttl_ms) in [("500ms", 500), ("30s", 30_000), ("5m", 300_000), ("24h", 86_400_000)] {
+        for (ttl, ttl_ms) in [("500ms", 500), ("30s", 30_000), ("5m", 300_000), ("24h", 86_400_000), ("1d", 86_400_000)]
+        {
             let lease = PutLease::Own { ttl_ms };
             assert_eq!(parse(Method::PUT, &format!("/kv/a?ttl={ttl}")), Ok(Call::Put { key: "a".into(), lease }));
         }
+    }
+
+    #[test]
+    fn a_body_that_is_not_the_value_is_refused() {
+        let put = |name: &'static str, value: &str| {
+            let headers = HeaderMap::from_iter([(name.parse().unwrap(), value.parse().unwrap())]);
+            Call::parse(&Method::PUT, &"/kv/a".parse().unwrap(), &headers).map_err(|failure| failure.message)
+        };
+        assert!(put("content-range", "bytes 6-9/10").unwrap_err().contains("without Content-Range"));
+        assert!(put("content-encoding", "gzip").unwrap_err().contains("unpack it"));
+        assert!(put("content-type", "Multipart/Form-Data; boundary=x").unwrap_err().contains("curl -T"));
+        assert!(put("content-encoding", "identity").is_ok() && put("content-type", "application/gzip").is_ok());
     }
 
     #[test]

@@ -15,7 +15,10 @@ pub(super) async fn respond(
     consistency: Consistency,
 ) -> Result<Response<Bytes>, Failure> {
     let (HistoryPage { changes, next, oldest }, revision) = client.history(wanted, consistency).await?;
-    let fields = |AgedChange { change, age_ms }: &AgedChange| Fields::of_change(change).with("age_ms", *age_ms);
+    let fields = |AgedChange { change, age_ms }: &AgedChange| {
+        let was_to_expire = change.current.as_ref().is_some_and(|item| item.lease.is_some());
+        Fields::of_change(change).with("age_ms", *age_ms).with("expiring", was_to_expire.then_some(true))
+    };
     let page = Fields::default()
         .with("changes", changes.iter().map(fields).collect::<Vec<_>>())
         .with("more", next.is_some())

@@ -72,8 +72,7 @@ impl Tags {
                 if tag == "*" {
                     return Ok(Some(Self::Any));
                 }
-                // Proxies that compress make a tag weak, and shells remove its quotes. It still names one version of the key.
-                let number = tag.trim_start_matches("W/").trim_matches('"').parse().map_err(|_| invalid())?;
+                let number = revision_in(tag).ok_or_else(invalid)?;
                 // The store gives an absent key the revision 0, but such a key has no tag.
                 revisions.extend(Some(Revision(number)).filter(|_| number > 0));
             }
@@ -87,4 +86,11 @@ impl Tags {
             Self::Revisions(all) => all.contains(&revision),
         }
     }
+}
+
+/// Proxies that compress make a tag weak or append their coding, and shells remove its quotes. It still names one version.
+fn revision_in(tag: &str) -> Option<u64> {
+    let tag = tag.trim_start_matches("W/").trim_matches('"');
+    let plain = ["-gzip", "-br", "-zstd"].into_iter().find_map(|coding| tag.strip_suffix(coding));
+    plain.unwrap_or(tag).parse().ok()
 }

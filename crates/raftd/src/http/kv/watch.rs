@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::{StreamExt, stream};
+use hyper::header::HeaderValue;
 use hyper::{Response, StatusCode};
 use kv_client::{Client, KeysNotice, KeysWatch, KeysWatchRequest};
 use kv_store::protocol::HistoryPlace;
@@ -42,7 +43,10 @@ pub(super) async fn start(
         })
     });
     let texts = first.chain(rest).map(Bytes::from).take_until(stopping.cancelled_owned());
-    Ok(response(StatusCode::OK, "text/event-stream", Bytes::new()).map(|_| Content::Stream(texts.boxed())))
+    let mut head = response(StatusCode::OK, "text/event-stream", Bytes::new());
+    // nginx would hold the events back until its buffer is full.
+    head.headers_mut().insert("x-accel-buffering", HeaderValue::from_static("no"));
+    Ok(head.map(|_| Content::Stream(texts.boxed())))
 }
 
 struct Events {

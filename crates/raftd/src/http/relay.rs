@@ -1,0 +1,108 @@
+//! The events of other members, for a page of the live view that reaches only this node: through a proxy, or one forwarded port.
+//!
+//! This node checks that its viewer may see events, and then asks the member at its peer address. The member answers only a
+//! connection that could be a peer's, and only if the request names its disk. Every peer knows that, but a visitor who comes
+//! through an HTTP proxy does not. Relayed events have neither keys nor values, so no user has to be vouched for.
+
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use http_body_util::{BodyExt, Limited};
+use hyper::header::HeaderMap;
+use hyper::{Response, StatusCode};
+use raft_core::NodeId;
+use raft_view::{Cursor, Detail, Request};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::time::timeout;
+
+use super::request::RequestBody;
+use super::response::{response, text};
+use crate::metrics::Monitor;
+use crate::net::{LocalClients, PeerHttp};
+
+/// Where a member asks another.
+pub(super) const PATH: &str = "/view/member-events";
+const DISK_HEADER: &str = "raftd-disk";
+/// The page does not wait longer for a round either.
+const TIMEOUT: Duration = Duration::from_millis(1_500);
+const MAX_REQUEST_BYTES: usize = 256;
+/// Several times the most events that a node sends at once.
+const MAX_RESPONSE_BYTES: u64 = 2 << 20;
+
+pub(super) struct Relay {
+    peers: PeerHttp,
+    monitor: Arc<Monitor>,
+}
+
+impl Relay {
+    pub(super) const fn new(peers: PeerHttp, monitor: Arc<Monitor>) -> Self {
+        Self { peers, monitor }
+    }
+
+    /// Returns the events of member `id` since `after`.
+    pub(super) async fn fetch(&self, id: NodeId, after: Option<Cursor>) -> io::Result<Bytes> {
+        let member = self.monitor.member(id).ok_or_else(|| io::Error::other("it is not a member"))?;
+        let body = serde_json::to_string(&after)?;
+        // In HTTP/1.0 a response is not chunked, and ends with its connection.
+        let request = format!(
+            "POST {PATH} HTTP/1.0\r\n{DISK_HEADER}: {}\r\ncontent-length: {}\r\n\r\n{body}",
+            member.disk,
+            body.len()
+        );
+        let exchange = async {
+            let mut stream = self.peers.connect(id, member.address, TIMEOUT).await?;
+            stream.write_all(request.as_bytes()).await?;
+            stream.flush().await?;
+            let mut response = Vec::new();
+            stream.take(MAX_RESPONSE_BYTES).read_to_end(&mut response).await?;
+            body_of(response.into())
+        };
+        timeout(TIMEOUT, exchange).await?
+    }
+
+    /// Responds to the request of another member.
+    pub(super) async fn serve(
+        &self,
+        local_clients: &LocalClients,
+        headers: &HeaderMap,
+        body: RequestBody,
+    ) -> Response<Bytes> {
+        let own_disk = self.monitor.own_member().map(|own| own.disk.to_string());
+        if own_disk.is_none_or(|disk| headers.get(DISK_HEADER).is_none_or(|named| *named != disk)) {
+            return text(StatusCode::FORBIDDEN, "only members may ask for these events; use /view/events");
+        }
+        match timeout(TIMEOUT, own_events(local_clients, body)).await {
+            Ok(Ok(lines)) => response(StatusCode::OK, "application/x-ndjson", lines),
+            Ok(Err(error)) => text(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
+            Err(late) => text(StatusCode::SERVICE_UNAVAILABLE, &late.to_string()),
+        }
+    }
+}
+
+async fn own_events(
+    local_clients: &LocalClients,
+    body: RequestBody,
+) -> Result<Bytes, Box<dyn std::error::Error + Send + Sync>> {
+    let body = Limited::new(body, MAX_REQUEST_BYTES).collect().await?.to_bytes();
+    let request = Request::new(serde_json::from_slice(&body)?, Detail::Protocol);
+    let client = local_clients.for_member(TIMEOUT)?;
+    Ok(client.protocol_events(&client.address(), request).await?)
+}
+
+/// The body of a complete and successful response.
+fn body_of(response: Bytes) -> io::Result<Bytes> {
+    let mut headers = [httparse::EMPTY_HEADER; 32];
+    let mut head = httparse::Response::new(&mut headers);
+    let Ok(httparse::Status::Complete(head_bytes)) = head.parse(&response) else {
+        return Err(io::Error::other("its response is not HTTP"));
+    };
+    let body = response.slice(head_bytes..);
+    if head.code != Some(StatusCode::OK.as_u16()) {
+        return Err(io::Error::other("it does not serve the live view, or is of an earlier release"));
+    }
+    let length = head.headers.iter().find(|header| header.name.eq_ignore_ascii_case("content-length"));
+    let is_complete = length.is_some_and(|length| length.value == body.len().to_string().as_bytes());
+    is_complete.then_some(body).ok_or_else(|| io::Error::other("its response is cut off"))
+}
