@@ -5,7 +5,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { fromText } from '../../crates/raftd/page/bytes.js';
+import { fromText, nameOf } from '../../crates/raftd/page/bytes.js';
 import { compare, differences } from '../../crates/raftd/page/diff.js';
 import { render } from '../../crates/raftd/page/value.js';
 import { launch, NEEDS_BROWSER, Reader } from './support/browser.js';
@@ -30,6 +30,16 @@ test('differences lead from one value to the other, and keep what is common', ()
 test('JSON is indented without changing a number, a string or a repeated name', () => {
   const shown = render(fromText('{"a":12345678901234567890, "a":[ ],"b":"{,\\" ä"}'), 'JSON');
   assert.equal(shown, '{\n  "a": 12345678901234567890,\n  "a": [],\n  "b": "{,\\" ä"\n}');
+});
+
+test('keys that differ only in blanks do not look alike', () => {
+  const keys = ['db', 'db ', ' db', 'db\u00a0', 'd\u200db', 'a b', 'a  b', 'a /b', 'a/b'];
+  const shown = keys.map((key) => nameOf(fromText(key)));
+  assert.deepEqual(shown.slice(0, 2), ['db', 'db\\u{20}']);
+  assert.deepEqual(
+    keys.filter((key, place) => key === shown[place]),
+    ['db', 'a b', 'a/b'],
+  );
 });
 
 describe('the data browser', NEEDS_BROWSER, () => {
@@ -120,6 +130,15 @@ describe('the data browser', NEEDS_BROWSER, () => {
     await reader.page.getByRole('button', { name: 'Restore this version' }).last().click();
     await reader.sees('#outcome', /was restored/);
     assert.equal(await get('..'), 'one\ntwo');
+  });
+
+  test('a version that was to expire is restored with a time to live', async (t) => {
+    await cluster.raftctl(['set', 'lock', 'mine', '--ttl', '1h']);
+    await cluster.raftctl(['del', 'lock']);
+    const reader = await Reader.open(t, browser, `${new URL(cluster.url).origin}/data/#lock`);
+    reader.page.on('dialog', (dialog) => dialog.accept('2h'));
+    await reader.page.getByRole('button', { name: 'Restore this version' }).last().click();
+    await reader.sees('#facts', /expires in (119|120) minutes|expires in 2 hours/);
   });
 
   test('keys and values stay text, and bytes stay bytes', async (t) => {

@@ -14,6 +14,7 @@ mod etcd_watches_at_scale;
 mod failing_disks;
 mod import;
 mod installation;
+mod life;
 mod local_cluster;
 mod local_cluster_controls;
 mod prometheus;

@@ -5,16 +5,23 @@ import { appendFileSync, existsSync } from 'node:fs';
 import path from 'node:path';
 import { chromium } from 'playwright-core';
 
-const onPath = (process.env.PATH ?? '').split(path.delimiter).map((directory) => path.join(directory, 'chromium'));
-const executablePath = process.env.CHROMIUM ?? onPath.find(existsSync);
+const findOnPath = (program) =>
+  (process.env.PATH ?? '')
+    .split(path.delimiter)
+    .map((directory) => path.join(directory, program))
+    .find(existsSync);
 
-/** The options of a suite that needs the browser. */
-export const NEEDS_BROWSER = { skip: !executablePath && 'chromium is not on the path, and CHROMIUM is not set' };
+const executablePath = process.env.CHROMIUM ?? findOnPath('chromium');
 
-// The gate reads this file, whose format is that of tests/harness/local/src/skips.rs.
-if (NEEDS_BROWSER.skip && process.env.SKIPPED_TESTS) {
-  appendFileSync(process.env.SKIPPED_TESTS, `chromium\tthe page in a browser\t${NEEDS_BROWSER.skip}\n`);
+/** The options of a suite that is skipped without a program. */
+export function needs(program, suite, isFound = findOnPath(program)) {
+  const skip = !isFound && `${program} is not on the path`;
+  // The gate reads this file, whose format is that of tests/harness/local/src/skips.rs.
+  if (skip && process.env.SKIPPED_TESTS) appendFileSync(process.env.SKIPPED_TESTS, `${program}\t${suite}\t${skip}\n`);
+  return { skip };
 }
+
+export const NEEDS_BROWSER = needs('chromium', 'the page in a browser', executablePath);
 
 /** Reached only if something is broken. */
 const PATIENCE_MS = 120_000;
