@@ -18,7 +18,7 @@ use crate::request::{ClientRequest, Waiting};
 const INTERVAL: Duration = Duration::from_millis(20);
 /// How long one attempt may take. A later order for the same node waits that long.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(2);
-/// The same for a node that has not connected yet. The attempt only has the leader dial it, which tells the node its ID.
+/// The same for a node that has not connected yet. The attempt only has the leader dial it, from which the node learns its ID.
 const INVITATION_TIMEOUT: Duration = Duration::from_millis(100);
 /// The pause before anything is repeated. Mostly its result is applied by then.
 const PAUSE: Duration = Duration::from_millis(500);

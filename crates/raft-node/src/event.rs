@@ -276,7 +276,7 @@ fn write_displaced(f: &mut std::fmt::Formatter<'_>, by: Option<&str>) -> std::fm
     f.write_str("another disk with this node's ID has taken its place in the cluster")?;
     by.iter().try_for_each(|address| write!(f, ", at {address}"))?;
     f.write_str(
-        ". If that is a mistake, stop the other node: this one then rejoins by itself, or at once with `raftctl \
+        ". If that is a mistake, stop the other node: this one then rejoins automatically, or at once with `raftctl \
          member add ID=HOST:PORT`",
     )
 }

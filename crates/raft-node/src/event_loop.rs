@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use raft_core::{Instant, NodeId};
-use raft_net::peer::{LinkEvent, LinkSender, Recipient, SendError};
+use raft_net::peer::{LinkEvent, Recipient, SendError};
 use raft_net::{FrameKind, LinkKind};
 use tokio::sync::{broadcast, mpsc, watch};
 use tokio::task::AbortHandle;
@@ -27,7 +27,7 @@ use crate::error::NodeError;
 use crate::event::NodeEvent;
 use crate::handle::HandleRequest;
 use crate::io::client_handle::ClientHandle;
-use crate::io::dial::{self, PeerDialer};
+use crate::io::dial::{self, PeerDialer, PeerLinks};
 use crate::io::event::{ClientEvent, PeerEvent};
 use crate::io::limits::IoLimits;
 use crate::io::log_writer::{MAX_WAITING_JOBS, Report};
@@ -63,34 +63,6 @@ pub(crate) struct Inbox<M: StateMachine, S: Service<M>> {
     pub(crate) links: mpsc::Receiver<LinkEvent>,
     pub(crate) clients: mpsc::Receiver<ClientEvent>,
     pub(crate) own: mpsc::Receiver<HandleRequest<M, S>>,
-}
-
-pub(crate) struct PeerLinks {
-    /// The addresses that the links dial, separated by commas.
-    pub(crate) address: String,
-    pub(crate) control: LinkSender,
-    /// The process that the control link reaches, as the server knows it. Control messages are meant for that process:
-    /// no vote may reach another one (rule 2).
-    pub(crate) reached: Option<Recipient>,
-    pub(crate) bulk: LinkSender,
-}
-
-impl PeerLinks {
-    /// Whether they may stay if `addresses` are to be dialled from now on.
-    ///
-    /// Links that work are not replaced for having an address to spare. The peer would drop this server's introduction, and
-    /// with it an address, and replace its own links in turn; the two could go on for ever.
-    fn suffice_for(&self, addresses: &str) -> bool {
-        let is_dialled = |address| self.address.split(',').any(|dialled| dialled == address);
-        self.address == addresses || (self.control.is_up() && addresses.split(',').all(is_dialled))
-    }
-
-    const fn of(&self, link: LinkKind) -> &LinkSender {
-        match link {
-            LinkKind::Control => &self.control,
-            LinkKind::Bulk => &self.bulk,
-        }
-    }
 }
 
 /// The event loop and what it owns.
@@ -511,10 +483,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             }
         }
         for (peer, address) in peers {
-            if !self.links.contains_key(&peer) {
-                let (control, bulk) = self.dialer.open_links(peer, &address);
-                self.links.insert(peer, PeerLinks { address, control, reached: None, bulk });
-            }
+            self.links.entry(peer).or_insert_with(|| self.dialer.open_links(peer, address));
         }
     }
 

@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use raft_core::NodeId;
-use raft_net::peer::{LinkAnnouncements, LinkConfig, LinkEvent, LinkOptions, LinkSender, open_link_through};
+use raft_net::peer::{LinkAnnouncements, LinkConfig, LinkEvent, LinkOptions, LinkSender, Recipient, open_link_through};
 use raft_net::{Announcement, ConnectError, Dialer, Encryption, HandshakeRefusal, Hello, LinkKind, Welcome};
 use tokio::sync::mpsc;
 
@@ -33,10 +33,41 @@ pub(crate) struct PeerDialer {
     pub(crate) events: mpsc::Sender<LinkEvent>,
 }
 
+/// The links that this node has opened to one peer.
+pub(crate) struct PeerLinks {
+    /// The addresses that the links dial, separated by commas.
+    address: String,
+    pub(crate) control: LinkSender,
+    /// The process that the control link reaches, as the server knows it. Control messages are meant for that process:
+    /// no vote may reach another one (rule 2).
+    pub(crate) reached: Option<Recipient>,
+    pub(crate) bulk: LinkSender,
+}
+
+impl PeerLinks {
+    /// Whether they may stay if `addresses` are to be dialled from now on.
+    ///
+    /// Links that work are not replaced for having an address to spare. The peer would drop this server's introduction, and
+    /// with it an address, and replace its own links in turn; the two could go on forever.
+    pub(crate) fn suffice_for(&self, addresses: &str) -> bool {
+        let is_dialled = |address| self.address.split(',').any(|dialled| dialled == address);
+        self.address == addresses || (self.control.is_up() && addresses.split(',').all(is_dialled))
+    }
+
+    pub(crate) const fn of(&self, link: LinkKind) -> &LinkSender {
+        match link {
+            LinkKind::Control => &self.control,
+            LinkKind::Bulk => &self.bulk,
+        }
+    }
+}
+
 impl PeerDialer {
     /// Opens the control and the bulk link to a peer. Must be called within the loop's runtime.
-    pub(crate) fn open_links(&self, peer: NodeId, address: &str) -> (LinkSender, LinkSender) {
-        (self.open(peer, address, LinkKind::Control), self.open(peer, address, LinkKind::Bulk))
+    pub(crate) fn open_links(&self, peer: NodeId, address: String) -> PeerLinks {
+        let control = self.open(peer, &address, LinkKind::Control);
+        let bulk = self.open(peer, &address, LinkKind::Bulk);
+        PeerLinks { address, control, reached: None, bulk }
     }
 
     fn open(&self, peer: NodeId, address: &str, link: LinkKind) -> LinkSender {

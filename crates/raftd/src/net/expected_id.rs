@@ -64,7 +64,7 @@ impl Listening {
         }
     }
 
-    /// Reads a peer's hello, and tells the peer to come back.
+    /// Reads a peer's hello, and asks the peer to come back.
     async fn read_id(self, tcp: TcpStream) -> Option<NodeId> {
         let (stream, proof) = self.secure(Stream::tcp(tcp).ok()?).await?;
         let mut expected = None;

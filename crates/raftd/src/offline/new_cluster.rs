@@ -110,7 +110,7 @@ impl FirstNode {
 }
 
 /// Microseconds since 2020; 0 if the clock is not set.
-#[expect(clippy::disallowed_methods, reason = "nothing else tells two restores of one backup apart")]
+#[expect(clippy::disallowed_methods, reason = "nothing else distinguishes two restores of one backup")]
 fn clock() -> u64 {
     let since_origin = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH + CLOCK_ORIGIN).unwrap_or_default();
     u64::try_from(since_origin.as_micros()).unwrap_or_default()

@@ -61,7 +61,7 @@ impl Forming {
         }
     }
 
-    /// Joins the cluster that has this server's node ID on another disk. A server without a list was told where to join.
+    /// Joins the cluster that has this server's node ID on another disk. A server without a list has its own addresses to join.
     pub(super) fn handle_claim(&mut self, shared: &mut Shared, claim: Claim) {
         if claim.id == shared.id() && !shared.config.listed.is_empty() {
             self.join(shared, claim.cluster);

@@ -36,7 +36,7 @@ pub(super) enum Lease {
     None,
     /// The key is imported without it.
     Dropped,
-    /// The key is not imported: it stands for a lock or a living process, and must not last for ever.
+    /// The key is not imported: it stands for a lock or a living process, and must not last forever.
     OfEtcd,
 }
 
