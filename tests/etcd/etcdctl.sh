@@ -35,7 +35,10 @@ keys() {
     wait_for "a serializable read" prints w etcdctl get b/1 --consistency s --print-value-only
     expect "del --prev-kv" "1 a 1" etcdctl del a --prev-kv
     expect "del of nothing keeps the revision" "8 null" json '.header.revision, .deleted' del a
-    expect "del of a range is one revision" "9 2" json '.header.revision, .deleted' del b/1 b/3
+    # Without this flag etcdctl 3.5 prints a warning, and 3.4 does not know it.
+    local range=()
+    [[ $(etcdctl del --help) == *--range* ]] && range=(--range)
+    expect "del of a range is one revision" "9 2" json '.header.revision, .deleted' del b/1 b/3 "${range[@]}"
     expect "del --prefix" 1 etcdctl del b/ --prefix
     expect "del --from-key" 1 etcdctl del b --from-key
 }
