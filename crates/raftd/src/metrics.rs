@@ -172,9 +172,9 @@ impl Monitor {
         self.sampler.latest().node.as_ref().is_ok_and(|node| node.has_users)
     }
 
-    /// Whether Redis clients had stored anything at the latest sample.
-    pub(crate) fn has_redis_data(&self) -> bool {
-        self.sampler.latest().node.as_ref().is_ok_and(|node| node.has_redis_data)
+    /// Whether Redis clients have stored anything.
+    pub(crate) async fn has_redis_data(&self) -> bool {
+        self.sampler.fresh().await.node.as_ref().is_ok_and(|node| node.has_redis_data)
     }
 
     /// Member `id` at the latest sample.

@@ -1,7 +1,7 @@
 //! The data of Redis clients is in the log, in snapshots and in backups.
 
 use raftd_tests::patience::until;
-use raftd_tests::{Cluster, Node, Redis, raftd};
+use raftd_tests::{Cluster, Node, Redis, http, raftd};
 
 use super::{STEADY, roles};
 
@@ -93,4 +93,14 @@ fn redis_clients_wait_for_their_feature_level() {
     let cluster = Cluster::start_with(1, &["--max-feature-level", "4"]);
     let reply = Redis::connect(&cluster.address(1)).unwrap().ask("SET a 1");
     assert!(reply.starts_with("LOADING Redis clients need feature level 5"), "{reply}");
+}
+
+#[test]
+fn a_snapshot_in_the_format_of_etcd_warns_that_it_leaves_the_data_out() {
+    let mut cluster = Cluster::start(1);
+    let address = cluster.address(1);
+    fill(&mut Redis::ready(&address));
+
+    assert_eq!(http::post(&address, "/v3/maintenance/snapshot", &[], "{}").unwrap().0, 200);
+    cluster.node(1).wait_for_log("leaves out the data of Redis clients");
 }

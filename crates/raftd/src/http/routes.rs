@@ -420,19 +420,20 @@ impl Routes {
     }
 }
 
+async fn warn_of_redis(monitor: Arc<Monitor>) {
+    if monitor.has_redis_data().await {
+        warn!(
+            "a snapshot in etcd's format was saved, which leaves out the data of Redis clients; `raftctl backup` saves all"
+        );
+    }
+}
+
 fn etcd_gateway(config: &Config, local_clients: &LocalClients, monitor: &Arc<Monitor>) -> etcd_gateway::Gateway {
     let settings = config.settings();
     let observer = settings.etcd_metrics.then(|| monitor.serve_etcd_metrics());
     let monitor = Arc::clone(monitor);
-    let warn_of_redis = move || {
-        if monitor.has_redis_data() {
-            warn!(
-                "a snapshot in etcd's format was saved, which leaves out the data of Redis clients; `raftctl backup` saves all"
-            );
-        }
-    };
     let gateway = local_clients.etcd_gateway().serving(config.data_dir().to_owned(), observer);
-    let gateway = gateway.with_snapshot_hook(warn_of_redis);
+    let gateway = gateway.with_snapshot_hook(move || drop(tokio::spawn(warn_of_redis(Arc::clone(&monitor)))));
     match settings.etcd_max_txn_ops.and_then(|limit| usize::try_from(limit).ok()) {
         Some(limit) => gateway.with_max_txn_operations(limit),
         None => gateway,
