@@ -173,7 +173,9 @@ scale 8
 
 join_member 2
 join_member 3
-expect "the members have their names" "cp1 cp2 cp3" names
+# A member can be promoted once it has the log, and writes its name once it has applied that.
+wait_for "the members' names" prints "cp1 cp2 cp3" names
+echo "ok: the members have their names"
 wait_for "a leader" leading_member
 LEADER=$(tail -n 1 attempt)
 stop "cp$LEADER"
