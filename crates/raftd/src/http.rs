@@ -17,21 +17,28 @@
 //! | `routes` | the response to each request |
 //! | `view` | the requests of the live view |
 
+#[path = "clients/basic_auth.rs"]
 mod basic_auth;
+#[path = "clients/registry.rs"]
 mod clients;
 mod connection;
+#[path = "gateways/kv/data_page.rs"]
 mod data_page;
 mod guards;
 mod http2;
+#[path = "gateways/kv.rs"]
 mod kv;
 mod probes;
 mod rejection_log;
+#[path = "gateways/view/relay.rs"]
 mod relay;
 mod request;
 mod response;
+#[path = "gateways/routes.rs"]
 mod routes;
 #[cfg(test)]
 mod tests;
+#[path = "gateways/view.rs"]
 mod view;
 
 pub(crate) use self::connection::{limits, serve};

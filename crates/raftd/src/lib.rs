@@ -42,7 +42,8 @@ mod metrics;
 mod net;
 mod offline;
 mod process;
-#[cfg_attr(not(feature = "redis"), path = "without_redis.rs")]
+#[cfg_attr(not(feature = "redis"), path = "gateways/redis/absent.rs")]
+#[cfg_attr(feature = "redis", path = "gateways/redis.rs")]
 mod redis;
 pub mod server;
 pub mod units;

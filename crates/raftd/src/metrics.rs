@@ -16,11 +16,13 @@
 
 mod catalog;
 mod clocks;
+#[path = "gateways/etcd/metrics.rs"]
 mod etcd;
 mod families;
 mod memory;
 mod node;
 mod readiness;
+#[path = "gateways/redis/metrics.rs"]
 mod redis;
 mod sampler;
 mod system;

@@ -17,10 +17,14 @@
 mod connection_counts;
 mod expected_id;
 mod http_threads;
+#[path = "clients/local.rs"]
 mod local_clients;
 mod pace;
+#[path = "net/peer_dialer.rs"]
 mod peer_http;
+#[path = "clients/admission.rs"]
 mod policy;
+#[path = "net/detection.rs"]
 mod protocol;
 mod redis_door;
 mod root_socket;

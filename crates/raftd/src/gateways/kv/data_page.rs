@@ -8,11 +8,11 @@ use super::response::{page, response};
 /// Its address from the live view. Both pages name all addresses relatively, so that a proxy may serve them below a path.
 pub(super) const LINK: &str = "data/";
 
-const TEMPLATE: &str = include_str!("../../page/index.html");
-const STYLE: &str = include_str!("../../page/style.css");
+const TEMPLATE: &str = include_str!("../../../page/index.html");
+const STYLE: &str = include_str!("../../../page/style.css");
 
 macro_rules! modules {
-    ($($name:literal),* $(,)?) => { &[$(($name, include_str!(concat!("../../page/", $name)))),*] };
+    ($($name:literal),* $(,)?) => { &[$(($name, include_str!(concat!("../../../page/", $name)))),*] };
 }
 
 /// The name and the source of each module.

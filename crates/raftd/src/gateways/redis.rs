@@ -7,9 +7,13 @@
 //! | `quota` | how much data the clients may store |
 //! | `users` | rights and logins |
 
+#[path = "redis/follow.rs"]
 mod follow;
+#[path = "redis/node.rs"]
 mod node;
+#[path = "redis/quota.rs"]
 mod quota;
+#[path = "redis/users.rs"]
 mod users;
 
 use std::sync::Arc;

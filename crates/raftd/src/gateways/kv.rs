@@ -9,14 +9,23 @@
 //! | `fields`, `failure` | the JSON of keys, and the status and the JSON of errors |
 //! | `sender` | which native client a request uses |
 
+#[path = "kv/call.rs"]
 mod call;
+#[path = "kv/failure.rs"]
 mod failure;
+#[path = "kv/fields.rs"]
 mod fields;
+#[path = "kv/history.rs"]
 mod history;
+#[path = "kv/key.rs"]
 mod key;
+#[path = "kv/list.rs"]
 mod list;
+#[path = "kv/preconditions.rs"]
 mod preconditions;
+#[path = "kv/sender.rs"]
 mod sender;
+#[path = "kv/watch.rs"]
 mod watch;
 
 use std::sync::Arc;
