@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use raft_storage::{OpenError, SnapshotError};
 
-use crate::config::ConfigError;
+use crate::config::{ConfigError, etcd};
 use crate::logging;
 
 /// The exit status of `raftd` and its subcommands. Supervisors rely on it.
@@ -60,6 +60,15 @@ pub enum RunError {
     /// Exit status 4.
     #[error(transparent)]
     Damaged(Cause),
+}
+
+impl From<etcd::ReadError> for RunError {
+    fn from(error: etcd::ReadError) -> Self {
+        match error {
+            etcd::ReadError::Refused(refusal) => Self::Usage(refusal.to_string()),
+            etcd::ReadError::File(error) => error.into(),
+        }
+    }
 }
 
 impl RunError {

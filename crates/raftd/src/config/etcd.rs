@@ -27,8 +27,8 @@ use std::path::Path;
 use raft_core::NodeId;
 
 use self::given::Given;
+use super::error::ConfigError;
 use super::source::Values;
-use crate::exit::RunError;
 
 /// What `raftd etcd` is asked to do.
 #[derive(Debug)]
@@ -62,10 +62,13 @@ pub(crate) struct Stored {
 #[error("{0}")]
 pub(crate) struct Refusal(String);
 
-impl From<Refusal> for RunError {
-    fn from(Refusal(message): Refusal) -> Self {
-        Self::Usage(message)
-    }
+/// Why a command line of etcd gives no settings.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum ReadError {
+    #[error(transparent)]
+    Refused(#[from] Refusal),
+    #[error(transparent)]
+    File(#[from] ConfigError),
 }
 
 const HELP: &str = "\
@@ -83,7 +86,7 @@ pub(crate) fn read(
     arguments: Vec<OsString>,
     variables: &[(OsString, OsString)],
     stored: impl FnOnce(&Path) -> Option<Stored>,
-) -> Result<Request, RunError> {
+) -> Result<Request, ReadError> {
     let mut given = Given::from_arguments(arguments)?;
     if given.take_switch("help")? | given.take_switch("h")? {
         return Ok(Request::Show(HELP.to_owned()));
@@ -97,7 +100,7 @@ pub(crate) fn read(
     given.add_variables(variables);
     if let Some(path) = given.take("config-file") {
         let path = Path::new(&path.text);
-        let text = super::file::read_text(path).map_err(super::ConfigError::from)?;
+        let text = super::file::read_text(path).map_err(ConfigError::from)?;
         given = given.replaced_by(yaml::parse(path, &text)?)?;
     }
     Ok(Request::Serve { translation: translate::all(given, stored)?, check_config })
