@@ -31,6 +31,32 @@ fn only_the_root_of_raftctl_imports_its_released_types() {
 }
 
 #[test]
+fn only_the_server_of_raftd_imports_its_gateways() {
+    let imports = imports(&workspace_root().join("crates/raftd/src"));
+    let importers: Vec<_> = imports.keys().filter(|module| imports[*module].contains("gateways")).collect();
+    assert_eq!(importers, ["server"]);
+}
+
+#[test]
+fn the_layers_below_the_gateways_import_nothing_of_etcd_or_redis() {
+    let source = workspace_root().join("crates/raftd/src");
+    for layer in ["clients", "net", "http", "metrics"].map(|name| source.join(name)) {
+        for file in sources(&layer).into_iter().chain([layer.with_extension("rs")]) {
+            let code = without_tests(&std::fs::read_to_string(&file).unwrap());
+            for name in ["etcd_api::", "etcd_gateway::", "redis_engine::", "redis_gateway::", "redis_state::"] {
+                assert!(!code.contains(name), "{} uses {name}; move that to gateways/", file.display());
+            }
+        }
+    }
+}
+
+#[test]
+fn the_code_after_an_item_for_tests_is_read() {
+    let text = "#[cfg(test)]\nmod tests;\nuse crate::a;\n#[cfg(test)]\nmod more {\n    fn f() {}\n    use crate::b;\n}\nuse crate::c;";
+    assert_eq!(used(&without_tests(text)), ["a", "c"]);
+}
+
+#[test]
 fn a_circle_is_found() {
     let imports = |edges: &[(&str, &str)]| {
         let mut imports = Imports::new();
@@ -62,13 +88,28 @@ fn imports(folder: &Path) -> Imports {
             continue;
         }
         let text = std::fs::read_to_string(file).unwrap();
-        let code: String = text.split("#[cfg(test)]").next().unwrap().lines().map(without_comment).collect();
-        let code = without_exports(&code);
+        let code = without_exports(&without_tests(&text));
         let used = used(&code).into_iter().map(|used| exported_from(&root, used).unwrap_or_else(|| used.to_owned()));
         let others = used.filter(|used| *used != name && modules.contains(used));
         imports.entry(name.clone()).or_default().extend(others);
     }
     imports
+}
+
+/// The code without comments, and without the items that only tests have. In formatted code, an item ends with the first line of
+/// its own indentation that closes something.
+fn without_tests(text: &str) -> String {
+    let mut code = String::new();
+    let mut lines = text.lines().map(|line| without_comment(line).trim_end());
+    while let Some(line) = lines.next() {
+        let Some(indentation) = line.strip_suffix("#[cfg(test)]") else {
+            code.push_str(line);
+            continue;
+        };
+        let is_last = |rest: &str| !rest.starts_with(' ') && rest.ends_with([';', ',', '}']);
+        lines.find(|line| line.strip_prefix(indentation).is_some_and(is_last));
+    }
+    code
 }
 
 fn without_comment(line: &str) -> &str {

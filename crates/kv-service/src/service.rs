@@ -60,7 +60,7 @@ pub struct ClientService {
     latencies: Latencies,
     clients: Clients,
     slow_log: SlowLog,
-    observer: Option<AssertUnwindSafe<Box<dyn Observer>>>,
+    observers: Vec<AssertUnwindSafe<Box<dyn Observer>>>,
     backups: u64,
     /// What is sent with the status; `None` in a node that is not monitored.
     statistics: Option<Box<NodeStatistics>>,
@@ -87,7 +87,7 @@ impl ClientService {
             latencies: Latencies::default(),
             clients: Clients::default(),
             slow_log: SlowLog::default(),
-            observer: None,
+            observers: Vec::new(),
             backups: 0,
             statistics: None,
             memory: None,
@@ -151,11 +151,12 @@ impl ClientService {
         self
     }
 
-    /// Lets `observer` follow the node.
+    /// Lets `observer` follow the node, after those that were added before.
     #[doc(hidden)]
     #[must_use]
-    pub fn with_observer(self, observer: Box<dyn Observer>) -> Self {
-        Self { observer: Some(AssertUnwindSafe(observer)), ..self }
+    pub fn with_observer(mut self, observer: Box<dyn Observer>) -> Self {
+        self.observers.push(AssertUnwindSafe(observer));
+        self
     }
 
     /// Sets how much compacted history a reader may hold. For tests, which want to reach that with a few keys.
@@ -295,7 +296,7 @@ impl Service<KvMachine> for ClientService {
     }
 
     fn turn(&mut self, now: Instant, node: &mut Node<'_>, replies: &mut Replies) -> bool {
-        if let Some(observer) = &mut self.observer {
+        for observer in &mut self.observers {
             observer.observe(now, node.replica, memory::is_full(self.memory.as_ref(), node.machine().store()));
         }
         let mut context = Context::new(now, node, replies);

@@ -47,7 +47,9 @@ use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-pub(crate) use self::budget::Budget;
+#[cfg(feature = "redis")]
+pub(crate) use self::budget::RedisQuota;
+pub(crate) use self::budget::{Budget, Buffer};
 pub use address::{AddressError, HostPort};
 pub use compat::{Given, Setting};
 pub(crate) use embedded::EmbeddedInputs;

@@ -1,8 +1,7 @@
 //! The decoders behind the server's port, without a socket or a node: for tests that try any input.
 
 use std::io::{self, Cursor};
-use std::path::Path;
-use std::sync::{Arc, LazyLock};
+use std::sync::LazyLock;
 
 use raft_net::{Socket, Stream};
 use raft_node::Caller;
@@ -10,21 +9,23 @@ use raft_tls::ClientHello;
 use tokio::io::AsyncReadExt;
 use tokio_util::sync::CancellationToken;
 
-use crate::http::{self, Routes};
-use crate::metrics::{Clocks, MemoryWatch, Monitor};
-use crate::net::{HttpConnection, Protocol, Tls, read_proxy_header};
+use crate::clients::Protocol;
+use crate::clients::admission::{Arrival, Listener};
+use crate::config::EmbeddedInputs;
+use crate::net::{Detected, Handlers, HttpConnection, Tls, read_proxy_header};
+use crate::server::Parts;
 
-static ROUTES: LazyLock<Arc<Routes>> = LazyLock::new(|| {
-    let monitor = Monitor::start(
-        Path::new(""),
-        MemoryWatch::default(),
-        Clocks::default(),
-        Arc::default(),
-        Tls::default(),
-        http::limits,
-    );
-    Arc::new(Routes::without_node(monitor.expect("a test can start a thread")))
-});
+static SERVER: LazyLock<(Parts, Handlers)> = LazyLock::new(server_without_node);
+
+/// The parts of a server whose node never starts.
+pub(crate) fn server_without_node() -> (Parts, Handlers) {
+    let settings = vec![("data-dir".to_owned(), "no-such-folder".into())];
+    let inputs = EmbeddedInputs { settings, config_file: None, is_single_node: true };
+    let config = inputs.load().expect("the defaults are valid");
+    let (mut parts, handlers) = Parts::start(&config, None, &Tls::default()).expect("a test can start threads");
+    parts.arrivals.close();
+    (parts, handlers)
+}
 
 /// Returns the first 4 KiB that a recovering server responds to a connection from a trusted proxy that sends `bytes`.
 ///
@@ -43,28 +44,19 @@ pub fn respond_to(bytes: &[u8]) -> io::Result<Vec<u8>> {
 }
 
 async fn serve(mut stream: Stream) -> io::Result<()> {
-    if Protocol::detect(&mut stream).await? == Protocol::Proxy {
+    if Detected::in_stream(&mut stream).await? == Detected::Proxy {
         read_proxy_header(&mut stream).await?;
     }
-    match Protocol::detect(&mut stream).await? {
-        Protocol::Tls => ClientHello::read(stream).await?.reject().await,
-        protocol @ (Protocol::Http1 | Protocol::Http2) => {
-            let (is_http2, caller, stopping) =
-                (protocol == Protocol::Http2, Caller::default(), CancellationToken::new());
-            http::serve(
-                Arc::clone(&ROUTES),
-                HttpConnection {
-                    stream,
-                    is_http2,
-                    caller,
-                    probes_only: None,
-                    serves: raft_node::Serves { clients: true, peers: true },
-                    stopping,
-                },
-            )
-            .await;
+    match Detected::in_stream(&mut stream).await? {
+        Detected::Tls => ClientHello::read(stream).await?.reject().await,
+        protocol @ (Detected::Http1 | Detected::Http2) => {
+            let (parts, handlers) = &*SERVER;
+            let arrival = Arrival { listener: Listener::Shared, restriction: None, may_be_peer: true };
+            let connection = parts.clients.registry.open(Protocol::Http, Caller::default(), arrival);
+            let is_http2 = protocol == Detected::Http2;
+            (handlers.http)(HttpConnection { stream, is_http2, connection, stopping: CancellationToken::new() }).await;
         }
-        Protocol::Native | Protocol::Redis | Protocol::Relay | Protocol::Proxy => {}
+        Detected::Native | Detected::Redis | Detected::Relay | Detected::Proxy => {}
     }
     Ok(())
 }

@@ -1,46 +1,26 @@
-//! HTTP/1 and HTTP/2: metrics, probes, the version, the live view, the HTTP API with its data browser, and the way to the etcd API (`etcd-gateway`).
-//!
-//! This runs on the HTTP threads, and reaches the node only through the samples of `metrics` and the local clients of `net`.
+//! HTTP/1 and HTTP/2, for whatever is served over them. This runs on the HTTP threads, and knows none of the gateways.
 //!
 //! | file | decides |
 //! |---|---|
-//! | `basic_auth` | which user a request names |
-//! | `clients` | what `raftctl clients` shows of the connections |
 //! | `connection` | the limits of a connection, and when it ends |
-//! | `data_page` | the files of the data browser |
-//! | `guards` | which requests a foreign web page may have caused |
+//! | `visit` | what its requests share |
 //! | `http2` | how requests and responses travel in HTTP/2 |
-//! | `kv` | the HTTP API for keys |
+//! | `guards`, `rejection_log` | which requests a foreign web page may have caused, and which of those are logged |
 //! | `probes` | the verdicts of `/livez`, `/readyz` and `/health` |
-//! | `rejection_log` | which of their rejections are logged |
-//! | `relay` | how the live view gets the events of a member that the browser does not reach |
-//! | `routes` | the response to each request |
-//! | `view` | the requests of the live view |
+//! | `request`, `response` | the bodies and the common headers |
 
-#[path = "clients/basic_auth.rs"]
-mod basic_auth;
-#[path = "clients/registry.rs"]
-mod clients;
 mod connection;
-#[path = "gateways/kv/data_page.rs"]
-mod data_page;
 mod guards;
 mod http2;
-#[path = "gateways/kv.rs"]
-mod kv;
-mod probes;
+pub(crate) mod probes;
 mod rejection_log;
-#[path = "gateways/view/relay.rs"]
-mod relay;
 mod request;
-mod response;
-#[path = "gateways/routes.rs"]
-mod routes;
+pub(crate) mod response;
 #[cfg(test)]
 mod tests;
-#[path = "gateways/view.rs"]
-mod view;
+mod visit;
 
-pub(crate) use self::connection::{limits, serve};
-pub(crate) use self::kv::limit as kv_limit;
-pub(crate) use self::routes::Routes;
+pub(crate) use self::connection::{STREAM_WINDOW_BYTES, Site, limits, serve};
+pub(crate) use self::guards::Guards;
+pub(crate) use self::request::RequestBody;
+pub(crate) use self::visit::Visit;

@@ -19,9 +19,9 @@
 //! | `process` | the binary: its command line ([`cli`]), signals, systemd and reloads |
 //! | [`server`] | how one server starts, serves and stops, in the binary or embedded |
 //! | [`config`], [`units`] | the table of settings, their sources and their validation |
-//! | `net` | one port for every protocol, TLS, and the clients in this process |
-//! | `http` | `/metrics`, the probes, the live view and the way to the etcd API |
-//! | `redis` | what joins the crate `redis-gateway` with the node and its users |
+//! | `net`, `http` | one port for every protocol, and TLS; HTTP with its guards and probes |
+//! | `clients` | what every protocol shares: admission, logins, the open connections and the account of requests |
+//! | `gateways` | one folder for each protocol beside the native one: etcd, Redis, the HTTP API and the live view |
 //! | `metrics` | the samples of the node behind metrics and probes |
 //! | `data_dir` | whose data a directory holds |
 //! | `offline` | the tools for stopped nodes: `raftd log`, `replay`, `verify`, `restore`, `recover` |
@@ -30,21 +30,21 @@
 //!
 //! What the server does with a request is decided in the crate `kv-service`.
 
+#[cfg_attr(not(feature = "redis"), expect(dead_code, reason = "only Redis clients use some of it"))]
+mod clients;
 mod compat;
 pub mod config;
 mod data_dir;
 pub mod exit;
 #[doc(hidden)]
 pub mod fuzzing;
+mod gateways;
 mod http;
 pub mod logging;
 mod metrics;
 mod net;
 mod offline;
 mod process;
-#[cfg_attr(not(feature = "redis"), path = "gateways/redis/absent.rs")]
-#[cfg_attr(feature = "redis", path = "gateways/redis.rs")]
-mod redis;
 pub mod server;
 pub mod units;
 

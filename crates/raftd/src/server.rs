@@ -7,6 +7,7 @@
 //! | file | content |
 //! |---|---|
 //! | `startup` | connects the parts of a server, and recovers its node; start here |
+//! | `parts` | the clients, the gateways and the metrics, in the order in which they are built |
 //! | `running` | the server until it has stopped |
 //! | `node` | how the settings configure the node and its service |
 //! | `reload`, `password_thread`, `threads` | the work that would block the others |
@@ -14,6 +15,7 @@
 
 mod embedded;
 mod node;
+mod parts;
 mod password_thread;
 mod reload;
 mod running;
@@ -23,6 +25,7 @@ mod threads;
 pub use self::embedded::{Server, ServerBuilder};
 pub use self::node::Database;
 pub(crate) use self::node::{initial_root, start_node};
+pub(crate) use self::parts::Parts;
 pub(crate) use self::reload::start_reloading;
 pub(crate) use self::startup::Startup;
 pub(crate) use self::threads::{block_on, on_a_thread};

@@ -1,12 +1,14 @@
-//! What a connection may do, by what its TLS handshake has proven. Does no I/O.
+//! Whether a connection is served: by where it arrived, what its TLS handshake has proven, and the settings. Does no I/O.
 
 use raft_net::{HandshakeRefusal, Role};
+use raft_node::Serves;
 
-use crate::config::{NetworkConfig, TlsMode};
+use super::protocol::Protocol;
+use crate::config::{NetworkConfig, Protocols, TlsMode};
 
 /// What is known about the other side of a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Proof {
+pub(crate) enum Proof {
     Plaintext,
     /// TLS without a certificate.
     Anonymous,
@@ -14,7 +16,7 @@ pub(super) enum Proof {
     PeerCertificate,
 }
 
-/// Why an HTTP connection is served nothing but probes.
+/// Why a connection is served nothing but probes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Restriction {
     #[error("TLS is required; use https://")]
@@ -25,8 +27,94 @@ pub(crate) enum Restriction {
     TooManyConnections,
 }
 
+/// The kind of address at which a connection has arrived.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Listener {
+    /// An address for all clients.
+    Shared,
+    /// An address for one protocol, such as `--redis-listen`. An operator who sets it has asked for that protocol.
+    Dedicated,
+    /// An address for peers, or `--http-listen`.
+    NotForClients,
+}
+
+/// What is settled about a connection once its handshake is done.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Arrival {
+    pub(crate) listener: Listener,
+    pub(crate) restriction: Option<Restriction>,
+    pub(crate) may_be_peer: bool,
+}
+
+impl Arrival {
+    pub(crate) fn new(config: &NetworkConfig, serves: Serves, proof: Proof) -> Self {
+        // That address is for probes and scrapers, and asks for no certificate.
+        let is_http_listen = !serves.clients && !serves.peers;
+        Self {
+            listener: if serves.clients { Listener::Shared } else { Listener::NotForClients },
+            restriction: restriction(config, proof).filter(|_| !is_http_listen),
+            may_be_peer: serves.peers && may_be_peer(config, proof),
+        }
+    }
+
+    /// The same for a connection whose role is admitted. A peer does not need what a client would lack.
+    pub(crate) const fn unrestricted(self) -> Self {
+        Self { restriction: None, ..self }
+    }
+}
+
+/// Why a connection may not use a protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum Refusal {
+    #[error("{} is served on the address for clients only", .0.title())]
+    WrongAddress(Protocol),
+    #[error(transparent)]
+    Restricted(Restriction),
+    #[error("{} is not among this node's --protocols", .0.title())]
+    NotListed(Protocol),
+    #[error("{} needs a loopback address without a proxy, users, or --protocols {}", .0.title(), .0.label())]
+    NeedsUsers(Protocol),
+}
+
+/// Decides whether a connection may use the protocol of a gateway.
+pub(super) fn check(
+    protocol: Protocol,
+    arrival: Arrival,
+    listed: Option<Protocols>,
+    has_users: bool,
+) -> Result<(), Refusal> {
+    match (arrival.listener, arrival.restriction) {
+        (Listener::NotForClients, _) => Err(Refusal::WrongAddress(protocol)),
+        (_, Some(restriction)) => Err(Refusal::Restricted(restriction)),
+        (Listener::Dedicated, None) => Ok(()),
+        (Listener::Shared, None) => check_shared_port(protocol, listed, has_users),
+    }
+}
+
+/// Whether a connection is served only while users are enabled.
+pub(crate) fn needs_users(protocol: Protocol, arrival: Arrival, listed: Option<Protocols>) -> bool {
+    check(protocol, arrival, listed, false) == Err(Refusal::NeedsUsers(protocol))
+}
+
+/// Decides whether the shared port serves a protocol. An upgrade must not open a cluster to browsers and scanners, so a
+/// gateway needs users unless it is `listed`. On a loopback address all are listed by default.
+pub(crate) fn check_shared_port(protocol: Protocol, listed: Option<Protocols>, has_users: bool) -> Result<(), Refusal> {
+    let is_listed = match protocol {
+        Protocol::Etcd => listed.map(|listed| listed.etcd),
+        Protocol::Redis => listed.map(|listed| listed.redis),
+        Protocol::Kv => listed.map(|listed| listed.kv),
+        Protocol::View => listed.map(|listed| listed.view),
+        Protocol::Native | Protocol::Http | Protocol::Peer | Protocol::Relay => Some(true),
+    };
+    match is_listed {
+        Some(false) => Err(Refusal::NotListed(protocol)),
+        None if !has_users => Err(Refusal::NeedsUsers(protocol)),
+        Some(true) | None => Ok(()),
+    }
+}
+
 /// Decides about the role that a native connection asks for.
-pub(super) fn admit(config: &NetworkConfig, proof: Proof, role: &Role) -> Result<(), HandshakeRefusal> {
+pub(crate) fn check_role(config: &NetworkConfig, proof: Proof, role: &Role) -> Result<(), HandshakeRefusal> {
     let as_client = match (proof, restriction(config, proof)) {
         (Proof::PeerCertificate, _) => Err(HandshakeRefusal::ClientsNotServedHere),
         (_, None) => Ok(()),
@@ -42,7 +130,7 @@ pub(super) fn admit(config: &NetworkConfig, proof: Proof, role: &Role) -> Result
 }
 
 /// What a peer forwards or relays is not checked again, so no client's certificate will do.
-pub(super) fn may_be_peer(config: &NetworkConfig, proof: Proof) -> bool {
+pub(crate) fn may_be_peer(config: &NetworkConfig, proof: Proof) -> bool {
     match proof {
         Proof::PeerCertificate => true,
         Proof::Plaintext => config.peer_tls < TlsMode::Require,
@@ -51,7 +139,7 @@ pub(super) fn may_be_peer(config: &NetworkConfig, proof: Proof) -> bool {
 }
 
 /// Returns what a client of any protocol lacks.
-pub(super) fn restriction(config: &NetworkConfig, proof: Proof) -> Option<Restriction> {
+fn restriction(config: &NetworkConfig, proof: Proof) -> Option<Restriction> {
     match proof {
         Proof::Plaintext => (config.client_tls == TlsMode::Require).then_some(Restriction::Plaintext),
         Proof::Anonymous | Proof::PeerCertificate => {
@@ -72,7 +160,28 @@ mod tests {
         let config =
             NetworkConfig { client_tls: mode, peer_tls: mode, requires_client_certificate, ..NetworkConfig::default() };
         let all = [Plaintext, Anonymous, ClientCertificate, PeerCertificate];
-        all.into_iter().filter(|proof| admit(&config, *proof, role).is_ok()).collect()
+        all.into_iter().filter(|proof| check_role(&config, *proof, role).is_ok()).collect()
+    }
+
+    #[test]
+    fn every_gateway_is_admitted_by_the_same_rule() {
+        let at = |listener| Arrival { listener, restriction: None, may_be_peer: false };
+        let none = Some(Protocols { view: false, etcd: false, kv: false, redis: false });
+        let all = Some(Protocols::ALL);
+        let plaintext = Arrival { restriction: Some(Restriction::Plaintext), ..at(Listener::Dedicated) };
+        for protocol in [Protocol::Etcd, Protocol::Redis, Protocol::Kv, Protocol::View] {
+            for (arrival, listed, has_users, expected) in [
+                (at(Listener::Shared), all, false, Ok(())),
+                (at(Listener::Shared), None, true, Ok(())),
+                (at(Listener::Shared), None, false, Err(Refusal::NeedsUsers(protocol))),
+                (at(Listener::Shared), none, true, Err(Refusal::NotListed(protocol))),
+                (at(Listener::Dedicated), none, false, Ok(())),
+                (at(Listener::NotForClients), all, true, Err(Refusal::WrongAddress(protocol))),
+                (plaintext, all, true, Err(Refusal::Restricted(Restriction::Plaintext))),
+            ] {
+                assert_eq!(check(protocol, arrival, listed, has_users), expected, "{arrival:?} {listed:?}");
+            }
+        }
     }
 
     #[test]

@@ -11,12 +11,10 @@ use raft_node::Caller;
 use raft_node::metrics::Limit;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
-use super::router::max_foreign_connections;
+use super::registry::max_foreign_connections;
 
 /// The most clients of viewers at a time. Further requests are rejected.
 const MAX_VIEWERS: usize = 64;
-/// The time for a request of an etcd client, as in etcd.
-const ETCD_TIMEOUT: Duration = Duration::from_secs(7);
 
 /// The connections that the node has to serve.
 pub(crate) type Arrivals = mpsc::Receiver<(Stream, Caller)>;
@@ -27,15 +25,13 @@ pub(crate) struct LocalClients {
     address: Arc<RwLock<String>>,
     node: mpsc::Sender<(Stream, Caller)>,
     max_connections: usize,
-    /// The memory for all calls of the etcd API.
-    pub(crate) etcd_bytes: usize,
     slots: Arc<Semaphore>,
     stream_slots: Arc<Semaphore>,
     viewer_slots: Arc<Semaphore>,
 }
 
 /// Why there is no client.
-#[derive(Debug, thiserror::Error)]
+#[derive(Clone, Debug, thiserror::Error)]
 pub(crate) enum LocalClientError {
     #[error("this node serves {0} connections of viewers, its limit; close some pages")]
     Full(usize),
@@ -53,33 +49,20 @@ impl LocalClients {
             [max_connections, max_foreign_connections(max_connections), max_viewers(max_connections)]
                 .map(|slots| Arc::new(Semaphore::new(slots)));
         let address = Arc::new(RwLock::new(address));
-        (
-            Self {
-                address,
-                node,
-                max_connections,
-                etcd_bytes: etcd_gateway::MAX_NODE_BYTES,
-                slots,
-                stream_slots,
-                viewer_slots,
-            },
-            arrivals,
-        )
+        (Self { address, node, max_connections, slots, stream_slots, viewer_slots }, arrivals)
     }
 
     /// Changes how later clients name the node.
-    pub(crate) fn set_address(&self, address: String) {
+    pub(super) fn set_address(&self, address: String) {
         *self.address.write().unwrap_or_else(PoisonError::into_inner) = address;
     }
 
-    pub(crate) fn limits(&self) -> [Limit; 5] {
+    pub(crate) fn limits(&self) -> [Limit; 3] {
         let max_streams = max_foreign_connections(self.max_connections);
         [
             Limit::new("viewer_connections", max_viewers(self.max_connections)),
             // Idle clients stay until their room is needed, so their number says nothing.
             Limit::new("gateway_clients", self.max_connections),
-            Limit::new("etcd_connection_bytes", etcd_gateway::max_connection_bytes(self.etcd_bytes)),
-            Limit::new("etcd_node_bytes", self.etcd_bytes),
             Limit::new("etcd_streams", max_streams).with_use(max_streams - self.stream_slots.available_permits()),
         ]
     }
@@ -103,34 +86,18 @@ impl LocalClients {
         self.for_viewer(&owner, None, timeout)
     }
 
-    /// Creates a client for a connection of the HTTP API, or for the login of a Redis client.
+    /// Configures a client for a connection of another protocol.
     pub(crate) fn for_caller(
         &self,
         caller: &Caller,
         credentials: Option<Credentials>,
-        is_one_shot: bool,
-    ) -> Result<Client, LocalClientError> {
-        let builder = self.relaying(caller.clone(), credentials, None)?;
-        Ok(if is_one_shot { builder.one_shot() } else { builder }.build()?)
+    ) -> Result<ClientBuilder, LocalClientError> {
+        self.relaying(caller.clone(), credentials, None)
     }
 
-    /// Takes the room for one more request that waits for events, if there is any.
-    pub(crate) fn stream_slot(&self) -> Option<OwnedSemaphorePermit> {
-        Arc::clone(&self.stream_slots).try_acquire_owned().ok()
-    }
-
-    /// Creates the gateway of the etcd API, which gets its clients from here.
-    pub(crate) fn etcd_gateway(&self) -> etcd_gateway::Gateway {
-        let this = self.clone();
-        let connect = move |theirs: &etcd_gateway::Caller, credentials| {
-            let mut caller = Caller::default();
-            (caller.address, caller.is_encrypted, caller.user) =
-                (theirs.address, theirs.is_encrypted, theirs.user.clone());
-            let builder = this.relaying(caller, credentials, None).ok()?.timeout(ETCD_TIMEOUT);
-            if theirs.address.is_some() { builder.one_shot() } else { builder }.build().ok()
-        };
-        etcd_gateway::Gateway::with_stream_slots(Box::new(connect), Arc::clone(&self.stream_slots))
-            .with_max_bytes(self.etcd_bytes)
+    /// The room for requests that wait for events.
+    pub(crate) fn stream_slots(&self) -> Arc<Semaphore> {
+        Arc::clone(&self.stream_slots)
     }
 
     /// Configures a client for the program that embeds the server. The node treats it like a native client from the network.
@@ -142,7 +109,6 @@ impl LocalClients {
         LocalClientError::Full(max_viewers(self.max_connections))
     }
 
-    /// Configures a client that acts for a connection of another protocol.
     fn relaying(
         &self,
         mut caller: Caller,

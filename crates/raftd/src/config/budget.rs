@@ -42,14 +42,73 @@ impl Budget {
         Policy { quota_bytes: Some(quota_bytes), history_bytes: (quota_bytes / 4).min(Policy::default().history_bytes) }
     }
 
-    /// The limit of a buffer that gets one of so many `shares` of the memory, at most `usual_bytes`, and enough for a few requests.
-    pub(crate) fn buffer_bytes(self, shares: u64, usual_bytes: usize) -> usize {
-        usize::try_from((self.memory_bytes / shares).max(8 * MIB)).map_or(usual_bytes, |share| share.min(usual_bytes))
-    }
-
     /// Whether a process of this size must not grow any more.
     pub(crate) const fn is_short(self, resident_bytes: u64) -> bool {
         resident_bytes > self.memory_bytes / 10 * 9
+    }
+}
+
+/// What gets a share of the memory, beside the data.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Buffer {
+    Log,
+    UncommittedEntries,
+    UnsyncedEntries,
+    NativeReplies,
+    EtcdCalls,
+    #[cfg(feature = "redis")]
+    RedisConnections,
+    KvBodies,
+}
+
+impl Buffer {
+    /// Its limit: its share of the budget, at most `usual_bytes`, and enough for a few requests.
+    pub(crate) fn limit(self, budget: Option<Budget>, usual_bytes: usize) -> usize {
+        let Some(Budget { memory_bytes }) = budget else { return usual_bytes };
+        let share_bytes = match self {
+            Self::Log => memory_bytes / 4,
+            Self::EtcdCalls => memory_bytes / 8,
+            #[cfg(feature = "redis")]
+            Self::RedisConnections => memory_bytes / 8,
+            Self::UncommittedEntries | Self::UnsyncedEntries | Self::NativeReplies => memory_bytes / 16,
+            Self::KvBodies => memory_bytes / 32,
+        };
+        usize::try_from(share_bytes.max(8 * MIB)).map_or(usual_bytes, |share_bytes| share_bytes.min(usual_bytes))
+    }
+}
+
+/// The quota of the data of Redis clients. Only the leader's executor checks it, and the log carries the changes that it has
+/// accepted. So unlike the quota of the key-value store, this one need not be replicated.
+#[cfg(feature = "redis")]
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum RedisQuota {
+    /// So many bytes, whatever the key-value store holds.
+    Fixed(u64),
+    /// What the key-value store leaves of so many bytes.
+    Shared(u64),
+}
+
+#[cfg(feature = "redis")]
+impl RedisQuota {
+    /// The highest quota that a reply can state.
+    pub(crate) const UNLIMITED: u64 = i64::MAX as u64;
+
+    pub(crate) fn of(config: &Config, budget: Option<Budget>, usual_bytes: u64) -> Self {
+        match (config.settings().redis_quota, budget) {
+            (Some(0), _) => Self::Fixed(Self::UNLIMITED),
+            (Some(quota_bytes), _) => Self::Fixed(quota_bytes),
+            (None, Some(budget)) => Self::Shared(budget.quota_bytes()),
+            (None, None) => Self::Fixed(usual_bytes),
+        }
+    }
+
+    /// Returns the quota while the key-value store holds `store_bytes`.
+    pub(crate) fn bytes_beside(self, store_bytes: u64) -> u64 {
+        match self {
+            Self::Fixed(quota_bytes) => quota_bytes,
+            // Clients read a `maxmemory` of 0 as unlimited.
+            Self::Shared(shared_bytes) => shared_bytes.saturating_sub(store_bytes).max(1),
+        }
     }
 }
 

@@ -7,54 +7,54 @@
 //! | `key` | how one key is read, written and deleted |
 //! | `list`, `history`, `watch` | the pages of keys, the pages of a key's changes, and the stream of events |
 //! | `fields`, `failure` | the JSON of keys, and the status and the JSON of errors |
-//! | `sender` | which native client a request uses |
+//! | `data_page` | the files of the data browser |
 
-#[path = "kv/call.rs"]
 mod call;
-#[path = "kv/failure.rs"]
+pub(super) mod data_page;
 mod failure;
-#[path = "kv/fields.rs"]
 mod fields;
-#[path = "kv/history.rs"]
 mod history;
-#[path = "kv/key.rs"]
 mod key;
-#[path = "kv/list.rs"]
 mod list;
-#[path = "kv/preconditions.rs"]
 mod preconditions;
-#[path = "kv/sender.rs"]
-mod sender;
-#[path = "kv/watch.rs"]
 mod watch;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use http_body_util::BodyExt;
 use hyper::body::Body;
 use hyper::header::{self, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Response, StatusCode};
-use kv_client::Client;
+use kv_client::{Client, ClientBuilder};
+use kv_service::Observer;
 use kv_store::ops::MAX_PUT_BYTES;
 use raft_node::metrics::Limit;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
-use tokio_util::sync::CancellationToken;
 
 use self::call::Call;
 use self::failure::Failure;
 use self::preconditions::Preconditions;
-pub(super) use self::sender::Sender;
-use super::request::RequestBody;
-use super::response::{Content, holding};
-use crate::net::LocalClients;
+use super::gateway::{Gateway, Shutdown};
+use crate::clients::login::{LastLogin, Login, LoginError};
+use crate::clients::{Clients, LocalClients};
+use crate::config::{Budget, Buffer};
+use crate::http::response::{Content, holding};
+use crate::http::{RequestBody, Visit};
+use crate::metrics::{Families, NodeSample};
 
 /// The path below which the API is served.
 const PATH: &str = "/kv/";
 /// The time for the body of a request.
 const BODY_LIMIT: Duration = Duration::from_secs(30);
+/// The memory for values and responses, unless the budget is smaller.
+const MAX_BYTES: usize = 256 << 20;
+/// The requests after which a connection gets a session of its own. The store keeps such a session for ten minutes, and a loop
+/// around `curl` would leave one behind in each round. Until then, each write has a session that ends with it.
+const REQUESTS_BEFORE_A_SESSION: u32 = 64;
 
 /// Whether a request with this path is for the API.
 pub(super) fn is_call(path: &str) -> bool {
@@ -62,38 +62,32 @@ pub(super) fn is_call(path: &str) -> bool {
 }
 
 /// What the requests of all connections share.
-pub(super) struct Api {
+pub(super) struct Kv {
     local_clients: LocalClients,
     /// One permit for each byte of the values that are being received, and of the responses that are not written yet.
     room: Arc<Semaphore>,
+    max_bytes: usize,
 }
 
-pub(crate) fn limit(local_clients: &LocalClients) -> Limit {
-    Limit::new("kv_http_bytes", max_bytes(local_clients))
-}
-
-fn max_bytes(local_clients: &LocalClients) -> usize {
-    // The JSON of the largest value may take six times its size.
-    (local_clients.etcd_bytes / 4).max(8 * MAX_PUT_BYTES)
-}
-
-impl Api {
-    pub(super) fn new(local_clients: LocalClients) -> Self {
-        Self { room: Arc::new(Semaphore::new(max_bytes(&local_clients))), local_clients }
+impl Kv {
+    pub(super) fn new(budget: Option<Budget>, clients: &Clients) -> Self {
+        // The JSON of the largest value may take six times its size.
+        let max_bytes = Buffer::KvBodies.limit(budget, MAX_BYTES).max(8 * MAX_PUT_BYTES);
+        Self { local_clients: clients.local.clone(), room: Arc::new(Semaphore::new(max_bytes)), max_bytes }
     }
 
-    /// Responds to a request for which [`is_call`] holds. A stream of events ends once `stopping` is cancelled.
+    /// Responds to a request for which [`is_call`] holds. A stream of events ends when the server stops.
     pub(super) async fn respond(
         &self,
         request: &Parts,
         body: RequestBody,
-        sender: &Sender,
-        stopping: &CancellationToken,
+        visit: &Visit,
+        last: &LastLogin,
     ) -> Response<Content> {
         let responded = async {
             let call = Call::parse(&request.method, &request.uri, &request.headers)?;
-            let login = sender.login(&self.local_clients, request.headers.get(header::AUTHORIZATION))?;
-            let served = self.serve(call, request, body, (&login.client, sender), stopping).await;
+            let login = self.log_in(request, visit, last)?;
+            let served = self.serve(call, request, body, &login.client, visit).await;
             served.map_err(|failure| if login.has_failed() { failure.of_failed_login() } else { failure })
         };
         let mut response =
@@ -104,13 +98,27 @@ impl Api {
         response
     }
 
+    fn log_in(&self, request: &Parts, visit: &Visit, last: &LastLogin) -> Result<Login, LoginError> {
+        let builder = |credentials| self.local_clients.for_caller(visit.caller(), credentials);
+        let authorization = request.headers.get(header::AUTHORIZATION);
+        let mut login = last.resume(authorization, |credentials| Ok(builder(credentials)?.one_shot().build()?))?;
+        if login.requests == REQUESTS_BEFORE_A_SESSION {
+            // If there is no room for another client, the present one will do.
+            if let Ok(Ok(client)) = builder(login.credentials.clone()).map(ClientBuilder::build) {
+                login.client = client;
+            }
+        }
+        last.keep(login.clone());
+        Ok(login)
+    }
+
     async fn serve(
         &self,
         call: Call,
         request: &Parts,
         body: RequestBody,
-        (client, sender): (&Client, &Sender),
-        stopping: &CancellationToken,
+        client: &Client,
+        visit: &Visit,
     ) -> Result<Response<Content>, Failure> {
         let preconditions = || Preconditions::parse(&request.headers);
         let read = match call {
@@ -123,9 +131,10 @@ impl Api {
             }
             Call::Delete { key } => return Ok(key::delete(client, key, preconditions()?).await?.map(Content::Whole)),
             Call::Watch(wanted) => {
-                let slot = self.local_clients.stream_slot().ok_or_else(|| Failure::busy("streams"))?;
-                let response = watch::start(client, wanted, slot, stopping.clone()).await?;
-                sender.note_stream();
+                let slot =
+                    self.local_clients.stream_slots().try_acquire_owned().map_err(|_| Failure::busy("streams"))?;
+                let response = watch::start(client, wanted, slot, visit.stopping.clone()).await?;
+                visit.expect_watches();
                 return Ok(response);
             }
             Call::Get { key, when } => key::get(client, key, when, &preconditions()?).await?,
@@ -159,5 +168,21 @@ impl Api {
         Arc::clone(&self.room)
             .try_acquire_many_owned(permits)
             .map_err(|_| Failure::busy("unfinished values and unread responses"))
+    }
+}
+
+impl Gateway for Kv {
+    fn limits(&self, _: Option<&NodeSample>) -> Vec<Limit> {
+        vec![Limit::new("kv_http_bytes", self.max_bytes)]
+    }
+
+    fn add_metrics(&self, _: &mut Families, _: Option<&NodeSample>) {}
+
+    fn observer(&self) -> Option<Box<dyn Observer>> {
+        None
+    }
+
+    fn stop(&self, _: Shutdown) -> Option<BoxFuture<'_, ()>> {
+        None
     }
 }

@@ -1,144 +1,148 @@
-//! Joins `redis-gateway` with the node, the users and the port of a server.
+//! Redis clients: joins the crate `redis-gateway` with the node, the users and the connections of a server.
 //!
 //! | file | content |
 //! |---|---|
 //! | `node` | the node as the gateway sees it |
-//! | `follow` | what the event loop publishes for the gateway: the leader, the members and the users |
-//! | `quota` | how much data the clients may store |
-//! | `users` | rights and logins |
+//! | `follow` | what the event loop publishes for the gateway: where commands run, and whether there is room |
+//! | `users` | the rights of a connection |
+//! | `metrics` | the metrics that only Redis clients have |
+//! | `absent` | stands in for this module without the cargo feature `redis` |
 
-#[path = "redis/follow.rs"]
 mod follow;
-#[path = "redis/node.rs"]
+mod metrics;
 mod node;
-#[path = "redis/quota.rs"]
-mod quota;
-#[path = "redis/users.rs"]
 mod users;
 
 use std::sync::Arc;
 
-use kv_service::{ClientService, KvMachine};
-use raft_node::Handle;
-use redis_engine::{Settings, Statistics};
-use redis_gateway::{Caller, Gateway, Route};
+use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
+use kv_service::Observer;
+use raft_net::Stream;
+use raft_node::metrics::Limit;
+use redis_engine::Settings;
+use redis_gateway::{Caller, Route};
 
-use self::follow::{Follower, Published};
+use self::follow::{Published, Publisher};
 use self::node::RedisNode;
-use self::quota::{Quota, UNLIMITED};
-use crate::config::{Budget, Config};
+use super::gateway::{Gateway, Shutdown};
+use crate::clients::admission::{self, Refusal, Restriction};
+use crate::clients::{Clients, Connection, Protocol};
+use crate::config::{Budget, Buffer, Config, RedisQuota};
 use crate::exit::RunError;
-use crate::metrics::{Executed, Monitor};
-use crate::net::{LocalClients, ProtocolRouter, RedisConnection, ServeRedis, Tls};
+use crate::metrics::{Families, NodeSample};
+use crate::net::{PeerDialer, ServeRedis, Tls};
 
-/// The part of a server that serves Redis clients. Its thread ends when the server is dropped.
-pub(crate) struct Redis {
-    gateway: Arc<Gateway>,
+/// Its thread ends when it is dropped.
+pub(super) struct Redis {
+    gateway: redis_gateway::Gateway,
+    clients: Clients,
     published: Arc<Published>,
+    publisher: Publisher,
+    /// Whether the cluster is formed with a password for root, and so is never open to everybody.
+    awaits_root: bool,
 }
 
 impl Redis {
-    /// Starts the gateway, and connects it to the router, the metrics and the service.
-    pub(crate) fn start(
+    pub(super) fn start(
         config: &Config,
+        budget: Option<Budget>,
         tls: &Tls,
-        local_clients: &LocalClients,
-        monitor: &Monitor,
-        router: &mut ProtocolRouter,
-        service: ClientService,
-    ) -> Result<(Self, ClientService), RunError> {
-        let quota = Quota::of(config);
-        let settings = settings(config, quota);
-        let published = Arc::<Published>::default();
-        let node = RedisNode::new(config, tls, local_clients.clone(), Arc::clone(&published), quota);
-        let gateway = Gateway::start(node, settings)
-            .map(Arc::new)
+        clients: &Clients,
+    ) -> Result<Self, RunError> {
+        let given = config.settings();
+        let default = Settings::default();
+        let published = Arc::new(Published::new(RedisQuota::of(config, budget, default.quota_bytes)));
+        let settings = Settings {
+            quota_bytes: published.quota_bytes(),
+            buffer_bytes: Buffer::RedisConnections.limit(budget, default.buffer_bytes),
+            has_receipts: given.redis_receipts.unwrap_or(default.has_receipts),
+            master_name: given.redis_master_name.clone().unwrap_or(default.master_name),
+        };
+        let node = RedisNode::new(clients.clone(), Arc::clone(&published), PeerDialer::new(config, tls));
+        let gateway = redis_gateway::Gateway::start(node, settings)
             .map_err(|error| RunError::failed_at("cannot start the thread for Redis clients", error))?;
-
-        // The gateway holds the node, which holds the router, so the others must not keep it running.
-        let (for_router, for_metrics) = (Arc::downgrade(&gateway), Arc::downgrade(&gateway));
-        let (seen, awaits_root) = (Arc::clone(&published), config.settings().initial_root_password_file.is_some());
-        let serve: ServeRedis = Box::new(move |connection| {
-            Box::pin(serve(for_router.upgrade(), Arc::clone(&seen), awaits_root, connection))
-        });
-        router.serve_redis = Some(serve);
-        let for_quota = Arc::clone(&published);
-        monitor.redis.get_or_init(|| {
-            Box::new(move || {
-                let quota_bytes = Some(quota.bytes_beside(for_quota.store_bytes())).filter(|bytes| *bytes < UNLIMITED);
-                let Statistics { blocked_clients, commands, errors, expired_keys, returned_elements, .. } =
-                    for_metrics.upgrade().map(|gateway| gateway.statistics()).unwrap_or_default();
-                let closed_connections =
-                    for_metrics.upgrade().map(|gateway| gateway.closed_connections()).unwrap_or_default();
-                Executed {
-                    quota_bytes,
-                    blocked_clients,
-                    commands,
-                    errors,
-                    expired_keys,
-                    returned_elements,
-                    closed_connections,
-                }
-            })
-        });
-        let service = service.with_observer(Box::new(Follower::new(config, Arc::downgrade(&published))));
-        Ok((Self { gateway, published }, service))
+        Ok(Self {
+            gateway,
+            clients: clients.clone(),
+            publisher: Publisher::new(config, &clients.cluster, Arc::clone(&published)),
+            published,
+            awaits_root: given.initial_root_password_file.is_some(),
+        })
     }
 
-    /// Serves from now on with this node, which clients reach at `address`.
-    pub(crate) fn attach(&self, node: Handle<KvMachine, ClientService>, address: String) {
-        self.published.node.get_or_init(|| (node, address));
-    }
-
-    /// Lets workers keep their jobs, executes nothing more, and waits for the commit of what has run.
-    pub(crate) async fn release_node(&self) {
-        self.gateway.release_node().await;
-    }
-
-    /// Sends the rest of the replies, and closes all connections.
-    pub(crate) async fn stop(&self) {
-        self.gateway.stop().await;
-    }
-}
-
-fn settings(config: &Config, quota: Quota) -> Settings {
-    let (given, budget, default) = (config.settings(), Budget::of(config), Settings::default());
-    Settings {
-        quota_bytes: quota.bytes_beside(0),
-        buffer_bytes: budget.map_or(default.buffer_bytes, |budget| budget.buffer_bytes(8, default.buffer_bytes)),
-        has_receipts: given.redis_receipts.unwrap_or(default.has_receipts),
-        master_name: given.redis_master_name.clone().unwrap_or(default.master_name),
-    }
-}
-
-async fn serve(
-    gateway: Option<Arc<Gateway>>,
-    published: Arc<Published>,
-    awaits_root: bool,
-    connection: RedisConnection,
-) {
-    let Some(gateway) = gateway else { return };
-    match connection {
-        // A new cluster with an initial password is never open to everybody.
-        RedisConnection::Client { stream, .. } if awaits_root && !published.auth().was_enabled() => {
-            let error = "LOADING this node is starting, or cannot set the initial root password yet; see its log";
-            gateway.refuse_counted(stream, error).await;
+    /// Returns who the client is, or the error for it.
+    fn admit(&self, connection: &Connection) -> Result<Caller, &'static str> {
+        let lacks_root = self.awaits_root && !self.clients.cluster.auth().was_enabled();
+        match self.clients.admit(Protocol::Redis, connection) {
+            Ok(()) | Err(Refusal::NeedsUsers(_)) if lacks_root => {
+                return Err("LOADING this node is starting, or cannot set the initial root password yet; see its log");
+            }
+            Ok(()) => {}
+            Err(refusal) => return Err(self.error_for(refusal)),
         }
-        RedisConnection::Client { stream, needs_users: true, .. } if !published.auth().is_enabled() => {
-            // A node that has not replayed its log does not know its users yet.
-            let error = if matches!(published.view.borrow().route, Route::Unknown | Route::BelowLevel) {
+        let caller = connection.caller();
+        Ok(Caller {
+            address: caller.address.ok_or("ERR Redis is served over TCP only")?,
+            is_encrypted: caller.is_encrypted,
+            user: caller.user.clone(),
+            // The executor may be on another node. It takes away all rights if users are disabled later.
+            needs_users: admission::needs_users(Protocol::Redis, connection.arrival(), self.clients.listed),
+        })
+    }
+
+    fn error_for(&self, refusal: Refusal) -> &'static str {
+        // A node that has not replayed its log does not know its users yet.
+        let is_starting = matches!(self.published.view.borrow().route, Route::Unknown | Route::BelowLevel);
+        match refusal {
+            Refusal::WrongAddress(_) => "ERR Redis is served on the address for clients only",
+            Refusal::Restricted(Restriction::Plaintext) => "ERR TLS is required; use rediss:// or --tls",
+            Refusal::Restricted(Restriction::NoCertificate) => "ERR a client certificate is required",
+            Refusal::Restricted(Restriction::TooManyConnections) => "ERR max number of clients reached",
+            Refusal::NotListed(_) => "DENIED Redis is not among this node's --protocols",
+            Refusal::NeedsUsers(_) if is_starting => {
                 "LOADING this node is not ready for Redis clients; see `raftctl status`"
-            } else {
+            }
+            Refusal::NeedsUsers(_) => {
                 "DENIED Redis clients need a loopback address without a proxy, users, --protocols redis, or --redis-listen"
-            };
-            gateway.refuse_counted(stream, error).await;
+            }
         }
-        RedisConnection::Client { stream, caller, needs_users, guard } => {
-            let Some(address) = caller.address else { return };
-            let caller = Caller { address, is_encrypted: caller.is_encrypted, user: caller.user, needs_users };
-            gateway.serve_client(stream, caller, guard).await;
+    }
+}
+
+impl ServeRedis for Redis {
+    fn serve_client(&self, stream: Stream, connection: Connection) -> BoxFuture<'_, ()> {
+        match self.admit(&connection) {
+            Ok(caller) => self.gateway.serve_client(stream, caller, connection).boxed(),
+            Err(error) => self.gateway.refuse_counted(stream, error).boxed(),
         }
-        RedisConnection::Refused(stream, error) => gateway.refuse_counted(stream, error).await,
-        RedisConnection::Relay(stream, guard) => gateway.serve_relay(stream, guard).await,
+    }
+
+    fn serve_relay(&self, stream: Stream, connection: Connection) -> BoxFuture<'_, ()> {
+        self.gateway.serve_relay(stream, connection).boxed()
+    }
+}
+
+impl Gateway for Redis {
+    /// The quota is a limit like any other, so that the alert and the dashboard warn before writes are refused.
+    fn limits(&self, node: Option<&NodeSample>) -> Vec<Limit> {
+        let Some((quota_bytes, node)) = self.published.finite_quota_bytes().zip(node) else { return Vec::new() };
+        vec![Limit::new("redis_quota_bytes", quota_bytes).with_use(node.redis_bytes)]
+    }
+
+    fn add_metrics(&self, all: &mut Families, _: Option<&NodeSample>) {
+        metrics::add_to(all, &self.gateway, &self.published, &self.clients.registry);
+    }
+
+    fn observer(&self) -> Option<Box<dyn Observer>> {
+        Some(Box::new(self.publisher.clone()))
+    }
+
+    fn stop(&self, step: Shutdown) -> Option<BoxFuture<'_, ()>> {
+        Some(match step {
+            // Lets workers keep their jobs, executes nothing more, and waits for the commit of what has run.
+            Shutdown::BeforeNode => self.gateway.release_node().boxed(),
+            Shutdown::AfterNode => self.gateway.stop().boxed(),
+        })
     }
 }

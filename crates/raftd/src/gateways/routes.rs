@@ -1,35 +1,23 @@
-//! The response to each request.
+//! Who responds to each HTTP request: a gateway, or the server's own metrics and probes.
 
-use std::convert::Infallible;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use bytes::Bytes;
-use etcd_api::{Code, Status};
-use etcd_gateway::{ETCD_CLUSTER_VERSION, ETCD_VERSION, websocket};
-use futures_util::StreamExt;
-use http_body_util::combinators::UnsyncBoxBody;
-use http_body_util::{BodyExt, Either, Full, StreamBody};
-use hyper::body::Frame;
-use hyper::header::{self, HeaderName, HeaderValue};
+use http_body_util::Either;
+use hyper::header::{self, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Method, Response, StatusCode};
-use raft_tls::Context;
-use tokio::sync::Semaphore;
-use tokio_util::sync::CancellationToken;
-use tracing::warn;
 
-use super::clients::{HttpClient, HttpClients};
-use super::guards::{self, Known, Rejection};
-use super::probes::{self, Query};
-use super::rejection_log::RejectionLog;
-use super::relay::{self, Relay};
-use super::request::RequestBody;
-use super::response::{Content, holding, json, response, text};
-use super::view::{self, Call, Viewer};
-use super::{data_page, kv};
-use crate::config::{Config, Protocols};
+use super::etcd::{self, Etcd};
+use super::kv::{self, Kv, data_page};
+use super::view::{self, Call, View};
+use crate::clients::admission::{Refusal, Restriction};
+use crate::clients::login::LastLogin;
+use crate::clients::{Clients, Protocol};
+use crate::http::probes::{self, Query};
+use crate::http::response::{Content, PlainBody, add_common_headers, json, response, text};
+use crate::http::{Guards, RequestBody, Site, Visit};
 use crate::metrics::{Check, Effect, Format, Monitor, VERSION, with_time};
-use crate::net::{LocalClients, PeerHttp, Restriction, Tls};
 
 const INDEX: &str = "\
 raftd, a replicated key-value database. Read and write it with raftctl.
@@ -42,56 +30,23 @@ raftd, a replicated key-value database. Read and write it with raftctl.
 /data/     a page to browse and edit them
 /v3/       the etcd API in JSON";
 
-/// In every response that does not set them: no browser may store it, frame it, embed it or run it.
-const HEADERS: [(HeaderName, &str); 5] = [
-    (header::CACHE_CONTROL, "no-store"),
-    (header::CONTENT_SECURITY_POLICY, "default-src 'none'; frame-ancestors 'none'"),
-    (header::X_FRAME_OPTIONS, "DENY"),
-    (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
-    (HeaderName::from_static("cross-origin-resource-policy"), "same-origin"),
-];
-
 /// What all connections share.
-pub(crate) struct Routes {
-    monitor: Arc<Monitor>,
-    /// The names of this server, with or without a port.
-    hosts: Vec<String>,
-    /// The certificates for clients.
-    tls: Option<Context>,
-    rejections: RejectionLog,
-    local_clients: LocalClients,
-    pub(crate) clients: Arc<HttpClients>,
-    kv: kv::Api,
-    relay: Relay,
-    etcd: etcd_gateway::Gateway,
-    /// `None`: all of them while users are enabled.
-    protocols: Option<Protocols>,
+pub(super) struct Routes {
+    pub(super) clients: Clients,
+    pub(super) guards: Guards,
+    pub(super) monitor: Arc<Monitor>,
+    pub(super) etcd: Arc<Etcd>,
+    pub(super) kv: Arc<Kv>,
+    pub(super) view: Arc<View>,
 }
 
-/// What the requests of one connection share.
-pub(super) struct ConnectionState {
-    pub(super) viewer: Viewer,
-    pub(super) sender: kv::Sender,
-    pub(super) client: HttpClient,
-    /// Whether it came to the address for clients, and whether it may act as a peer.
-    pub(super) serves: raft_node::Serves,
-    pub(super) probes_only: Option<Restriction>,
-    pub(super) stopping: CancellationToken,
-    /// One for each response that is not written yet, except those of the etcd API, which counts bytes.
-    pub(super) responses: Arc<Semaphore>,
-    /// From its first call of the etcd API on.
-    pub(super) etcd: OnceLock<etcd_gateway::Connection>,
-    /// The request that has turned the connection into a WebSocket.
-    pub(super) websocket: OnceLock<Box<Parts>>,
+/// What each gateway keeps for one connection.
+#[derive(Default)]
+pub(super) struct Session {
+    etcd: etcd::Session,
+    kv: LastLogin,
+    view: LastLogin,
 }
-
-impl ConnectionState {
-    pub(super) fn may_watch(&self) -> bool {
-        self.etcd.get().is_some() || self.sender.has_stream()
-    }
-}
-
-pub(super) type Body = Either<UnsyncBoxBody<Bytes, Infallible>, etcd_gateway::ResponseBody>;
 
 #[derive(Clone, Copy)]
 enum Route<'a> {
@@ -131,145 +86,37 @@ impl<'a> Route<'a> {
     }
 }
 
-impl Routes {
-    pub(crate) fn new(config: &Config, monitor: Arc<Monitor>, local_clients: LocalClients, tls: &Tls) -> Self {
-        let (advertised, network) = (config.client_address(0), config.network());
-        let listed = config.settings().own_cluster_address();
-        let own =
-            [Some(&advertised), Some(config.listen()), network.http_listen.as_ref(), config.advertise_peer(), listed];
-        let hosts = own
-            .into_iter()
-            .flatten()
-            .chain(&network.also_listen)
-            .map(ToString::to_string)
-            .chain(network.allowed_hosts.clone())
-            .collect();
-        let protocols = network.protocols;
-        let etcd = etcd_gateway(config, &local_clients, &monitor);
-        let relay = Relay::new(PeerHttp::new(config, tls), Arc::clone(&monitor));
-        let (rejections, clients, kv) = (RejectionLog::default(), Arc::default(), kv::Api::new(local_clients.clone()));
-        Self {
-            monitor,
-            hosts,
-            tls: tls.clients.clone(),
-            rejections,
-            local_clients,
-            clients,
-            kv,
-            relay,
-            etcd,
-            protocols,
-        }
-    }
+impl Site for Routes {
+    type Session = Session;
+    type Body = Either<PlainBody, etcd::ResponseBody>;
 
-    /// The routes of a server whose node never starts, for tests.
-    pub(crate) fn without_node(monitor: Arc<Monitor>) -> Self {
-        let (local_clients, _) = LocalClients::new("localhost:1".to_owned(), usize::MAX);
-        let (rejections, protocols) = (RejectionLog::default(), Some(Protocols::ALL));
-        let (kv, etcd) = (kv::Api::new(local_clients.clone()), local_clients.etcd_gateway());
-        Self {
-            relay: Relay::new(PeerHttp::default(), Arc::clone(&monitor)),
-            monitor,
-            hosts: Vec::new(),
-            tls: None,
-            rejections,
-            local_clients,
-            clients: Arc::default(),
-            kv,
-            etcd,
-            protocols,
-        }
-    }
-
-    pub(super) async fn respond(&self, request: &Parts, body: RequestBody, state: &ConnectionState) -> Response<Body> {
-        let is_etcd = etcd_gateway::is_call(request) && request.method != Method::OPTIONS;
-        state.client.note_request(is_etcd);
-        let mut response = if is_etcd {
-            match self.admit_etcd(request, state) {
-                Ok(_) if websocket::is_requested(request) => {
-                    let response = websocket::accept(request);
-                    if response.status() == StatusCode::SWITCHING_PROTOCOLS {
-                        state.websocket.get_or_init(|| Box::new(request.clone()));
-                    }
-                    response
-                }
-                Ok(connection) => self.etcd.respond(request, body, connection).await,
-                Err(status) => etcd_gateway::reject(request, &status),
-            }
-            .map(Either::Right)
+    async fn respond(
+        &self,
+        request: &Parts,
+        body: RequestBody,
+        visit: &Visit,
+        session: &Session,
+    ) -> Response<Self::Body> {
+        let mut response = if etcd::is_call(request) {
+            self.etcd.respond(request, body, visit, &session.etcd, &self.guards).await.map(Either::Right)
         } else {
             // Boxed, so that the future of each call of gRPC stays small.
-            Box::pin(self.respond_plain(request, body, state)).await.map(Either::Left)
+            let responding = Box::pin(self.guard(request, body, visit, session));
+            visit.within_limit(&request.method, responding).await.map(Either::Left)
         };
-        if !etcd_gateway::is_grpc(request) {
-            for (name, value) in HEADERS {
-                response.headers_mut().entry(name).or_insert(HeaderValue::from_static(value));
-            }
+        if !etcd::is_grpc(request) {
+            add_common_headers(response.headers_mut());
         }
         response
     }
 
-    /// Serves the WebSocket that a connection has become, if any.
-    pub(super) async fn serve_websocket(&self, state: &ConnectionState) {
-        if let Some((request, connection)) = state.websocket.get().zip(state.etcd.get()) {
-            // Boxed, so that the future of every connection stays small.
-            Box::pin(websocket::serve(&self.etcd, request, connection)).await;
-        }
+    async fn serve_upgrade(&self, session: &Session) {
+        self.etcd.serve_websocket(&session.etcd).await;
     }
+}
 
-    fn admit_etcd<'c>(
-        &self,
-        request: &Parts,
-        state: &'c ConnectionState,
-    ) -> Result<&'c etcd_gateway::Connection, Status> {
-        let denied = |reason: String| Status::new(Code::PermissionDenied, reason);
-        match state.probes_only {
-            Some(full @ Restriction::TooManyConnections) => {
-                return Err(Status::new(Code::Unavailable, full.to_string()));
-            }
-            Some(restriction) => return Err(denied(restriction.to_string())),
-            None => {}
-        }
-        // A page cannot reach this server in HTTP/2 by a name of its own, which needs a certificate; and it sends an origin.
-        if !etcd_gateway::is_grpc(request) || request.headers.contains_key(header::ORIGIN) {
-            self.validate(request, state).map_err(|why| denied(why.to_string()))?;
-        }
-        self.check_etcd(state).map_err(denied)?;
-        let raft_node::Caller { address, is_encrypted, user, .. } = &state.viewer.caller;
-        let caller = || etcd_gateway::Caller { address: *address, is_encrypted: *is_encrypted, user: user.clone() };
-        Ok(state.etcd.get_or_init(|| self.etcd.connection(caller(), state.stopping.clone())))
-    }
-
-    /// Responds to a request that is not for the etcd API.
-    async fn respond_plain(
-        &self,
-        request: &Parts,
-        body: RequestBody,
-        state: &ConnectionState,
-    ) -> Response<UnsyncBoxBody<Bytes, Infallible>> {
-        let permit = Arc::clone(&state.responses).try_acquire_owned().ok();
-        let response = match permit {
-            Some(_) => self.guard(request, body, state).await,
-            None => {
-                text(StatusCode::TOO_MANY_REQUESTS, "too many requests on this connection; read some responses first")
-                    .map(Content::Whole)
-            }
-        };
-        let (mut head, content) = response.into_parts();
-        let body = match content {
-            Content::Stream(pieces) => StreamBody::new(pieces.map(|piece| Ok(Frame::data(piece)))).boxed_unsync(),
-            Content::Whole(body) => {
-                if head.status != StatusCode::NOT_MODIFIED {
-                    head.headers.insert(header::CONTENT_LENGTH, body.len().into());
-                }
-                let body = if request.method == Method::HEAD { Bytes::new() } else { body };
-                Full::new(permit.into_iter().fold(body, holding)).boxed_unsync()
-            }
-        };
-        Response::from_parts(head, body)
-    }
-
-    async fn guard(&self, request: &Parts, body: RequestBody, state: &ConnectionState) -> Response<Content> {
+impl Routes {
+    async fn guard(&self, request: &Parts, body: RequestBody, visit: &Visit, session: &Session) -> Response<Content> {
         let route = Route::of(request.uri.path());
         let refusal = |status, reason: &str| text(status, reason).map(Content::Whole);
         // An orchestrator has no certificate, and may send any `Host`.
@@ -278,29 +125,29 @@ impl Routes {
             return text(StatusCode::OK, "ok").map(Content::Whole);
         }
         if let Some(Route::Livez(_) | Route::Readyz(_) | Route::Health) = route {
-            return self.route(route, request, body, state).await.map(Content::Whole);
+            return self.route(route, request, body, visit, session).await.map(Content::Whole);
         }
-        if request.uri.path() == relay::PATH && state.serves.peers && self.serves_view() {
-            return self.relay.serve(&self.local_clients, &request.headers, body).await.map(Content::Whole);
+        if self.view.is_for_member(request, visit) {
+            return self.view.relay.serve(&request.headers, body).await.map(Content::Whole);
         }
-        if let Some(restriction) = state.probes_only {
+        if let Some(restriction) = visit.restriction() {
             let status = match restriction {
                 Restriction::Plaintext | Restriction::NoCertificate => StatusCode::FORBIDDEN,
                 Restriction::TooManyConnections => StatusCode::SERVICE_UNAVAILABLE,
             };
             return refusal(status, &restriction.to_string());
         }
-        let origin = match self.validate(request, state) {
+        let origin = match self.guards.validate(request, visit.caller()) {
             Ok(origin) => origin,
             Err(rejection) => return refusal(rejection.status(), &rejection.to_string()),
         };
         if kv::is_call(request.uri.path()) {
-            return match self.check_kv(state) {
-                Ok(()) => self.kv.respond(request, body, &state.sender, &state.stopping).await,
-                Err(reason) => refusal(StatusCode::FORBIDDEN, &reason),
+            return match self.clients.admit(Protocol::Kv, &visit.connection) {
+                Ok(()) => self.kv.respond(request, body, visit, &session.kv).await,
+                Err(reason) => forbidden(reason).map(Content::Whole),
             };
         }
-        let mut response = self.route(route, request, body, state).await;
+        let mut response = self.route(route, request, body, visit, session).await;
         if let Some(origin) = origin {
             let headers = response.headers_mut();
             headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, origin.clone());
@@ -312,20 +159,13 @@ impl Routes {
         response.map(Content::Whole)
     }
 
-    fn validate<'r>(&self, request: &'r Parts, state: &ConnectionState) -> Result<Option<&'r HeaderValue>, Rejection> {
-        let (caller, members) = (&state.viewer.caller, self.monitor.member_addresses());
-        let certificates = self.tls.as_ref().filter(|_| caller.is_encrypted).map(Context::certificates);
-        let known = Known { hosts: &self.hosts, members: &members, certificates: certificates.as_deref() };
-        guards::validate(request, caller.is_encrypted, &known)
-            .inspect_err(|why| self.rejections.log(caller.address, why))
-    }
-
     async fn route(
         &self,
         route: Option<Route<'_>>,
         request: &Parts,
         body: RequestBody,
-        state: &ConnectionState,
+        visit: &Visit,
+        session: &Session,
     ) -> Response<Bytes> {
         let not_found =
             || text(StatusCode::NOT_FOUND, "not found; this server has /kv/, /metrics, /livez, /readyz and /version");
@@ -340,18 +180,21 @@ impl Routes {
         }
         let query = Query(request.uri.query().unwrap_or_default());
         match route {
-            Route::Index => match self.check_view(state) {
-                Ok(()) => view::page(self.check_kv(state).is_ok()),
+            Route::Index => match self.clients.check(Protocol::View, &visit.connection) {
+                Ok(()) => {
+                    let has_data_page = self.clients.check(Protocol::Kv, &visit.connection).is_ok();
+                    view::page(has_data_page.then_some(data_page::LINK))
+                }
                 Err(reason) => text(StatusCode::OK, &format!("{INDEX}\n\n{reason}")),
             },
-            Route::Data(name) => match self.check_kv(state) {
+            Route::Data(name) => match self.clients.admit(Protocol::Kv, &visit.connection) {
                 Ok(()) => data_page::file(name, request.uri.path()).unwrap_or_else(not_found),
-                Err(reason) => text(StatusCode::FORBIDDEN, &reason),
+                Err(reason) => forbidden(reason),
             },
             Route::View(_) if request.method == Method::OPTIONS => view::preflight(),
-            Route::View(call) => match self.check_view(state) {
-                Ok(()) => state.viewer.respond((&self.local_clients, &self.relay), call, &request.headers, body).await,
-                Err(reason) => text(StatusCode::FORBIDDEN, &reason),
+            Route::View(call) => match self.clients.admit(Protocol::View, &visit.connection) {
+                Ok(()) => self.view.respond(call, &request.headers, body, visit.caller(), &session.view).await,
+                Err(reason) => forbidden(reason),
             },
             Route::Metrics => {
                 let format = accepted_format(request);
@@ -359,85 +202,37 @@ impl Routes {
             }
             Route::Livez(single) => with_time(probes::livez(self.monitor.is_live(), single, &query)),
             Route::Readyz(single) => {
-                probes::readyz(self.readiness(state).await, self.monitor.is_learner(), single, &query)
+                probes::readyz(self.readiness(visit).await, self.monitor.is_learner(), single, &query)
             }
             Route::Health => {
-                let mut checks = self.readiness(state).await;
+                let mut checks = self.readiness(visit).await;
                 checks.push(self.monitor.space());
                 probes::health(checks, &query)
             }
-            Route::Version => self.version(state),
+            Route::Version => self.version(visit),
         }
     }
 
-    async fn readiness(&self, state: &ConnectionState) -> Vec<Check> {
-        let mut checks = state.stopping.run_until_cancelled(self.monitor.readiness()).await.unwrap_or_default();
-        let failure = state.stopping.is_cancelled().then(|| Effect::Down.because("the server is shutting down"));
+    async fn readiness(&self, visit: &Visit) -> Vec<Check> {
+        let mut checks = visit.stopping.run_until_cancelled(self.monitor.readiness()).await.unwrap_or_default();
+        let failure = visit.stopping.is_cancelled().then(|| Effect::Down.because("the server is shutting down"));
         checks.push(Check { name: "shutdown", failure });
         checks
     }
 
-    fn check_view(&self, state: &ConnectionState) -> Result<(), String> {
-        self.check_protocol(("the live view", "view"), self.protocols.map(|protocols| protocols.view), state)
-    }
-
-    /// Whether the live view is served on any address.
-    fn serves_view(&self) -> bool {
-        self.protocols.map_or_else(|| self.monitor.has_users(), |protocols| protocols.view)
-    }
-
-    fn check_kv(&self, state: &ConnectionState) -> Result<(), String> {
-        self.check_protocol(("the HTTP API", "kv"), self.protocols.map(|protocols| protocols.kv), state)
-    }
-
-    fn check_etcd(&self, state: &ConnectionState) -> Result<(), String> {
-        self.check_protocol(("the etcd API", "etcd"), self.protocols.map(|protocols| protocols.etcd), state)
-    }
-
-    /// An upgrade must not open a cluster to browsers and scanners, and `--http-listen` asks for no certificate.
-    fn check_protocol(
-        &self,
-        (what, name): (&str, &str),
-        is_listed: Option<bool>,
-        state: &ConnectionState,
-    ) -> Result<(), String> {
-        match is_listed {
-            _ if !state.serves.clients => Err(format!("{what} is served on the address for clients only")),
-            Some(false) => Err(format!("{what} is not among this node's --protocols")),
-            None if !self.monitor.has_users() => {
-                Err(format!("{what} needs a loopback address without a proxy, users, or --protocols {name}"))
-            }
-            Some(true) | None => Ok(()),
-        }
-    }
-
-    fn version(&self, state: &ConnectionState) -> Response<Bytes> {
+    fn version(&self, visit: &Visit) -> Response<Bytes> {
         let level = self.monitor.feature_level().map_or_else(|| "null".to_owned(), |level| level.to_string());
         let supported = kv_store::FEATURE_LEVEL;
         let own = format!(r#""version":"{VERSION}","feature_level":{level},"supported_feature_level":{supported}"#);
-        let etcd = format!(r#","etcdserver":"{ETCD_VERSION}","etcdcluster":"{ETCD_CLUSTER_VERSION}""#);
-        json(StatusCode::OK, format!("{{{own}{}}}", if self.check_etcd(state).is_ok() { &etcd } else { "" }))
+        match self.clients.check(Protocol::Etcd, &visit.connection) {
+            Ok(()) => json(StatusCode::OK, format!("{{{own},{}}}", etcd::version_fields())),
+            Err(_) => json(StatusCode::OK, format!("{{{own}}}")),
+        }
     }
 }
 
-async fn warn_of_redis(monitor: Arc<Monitor>) {
-    if monitor.has_redis_data().await {
-        warn!(
-            "a snapshot in etcd's format was saved, which leaves out the data of Redis clients; `raftctl backup` saves all"
-        );
-    }
-}
-
-fn etcd_gateway(config: &Config, local_clients: &LocalClients, monitor: &Arc<Monitor>) -> etcd_gateway::Gateway {
-    let settings = config.settings();
-    let observer = settings.etcd_metrics.then(|| monitor.serve_etcd_metrics());
-    let monitor = Arc::clone(monitor);
-    let gateway = local_clients.etcd_gateway().serving(config.data_dir().to_owned(), observer);
-    let gateway = gateway.with_snapshot_hook(move || drop(tokio::spawn(warn_of_redis(Arc::clone(&monitor)))));
-    match settings.etcd_max_txn_ops.and_then(|limit| usize::try_from(limit).ok()) {
-        Some(limit) => gateway.with_max_txn_operations(limit),
-        None => gateway,
-    }
+fn forbidden(refusal: Refusal) -> Response<Bytes> {
+    text(StatusCode::FORBIDDEN, &refusal.to_string())
 }
 
 fn accepted_format(request: &Parts) -> Format {

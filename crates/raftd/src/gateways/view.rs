@@ -1,27 +1,36 @@
 //! The live view: its page, and the requests of that page (`docs/internals/formats-recording.md`).
 
-use std::sync::{Mutex, PoisonError};
+mod relay;
+
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use http_body_util::{BodyExt, Limited};
 use hyper::header::{self, HeaderMap, HeaderValue};
+use hyper::http::request::Parts;
 use hyper::{Response, StatusCode};
-use kv_client::{Client, Consistency, Credentials, ErrorKind};
+use kv_client::{Consistency, ErrorKind};
+use kv_service::Observer;
 use raft_core::NodeId;
 use raft_node::Caller;
+use raft_node::metrics::Limit;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::json;
 
-use super::relay::Relay;
-use super::request::RequestBody;
-use super::response::{self, json, response};
-use super::{basic_auth, data_page};
-use crate::net::{LocalClientError, LocalClients};
+use self::relay::Relay;
+use super::gateway::{Gateway, Shutdown};
+use crate::clients::login::{LastLogin, Login, LoginError};
+use crate::clients::{Clients, LocalClientError, Protocol, admission};
+use crate::config::Config;
+use crate::http::response::{self, json, response};
+use crate::http::{RequestBody, Visit};
+use crate::metrics::{Families, NodeSample};
+use crate::net::{PeerDialer, Tls};
 
 /// The maximum size of a request's body.
-pub(super) const MAX_BODY_BYTES: usize = 4 << 10;
+const MAX_BODY_BYTES: usize = 4 << 10;
 /// The time for a body, and then for its request unless that names another.
 const TIMEOUT: Duration = Duration::from_secs(5);
 const MAX_TIMEOUT: Duration = Duration::from_secs(30);
@@ -57,34 +66,32 @@ struct Read {
     timeout_ms: Option<u64>,
 }
 
-/// The viewer on one connection.
-pub(super) struct Viewer {
-    pub(super) caller: Caller,
-    /// That of the last poll, so that a password is hashed once and not for each.
-    login: Mutex<Option<Login>>,
+pub(super) struct View {
+    clients: Clients,
+    pub(super) relay: Relay,
 }
 
-#[derive(Clone)]
-struct Login {
-    /// Compared with each request: a proxy may send those of many users over one connection.
-    authorization: Option<HeaderValue>,
-    credentials: Option<Credentials>,
-    client: Client,
-}
+impl View {
+    pub(super) fn new(config: &Config, tls: &Tls, clients: &Clients) -> Self {
+        Self { clients: clients.clone(), relay: Relay::new(config.id(), PeerDialer::new(config, tls), clients.clone()) }
+    }
 
-impl Viewer {
-    pub(super) fn new(caller: Caller) -> Self {
-        Self { caller, login: Mutex::default() }
+    /// Whether another member asks for the events of this node, and may do so.
+    pub(super) fn is_for_member(&self, request: &Parts, visit: &Visit) -> bool {
+        let Clients { listed, cluster, .. } = &self.clients;
+        let is_served = || admission::check_shared_port(Protocol::View, *listed, cluster.has_users()).is_ok();
+        request.uri.path() == relay::PATH && visit.connection.arrival().may_be_peer && is_served()
     }
 
     pub(super) async fn respond(
         &self,
-        nodes: (&LocalClients, &Relay),
         call: Call,
         headers: &HeaderMap,
         body: RequestBody,
+        caller: &Caller,
+        last: &LastLogin,
     ) -> Response<Bytes> {
-        let result = self.call(nodes, call, headers, body).await;
+        let result = self.call(call, headers, body, caller, last).await;
         result.unwrap_or_else(|Failure { status, message, maybe_applied }| {
             json(status, json!({ "error": message, "maybe_applied": maybe_applied }))
         })
@@ -92,30 +99,30 @@ impl Viewer {
 
     async fn call(
         &self,
-        (local_clients, relay): (&LocalClients, &Relay),
         call: Call,
         headers: &HeaderMap,
         body: RequestBody,
+        caller: &Caller,
+        last: &LastLogin,
     ) -> Result<Response<Bytes>, Failure> {
         let body = receive(body).await?;
-        let login = self.login(local_clients, headers.get(header::AUTHORIZATION))?;
+        let local = &self.clients.local;
+        let authorization = headers.get(header::AUTHORIZATION);
+        let login = last.resume(authorization, |credentials| local.for_viewer(caller, credentials, TIMEOUT))?;
         let client_for = |timeout_ms: Option<u64>| {
-            local_clients.for_viewer(
-                &self.caller,
-                login.credentials.clone(),
-                timeout_ms.map_or(TIMEOUT, Duration::from_millis).min(MAX_TIMEOUT),
-            )
+            let timeout = timeout_ms.map_or(TIMEOUT, Duration::from_millis).min(MAX_TIMEOUT);
+            local.for_viewer(caller, login.credentials.clone(), timeout)
         };
         match call {
-            Call::Events => Ok(lines(self.own_events(login, parse(&body)?).await?)),
+            Call::Events => Ok(lines(own_events(login, last, parse(&body)?).await?)),
             Call::Relay => {
                 let Relayed { node, after } = parse(&body)?;
                 let id =
                     NodeId::new(node).ok_or_else(|| Failure::new(StatusCode::BAD_REQUEST, "node IDs start at 1"))?;
                 // A viewer who may see the events of this node may see those of the others.
-                self.own_events(login, raft_view::Request::default()).await?;
+                own_events(login, last, raft_view::Request::default()).await?;
                 let failed = |error| Failure::new(StatusCode::BAD_GATEWAY, format!("no events from {id}: {error}"));
-                Ok(lines(relay.fetch(id, after).await.map_err(failed)?))
+                Ok(lines(self.relay.fetch(id, after).await.map_err(failed)?))
             }
             Call::Write => {
                 let Write { key, value, timeout_ms } = parse(&body)?;
@@ -133,29 +140,34 @@ impl Viewer {
             }
         }
     }
+}
 
-    async fn own_events(&self, login: Login, request: raft_view::Request) -> Result<Bytes, Failure> {
-        match login.client.protocol_events(&login.client.address(), request).await {
-            Ok(events) => {
-                // The login is kept only now, so that an unauthenticated caller cannot hold a viewer's slot.
-                *self.login.lock().unwrap_or_else(PoisonError::into_inner) = Some(login);
-                Ok(events)
-            }
-            // Every user may see events.
-            Err(error) if error.is_denied() => Err(Failure::new(StatusCode::UNAUTHORIZED, error)),
-            Err(error) => Err(error.into()),
-        }
+impl Gateway for View {
+    fn limits(&self, _: Option<&NodeSample>) -> Vec<Limit> {
+        vec![Limit::new("http_body_bytes", MAX_BODY_BYTES)]
     }
 
-    fn login(&self, local_clients: &LocalClients, authorization: Option<&HeaderValue>) -> Result<Login, Failure> {
-        let last = self.login.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        if let Some(login) = last.filter(|login| login.authorization.as_ref() == authorization) {
-            return Ok(login);
+    fn add_metrics(&self, _: &mut Families, _: Option<&NodeSample>) {}
+
+    fn observer(&self) -> Option<Box<dyn Observer>> {
+        None
+    }
+
+    fn stop(&self, _: Shutdown) -> Option<BoxFuture<'_, ()>> {
+        None
+    }
+}
+
+async fn own_events(login: Login, last: &LastLogin, request: raft_view::Request) -> Result<Bytes, Failure> {
+    match login.client.protocol_events(&login.client.address(), request).await {
+        Ok(events) => {
+            // The login is kept only now, so that an unauthenticated caller cannot hold a viewer's slot.
+            last.keep(login);
+            Ok(events)
         }
-        let credentials =
-            basic_auth::credentials(authorization).map_err(|why| Failure::new(StatusCode::UNAUTHORIZED, why))?;
-        let client = local_clients.for_viewer(&self.caller, credentials.clone(), TIMEOUT)?;
-        Ok(Login { authorization: authorization.cloned(), credentials, client })
+        // Every user may see events.
+        Err(error) if error.is_denied() => Err(Failure::new(StatusCode::UNAUTHORIZED, error)),
+        Err(error) => Err(error.into()),
     }
 }
 
@@ -164,8 +176,8 @@ fn lines(events: Bytes) -> Response<Bytes> {
 }
 
 /// The page, which links to the data browser if that is served.
-pub(super) fn page(has_data_page: bool) -> Response<Bytes> {
-    let link = has_data_page.then_some(("Data", data_page::LINK));
+pub(super) fn page(data_page: Option<&str>) -> Response<Bytes> {
+    let link = data_page.map(|address| ("Data", address));
     response::page(|nonce| (raft_view::live_page_with_link(nonce, link), raft_view::content_security_policy(nonce)))
 }
 
@@ -227,6 +239,17 @@ impl From<LocalClientError> for Failure {
         match error {
             LocalClientError::Full(_) => Self::new(StatusCode::SERVICE_UNAVAILABLE, error),
             LocalClientError::Client(error) => error.into(),
+        }
+    }
+}
+
+impl From<LoginError> for Failure {
+    fn from(error: LoginError) -> Self {
+        match error {
+            LoginError::Unavailable(error) => error.into(),
+            LoginError::Malformed | LoginError::NotConfidential | LoginError::WrongPassword => {
+                Self::new(StatusCode::UNAUTHORIZED, error)
+            }
         }
     }
 }

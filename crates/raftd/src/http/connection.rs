@@ -3,13 +3,13 @@
 use std::convert::Infallible;
 use std::error::Error;
 use std::pin::pin;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use std::time::Duration;
 
-use etcd_gateway::STREAM_WINDOW_BYTES;
+use bytes::Bytes;
 use futures_util::FutureExt;
 use http_body_util::Either;
-use hyper::body::Incoming;
+use hyper::body::{Body, Incoming};
 use hyper::http::request::Parts;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
@@ -17,14 +17,13 @@ use hyper::{Request, Response};
 use hyper_util::rt::TokioIo;
 use raft_net::{Socket, Stream};
 use raft_node::metrics::Limit;
-use tokio::sync::{Notify, Semaphore};
+use tokio::sync::Notify;
 use tokio::time::{sleep, timeout};
 use tracing::debug;
 
+use super::http2;
 use super::request::RequestBody;
-use super::routes::{Body, ConnectionState, Routes};
-use super::view::{MAX_BODY_BYTES, Viewer};
-use super::{http2, kv};
+use super::visit::{MAX_RESPONSES, Visit};
 use crate::net::HttpConnection;
 
 /// The maximum size of a request's line and headers. Beyond it the response is 431.
@@ -32,10 +31,10 @@ const MAX_HEADER_BYTES: u32 = 16 << 10;
 /// The maximum number of concurrent requests of an HTTP/2 connection. The client delays further ones, so Kubernetes, with
 /// a stream for each watch, needs many.
 const MAX_STREAMS: u32 = 10_000;
-/// How many of them may be other requests than those of the etcd API. Further ones get 429.
-const MAX_RESPONSES: usize = 64;
 /// How many requests a client may have cancelled before the server has seen them. Beyond it the connection is closed.
 const MAX_CANCELLED_STREAMS: usize = 1_024;
+/// How much of a request's body an HTTP/2 client may send ahead: the default of the protocol.
+pub(crate) const STREAM_WINDOW_BYTES: u32 = 65_535;
 /// How much of request bodies an HTTP/2 client may send ahead on all streams. It is many windows of a stream,
 /// so that streams whose readers wait do not hold up the others.
 const CONNECTION_WINDOW_BYTES: u32 = 128 * STREAM_WINDOW_BYTES;
@@ -54,14 +53,29 @@ const CLOSE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// The time for pending requests once a connection is shut down.
 pub(super) const DRAIN_LIMIT: Duration = Duration::from_secs(3);
 
+/// What responds to requests.
+pub(crate) trait Site: Send + Sync + 'static {
+    /// What it keeps for each connection.
+    type Session: Default + Send + Sync;
+    type Body: Body<Data = Bytes, Error: Into<Box<dyn Error + Send + Sync>>> + Send + Unpin;
+
+    fn respond(
+        &self,
+        request: &Parts,
+        body: RequestBody,
+        visit: &Visit,
+        session: &Self::Session,
+    ) -> impl Future<Output = Response<Self::Body>> + Send;
+
+    /// Serves the protocol that a response has switched the connection to, if any.
+    fn serve_upgrade(&self, session: &Self::Session) -> impl Future<Output = ()> + Send;
+}
+
 pub(crate) fn limits() -> Vec<Limit> {
     vec![
         Limit::new("http_header_bytes", MAX_HEADER_BYTES),
-        Limit::new("http_body_bytes", MAX_BODY_BYTES),
         Limit::new("http_streams", MAX_STREAMS),
         Limit::new("http_responses", MAX_RESPONSES),
-        Limit::new("etcd_request_bytes", etcd_gateway::MAX_REQUEST_BYTES),
-        Limit::new("etcd_response_bytes", etcd_gateway::MAX_RESPONSE_BYTES),
         Limit::of_time("http_first_request_seconds", FIRST_REQUEST_LIMIT),
         Limit::of_time("http_idle_seconds", IDLE_LIMIT),
         Limit::of_time("http_connection_seconds", AGE_LIMIT),
@@ -69,40 +83,35 @@ pub(crate) fn limits() -> Vec<Limit> {
 }
 
 /// Serves the requests of a connection until it ends.
-pub(crate) async fn serve(routes: Arc<Routes>, connection: HttpConnection) {
-    let HttpConnection { stream, is_http2, caller, probes_only, serves, stopping } = connection;
-    let state = Arc::new(ConnectionState {
-        viewer: Viewer::new(caller.clone()),
-        sender: kv::Sender::new(caller.clone()),
-        client: routes.clients.add(caller.clone()),
-        probes_only,
-        serves,
-        stopping,
-        responses: Arc::new(Semaphore::new(MAX_RESPONSES)),
-        etcd: OnceLock::new(),
-        websocket: OnceLock::new(),
-    });
+pub(crate) async fn serve<S: Site>(site: Arc<S>, http: HttpConnection) {
+    let HttpConnection { stream, is_http2, connection, stopping } = http;
+    let shared = Arc::new((site, Visit::new(connection, stopping), S::Session::default()));
+    let (site, visit, session) = &*shared;
     let requested = Notify::new();
     let respond = |request: Parts, body: RequestBody| {
         requested.notify_one();
-        let (routes, state) = (Arc::clone(&routes), Arc::clone(&state));
-        async move { routes.respond(&request, body, &state).await }
+        visit.connection.note_request();
+        let shared = Arc::clone(&shared);
+        async move {
+            let (site, visit, session) = &*shared;
+            site.respond(&request, body, visit, session).await
+        }
     };
-    let end = wait_for_end(&requested, &state, (!is_http2).then(|| stream.socket().clone()));
+    let end = wait_for_end(&requested, visit, (!is_http2).then(|| stream.socket().clone()));
     let served: Result<(), Box<dyn Error + Send + Sync>> = if is_http2 {
-        serve_http2(stream, respond, end).await.map_err(Box::from)
+        serve_http2::<S, _>(stream, respond, end).await.map_err(Box::from)
     } else {
-        serve_http1(stream, probes_only.is_none(), respond, end).await.map_err(Box::from)
+        serve_http1::<S, _>(stream, visit.restriction().is_none(), respond, end).await.map_err(Box::from)
     };
     match served {
         // Here, and not in a task of its own, so that it keeps the connection's slot and a shutdown waits for it.
-        Ok(()) => routes.serve_websocket(&state).await,
-        Err(error) => debug!(from = ?caller.address, "an HTTP connection failed: {error}"),
+        Ok(()) => site.serve_upgrade(session).await,
+        Err(error) => debug!(from = ?visit.caller().address, "an HTTP connection failed: {error}"),
     }
 }
 
 /// Serves requests, and shuts the connection down gracefully at `end`.
-async fn serve_http1<F: Future<Output = Response<Body>>>(
+async fn serve_http1<S: Site, F: Future<Output = Response<S::Body>>>(
     stream: Stream,
     keeps_alive: bool,
     respond: impl Fn(Parts, RequestBody) -> F,
@@ -131,7 +140,7 @@ async fn serve_http1<F: Future<Output = Response<Body>>>(
 }
 
 /// As [`serve_http1`].
-async fn serve_http2<F: Future<Output = Response<Body>> + Send + 'static>(
+async fn serve_http2<S: Site, F: Future<Output = Response<S::Body>> + Send + 'static>(
     stream: Stream,
     respond: impl Fn(Parts, RequestBody) -> F,
     end: impl Future<Output = ()>,
@@ -166,9 +175,9 @@ pub(super) fn http2_settings() -> h2::server::Builder {
 }
 
 /// Returns when the connection has to be shut down.
-async fn wait_for_end(requested: &Notify, state: &ConnectionState, half_closable: Option<Socket>) {
+async fn wait_for_end(requested: &Notify, visit: &Visit, half_closable: Option<Socket>) {
     // Also a stopping server responds to the first request, so that a probe learns the reason.
-    if timeout(FIRST_REQUEST_LIMIT, requested.notified()).await.is_err() || state.probes_only.is_some() {
+    if timeout(FIRST_REQUEST_LIMIT, requested.notified()).await.is_err() || visit.restriction().is_some() {
         return;
     }
     let idle = async { while timeout(IDLE_LIMIT, requested.notified()).await.is_ok() {} };
@@ -178,20 +187,20 @@ async fn wait_for_end(requested: &Notify, state: &ConnectionState, half_closable
             () = sleep(AGE_LIMIT) => {}
         }
         // Like a native one, a connection that may have watches lasts: they may be silent for days.
-        if state.may_watch() {
+        if visit.may_watch() {
             std::future::pending::<()>().await;
         }
     };
     // HTTP/1 reads nothing while it responds, so a silent watch would outlive its client.
     let abandoned = async {
         let Some(socket) = half_closable else { return std::future::pending().await };
-        while !state.may_watch() || !socket.has_peer_closed() {
+        while !visit.may_watch() || !socket.has_peer_closed() {
             sleep(CLOSE_CHECK_INTERVAL).await;
         }
     };
     tokio::select! {
         () = limited => {}
         () = abandoned => {}
-        () = state.stopping.cancelled() => {}
+        () = visit.stopping.cancelled() => {}
     }
 }

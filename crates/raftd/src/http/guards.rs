@@ -10,16 +10,58 @@
 //! a page ([`Known::is_own_page`]).
 
 use std::net::{Ipv4Addr, Ipv6Addr};
+use std::sync::Arc;
 
 use hyper::StatusCode;
 use hyper::header::{CONTENT_TYPE, HOST, HeaderMap, HeaderValue, ORIGIN};
 use hyper::http::request::Parts;
 use hyper::http::uri::Authority;
-use raft_tls::Certificates;
+use raft_node::Caller;
+use raft_tls::{Certificates, Context};
+
+use super::rejection_log::RejectionLog;
+use crate::clients::Cluster;
+use crate::config::Config;
+use crate::net::Tls;
+
+/// The guards of one server.
+pub(crate) struct Guards {
+    /// The names of this server, with or without a port.
+    hosts: Vec<String>,
+    /// The certificates for clients.
+    tls: Option<Context>,
+    cluster: Arc<Cluster>,
+    rejections: RejectionLog,
+}
+
+impl Guards {
+    pub(crate) fn new(config: &Config, tls: &Tls, cluster: &Arc<Cluster>) -> Self {
+        let network = config.network();
+        let advertised = config.client_address(0);
+        let listed = config.settings().own_cluster_address();
+        let own =
+            [Some(&advertised), Some(config.listen()), network.http_listen.as_ref(), config.advertise_peer(), listed];
+        let addresses = own.into_iter().flatten().chain(&network.also_listen);
+        let hosts = addresses.map(ToString::to_string).chain(network.allowed_hosts.clone()).collect();
+        Self { hosts, tls: tls.clients.clone(), cluster: Arc::clone(cluster), rejections: RejectionLog::default() }
+    }
+
+    /// Checks a request, and logs a rejection. Returns its origin, which may read the response.
+    pub(crate) fn validate<'r>(
+        &self,
+        request: &'r Parts,
+        caller: &Caller,
+    ) -> Result<Option<&'r HeaderValue>, Rejection> {
+        let members = self.cluster.members();
+        let certificates = self.tls.as_ref().filter(|_| caller.is_encrypted).map(Context::certificates);
+        let known = Known { hosts: &self.hosts, members: &members.addresses, certificates: certificates.as_deref() };
+        validate(request, caller.is_encrypted, &known).inspect_err(|why| self.rejections.log(caller.address, why))
+    }
+}
 
 /// Why a request is rejected.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
-pub(super) enum Rejection {
+pub(crate) enum Rejection {
     #[error("invalid Host header: expected one HOST or HOST:PORT")]
     InvalidHost,
     #[error("unknown host name {0}; use the server's address, or add the name to its --allowed-hosts")]
@@ -33,7 +75,7 @@ pub(super) enum Rejection {
 }
 
 impl Rejection {
-    pub(super) const fn status(&self) -> StatusCode {
+    pub(crate) const fn status(&self) -> StatusCode {
         match self {
             Self::InvalidHost => StatusCode::BAD_REQUEST,
             Self::UnknownHost(_) | Self::ForeignOrigin => StatusCode::FORBIDDEN,
@@ -43,17 +85,16 @@ impl Rejection {
 }
 
 /// The names by which the cluster is reached.
-pub(super) struct Known<'a> {
+struct Known<'a> {
     /// This server's names, with or without a port; `*` allows any.
-    pub(super) hosts: &'a [String],
+    hosts: &'a [String],
     /// The members' addresses for clients.
-    pub(super) members: &'a [String],
+    members: &'a [String],
     /// This server's certificates, if the connection uses TLS.
-    pub(super) certificates: Option<&'a Certificates>,
+    certificates: Option<&'a Certificates>,
 }
 
-/// Checks a request. Returns its origin, which may read the response.
-pub(super) fn validate<'r>(
+fn validate<'r>(
     request: &'r Parts,
     is_encrypted: bool,
     known: &Known<'_>,

@@ -20,7 +20,7 @@ const LINEARIZABLE_READ: EtcdCheck =
 const ALARMS: [(&str, Effect); 2] = [("NOSPACE", Effect::NoSpace), ("CORRUPT", Effect::Corrupt)];
 
 /// The parameters of a probe.
-pub(super) struct Query<'a>(pub(super) &'a str);
+pub(crate) struct Query<'a>(pub(crate) &'a str);
 
 impl Query<'_> {
     fn values(&self, name: &str) -> impl Iterator<Item = String> {
@@ -42,13 +42,13 @@ fn has(check: &Check, effect: Effect) -> bool {
 }
 
 /// `/livez`, or `/livez/NAME` for a `single` check.
-pub(super) fn livez(is_live: bool, single: Option<&str>, query: &Query<'_>) -> Response<Bytes> {
+pub(crate) fn livez(is_live: bool, single: Option<&str>, query: &Query<'_>) -> Response<Bytes> {
     let failure = (!is_live).then(|| Effect::Down.because("the event loop does not respond"));
     probe("livez", &[SERIALIZABLE_READ], vec![Check { name: "event_loop", failure }], single, query)
 }
 
 /// `/readyz`, or `/readyz/NAME` for a `single` check.
-pub(super) fn readyz(checks: Vec<Check>, is_learner: bool, single: Option<&str>, query: &Query<'_>) -> Response<Bytes> {
+pub(crate) fn readyz(checks: Vec<Check>, is_learner: bool, single: Option<&str>, query: &Query<'_>) -> Response<Bytes> {
     // A learner serves every request, unlike one of etcd. So this check counts only if it is asked for.
     if single == Some("non_learner") {
         let failure = is_learner.then(|| Effect::NoConsensus.because("the node is a learner"));
@@ -58,7 +58,7 @@ pub(super) fn readyz(checks: Vec<Check>, is_learner: bool, single: Option<&str>,
 }
 
 /// `/health`. With `serializable=true` it is a liveness probe, which must not fail because of other nodes.
-pub(super) fn health(mut checks: Vec<Check>, query: &Query<'_>) -> Response<Bytes> {
+pub(crate) fn health(mut checks: Vec<Check>, query: &Query<'_>) -> Response<Bytes> {
     let is_local = query.values("serializable").next().is_some_and(|value| value == "true");
     checks.retain(|check| !query.excludes_check(check));
     checks.retain(|check| !is_local || !(has(check, Effect::NoState) || has(check, Effect::NoConsensus)));

@@ -6,8 +6,6 @@ use std::time::{Duration, Instant};
 
 use tracing::warn;
 
-use super::guards::Rejection;
-
 /// Anyone can cause a rejection, so at most one is logged in this time.
 const INTERVAL: Duration = Duration::from_secs(10);
 /// The reason contains the host, whose length the client chooses. The longest valid one has 253 bytes.
@@ -23,7 +21,7 @@ struct Pace {
 }
 
 impl RejectionLog {
-    pub(super) fn log(&self, from: Option<SocketAddr>, why: &Rejection) {
+    pub(super) fn log(&self, from: Option<SocketAddr>, why: &impl ToString) {
         let Some(suppressed) = self.0.lock().unwrap_or_else(PoisonError::into_inner).admit(Instant::now()) else {
             return;
         };

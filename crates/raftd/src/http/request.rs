@@ -5,4 +5,4 @@ use hyper::body::Incoming;
 
 use super::http2::Gathered;
 
-pub(super) type RequestBody = Either<Incoming, Gathered>;
+pub(crate) type RequestBody = Either<Incoming, Gathered>;

@@ -1,7 +1,5 @@
 //! Connections in memory and in virtual time, to a server that is still recovering.
 
-use std::path::Path;
-use std::sync::Arc;
 use std::time::Duration;
 
 use raft_net::{Socket, Stream};
@@ -12,9 +10,10 @@ use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
 use super::connection::{AGE_LIMIT, DRAIN_LIMIT, FIRST_REQUEST_LIMIT, IDLE_LIMIT};
-use super::*;
-use crate::metrics::{Clocks, MemoryWatch, Monitor};
-use crate::net::{HttpConnection, Restriction, Tls};
+use crate::clients::Protocol;
+use crate::clients::admission::{Arrival, Listener, Restriction};
+use crate::fuzzing::server_without_node;
+use crate::net::HttpConnection;
 
 /// The preface, empty settings, and `GET /` on stream 1.
 const HTTP2_REQUEST: &[u8] =
@@ -26,27 +25,18 @@ struct Connection {
     served: JoinHandle<()>,
 }
 
-async fn send(request: &[u8], probes_only: Option<Restriction>) -> Connection {
-    let monitor = Monitor::start(
-        Path::new("no-such-folder"),
-        MemoryWatch::default(),
-        Clocks::default(),
-        Arc::default(),
-        Tls::default(),
-        limits,
-    )
-    .unwrap();
+async fn send(request: &[u8], restriction: Option<Restriction>) -> Connection {
+    let (parts, handlers) = server_without_node();
+    let arrival = Arrival { listener: Listener::NotForClients, restriction, may_be_peer: false };
     let ((mut stream, theirs), stopping) = (tokio::io::duplex(request.len().max(256)), CancellationToken::new());
     stream.write_all(request).await.unwrap();
     let connection = HttpConnection {
         stream: Stream::new(theirs, Socket::default()),
         is_http2: request.starts_with(b"PRI"),
-        caller: Caller::default(),
-        probes_only,
-        serves: raft_node::Serves { clients: false, peers: false },
+        connection: parts.clients.registry.open(Protocol::Http, Caller::default(), arrival),
         stopping: stopping.clone(),
     };
-    Connection { stream, stopping, served: tokio::spawn(serve(Arc::new(Routes::without_node(monitor)), connection)) }
+    Connection { stream, stopping, served: tokio::spawn((handlers.http)(connection)) }
 }
 
 impl Connection {

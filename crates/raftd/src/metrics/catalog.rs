@@ -1,4 +1,4 @@
-//! Every metric, with its name and meaning. `docs/operate/monitoring.md` lists the same ones.
+//! Every metric except those of one gateway, with its name and meaning. `docs/operate/monitoring.md` lists the same ones.
 //!
 //! Where etcd has the same metric, its name and labels are used, with `raftd_` for `etcd_` and `etcd_debugging_`.
 
@@ -12,14 +12,15 @@ use super::node::NodeSample;
 use super::sampler::Missing;
 use super::system::{self, System};
 use super::{VERSION, readiness};
-use crate::net::{ConnectionCounts, MAX_HANDSHAKES_PER_SECOND, Tls, max_foreign_connections};
+use crate::clients::{Protocol, Registry, max_foreign_connections};
+use crate::net::{MAX_HANDSHAKES_PER_SECOND, Tls};
 
 /// Without a sample of the node its metrics are absent: old values would hide the fault.
 pub(super) fn all(
     node: Result<&NodeSample, &Missing>,
     is_live: bool,
     system: &System,
-    counts: &ConnectionCounts,
+    registry: &Registry,
     tls: &Tls,
     other_limits: &[Limit],
 ) -> Families {
@@ -37,10 +38,10 @@ pub(super) fn all(
         peers(&mut all, node);
         limits.extend(&node.metrics.limits);
         let max_http = max_foreign_connections(node.limit("clients").bound as usize);
-        limits.push(Limit::new("http_connections", max_http).with_use(counts.foreign()));
+        limits.push(Limit::new("http_connections", max_http).with_use(registry.foreign()));
     }
     limits.push(Limit::new("tls_handshakes_per_second", MAX_HANDSHAKES_PER_SECOND));
-    connections(&mut all, counts, tls);
+    connections(&mut all, registry, tls);
     process(&mut all, &mut limits, system);
     all.gauge("raftd_limit", "The bound of each limit.")
         .by("limit", limits.iter().map(|limit| (limit.name, limit.bound)));
@@ -111,6 +112,10 @@ fn store(all: &mut Families, node: &NodeSample) {
         .set(node.used("quota_bytes"));
     all.gauge("raftd_server_quota_backend_bytes", "The quota; infinite if there is none.")
         .set(node.limit("quota_bytes").bound);
+    // A node stores this data even if it is built without the gateway.
+    all.gauge("raftd_redis_data_bytes", "Size of the data of Redis clients, as its quota counts it.")
+        .set(node.redis_bytes);
+    all.gauge("raftd_redis_epoch", "Executors of Redis commands that the cluster has had.").set(node.redis_epoch);
 }
 
 fn memory(all: &mut Families, limits: &mut Vec<Limit>, NodeSample { memory, .. }: &NodeSample) {
@@ -152,14 +157,15 @@ fn peers(all: &mut Families, node: &NodeSample) {
         .by("To", peers().filter_map(|(id, peer)| Some((id, peer.lag_entries?))));
 }
 
-fn connections(all: &mut Families, counts: &ConnectionCounts, tls: &Tls) {
+fn connections(all: &mut Families, registry: &Registry, tls: &Tls) {
     let open = all.gauge("raftd_network_connections", "Open incoming connections.");
-    for (protocol, connections) in [("client", &counts.clients), ("peer", &counts.peers), ("http", &counts.http)] {
-        open.add(&[("protocol", protocol), ("transport", "plaintext")], connections.plaintext());
-        open.add(&[("protocol", protocol), ("transport", "tls")], connections.encrypted());
+    let census = registry.census();
+    for protocol in Protocol::ALL {
+        open.add(&[("protocol", protocol.label()), ("transport", "plaintext")], census.plaintext(protocol));
+        open.add(&[("protocol", protocol.label()), ("transport", "tls")], census.encrypted(protocol));
     }
     all.counter("raftd_tls_handshake_failures_total", "Incoming TLS handshakes that failed.")
-        .set(counts.failed_tls_handshakes.load(Ordering::Relaxed));
+        .set(tls.failed_handshakes.load(Ordering::Relaxed));
     let contexts = [("client", &tls.clients), ("peer", &tls.peers)].into_iter();
     let sets: Vec<_> = contexts.filter_map(|(name, context)| Some((name, context.as_ref()?.certificates()))).collect();
     all.gauge(

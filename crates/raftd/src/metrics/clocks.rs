@@ -19,7 +19,7 @@ pub(crate) use self::probe::with_time;
 use super::families::Families;
 use super::node::NodeSample;
 use crate::config::Config;
-use crate::net::{PeerHttp, Tls};
+use crate::net::{PeerDialer, Tls};
 
 /// Short enough to notice a clock that was set, and long enough that a connection for each comparison costs nothing.
 const INTERVAL: Duration = Duration::from_secs(5);
@@ -45,15 +45,14 @@ impl Comparison {
 }
 
 /// What a node knows about the clocks of the others.
-#[derive(Default)]
 pub(crate) struct Clocks {
-    peers: Arc<PeerHttp>,
+    peers: Arc<PeerDialer>,
     comparisons: Mutex<BTreeMap<NodeId, Comparison>>,
 }
 
 impl Clocks {
     pub(crate) fn new(config: &Config, tls: &Tls) -> Self {
-        Self { peers: Arc::new(PeerHttp::new(config, tls)), comparisons: Mutex::default() }
+        Self { peers: Arc::new(PeerDialer::new(config, tls)), comparisons: Mutex::default() }
     }
 
     /// Compares forever. `members` returns the current [`comparable_members`].
@@ -119,7 +118,7 @@ pub(super) fn comparable_members(node: &NodeSample) -> BTreeMap<NodeId, String> 
 }
 
 /// Returns `None` if the member does not respond. The links between the nodes report why.
-async fn measure(peers: &PeerHttp, id: NodeId, address: String) -> Option<i64> {
+async fn measure(peers: &PeerDialer, id: NodeId, address: String) -> Option<i64> {
     let stream = peers.connect(id, address, TIMEOUT).await.ok()?;
     timeout(TIMEOUT, probe::offset_ms(stream)).await.ok()?
 }

@@ -27,10 +27,10 @@ impl Format {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Families(Vec<Family>);
+pub(crate) struct Families(Vec<Family>);
 
 #[derive(Debug)]
-pub(super) struct Family {
+pub(crate) struct Family {
     name: &'static str,
     help: &'static str,
     kind: MetricType,
@@ -38,28 +38,28 @@ pub(super) struct Family {
 }
 
 #[derive(Debug)]
-pub(super) enum Value {
+pub(crate) enum Value {
     Integer(u64),
     Real(f64),
     Histogram(Box<Histogram>),
 }
 
 impl Families {
-    pub(super) fn gauge(&mut self, name: &'static str, help: &'static str) -> &mut Family {
+    pub(crate) fn gauge(&mut self, name: &'static str, help: &'static str) -> &mut Family {
         self.0.push_mut(Family { name, help, kind: MetricType::Gauge, series: Vec::new() })
     }
 
-    pub(super) fn counter(&mut self, name: &'static str, help: &'static str) -> &mut Family {
+    pub(crate) fn counter(&mut self, name: &'static str, help: &'static str) -> &mut Family {
         // The encoder appends it again. Callers write the whole name, so that a search finds it.
         let name = name.trim_end_matches("_total");
         self.0.push_mut(Family { name, help, kind: MetricType::Counter, series: Vec::new() })
     }
 
-    pub(super) fn histogram(&mut self, name: &'static str, help: &'static str) -> &mut Family {
+    pub(crate) fn histogram(&mut self, name: &'static str, help: &'static str) -> &mut Family {
         self.0.push_mut(Family { name, help, kind: MetricType::Histogram, series: Vec::new() })
     }
 
-    pub(super) fn encode(self, format: Format) -> String {
+    pub(crate) fn encode(self, format: Format) -> String {
         let (mut registry, mut encoded) = (Registry::default(), String::new());
         registry.register_collector(Box::new(self));
         let written = match format {
@@ -73,17 +73,17 @@ impl Families {
 
 impl Family {
     /// Adds the only series.
-    pub(super) fn set(&mut self, value: impl Into<Value>) {
+    pub(crate) fn set(&mut self, value: impl Into<Value>) {
         self.add(&[], value);
     }
 
     /// Adds a series. No label comes from a client, so their number is bounded.
-    pub(super) fn add(&mut self, labels: &[(&'static str, &str)], value: impl Into<Value>) {
+    pub(crate) fn add(&mut self, labels: &[(&'static str, &str)], value: impl Into<Value>) {
         self.series.push((labels.iter().map(|&(name, value)| (name, value.to_owned())).collect(), value.into()));
     }
 
     /// Adds one series for each value of `label`.
-    pub(super) fn by(
+    pub(crate) fn by(
         &mut self,
         label: &'static str,
         series: impl IntoIterator<Item = (impl ToString, impl Into<Value>)>,

@@ -10,7 +10,6 @@ use super::system;
 use crate::config::{Budget, Config};
 
 /// Compares the process with its budget, and logs each change of the verdict.
-#[derive(Default)]
 pub(crate) struct MemoryWatch {
     budget: Option<Budget>,
     /// `--quota-bytes`.

@@ -11,7 +11,7 @@ use tokio::io::AsyncReadExt;
 const PROXY_LOCAL: &[u8] = b"\r\n\r\n\0\r\nQUIT\n\x20";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Protocol {
+pub(crate) enum Detected {
     /// Also whatever is unknown, which the native handshake rejects.
     Native,
     Tls,
@@ -24,28 +24,28 @@ pub(crate) enum Protocol {
 }
 
 /// No entry begins with another.
-const BEGINNINGS: [(&[u8], Protocol); 16] = [
-    (b"\x16\x03", Protocol::Tls),
-    (b"PRI ", Protocol::Http2),
-    (b"GET ", Protocol::Http1),
-    (b"HEAD ", Protocol::Http1),
-    (b"POST ", Protocol::Http1),
-    (b"PUT ", Protocol::Http1),
-    (b"PATCH ", Protocol::Http1),
-    (b"DELETE ", Protocol::Http1),
-    (b"OPTIONS ", Protocol::Http1),
-    (b"CONNECT ", Protocol::Http1),
-    (b"TRACE ", Protocol::Http1),
-    (b"*", Protocol::Redis),
-    (b"PING", Protocol::Redis),
-    (b"RELAY 2\n", Protocol::Relay),
-    (b"PROXY ", Protocol::Proxy),
-    (b"\r\n\r\n\0", Protocol::Proxy),
+const BEGINNINGS: [(&[u8], Detected); 16] = [
+    (b"\x16\x03", Detected::Tls),
+    (b"PRI ", Detected::Http2),
+    (b"GET ", Detected::Http1),
+    (b"HEAD ", Detected::Http1),
+    (b"POST ", Detected::Http1),
+    (b"PUT ", Detected::Http1),
+    (b"PATCH ", Detected::Http1),
+    (b"DELETE ", Detected::Http1),
+    (b"OPTIONS ", Detected::Http1),
+    (b"CONNECT ", Detected::Http1),
+    (b"TRACE ", Detected::Http1),
+    (b"*", Detected::Redis),
+    (b"PING", Detected::Redis),
+    (b"RELAY 2\n", Detected::Relay),
+    (b"PROXY ", Detected::Proxy),
+    (b"\r\n\r\n\0", Detected::Proxy),
 ];
 
-impl Protocol {
+impl Detected {
     /// Waits for as many bytes as decide it. They remain to be read.
-    pub(crate) async fn detect(stream: &mut Stream) -> io::Result<Self> {
+    pub(crate) async fn in_stream(stream: &mut Stream) -> io::Result<Self> {
         let mut first = stream.peek(1).await?;
         loop {
             if let Some((_, protocol)) = BEGINNINGS.iter().find(|(beginning, _)| first.starts_with(beginning)) {
@@ -109,10 +109,10 @@ mod tests {
     #[tokio::test]
     async fn first_bytes_decide_and_are_kept() {
         let others =
-            [(&raft_net::MAGIC[..], Protocol::Native), (b"GEX", Protocol::Native), (b"GET key\r\n", Protocol::Http1)];
+            [(&raft_net::MAGIC[..], Detected::Native), (b"GEX", Detected::Native), (b"GET key\r\n", Detected::Http1)];
         for (bytes, protocol) in BEGINNINGS.into_iter().chain(others) {
             let mut stream = trickle(bytes);
-            assert_eq!(Protocol::detect(&mut stream).await.unwrap(), protocol);
+            assert_eq!(Detected::in_stream(&mut stream).await.unwrap(), protocol);
             assert_eq!(rest(stream).await, bytes);
         }
     }

@@ -12,9 +12,9 @@ use raft_tls::{ClientHello, Purpose};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 
-use super::policy::{self, Proof};
-use super::protocol::Protocol;
+use super::detection::Detected;
 use super::tls::Tls;
+use crate::clients::admission::{self, Proof};
 use crate::config::{Config, NetworkConfig};
 
 /// How long a node waits that is to join a cluster. Members of earlier releases dial at least every second and a half.
@@ -69,7 +69,7 @@ impl Listening {
         let (stream, proof) = self.secure(Stream::tcp(tcp).ok()?).await?;
         let mut expected = None;
         let note = |hello: &Hello, announced: &Announcement| {
-            expected = self.id_in(hello, announced).filter(|_| policy::may_be_peer(&self.network, proof));
+            expected = self.id_in(hello, announced).filter(|_| admission::may_be_peer(&self.network, proof));
             Err(HandshakeRefusal::Starting)
         };
         let limits = AcceptLimits { handshake_timeout: JOINING_WAIT, max_frame_bytes: 0 };
@@ -79,7 +79,7 @@ impl Listening {
     }
 
     async fn secure(&self, mut stream: Stream) -> Option<(Stream, Proof)> {
-        if Protocol::detect(&mut stream).await.ok()? != Protocol::Tls {
+        if Detected::in_stream(&mut stream).await.ok()? != Detected::Tls {
             return Some((stream, Proof::Plaintext));
         }
         let hello = ClientHello::read(stream).await.ok().filter(|hello| hello.purpose() == Purpose::Peers)?;

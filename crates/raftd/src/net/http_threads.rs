@@ -5,19 +5,17 @@
 //! would wake the node for each request.
 
 use std::io;
-use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use raft_net::Stream;
-use raft_node::Caller;
 use tokio::runtime::{self, Handle};
 use tokio::task::JoinHandle;
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::TaskTracker;
 
-use super::policy::Restriction;
+use crate::clients::Connection;
 
 /// How long connections may take to end after the node has stopped, which takes two seconds at most.
 const DRAIN_LIMIT: Duration = Duration::from_secs(2);
@@ -26,17 +24,11 @@ const DRAIN_LIMIT: Duration = Duration::from_secs(2);
 pub(crate) struct HttpConnection {
     pub(crate) stream: Stream,
     pub(crate) is_http2: bool,
-    pub(crate) caller: Caller,
-    /// A restricted connection lasts no longer than a handshake may.
-    pub(crate) probes_only: Option<Restriction>,
-    /// Whether it came to the address for clients, and whether it may act as a peer where it came.
-    pub(crate) serves: raft_node::Serves,
+    /// A restricted one lasts no longer than a handshake may.
+    pub(crate) connection: Connection,
     /// Cancelled when the server begins to stop.
     pub(crate) stopping: CancellationToken,
 }
-
-/// Serves an HTTP connection until it ends.
-pub(crate) type ServeHttp = Box<dyn Fn(HttpConnection) -> Pin<Box<dyn Future<Output = ()> + Send>> + Send + Sync>;
 
 /// A handle to the threads.
 #[derive(Clone)]

@@ -1,4 +1,4 @@
-//! HTTP requests to the peer address of another member, with the certificates and the `--dial` of its links.
+//! Connections to the peer address of another member, with the certificates and the `--dial` of its links.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -14,8 +14,7 @@ use crate::config::{Config, HostPort, TlsMode};
 /// More than a cluster has members.
 const MAX_DIALERS: usize = 64;
 
-#[derive(Default)]
-pub(crate) struct PeerHttp {
+pub(crate) struct PeerDialer {
     /// Present if peers are dialled with TLS.
     encryption: Option<raft_tls::Context>,
     dial: BTreeMap<NodeId, HostPort>,
@@ -23,7 +22,7 @@ pub(crate) struct PeerHttp {
     dialers: Mutex<BTreeMap<String, Arc<Dialer>>>,
 }
 
-impl PeerHttp {
+impl PeerDialer {
     pub(crate) fn new(config: &Config, tls: &Tls) -> Self {
         Self {
             encryption: tls.peers.clone().filter(|_| config.network().peer_tls >= TlsMode::Dial),

@@ -10,25 +10,40 @@
 
 use std::io;
 use std::net::SocketAddr;
-use std::pin::Pin;
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, Weak};
 
+use futures_util::future::BoxFuture;
 use raft_net::{Encryption, Role, Stream};
-use raft_node::{Caller, ClientSlots, Gate, Incoming, Network, Routed, Router, Serves, StartError};
+use raft_node::{Caller, Gate, Incoming, Network, Routed, Router, StartError};
 use raft_tls::{Accepted, ClientHello, Purpose};
-use tokio::io::AsyncWriteExt;
 use tokio_util::task::AbortOnDropHandle;
 use tracing::debug;
 
-use super::connection_counts::ConnectionCounts;
-use super::http_threads::{HttpConnection, HttpThreads, ServeHttp};
+use super::detection::{Detected, read_proxy_header};
+use super::http_threads::{HttpConnection, HttpThreads};
 use super::pace::Pacer;
-use super::policy::{self, Proof, Restriction};
-use super::protocol::{Protocol, read_proxy_header};
-use super::redis_door::{self, MAX_RELAYS, RedisConnection, ServeRedis, TOO_MANY};
 use super::tls::Tls;
+use crate::clients::admission::{self, Arrival, Listener, Proof};
+use crate::clients::{Connection, Protocol, Registry};
 use crate::config::{HostPort, NetworkConfig, TlsMode};
+
+/// Several for each member that a cluster can have: a link that is replaced may take some seconds to end.
+const MAX_RELAYS: usize = 256;
+
+/// Who serves the connections that are not for the node.
+pub(crate) struct Handlers {
+    /// Serves a connection until it ends.
+    pub(crate) http: Box<dyn Fn(HttpConnection) -> BoxFuture<'static, ()> + Send + Sync>,
+    pub(crate) redis: Weak<dyn ServeRedis>,
+}
+
+/// Takes over connections. A client that is refused gets an error in its own protocol.
+pub(crate) trait ServeRedis: Send + Sync {
+    fn serve_client(&self, stream: Stream, connection: Connection) -> BoxFuture<'_, ()>;
+
+    fn serve_relay(&self, stream: Stream, connection: Connection) -> BoxFuture<'_, ()>;
+}
 
 /// Routes the connections of one server.
 pub(crate) struct ProtocolRouter {
@@ -37,37 +52,29 @@ pub(crate) struct ProtocolRouter {
     client_handshakes: Pacer,
     /// Paced separately, so that peers never wait for the handshakes of clients.
     peer_handshakes: Pacer,
-    counts: Arc<ConnectionCounts>,
+    registry: Arc<Registry>,
     http_threads: HttpThreads,
-    serve_http: ServeHttp,
-    /// `None` in a program that is built without the feature `redis`.
-    pub(crate) serve_redis: Option<ServeRedis>,
+    handlers: Handlers,
     /// What `--redis-listen` is bound to.
     redis_address: Option<SocketAddr>,
 }
 
-/// How many of the slots for clients other protocols may take. The rest is kept for native clients.
-pub(crate) const fn max_foreign_connections(max_clients: usize) -> usize {
-    max_clients * 3 / 4
-}
-
 impl ProtocolRouter {
     pub(crate) fn new(
-        config: NetworkConfig,
+        config: &NetworkConfig,
         tls: Tls,
-        counts: Arc<ConnectionCounts>,
-        http_threads: HttpThreads,
-        serve_http: ServeHttp,
+        registry: &Arc<Registry>,
+        http_threads: &HttpThreads,
+        handlers: Handlers,
     ) -> Self {
         Self {
-            config,
+            config: config.clone(),
             tls,
             client_handshakes: Pacer::new(),
             peer_handshakes: Pacer::new(),
-            counts,
-            http_threads,
-            serve_http,
-            serve_redis: None,
+            registry: Arc::clone(registry),
+            http_threads: http_threads.clone(),
+            handlers,
             redis_address: None,
         }
     }
@@ -98,68 +105,69 @@ impl ProtocolRouter {
     async fn try_route(self: Arc<Self>, incoming: Incoming, from: &mut SocketAddr) -> io::Result<Routed> {
         let Incoming { mut stream, serves, slots, .. } = incoming;
         let is_proxy = self.config.trusted_proxies.iter().any(|proxies| proxies.contains(&from.ip().to_canonical()));
-        if is_proxy && Protocol::detect(&mut stream).await? == Protocol::Proxy {
+        if is_proxy && Detected::in_stream(&mut stream).await? == Detected::Proxy {
             *from = read_proxy_header(&mut stream).await?.unwrap_or(*from);
         }
         let from = *from;
         let (mut caller, mut proof) = (Caller::at(from), Proof::Plaintext);
         // Pools open connections long before their first command, so on Redis' own port no byte is awaited without need.
-        let is_redis_port = self
-            .redis_address
-            .is_some_and(|bound| stream.socket().local_address().is_some_and(|at| redis_door::is_at(at, bound)));
-        if (!is_redis_port || self.tls.clients.is_some()) && Protocol::detect(&mut stream).await? == Protocol::Tls {
+        let is_redis_port = self.is_at_redis_port(&stream);
+        if (!is_redis_port || self.tls.clients.is_some()) && Detected::in_stream(&mut stream).await? == Detected::Tls {
             let (accepted, proven) = self.accept_tls(stream, from).await.map_err(|error| {
-                self.counts.failed_tls_handshakes.fetch_add(1, Ordering::Relaxed);
+                self.tls.failed_handshakes.fetch_add(1, Ordering::Relaxed);
                 io::Error::new(error.kind(), format!("TLS handshake failed: {error}"))
             })?;
             caller.is_encrypted = true;
             caller.user = accepted.common_name.filter(|_| proven == Proof::ClientCertificate);
             (stream, proof) = (accepted.stream, proven);
         }
-        match if is_redis_port { Protocol::Redis } else { Protocol::detect(&mut stream).await? } {
-            Protocol::Native | Protocol::Tls => Ok(Routed::Native(stream, self.gate(caller, proof))),
-            protocol @ (Protocol::Http1 | Protocol::Http2) => {
-                let is_http_listen = serves == Serves { clients: false, peers: false };
-                let probes_only = policy::restriction(&self.config, proof).filter(|_| !is_http_listen);
-                let (is_http2, stopping) = (protocol == Protocol::Http2, self.http_threads.stopping.clone());
-                let serves = Serves { peers: serves.peers && policy::may_be_peer(&self.config, proof), ..serves };
-                let connection = HttpConnection { stream, is_http2, caller, probes_only, serves, stopping };
-                self.pass_to_http_thread(connection, &slots).await;
-                Ok(Routed::Done)
+        let mut arrival = Arrival::new(&self.config, serves, proof);
+        if is_redis_port {
+            arrival.listener = Listener::Dedicated;
+        }
+        match if is_redis_port { Detected::Redis } else { Detected::in_stream(&mut stream).await? } {
+            Detected::Native | Detected::Tls => return Ok(Routed::Native(stream, self.gate(caller, arrival, proof))),
+            version @ (Detected::Http1 | Detected::Http2) => {
+                let connection = self.registry.open_foreign(Protocol::Http, caller, arrival, &slots);
+                let is_http2 = version == Detected::Http2;
+                let stopping = self.http_threads.stopping.clone();
+                self.pass_to_http_thread(HttpConnection { stream, is_http2, connection, stopping }).await;
             }
-            Protocol::Redis if !serves.clients => {
-                self.pass_to_redis(RedisConnection::Refused(
-                    stream,
-                    "ERR Redis is served on the address for clients only",
-                ))
-                .await
+            Detected::Redis => {
+                let connection = self.registry.open_foreign(Protocol::Redis, caller, arrival, &slots);
+                self.redis()?.serve_client(stream, connection).await;
             }
-            Protocol::Redis => {
-                let admitted = redis_door::admit(&self.config, proof, is_redis_port);
-                let slot = self.has_foreign_room(&slots).then(|| slots.take()).flatten();
-                let connection = match admitted.and_then(|needs_users| Ok((needs_users, slot.ok_or(TOO_MANY)?))) {
-                    Ok((needs_users, slot)) => {
-                        let guard = Box::new((slot, self.counts.redis.count(caller.is_encrypted)));
-                        RedisConnection::Client { stream, caller, needs_users, guard }
-                    }
-                    Err(error) => RedisConnection::Refused(stream, error),
-                };
-                self.pass_to_redis(connection).await
+            Detected::Relay if !arrival.may_be_peer => {
+                return Ok(Routed::Rejected(from, "it wants to relay Redis clients, and is not a peer".to_owned()));
             }
-            Protocol::Relay if !serves.peers || !policy::may_be_peer(&self.config, proof) => {
-                Ok(Routed::Rejected(from, "it wants to relay Redis clients, and is not a peer".to_owned()))
+            Detected::Relay if self.registry.census().total(Protocol::Relay) >= MAX_RELAYS => {
+                return Ok(Routed::Rejected(
+                    from,
+                    format!("it wants to relay Redis clients, and {MAX_RELAYS} others do"),
+                ));
             }
-            Protocol::Relay if self.counts.relays.total() >= MAX_RELAYS => {
-                Ok(Routed::Rejected(from, format!("it wants to relay Redis clients, and {MAX_RELAYS} others do")))
+            Detected::Relay => {
+                let connection = self.registry.open(Protocol::Relay, caller, arrival.unrestricted());
+                self.redis()?.serve_relay(stream, connection).await;
             }
-            Protocol::Relay => {
-                let guard = Box::new(self.counts.relays.count(caller.is_encrypted));
-                self.pass_to_redis(RedisConnection::Relay(stream, guard)).await
-            }
-            Protocol::Proxy => {
-                Ok(Routed::Rejected(from, "it sent a PROXY header, and is not in --trusted-proxies".to_owned()))
+            Detected::Proxy => {
+                return Ok(Routed::Rejected(
+                    from,
+                    "it sent a PROXY header, and is not in --trusted-proxies".to_owned(),
+                ));
             }
         }
+        Ok(Routed::Done)
+    }
+
+    fn is_at_redis_port(&self, stream: &Stream) -> bool {
+        let Some(bound) = self.redis_address else { return false };
+        let Some(local) = stream.socket().local_address() else { return false };
+        local.port() == bound.port() && (bound.ip().is_unspecified() || local.ip() == bound.ip())
+    }
+
+    fn redis(&self) -> io::Result<Arc<dyn ServeRedis>> {
+        self.handlers.redis.upgrade().ok_or_else(|| io::Error::other("the server has stopped"))
     }
 
     async fn accept_tls(&self, stream: Stream, from: SocketAddr) -> io::Result<(Accepted, Proof)> {
@@ -178,48 +186,25 @@ impl ProtocolRouter {
         Ok((accepted, proof))
     }
 
-    fn gate(self: Arc<Self>, caller: Caller, proof: Proof) -> Gate {
+    fn gate(self: Arc<Self>, caller: Caller, arrival: Arrival, proof: Proof) -> Gate {
         // Lives as long as the gate, and so as the connection.
-        let mut counted = None;
+        let mut connection = None;
         Box::new(move |role| {
-            policy::admit(&self.config, proof, role)?;
-            let connections = if *role == Role::Client { &self.counts.clients } else { &self.counts.peers };
-            counted.replace(connections.count(caller.is_encrypted));
+            admission::check_role(&self.config, proof, role)?;
+            let protocol = if *role == Role::Client { Protocol::Native } else { Protocol::Peer };
+            connection.replace(self.registry.open(protocol, caller.clone(), arrival.unrestricted()));
             Ok(caller.clone())
         })
     }
 
-    fn has_foreign_room(&self, slots: &ClientSlots) -> bool {
-        self.counts.foreign() < max_foreign_connections(slots.limit())
-    }
-
-    async fn pass_to_redis(&self, connection: RedisConnection) -> io::Result<Routed> {
-        match (&self.serve_redis, connection) {
-            (Some(serve), connection) => serve(connection).await,
-            (None, RedisConnection::Client { mut stream, .. } | RedisConnection::Refused(mut stream, _)) => {
-                stream.write_all(b"-ERR this raftd is built without the feature `redis`\r\n").await?;
-                stream.shutdown().await?;
-            }
-            (None, RedisConnection::Relay(..)) => {}
-        }
-        Ok(Routed::Done)
-    }
-
-    async fn pass_to_http_thread(&self, mut connection: HttpConnection, slots: &ClientSlots) {
-        let (http, has_room) = (&self.counts.http, self.has_foreign_room(slots));
-        let slot = if has_room && connection.probes_only.is_none() { slots.take() } else { None };
-        let slot = slot.map(|slot| (slot, http.count(connection.caller.is_encrypted)));
-        let is_restricted = slot.is_none();
-        if is_restricted {
-            connection.probes_only.get_or_insert(Restriction::TooManyConnections);
-        }
-        let socket = connection.stream.socket().clone();
-        let serving = (self.serve_http)(connection);
+    async fn pass_to_http_thread(&self, http: HttpConnection) {
+        let is_restricted = http.connection.arrival().restriction.is_some();
+        let socket = http.stream.socket().clone();
+        let serving = (self.handlers.http)(http);
         let task = self.http_threads.spawn(async move {
             if socket.move_to_current_runtime().is_ok() {
                 serving.await;
             }
-            drop(slot);
         });
         // Probes are answered however many clients there are: without a slot, a connection counts as a handshake.
         if is_restricted {
@@ -229,7 +214,7 @@ impl ProtocolRouter {
 }
 
 impl Router for ProtocolRouter {
-    fn route(self: Arc<Self>, incoming: Incoming) -> Pin<Box<dyn Future<Output = Routed> + Send>> {
+    fn route(self: Arc<Self>, incoming: Incoming) -> BoxFuture<'static, Routed> {
         Box::pin(async {
             let mut from = incoming.from;
             match self.try_route(incoming, &mut from).await {

@@ -1,5 +1,7 @@
 //! The server's certificates: loaded at startup, and replaced while it runs.
 
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use raft_tls::{Certificates, Context, Distrusted, LoadError, Purpose, Side};
@@ -34,6 +36,7 @@ impl From<TlsError> for RunError {
 pub(crate) struct Tls {
     pub(crate) clients: Option<Context>,
     pub(crate) peers: Option<Context>,
+    pub(crate) failed_handshakes: Arc<AtomicU64>,
     /// The hosts that this server advertises to clients and peers, if the configuration names them.
     hosts: [Option<String>; 2],
 }
@@ -45,7 +48,12 @@ impl Tls {
         let for_peers =
             config.advertise_peer().or(settings.own_cluster_address()).unwrap_or(settings.listen_for_peers());
         let host = |address: &HostPort| (!address.is_wildcard()).then(|| address.host());
-        Ok(Self { clients, peers, hosts: [&config.client_address(0), for_peers].map(host) })
+        Ok(Self {
+            clients,
+            peers,
+            failed_handshakes: Arc::default(),
+            hosts: [&config.client_address(0), for_peers].map(host),
+        })
     }
 
     /// Returns what is wrong with this server's certificates. It starts all the same: its clock may not be set yet.

@@ -12,9 +12,10 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use super::reload::start_reloading;
 use super::startup::Startup;
 use super::threads::{block_on, on_a_thread};
+use crate::clients::LocalClients;
 use crate::config::EmbeddedInputs;
 use crate::exit::RunError;
-use crate::net::{LocalClients, Tls};
+use crate::net::Tls;
 
 /// A raftd server in this process. It has the settings of the `raftd` binary and serves the same protocols.
 ///
@@ -147,7 +148,7 @@ async fn serve(
     let _reloading = start_reloading::<()>(&config, tls.clone(), || None)?;
     let mut server = Startup::prepare(&config, tls)?.recover().await?;
     // If the program no longer waits for the start, it has cancelled `stop` as well.
-    let _ = started.send((server.node.address(), server.local_clients.clone()));
+    let _ = started.send((server.node.address(), server.parts.clients.local.clone()));
     let removal = server.removal(&config);
     tokio::select! {
         ended = server.serve() => return ended,

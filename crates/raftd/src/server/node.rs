@@ -10,7 +10,7 @@ use raft_core::NodeId;
 use raft_node::{Limits, Node, NodeConfig, StartError};
 
 use super::password_thread;
-use crate::config::{Budget, Config, HostPort, Problem};
+use crate::config::{Budget, Buffer, Config, HostPort, Problem};
 use crate::exit::RunError;
 
 /// More than any header of a request.
@@ -107,11 +107,11 @@ pub(super) fn node_config(config: &Config, budget: Option<Budget>) -> NodeConfig
     };
     if let Some(budget) = budget {
         node.log_tail_bytes = node.log_tail_bytes.min(to_usize(budget.memory_bytes / 128));
-        node.max_uncommitted_bytes = budget.buffer_bytes(16, node.max_uncommitted_bytes);
-        node.max_unsynced_bytes = budget.buffer_bytes(16, node.max_unsynced_bytes);
-        node.max_log_bytes = budget.buffer_bytes(4, node.max_log_bytes);
-        node.limits.max_unread_reply_bytes = budget.buffer_bytes(16, node.limits.max_unread_reply_bytes);
     }
+    node.max_uncommitted_bytes = Buffer::UncommittedEntries.limit(budget, node.max_uncommitted_bytes);
+    node.max_unsynced_bytes = Buffer::UnsyncedEntries.limit(budget, node.max_unsynced_bytes);
+    node.max_log_bytes = Buffer::Log.limit(budget, node.max_log_bytes);
+    node.limits.max_unread_reply_bytes = Buffer::NativeReplies.limit(budget, node.limits.max_unread_reply_bytes);
     node
 }
 

@@ -6,10 +6,10 @@ use tokio_util::sync::DropGuard;
 use tracing::info;
 
 use super::node::Database;
+use super::parts::Parts;
 use crate::config::Config;
 use crate::exit::RunError;
-use crate::net::{Arrivals, HttpThreads, LocalClients, RootSocket};
-use crate::redis::Redis;
+use crate::net::{HttpThreads, RootSocket};
 
 /// How often a node that is to stop after its removal checks for that.
 const REMOVAL_INTERVAL: Duration = Duration::from_millis(500);
@@ -19,11 +19,9 @@ pub(crate) struct Running {
     /// Comes before the node, so that its file is removed while the directory is still locked.
     pub(super) root_socket: RootSocket,
     pub(super) node: Database,
-    pub(super) local_clients: LocalClients,
-    pub(super) arrivals: Arrivals,
+    pub(super) parts: Parts,
     pub(super) http_threads: HttpThreads,
     pub(super) http_threads_guard: DropGuard,
-    pub(super) redis: Redis,
 }
 
 impl Running {
@@ -38,7 +36,7 @@ impl Running {
         loop {
             tokio::select! {
                 ended = self.node.ended() => return ended.map_err(RunError::failed),
-                Some((stream, caller)) = self.arrivals.recv() => self.node.serve_client(stream, caller),
+                Some((stream, caller)) = self.parts.arrivals.recv() => self.node.serve_client(stream, caller),
                 (stream, root) = self.root_socket.accept(&handle) => self.node.serve_client(stream, root),
             }
         }
@@ -64,13 +62,12 @@ impl Running {
 
     /// Shuts the server down gracefully. When this returns, its ports and its data directory are free.
     pub(crate) async fn stop(self) -> Result<(), RunError> {
-        // First, because it needs logins and commits.
-        self.redis.release_node().await;
+        self.parts.gateways.release_node().await;
         drop(self.root_socket);
-        drop(self.arrivals);
+        drop(self.parts.arrivals);
         self.http_threads.stopping.cancel();
         let ended = self.node.shutdown().await;
-        tokio::join!(self.redis.stop(), self.http_threads.drain());
+        tokio::join!(self.parts.gateways.stop(), self.http_threads.drain());
         drop(self.http_threads_guard);
         ended.map_err(RunError::failed)
     }

@@ -9,8 +9,7 @@ use etcd_api::Method;
 use etcd_gateway::{ETCD_VERSION, Ending, Observer};
 use raft_node::metrics::Histogram;
 
-use super::families::Families;
-use super::node::NodeSample;
+use crate::metrics::{Families, NodeSample};
 
 /// The codes that the alerts look for. Their series exist from the start, so that `rate` sees the first failure.
 const LISTED_CODES: [&str; 7] =
@@ -18,7 +17,7 @@ const LISTED_CODES: [&str; 7] =
 
 /// The calls of the etcd API so far.
 #[derive(Debug)]
-pub(crate) struct EtcdCalls {
+pub(super) struct EtcdCalls {
     /// In the order of [`Method::ALL`].
     methods: Vec<Mutex<Calls>>,
     received_bytes: AtomicU64,

@@ -3,10 +3,10 @@
 use bytes::Bytes;
 use hyper::{Response, StatusCode};
 
-use super::response::{page, response};
+use crate::http::response::{page, response};
 
 /// Its address from the live view. Both pages name all addresses relatively, so that a proxy may serve them below a path.
-pub(super) const LINK: &str = "data/";
+pub(crate) const LINK: &str = "data/";
 
 const TEMPLATE: &str = include_str!("../../../page/index.html");
 const STYLE: &str = include_str!("../../../page/style.css");
@@ -31,7 +31,7 @@ const MODULES: &[(&str, &str)] = modules![
 ];
 
 /// The page, or one of its modules; `None` if there is no such file. `path` is that of the request.
-pub(super) fn file(name: &str, path: &str) -> Option<Response<Bytes>> {
+pub(crate) fn file(name: &str, path: &str) -> Option<Response<Bytes>> {
     if name.is_empty() {
         return Some(page(|nonce| {
             let root = if path.ends_with('/') { "../" } else { "./" };

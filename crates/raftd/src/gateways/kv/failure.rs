@@ -6,6 +6,7 @@ use hyper::{Response, StatusCode};
 use kv_client::{ErrorKind, Refusal, Revision};
 use serde_json::{Value, json};
 
+use crate::clients::login::LoginError;
 use crate::http::response::json;
 
 #[derive(Debug)]
@@ -102,6 +103,17 @@ impl From<kv_client::Error> for Failure {
             maybe_applied: error.maybe_applied(),
             oldest: error.oldest(),
             ..Self::new(status, name, error.to_string())
+        }
+    }
+}
+
+impl From<LoginError> for Failure {
+    fn from(error: LoginError) -> Self {
+        match error {
+            LoginError::Unavailable(_) => Self::busy("clients"),
+            LoginError::Malformed | LoginError::NotConfidential | LoginError::WrongPassword => {
+                Self::new(StatusCode::UNAUTHORIZED, "denied", error.to_string())
+            }
         }
     }
 }

@@ -1,33 +1,55 @@
 //! Stands in for the module `redis` in a program that is built without that feature.
 
-use kv_service::{ClientService, KvMachine};
-use raft_node::Handle;
+use futures_util::future::BoxFuture;
+use kv_service::Observer;
+use raft_net::Stream;
+use raft_node::metrics::Limit;
+use tokio::io::AsyncWriteExt;
 
-use crate::config::Config;
+use super::gateway::{Gateway, Shutdown};
+use crate::clients::{Clients, Connection};
+use crate::config::{Budget, Config};
 use crate::exit::RunError;
-use crate::metrics::Monitor;
-use crate::net::{LocalClients, ProtocolRouter, Tls};
+use crate::metrics::{Families, NodeSample};
+use crate::net::{ServeRedis, Tls};
 
-pub(crate) struct Redis;
+pub(super) struct Redis;
 
 impl Redis {
-    pub(crate) fn start(
-        config: &Config,
-        _: &Tls,
-        _: &LocalClients,
-        _: &Monitor,
-        _: &mut ProtocolRouter,
-        service: ClientService,
-    ) -> Result<(Self, ClientService), RunError> {
+    pub(super) fn start(config: &Config, _: Option<Budget>, _: &Tls, _: &Clients) -> Result<Self, RunError> {
         if config.network().redis_listen.is_some() {
             return Err(RunError::Usage("--redis-listen: this raftd is built without the feature `redis`".to_owned()));
         }
-        Ok((Self, service))
+        Ok(Self)
+    }
+}
+
+impl ServeRedis for Redis {
+    fn serve_client(&self, mut stream: Stream, _: Connection) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            // If these fail, the client has left.
+            let _ = stream.write_all(b"-ERR this raftd is built without the feature `redis`\r\n").await;
+            let _ = stream.shutdown().await;
+        })
     }
 
-    pub(crate) fn attach(&self, _: Handle<KvMachine, ClientService>, _: String) {}
+    fn serve_relay(&self, _: Stream, _: Connection) -> BoxFuture<'_, ()> {
+        Box::pin(async {})
+    }
+}
 
-    pub(crate) async fn release_node(&self) {}
+impl Gateway for Redis {
+    fn limits(&self, _: Option<&NodeSample>) -> Vec<Limit> {
+        Vec::new()
+    }
 
-    pub(crate) async fn stop(&self) {}
+    fn add_metrics(&self, _: &mut Families, _: Option<&NodeSample>) {}
+
+    fn observer(&self) -> Option<Box<dyn Observer>> {
+        None
+    }
+
+    fn stop(&self, _: Shutdown) -> Option<BoxFuture<'_, ()>> {
+        None
+    }
 }

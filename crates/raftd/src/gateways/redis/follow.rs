@@ -1,41 +1,42 @@
 //! What the event loop publishes for the gateway's thread. The gateway never waits for the loop to learn it.
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, OnceLock, PoisonError, RwLock, RwLockReadGuard, Weak};
+use std::sync::{Arc, PoisonError, RwLock, Weak};
 use std::time::Duration;
 
-use kv_service::{ClientService, KvMachine, Observed, Observer};
-use kv_store::auth::Auth;
+use kv_service::{Observed, Observer};
 use raft_core::{Instant, NodeId, Raft};
-use raft_node::Handle;
 use redis_engine::Cluster;
 use redis_gateway::{Condition, Route, View};
 use tokio::sync::watch;
 
-use crate::config::Config;
+use crate::clients::{self, Protocol, admission};
+use crate::config::{Config, Protocols, RedisQuota};
 
 /// The members' addresses are published this often. Anything else is published as soon as it changes.
 const REFRESH_INTERVAL: Duration = Duration::from_millis(250);
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Published {
-    /// The node and its address for clients, once it has recovered.
-    pub(super) node: OnceLock<(Handle<KvMachine, ClientService>, String)>,
     pub(super) view: watch::Sender<View>,
     pub(super) condition: RwLock<Condition>,
-    auth: RwLock<Auth>,
-    /// Not in the view, because each write to the key-value store would then wake the gateway.
+    quota: RedisQuota,
+    /// The size of the key-value store. It is not in the view, because each write would then wake the gateway.
     store_bytes: AtomicU64,
 }
 
 impl Published {
-    /// The size of the key-value store, as its quota counts it.
-    pub(super) fn store_bytes(&self) -> u64 {
-        self.store_bytes.load(Ordering::Relaxed)
+    pub(super) fn new(quota: RedisQuota) -> Self {
+        Self { view: watch::Sender::default(), condition: RwLock::default(), quota, store_bytes: AtomicU64::new(0) }
     }
 
-    pub(super) fn auth(&self) -> RwLockReadGuard<'_, Auth> {
-        self.auth.read().unwrap_or_else(PoisonError::into_inner)
+    /// How much data the clients may store now.
+    pub(super) fn quota_bytes(&self) -> u64 {
+        self.quota.bytes_beside(self.store_bytes.load(Ordering::Relaxed))
+    }
+
+    pub(super) fn finite_quota_bytes(&self) -> Option<u64> {
+        Some(self.quota_bytes()).filter(|quota_bytes| *quota_bytes < RedisQuota::UNLIMITED)
     }
 }
 
@@ -48,41 +49,47 @@ struct Facts {
     is_used: bool,
     is_full: bool,
     condition: Condition,
-    auth_hash: u128,
+    has_users: bool,
 }
 
-#[derive(Debug)]
-pub(super) struct Follower {
+#[derive(Clone, Debug)]
+pub(super) struct Publisher {
     /// Weak, because it has a handle of the node that owns this.
-    published: Weak<Published>,
+    cluster: Weak<clients::Cluster>,
+    published: Arc<Published>,
     /// Where clients reach `--redis-listen`.
     own_address: Option<String>,
-    /// Whether the shared port serves Redis clients; `None` if it does while users are enabled.
-    shares_port: Option<bool>,
+    /// `--protocols`.
+    listed: Option<Protocols>,
     facts: Facts,
     next_refresh: Instant,
 }
 
-impl Follower {
-    pub(super) fn new(config: &Config, published: Weak<Published>) -> Self {
+impl Publisher {
+    pub(super) fn new(config: &Config, cluster: &Arc<clients::Cluster>, published: Arc<Published>) -> Self {
         let own_address = config.network().redis_listen.as_ref().map(|own| {
             let reached = if own.is_wildcard() { &config.client_address(own.port()) } else { own };
             reached.with_port(own.port()).to_string()
         });
-        let shares_port = config.network().protocols.map(|protocols| protocols.redis);
-        Self { published, own_address, shares_port, facts: Facts::default(), next_refresh: Instant::default() }
+        Self {
+            cluster: Arc::downgrade(cluster),
+            published,
+            own_address,
+            listed: config.network().protocols,
+            facts: Facts::default(),
+            next_refresh: Instant::default(),
+        }
     }
 }
 
-impl Observer for Follower {
+impl Observer for Publisher {
     fn observe(&mut self, now: Instant, replica: &Observed, is_full: bool) {
-        // The machine is empty meanwhile, and an empty one has no users.
+        // The machine is empty meanwhile.
         if replica.is_restoring() {
             return;
         }
-        let Some(published) = self.published.upgrade() else { return };
         let machine = replica.machine();
-        published.store_bytes.store(machine.store().live_bytes(), Ordering::Relaxed);
+        self.published.store_bytes.store(machine.store().live_bytes(), Ordering::Relaxed);
         let facts = Facts {
             leader: replica.leader().zip(replica.raft().map(Raft::term).map(|term| term.0)),
             has_level: machine.feature_level() >= redis_state::FEATURE_LEVEL,
@@ -93,25 +100,23 @@ impl Observer for Follower {
                 is_disk_full: replica.is_out_of_space() && !replica.is_transferring(),
                 is_handing_over: replica.wants_transfer(),
             },
-            auth_hash: machine.store().auth().hash(),
+            has_users: machine.store().auth().is_enabled(),
         };
         if facts == self.facts && now < self.next_refresh {
             return;
         }
-        let Some((_, shared_address)) = published.node.get() else { return };
+        let Some(cluster) = self.cluster.upgrade() else { return };
+        let Some(shared_address) = cluster.address() else { return };
         // Sentinel must not send clients to a port that refuses them.
-        let is_shared = self.shares_port.unwrap_or(machine.store().auth().is_enabled());
+        let is_shared = admission::check_shared_port(Protocol::Redis, self.listed, facts.has_users).is_ok();
         let own_address = self.own_address.as_deref().filter(|_| !is_shared);
-        if facts.auth_hash != self.facts.auth_hash {
-            let auth = machine.store().auth().clone();
-            *published.auth.write().unwrap_or_else(PoisonError::into_inner) = auth;
-        }
-        (self.facts, self.next_refresh) = (facts, now.after(REFRESH_INTERVAL));
-        publish(&published, view(facts, replica, shared_address, own_address), facts.condition);
+        self.facts = facts;
+        self.next_refresh = now.after(REFRESH_INTERVAL);
+        publish(&self.published, view(facts, replica, shared_address, own_address), facts.condition);
     }
 }
 
-fn publish(published: &Arc<Published>, view: View, condition: Condition) {
+fn publish(published: &Published, view: View, condition: Condition) {
     published.view.send_if_modified(|old_view| {
         let mut old_condition = published.condition.write().unwrap_or_else(PoisonError::into_inner);
         let has_changed = *old_view != view || *old_condition != condition;

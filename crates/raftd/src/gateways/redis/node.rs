@@ -1,57 +1,66 @@
 //! The node as the gateway sees it.
 
-use std::collections::BTreeMap;
+use std::cell::RefCell;
 use std::io;
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use kv_service::{ClientService, KvMachine};
-use raft_net::{Dialer, Encryption, Stream};
-use raft_node::Handle;
+use raft_core::NodeId;
+use raft_net::Stream;
+use raft_node::Failure;
 use redis_engine::{Login, User};
 use redis_gateway::{Caller, Condition, Node, View};
-use redis_state::{Draft, Progress};
+use redis_state::{Draft, Progress, State};
 use tokio::sync::watch;
+use tokio::time::Instant;
+use tracing::info;
 
 use super::follow::Published;
-use super::quota::Quota;
-use super::users::Users;
-use crate::config::{Config, TlsMode};
-use crate::net::{LocalClients, Tls};
+use super::users::Account;
+use crate::clients::{Clients, NodeHandle};
+use crate::net::PeerDialer;
 
 /// The time for one attempt. The gateway repeats what fails.
 const TIMEOUT: Duration = Duration::from_secs(2);
+/// It does so a hundred times per second, so a cause is logged again only after this time.
+const LOG_INTERVAL: Duration = Duration::from_secs(10);
 
 pub(super) struct RedisNode {
+    clients: Clients,
     published: Arc<Published>,
-    quota: Quota,
-    users: Users,
-    /// Present if peers are dialled with TLS.
-    encryption: Option<raft_tls::Context>,
-    /// `--dial`, by node ID.
-    dial: BTreeMap<u64, String>,
+    peers: PeerDialer,
+    /// When each cause of a failure was logged, for the recent ones.
+    logged: RefCell<Vec<(Failure, Instant)>>,
 }
 
 impl RedisNode {
-    pub(super) fn new(
-        config: &Config,
-        tls: &Tls,
-        local_clients: LocalClients,
-        published: Arc<Published>,
-        quota: Quota,
-    ) -> Self {
-        Self {
-            users: Users::new(local_clients, Arc::clone(&published)),
-            published,
-            quota,
-            encryption: tls.peers.clone().filter(|_| config.network().peer_tls >= TlsMode::Dial),
-            dial: config.dial().iter().map(|(id, address)| (id.as_u64(), address.to_string())).collect(),
-        }
+    pub(super) fn new(clients: Clients, published: Arc<Published>, peers: PeerDialer) -> Self {
+        Self { clients, published, peers, logged: RefCell::default() }
     }
 
-    fn handle(&self) -> Option<&Handle<KvMachine, ClientService>> {
-        self.published.node.get().map(|(handle, _)| handle)
+    fn handle(&self) -> Option<&NodeHandle> {
+        self.clients.cluster.node()
+    }
+
+    async fn read_state<T: Send + 'static>(&self, read: fn(&State) -> T) -> Option<T> {
+        let result = self.handle()?.read(TIMEOUT, move |machine| read(machine.redis())).await;
+        self.or_log("confirm the reads", result)
+    }
+
+    /// The gateway reacts alike to every failure, but the operator needs to know why its clients wait.
+    fn or_log<T>(&self, attempt: &str, result: Result<T, Failure>) -> Option<T> {
+        let failure = match result {
+            Ok(value) => return Some(value),
+            Err(failure) => failure,
+        };
+        let mut logged = self.logged.borrow_mut();
+        logged.retain(|(_, at)| at.elapsed() < LOG_INTERVAL);
+        if logged.iter().all(|(earlier, _)| *earlier != failure) {
+            info!("cannot {attempt} of Redis clients: {failure}");
+            logged.push((failure, Instant::now()));
+        }
+        None
     }
 }
 
@@ -61,11 +70,12 @@ impl Node for RedisNode {
     }
 
     async fn propose(&self, entry: Bytes) -> Option<Progress> {
-        Progress::decode(&self.handle()?.propose(entry, TIMEOUT).await.ok()?)
+        let result = self.handle()?.propose(entry, TIMEOUT).await;
+        Progress::decode(&self.or_log("commit the writes", result)?)
     }
 
     async fn read(&self) -> Option<Progress> {
-        self.handle()?.read(TIMEOUT, |machine| machine.redis().progress()).await.ok()
+        self.read_state(State::progress).await
     }
 
     async fn draft(&self, epoch: u64) -> Option<Draft> {
@@ -77,7 +87,7 @@ impl Node for RedisNode {
     }
 
     async fn read_only_draft(&self) -> Option<Draft> {
-        self.handle()?.read(TIMEOUT, |machine| machine.redis().read_only_draft()).await.ok()
+        self.read_state(State::read_only_draft).await
     }
 
     async fn hold_leadership(&self) -> Option<Box<dyn Send>> {
@@ -85,20 +95,19 @@ impl Node for RedisNode {
     }
 
     async fn dial(&self, id: u64, address: &str) -> io::Result<Stream> {
-        let dialer = Dialer::new(self.dial.get(&id).map_or(address, String::as_str));
-        let encryption = self.encryption.as_ref().map(|context| context as &dyn Encryption);
-        dialer.stream(encryption, TIMEOUT).await.map_err(io::Error::other)
+        let id = NodeId::new(id).ok_or(io::ErrorKind::InvalidInput)?;
+        self.peers.connect(id, address.to_owned(), TIMEOUT).await
     }
 
     fn quota_bytes(&self) -> Option<u64> {
-        Some(self.quota.bytes_beside(self.published.store_bytes()))
+        Some(self.published.quota_bytes())
     }
 
     fn user(&self, caller: &Caller) -> Arc<dyn User> {
-        self.users.of(caller)
+        Arc::new(Account::of(caller, &self.clients))
     }
 
     async fn log_in(&self, caller: Caller, login: Login) -> Result<Arc<dyn User>, Bytes> {
-        self.users.log_in(&caller, &login).await
+        Ok(Arc::new(Account::log_in(&caller, &login, &self.clients).await?))
     }
 }

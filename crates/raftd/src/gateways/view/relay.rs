@@ -5,22 +5,21 @@
 //! through an HTTP proxy does not. Relayed events have neither keys nor values, so no user has to be vouched for.
 
 use std::io;
-use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use http_body_util::{BodyExt, Limited};
 use hyper::header::HeaderMap;
 use hyper::{Response, StatusCode};
-use raft_core::NodeId;
+use raft_core::{Member, NodeId};
 use raft_view::{Cursor, Detail, Request};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 
-use super::request::RequestBody;
-use super::response::{response, text};
-use crate::metrics::Monitor;
-use crate::net::{LocalClients, PeerHttp};
+use crate::clients::{Clients, LocalClients};
+use crate::http::RequestBody;
+use crate::http::response::{response, text};
+use crate::net::PeerDialer;
 
 /// Where a member asks another.
 pub(super) const PATH: &str = "/view/member-events";
@@ -31,19 +30,24 @@ const MAX_REQUEST_BYTES: usize = 256;
 /// Several times the most events that a node sends at once.
 const MAX_RESPONSE_BYTES: u64 = 2 << 20;
 
-pub(super) struct Relay {
-    peers: PeerHttp,
-    monitor: Arc<Monitor>,
+pub(crate) struct Relay {
+    own_id: NodeId,
+    peers: PeerDialer,
+    clients: Clients,
 }
 
 impl Relay {
-    pub(super) const fn new(peers: PeerHttp, monitor: Arc<Monitor>) -> Self {
-        Self { peers, monitor }
+    pub(super) const fn new(own_id: NodeId, peers: PeerDialer, clients: Clients) -> Self {
+        Self { own_id, peers, clients }
+    }
+
+    fn member(&self, id: NodeId) -> Option<Member> {
+        self.clients.cluster.members().by_id.get(&id).cloned()
     }
 
     /// Returns the events of member `id` since `after`.
     pub(super) async fn fetch(&self, id: NodeId, after: Option<Cursor>) -> io::Result<Bytes> {
-        let member = self.monitor.member(id).ok_or_else(|| io::Error::other("it is not a member"))?;
+        let member = self.member(id).ok_or_else(|| io::Error::other("it is not a member"))?;
         let body = serde_json::to_string(&after)?;
         // In HTTP/1.0 a response is not chunked, and ends with its connection.
         let request = format!(
@@ -63,17 +67,12 @@ impl Relay {
     }
 
     /// Responds to the request of another member.
-    pub(super) async fn serve(
-        &self,
-        local_clients: &LocalClients,
-        headers: &HeaderMap,
-        body: RequestBody,
-    ) -> Response<Bytes> {
-        let own_disk = self.monitor.own_member().map(|own| own.disk.to_string());
+    pub(crate) async fn serve(&self, headers: &HeaderMap, body: RequestBody) -> Response<Bytes> {
+        let own_disk = self.member(self.own_id).map(|own| own.disk.to_string());
         if own_disk.is_none_or(|disk| headers.get(DISK_HEADER).is_none_or(|named| *named != disk)) {
             return text(StatusCode::FORBIDDEN, "only members may ask for these events; use /view/events");
         }
-        match timeout(TIMEOUT, own_events(local_clients, body)).await {
+        match timeout(TIMEOUT, own_events(&self.clients.local, body)).await {
             Ok(Ok(lines)) => response(StatusCode::OK, "application/x-ndjson", lines),
             Ok(Err(error)) => text(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
             Err(late) => text(StatusCode::SERVICE_UNAVAILABLE, &late.to_string()),

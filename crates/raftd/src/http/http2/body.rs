@@ -16,7 +16,7 @@ use tokio::sync::mpsc;
 type Piece = Result<Bytes, h2::Error>;
 
 /// The reader's end. What waits for it counts toward the windows of the stream and of the connection.
-pub(in crate::http) struct Gathered {
+pub(crate) struct Gathered {
     first: Option<Piece>,
     second: Option<Piece>,
     /// `None` if those were all frames, as in most calls.

@@ -1,0 +1,78 @@
+//! What the server gives every protocol, and asks of it. Each question about a client has its one answer here.
+//!
+//! | file | answers |
+//! |---|---|
+//! | `protocol` | What can a connection speak? |
+//! | `admission` | May this connection use the protocol? Does no I/O. |
+//! | `registry` | Which connections are open? The limit, the gauge and `raftctl clients` all read it. |
+//! | `login`, `basic_auth` | Who is calling, and was this password checked already? |
+//! | `cluster` | Are users enabled, and who are the members? The event loop publishes it. |
+//! | `local` | How does a gateway make native requests? The node counts, audits and times them like any other. |
+
+pub(crate) mod admission;
+pub(crate) mod basic_auth;
+mod cluster;
+mod local;
+pub(crate) mod login;
+mod protocol;
+mod registry;
+
+use std::sync::Arc;
+
+use kv_service::ClientService;
+
+use self::admission::Refusal;
+pub(crate) use self::cluster::{Cluster, NodeHandle};
+pub(crate) use self::local::{Arrivals, LocalClientError, LocalClients};
+use self::login::Passwords;
+pub(crate) use self::protocol::Protocol;
+pub(crate) use self::registry::{Connection, Registry, max_foreign_connections};
+use crate::config::{Config, Protocols};
+
+/// The layer below the gateways. Its clones share everything.
+#[derive(Clone)]
+pub(crate) struct Clients {
+    pub(crate) registry: Arc<Registry>,
+    pub(crate) cluster: Arc<Cluster>,
+    pub(crate) local: LocalClients,
+    pub(crate) passwords: Arc<Passwords>,
+    /// `--protocols`.
+    pub(crate) listed: Option<Protocols>,
+}
+
+impl Clients {
+    /// Also returns the connections of the local clients, which the node has to serve.
+    pub(crate) fn new(config: &Config) -> (Self, Arrivals) {
+        // A client rejects port 0, so port 1 stands in for it until the node has bound a real one.
+        let address = config.client_address(config.listen().port().max(1));
+        let max_connections = usize::try_from(config.limits().connections).unwrap_or(usize::MAX);
+        let (local, arrivals) = LocalClients::new(address.to_string(), max_connections);
+        let cluster = Arc::<Cluster>::default();
+        let passwords = Arc::new(Passwords::new(Arc::clone(&cluster), local.clone()));
+        let listed = config.network().protocols;
+        (Self { registry: Arc::default(), cluster, local, passwords, listed }, arrivals)
+    }
+
+    /// Lets the node's service list these connections, and publish its cluster here.
+    pub(crate) fn join(&self, service: ClientService) -> ClientService {
+        service.with_foreign_clients(Arc::clone(&self.registry) as _).with_observer(self.cluster.publisher())
+    }
+
+    /// Serves from now on with this node, which clients reach at `address`.
+    pub(crate) fn attach(&self, node: NodeHandle, address: String) {
+        self.local.set_address(address.clone());
+        self.cluster.attach(node, address);
+    }
+
+    /// Decides whether a connection may use a protocol now. Users can be disabled while it is open.
+    pub(crate) fn check(&self, protocol: Protocol, connection: &Connection) -> Result<(), Refusal> {
+        admission::check(protocol, connection.arrival(), self.listed, self.cluster.has_users())
+    }
+
+    /// The same for a connection that does use it, and so counts as one of that protocol.
+    pub(crate) fn admit(&self, protocol: Protocol, connection: &Connection) -> Result<(), Refusal> {
+        self.check(protocol, connection)?;
+        connection.set_protocol(protocol);
+        Ok(())
+    }
+}

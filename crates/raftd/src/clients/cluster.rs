@@ -1,0 +1,100 @@
+//! The users and the members, as the event loop publishes them. Other threads never wait for the loop to learn them.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, OnceLock, PoisonError, RwLock, RwLockReadGuard, Weak};
+use std::time::Duration;
+
+use kv_service::{ClientService, KvMachine, Observed, Observer};
+use kv_store::auth::Auth;
+use raft_core::{Configuration, Instant, Member, NodeId};
+use raft_node::Handle;
+
+/// The members are published this often, and with each new leader. Users are published before their change is acknowledged.
+const REFRESH_INTERVAL: Duration = Duration::from_millis(100);
+
+pub(crate) type NodeHandle = Handle<KvMachine, ClientService>;
+
+#[derive(Debug, Default)]
+pub(crate) struct Cluster {
+    /// The node and its address for clients, once it has recovered.
+    node: OnceLock<(NodeHandle, String)>,
+    auth: RwLock<Auth>,
+    members: RwLock<Arc<Members>>,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Members {
+    pub(crate) by_id: BTreeMap<NodeId, Member>,
+    /// Their addresses for clients; for peers, of those that this node has not met.
+    pub(crate) addresses: Vec<String>,
+}
+
+impl Cluster {
+    pub(super) fn attach(&self, node: NodeHandle, address: String) {
+        self.node.get_or_init(|| (node, address));
+    }
+
+    /// The node, once it has recovered.
+    pub(crate) fn node(&self) -> Option<&NodeHandle> {
+        self.node.get().map(|(node, _)| node)
+    }
+
+    /// Its address for clients.
+    pub(crate) fn address(&self) -> Option<&str> {
+        self.node.get().map(|(_, address)| address.as_str())
+    }
+
+    /// The event loop waits for the guard, so it must not be held during long work.
+    pub(crate) fn auth(&self) -> RwLockReadGuard<'_, Auth> {
+        self.auth.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn has_users(&self) -> bool {
+        self.auth().is_enabled()
+    }
+
+    pub(crate) fn members(&self) -> Arc<Members> {
+        Arc::clone(&self.members.read().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    pub(super) fn publisher(self: &Arc<Self>) -> Box<dyn Observer> {
+        Box::new(Publisher { cluster: Arc::downgrade(self), ..Publisher::default() })
+    }
+}
+
+#[derive(Debug, Default)]
+struct Publisher {
+    /// Weak, because it has a handle of the node that owns this.
+    cluster: Weak<Cluster>,
+    auth_hash: u128,
+    leader: Option<NodeId>,
+    next_refresh: Instant,
+}
+
+impl Observer for Publisher {
+    fn observe(&mut self, now: Instant, replica: &Observed, _is_full: bool) {
+        let auth = replica.machine().store().auth();
+        // The machine is empty while it is restored, and an empty one has no users.
+        let has_other_users = auth.hash() != self.auth_hash && !replica.is_restoring();
+        if has_other_users && let Some(cluster) = self.cluster.upgrade() {
+            self.auth_hash = auth.hash();
+            *cluster.auth.write().unwrap_or_else(PoisonError::into_inner) = auth.clone();
+        }
+
+        let is_due = now >= self.next_refresh || replica.leader() != self.leader;
+        if is_due && let Some(cluster) = self.cluster.upgrade() {
+            self.next_refresh = now.after(REFRESH_INTERVAL);
+            self.leader = replica.leader();
+            *cluster.members.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(members_of(replica));
+        }
+    }
+}
+
+fn members_of(replica: &Observed) -> Members {
+    let mut members = Members::default();
+    for (id, member) in replica.configuration().into_iter().flat_map(Configuration::members) {
+        members.addresses.push(replica.client_address(id).unwrap_or(&member.address).to_owned());
+        members.by_id.insert(id, member.clone());
+    }
+    members
+}

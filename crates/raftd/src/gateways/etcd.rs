@@ -1,0 +1,183 @@
+//! The etcd API: joins the crate `etcd-gateway` with the connections and the local clients of a server.
+
+mod metrics;
+
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use etcd_api::{Code, Status};
+use etcd_gateway::{Connect, ETCD_CLUSTER_VERSION, ETCD_VERSION, websocket};
+pub(super) use etcd_gateway::{ResponseBody, is_grpc};
+use futures_util::future::BoxFuture;
+use hyper::http::request::Parts;
+use hyper::{Method, Response, StatusCode, header};
+use kv_client::{Client, Credentials};
+use kv_service::Observer;
+use raft_node::Caller;
+use raft_node::metrics::Limit;
+use tracing::{debug, warn};
+
+use self::metrics::EtcdCalls;
+use super::gateway::{Gateway, Shutdown};
+use crate::clients::admission::Restriction;
+use crate::clients::{Clients, Cluster, LocalClientError, LocalClients, Protocol};
+use crate::config::{Budget, Buffer, Config};
+use crate::http::{self, Guards, RequestBody, Visit};
+use crate::metrics::{Families, NodeSample};
+
+/// The time for a request, as in etcd.
+const TIMEOUT: Duration = Duration::from_secs(7);
+
+// The gateway accounts for the memory of a stream's window.
+const _: () = assert!(etcd_gateway::STREAM_WINDOW_BYTES == http::STREAM_WINDOW_BYTES);
+
+pub(super) struct Etcd {
+    gateway: etcd_gateway::Gateway,
+    clients: Clients,
+    /// The memory for all calls.
+    max_bytes: usize,
+    /// Present with `--etcd-metrics`.
+    calls: Option<Arc<EtcdCalls>>,
+}
+
+/// What the calls of one connection share.
+#[derive(Default)]
+pub(super) struct Session {
+    /// From its first call on.
+    connection: OnceLock<etcd_gateway::Connection>,
+    /// The request that has turned the connection into a WebSocket.
+    websocket: OnceLock<Box<Parts>>,
+}
+
+pub(super) fn is_call(request: &Parts) -> bool {
+    etcd_gateway::is_call(request) && request.method != Method::OPTIONS
+}
+
+/// The fields of `/version` that etcd's clients look for.
+pub(super) fn version_fields() -> String {
+    format!(r#""etcdserver":"{ETCD_VERSION}","etcdcluster":"{ETCD_CLUSTER_VERSION}""#)
+}
+
+impl Etcd {
+    pub(super) fn new(config: &Config, budget: Option<Budget>, clients: &Clients) -> Self {
+        let settings = config.settings();
+        let max_bytes = Buffer::EtcdCalls.limit(budget, etcd_gateway::MAX_NODE_BYTES);
+        let calls = settings.etcd_metrics.then(Arc::<EtcdCalls>::default);
+        let local = clients.local.clone();
+        let connect: Connect = Box::new(move |caller, credentials| {
+            let connected = connect(&local, caller, credentials);
+            connected.inspect_err(|error| debug!("no client for a call of the etcd API: {error}")).ok()
+        });
+        let cluster = Arc::clone(&clients.cluster);
+        let mut gateway = etcd_gateway::Gateway::with_stream_slots(connect, clients.local.stream_slots())
+            .with_max_bytes(max_bytes)
+            .serving(config.data_dir().to_owned(), calls.clone().map(|calls| calls as _))
+            .with_snapshot_hook(move || drop(tokio::spawn(warn_of_redis(Arc::clone(&cluster)))));
+        if let Some(limit) = settings.etcd_max_txn_ops {
+            gateway = gateway.with_max_txn_operations(usize::try_from(limit).unwrap_or(usize::MAX));
+        }
+        Self { gateway, clients: clients.clone(), max_bytes, calls }
+    }
+
+    /// Responds to a request for which [`is_call`] holds.
+    pub(super) async fn respond(
+        &self,
+        request: &Parts,
+        body: RequestBody,
+        visit: &Visit,
+        session: &Session,
+        guards: &Guards,
+    ) -> Response<ResponseBody> {
+        if let Err(status) = self.admit(request, visit, guards) {
+            return etcd_gateway::reject(request, &status);
+        }
+        let connection = session.connection.get_or_init(|| self.open(visit));
+        if !websocket::is_requested(request) {
+            return self.gateway.respond(request, body, connection).await;
+        }
+        let response = websocket::accept(request);
+        if response.status() == StatusCode::SWITCHING_PROTOCOLS {
+            session.websocket.get_or_init(|| Box::new(request.clone()));
+        }
+        response
+    }
+
+    /// Serves the WebSocket that a connection has become, if any.
+    pub(super) async fn serve_websocket(&self, session: &Session) {
+        if let Some((request, connection)) = session.websocket.get().zip(session.connection.get()) {
+            // Boxed, so that the future of every connection stays small.
+            Box::pin(websocket::serve(&self.gateway, request, connection)).await;
+        }
+    }
+
+    fn admit(&self, request: &Parts, visit: &Visit, guards: &Guards) -> Result<(), Status> {
+        let denied = |reason: String| Status::new(Code::PermissionDenied, reason);
+        match visit.restriction() {
+            Some(full @ Restriction::TooManyConnections) => {
+                return Err(Status::new(Code::Unavailable, full.to_string()));
+            }
+            Some(restriction) => return Err(denied(restriction.to_string())),
+            None => {}
+        }
+        // A page cannot reach this server in HTTP/2 by a name of its own, which needs a certificate; and it sends an origin.
+        if !is_grpc(request) || request.headers.contains_key(header::ORIGIN) {
+            guards.validate(request, visit.caller()).map_err(|why| denied(why.to_string()))?;
+        }
+        self.clients.admit(Protocol::Etcd, &visit.connection).map_err(|why| denied(why.to_string()))
+    }
+
+    fn open(&self, visit: &Visit) -> etcd_gateway::Connection {
+        visit.expect_watches();
+        let Caller { address, is_encrypted, user, .. } = visit.caller().clone();
+        self.gateway.connection(etcd_gateway::Caller { address, is_encrypted, user }, visit.stopping.clone())
+    }
+}
+
+impl Gateway for Etcd {
+    fn limits(&self, _: Option<&NodeSample>) -> Vec<Limit> {
+        vec![
+            Limit::new("etcd_request_bytes", etcd_gateway::MAX_REQUEST_BYTES),
+            Limit::new("etcd_response_bytes", etcd_gateway::MAX_RESPONSE_BYTES),
+            Limit::new("etcd_connection_bytes", etcd_gateway::max_connection_bytes(self.max_bytes)),
+            Limit::new("etcd_node_bytes", self.max_bytes),
+        ]
+    }
+
+    fn add_metrics(&self, all: &mut Families, node: Option<&NodeSample>) {
+        if let Some(calls) = &self.calls {
+            calls.add_to(all, node);
+        }
+    }
+
+    fn observer(&self) -> Option<Box<dyn Observer>> {
+        None
+    }
+
+    fn stop(&self, _: Shutdown) -> Option<BoxFuture<'_, ()>> {
+        None
+    }
+}
+
+fn connect(
+    local: &LocalClients,
+    theirs: &etcd_gateway::Caller,
+    credentials: Option<Credentials>,
+) -> Result<Client, LocalClientError> {
+    let mut caller = theirs.address.map(Caller::at).unwrap_or_default();
+    caller.is_encrypted = theirs.is_encrypted;
+    caller.user.clone_from(&theirs.user);
+    let builder = local.for_caller(&caller, credentials)?.timeout(TIMEOUT);
+    let is_shared = theirs.address.is_none();
+    Ok(if is_shared { builder } else { builder.one_shot() }.build()?)
+}
+
+async fn warn_of_redis(cluster: Arc<Cluster>) {
+    let Some(node) = cluster.node() else { return };
+    let has_redis_data = node.with_service(|_, replica| replica.machine().redis().tree().size_bytes() > 0).await;
+    if has_redis_data == Some(true) {
+        warn!(
+            target: "raftd::http::routes",
+            "a snapshot in etcd's format was saved, which leaves out the data of Redis clients; `raftctl backup` saves all"
+        );
+    }
+}
