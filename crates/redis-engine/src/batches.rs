@@ -10,6 +10,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use redis_state::Progress;
 
+use crate::activity::Ledger;
 use crate::clients::Parcels;
 
 /// The entries of a large batch are proposed a few at a time, so that those of other clients of the log get between them.
@@ -44,6 +45,7 @@ pub enum Request {
 #[derive(Debug)]
 struct Held {
     parcels: Parcels,
+    ledger: Ledger,
     /// How many parts must be applied.
     parts: u64,
     /// For a batch without changes: the first read that begins after it.
@@ -62,7 +64,7 @@ pub(crate) struct Batches {
     reads: u64,
     confirmed_reads: u64,
     held: VecDeque<Held>,
-    /// Of the entries and the parcels.
+    /// Of the entries, the parcels and the ledgers.
     size_bytes: usize,
     /// Set after a failure. Then all that is not applied is requested again.
     retry_at: Option<Duration>,
@@ -127,14 +129,14 @@ impl Batches {
         retry_at.or_else(|| (!self.is_empty()).then(|| self.waiting_since + MAX_STALL))
     }
 
-    pub(crate) fn add(&mut self, entries: Vec<Bytes>, parcels: Parcels, now: Duration) {
+    pub(crate) fn add(&mut self, entries: Vec<Bytes>, parcels: Parcels, ledger: Ledger, now: Duration) {
         if self.is_empty() {
             self.waiting_since = now;
         }
-        self.size_bytes += parcels.size_bytes() + entries.iter().map(Bytes::len).sum::<usize>();
+        self.size_bytes += parcels.size_bytes() + ledger.size_bytes() + entries.iter().map(Bytes::len).sum::<usize>();
         let read = entries.is_empty().then_some(self.reads + 1);
         self.entries.extend(entries);
-        self.held.push_back(Held { parcels, parts: self.sealed_parts(), read });
+        self.held.push_back(Held { parcels, ledger, parts: self.sealed_parts(), read });
     }
 
     /// Takes what must be asked of the node now.
@@ -193,8 +195,8 @@ impl Batches {
         }
     }
 
-    /// Takes the parcels of the oldest batch, if they have become true.
-    pub(crate) fn take_released(&mut self) -> Option<Parcels> {
+    /// Takes the parcels and the ledger of the oldest batch, if they have become true.
+    pub(crate) fn take_released(&mut self) -> Option<(Parcels, Ledger)> {
         let held = self.held.pop_front_if(|held| {
             let is_committed = self.applied.parts >= held.parts;
             // A later commit proves as well as a read does that the epoch was still the present one.
@@ -202,7 +204,12 @@ impl Batches {
                 self.applied.parts > held.parts || held.read.is_none_or(|read| read <= self.confirmed_reads);
             is_committed && is_confirmed
         })?;
-        self.size_bytes -= held.parcels.size_bytes();
-        Some(held.parcels)
+        self.size_bytes -= held.parcels.size_bytes() + held.ledger.size_bytes();
+        Some((held.parcels, held.ledger))
+    }
+
+    /// The ledgers of the batches that were not released, the oldest first.
+    pub(crate) fn into_ledgers(self) -> impl Iterator<Item = Ledger> {
+        self.held.into_iter().map(|held| held.ledger)
     }
 }

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use crate::args::{Args, leading_integer};
 use crate::db::Db;
 use crate::error::{Error, Result};
+use crate::reports::RequestKind;
 use crate::response::Response;
 
 /// A row. `S` is the server, which knows this type in turn.
@@ -76,7 +77,7 @@ pub(crate) const fn server_large<S>(
 /// It reads keys and changes none.
 pub(crate) const READ: u16 = 1;
 /// It may change keys.
-pub(crate) const WRITE: u16 = 1 << 1;
+pub(crate) const WRITE: u16 = AUDITED | 1 << 1;
 /// It may add data, and is refused while the store is full.
 pub(crate) const GROW: u16 = WRITE | 1 << 2;
 /// It only reads some of its keys, so the right to write is checked for those that it turns out to change.
@@ -95,6 +96,8 @@ pub(crate) const SUBSCRIBER: u16 = 1 << 8;
 pub(crate) const ADMIN: u16 = NO_SCRIPT | 1 << 9;
 /// It reads keys, and decides itself which lookups count as hits or misses and publish `keymiss`.
 pub(crate) const QUIET: u16 = READ | 1 << 10;
+/// The audit log lists it.
+pub(crate) const AUDITED: u16 = 1 << 11;
 
 /// Which arguments are keys. The name of the command is at index 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -165,6 +168,16 @@ impl<S> Command<S> {
         self.flags & flags == flags
     }
 
+    pub(crate) const fn kind(&self) -> RequestKind {
+        if self.is(WRITE) {
+            RequestKind::Write
+        } else if self.is(READ) {
+            RequestKind::Read
+        } else {
+            RequestKind::Other
+        }
+    }
+
     pub(crate) const fn takes(&self, arguments: usize) -> bool {
         let stated = self.arity.unsigned_abs() as usize;
         arguments == stated || (self.arity < 0 && arguments > stated)
@@ -204,6 +217,14 @@ impl<S> Table<S> {
 
     pub(crate) fn family(&self, name: &[u8]) -> Option<&Family<S>> {
         in_lower_case(name, |name| self.0.get(name))
+    }
+
+    /// Finds a row by its own name.
+    pub(crate) fn row(&self, name: &str) -> Option<&'static Command<S>> {
+        match name.split_once('|') {
+            Some((name, subcommand)) => self.0.get(name.as_bytes())?.subcommands.get(subcommand.as_bytes()).copied(),
+            None => self.0.get(name.as_bytes())?.plain,
+        }
     }
 
     /// Finds the row of a request, whatever its number of arguments.

@@ -12,6 +12,8 @@ pub(crate) struct Counters {
     /// On the monotonic clock.
     pub(crate) started_at: Duration,
     pub(crate) connections: u64,
+    /// How many connections the host had refused when these counters began.
+    pub(crate) refused_before: u64,
     pub(crate) commands: u64,
     /// The error replies, also those within transactions and scripts.
     pub(crate) errors: u64,

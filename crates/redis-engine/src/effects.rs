@@ -146,7 +146,7 @@ impl Server {
             };
             if self.db.wait.take().is_none() {
                 self.waiters.remove(id);
-                self.counters.note_call(command, &reply, Duration::ZERO);
+                self.note_finished(command, request, &reply, Duration::ZERO);
                 self.answer(command, reply);
                 self.runnable.push_back(id);
             }

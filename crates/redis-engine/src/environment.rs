@@ -18,6 +18,33 @@ pub trait Clock: Debug {
     fn monotonic(&self) -> Duration;
 }
 
+/// The server in which the executor runs. Only `INFO` and `CONFIG` ask it.
+pub trait Host: Debug {
+    /// The figures of its process, if the system provides them.
+    fn process(&self) -> Option<Process>;
+
+    /// How many Redis clients it accepts, if there is a limit.
+    fn max_clients(&self) -> Option<usize>;
+
+    /// How many it has refused since it started.
+    fn refused_connections(&self) -> u64;
+}
+
+/// What the system knows about the server's process.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Process {
+    /// Its ID.
+    pub id: u32,
+    /// Its resident memory.
+    pub resident_bytes: u64,
+    /// The memory of its machine.
+    pub system_memory_bytes: u64,
+    /// Its CPU time in user mode.
+    pub user_time: Duration,
+    /// Its CPU time in the kernel.
+    pub system_time: Duration,
+}
+
 /// Who sends the commands of a connection. The answers follow the changes of users and roles.
 pub trait User: Debug + Send + Sync {
     /// Its name; `default` if it has none.
@@ -33,6 +60,12 @@ pub trait User: Debug + Send + Sync {
     fn knows(&self, _name: &[u8]) -> bool {
         false
     }
+}
+
+/// The name of a user in logs and lists; `None` for a client that has none.
+pub(crate) fn reported_name(user: &dyn User) -> Option<String> {
+    let is_nameless = user.name() == "default" && matches!(user.standing(), Standing::Open | Standing::Anonymous);
+    (!is_nameless).then(|| user.name().to_owned())
 }
 
 /// Every client of a cluster that has no users.

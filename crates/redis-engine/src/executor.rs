@@ -1,6 +1,7 @@
 //! The executor of one epoch. Its driver reports events, calls [`Executor::flush`], and carries out the [`Actions`].
 
 mod ending;
+mod reporting;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -9,6 +10,7 @@ use std::time::Duration;
 use bytes::{Bytes, BytesMut};
 use redis_state::{Draft, Progress};
 
+use crate::activity::Fate;
 use crate::batches::{Batches, Request};
 use crate::clients::{Client, Close, Closures, Delivery, Reason};
 use crate::commands;
@@ -180,6 +182,7 @@ impl Executor {
         server.forget(id);
         server.leaving.remove(&id);
         server.clients.remove(id);
+        server.activity.now = server.clock.monotonic();
         server.begin_own_work();
         server.receipts.return_of(&mut server.db, id);
         server.spread_effects();
@@ -190,6 +193,7 @@ impl Executor {
         let Some(client) = self.wake(id) else { return };
         if let Some(request) = client.logging_in.take() {
             client.login = Some(result.map_err(Error));
+            self.server.activity.now = self.server.clock.monotonic();
             self.server.handle_request(id, request);
         }
     }
@@ -210,7 +214,9 @@ impl Executor {
     /// Executes what has arrived, and returns the actions.
     pub fn flush(&mut self) -> Actions {
         let start = self.server.clock.monotonic();
-        while let Some(parcels) = self.batches.take_released() {
+        self.server.activity.now = start;
+        while let Some((parcels, ledger)) = self.batches.take_released() {
+            self.server.activity.close(ledger, Fate::Released);
             self.server.clients.release(parcels);
         }
         let max_unwritten_bytes = self.server.settings.buffer_bytes / 8;
@@ -272,7 +278,8 @@ impl Executor {
             self.server.runnable.retain(|other| *other != id);
             self.server.runnable.push_back(id);
         }
-        let end = self.server.clock.monotonic() + MAX_ROUND;
+        self.server.activity.now = self.server.clock.monotonic();
+        let end = self.server.activity.now + MAX_ROUND;
         while !self.is_log_behind() {
             if !self.server.run_postponed() {
                 let Some(&id) = self.server.runnable.front() else { break };
@@ -285,7 +292,8 @@ impl Executor {
             if self.server.db.draft.is_large() {
                 self.seal();
             }
-            if self.server.clock.monotonic() >= end {
+            self.server.activity.now = self.server.clock.monotonic();
+            if self.server.activity.now >= end {
                 break;
             }
         }
@@ -294,9 +302,14 @@ impl Executor {
 
     fn seal(&mut self) {
         let server = &mut self.server;
-        if server.db.draft.open_bytes() > 0 || server.clients.has_open() {
+        if server.db.draft.open_bytes() > 0 || server.clients.has_open() || !server.activity.open.is_empty() {
             server.counters.peak_bytes = server.counters.peak_bytes.max(server.db.tree().size_bytes());
-            self.batches.add(server.db.draft.seal(), server.clients.seal(), server.clock.monotonic());
+            self.batches.add(
+                server.db.draft.seal(),
+                server.clients.seal(),
+                server.seal_ledger(),
+                server.clock.monotonic(),
+            );
         }
     }
 

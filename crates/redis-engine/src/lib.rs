@@ -19,10 +19,12 @@
 //! | `db`, `types` | keys, expiry and rights; the layouts of lists, sorted sets and streams |
 //! | `clients`, `receipts`, `sources` | connections and what they wait for; pops whose reply may be lost; scripts |
 //! | `response`, `memory` | replies of any size; what waits when the memory of connections is short |
+//! | `activity`, `reports`, `counters` | what clients have done: for metrics, the slow log, the audit log and `INFO` |
 //! | `args`, `error`, `glob`, `limits`, `time_limit`, `environment` | what all of them use |
 //! | `long_double` | the arithmetic of `INCRBYFLOAT` |
 //! | `bench` | an executor whose log commits at once, for tests |
 
+mod activity;
 mod args;
 mod batches;
 mod bench;
@@ -40,6 +42,7 @@ mod limits;
 mod long_double;
 mod memory;
 mod receipts;
+mod reports;
 mod requests;
 mod response;
 mod server;
@@ -53,8 +56,14 @@ pub use clients::{Close, Delivery};
 #[doc(hidden)]
 pub use clients::{Closures, Reason};
 pub use environment::{Anybody, ClientId, Clock, Cluster, Peer, Right, Settings, Standing, User};
+#[doc(hidden)]
+pub use environment::{Host, Process};
 pub use executor::{Actions, Executor, Statistics};
 pub use limits::WINDOW_BYTES;
+#[doc(hidden)]
+pub use reports::{
+    AuditRecord, Auditing, Finished, Outcome, Report, Reporting, RequestKind, SlowRequest, Usage, Verdict,
+};
 pub use server::Login;
 
 /// The README's example is compiled as a test.

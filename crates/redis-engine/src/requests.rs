@@ -9,6 +9,7 @@ use crate::db::{Key, Wait};
 use crate::environment::{ClientId, Standing};
 use crate::error::{Error, Result};
 use crate::limits::{MAX_ARGUMENTS, MAX_TRANSACTION_BYTES, MAX_VALUE_BYTES};
+use crate::reports::{Outcome, RequestKind};
 use crate::response::Response;
 use crate::server::{Command, Server};
 
@@ -37,12 +38,14 @@ impl Server {
         let client = self.client();
         match client.incoming.decode(&limits) {
             Ok(Some(request)) => {
+                client.requests += 1;
                 self.handle_request(id, request);
                 return true;
             }
             Ok(None) if client.has_ended => self.close(id),
             Ok(None) => {}
             Err(error) => {
+                self.activity.count(RequestKind::Other, Outcome::Rejected);
                 self.clients.send(id, Error::new(error).into());
                 self.disconnect(id, Close::AfterWriting, Reason::PROTOCOL);
             }
@@ -71,21 +74,33 @@ impl Server {
         let found = self.table.find(&request);
         let client = self.client();
         (client.active_at_ms, client.last_command) = (now_ms, found.as_ref().map_or("NULL", |command| command.name));
+        client.has_new_usage = true;
         let is_queuing = client.transaction.is_some();
-        let admit =
-            |command| self.admit(command, &request, standing).inspect_err(|_| self.counters.note_rejection(command));
+        let kind = found.as_ref().map_or(RequestKind::Other, |command| command.kind());
+        let admit = |command| {
+            self.admit(command, &request, standing).inspect_err(|error| {
+                self.counters.note_rejection(command);
+                self.audit_refusal(command, &request, error);
+                self.activity.keep_trail();
+            })
+        };
         match found.and_then(admit) {
             Ok(command) if is_queuing && !command.is(IMMEDIATE) => {
                 let reply = self.enqueue(request).unwrap_or_else(|error| self.refuse(error));
-                self.reply(id, reply.into());
+                self.reply_without_running(RequestKind::Other, reply.into());
             }
             Ok(command) => self.run(command, request),
             Err(error) => {
                 let reply = self.refuse(error);
-                self.reply(id, reply.into());
+                self.reply_without_running(kind, reply.into());
             }
         }
         self.spread_effects();
+    }
+
+    fn reply_without_running(&mut self, kind: RequestKind, reply: Response) {
+        self.activity.count(kind, Outcome::of(reply.error()));
+        self.reply(self.sender, reply);
     }
 
     fn admit(&mut self, command: &'static Command, request: &[Bytes], standing: Standing) -> Result<&'static Command> {
@@ -139,14 +154,17 @@ impl Server {
     fn run(&mut self, command: &'static Command, request: Vec<Bytes>) {
         let Some(reply) = self.attempt(command, &request) else { return };
         let database = self.db.database;
-        self.client().database = database;
+        let written_bytes = self.activity.running.written_bytes as u64;
+        let client = self.client();
+        client.database = database;
+        client.written_bytes += written_bytes;
         if self.login.is_some() {
             self.client().logging_in = Some(request);
         } else if let Some(wait) = self.db.wait.take().filter(|_| command.is(BLOCKING)) {
             self.block(request, wait);
         } else {
             // The wall clock was read when the request began, so it takes only one more reading.
-            self.counters.note_call(command, &reply, self.clock.wall().saturating_sub(self.now));
+            self.note_finished(command, request, &reply, self.clock.wall().saturating_sub(self.now));
             self.answer(command, reply);
         }
         if std::mem::take(&mut self.is_quitting) {

@@ -1,6 +1,8 @@
 //! All that commands work on, and the two steps of each: it is admitted, and then called. A request, a transaction and a
 //! script take the same steps.
 
+mod accounting;
+mod auditing;
 mod shortage;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -12,15 +14,17 @@ use redis_resp::Reply;
 use redis_script::Interpreter;
 use redis_state::Draft;
 
+use crate::activity::Activity;
 use crate::args::Args;
 use crate::clients::{Channels, Client, Clients, Close, Closures, Postponed, Reason, Waiters, Watches};
 use crate::command::{self, ADMIN, GROW, QUIET, READ, Run, SOURCES, Table, WRITE};
 use crate::counters::Counters;
 use crate::db::{Db, Effect};
-use crate::environment::{ClientId, Clock, Cluster, Right, Settings, Standing};
+use crate::environment::{ClientId, Clock, Cluster, Host, Right, Settings, Standing};
 use crate::error::{DISK_FULL, Error, KEY_DENIED, OUT_OF_MEMORY, Result};
 use crate::limits::{MAX_ADDRESSED_MESSAGES, MAX_STALL};
 use crate::receipts::Receipts;
+use crate::reports::{Outcome, RequestKind};
 use crate::response::Response;
 use crate::sources::Sources;
 use crate::time_limit::TimeLimit;
@@ -34,6 +38,7 @@ pub(crate) const REDIS_VERSION: &str = "7.2.4";
 pub(crate) struct Server {
     pub(crate) table: &'static Table<Self>,
     pub(crate) clock: Rc<dyn Clock>,
+    pub(crate) host: Option<Box<dyn Host>>,
     pub(crate) settings: Settings,
     pub(crate) cluster: Cluster,
     pub(crate) db: Db,
@@ -68,6 +73,7 @@ pub(crate) struct Server {
     /// What `CONFIG SET` has made of the settings that have no effect here.
     pub(crate) tunings: BTreeMap<&'static str, i64>,
     pub(crate) counters: Counters,
+    pub(crate) activity: Activity,
 }
 
 /// How near the epoch is to its end.
@@ -131,7 +137,9 @@ impl Server {
             table,
             sources: Sources::new(&db),
             counters: Counters { started_at: clock.monotonic(), ..Counters::default() },
+            activity: Activity::default(),
             clock,
+            host: None,
             settings,
             cluster: Cluster::default(),
             db,
@@ -177,9 +185,13 @@ impl Server {
         standing
     }
 
-    /// The size of the changes and replies in the open batch.
+    /// The size of the changes, replies and records in the open batch.
     pub(crate) const fn open_bytes(&self) -> usize {
-        self.db.draft.open_bytes() + self.clients.open_bytes()
+        self.db.draft.open_bytes() + self.clients.open_bytes() + self.activity.open.size_bytes()
+    }
+
+    pub(crate) fn refused_connections(&self) -> u64 {
+        self.host.as_ref().map_or(0, |host| host.refused_connections())
     }
 
     /// Whether commands that add data are refused. Nothing is ever evicted.
@@ -216,7 +228,8 @@ impl Server {
 
     /// Runs a command that was admitted. If it fails, it has changed nothing.
     pub(crate) fn call(&mut self, command: &Command, request: &[Bytes]) -> Response {
-        self.counters.commands += 1;
+        self.note_command(command, request);
+        let first_record = self.begin_audit(command);
         let (mark, args) = (self.db.mark(), &mut Args::new(command.name, request));
         self.db.is_reading = command.is(READ) && !command.is(QUIET);
         let used_bytes = self.db.room.used_bytes();
@@ -229,10 +242,17 @@ impl Server {
         self.db.room.free_to(used_bytes);
         self.db.is_reading = false;
         self.db.delete_empty_collections();
-        result.and_then(|reply| self.db.check_changes(mark).map(|()| reply)).unwrap_or_else(|error| {
-            self.db.roll_back(mark);
-            error.into()
-        })
+        match result.and_then(|reply| self.db.check_changes(mark).map(|()| reply)) {
+            Ok(reply) => {
+                self.audit_call(command, request, &reply);
+                reply
+            }
+            Err(error) => {
+                self.db.roll_back(mark);
+                self.audit_rollback(command, request, first_record, &error);
+                error.into()
+            }
+        }
     }
 
     /// Who receives a message on `channel`: the subscribers that have the right to.
@@ -277,6 +297,7 @@ impl Server {
         }
         let was_blocked = self.waiters.remove(id);
         if was_blocked {
+            self.activity.count(RequestKind::Read, Outcome::of(reply.error()));
             self.reply(id, reply);
             self.runnable.push_back(id);
         }

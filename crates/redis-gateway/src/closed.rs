@@ -22,9 +22,11 @@ pub(crate) const DISK_HAS_SPACE: Reason =
 pub(crate) const RELAY_LOST: Reason = Reason { label: "relay_lost", text: "the link to the leader has ended" };
 pub(crate) const OUT_OF_FILES: Reason = refused("the process can open no more files; raise `ulimit -n`");
 
+const REFUSED: &str = "refused";
+
 /// For a connection that gets nothing but an error.
 pub(crate) const fn refused(error: &'static str) -> Reason {
-    Reason { label: "refused", text: error }
+    Reason { label: REFUSED, text: error }
 }
 
 #[derive(Debug, Default)]
@@ -49,6 +51,10 @@ impl Closed {
     /// By the label of the reason.
     pub(crate) fn totals(&self) -> BTreeMap<&'static str, u64> {
         self.totals.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    pub(crate) fn refused(&self) -> u64 {
+        self.totals().get(REFUSED).copied().unwrap_or_default()
     }
 
     pub(crate) async fn keep_logging(&self) {

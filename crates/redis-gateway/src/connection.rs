@@ -14,7 +14,7 @@ use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, ReadBuf};
 use tokio::time::{sleep, timeout};
 
 use crate::closed::{Closed, RELAY_LOST};
-use crate::node::Caller;
+use crate::node::{Caller, ClientGuard};
 use crate::upstream::{Event, Mailbox, Upstream};
 use crate::window::Window;
 
@@ -35,9 +35,17 @@ enum Ending {
 }
 
 /// Serves a client until its connection or the upstream ends.
-pub(crate) async fn serve(stream: Stream, id: ClientId, caller: Caller, upstream: Upstream, closed: &Closed) {
+pub(crate) async fn serve(
+    stream: Stream,
+    id: ClientId,
+    caller: Caller,
+    guard: Rc<dyn ClientGuard>,
+    upstream: Upstream,
+    closed: &Closed,
+) {
     let address = caller.address;
-    let (mailbox, socket) = (Rc::new(Mailbox::default()), stream.socket().clone());
+    let mailbox = Rc::new(Mailbox::of_client(&guard));
+    let socket = stream.socket().clone();
     // The executor limits what a client has not read. A worker may be busy for minutes.
     let _ = socket.allow_slow_reader();
     let (mut reader, mut writer) = tokio::io::split(stream);

@@ -15,6 +15,7 @@ use tracing::info;
 
 use crate::clock::SystemClock;
 use crate::closed::{Closed, DISK_HAS_SPACE, EPOCH_ENDED};
+use crate::host::NodeHost;
 use crate::node::{Caller, Node, Route, View};
 use crate::upstream::{Event, Events, MAX_EVENTS, Mailbox};
 
@@ -22,6 +23,8 @@ use crate::upstream::{Event, Events, MAX_EVENTS, Mailbox};
 const DRAIN_LIMIT: Duration = Duration::from_millis(500);
 /// How long a node that stops waits for its workers to keep their jobs.
 const HANDOVER_LIMIT: Duration = Duration::from_millis(1_500);
+/// How often the usage of connections is passed on while it may change.
+const USAGE_INTERVAL: Duration = Duration::from_millis(250);
 /// How long it sleeps when nothing is due.
 const IDLE: Duration = Duration::from_secs(3_600);
 
@@ -45,6 +48,8 @@ pub(crate) struct Epoch<N> {
     hold: Option<Box<dyn Send>>,
     is_handing_over: bool,
     is_stopping: bool,
+    /// When the usage of connections may be passed on again.
+    next_usages: Instant,
     /// What the gateway reports, and what it had counted before this epoch; `None` after its end.
     statistics: Option<(Arc<Mutex<Statistics>>, Statistics)>,
 }
@@ -61,7 +66,7 @@ impl<N: Node> Epoch<N> {
         let clock = SystemClock { start: Instant::now() };
         let seed = getrandom::u64().unwrap_or_default();
         let is_read_only = node.condition().is_disk_full;
-        let executor = if is_read_only {
+        let mut executor = if is_read_only {
             let draft = node.read_only_draft().await?;
             info!("executing only the reads of Redis clients, because the disk is full");
             Executor::read_only(draft, settings.clone(), Box::new(clock), seed)
@@ -71,6 +76,7 @@ impl<N: Node> Epoch<N> {
             info!(epoch, "executing the commands of Redis clients");
             Executor::new(draft, settings.clone(), Box::new(clock), seed ^ epoch)
         };
+        executor.set_host(Box::new(NodeHost { node: Rc::clone(node), closed: Arc::clone(closed) }));
         let statistics = (Arc::clone(statistics), *statistics.lock().unwrap_or_else(PoisonError::into_inner));
         Some(Self {
             node: Rc::clone(node),
@@ -83,6 +89,7 @@ impl<N: Node> Epoch<N> {
             hold,
             is_handing_over: false,
             is_stopping: false,
+            next_usages: clock.start,
             statistics: Some(statistics),
         })
     }
@@ -104,11 +111,12 @@ impl<N: Node> Epoch<N> {
     pub(crate) async fn drain(&mut self, events: &mut Events, reason: Reason) {
         self.executor.drain();
         let _ = timeout(DRAIN_LIMIT, self.run_until(events, |_| false)).await;
-        self.report(Statistics { clients: 0, blocked_clients: 0, ..self.executor.statistics() });
+        self.report_statistics(Statistics { clients: 0, blocked_clients: 0, ..self.executor.statistics() });
         self.statistics = None;
         self.answers = JoinSet::new();
         self.hold = None;
         self.executor.end(reason);
+        self.report_requests();
     }
 
     /// Delivers the rest of what is committed. The next upstream need not wait for that.
@@ -122,17 +130,21 @@ impl<N: Node> Epoch<N> {
         self.follow(&mut view);
         let mut timer = std::pin::pin!(sleep_until(Instant::now()));
         loop {
+            self.executor.set_reporting(self.node.reporting());
             let actions = self.executor.flush();
+            self.report_requests();
             self.carry_out(actions);
-            self.report(self.executor.statistics());
+            self.report_statistics(self.executor.statistics());
             if self.executor.is_ready_to_hand_over() {
                 self.hold = None;
             }
             if self.executor.is_over() || is_done(self) {
                 return;
             }
+            let now = Instant::now();
+            let executor_due = self.executor.next_wakeup().map_or(now + IDLE, |due| self.clock.start + due);
+            let due = self.report_usages(now).map_or(executor_due, |usages_due| usages_due.min(executor_due));
             // Moving a timer costs more than waking once for nothing.
-            let due = self.executor.next_wakeup().map_or_else(|| Instant::now() + IDLE, |due| self.clock.start + due);
             if due < timer.deadline() || timer.is_elapsed() {
                 timer.as_mut().reset(due);
             }
@@ -230,7 +242,27 @@ impl<N: Node> Epoch<N> {
         }
     }
 
-    fn report(&self, own: Statistics) {
+    fn report_requests(&mut self) {
+        if let Some(report) = self.executor.take_report() {
+            self.node.report(report);
+        }
+    }
+
+    /// Passes on the usage of connections. If it is too early for that, it returns when to try again.
+    fn report_usages(&mut self, now: Instant) -> Option<Instant> {
+        if now < self.next_usages {
+            return Some(self.next_usages);
+        }
+        self.next_usages = now + USAGE_INTERVAL;
+        for (id, usage) in self.executor.take_usages() {
+            if let Some((_, mailbox)) = self.connections.get(&id) {
+                mailbox.add_usage(id, usage);
+            }
+        }
+        None
+    }
+
+    fn report_statistics(&self, own: Statistics) {
         let Some((shared, before)) = &self.statistics else { return };
         *shared.lock().unwrap_or_else(PoisonError::into_inner) = Statistics {
             commands: before.commands + own.commands,

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use raft_net::Stream;
-use redis_engine::{Settings, Statistics};
+use redis_engine::{Settings, Statistics, Usage};
 use tokio::sync::mpsc;
 use tokio::task::LocalSet;
 use tokio::time::{sleep, timeout};
@@ -18,7 +18,7 @@ use tracing::{debug, warn};
 use crate::closed::{Closed, LEADER_CHANGED, OUT_OF_FILES, refused};
 use crate::connection;
 use crate::epoch::Epoch;
-use crate::node::{Caller, Node, Route};
+use crate::node::{Caller, ClientGuard, Node, Route};
 use crate::relay::{follower, leader};
 use crate::upstream::Switch;
 
@@ -42,8 +42,15 @@ const BELOW_LEVEL: &str =
 
 /// A connection for the thread, with something that is dropped when it ends.
 enum Arrival {
-    Client(Stream, Caller, Box<dyn Send>),
+    Client(Stream, Caller, Box<dyn ClientGuard>),
     Relay(Stream, Box<dyn Send>),
+}
+
+/// A guard that only wants to be dropped.
+struct Unlisted<G>(G);
+
+impl<G: Send + 'static> ClientGuard for Unlisted<G> {
+    fn note_usage(&self, _: Usage) {}
 }
 
 /// Serves the Redis clients of one node. Its thread ends when it is stopped or dropped.
@@ -99,6 +106,12 @@ impl Gateway {
 
     /// Serves a client. `guard` is dropped when its connection ends.
     pub async fn serve_client(&self, stream: Stream, caller: Caller, guard: impl Send + 'static) {
+        self.serve_listed_client(stream, caller, Unlisted(guard)).await;
+    }
+
+    /// The same, and tells `guard` what the client does.
+    #[doc(hidden)]
+    pub async fn serve_listed_client(&self, stream: Stream, caller: Caller, guard: impl ClientGuard) {
         self.pass(Arrival::Client(stream, caller, Box::new(guard))).await;
     }
 
@@ -204,8 +217,10 @@ impl<N: Node> Thread<N> {
         let closed = Arc::clone(&self.closed);
         self.connections.spawn_local(async move {
             match arrival {
-                Arrival::Client(stream, caller, _guard) => match switch.upstream().await {
-                    Some(upstream) => connection::serve(stream, switch.next_client(), caller, upstream, &closed).await,
+                Arrival::Client(stream, caller, guard) => match switch.upstream().await {
+                    Some(upstream) => {
+                        connection::serve(stream, switch.next_client(), caller, guard.into(), upstream, &closed).await
+                    }
                     None => {
                         let error = if view.borrow().route == Route::BelowLevel { BELOW_LEVEL } else { NO_LEADER };
                         closed.add_one(refused(error), caller.address);

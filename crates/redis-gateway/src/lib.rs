@@ -16,22 +16,23 @@
 //! | `epoch` | the executor as an upstream |
 //! | `relay` | the link as an upstream, and the leader's end of it |
 //! | `closed` | the log and the counts of connections that the server ends |
-//! | `upstream`, `node`, `clock` | what these exchange, what they need from the node, and the time |
+//! | `upstream`, `node`, `host`, `clock` | what these exchange, what they need from the node and report to it, and the time |
 
 mod clock;
 mod closed;
 mod connection;
 mod epoch;
 mod gateway;
+mod host;
 mod node;
 mod relay;
 mod upstream;
 mod window;
 
 pub use gateway::Gateway;
-#[doc(hidden)]
-pub use node::Condition;
 pub use node::{Caller, Node, Route, View};
+#[doc(hidden)]
+pub use node::{ClientGuard, Condition};
 pub use relay::RELAY_MAGIC;
 
 /// The README's example is compiled as a test.

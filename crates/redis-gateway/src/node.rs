@@ -1,4 +1,4 @@
-//! What the gateway needs from its node.
+//! What the gateway needs from its node, and what it reports to it.
 
 use std::io;
 use std::net::SocketAddr;
@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use raft_net::Stream;
-use redis_engine::{Cluster, Login, User};
+use redis_engine::{Cluster, Login, Process, Report, Reporting, Usage, User};
 use redis_state::{Draft, Progress};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
@@ -57,6 +57,35 @@ pub trait Node: Send + 'static {
     fn hold_leadership(&self) -> impl Future<Output = Option<Box<dyn Send>>> {
         std::future::ready(None)
     }
+
+    /// What [`Self::report`] is to receive. It is read before each round of commands, and every 50 ms while writes wait.
+    #[doc(hidden)]
+    fn reporting(&self) -> Reporting {
+        Reporting::default()
+    }
+
+    /// Receives the requests that have ended in one round, before their replies are sent. Only the leader executes requests,
+    /// so it gets those of all nodes' clients.
+    #[doc(hidden)]
+    fn report(&self, _report: Report) {}
+
+    /// How many Redis clients this node accepts. It is read for `INFO` and `CONFIG`.
+    #[doc(hidden)]
+    fn max_clients(&self) -> Option<usize> {
+        None
+    }
+
+    /// The figures of this process. They are read for `INFO`.
+    #[doc(hidden)]
+    fn process(&self) -> Option<Process> {
+        None
+    }
+}
+
+/// Stands for a connection on the node that has its socket, and is dropped when that ends.
+pub trait ClientGuard: Send + 'static {
+    /// Receives the totals of the connection, a few times per second while they change. A leader of release 0.1.2 sends none.
+    fn note_usage(&self, usage: Usage);
 }
 
 /// What a leader knows beside its [`View`].

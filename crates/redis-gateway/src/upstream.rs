@@ -1,14 +1,15 @@
 //! What connections and their upstream exchange, and how a connection finds one.
 
 use std::cell::{Cell, RefCell};
-use std::rc::Rc;
+use std::collections::BTreeMap;
+use std::rc::{Rc, Weak};
 use std::time::Duration;
 
 use bytes::BytesMut;
-use redis_engine::{ClientId, Delivery};
+use redis_engine::{ClientId, Delivery, Usage};
 use tokio::sync::{Notify, mpsc, watch};
 
-use crate::node::Caller;
+use crate::node::{Caller, ClientGuard};
 use crate::window::Window;
 
 /// With so many events that the upstream has not taken, connections stop reading their sockets.
@@ -46,9 +47,34 @@ pub(crate) struct Mailbox {
     pub(crate) killed: Notify,
     /// Takes the credits, which must not wait behind a write either.
     pub(crate) window: Window,
+    /// Takes the usage, if this is the mailbox of a socket. It must not outlive its connection.
+    guard: Option<Weak<dyn ClientGuard>>,
+    /// The latest usages that wait to be sent, if this is the mailbox of a link.
+    usages: RefCell<BTreeMap<ClientId, Usage>>,
+    usage_arrived: Notify,
 }
 
 impl Mailbox {
+    pub(crate) fn of_client(guard: &Rc<dyn ClientGuard>) -> Self {
+        Self { guard: Some(Rc::downgrade(guard)), ..Self::default() }
+    }
+
+    pub(crate) fn add_usage(&self, id: ClientId, usage: Usage) {
+        let Some(guard) = &self.guard else {
+            self.usages.borrow_mut().insert(id, usage);
+            return self.usage_arrived.notify_one();
+        };
+        if let Some(guard) = guard.upgrade() {
+            guard.note_usage(usage);
+        }
+    }
+
+    /// Waits for the usages of a link's connections, and takes them.
+    pub(crate) async fn take_usages(&self) -> BTreeMap<ClientId, Usage> {
+        self.usage_arrived.notified().await;
+        self.usages.take()
+    }
+
     pub(crate) fn add(&self, delivery: Delivery) {
         if delivery.close == Some(redis_engine::Close::Now) {
             self.killed.notify_one();

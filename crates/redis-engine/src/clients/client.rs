@@ -41,6 +41,11 @@ pub(crate) struct Client {
     pub(crate) connected_at_ms: i64,
     pub(crate) active_at_ms: i64,
     pub(crate) last_command: &'static str,
+    pub(crate) requests: u64,
+    /// The size of the arguments of its writes.
+    pub(crate) written_bytes: u64,
+    /// Whether it has done something since its usage was last reported.
+    pub(crate) has_new_usage: bool,
 }
 
 /// What `CLIENT REPLY` has chosen.
@@ -86,6 +91,9 @@ impl Client {
             connected_at_ms: now_ms,
             active_at_ms: now_ms,
             last_command: "NULL",
+            requests: 0,
+            written_bytes: 0,
+            has_new_usage: false,
         }
     }
 

@@ -15,6 +15,8 @@ pub(crate) enum Obstacle {
     Retained,
     /// It takes a job, whose receipt would outlast the leadership or the client's node.
     Handover,
+    /// It may write, and the reader of the audit log is behind.
+    AuditLog,
 }
 
 /// No queue is empty.

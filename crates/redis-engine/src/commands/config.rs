@@ -5,7 +5,7 @@ use redis_resp::{Reply, parse_integer};
 
 use super::introspection::help;
 use crate::args::Args;
-use crate::command::{ADMIN, NO_KEYS, NO_SCRIPT, server};
+use crate::command::{ADMIN, AUDITED, NO_KEYS, NO_SCRIPT, server};
 use crate::counters::Counters;
 use crate::db::{Classes, DATABASES, NOTIFICATIONS};
 use crate::error::{Error, Result, SYNTAX};
@@ -15,8 +15,8 @@ use crate::server::{Command, Server};
 
 pub(super) const COMMANDS: &[Command] = &[
     server("config|get", -3, NO_SCRIPT, NO_KEYS, get),
-    server("config|set", -4, ADMIN, NO_KEYS, set),
-    server("config|resetstat", 2, ADMIN, NO_KEYS, resetstat),
+    server("config|set", -4, ADMIN | AUDITED, NO_KEYS, set),
+    server("config|resetstat", 2, ADMIN | AUDITED, NO_KEYS, resetstat),
     server("config|help", 2, 0, NO_KEYS, help),
 ];
 
@@ -184,7 +184,8 @@ fn resetstat(server: &mut Server, _: &mut Args<'_>) -> Result {
     cleared.commands += commands;
     cleared.errors += errors;
     cleared.expired_keys += server.db.expired_keys;
-    server.counters = Counters { started_at, cleared, ..Counters::default() };
+    let refused_before = server.refused_connections();
+    server.counters = Counters { started_at, refused_before, cleared, ..Counters::default() };
     (server.db.expired_keys, server.db.hits, server.db.misses) = (0, 0, 0);
     Ok(Reply::OK)
 }

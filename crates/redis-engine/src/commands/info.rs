@@ -116,6 +116,7 @@ fn stats(server: &mut Server) -> Fields {
     fields![
         total_connections_received: server.counters.connections,
         total_commands_processed: server.counters.commands,
+        rejected_connections: server.refused_connections() - server.counters.refused_before,
         expired_keys: server.db.expired_keys,
         evicted_keys: 0,
         keyspace_hits: server.db.hits,

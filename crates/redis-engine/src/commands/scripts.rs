@@ -7,7 +7,7 @@ use redis_script::{Digest, Exhausted, Flags, Host, Interpreter, Invocation, MAX_
 
 use super::introspection::help;
 use crate::args::Args;
-use crate::command::{ADMIN, Keys, NO_KEYS, NO_SCRIPT, WRITE, data, server};
+use crate::command::{ADMIN, AUDITED, Keys, NO_KEYS, NO_SCRIPT, WRITE, data, server};
 use crate::db::{Db, Mark};
 use crate::error::{DISK_FULL, Error, OUT_OF_MEMORY, Result};
 use crate::limits::MAX_SCRIPT_TIME;
@@ -18,9 +18,9 @@ pub(super) const COMMANDS: &[Command] = &[
     server("eval_ro", -3, NO_SCRIPT, Keys::Counted(2), eval),
     server("evalsha", -3, NO_SCRIPT, Keys::Counted(2), evalsha),
     server("evalsha_ro", -3, NO_SCRIPT, Keys::Counted(2), evalsha),
-    server("script|load", 3, NO_SCRIPT, NO_KEYS, load),
+    server("script|load", 3, NO_SCRIPT | AUDITED, NO_KEYS, load),
     server("script|exists", -3, NO_SCRIPT, NO_KEYS, exists),
-    server("script|flush", -2, ADMIN, NO_KEYS, flush),
+    server("script|flush", -2, ADMIN | AUDITED, NO_KEYS, flush),
     data("script|kill", 2, NO_SCRIPT, NO_KEYS, |_, _| Err(Error::fixed("NOTBUSY No scripts in execution right now."))),
     data("script|debug", 3, NO_SCRIPT, NO_KEYS, debug),
     server("script|help", 2, 0, NO_KEYS, help),
@@ -128,7 +128,10 @@ impl Script<'_> {
             (Err(_), [name]) if table.family(name).is_some() => return Err(WRONG_ARITY),
             (Err(_), _) => return Err(Error::fixed("ERR Unknown Redis command called from script")),
         };
-        self.check(command, request).map(|()| command).inspect_err(|_| self.server.counters.note_rejection(command))
+        self.check(command, request).map(|()| command).inspect_err(|error| {
+            self.server.counters.note_rejection(command);
+            self.server.audit_refusal(command, request, error);
+        })
     }
 
     fn check(&mut self, command: &Command, request: &[Bytes]) -> Result<()> {

@@ -38,6 +38,7 @@ fn exec(server: &mut Server, _: &mut Args<'_>) -> Result<Response> {
         server.client().transaction = Some(transaction);
     } else {
         server.watches.remove(server.sender);
+        server.activity.running.queued = transaction.requests;
     }
     result
 }
@@ -67,6 +68,7 @@ fn run(server: &mut Server, transaction: &Transaction) -> Result<Response> {
         // The user may have lost a right since the command was queued.
         let reply = server
             .check_rights(command, request)
+            .inspect_err(|error| server.audit_refusal(command, request, error))
             .map_or_else(Response::from, |()| server.call_nested(command, request));
         let no_login = Error::fixed("ERR a password cannot be verified inside MULTI; log in first");
         let reply = server.login.take().map_or(reply, |_| no_login.into());

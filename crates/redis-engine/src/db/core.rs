@@ -44,6 +44,8 @@ pub(crate) struct Db {
     /// Whether a key that is looked up counts as a hit or a miss.
     pub(crate) is_reading: bool,
     pub(crate) effects: Vec<Effect>,
+    /// The keys that the command has changed, if it is audited. Unlike the effects, they include unwatched changes.
+    pub(crate) touched: Option<Vec<Key>>,
     /// Set by a command that would block. In a transaction or a script nobody looks at it, so there the command does not.
     pub(crate) wait: Option<Wait>,
     /// Set by a blocking pop, for its receipt.
@@ -108,6 +110,7 @@ impl Db {
             is_in_script: false,
             is_reading: false,
             effects: Vec::new(),
+            touched: None,
             wait: None,
             popped: None,
             expired_keys: 0,
@@ -220,6 +223,9 @@ impl Db {
         // This runs for each element, and a name can have megabytes. So it recognises the same argument by its address, which only
         // an empty name can share with that of another request.
         let is_same = |last: &Key| last.database == self.database && std::ptr::eq(&*last.name, &**key);
+        if let Some(touched) = self.touched.as_mut().filter(|touched| !touched.last().is_some_and(is_same)) {
+            touched.push(Key { database: self.database, name: key.clone() });
+        }
         if key.is_empty() || !matches!(self.effects.last(), Some(Effect::Changed(last)) if is_same(last)) {
             self.is_denied |= !self.may_write(key);
             self.effect_bytes += key.len();

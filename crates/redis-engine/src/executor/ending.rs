@@ -9,6 +9,7 @@ use std::time::Duration;
 use redis_state::State;
 
 use super::Executor;
+use crate::activity::Fate;
 use crate::batches::Batches;
 use crate::clients::{Close, Reason};
 use crate::environment::ClientId;
@@ -84,11 +85,16 @@ impl Executor {
     pub fn end(&mut self, reason: Reason) {
         // A slow reader must not keep the whole map and the scripts in memory.
         let draft = State::default().read_only_draft();
-        self.batches = Batches::new(draft.sealed());
+        let held = std::mem::replace(&mut self.batches, Batches::new(draft.sealed()));
+        let abandoned = held.into_ledgers().chain([self.server.seal_ledger()]);
+        let mut activity = std::mem::take(&mut self.server.activity);
+        activity.now = self.server.clock.monotonic();
+        abandoned.for_each(|ledger| activity.close(ledger, Fate::Abandoned));
+
         let Server { table, settings, clock, clients, .. } = &mut self.server;
         let clients = std::mem::take(clients);
         let empty = Server::new(table, draft, settings.clone(), clock.clone(), 0);
-        self.server = Server { clients, stage: Stage::Ended(reason), ..empty };
+        self.server = Server { clients, activity, stage: Stage::Ended(reason), ..empty };
         self.server.clients.discard_open();
         for id in Vec::from_iter(self.server.clients.all.keys().copied()) {
             self.server.disconnect(id, Close::AfterWriting, reason);

@@ -3,11 +3,13 @@
 use bytes::Bytes;
 
 use super::{Command, Server, Stage};
+use crate::activity::Running;
 use crate::clients::{Client, Obstacle};
 use crate::command::{BLOCKING, SUBSCRIBER};
 use crate::db::Mark;
 use crate::environment::ClientId;
 use crate::limits::{MAX_COPIED_BYTES, MAX_UNREAD_BYTES, REQUEST_ROOM_BYTES, SMALL_REPLY_BYTES};
+use crate::reports::Auditing;
 use crate::response::Response;
 
 impl Server {
@@ -38,6 +40,11 @@ impl Server {
 
     /// Runs a whole request. If it cannot be answered now, it is undone and postponed, and there is no response.
     pub(crate) fn attempt(&mut self, command: &Command, request: &[Bytes]) -> Option<Response> {
+        if self.must_wait_for_audit_log(command) {
+            self.postpone(request, Obstacle::AuditLog);
+            return None;
+        }
+        self.activity.running = Running::default();
         let copied_bytes = if self.are_replies_short() { 0 } else { self.settings.buffer_bytes / 256 };
         self.db.begin_request();
         self.db.room.restart(self.room_bytes(), copied_bytes.min(MAX_COPIED_BYTES));
@@ -47,15 +54,23 @@ impl Server {
 
         let must_keep_job = self.leaves_receipt(command) && self.is_handing_over(self.sender);
         let obstacle = if must_keep_job { Some(Obstacle::Handover) } else { self.shortage_for(&response, mark) };
-        let Some(obstacle) = obstacle.filter(|_| self.can_repeat(command)) else { return Some(response) };
+        let Some(obstacle) = obstacle.filter(|_| self.can_repeat(command)) else {
+            self.activity.keep_trail();
+            return Some(response);
+        };
         self.db.roll_back(mark);
         [self.counters.commands, self.db.hits, self.db.misses] = counts;
+        self.activity.running = Running::default();
+        self.postpone(request, obstacle);
+        None
+    }
+
+    fn postpone(&mut self, request: &[Bytes], obstacle: Obstacle) {
         self.client().postponed = Some(request.to_vec());
         // One that is leaving repeats the request at another node.
         if !self.leaving.contains(&self.sender) {
             self.postponed.add(obstacle, self.sender);
         }
-        None
     }
 
     /// A rollback restores only the data. `EXEC` leaves its transaction in place if that can be repeated.
@@ -91,6 +106,7 @@ impl Server {
             Obstacle::Messages => self.clients.message_bytes() > self.settings.buffer_bytes,
             Obstacle::Retained => self.is_too_much_retained,
             Obstacle::Handover => self.stage != Stage::Serving,
+            Obstacle::AuditLog => self.activity.auditing == Auditing::Behind,
         }
     }
 

@@ -16,7 +16,7 @@ use crate::support::{lines, text};
 /// Shows the time, and then moves on by its step.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TestClock {
-    now: Rc<Cell<Duration>>,
+    pub(crate) now: Rc<Cell<Duration>>,
     pub(crate) step: Rc<Cell<Duration>>,
 }
 

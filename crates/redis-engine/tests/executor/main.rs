@@ -3,6 +3,7 @@
 
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test that fails may panic")]
 
+mod audit;
 mod commits;
 mod costs;
 mod delivery;
@@ -13,6 +14,7 @@ mod handover;
 mod limits;
 mod memory;
 mod receipts;
+mod reports;
 mod scans;
 mod scripts;
 mod slow_requests;

@@ -12,12 +12,12 @@ const DENIED: &str = "-NOPERM No permissions to access a key";
 /// It may change what begins with `own`, and also read what begins with `shared`, among channels and in database 0. It may do
 /// everything in database 1, and with the key `STREAMS`.
 #[derive(Debug)]
-struct Worker {
+pub(crate) struct Worker {
     standing: Standing,
     is_revoked: AtomicBool,
 }
 
-fn user(standing: Standing) -> Arc<Worker> {
+pub(crate) fn user(standing: Standing) -> Arc<Worker> {
     Arc::new(Worker { standing, is_revoked: false.into() })
 }
 

@@ -73,6 +73,10 @@ async fn receive(
         let Down::Delivery { client, wants_report, closes, is_killed, credit_bytes } = header else {
             if bytes == ENDING {
                 ending.cancel();
+            } else if let Some((client, usage)) = frames::usage_in(&bytes)
+                && let Some(mailbox) = mailboxes.borrow().get(&ClientId(client))
+            {
+                mailbox.add_usage(ClientId(client), usage);
             }
             continue;
         };

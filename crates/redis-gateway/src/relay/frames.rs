@@ -1,8 +1,10 @@
 //! The bytes on a relay's link. docs/internals/formats-redis.md has the layout.
 
 use std::io;
+use std::time::Duration;
 
 use bytes::{Buf, BytesMut};
+use redis_engine::Usage;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -20,6 +22,8 @@ const READ_BYTES: usize = 64 << 10;
 /// The payload of an [`Up::Heartbeat`] from a follower that is about to stop, and of a second [`Down::Ready`] from a leader whose
 /// epoch ends. The leader then closes the link's connections one by one. Release 0.1.2 ignores both frames.
 pub(super) const ENDING: &[u8] = b"ending";
+/// Begins the payload of a further [`Down::Ready`] that has the usage of a connection. Release 0.1.2 ignores that too.
+const USAGE: &[u8] = b"usage";
 
 /// From the follower. Its own numbers name the connections.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -64,6 +68,21 @@ pub(super) fn put(header: &impl Serialize, payload: &[u8], out: &mut Vec<u8>) {
     out.extend_from_slice(payload);
     let length = (out.len() - start - 4) as u32;
     out.iter_mut().skip(start).zip(length.to_le_bytes()).for_each(|(byte, of_length)| *byte = of_length);
+}
+
+/// Appends the frame for the usage of the follower's connection `client`.
+pub(super) fn put_usage(client: u64, usage: Usage, out: &mut Vec<u8>) {
+    let Usage { user, requests, written_bytes, subscriptions, idle } = usage;
+    let fields = (client, user, requests, written_bytes, subscriptions, idle.as_millis() as u64);
+    let payload = postcard::to_extend(&fields, USAGE.to_vec()).expect("a vector takes any fields");
+    put(&Down::Ready, &payload, out);
+}
+
+/// Reads the payload of such a frame; `None` for any other. A later release may append fields.
+pub(super) fn usage_in(payload: &[u8]) -> Option<(u64, Usage)> {
+    let fields = payload.strip_prefix(USAGE)?;
+    let (client, user, requests, written_bytes, subscriptions, idle_ms) = postcard::from_bytes(fields).ok()?;
+    Some((client, Usage { user, requests, written_bytes, subscriptions, idle: Duration::from_millis(idle_ms) }))
 }
 
 /// Writes the frames in `out`, and empties it.
@@ -141,6 +160,18 @@ mod tests {
             assert_eq!(reader.next::<Up>().await.unwrap().0, frame);
         }
         assert_eq!(reader.next::<Down>().await.unwrap().1, "+");
+    }
+
+    #[test]
+    fn a_usage_is_frozen_and_has_a_header_that_every_release_reads() {
+        let idle = Duration::from_millis(4);
+        let usage = Usage { user: Some("u".to_owned()), requests: 1, written_bytes: 2, subscriptions: 3, idle };
+        let mut bytes = Vec::new();
+        put_usage(7, usage.clone(), &mut bytes);
+        assert_eq!(bytes, [&[14, 0, 0, 0, 0][..], b"usage", &[7, 1, 1, b'u', 1, 2, 3, 4]].concat());
+        bytes.extend(b"later fields");
+        assert_eq!(usage_in(&bytes[5..]), Some((7, usage)));
+        assert_eq!(usage_in(&bytes[5..12]), None);
     }
 
     #[tokio::test]

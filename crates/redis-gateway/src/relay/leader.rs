@@ -111,6 +111,14 @@ async fn send(
                 frames::put(&Down::Ready, ENDING, &mut out);
                 continue;
             }
+            usages = mailbox.take_usages() => {
+                for (id, usage) in usages {
+                    if let Some(client) = relayed.borrow().theirs.get(&id) {
+                        frames::put_usage(*client, usage, &mut out);
+                    }
+                }
+                continue;
+            }
             deliveries = mailbox.take(upstream) => deliveries,
         };
         if deliveries.is_empty() {
