@@ -133,6 +133,12 @@ impl Cluster {
         self.nodes.iter_mut().find(|node| node.id() == id).unwrap_or_else(|| panic!("unknown node {id}"))
     }
 
+    /// The log of a node so far; empty if the ID is unknown.
+    #[must_use]
+    pub fn log_of(&self, id: u64) -> String {
+        self.nodes.iter().filter(|node| node.id() == id).map(Node::log_text).collect()
+    }
+
     /// The value of `--cluster`.
     pub fn list(&self) -> &str {
         &self.list

@@ -105,6 +105,6 @@ impl ClientBuilder {
             routing.is_pinned = true;
             pool.in_process = Some((routing.first(), server));
         }
-        Ok(Client { shared: Arc::new(Shared { state, pool, credentials }) })
+        Ok(Client { shared: Arc::new(Shared { state, pool, credentials }), origin: None })
     }
 }

@@ -1,5 +1,6 @@
 //! The client, and the loop that drives its calls over sockets.
 
+use std::net::SocketAddr;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -24,6 +25,8 @@ use crate::net::pool::Pool;
 #[derive(Clone, Debug)]
 pub struct Client {
     pub(crate) shared: Arc<Shared>,
+    /// The address of the client of another protocol for which this one acts.
+    pub(crate) origin: Option<SocketAddr>,
 }
 
 /// What the clones of a client share.
@@ -39,6 +42,13 @@ impl Client {
     #[must_use]
     pub fn address(&self) -> String {
         self.shared.state.routing().choose().as_ref().to_owned()
+    }
+
+    /// The same client, whose requests the server logs with this address. A server believes only the gateways in its own process.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn on_behalf_of(self, origin: Option<SocketAddr>) -> Self {
+        Self { origin, ..self }
     }
 
     /// Returns the deadline of an operation that starts now.
@@ -114,8 +124,10 @@ impl Client {
         deadline: tokio::time::Instant,
     ) -> Result<(Response, Bytes), ConnectionError> {
         match &self.shared.credentials {
-            Some(credentials) => credentials.request(connection, body, payload, until, deadline).await,
-            None => connection.request_with_payload(body, payload, until, deadline).await,
+            Some(credentials) => {
+                credentials.request(connection, body, payload, self.origin.as_ref(), until, deadline).await
+            }
+            None => connection.request_with_payload(body, payload, self.origin.as_ref(), until, deadline).await,
         }
     }
 }

@@ -5,11 +5,10 @@
 //! further lines, a request that gets no response is logged all the same, and writes wait for a reader that is behind.
 
 mod description;
+mod line;
 mod parts;
 
-use std::fmt;
 use std::net::SocketAddr;
-use std::panic::RefUnwindSafe;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -18,17 +17,9 @@ use kv_store::protocol::ApiCall;
 use kv_store::{Effect, LeaseId, Outcome};
 
 use self::description::Description;
+pub use self::line::{AuditLine, AuditLog};
 pub(crate) use self::parts::beginning;
 use crate::errors::rejection;
-
-/// The log that receives the audit lines. They are events of `tracing`; this is what the service must know beyond that.
-pub trait AuditLog: fmt::Debug + Sync + RefUnwindSafe {
-    /// Whether so many lines wait for the reader of the log that further writes must wait too.
-    fn is_behind(&self) -> bool;
-
-    /// Runs `log`, whose events are about a write and must not be dropped for lack of room.
-    fn keep(&self, log: &dyn Fn());
-}
 
 /// What is logged about a request; by default nothing.
 #[derive(Clone, Debug, Default)]
@@ -52,11 +43,6 @@ struct Verdict {
     granted: Option<LeaseId>,
     error: Option<String>,
 }
-
-/// The result of a request that certainly changed nothing.
-const REJECTED: &str = "rejected";
-/// The result of a request that may have been applied.
-const UNKNOWN: &str = "unknown";
 
 impl Audit {
     pub(crate) fn of(
@@ -85,9 +71,11 @@ impl Audit {
             // The client asks again, and that request is logged.
             Ok(ResponseBody::Backup(Backup::Pending { .. })) => return,
             Ok(ResponseBody::Written(Ok(outcome))) => Verdict::of_applied(outcome),
-            Ok(ResponseBody::Written(Err(refusal))) => failed(REJECTED, refusal.to_string()),
-            Ok(_) => Verdict { result: "ok", ..Verdict::default() },
-            Err(error) => failed(if error.maybe_applied { UNKNOWN } else { REJECTED }, error.to_string()),
+            Ok(ResponseBody::Written(Err(refusal))) => failed(AuditLine::REJECTED, refusal.to_string()),
+            Ok(_) => Verdict { result: AuditLine::OK, ..Verdict::default() },
+            Err(error) => {
+                failed(if error.maybe_applied { AuditLine::UNKNOWN } else { AuditLine::REJECTED }, error.to_string())
+            }
         });
     }
 }
@@ -102,7 +90,7 @@ impl Verdict {
         );
         let granted = if let Effect::Leased { id, .. } = effect { Some(*id) } else { None };
         Self {
-            result: if is_unmet { "condition_not_met" } else { "ok" },
+            result: if is_unmet { "condition_not_met" } else { AuditLine::OK },
             revision: Some(revision.0),
             granted,
             error: None,
@@ -113,24 +101,20 @@ impl Verdict {
 impl Record {
     fn log(&self, verdict: &Verdict) {
         self.is_logged.store(true, Ordering::Relaxed);
-        if self.request.writes_store() && verdict.result != REJECTED {
-            let text = self.request.to_string();
-            let parts = parts::split(&text);
-            self.log.keep(&|| {
-                for (number, words) in (1..).zip(&parts) {
-                    self.log_line(words, (parts.len() > 1).then(|| format!("{number}/{}", parts.len())), verdict);
-                }
-            });
+        let Verdict { result, revision, granted, ref error } = *verdict;
+        let line = AuditLine {
+            user: self.user.as_deref(),
+            address: self.address,
+            result,
+            revision,
+            granted,
+            error: error.as_deref(),
+        };
+        if self.request.writes_store() && result != AuditLine::REJECTED {
+            line.keep(self.log, &parts::split(&self.request.to_string()));
         } else {
-            // Anybody can send a request that is rejected, so it must cost little.
-            self.log_line(&beginning(&self.request, parts::MAX_PART_BYTES), None, verdict);
+            line.log(&self.request);
         }
-    }
-
-    fn log_line(&self, words: &str, part: Option<String>, Verdict { result, revision, granted, error }: &Verdict) {
-        let (user, address) = (&self.user, self.address.map(tracing::field::display));
-        let granted = granted.map(tracing::field::display);
-        tracing::info!(target: "raftd::audit", user, address, result, revision, granted, error, part, "audit: {words}");
     }
 }
 
@@ -139,7 +123,7 @@ impl Drop for Record {
     fn drop(&mut self) {
         if self.request.writes_store() && !*self.is_logged.get_mut() {
             let error = Some("the request ended without a response".to_owned());
-            self.log(&Verdict { result: UNKNOWN, error, ..Verdict::default() });
+            self.log(&Verdict { result: AuditLine::UNKNOWN, error, ..Verdict::default() });
         }
     }
 }

@@ -128,8 +128,18 @@ pub struct Latencies(Box<[[Histogram; Outcome::ALL.len()]; CallKind::ALL.len()]>
 
 impl Latencies {
     pub(crate) fn record(&mut self, receipt: Receipt, outcome: Outcome, now: Instant) {
-        let histogram = self.0.get_mut(receipt.operation as usize).and_then(|row| row.get_mut(outcome as usize));
-        histogram.expect("`ALL` lists every variant").record(now.since(receipt.at));
+        self.of(receipt.operation, outcome).record(now.since(receipt.at));
+    }
+
+    pub fn of(&mut self, operation: CallKind, outcome: Outcome) -> &mut Histogram {
+        let histogram = self.0.get_mut(operation as usize).and_then(|row| row.get_mut(outcome as usize));
+        histogram.expect("`ALL` lists every variant")
+    }
+
+    pub fn merge(&mut self, other: &Self) {
+        for (operation, outcome, histogram) in other.iter() {
+            self.of(operation, outcome).merge(histogram);
+        }
     }
 
     pub fn iter(&self) -> impl Iterator<Item = (CallKind, Outcome, &Histogram)> {

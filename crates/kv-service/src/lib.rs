@@ -66,7 +66,7 @@ mod watch;
 mod watch_requests;
 
 #[doc(hidden)]
-pub use audit::AuditLog;
+pub use audit::{AuditLine, AuditLog};
 #[doc(hidden)]
 pub use clients::ForeignClients;
 #[doc(hidden)]
@@ -81,6 +81,8 @@ pub use request::{ClientRequest, Waiting};
 pub use sender_network::network_of;
 pub use service::ClientService;
 pub use settings::{DEFAULT_HISTORY_AGE, ServiceLimits};
+#[doc(hidden)]
+pub use slow_log::{SlowLine, SlowPace};
 #[doc(hidden)]
 pub use users::TokenLife;
 

@@ -1,5 +1,6 @@
 //! Client requests that the node is working on.
 
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -49,6 +50,8 @@ pub struct ClientRequest {
     pub(crate) options: ReadOptions,
     /// The sender. It stays known if the client closes its half of the connection.
     pub(crate) identity: Identity,
+    /// Its address, if it is one of many clients that share the connection of a gateway.
+    pub(crate) origin: Option<SocketAddr>,
     pub(crate) audit: Audit,
     /// What the node had waited for when the request arrived.
     pub(crate) waited: Waited,
@@ -73,13 +76,14 @@ impl ClientRequest {
             pin: None,
             options: ReadOptions::default(),
             identity: Identity::ANONYMOUS,
+            origin: None,
             audit: Audit::default(),
             waited: Waited::default(),
         }
     }
 
     pub(crate) const fn arrival(&self) -> Arrival {
-        Arrival { connection: self.id.connection, at: self.receipt.at, waited: self.waited }
+        Arrival { connection: self.id.connection, origin: self.origin, at: self.receipt.at, waited: self.waited }
     }
 }
 

@@ -206,7 +206,7 @@ impl Service<KvMachine> for ClientService {
             replies.closed.push((connection, format!("expected a request, received a frame of kind {:?}", frame.kind)));
             return;
         }
-        let Request { id, timeout_ms, body } = match postcard::from_bytes(&frame.header) {
+        let (Request { id, timeout_ms, body }, origin) = match postcard::take_from_bytes(&frame.header) {
             Ok(request) => request,
             Err(error) => {
                 replies.closed.push((connection, format!("malformed request: {error}")));
@@ -229,8 +229,13 @@ impl Service<KvMachine> for ClientService {
         let mut context = Context::new(now, node, replies);
         let callers = &mut self.users.callers;
         request.identity = callers.sender(connection, context.store().auth(), context.cluster_time());
+        // Any other client could put a false address into the logs.
+        if !origin.is_empty() && callers.is_relayed(connection) {
+            request.origin = postcard::from_bytes(origin).ok();
+        }
         if let (Some(log), Ok(call)) = (self.audit_log, &call) {
-            request.audit = Audit::of(log, callers.name(connection), callers.address(connection), call);
+            let address = request.origin.or_else(|| callers.address(connection));
+            request.audit = Audit::of(log, callers.name(connection), address, call);
         }
         let audit = request.audit.clone();
         let handled = call.and_then(|call| self.handle_call(request, call, payload_bytes, &mut context));
@@ -284,9 +289,10 @@ impl Service<KvMachine> for ClientService {
     }
 
     fn handle_left(&mut self, connection: ConnectionId, replies: &mut Replies) {
-        self.slow_log.end_connection(connection);
+        if let Some(caller) = self.users.callers.remove(connection) {
+            self.slow_log.end_connection(connection, caller);
+        }
         self.slow_log.write(&self.users.callers);
-        self.users.callers.remove(connection);
         self.clients.remove(connection);
         self.watches.end_connection(connection, replies);
     }

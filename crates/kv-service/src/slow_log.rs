@@ -2,25 +2,27 @@
 //!
 //! A long read consists of pages that are each quick, so it counts as one request from its first page to its last.
 
-use std::collections::BTreeMap;
+mod line;
+
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use bytes::Bytes;
 use kv_store::api::RequestBody;
 use kv_store::protocol::{AnyRead, ApiCall, PinId, ReadResponse};
 use raft_core::Instant;
-use raft_node::ConnectionId;
+use raft_node::{Caller, ConnectionId};
 
+use self::line::MAX_WORDS_BYTES;
+pub use self::line::{SlowLine, SlowPace};
 use crate::audit::beginning;
 use crate::context::Node;
 use crate::latencies::Outcome;
 use crate::users::Callers;
 use crate::waits::{Arrival, Wait, Waited, Waits};
 
-/// The most lines per second: when a node is slow, all its requests are.
-const MAX_LINES_PER_SECOND: u32 = 10;
-/// The most bytes of a request's description.
-const MAX_WORDS_BYTES: usize = 512;
+/// The most closed connections whose senders are remembered.
+const MAX_DEPARTED: usize = 1_024;
 /// The most long reads that are followed at a time. Further ones replace one of them.
 const MAX_LONG_READS: usize = 1_024;
 /// An iteration whose reads visit this many keys has probably left others for the next one.
@@ -37,15 +39,14 @@ pub(crate) struct SlowLog {
     long_reads: BTreeMap<PinId, LongRead>,
     /// The requests of this iteration that are to be logged.
     found: Vec<SlowRequest>,
-    /// The beginning of the current second, and its lines.
-    second: (Instant, u32),
-    /// The slow requests since the last line that have none.
-    omitted: u64,
+    pace: SlowPace,
+    /// The connections that have closed last. A client that loses patience is gone before its slow request ends.
+    departed: VecDeque<(ConnectionId, Caller)>,
 }
 
 #[derive(Debug)]
 struct LongRead {
-    connection: ConnectionId,
+    arrival: Arrival,
     words: String,
     result: &'static str,
     began: Instant,
@@ -63,7 +64,7 @@ struct Cost {
 /// A line of the log, except for who sent the request.
 #[derive(Debug)]
 struct SlowRequest {
-    connection: ConnectionId,
+    arrival: Arrival,
     words: String,
     result: &'static str,
     took: Duration,
@@ -121,7 +122,7 @@ impl SlowLog {
         }
         let words = earlier.map_or_else(|| shortened(read.words()), |read| read.words);
         let result = Outcome::of(&response.body).name();
-        let read = LongRead { connection: arrival.connection, words, result, began, last_page: now, cost };
+        let read = LongRead { arrival, words, result, began, last_page: now, cost };
         let Some(pin) = pin else { return self.end_read(read) };
         self.long_reads.insert(pin, read);
         if self.long_reads.len() > MAX_LONG_READS
@@ -132,27 +133,31 @@ impl SlowLog {
     }
 
     /// Ends the long reads of a connection: a program that exits does not say that it has read all.
-    pub(crate) fn end_connection(&mut self, connection: ConnectionId) {
-        let reads: Vec<_> = self.long_reads.extract_if(.., |_, read| read.connection == connection).collect();
+    pub(crate) fn end_connection(&mut self, connection: ConnectionId, caller: Caller) {
+        self.departed.truncate(MAX_DEPARTED - 1);
+        self.departed.push_front((connection, caller));
+        let reads: Vec<_> = self.long_reads.extract_if(.., |_, read| read.arrival.connection == connection).collect();
         reads.into_iter().for_each(|(_, read)| self.end_read(read));
     }
 
-    fn end_read(&mut self, LongRead { connection, words, result, began, last_page, cost }: LongRead) {
-        if self.is_slow(began, last_page) && self.has_room(last_page) {
-            self.add(connection, words, result, last_page.since(began), cost);
+    fn end_read(&mut self, LongRead { arrival, words, result, began, last_page, cost }: LongRead) {
+        if self.is_slow(began, last_page) && self.pace.has_room(last_page) {
+            self.add(arrival, words, result, last_page.since(began), cost);
         }
     }
 
     /// Logs the slow requests that were found since the last call.
     pub(crate) fn write(&mut self, callers: &Callers) {
         for slow in self.found.drain(..) {
-            slow.log(callers.name(slow.connection), callers.address(slow.connection));
+            let connection = slow.arrival.connection;
+            let departed = || self.departed.iter().find(|(known, _)| *known == connection).map(|(_, caller)| caller);
+            slow.log(callers.get(connection).or_else(departed));
         }
     }
 
     /// Notes any other request that [is slow](Self::is_slow).
     pub(crate) fn note_slow(&mut self, arrival: Arrival, subject: Subject, result: &'static str, now: Instant) {
-        if !self.has_room(now) {
+        if !self.pace.has_room(now) {
             return;
         }
         let (words, keys) = match subject {
@@ -163,23 +168,12 @@ impl SlowLog {
             }
         };
         let cost = Cost { keys, pages: 1, waited: self.waits.at(now).since(arrival.waited) };
-        self.add(arrival.connection, words, result, now.since(arrival.at), cost);
+        self.add(arrival, words, result, now.since(arrival.at), cost);
     }
 
-    /// Whether another line may be logged. If not, its request is counted.
-    fn has_room(&mut self, now: Instant) -> bool {
-        if now.since(self.second.0) >= Duration::from_secs(1) {
-            self.second = (now, 0);
-        }
-        let has_room = self.second.1 < MAX_LINES_PER_SECOND;
-        self.second.1 += u32::from(has_room);
-        self.omitted += u64::from(!has_room);
-        has_room
-    }
-
-    fn add(&mut self, connection: ConnectionId, words: String, result: &'static str, took: Duration, cost: Cost) {
-        let omitted = std::mem::take(&mut self.omitted);
-        self.found.push(SlowRequest { connection, words, result, took, cost, omitted });
+    fn add(&mut self, arrival: Arrival, words: String, result: &'static str, took: Duration, cost: Cost) {
+        let omitted = self.pace.take_omitted();
+        self.found.push(SlowRequest { arrival, words, result, took, cost, omitted });
     }
 }
 
@@ -188,29 +182,26 @@ fn shortened(words: impl std::fmt::Display) -> String {
 }
 
 impl SlowRequest {
-    fn log(&self, user: Option<&str>, address: Option<std::net::SocketAddr>) {
-        let Self { words, result, took, cost: Cost { keys, pages, waited }, omitted, .. } = self;
-        let ms = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
-        // Fields without a value are left out of the line.
-        let above = |least, number| Some(number).filter(|number| *number > least);
-        let ms_of = |wait| above(0, ms(waited.of(wait)));
-        tracing::warn!(
-            target: "raftd::slow",
-            user,
-            address = address.map(tracing::field::display),
-            result,
+    fn log(&self, caller: Option<&Caller>) {
+        let Cost { keys, pages, waited } = self.cost;
+        let line = SlowLine {
+            words: &self.words,
+            user: caller.and_then(|caller| caller.user.as_deref()),
+            address: self.arrival.origin.or_else(|| caller?.address),
+            result: self.result,
             keys,
-            pages = above(1, *pages),
-            took_ms = ms(*took),
-            election_ms = ms_of(Wait::Election),
-            disk_ms = ms_of(Wait::Disk),
-            peers_ms = ms_of(Wait::Peers),
-            apply_ms = ms_of(Wait::Apply),
-            other_reads_ms = ms_of(Wait::Reads),
-            paging_ms = above(0, ms(took.saturating_sub(waited.total()))),
-            omitted = above(0, *omitted),
-            "slow request: {words}"
-        );
+            pages,
+            took: self.took,
+            election: waited.of(Wait::Election),
+            disk: waited.of(Wait::Disk),
+            peers: waited.of(Wait::Peers),
+            apply: waited.of(Wait::Apply),
+            other_reads: waited.of(Wait::Reads),
+            paging: self.took.saturating_sub(waited.total()),
+            omitted: self.omitted,
+            ..SlowLine::default()
+        };
+        line.log();
     }
 }
 
@@ -227,7 +218,12 @@ mod tests {
             let read = AnyRead::V1 { query: Query::Get { key: vec![0; 4_096].into() }, details: false };
             let now = Instant::default().after(Duration::from_millis(at_ms));
             log.note_slow(
-                Arrival { connection: ConnectionId(1), at: Instant::default(), waited: Waited::default() },
+                Arrival {
+                    connection: ConnectionId(1),
+                    origin: None,
+                    at: Instant::default(),
+                    waited: Waited::default(),
+                },
                 Subject::Read(read),
                 "timeout",
                 now,

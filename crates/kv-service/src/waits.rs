@@ -3,6 +3,7 @@
 //! The requests of a node share their batches, syncs and round trips, so what holds up the node holds up each of them. A request
 //! notes the totals when it arrives, and their growth says where its time went. That takes no clock read and no hook in the node.
 
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use raft_core::{Instant, LogIndex};
@@ -69,6 +70,8 @@ impl Waited {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Arrival {
     pub(crate) connection: ConnectionId,
+    /// The address of the sender, if many share the connection.
+    pub(crate) origin: Option<SocketAddr>,
     pub(crate) at: Instant,
     pub(crate) waited: Waited,
 }

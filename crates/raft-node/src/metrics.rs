@@ -100,10 +100,25 @@ impl Histogram {
     /// Adds one duration.
     #[inline]
     pub fn record(&mut self, duration: Duration) {
+        self.record_many(duration, 1);
+    }
+
+    /// Adds one duration `count` times.
+    #[doc(hidden)]
+    #[inline]
+    pub fn record_many(&mut self, duration: Duration, count: u32) {
         let duration_ns = u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX);
         let doublings = u64::BITS - (duration_ns.saturating_sub(1) / FIRST_BOUND_NS).leading_zeros();
-        *self.counts.get_mut(BOUNDS.min(doublings as usize)).expect("there is one more bucket than bounds") += 1;
-        self.sum = self.sum.saturating_add(duration);
+        *self.counts.get_mut(BOUNDS.min(doublings as usize)).expect("there is one more bucket than bounds") +=
+            u64::from(count);
+        self.sum = self.sum.saturating_add(duration.saturating_mul(count));
+    }
+
+    /// Adds all durations of `other`.
+    #[doc(hidden)]
+    pub fn merge(&mut self, other: &Self) {
+        self.counts.iter_mut().zip(other.counts).for_each(|(count, more)| *count += more);
+        self.sum = self.sum.saturating_add(other.sum);
     }
 
     /// The number of durations.

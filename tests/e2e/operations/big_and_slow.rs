@@ -114,6 +114,8 @@ fn a_slow_write_says_what_it_has_waited_for() {
     let Some(disk) = cluster.node(1).stall_disk() else { return };
     let node = &*cluster.node(1);
     until(|| (ctl.run(&["set", "late", "1"]), main_waits(&node.log_text())), |(_, waits)| waits.contains(&"disk"));
+    // The client may have left before its request ended.
+    assert!(node.log_text().lines().all(|line| !line.contains("slow request") || line.contains("address")));
     drop(disk);
 
     let cluster = RefCell::new(Cluster::start_with(2, &flags));

@@ -3,7 +3,7 @@
 use base64::prelude::{BASE64_STANDARD, Engine};
 use raftd_tests::Cluster;
 use raftd_tests::http::post;
-use raftd_tests::patience::until;
+use raftd_tests::patience::{PATIENCE, until};
 use serde_json::{Value, json};
 
 /// The audit lines of node 1, which is stopped so that its log is complete.
@@ -61,4 +61,13 @@ fn the_keys_of_a_lease_can_be_traced_whatever_the_log_filter() {
     for words in [format!("granted={id}"), format!(r#"key="held" lease={id}"#), format!("op=lease_revoke lease={id}")] {
         assert!(lines.iter().any(|line| line.contains(&words)), "{words} is not in {lines:#?}");
     }
+}
+
+#[tokio::test]
+async fn a_client_from_the_network_cannot_choose_the_address_that_is_logged() {
+    let mut cluster = Cluster::start_with(1, &["--audit-log"]);
+    let client = kv_client::Client::builder(cluster.endpoints()).timeout(PATIENCE).build().unwrap();
+    client.on_behalf_of("192.0.2.1:1".parse().ok()).set("key", "1").await.unwrap();
+    let lines = audit_lines(&mut cluster);
+    assert!(!lines.is_empty() && lines.iter().all(|line| line.contains("address=127.")), "{lines:?}");
 }

@@ -74,10 +74,10 @@ impl Renewer {
         let call = &self.call;
         if let Some(id) = lease_id(number) {
             let identity = self.lasting.get().unwrap_or(&call.identity);
-            let mut renewed = call.node.shared_client(identity)?.keep_alive(id).await;
+            let mut renewed = call.node.shared_client(identity)?.on_behalf_of(call.caller.address).keep_alive(id).await;
             if renewed.as_ref().is_err_and(Error::is_unauthenticated) && self.was_accepted.load(Ordering::Relaxed) {
                 let lasting = self.lasting.get_or_init(|| lasting_identity(&call.identity));
-                renewed = call.node.shared_client(lasting)?.keep_alive(id).await;
+                renewed = call.node.shared_client(lasting)?.on_behalf_of(call.caller.address).keep_alive(id).await;
             }
             match renewed {
                 Ok(renewed) => {

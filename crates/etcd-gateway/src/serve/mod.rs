@@ -60,14 +60,14 @@ impl Call {
 
     /// The client for keys and leases. An empty store first moves to revision 1, since etcd's clients take 0 for none.
     async fn client(&self) -> Result<Client, Status> {
-        let client = self.node.shared_client(&self.identity)?;
+        let client = self.node.shared_client(&self.identity)?.on_behalf_of(self.caller.address);
         if self.view.revision == Revision(0) && self.node.view().await?.revision == Revision(0) {
             client.execute(Op::Txn(Txn::default())).await.map_err(|error| self.failure(error))?;
         }
         Ok(client)
     }
 
-    /// A client for this call alone, which the audit log knows by its address.
+    /// A client for this call alone, with a connection of its own.
     fn own_client(&self) -> Result<Client, Status> {
         self.node.own_client(&self.caller, &self.identity)
     }

@@ -4,6 +4,7 @@
 //! together. The reading task delivers each response to its caller, and waits for none of them. Both end with the connection, and
 //! then every request still in flight fails, and every watch.
 
+use std::net::SocketAddr;
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -99,6 +100,7 @@ impl Connection {
         &self,
         body: &RequestBody,
         payload: &Bytes,
+        origin: Option<&SocketAddr>,
         until: Instant,
         deadline: Instant,
     ) -> Result<(Response, Bytes), ConnectionError> {
@@ -113,7 +115,7 @@ impl Connection {
         let request = self.in_flight.enter_request(sender)?;
         let patience = until.saturating_duration_since(Instant::now());
         let (sent, is_large) = {
-            let frame = request_frame(request.id, body.clone(), payload.clone(), patience);
+            let frame = request_frame(request.id, body.clone(), payload.clone(), patience, origin);
             (self.in_flight.send(&frame, until).await?, frame.size_bytes() > LARGE_BYTES)
         };
         let mut now = Instant::now();
@@ -196,7 +198,7 @@ impl Subscription {
         payload: Bytes,
         until: Instant,
     ) -> Result<(), ConnectionError> {
-        let frame = request_frame(self.id, body, payload, until.saturating_duration_since(Instant::now()));
+        let frame = request_frame(self.id, body, payload, until.saturating_duration_since(Instant::now()), None);
         self.connection.in_flight.send(&frame, until).await.map(drop)
     }
 
@@ -333,7 +335,7 @@ mod tests {
             Arc::clone(&overhead_bytes),
             Arc::clone(&in_flight),
         ));
-        let frame = request_frame(1, RequestBody::NodeStatus, Bytes::new(), IDLE_TIMEOUT);
+        let frame = request_frame(1, RequestBody::NodeStatus, Bytes::new(), IDLE_TIMEOUT, None);
         in_flight.send(&frame, Instant::now() + IDLE_TIMEOUT).await.unwrap();
         listener.accept().await.unwrap().0.read_exact(&mut vec![0; 22 + frame.size_bytes()]).await.unwrap();
         assert_eq!(overhead_bytes.load(Ordering::Relaxed), 22);

@@ -1,6 +1,7 @@
 //! Authentication by password: once per connection, before its first request, and again if the server asks for it. The
 //! first connection gets a token, which saves the servers a password hash for each further one.
 
+use std::net::SocketAddr;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -67,12 +68,13 @@ impl Credentials {
         connection: &Connection,
         body: &RequestBody,
         payload: &Bytes,
+        origin: Option<&SocketAddr>,
         until: Instant,
         deadline: Instant,
     ) -> Result<(Response, Bytes), ConnectionError> {
         let logins = connection.logins.load(Ordering::Acquire);
         if logins > 0 {
-            let (response, details) = connection.request_with_payload(body, payload, until, deadline).await?;
+            let (response, details) = connection.request_with_payload(body, payload, origin, until, deadline).await?;
             if !response.body.as_ref().is_err_and(|error| error.kind == RequestErrorKind::Unauthenticated) {
                 return Ok((response, details));
             }
@@ -82,7 +84,7 @@ impl Credentials {
         if let Err(error) = Box::pin(self.log_in(connection, logins, until)).await {
             return Ok((Response { id: 0, leader: None, body: Err(error) }, Bytes::new()));
         }
-        connection.request_with_payload(body, payload, (until + begun.elapsed()).min(deadline), deadline).await
+        connection.request_with_payload(body, payload, origin, (until + begun.elapsed()).min(deadline), deadline).await
     }
 
     /// Authenticates a connection, unless that was done more than `logins` times by now. Concurrent callers share one
@@ -132,7 +134,7 @@ impl Credentials {
 
     async fn send(&self, connection: &Connection, request: AuthRequest, until: Instant) -> Result<(), RequestError> {
         let (body, payload) = disguise::auth_request(&request);
-        let sent = connection.request_with_payload(&body, &payload, until, until).await;
+        let sent = connection.request_with_payload(&body, &payload, None, until, until).await;
         let (response, payload) = sent.map_err(not_in_time)?;
         match response.body {
             Ok(_) => {

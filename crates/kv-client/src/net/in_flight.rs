@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -242,7 +243,7 @@ impl InFlight {
     /// Sends a small request at once, and returns its ID. Nobody waits for its response here.
     pub(crate) fn post(&self, body: RequestBody, payload: Bytes, timeout: Duration) -> u64 {
         let id = self.lock().take_id();
-        if matches!(self.try_send(&request_frame(id, body, payload, timeout)), Ok(None)) {
+        if matches!(self.try_send(&request_frame(id, body, payload, timeout, None)), Ok(None)) {
             self.close("the server has stopped reading requests".to_owned());
         }
         id
@@ -276,10 +277,19 @@ impl State {
 }
 
 /// The frame of a request that has `left` for its response.
-pub(crate) fn request_frame(id: u64, body: RequestBody, payload: Bytes, left: Duration) -> Frame {
+pub(crate) fn request_frame(
+    id: u64,
+    body: RequestBody,
+    payload: Bytes,
+    left: Duration,
+    origin: Option<&SocketAddr>,
+) -> Frame {
     let timeout_ms = u32::try_from(left.as_millis()).unwrap_or(u32::MAX);
     let request = Request { id, timeout_ms, body };
-    Frame::new(FrameKind::Request, &request, payload)
+    match origin {
+        Some(origin) => Frame::new(FrameKind::Request, &(request, origin), payload),
+        None => Frame::new(FrameKind::Request, &request, payload),
+    }
 }
 
 #[cfg(test)]
@@ -287,7 +297,7 @@ mod tests {
     use super::*;
 
     fn frame() -> Frame {
-        request_frame(1, RequestBody::Write, vec![b'v'; MAX_UNSENT_BYTES / 2].into(), Duration::ZERO)
+        request_frame(1, RequestBody::Write, vec![b'v'; MAX_UNSENT_BYTES / 2].into(), Duration::ZERO, None)
     }
 
     /// As when a server reads nothing: callers wait, and what waits for the socket does not grow.

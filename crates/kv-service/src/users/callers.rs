@@ -62,8 +62,12 @@ impl Callers {
         self.connections.insert(connection, Connection { caller, proof, identity, token: None });
     }
 
-    pub(crate) fn remove(&mut self, connection: ConnectionId) {
-        self.connections.remove(&connection);
+    pub(crate) fn remove(&mut self, connection: ConnectionId) -> Option<Caller> {
+        Some(self.connections.remove(&connection)?.caller)
+    }
+
+    pub(crate) fn get(&self, connection: ConnectionId) -> Option<&Caller> {
+        Some(&self.connections.get(&connection)?.caller)
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = (ConnectionId, &Caller)> {

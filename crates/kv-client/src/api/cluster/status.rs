@@ -289,7 +289,7 @@ impl Client {
         let left = until.saturating_duration_since(Instant::now());
         let opened = self.shared.pool.connection(address, left).await?;
         let options = ReadOptions::with_details().to_payload();
-        let response = opened.connection.request_with_payload(&body, &options, until, until).await;
+        let response = opened.connection.request_with_payload(&body, &options, None, until, until).await;
         let (Response { body, .. }, payload) = response.map_err(|why| format!("{address}: {why}"))?;
         Ok((body.map_err(|error| format!("{address}: {error}"))?, Details::from_payload(&payload)))
     }
