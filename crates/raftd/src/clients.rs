@@ -6,8 +6,9 @@
 //! | `admission` | May this connection use the protocol? Does no I/O. |
 //! | `registry` | Which connections are open? The limit, the gauge and `raftctl clients` all read it. |
 //! | `login`, `basic_auth` | Who is calling, and was this password checked already? |
+//! | `requests` | Where are requests counted, audited, and logged when they are slow? |
 //! | `cluster` | Are users enabled, and who are the members? The event loop publishes it. |
-//! | `local` | How does a gateway make native requests? The node counts, audits and times them like any other. |
+//! | `local` | How does a gateway make native requests? |
 
 pub(crate) mod admission;
 pub(crate) mod basic_auth;
@@ -16,6 +17,7 @@ mod local;
 pub(crate) mod login;
 mod protocol;
 mod registry;
+pub(crate) mod requests;
 
 use std::sync::Arc;
 
@@ -26,7 +28,8 @@ pub(crate) use self::cluster::{Cluster, NodeHandle};
 pub(crate) use self::local::{Arrivals, LocalClientError, LocalClients};
 use self::login::Passwords;
 pub(crate) use self::protocol::Protocol;
-pub(crate) use self::registry::{Connection, Registry, max_foreign_connections};
+pub(crate) use self::registry::{Connection, Registry};
+use self::requests::Logged;
 use crate::config::{Config, Protocols};
 
 /// The layer below the gateways. Its clones share everything.
@@ -36,6 +39,7 @@ pub(crate) struct Clients {
     pub(crate) cluster: Arc<Cluster>,
     pub(crate) local: LocalClients,
     pub(crate) passwords: Arc<Passwords>,
+    pub(crate) logged: Logged,
     /// `--protocols`.
     pub(crate) listed: Option<Protocols>,
 }
@@ -48,19 +52,26 @@ impl Clients {
         let max_connections = usize::try_from(config.limits().connections).unwrap_or(usize::MAX);
         let (local, arrivals) = LocalClients::new(address.to_string(), max_connections);
         let cluster = Arc::<Cluster>::default();
-        let passwords = Arc::new(Passwords::new(Arc::clone(&cluster), local.clone()));
+        let logged = Logged::of(config);
+        let passwords = Arc::new(Passwords::new(Arc::clone(&cluster), local.clone(), logged));
         let listed = config.network().protocols;
-        (Self { registry: Arc::default(), cluster, local, passwords, listed }, arrivals)
+        (Self { registry: Arc::default(), cluster, local, passwords, logged, listed }, arrivals)
     }
 
-    /// Lets the node's service list these connections, and publish its cluster here.
+    /// Lets the node's service log slow requests, list these connections, and publish its cluster here.
     pub(crate) fn join(&self, service: ClientService) -> ClientService {
+        let service = service.with_slow_log(self.logged.slow_threshold);
         service.with_foreign_clients(Arc::clone(&self.registry) as _).with_observer(self.cluster.publisher())
     }
 
     /// Serves from now on with this node, which clients reach at `address`.
-    pub(crate) fn attach(&self, node: NodeHandle, address: String) {
+    pub(crate) async fn attach(&self, node: NodeHandle, address: String) {
         self.local.set_address(address.clone());
+        // The node may have fewer slots than the settings say, if the process cannot open enough files.
+        let limits = node.metrics().await.map(|metrics| metrics.limits).unwrap_or_default();
+        if let Some(slots) = limits.iter().find(|limit| limit.name == "clients") {
+            self.registry.note_slots(slots.bound as usize);
+        }
         self.cluster.attach(node, address);
     }
 

@@ -47,9 +47,9 @@ use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-#[cfg(feature = "redis")]
-pub(crate) use self::budget::RedisQuota;
 pub(crate) use self::budget::{Budget, Buffer};
+#[cfg(feature = "redis")]
+pub(crate) use self::{budget::RedisQuota, system_memory::machine_bytes};
 pub use address::{AddressError, HostPort};
 pub use compat::{Given, Setting};
 pub(crate) use embedded::EmbeddedInputs;

@@ -21,6 +21,7 @@ use std::sync::Arc;
 
 use futures_util::future::join_all;
 use kv_service::ClientService;
+use kv_service::latencies::Latencies;
 use raft_node::metrics::Limit;
 
 use self::etcd::Etcd;
@@ -29,6 +30,7 @@ use self::kv::Kv;
 use self::redis::Redis;
 use self::routes::Routes;
 use self::view::View;
+use crate::clients::requests::Requests;
 use crate::clients::{Clients, Protocol};
 use crate::config::{Budget, Config};
 use crate::exit::RunError;
@@ -109,6 +111,15 @@ impl Gateways {
 }
 
 impl Measured for Gateways {
+    fn add_requests(&self, latencies: &mut Latencies) {
+        for gateway in self.all() {
+            match gateway.requests() {
+                Requests::Native => {}
+                Requests::Reported(log) => latencies.merge(&log.latencies()),
+            }
+        }
+    }
+
     fn limits(&self, node: Option<&NodeSample>) -> Vec<Limit> {
         let shared = http::limits().into_iter().chain(self.clients.local.limits());
         shared.chain(self.all().flat_map(|gateway| gateway.limits(node))).collect()

@@ -27,6 +27,7 @@ use std::io;
 use std::sync::{Arc, OnceLock, Weak};
 
 use bytes::Bytes;
+use kv_service::latencies::Latencies;
 use raft_node::metrics::Limit;
 
 use self::clocks::Clocks;
@@ -47,6 +48,9 @@ pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// The parts of a server that the node does not know.
 pub(crate) trait Measured: Send + Sync {
+    /// Adds the requests that the node has not seen.
+    fn add_requests(&self, latencies: &mut Latencies);
+
     fn limits(&self, node: Option<&NodeSample>) -> Vec<Limit>;
 
     fn add_metrics(&self, all: &mut Families, node: Option<&NodeSample>);
@@ -166,6 +170,9 @@ impl Monitor {
         let node = self.clients.cluster.node().ok_or(Missing::Recovering)?;
         let mut sample = NodeSample::take(node).await.ok_or(Missing::Stopped)?;
         self.memory.complete(&mut sample);
+        if let Some(gateways) = self.gateways.upgrade() {
+            gateways.add_requests(&mut sample.latencies);
+        }
         let (statistics, memory) = (top::statistics(&sample, &self.system), sample.memory);
         let inform = node.with_service(move |service, _| {
             service.set_statistics(statistics);

@@ -7,6 +7,7 @@ mod configuration_file;
 mod embedded_server;
 mod etcd_flags;
 mod etcd_members;
+mod every_protocol;
 mod export;
 mod import_redis;
 mod live_view;

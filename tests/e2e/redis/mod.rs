@@ -1,6 +1,7 @@
 //! Redis clients of real clusters. What each command replies is tested against a real Redis, in `tests/redis`.
 
 mod access;
+mod accounts;
 mod failover;
 mod planned;
 mod quota;

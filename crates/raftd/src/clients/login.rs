@@ -10,6 +10,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hyper::header::HeaderValue;
 use kv_client::{Client, Credentials};
+use kv_service::AuditLine;
 use kv_store::auth::{Identity, MAX_USERS, Password};
 use raft_node::Caller;
 use tokio::sync::OnceCell;
@@ -17,6 +18,7 @@ use tokio::sync::OnceCell;
 use super::basic_auth;
 use super::cluster::Cluster;
 use super::local::{LocalClientError, LocalClients};
+use super::requests::Logged;
 
 /// Why a caller is not logged in.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -88,18 +90,42 @@ type Verification = Arc<OnceCell<Result<(), LoginError>>>;
 pub(crate) struct Passwords {
     cluster: Arc<Cluster>,
     local: LocalClients,
+    logged: Logged,
     /// By a hash with a secret key. It includes the number of the password, and so ends with that.
     verified: Mutex<BTreeMap<u64, Verification>>,
     secret: RandomState,
 }
 
 impl Passwords {
-    pub(super) fn new(cluster: Arc<Cluster>, local: LocalClients) -> Self {
-        Self { cluster, local, verified: Mutex::default(), secret: RandomState::new() }
+    pub(super) fn new(cluster: Arc<Cluster>, local: LocalClients, logged: Logged) -> Self {
+        Self { cluster, local, logged, verified: Mutex::default(), secret: RandomState::new() }
     }
 
     /// Returns the identity of user `name`, which is valid for as long as this password.
     pub(crate) async fn verify(&self, caller: &Caller, name: &str, password: &[u8]) -> Result<Identity, LoginError> {
+        let mut has_asked_node = false;
+        let ask_node = |credentials| {
+            has_asked_node = true;
+            self.ask_node(caller, credentials)
+        };
+        let result = self.remembered_or(caller, name, password, ask_node).await;
+        // The node logs the logins that reach it.
+        if !has_asked_node && self.logged.audit_log.is_some() {
+            let error = result.as_ref().err().map(ToString::to_string);
+            let result = if result.is_ok() { AuditLine::OK } else { AuditLine::REJECTED };
+            let line = AuditLine { address: caller.address, result, error: error.as_deref(), ..AuditLine::default() };
+            line.log(&format_args!("op=login name={name:?} by=password"));
+        }
+        result
+    }
+
+    async fn remembered_or<F: Future<Output = Result<(), LoginError>>>(
+        &self,
+        caller: &Caller,
+        name: &str,
+        password: &[u8],
+        ask_node: impl FnOnce(Credentials) -> F,
+    ) -> Result<Identity, LoginError> {
         if !caller.is_confidential() {
             return Err(LoginError::NotConfidential);
         }
@@ -110,7 +136,7 @@ impl Passwords {
 
         // An unknown user is verified too, so that the time does not show who exists.
         let verification = self.verification(key);
-        let verdict = verification.get_or_init(|| self.ask_node(caller, Credentials::new(name, password))).await;
+        let verdict = verification.get_or_init(|| ask_node(Credentials::new(name, password))).await;
         let unchanged = identity.filter(|_| identity == current_identity());
         let result = verdict.clone().and(unchanged.ok_or(LoginError::WrongPassword));
         if result.is_err() {

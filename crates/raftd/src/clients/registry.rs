@@ -12,7 +12,7 @@ use super::admission::{Arrival, Restriction};
 use super::protocol::Protocol;
 
 /// How many of the slots for clients other protocols may take. The rest is kept for native clients.
-pub(crate) const fn max_foreign_connections(max_clients: usize) -> usize {
+pub(super) const fn max_foreign_connections(max_clients: usize) -> usize {
     max_clients * 3 / 4
 }
 
@@ -26,6 +26,8 @@ struct Open {
     last_number: u64,
     /// How many of them have a slot.
     foreign: usize,
+    /// How many may have one.
+    max_foreign: Option<usize>,
 }
 
 #[derive(Debug)]
@@ -44,6 +46,9 @@ pub(crate) struct Usage {
     pub(crate) user: Option<String>,
     pub(crate) last_request: Instant,
     pub(crate) requests: u64,
+    /// The node adds to these two what local clients have done for the connection.
+    pub(crate) written_bytes: u64,
+    pub(crate) watches: u64,
 }
 
 /// One connection, which is counted and listed until this is dropped.
@@ -77,7 +82,14 @@ impl Registry {
     /// Enters a connection that has a limit of its own.
     pub(crate) fn open(self: &Arc<Self>, protocol: Protocol, caller: Caller, arrival: Arrival) -> Connection {
         let opened = Instant::now();
-        let usage = Usage { protocol, user: caller.user.clone(), last_request: opened, requests: 0 };
+        let usage = Usage {
+            protocol,
+            user: caller.user.clone(),
+            last_request: opened,
+            requests: 0,
+            written_bytes: 0,
+            watches: 0,
+        };
         let entry = Arc::new(Entry { caller, arrival, opened, usage: Mutex::new(usage) });
         let mut open = lock(&self.0);
         open.last_number += 1;
@@ -89,6 +101,15 @@ impl Registry {
     /// The clients of gateways, which share a limit.
     pub(crate) fn foreign(&self) -> usize {
         lock(&self.0).foreign
+    }
+
+    /// That limit, once the node has started.
+    pub(crate) fn max_foreign(&self) -> Option<usize> {
+        lock(&self.0).max_foreign
+    }
+
+    pub(super) fn note_slots(&self, max_clients: usize) {
+        lock(&self.0).max_foreign = Some(max_foreign_connections(max_clients));
     }
 
     /// Counts the connections, except those that are restricted.
@@ -137,6 +158,8 @@ impl Entry {
             idle_ms: ms(usage.last_request.elapsed()),
             age_ms: ms(self.opened.elapsed()),
             requests: usage.requests,
+            written_bytes: usage.written_bytes,
+            watches: usage.watches,
             ..ClientInfo::default()
         })
     }

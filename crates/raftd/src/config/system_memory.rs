@@ -15,12 +15,15 @@ use std::path::{Component, Path, PathBuf};
 
 /// Returns the lowest of all limits; `None` if the system reports none. `root` has `proc` and the mounts.
 pub(super) fn available_bytes(root: &Path) -> Option<u64> {
-    let machine_kib = number_after("MemTotal:", &root.join("proc/meminfo"));
-    let machine_bytes = machine_kib.and_then(|kib| kib.checked_mul(1_024));
     let resource_limits =
         ["Max address space", "Max data size"].map(|name| number_after(name, &root.join("proc/self/limits")));
     let group_limits = [Version::V1, Version::V2].map(|version| cgroup_limit(root, version));
-    resource_limits.into_iter().chain(group_limits).chain([machine_bytes]).flatten().min()
+    resource_limits.into_iter().chain(group_limits).chain([machine_bytes(root)]).flatten().min()
+}
+
+/// The memory of the whole machine.
+pub(crate) fn machine_bytes(root: &Path) -> Option<u64> {
+    number_after("MemTotal:", &root.join("proc/meminfo"))?.checked_mul(1_024)
 }
 
 /// The lowest limit in one hierarchy. A system may have both at once.

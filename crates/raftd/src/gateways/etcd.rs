@@ -20,6 +20,7 @@ use tracing::{debug, warn};
 use self::metrics::EtcdCalls;
 use super::gateway::{Gateway, Shutdown};
 use crate::clients::admission::Restriction;
+use crate::clients::requests::Requests;
 use crate::clients::{Clients, Cluster, LocalClientError, LocalClients, Protocol};
 use crate::config::{Budget, Buffer, Config};
 use crate::http::{self, Guards, RequestBody, Visit};
@@ -134,6 +135,10 @@ impl Etcd {
 }
 
 impl Gateway for Etcd {
+    fn requests(&self) -> Requests<'_> {
+        Requests::Native
+    }
+
     fn limits(&self, _: Option<&NodeSample>) -> Vec<Limit> {
         vec![
             Limit::new("etcd_request_bytes", etcd_gateway::MAX_REQUEST_BYTES),

@@ -7,9 +7,13 @@ use futures_util::future::BoxFuture;
 use kv_service::Observer;
 use raft_node::metrics::Limit;
 
+use crate::clients::requests::Requests;
 use crate::metrics::{Families, NodeSample};
 
 pub(super) trait Gateway: Send + Sync {
+    /// Who counts its requests, audits them, and logs the slow ones.
+    fn requests(&self) -> Requests<'_>;
+
     /// Its limits, with their use where that is known. There is no sample while the node recovers.
     fn limits(&self, node: Option<&NodeSample>) -> Vec<Limit>;
 

@@ -40,6 +40,7 @@ use self::failure::Failure;
 use self::preconditions::Preconditions;
 use super::gateway::{Gateway, Shutdown};
 use crate::clients::login::{LastLogin, Login, LoginError};
+use crate::clients::requests::Requests;
 use crate::clients::{Clients, LocalClients};
 use crate::config::{Budget, Buffer};
 use crate::http::response::{Content, holding};
@@ -172,6 +173,10 @@ impl Kv {
 }
 
 impl Gateway for Kv {
+    fn requests(&self) -> Requests<'_> {
+        Requests::Native
+    }
+
     fn limits(&self, _: Option<&NodeSample>) -> Vec<Limit> {
         vec![Limit::new("kv_http_bytes", self.max_bytes)]
     }

@@ -5,12 +5,16 @@
 //! | `node` | the node as the gateway sees it |
 //! | `follow` | what the event loop publishes for the gateway: where commands run, and whether there is room |
 //! | `users` | the rights of a connection |
+//! | `reports` | what the executor's requests become in the counts, the logs and the list of clients |
+//! | `process` | what `INFO` says about the process |
 //! | `metrics` | the metrics that only Redis clients have |
 //! | `absent` | stands in for this module without the cargo feature `redis` |
 
 mod follow;
 mod metrics;
 mod node;
+mod process;
+mod reports;
 mod users;
 
 use std::sync::Arc;
@@ -27,6 +31,7 @@ use self::follow::{Published, Publisher};
 use self::node::RedisNode;
 use super::gateway::{Gateway, Shutdown};
 use crate::clients::admission::{self, Refusal, Restriction};
+use crate::clients::requests::{RequestLog, Requests};
 use crate::clients::{Clients, Connection, Protocol};
 use crate::config::{Budget, Buffer, Config, RedisQuota};
 use crate::exit::RunError;
@@ -39,6 +44,7 @@ pub(super) struct Redis {
     clients: Clients,
     published: Arc<Published>,
     publisher: Publisher,
+    requests: Arc<RequestLog>,
     /// Whether the cluster is formed with a password for root, and so is never open to everybody.
     awaits_root: bool,
 }
@@ -59,7 +65,13 @@ impl Redis {
             has_receipts: given.redis_receipts.unwrap_or(default.has_receipts),
             master_name: given.redis_master_name.clone().unwrap_or(default.master_name),
         };
-        let node = RedisNode::new(clients.clone(), Arc::clone(&published), PeerDialer::new(config, tls));
+        let requests = Arc::new(RequestLog::new(clients.logged));
+        let node = RedisNode::new(
+            clients.clone(),
+            Arc::clone(&published),
+            Arc::clone(&requests),
+            PeerDialer::new(config, tls),
+        );
         let gateway = redis_gateway::Gateway::start(node, settings)
             .map_err(|error| RunError::failed_at("cannot start the thread for Redis clients", error))?;
         Ok(Self {
@@ -67,6 +79,7 @@ impl Redis {
             clients: clients.clone(),
             publisher: Publisher::new(config, &clients.cluster, Arc::clone(&published)),
             published,
+            requests,
             awaits_root: given.initial_root_password_file.is_some(),
         })
     }
@@ -113,7 +126,7 @@ impl Redis {
 impl ServeRedis for Redis {
     fn serve_client(&self, stream: Stream, connection: Connection) -> BoxFuture<'_, ()> {
         match self.admit(&connection) {
-            Ok(caller) => self.gateway.serve_client(stream, caller, connection).boxed(),
+            Ok(caller) => self.gateway.serve_listed_client(stream, caller, connection).boxed(),
             Err(error) => self.gateway.refuse_counted(stream, error).boxed(),
         }
     }
@@ -124,6 +137,10 @@ impl ServeRedis for Redis {
 }
 
 impl Gateway for Redis {
+    fn requests(&self) -> Requests<'_> {
+        Requests::Reported(&self.requests)
+    }
+
     /// The quota is a limit like any other, so that the alert and the dashboard warn before writes are refused.
     fn limits(&self, node: Option<&NodeSample>) -> Vec<Limit> {
         let Some((quota_bytes, node)) = self.published.finite_quota_bytes().zip(node) else { return Vec::new() };
@@ -131,6 +148,8 @@ impl Gateway for Redis {
     }
 
     fn add_metrics(&self, all: &mut Families, _: Option<&NodeSample>) {
+        let latencies = self.requests.latencies().clone();
+        metrics::add_requests(all, latencies);
         metrics::add_to(all, &self.gateway, &self.published, &self.clients.registry);
     }
 

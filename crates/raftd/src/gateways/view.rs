@@ -22,6 +22,7 @@ use serde_json::json;
 use self::relay::Relay;
 use super::gateway::{Gateway, Shutdown};
 use crate::clients::login::{LastLogin, Login, LoginError};
+use crate::clients::requests::Requests;
 use crate::clients::{Clients, LocalClientError, Protocol, admission};
 use crate::config::Config;
 use crate::http::response::{self, json, response};
@@ -143,6 +144,10 @@ impl View {
 }
 
 impl Gateway for View {
+    fn requests(&self) -> Requests<'_> {
+        Requests::Native
+    }
+
     fn limits(&self, _: Option<&NodeSample>) -> Vec<Limit> {
         vec![Limit::new("http_body_bytes", MAX_BODY_BYTES)]
     }

@@ -4,7 +4,6 @@
 
 use std::sync::atomic::Ordering;
 
-use kv_service::latencies::Outcome;
 use raft_node::metrics::Limit;
 
 use super::families::Families;
@@ -12,7 +11,7 @@ use super::node::NodeSample;
 use super::sampler::Missing;
 use super::system::{self, System};
 use super::{VERSION, readiness};
-use crate::clients::{Protocol, Registry, max_foreign_connections};
+use crate::clients::{Protocol, Registry};
 use crate::net::{MAX_HANDSHAKES_PER_SECOND, Tls};
 
 /// Without a sample of the node its metrics are absent: old values would hide the fault.
@@ -37,9 +36,9 @@ pub(super) fn all(
         disk(&mut all, node);
         peers(&mut all, node);
         limits.extend(&node.metrics.limits);
-        let max_http = max_foreign_connections(node.limit("clients").bound as usize);
-        limits.push(Limit::new("http_connections", max_http).with_use(registry.foreign()));
     }
+    limits
+        .extend(registry.max_foreign().map(|limit| Limit::new("http_connections", limit).with_use(registry.foreign())));
     limits.push(Limit::new("tls_handshakes_per_second", MAX_HANDSHAKES_PER_SECOND));
     connections(&mut all, registry, tls);
     process(&mut all, &mut limits, system);
@@ -90,18 +89,9 @@ fn replication(all: &mut Families, node: &NodeSample) {
 
 fn requests(all: &mut Families, NodeSample { latencies, backups, .. }: &NodeSample) {
     all.counter("raftd_server_backups_total", "Backups that the node has sent to their end.").set(*backups);
-    let durations =
-        all.histogram("raftd_server_request_duration_seconds", "Time from a client's request to its response.");
-    // Most combinations never occur, and each has 25 series.
-    for (operation, outcome, histogram) in latencies.iter() {
-        if outcome == Outcome::Ok || histogram.count() > 0 {
-            durations.add(&[("operation", operation.name()), ("outcome", outcome.name())], histogram);
-        }
-    }
-    // These exist from the start, so that `rate` sees the first failure.
-    let count = |wanted| latencies.iter().filter(move |(_, outcome, _)| *outcome == wanted).map(|(.., of)| of.count());
-    all.counter("raftd_server_requests_total", "Requests of clients that have a response.")
-        .by("outcome", Outcome::ALL.map(|outcome| (outcome.name(), count(outcome).sum::<u64>())));
+    all.histogram("raftd_server_request_duration_seconds", "Time from a client's request to its response.")
+        .of_durations(latencies);
+    all.counter("raftd_server_requests_total", "Requests of clients that have a response.").of_outcomes(latencies);
 }
 
 fn store(all: &mut Families, node: &NodeSample) {

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
+use kv_service::latencies::{Latencies, Outcome};
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, MetricEncoder, NoLabelSet, prometheus_text, text};
 use prometheus_client::metrics::MetricType;
@@ -89,6 +90,24 @@ impl Family {
         series: impl IntoIterator<Item = (impl ToString, impl Into<Value>)>,
     ) {
         self.series.extend(series.into_iter().map(|(name, value)| (vec![(label, name.to_string())], value.into())));
+    }
+
+    /// Adds the histograms of requests. Most failures never occur, and each would have 25 series, so unused ones are left out.
+    pub(crate) fn of_durations(&mut self, latencies: &Latencies) {
+        for (operation, outcome, histogram) in latencies.iter() {
+            if outcome == Outcome::Ok || histogram.count() > 0 {
+                self.add(&[("operation", operation.name()), ("outcome", outcome.name())], histogram);
+            }
+        }
+    }
+
+    /// Adds the counts of requests. All exist from the start, so that `rate` sees the first failure.
+    pub(crate) fn of_outcomes(&mut self, latencies: &Latencies) {
+        for wanted in Outcome::ALL {
+            let histograms = latencies.iter().filter(|(_, outcome, _)| *outcome == wanted);
+            let count: u64 = histograms.map(|(.., histogram)| histogram.count()).sum();
+            self.add(&[("outcome", wanted.name())], count);
+        }
     }
 }
 

@@ -61,10 +61,9 @@ pub(super) fn service(config: &Config, budget: Option<Budget>) -> ClientService 
     if budget.is_some() && settings.quota_bytes.is_none() {
         service = service.with_shared_quota();
     }
-    let slow = Some(settings.slow_request_threshold).filter(|threshold| !threshold.is_zero());
     let ttl = settings.token_ttl.unwrap_or(TokenLife::default().ttl);
     let service = service.with_token_life(TokenLife { ttl, is_extended: !settings.token_ttl_fixed });
-    service.with_history_age(history_age).with_profile(profile).with_slow_log(slow)
+    service.with_history_age(history_age).with_profile(profile)
 }
 
 fn service_limits(config: &Config, policy: Policy) -> ServiceLimits {

@@ -14,7 +14,6 @@ use super::threads::on_a_thread;
 use crate::config::{Budget, Config};
 use crate::data_dir;
 use crate::exit::RunError;
-use crate::logging;
 use crate::net::{HttpThreads, ProtocolRouter, RootSocket, Tls};
 
 /// A server whose parts are connected, but which has opened neither its data directory nor a socket.
@@ -37,12 +36,12 @@ impl<'a> Startup<'a> {
         }
         let (http_threads_guard, http_threads) =
             HttpThreads::start().map_err(|error| RunError::failed_at("cannot start the threads for HTTP", error))?;
-        let audit_log = config.settings().audit_log.then_some(&logging::Audit as _);
         let budget = Budget::of(config);
-        let service = service(config, budget).with_users(initial_root(config)?, audit_log);
+        let initial_root = initial_root(config)?;
         tls.warnings().iter().for_each(|warning| warn!("{warning}"));
 
         let (parts, handlers) = Parts::start(config, budget, &tls)?;
+        let service = service(config, budget).with_users(initial_root, parts.clients.logged.audit_log);
         // In this order, so that the users are published before a gateway learns that it may serve.
         let service = parts.clients.join(service);
         let service = parts.gateways.join(service);
@@ -75,7 +74,7 @@ impl<'a> Startup<'a> {
         let node = recovery.await.map_err(RunError::failed)?.map_err(start_error)?;
 
         let port = node.address().port();
-        parts.clients.attach(node.handle(), config.client_address(port).to_string());
+        parts.clients.attach(node.handle(), config.client_address(port).to_string()).await;
         parts.monitor.refresh().await;
         let listen = config.listen().with_port(port);
         info!(node = config.id().as_u64(), %listen, data_dir = %config.data_dir().display(), "ready");

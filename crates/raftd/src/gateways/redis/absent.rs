@@ -7,6 +7,7 @@ use raft_node::metrics::Limit;
 use tokio::io::AsyncWriteExt;
 
 use super::gateway::{Gateway, Shutdown};
+use crate::clients::requests::Requests;
 use crate::clients::{Clients, Connection};
 use crate::config::{Budget, Config};
 use crate::exit::RunError;
@@ -39,6 +40,10 @@ impl ServeRedis for Redis {
 }
 
 impl Gateway for Redis {
+    fn requests(&self) -> Requests<'_> {
+        Requests::Native
+    }
+
     fn limits(&self, _: Option<&NodeSample>) -> Vec<Limit> {
         Vec::new()
     }

@@ -1,11 +1,25 @@
 //! The metrics of Redis clients. Only a leader executes their commands, so most of these stand still on a follower.
 
+use kv_service::latencies::{CallKind, Latencies, Outcome};
 use redis_engine::Statistics;
 use redis_gateway::Gateway;
 
 use super::follow::Published;
 use crate::clients::{Protocol, Registry};
 use crate::metrics::Families;
+
+/// These requests are also part of the metrics that all protocols share.
+pub(super) fn add_requests(all: &mut Families, mut latencies: Latencies) {
+    all.counter("raftd_redis_requests_total", "Redis requests that this node has answered as the leader.")
+        .of_outcomes(&latencies);
+    let durations = all.histogram(
+        "raftd_redis_request_duration_seconds",
+        "Time from the start of a successful Redis request to its reply.",
+    );
+    for operation in [CallKind::Write, CallKind::Read, CallKind::Other] {
+        durations.add(&[("operation", operation.name())], &*latencies.of(operation, Outcome::Ok));
+    }
+}
 
 pub(super) fn add_to(all: &mut Families, gateway: &Gateway, published: &Published, registry: &Registry) {
     let Statistics { blocked_clients, commands, errors, expired_keys, returned_elements, .. } = gateway.statistics();

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use raft_core::NodeId;
 use raft_net::Stream;
 use raft_node::Failure;
-use redis_engine::{Login, User};
+use redis_engine::{Login, Process, Report, Reporting, User};
 use redis_gateway::{Caller, Condition, Node, View};
 use redis_state::{Draft, Progress, State};
 use tokio::sync::watch;
@@ -18,6 +18,8 @@ use tracing::info;
 
 use super::follow::Published;
 use super::users::Account;
+use super::{process, reports};
+use crate::clients::requests::RequestLog;
 use crate::clients::{Clients, NodeHandle};
 use crate::net::PeerDialer;
 
@@ -29,14 +31,20 @@ const LOG_INTERVAL: Duration = Duration::from_secs(10);
 pub(super) struct RedisNode {
     clients: Clients,
     published: Arc<Published>,
+    requests: Arc<RequestLog>,
     peers: PeerDialer,
     /// When each cause of a failure was logged, for the recent ones.
     logged: RefCell<Vec<(Failure, Instant)>>,
 }
 
 impl RedisNode {
-    pub(super) fn new(clients: Clients, published: Arc<Published>, peers: PeerDialer) -> Self {
-        Self { clients, published, peers, logged: RefCell::default() }
+    pub(super) fn new(
+        clients: Clients,
+        published: Arc<Published>,
+        requests: Arc<RequestLog>,
+        peers: PeerDialer,
+    ) -> Self {
+        Self { clients, published, requests, peers, logged: RefCell::default() }
     }
 
     fn handle(&self) -> Option<&NodeHandle> {
@@ -101,6 +109,22 @@ impl Node for RedisNode {
 
     fn quota_bytes(&self) -> Option<u64> {
         Some(self.published.quota_bytes())
+    }
+
+    fn reporting(&self) -> Reporting {
+        reports::wanted(self.requests.logged)
+    }
+
+    fn report(&self, report: Report) {
+        reports::record(&report, &self.requests);
+    }
+
+    fn max_clients(&self) -> Option<usize> {
+        self.clients.registry.max_foreign()
+    }
+
+    fn process(&self) -> Option<Process> {
+        process::figures()
     }
 
     fn user(&self, caller: &Caller) -> Arc<dyn User> {
