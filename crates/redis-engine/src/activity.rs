@@ -20,6 +20,7 @@ use bytes::Bytes;
 
 pub(crate) use self::audit::Trail;
 pub(crate) use self::samples::{Candidate, Samples};
+pub(crate) use self::slow_log::SlowEntry;
 use self::slow_log::SlowLog;
 use crate::reports::{AuditRecord, Auditing, Finished, Outcome, Report, Reporting, RequestKind, Verdict};
 

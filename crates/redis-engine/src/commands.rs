@@ -5,6 +5,7 @@ mod bits;
 mod client;
 mod config;
 mod connection;
+mod diagnostics;
 mod expiry;
 mod hashes;
 mod info;
@@ -41,6 +42,7 @@ const FAMILIES: &[&[Command]] = &[
     client::COMMANDS,
     config::COMMANDS,
     connection::COMMANDS,
+    diagnostics::COMMANDS,
     expiry::COMMANDS,
     hashes::COMMANDS,
     info::COMMANDS,

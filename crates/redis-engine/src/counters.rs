@@ -1,10 +1,14 @@
 //! The figures that `INFO` reports and `CONFIG RESETSTAT` clears.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use crate::command::Command;
 use crate::response::Response;
+
+/// As in Redis, the present rate of commands is the mean of 16 periods of 100 ms.
+const RATE_PERIODS: u64 = 16;
+const RATE_PERIOD_MS: u64 = 100;
 
 /// What has happened in this epoch, since it was last cleared.
 #[derive(Debug, Default)]
@@ -15,6 +19,11 @@ pub(crate) struct Counters {
     /// How many connections the host had refused when these counters began.
     pub(crate) refused_before: u64,
     pub(crate) commands: u64,
+    /// The recent periods in which a round began, the oldest first, each with the number of commands before it.
+    pub(crate) periods: VecDeque<(u64, u64)>,
+    /// What all clients have sent, and what was delivered for them.
+    pub(crate) input_bytes: u64,
+    pub(crate) output_bytes: u64,
     /// The error replies, also those within transactions and scripts.
     pub(crate) errors: u64,
     pub(crate) errors_by_code: BTreeMap<Vec<u8>, u64>,
@@ -47,6 +56,20 @@ pub(crate) struct Calls {
 }
 
 impl Counters {
+    /// Notes that a round begins. An idle executor has none, and needs no timer for its rate to fall.
+    pub(crate) fn note_round(&mut self, now: Duration) {
+        let period = now.as_millis() as u64 / RATE_PERIOD_MS;
+        if self.periods.back().is_none_or(|(last, _)| *last < period) {
+            self.periods.retain(|(earlier, _)| earlier + RATE_PERIODS >= period);
+            self.periods.push_back((period, self.commands));
+        }
+    }
+
+    pub(crate) fn commands_per_second(&self) -> u64 {
+        let Some(((_, first), (_, last))) = self.periods.front().zip(self.periods.back()) else { return 0 };
+        (last - first) * 1_000 / (RATE_PERIODS * RATE_PERIOD_MS)
+    }
+
     fn calls_of<S>(&mut self, command: &'static Command<S>) -> &mut Calls {
         let address = std::ptr::from_ref(command).addr();
         self.by_command.entry(address).or_insert_with(|| Calls { name: command.name, ..Calls::default() })

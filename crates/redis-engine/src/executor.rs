@@ -136,6 +136,7 @@ impl Executor {
     /// Handles bytes from a connection.
     pub fn handle_input(&mut self, id: ClientId, bytes: BytesMut) {
         self.auditor.note_input(bytes.len());
+        self.server.counters.input_bytes += bytes.len() as u64;
         if !bytes.is_empty() {
             self.server.receipts.acknowledge(&mut self.server.db, id);
         }
@@ -215,12 +216,14 @@ impl Executor {
     pub fn flush(&mut self) -> Actions {
         let start = self.server.clock.monotonic();
         self.server.activity.now = start;
+        self.server.counters.note_round(start);
         while let Some((parcels, ledger)) = self.batches.take_released() {
             self.server.activity.close(ledger, Fate::Released);
             self.server.clients.release(parcels);
         }
         let max_unwritten_bytes = self.server.settings.buffer_bytes / 8;
         let mut deliveries = self.server.clients.deliver(max_unwritten_bytes, &mut self.server.runnable);
+        self.server.counters.output_bytes += deliveries.iter().map(|delivery| delivery.bytes.len() as u64).sum::<u64>();
         // While the log is behind, the driver passes on no reports.
         if !self.is_log_behind() {
             self.auditor.audit_replies(&mut self.server, start);

@@ -36,3 +36,5 @@ pub(crate) const MAX_ADDRESSED_MESSAGES: usize = 250_000;
 pub(crate) const MAX_REQUEST_TIME: Duration = Duration::from_secs(30);
 /// How long a script may run.
 pub(crate) const MAX_SCRIPT_TIME: Duration = Duration::from_secs(5);
+/// The most that `slowlog-max-len` can be. An entry takes up to 10 KiB.
+pub(crate) const MAX_SLOW_ENTRIES: i64 = 1_024;

@@ -39,6 +39,7 @@ impl Server {
         match client.incoming.decode(&limits) {
             Ok(Some(request)) => {
                 client.requests += 1;
+                client.has_blocked = false;
                 self.handle_request(id, request);
                 return true;
             }
@@ -112,6 +113,7 @@ impl Server {
         }
         self.check_rights(command, request)?;
         self.check_room(command)?;
+        self.check_monitor(command)?;
         if self.db.protocol == Protocol::Resp2 && !command.is(SUBSCRIBER) && self.channels.is_subscriber(self.sender) {
             return Err(Error::new(format_args!(
                 "Can't execute '{}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context",
@@ -160,6 +162,7 @@ impl Server {
         client.written_bytes += written_bytes;
         if self.login.is_some() {
             self.client().logging_in = Some(request);
+            self.monitors.discard_lines();
         } else if let Some(wait) = self.db.wait.take().filter(|_| command.is(BLOCKING)) {
             self.block(request, wait);
         } else {
@@ -170,6 +173,7 @@ impl Server {
         if std::mem::take(&mut self.is_quitting) {
             self.close(self.sender);
         }
+        self.feed_monitors();
     }
 
     /// Sends the reply of a command that has run, with a receipt if it is that of a blocking pop.
@@ -193,6 +197,7 @@ impl Server {
             wakes_on_removal: wait.wakes_on_removal,
             deadline: wait.timeout.map(|timeout| self.clock.monotonic() + timeout),
         };
+        self.client().has_blocked = true;
         self.waiters.add(self.sender, waiter);
     }
 }

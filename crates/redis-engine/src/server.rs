@@ -3,6 +3,7 @@
 
 mod accounting;
 mod auditing;
+mod monitoring;
 mod shortage;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -14,6 +15,7 @@ use redis_resp::Reply;
 use redis_script::Interpreter;
 use redis_state::Draft;
 
+use self::monitoring::{Moment, Monitors};
 use crate::activity::Activity;
 use crate::args::Args;
 use crate::clients::{Channels, Client, Clients, Close, Closures, Postponed, Reason, Waiters, Watches};
@@ -60,6 +62,7 @@ pub(crate) struct Server {
     pub(crate) channels: Channels,
     /// How many messages of the present request have their receiver already.
     pub(crate) addressed_messages: usize,
+    pub(crate) monitors: Monitors,
     pub(crate) watches: Watches,
     pub(crate) waiters: Waiters,
     pub(crate) receipts: Receipts,
@@ -154,6 +157,7 @@ impl Server {
             is_too_much_retained: false,
             channels: Channels::default(),
             addressed_messages: 0,
+            monitors: Monitors::default(),
             watches: Watches::default(),
             waiters: Waiters::default(),
             receipts: Receipts::default(),
@@ -188,6 +192,10 @@ impl Server {
     /// The size of the changes, replies and records in the open batch.
     pub(crate) const fn open_bytes(&self) -> usize {
         self.db.draft.open_bytes() + self.clients.open_bytes() + self.activity.open.size_bytes()
+    }
+
+    pub(crate) fn max_clients(&self) -> Option<usize> {
+        self.host.as_ref()?.max_clients()
     }
 
     pub(crate) fn refused_connections(&self) -> u64 {
@@ -229,6 +237,7 @@ impl Server {
     /// Runs a command that was admitted. If it fails, it has changed nothing.
     pub(crate) fn call(&mut self, command: &Command, request: &[Bytes]) -> Response {
         self.note_command(command, request);
+        self.show(command, request, Moment::BeforeCall);
         let first_record = self.begin_audit(command);
         let (mark, args) = (self.db.mark(), &mut Args::new(command.name, request));
         self.db.is_reading = command.is(READ) && !command.is(QUIET);
@@ -239,6 +248,7 @@ impl Server {
             Run::Large(run) => run(&mut self.db, args),
             Run::ServerLarge(run) => run(self, args),
         };
+        self.show(command, request, Moment::AfterCall);
         self.db.room.free_to(used_bytes);
         self.db.is_reading = false;
         self.db.delete_empty_collections();
@@ -339,6 +349,7 @@ impl Server {
             self.postponed.remove(id);
         }
         self.channels.remove(id);
+        self.monitors.clients.remove(&id);
         self.watches.remove(id);
         self.waiters.remove(id);
     }

@@ -6,10 +6,13 @@
 //! | `commands.txt`, `grammar`, `values` | the forms of requests, and their arguments |
 //! | `lua_programs` | generated scripts, with their grammar and their prelude |
 //! | `sizes`, `sizes.txt`, `long_strings` | large collections and strings |
+//! | `diagnostics` | `MONITOR` and `SLOWLOG` |
 //! | `twins`, `promises` | how replies are compared, and where Redis leaves them open |
 //! | `side`, `ours`, `theirs`, `clock.c` | the two servers, with one clock |
 //! | `frame` | the bytes on the wire |
 
+#[cfg(test)]
+mod diagnostics;
 mod frame;
 mod game;
 mod grammar;

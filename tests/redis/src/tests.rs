@@ -20,8 +20,11 @@ const SEEDS: u64 = 120;
 const ELEMENTS: usize = 5_000;
 
 /// The commands that describe the server or its connections, so that no two servers answer alike.
-const ABOUT_THE_SERVER: [&str; 9] =
-    ["client", "command", "config", "function", "info", "role", "sentinel", "wait", "waitaof"];
+const ABOUT_THE_SERVER: [&str; 10] =
+    ["client", "command", "config", "function", "info", "role", "sentinel", "slowlog", "wait", "waitaof"];
+
+/// Random requests leave these out too, and `diagnostics` compares them.
+const DIAGNOSTICS: [&str; 3] = ["latency", "module", "monitor"];
 
 pub(crate) fn redis() -> Option<Theirs> {
     check_version().inspect_err(|error| skips::skip(PROGRAM, error)).ok().map(|()| Theirs::start().unwrap())
@@ -47,6 +50,7 @@ fn random_requests_get_the_replies_of_redis_and_use_every_command() {
     }
     let mut unused = our_commands();
     unused.retain(|name| !ABOUT_THE_SERVER.contains(&name.split('|').next().unwrap()) && !name.ends_with("|help"));
+    unused.retain(|name| !DIAGNOSTICS.contains(&name.split('|').next().unwrap()));
     // There is never a script to kill, and no debugger. `SESSIONS` turns the latter off.
     unused.retain(|name| !tally.contains_key(name) && name != "script|kill" && name != "script|debug");
     assert!(unused.is_empty(), "these have never succeeded; add them to commands.txt: {unused:?}");

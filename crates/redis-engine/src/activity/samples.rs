@@ -22,6 +22,7 @@ const MAX_SAMPLES: usize = 128;
 pub(crate) struct Candidate {
     pub(crate) user: Arc<dyn User>,
     pub(crate) address: SocketAddr,
+    pub(crate) client_name: Bytes,
     pub(crate) database: u8,
     pub(crate) command: &'static str,
     pub(crate) request: Vec<Bytes>,
@@ -31,6 +32,8 @@ pub(crate) struct Candidate {
     pub(crate) outcome: Outcome,
     /// On the monotonic clock.
     pub(crate) started_at: Duration,
+    /// The same moment on the wall clock.
+    pub(crate) since_1970: Duration,
     pub(crate) executing: Duration,
 }
 
@@ -41,6 +44,10 @@ pub(super) struct Sample {
     pub(super) request: SlowRequest,
     pub(super) kind: RequestKind,
     pub(super) started_at: Duration,
+    pub(super) since_1970: Duration,
+    pub(super) client_name: Bytes,
+    /// For `SLOWLOG` alone, since they include values.
+    pub(super) words: Vec<Bytes>,
 }
 
 #[derive(Debug, Default)]
@@ -109,13 +116,20 @@ impl Candidate {
             executing: self.executing,
             omitted: 0,
         };
-        Sample { request, kind: self.kind, started_at: self.started_at }
+        Sample {
+            request,
+            kind: self.kind,
+            started_at: self.started_at,
+            since_1970: self.since_1970,
+            client_name: self.client_name,
+            words: words::abridged(self.command, &self.request),
+        }
     }
 }
 
 impl Sample {
     fn size_bytes(&self) -> usize {
-        let words = self.request.keys.iter();
+        let words = self.request.keys.iter().chain(&self.words).chain([&self.client_name]);
         size_of::<Self>() + words.map(|word| size_of::<Bytes>() + word.len()).sum::<usize>()
     }
 }

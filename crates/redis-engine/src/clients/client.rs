@@ -27,6 +27,8 @@ pub(crate) struct Client {
     pub(crate) login: Option<Result<Arc<dyn User>>>,
     /// The request that was undone, and runs again before any later one.
     pub(crate) postponed: Option<Vec<Bytes>>,
+    /// Whether its latest request has blocked. Monitors were shown it then, however often it runs again.
+    pub(crate) has_blocked: bool,
 
     pub(crate) incoming: Incoming,
     pub(crate) outgoing: Outgoing,
@@ -81,6 +83,7 @@ impl Client {
             logging_in: None,
             login: None,
             postponed: None,
+            has_blocked: false,
             incoming: Incoming::default(),
             outgoing: Outgoing::default(),
             has_ended: false,

@@ -22,6 +22,10 @@ impl Reason {
     pub(crate) const REVOKED: Self = Self { label: "revoked", text: "a subscriber has lost the right to its channel" };
     pub(crate) const SLOW_SUBSCRIBER: Self =
         Self { label: "slow_subscriber", text: "a subscriber is 32 MiB behind; it must read faster" };
+    pub(crate) const REVOKED_MONITOR: Self =
+        Self { label: "revoked", text: "a client of MONITOR has lost the role root" };
+    pub(crate) const SLOW_MONITOR: Self =
+        Self { label: "slow_subscriber", text: "a client of MONITOR is too far behind; it must read faster" };
     pub(crate) const MISSED_MESSAGE: Self = Self {
         label: "missed_message",
         text: "the messages of one request took too much time or memory; publish less at once",

@@ -83,7 +83,12 @@ fn line(server: &Server, id: ClientId, client: &Client) -> String {
         [client.connected_at_ms, client.active_at_ms].map(|at_ms| (server.db.now_ms - at_ms).max(0) / 1_000);
     let [sub, psub, ssub] = [Subscription::Channel, Subscription::Pattern, Subscription::Shard]
         .map(|kind| server.channels.count_of(id, kind));
-    let states = [(sub + psub + ssub > 0, 'P'), (transaction.is_some(), 'x'), (server.waiters.get(id).is_some(), 'b')];
+    let states = [
+        (server.monitors.clients.contains(&id), 'O'),
+        (sub + psub + ssub > 0, 'P'),
+        (transaction.is_some(), 'x'),
+        (server.waiters.get(id).is_some(), 'b'),
+    ];
     let flags: String = states.into_iter().filter_map(|(is_set, letter)| is_set.then_some(letter)).collect();
     let flags = if flags.is_empty() { "N" } else { &flags };
     let (multi, multi_mem) =

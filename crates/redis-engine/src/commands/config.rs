@@ -10,7 +10,7 @@ use crate::counters::Counters;
 use crate::db::{Classes, DATABASES, NOTIFICATIONS};
 use crate::error::{Error, Result, SYNTAX};
 use crate::glob;
-use crate::limits::{MAX_SCRIPT_TIME, MAX_VALUE_BYTES};
+use crate::limits::{MAX_SCRIPT_TIME, MAX_SLOW_ENTRIES, MAX_VALUE_BYTES};
 use crate::server::{Command, Server};
 
 pub(super) const COMMANDS: &[Command] = &[
@@ -19,6 +19,9 @@ pub(super) const COMMANDS: &[Command] = &[
     server("config|resetstat", 2, ADMIN | AUDITED, NO_KEYS, resetstat),
     server("config|help", 2, 0, NO_KEYS, help),
 ];
+
+const SLOW_THRESHOLD: &str = "slowlog-log-slower-than";
+const SLOW_ENTRIES: &str = "slowlog-max-len";
 
 /// The settings that choose between Redis' encodings, with their defaults. A program that tunes them may do so, but here only
 /// `stream-node-max-entries` has an effect: it is the step of approximate trims.
@@ -41,7 +44,7 @@ const TUNINGS: [(&str, i64, Form); 16] = [
     ("zset-max-ziplist-value", 64, Form::Size),
 ];
 
-/// The values that a tuning takes.
+/// The values that a numeric setting takes.
 #[derive(Clone, Copy)]
 enum Form {
     Count,
@@ -51,6 +54,8 @@ enum Form {
     Depth,
     /// An integer of 32 bits.
     Signed,
+    /// An integer with these bounds.
+    Between(i64, i64),
 }
 
 impl Form {
@@ -58,7 +63,7 @@ impl Form {
     fn parse(self, text: &[u8]) -> std::result::Result<i64, String> {
         let number = match self {
             Self::Size => parse_size(text).map(i128::from).ok_or("argument must be a memory value")?,
-            Self::Count | Self::Depth | Self::Signed => {
+            Self::Count | Self::Depth | Self::Signed | Self::Between(..) => {
                 parse_integer(text).map(i128::from).ok_or("argument couldn't be parsed into an integer")?
             }
         };
@@ -66,6 +71,7 @@ impl Form {
             Self::Count | Self::Size => (0, i64::MAX),
             Self::Depth => (0, i32::MAX.into()),
             Self::Signed => (i32::MIN.into(), i32::MAX.into()),
+            Self::Between(least, most) => (least, most),
         };
         let within = i64::try_from(number).ok().filter(|number| (least..=most).contains(number));
         within.ok_or_else(|| format!("argument must be between {least} and {most} inclusive"))
@@ -90,20 +96,26 @@ fn parse_size(text: &[u8]) -> Option<u64> {
 }
 
 fn settings(server: &Server) -> impl Iterator<Item = (&'static str, String)> {
+    let slow_log = &server.activity.slow_log;
     let own = [
         ("appendfsync", "always".to_owned()),
         ("appendonly", "yes".to_owned()),
         ("busy-reply-threshold", MAX_SCRIPT_TIME.as_millis().to_string()),
         ("databases", DATABASES.to_string()),
+        ("latency-monitor-threshold", "0".to_owned()),
+        ("latency-tracking", "no".to_owned()),
         ("lua-time-limit", MAX_SCRIPT_TIME.as_millis().to_string()),
         ("maxmemory", server.settings.quota_bytes.to_string()),
         ("maxmemory-policy", "noeviction".to_owned()),
         (NOTIFICATIONS, server.db.classes().as_reported().to_string()),
         ("proto-max-bulk-len", MAX_VALUE_BYTES.to_string()),
         ("save", String::new()),
+        (SLOW_THRESHOLD, slow_log.threshold().map_or("-1".to_owned(), |time| time.as_micros().to_string())),
+        (SLOW_ENTRIES, slow_log.max_len().to_string()),
         ("timeout", "0".to_owned()),
     ];
     own.into_iter()
+        .chain(server.max_clients().map(|count| ("maxclients", count.to_string())))
         .chain(TUNINGS.map(|(name, default, _)| (name, server.tunings.get(name).unwrap_or(&default).to_string())))
 }
 
@@ -134,18 +146,21 @@ fn set(server: &mut Server, args: &mut Args<'_>) -> Result {
     // After an invalid value, Redis restores the settings up to that one from what `CONFIG GET` has reported. That can lose a
     // class of notifications, so the error is returned as a reply, which is not rolled back.
     let (tunings, mut classes) = (server.tunings.clone(), server.db.classes());
+    let overrides = server.activity.slow_log.overrides;
     for (known, present, value) in changes {
         if known == NOTIFICATIONS {
             classes = classes.as_reported();
         }
         if let Err(error) = set_one(server, known, &present, value) {
             server.tunings = tunings;
+            server.activity.slow_log.overrides = overrides;
             if server.db.classes() != classes {
                 server.db.set_classes(classes);
             }
             return Ok(error.into());
         }
     }
+    server.activity.slow_log.trim();
     Ok(Reply::OK)
 }
 
@@ -155,6 +170,7 @@ fn failure(name: &str, reason: &str) -> Error {
 
 fn set_one(server: &mut Server, known: &'static str, present: &str, value: &Bytes) -> Result<()> {
     let failed = |reason| failure(known, reason);
+    let parsed = |form: Form| form.parse(value).map_err(|reason| failure(known, &reason));
     let is_present_size = || {
         matches!(known, "maxmemory" | "proto-max-bulk-len")
             && parse_size(value).is_some_and(|size| size.to_string() == present)
@@ -163,17 +179,21 @@ fn set_one(server: &mut Server, known: &'static str, present: &str, value: &Byte
         let classes =
             Classes::parse(value).ok_or_else(|| failed("Invalid event class character. Use 'Ag$lshzxeKEtmdn'."))?;
         server.db.set_classes(classes);
+    } else if known == SLOW_THRESHOLD {
+        server.activity.slow_log.overrides.threshold_us = Some(parsed(Form::Between(-1, i64::MAX))?);
+    } else if known == SLOW_ENTRIES {
+        server.activity.slow_log.overrides.max_len = Some(parsed(Form::Between(0, MAX_SLOW_ENTRIES))? as usize);
     } else if let Some((.., form)) = TUNINGS.iter().find(|(tuning, ..)| *tuning == known) {
-        let number = form.parse(value).map_err(|reason| failure(known, &reason))?;
+        let number = parsed(*form)?;
         // The names with `ziplist` are older ones for the same settings.
         let is_same = |name: &&str| name.replace("ziplist", "listpack") == known.replace("ziplist", "listpack");
         let names = TUNINGS.into_iter().map(|(name, ..)| name).filter(is_same);
         server.tunings.extend(names.map(|name| (name, number)));
     } else if !value.eq_ignore_ascii_case(present.as_bytes()) && !is_present_size() {
-        return Err(failed(if known == "maxmemory" {
-            "start raftd with --redis-quota"
-        } else {
-            "can't set immutable config"
+        return Err(failed(match known {
+            "maxmemory" => "start raftd with --redis-quota",
+            "maxclients" => "start raftd with --max-connections",
+            _ => "can't set immutable config",
         }));
     }
     Ok(())

@@ -9,6 +9,7 @@ use crate::clients::Subscription;
 use crate::command::{NO_KEYS, NO_SCRIPT, data, server};
 use crate::counters::Calls;
 use crate::db::{DATABASES, Db};
+use crate::environment::Process;
 use crate::error::Result;
 use crate::server::{Command, REDIS_VERSION, Server};
 
@@ -23,7 +24,7 @@ macro_rules! fields {
     ($($name:ident: $value:expr),* $(,)?) => { vec![$((stringify!($name).into(), $value.to_string())),*] };
 }
 
-const SECTIONS: [Section; 10] = [
+const SECTIONS: [Section; 12] = [
     ("Server", about_server),
     ("Clients", clients),
     ("Memory", memory),
@@ -33,6 +34,8 @@ const SECTIONS: [Section; 10] = [
         "Replication",
         |server| fields![role: "master", connected_slaves: 0, master_repl_offset: server.db.draft.sealed().parts],
     ),
+    ("CPU", cpu),
+    ("Modules", |_| Fields::new()),
     ("Commandstats", commands),
     ("Errorstats", errors),
     ("Cluster", |_| fields![cluster_enabled: 0]),
@@ -51,9 +54,14 @@ fn info(server: &mut Server, args: &mut Args<'_>) -> Result {
     Ok(Reply::text(sections.collect::<Vec<Vec<u8>>>().join(&b"\r\n"[..])))
 }
 
+/// A figure that the system does not provide is left out, since a zero would be false.
+fn of_process(server: &Server, fields: impl FnOnce(Process) -> Fields) -> Fields {
+    server.host.as_ref().and_then(|host| host.process()).map(fields).unwrap_or_default()
+}
+
 fn about_server(server: &mut Server) -> Fields {
     let uptime = server.clock.monotonic().saturating_sub(server.counters.started_at).as_secs();
-    fields![
+    let own = fields![
         redis_version: REDIS_VERSION,
         redis_mode: "standalone",
         raftd_version: env!("CARGO_PKG_VERSION"),
@@ -65,7 +73,8 @@ fn about_server(server: &mut Server) -> Fields {
         server_time_usec: server.now.as_micros(),
         uptime_in_seconds: uptime,
         uptime_in_days: uptime / 86_400,
-    ]
+    ];
+    [own, of_process(server, |process| fields![process_id: process.id])].concat()
 }
 
 /// It changes whenever connections and scripts of `EVAL` are lost.
@@ -75,30 +84,51 @@ fn run_id(server: &Server) -> String {
 
 fn clients(server: &mut Server) -> Fields {
     let subscribers = server.clients.connected().filter(|(id, _)| server.channels.is_subscriber(*id));
-    fields![
+    let own = fields![
         connected_clients: server.clients.connected().count(),
         blocked_clients: server.waiters.len(),
         pubsub_clients: subscribers.count(),
         total_blocking_keys: server.waiters.keys().count(),
         total_blocking_keys_on_nokey: server.waiters.keys_watched_for_removal(),
-    ]
+        tracking_clients: 0,
+    ];
+    [own, server.max_clients().map(|count| fields![maxclients: count]).unwrap_or_default()].concat()
 }
 
 fn memory(server: &mut Server) -> Fields {
     let used = server.db.tree().size_bytes();
     let peak = server.counters.peak_bytes.max(used);
     let request_bytes: usize = server.clients.all.iter().map(|(id, client)| server.request_bytes(*id, client)).sum();
-    fields![
+    let own = fields![
         used_memory: used,
         used_memory_human: human(used),
         used_memory_peak: peak,
         used_memory_peak_human: human(peak),
+        used_memory_dataset: used,
         mem_clients_normal: request_bytes + server.clients.held_bytes() + server.retained_bytes,
         number_of_cached_scripts: server.sources.len(&server.db),
         maxmemory: server.settings.quota_bytes,
         maxmemory_human: human(server.settings.quota_bytes),
         maxmemory_policy: "noeviction",
-    ]
+    ];
+    let of_system = of_process(server, |process| {
+        fields![
+            used_memory_rss: process.resident_bytes,
+            used_memory_rss_human: human(process.resident_bytes),
+            total_system_memory: process.system_memory_bytes,
+            total_system_memory_human: human(process.system_memory_bytes),
+        ]
+    });
+    [own, of_system].concat()
+}
+
+fn cpu(server: &mut Server) -> Fields {
+    of_process(server, |process| {
+        fields![
+            used_cpu_sys: format!("{:.6}", process.system_time.as_secs_f64()),
+            used_cpu_user: format!("{:.6}", process.user_time.as_secs_f64()),
+        ]
+    })
 }
 
 fn human(size_bytes: u64) -> String {
@@ -108,14 +138,24 @@ fn human(size_bytes: u64) -> String {
     }
 }
 
-fn persistence(_: &mut Server) -> Fields {
-    fields![loading: 0, async_loading: 0, rdb_bgsave_in_progress: 0, aof_enabled: 1, aof_rewrite_in_progress: 0]
+fn persistence(server: &mut Server) -> Fields {
+    fields![
+        loading: 0,
+        async_loading: 0,
+        rdb_bgsave_in_progress: 0,
+        aof_enabled: 1,
+        aof_rewrite_in_progress: 0,
+        aof_last_write_status: if server.db.is_disk_full { "err" } else { "ok" },
+    ]
 }
 
 fn stats(server: &mut Server) -> Fields {
     fields![
         total_connections_received: server.counters.connections,
         total_commands_processed: server.counters.commands,
+        instantaneous_ops_per_sec: server.counters.commands_per_second(),
+        total_net_input_bytes: server.counters.input_bytes,
+        total_net_output_bytes: server.counters.output_bytes,
         rejected_connections: server.refused_connections() - server.counters.refused_before,
         expired_keys: server.db.expired_keys,
         evicted_keys: 0,
@@ -123,6 +163,7 @@ fn stats(server: &mut Server) -> Fields {
         keyspace_misses: server.db.misses,
         pubsub_channels: server.channels.names(Subscription::Channel).count(),
         pubsub_patterns: server.channels.names(Subscription::Pattern).count(),
+        pubsubshard_channels: server.channels.names(Subscription::Shard).count(),
         total_error_replies: server.counters.errors,
         raftd_returned_elements: server.receipts.returned_elements,
     ]

@@ -45,6 +45,7 @@ impl Server {
         let candidate = Candidate {
             user: Arc::clone(&client.user),
             address: client.peer.address,
+            client_name: client.name.clone(),
             database: client.database,
             command: command.name,
             request,
@@ -52,6 +53,7 @@ impl Server {
             kind,
             outcome,
             started_at: self.activity.now,
+            since_1970: self.now,
             executing,
         };
         let samples = &mut self.activity.open.samples;

@@ -61,6 +61,7 @@ impl Server {
         self.db.roll_back(mark);
         [self.counters.commands, self.db.hits, self.db.misses] = counts;
         self.activity.running = Running::default();
+        self.monitors.discard_lines();
         self.postpone(request, obstacle);
         None
     }

@@ -42,6 +42,7 @@ fn writes_and_administration_are_recorded_with_what_they_act_on() {
         ("EVAL \"redis.call('set', 'undeclared', 1) error('secret')\" 0", "0 eval>set undeclared Ok"),
         ("CONFIG SET notify-keyspace-events KA", "0 config|set notify-keyspace-events Ok"),
         ("SCRIPT FLUSH; CLIENT KILL ID 1", "0 script|flush Ok; 0 client|kill ID 1 Ok"),
+        ("SLOWLOG GET; SLOWLOG RESET; MONITOR", "0 slowlog|reset Ok; 0 monitor Ok"),
         ("CONFIG SET requirepass secret", "0 config|set Rejected(ERR)"),
         ("LPUSH a secret; EXPIRE a 1 secret", "0 lpush a Rejected(WRONGTYPE); 0 expire a Rejected(ERR)"),
         ("SET secret; MSET a b secret", "0 set Rejected(ERR); 0 mset Rejected(ERR)"),
