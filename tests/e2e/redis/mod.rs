@@ -2,6 +2,7 @@
 
 mod access;
 mod accounts;
+mod diagnostics;
 mod failover;
 mod planned;
 mod quota;

@@ -18,4 +18,5 @@ mod life;
 mod local_cluster;
 mod local_cluster_controls;
 mod prometheus;
+mod redis_exporter;
 mod snapshots;
