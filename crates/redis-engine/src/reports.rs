@@ -93,7 +93,7 @@ impl Outcome {
     }
 }
 
-/// A request that took at least the threshold.
+/// A request that took at least the threshold, or a lower one that a client has set for `SLOWLOG`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SlowRequest {
     /// Who sent it, if the client has a user.

@@ -32,7 +32,7 @@ pub(crate) struct SlowLog {
 /// What `CONFIG SET` has chosen for this epoch.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Overrides {
-    /// A negative number turns the log off.
+    /// A negative number turns `SLOWLOG` off.
     pub(crate) threshold_us: Option<i64>,
     pub(crate) max_len: Option<usize>,
 }
@@ -56,7 +56,13 @@ struct Example {
 }
 
 impl SlowLog {
+    /// The lower of the server's threshold and that of `SLOWLOG`, so that no client can silence the server's log.
     pub(crate) fn threshold(&self) -> Option<Duration> {
+        self.server_threshold.into_iter().chain(self.entry_threshold()).min()
+    }
+
+    /// That of `SLOWLOG`.
+    pub(crate) fn entry_threshold(&self) -> Option<Duration> {
         match self.overrides.threshold_us {
             Some(threshold_us) => u64::try_from(threshold_us).ok().map(Duration::from_micros),
             None => self.server_threshold,
@@ -100,10 +106,12 @@ impl SlowLog {
     fn record(&mut self, sample: Sample, now: Duration) -> SlowRequest {
         let Sample { request, started_at, since_1970, client_name, words, .. } = sample;
         let took = now.saturating_sub(started_at);
-        let address = request.address;
-        self.entries.push_front(SlowEntry { id: self.next_id, since_1970, took, words, address, client_name });
-        self.next_id += 1;
-        self.trim();
+        if self.entry_threshold().is_some_and(|threshold| took >= threshold) {
+            let address = request.address;
+            self.entries.push_front(SlowEntry { id: self.next_id, since_1970, took, words, address, client_name });
+            self.next_id += 1;
+            self.trim();
+        }
 
         // Executions are timed with the wall clock, which may jump.
         let executing = request.executing.min(took);

@@ -110,7 +110,7 @@ fn settings(server: &Server) -> impl Iterator<Item = (&'static str, String)> {
         (NOTIFICATIONS, server.db.classes().as_reported().to_string()),
         ("proto-max-bulk-len", MAX_VALUE_BYTES.to_string()),
         ("save", String::new()),
-        (SLOW_THRESHOLD, slow_log.threshold().map_or("-1".to_owned(), |time| time.as_micros().to_string())),
+        (SLOW_THRESHOLD, slow_log.entry_threshold().map_or("-1".to_owned(), |time| time.as_micros().to_string())),
         (SLOW_ENTRIES, slow_log.max_len().to_string()),
         ("timeout", "0".to_owned()),
     ];

@@ -41,3 +41,12 @@ fn it_needs_root_and_has_no_password() {
     let id = bench.connect_as(user(Standing::Restricted));
     assert_eq!(bench.ask(id, "SLOWLOG GET; SLOWLOG LEN; SLOWLOG RESET").matches("-NOPERM").count(), 3);
 }
+
+#[test]
+fn turning_it_off_does_not_silence_the_log_of_the_server() {
+    let mut bench = Bench::default();
+    bench.executor.set_reporting(Reporting { slow_threshold: Some(Duration::ZERO), ..Reporting::default() });
+    bench.run("CONFIG SET slowlog-log-slower-than -1; PING");
+    assert_eq!(bench.executor.take_report().unwrap().slow.len(), 2);
+    assert_eq!(bench.run("SLOWLOG LEN"), ":0");
+}
