@@ -1,7 +1,7 @@
 //! The databases, as a command sees them.
 //!
 //! [`Db`] alone handles expiry, types, rights and empty collections, and notes what `WATCH` and waiting clients must learn. So a
-//! command is only its own logic.
+//! command is only its own logic. The bytes in the replicated map are those of [`redis_state::layout`].
 //!
 //! | file | content |
 //! |---|---|
@@ -10,7 +10,6 @@
 //! | `collection` | the elements of a collection, on which `types` builds |
 //! | `keyspace` | whole databases: scans, expiry in the background, flushing |
 //! | `replies` | replies that may be large |
-//! | `layout` | the bytes in the replicated map |
 //! | `effects`, `events`, `cursors` | what else a command causes; keyspace notifications; the positions of scans |
 
 mod collection;
@@ -20,10 +19,11 @@ mod effects;
 mod events;
 mod keys;
 mod keyspace;
-mod layout;
 mod replies;
 mod stored_string;
 mod strings;
+
+use redis_state::layout;
 
 pub(crate) use self::collection::Version;
 pub(crate) use self::core::{Collection, Db, Mark, NOTIFICATIONS};

@@ -19,12 +19,15 @@
 //! | `entry`, `change`, `encoding` | the bytes in the log |
 //! | `level` | what a writer may do at which feature level |
 //! | `snapshot` | the bytes in a snapshot |
+//! | `layout` | how the executor stores databases in the map; applying an entry does not depend on it |
 //! | `tree` | the map: a B+ tree that counts, and whose clones share their memory |
 
 mod change;
 mod draft;
 mod encoding;
 mod entry;
+#[doc(hidden)]
+pub mod layout;
 mod level;
 mod snapshot;
 mod state;

@@ -4,21 +4,21 @@
 //! is a collection.
 
 /// The number of databases.
-pub(crate) const DATABASES: u8 = 16;
+pub const DATABASES: u8 = 16;
 
 /// The first byte of a loaded script's key, before its digest.
-pub(crate) const SCRIPTS: u8 = 1;
+pub const SCRIPTS: u8 = 1;
 /// The first byte of a setting's key, before its name.
-pub(crate) const SETTINGS: u8 = 2;
+pub const SETTINGS: u8 = 2;
 /// The first byte of the first region of database 0.
 const FIRST_REGION: u8 = 0x40;
 
 /// The size of each chunk of a long string but the last. With its key, a chunk fits into 8 KiB, which is a size class of allocators.
-pub(super) const CHUNK_BYTES: usize = 8_176;
+pub const CHUNK_BYTES: usize = 8_176;
 
 /// A part of a database.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Region {
+pub enum Region {
     /// The name of a key → its [`Head`].
     Heads = 0,
     /// The number of a collection, and what its type appends → what its type stores.
@@ -30,28 +30,28 @@ pub(crate) enum Region {
 }
 
 impl Region {
-    pub(crate) const fn of(self, database: u8) -> u8 {
+    pub const fn of(self, database: u8) -> u8 {
         FIRST_REGION + database * 4 + self as u8
     }
 
-    pub(crate) fn key(self, database: u8, rest: &[u8]) -> Vec<u8> {
+    pub fn key(self, database: u8, rest: &[u8]) -> Vec<u8> {
         [&[self.of(database)], rest].concat()
     }
 }
 
-pub(super) fn deadline_key(database: u8, deadline_ms: i64, name: &[u8]) -> Vec<u8> {
+pub fn deadline_key(database: u8, deadline_ms: i64, name: &[u8]) -> Vec<u8> {
     [&[Region::Deadlines.of(database)][..], &deadline_ms.to_be_bytes(), name].concat()
 }
 
 /// The deadline and the name in a key of [`Region::Deadlines`].
-pub(super) fn split_deadline_key(key: &[u8]) -> Option<(i64, &[u8])> {
+pub fn split_deadline_key(key: &[u8]) -> Option<(i64, &[u8])> {
     let (deadline, name) = key.get(1..)?.split_first_chunk()?;
     Some((i64::from_be_bytes(*deadline), name))
 }
 
 /// The type of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Kind {
+pub enum Kind {
     String = 0,
     List = 1,
     Hash = 2,
@@ -64,7 +64,7 @@ impl Kind {
     const ALL: [Self; 6] = [Self::String, Self::List, Self::Hash, Self::Set, Self::SortedSet, Self::Stream];
 
     /// As `TYPE` reports it.
-    pub(crate) const fn name(self) -> &'static str {
+    pub const fn name(self) -> &'static str {
         match self {
             Self::String => "string",
             Self::List => "list",
@@ -78,24 +78,24 @@ impl Kind {
 
 /// The number of a collection. Its elements are stored under that and not under its name, so renaming it is cheap.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Number(pub(super) u64);
+pub struct Number(pub u64);
 
 impl Number {
     /// Appends its length and its bytes. These sort like the numbers, and none begins with another.
-    pub(super) fn encode(self, out: &mut Vec<u8>) {
+    pub fn encode(self, out: &mut Vec<u8>) {
         let zeros = self.0.leading_zeros() as usize / 8;
         out.push(8 - zeros as u8);
         out.extend(self.0.to_be_bytes().into_iter().skip(zeros));
     }
 
     /// Reads the number that `bytes` begin with.
-    pub(super) fn decode(bytes: &[u8]) -> Option<Self> {
+    pub fn decode(bytes: &[u8]) -> Option<Self> {
         let (length, rest) = bytes.split_first()?;
         Some(Self(rest.get(..(*length).into())?.iter().fold(0, |number, byte| number << 8 | u64::from(*byte))))
     }
 
     /// The key of an element of this collection.
-    pub(super) fn key(self, database: u8, element: &[u8]) -> Vec<u8> {
+    pub fn key(self, database: u8, element: &[u8]) -> Vec<u8> {
         let mut key = Vec::with_capacity(10 + element.len());
         key.push(Region::Elements.of(database));
         self.encode(&mut key);
@@ -104,19 +104,19 @@ impl Number {
     }
 
     /// The key of a chunk of the string that has this number.
-    pub(super) fn chunk_key(self, database: u8, index: usize) -> Vec<u8> {
+    pub fn chunk_key(self, database: u8, index: usize) -> Vec<u8> {
         self.key(database, &(index as u32).to_be_bytes())
     }
 }
 
 /// What is stored under the name of a key, without a string's bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Head {
-    pub(crate) kind: Kind,
+pub struct Head {
+    pub kind: Kind,
     /// The last millisecond in which the key exists, since 1970.
-    pub(crate) deadline_ms: Option<i64>,
+    pub deadline_ms: Option<i64>,
     /// `None` for a string that is not in chunks.
-    pub(super) number: Option<Number>,
+    pub number: Option<Number>,
 }
 
 const HAS_DEADLINE: u8 = 0x80;
@@ -125,7 +125,7 @@ const CHUNKED_STRING: u8 = 6;
 
 impl Head {
     /// The deadline and the type come last, so that changing the former leaves the start of a long string as it is.
-    pub(super) fn encode(&self, string: &[u8]) -> Vec<u8> {
+    pub fn encode(&self, string: &[u8]) -> Vec<u8> {
         let mut bytes = Vec::with_capacity(string.len() + 18);
         match self.number {
             Some(number) => number.encode(&mut bytes),
@@ -139,7 +139,7 @@ impl Head {
     }
 
     /// Returns the head, and the bytes of a string.
-    pub(super) fn decode(bytes: &[u8]) -> Option<(Self, &[u8])> {
+    pub fn decode(bytes: &[u8]) -> Option<(Self, &[u8])> {
         let (tag, mut content) = bytes.split_last()?;
         let layout = tag & !HAS_DEADLINE;
         let kind = if layout == CHUNKED_STRING { Kind::String } else { *Kind::ALL.get(usize::from(layout))? };
@@ -153,7 +153,7 @@ impl Head {
         Some((Self { kind, deadline_ms, number }, content))
     }
 
-    pub(super) fn has_expired(&self, now_ms: i64) -> bool {
+    pub fn has_expired(&self, now_ms: i64) -> bool {
         self.deadline_ms.is_some_and(|deadline_ms| deadline_ms < now_ms)
     }
 }
