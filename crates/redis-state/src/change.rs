@@ -30,7 +30,7 @@ pub enum Change<'a> {
     Delete {
         /// The key of the first.
         key: &'a [u8],
-        /// How many.
+        /// How many. With 0, the change does nothing.
         count: usize,
     },
 }
@@ -60,7 +60,12 @@ impl<'a> Change<'a> {
         Self::Splice { key, kept: (front * STEP_BYTES, back * STEP_BYTES), middle }
     }
 
-    const fn key(&self) -> &'a [u8] {
+    /// Whether it deletes no pairs, and only [names a key](crate::names).
+    const fn is_label(&self) -> bool {
+        matches!(self, Self::Delete { count: 0, .. })
+    }
+
+    pub(crate) const fn key(&self) -> &'a [u8] {
         let (Self::Put { key, .. } | Self::Splice { key, .. } | Self::Delete { key, .. }) = *self;
         key
     }
@@ -134,7 +139,9 @@ pub(crate) fn apply_all(changes: &mut &[u8], tree: &mut Tree, garbage: &mut Garb
     const CHANGES_AHEAD: usize = 16;
     let (mut ahead, mut effort) = (Vec::with_capacity(CHANGES_AHEAD), 0);
     loop {
-        ahead.extend(std::iter::from_fn(|| Change::take(changes)).take(CHANGES_AHEAD));
+        ahead.extend(
+            std::iter::from_fn(|| Change::take(changes)).filter(|change| !change.is_label()).take(CHANGES_AHEAD),
+        );
         if ahead.is_empty() {
             return effort;
         }

@@ -8,7 +8,9 @@ use bytes::Bytes;
 
 use crate::change::{Change, apply_all, effort_of};
 use crate::entry::{Entry, Part, Progress};
+use crate::layout::LABELS;
 use crate::level::{Level, SECOND_LAYOUTS_KEY};
+use crate::names::{Action, shortened};
 use crate::tree::{Garbage, Tree};
 
 /// The size of the changes in one entry.
@@ -33,6 +35,8 @@ pub struct Draft {
     cuts: Vec<usize>,
     /// The effort since the last cut.
     effort: usize,
+    /// The key of the latest label in the open batch; empty if there is none.
+    label: Vec<u8>,
     versions: Weak<Versions>,
     level: Level,
 }
@@ -47,7 +51,17 @@ pub struct Mark {
 
 impl Draft {
     pub(crate) fn new(tree: Tree, sealed: Progress, versions: Weak<Versions>, level: Level) -> Self {
-        Self { base: tree.clone(), tree, sealed, changes: Vec::new(), cuts: Vec::new(), effort: 0, versions, level }
+        Self {
+            base: tree.clone(),
+            tree,
+            sealed,
+            changes: Vec::new(),
+            cuts: Vec::new(),
+            effort: 0,
+            label: Vec::new(),
+            versions,
+            level,
+        }
     }
 
     /// The map with all changes.
@@ -82,6 +96,22 @@ impl Draft {
             self.put(SECOND_LAYOUTS_KEY, &[]);
         }
         is_allowed
+    }
+
+    /// Adds a [label](crate::names). Call it only together with a change, or else a read would cause an entry.
+    #[doc(hidden)]
+    pub fn label(&mut self, action: Action, database: u8, name: &[u8]) {
+        let start = [LABELS, action as u8, database];
+        let name = shortened(name);
+        // A command that changes many elements, or a run of commands on one queue, needs only one.
+        if self.label.strip_prefix(&start) == Some(name) {
+            return;
+        }
+        self.label.clear();
+        self.label.extend_from_slice(&start);
+        self.label.extend_from_slice(name);
+        self.cut_if_due();
+        Change::Delete { key: &self.label, count: 0 }.encode(&mut self.changes);
     }
 
     /// Stores a pair. Returns whether the key is new.
@@ -138,12 +168,16 @@ impl Draft {
     }
 
     fn record(&mut self, change: Change<'_>, effort: usize) {
+        self.cut_if_due();
+        change.encode(&mut self.changes);
+        self.effort += effort;
+    }
+
+    fn cut_if_due(&mut self) {
         if self.effort >= MAX_PART_EFFORT {
             self.cuts.push(self.changes.len());
             self.effort = 0;
         }
-        change.encode(&mut self.changes);
-        self.effort += effort;
     }
 
     /// The present moment, which is valid until the batch is sealed.
@@ -163,6 +197,7 @@ impl Draft {
         if mark != self.mark() {
             self.changes.truncate(mark.size_bytes);
             self.cuts.truncate(mark.cuts);
+            self.label.clear();
             (self.tree, self.effort) = (self.base.clone(), mark.effort);
             apply_all(&mut &*self.changes, &mut self.tree, &mut Garbage::default());
         }
@@ -180,6 +215,7 @@ impl Draft {
             }
         }
         if !entries.is_empty() {
+            self.label.clear();
             self.changes.clear();
             self.changes.shrink_to(MAX_PART_BYTES);
             (self.base, self.effort) = (self.tree.clone(), 0);

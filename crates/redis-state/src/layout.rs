@@ -10,6 +10,8 @@ pub const DATABASES: u8 = 16;
 pub const SCRIPTS: u8 = 1;
 /// The first byte of a setting's key, before its name.
 pub const SETTINGS: u8 = 2;
+/// The first byte of the key of a [label](crate::names). No pair has it.
+pub(crate) const LABELS: u8 = 3;
 /// The first byte of the first region of database 0.
 const FIRST_REGION: u8 = 0x40;
 
@@ -34,9 +36,21 @@ impl Region {
         FIRST_REGION + database * 4 + self as u8
     }
 
+    /// The region that has this first byte, with its database.
+    pub(crate) fn at(first_byte: u8) -> Option<(Self, u8)> {
+        const ALL: [Region; 4] = [Region::Heads, Region::Elements, Region::Deadlines, Region::Receipts];
+        let offset = first_byte.checked_sub(FIRST_REGION).filter(|offset| offset / 4 < DATABASES)?;
+        Some((*ALL.get(usize::from(offset % 4))?, offset / 4))
+    }
+
     pub fn key(self, database: u8, rest: &[u8]) -> Vec<u8> {
         [&[self.of(database)], rest].concat()
     }
+}
+
+/// The name by which roles permit a key, and by which tools show it.
+pub fn full_name(database: u8, name: &[u8]) -> Vec<u8> {
+    [format!("redis/{database}/").as_bytes(), name].concat()
 }
 
 pub fn deadline_key(database: u8, deadline_ms: i64, name: &[u8]) -> Vec<u8> {

@@ -20,6 +20,7 @@
 //! | `level` | what a writer may do at which feature level |
 //! | `snapshot` | the bytes in a snapshot |
 //! | `layout` | how the executor stores databases in the map; applying an entry does not depend on it |
+//! | `usage`, `names` | for tools: the number and the sizes of keys, and the keys that an entry changes |
 //! | `tree` | the map: a B+ tree that counts, and whose clones share their memory |
 
 mod change;
@@ -29,11 +30,15 @@ mod entry;
 #[doc(hidden)]
 pub mod layout;
 mod level;
+#[doc(hidden)]
+pub mod names;
 mod snapshot;
 mod state;
 #[cfg(test)]
 mod tests;
 mod tree;
+#[doc(hidden)]
+pub mod usage;
 
 pub use change::Change;
 pub use draft::{Draft, Mark};

@@ -6,9 +6,11 @@ use bytes::Bytes;
 
 use crate::encoding::{put_bytes, put_number, take_bytes, take_number, take_size};
 use crate::entry::Progress;
+use crate::layout::Region;
 use crate::level::SECOND_LAYOUTS_KEY;
 use crate::state::{State, Unfinished};
 use crate::tree::{Garbage, Sums, Tree};
+use crate::usage::Summary;
 
 /// The versions have the same blocks. The second only keeps a release from opening a map whose layouts it would misread.
 const FIRST_VERSION: u8 = 1;
@@ -79,6 +81,8 @@ pub struct Restoring {
     /// What the head has announced, and is still to come.
     expected: Option<Expected>,
     last_key: Option<Vec<u8>>,
+    /// How many of the pairs so far are keys of a database.
+    keys: u64,
 }
 
 #[derive(Debug)]
@@ -132,6 +136,8 @@ impl Restoring {
         while !block.is_empty() {
             let (key, value) = (take_bytes(&mut block).filter(|key| last_key < Some(key))?, take_bytes(&mut block)?);
             (expected.pairs, last_key) = (expected.pairs.checked_sub(1)?, Some(key));
+            let region = key.first().copied().and_then(Region::at);
+            self.keys += u64::from(matches!(region, Some((Region::Heads, _))));
             match &mut self.checked {
                 Some(sums) => *sums += Sums::of(key, value),
                 None => self.state.tree.put(key, value, |_| {}),
@@ -139,6 +145,15 @@ impl Restoring {
         }
         self.last_key = last_key.map(<[u8]>::to_vec);
         Some(())
+    }
+
+    /// The blocks so far in short, even if their pairs are not stored; `None` if there were none.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn summary(&self) -> Option<Summary> {
+        let stored = self.state.summary()?;
+        let Some(Sums { hash, size_bytes }) = self.checked else { return Some(stored) };
+        Some(Summary { keys: self.keys, size_bytes, hash, ..stored })
     }
 
     /// The state that the snapshot was taken of.

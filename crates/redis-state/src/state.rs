@@ -6,6 +6,7 @@
 //! the next entry of the present epoch. One that is stale, repeated or out of order does nothing, and Raft needs to know none of
 //! this.
 
+use std::collections::VecDeque;
 use std::sync::{Arc, PoisonError, Weak};
 
 use bytes::Bytes;
@@ -20,6 +21,9 @@ use crate::tree::{Garbage, Tree};
 /// The nodes that each entry frees beside those that it may have replaced, so that a busy replica frees garbage too.
 const SWEPT_NODES_PER_ENTRY: usize = 256;
 
+/// So many entries take a busy node far longer than a request for a hash is in flight. Their hashes take 128 KiB.
+const KEPT_HASHES: usize = 4_096;
+
 /// The replicated map.
 #[derive(Debug, Default)]
 pub struct State {
@@ -29,6 +33,8 @@ pub struct State {
     pub(crate) unfinished: Option<Unfinished>,
     /// Those of the present epoch's writer, if it runs on this node. They are no part of the state.
     versions: Arc<Versions>,
+    /// The hashes of the map before the latest entries, in order. They are no part of the state either.
+    earlier_hashes: VecDeque<(Progress, u128)>,
     level: Level,
     garbage: Garbage,
     last_effort: usize,
@@ -99,6 +105,17 @@ impl State {
         self.unfinished.as_ref().map_or(&self.tree, |unfinished| &unfinished.tree).hash().wrapping_add(progress)
     }
 
+    /// The hash that the map had at `progress`; `None` unless that is the present one or a recent one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn tree_hash_at(&self, progress: Progress) -> Option<u128> {
+        if progress == self.progress {
+            return Some(self.tree.hash());
+        }
+        let index = self.earlier_hashes.binary_search_by_key(&progress, |(at, _)| *at).ok()?;
+        self.earlier_hashes.get(index).map(|(_, hash)| *hash)
+    }
+
     /// Returns the copy for the writer that has begun `epoch`; `None` if that is over.
     #[must_use]
     pub fn draft(&self, epoch: u64) -> Option<Draft> {
@@ -126,6 +143,7 @@ impl State {
         match Entry::decode(entry) {
             Some(Entry::Begin) => self.begin_epoch(),
             Some(Entry::Part(part)) if self.is_next(&part) => {
+                self.keep_hash();
                 self.progress.parts = part.number;
                 self.last_effort += self.apply_part(entry, &part);
             }
@@ -139,7 +157,15 @@ impl State {
         part.epoch == self.progress.epoch && part.epoch > 0 && part.number == self.progress.parts + 1
     }
 
+    fn keep_hash(&mut self) {
+        if self.earlier_hashes.len() == KEPT_HASHES {
+            self.earlier_hashes.pop_front();
+        }
+        self.earlier_hashes.push_back((self.progress, self.tree.hash()));
+    }
+
     fn begin_epoch(&mut self) {
+        self.keep_hash();
         self.progress = Progress { epoch: self.progress.epoch + 1, parts: 0 };
         self.discard_unfinished();
         let versions = std::mem::take(&mut *self.versions.lock().unwrap_or_else(PoisonError::into_inner));

@@ -1,5 +1,7 @@
 //! A writer, its node and a follower, against a `BTreeMap`.
 
+mod tools;
+
 use std::collections::BTreeMap;
 
 use bytes::Bytes;

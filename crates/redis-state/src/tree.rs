@@ -21,7 +21,7 @@ use std::sync::Arc;
 pub use self::excerpt::{Excerpt, Order};
 use self::node::{Node, Put, Removal, Subtree, prefetch_owners};
 use self::packed::{Packed, Run, prefetch};
-pub(crate) use self::sums::Sums;
+pub(crate) use self::sums::{PAIR_OVERHEAD_BYTES, Sums};
 
 /// An ordered map of bytes.
 #[derive(Clone)]
@@ -129,6 +129,18 @@ impl Tree {
     #[must_use]
     pub fn pairs(&self, ranks: Range<usize>) -> Pairs<'_> {
         Pairs { tree: self, ranks: ranks.start..ranks.end.min(self.len()), leaf: None }
+    }
+
+    /// The ranks of the keys that begin with `prefix`.
+    pub(crate) fn ranks_with(&self, prefix: &[u8]) -> Range<usize> {
+        let Some(last) = prefix.iter().rposition(|byte| *byte < u8::MAX) else { return self.rank(prefix)..self.len() };
+        let end = [&prefix[..last], &[prefix[last] + 1]].concat();
+        self.rank(prefix)..self.rank(&end)
+    }
+
+    /// The share of [`Self::size_bytes`] that the pairs with these ranks have. It takes logarithmic time.
+    pub(crate) fn size_bytes_of(&self, ranks: Range<usize>) -> u64 {
+        self.root.size_bytes_of(ranks)
     }
 
     /// The leaf with the pair at `rank`, and the rank of its first pair.

@@ -5,6 +5,7 @@ use std::ops::Range;
 
 use bytes::Bytes;
 use redis_state::Tree;
+use redis_state::names::Action;
 
 use super::core::{Collection, Db};
 use super::events::Class;
@@ -109,6 +110,7 @@ impl Db {
         });
         collection.number = Some(number);
         self.touch(&collection.key);
+        self.draft.label(Action::Changed, self.database, &collection.key);
         self.draft.put(&number.key(self.database, element), value)
     }
 
@@ -158,6 +160,7 @@ impl Db {
 
     fn note_shrunk(&mut self, collection: &Collection) {
         self.touch(&collection.key);
+        self.draft.label(Action::Changed, self.database, &collection.key);
         // This runs for each element, and a name can have megabytes.
         if self.shrunk.last().is_none_or(|last| last.number != collection.number) {
             self.shrunk.push(collection.clone());

@@ -14,7 +14,7 @@ use redis_state::{Draft, Tree};
 use super::cursors::Cursors;
 use super::effects::{Effect, Key, Popped, Wait};
 use super::events::{Class, Classes};
-use super::layout::{DATABASES, Kind, Number, Region, SETTINGS};
+use super::layout::{DATABASES, Kind, Number, Region, SETTINGS, full_name};
 use crate::environment::{Right, User};
 use crate::error::{DISK_FULL, Error, KEY_DENIED, Result};
 use crate::limits::{MAX_REQUEST_TIME, MAX_TRANSACTION_BYTES};
@@ -205,7 +205,7 @@ impl Db {
 
     /// The name by which roles permit a key of the selected database.
     pub(super) fn name_in_roles(&self, key: &[u8]) -> Vec<u8> {
-        [format!("redis/{}/", self.database).as_bytes(), key].concat()
+        full_name(self.database, key)
     }
 
     pub(crate) fn may_read(&self, key: &[u8]) -> bool {

@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use bytes::Bytes;
+use redis_state::names::Action;
 
 use super::core::{Db, Mark};
 use super::effects::{Effect, Key};
@@ -44,6 +45,7 @@ impl Db {
         if self.is_disk_full {
             return;
         }
+        self.draft.label(Action::Expired, self.database, key);
         self.remove(key, head);
         self.expired_keys += 1;
         self.effects.push(Effect::Expired(Key { database: self.database, name: key.clone() }));

@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use bytes::Bytes;
+use redis_state::names::Action;
 
 use super::core::{Collection, Db};
 use super::cursors::{Position, Setbacks};
@@ -129,6 +130,9 @@ impl Db {
             return Err(KEY_DENIED);
         }
         let [first, last] = [Region::Heads, Region::Receipts].map(|region| self.ranks_of(region.of(self.database)));
+        if !first.is_empty() {
+            self.draft.label(Action::Flushed, self.database, &[]);
+        }
         self.draft.delete_ranks(first.start..last.end);
         self.effects.push(Effect::Flushed(self.database));
         Ok(())

@@ -6,6 +6,7 @@
 //! Chunks need a feature level. A long string that was stored below that level stays in its head until it is changed.
 
 use bytes::Bytes;
+use redis_state::names::Action;
 
 use super::core::Db;
 use super::layout::{CHUNK_BYTES, Head, Kind, Number};
@@ -84,7 +85,7 @@ impl Db {
         if let Some(number) = old.and_then(|old| old.number) {
             self.draft.delete_ranks(self.elements(number));
         }
-        let number = self.split_if_long(string);
+        let number = self.split_if_long(key, string);
         self.store(key, old, Head { kind: Kind::String, deadline_ms, number }, string);
         Ok(())
     }
@@ -94,16 +95,18 @@ impl Db {
         // Without an old value to splice, the whole string enters the log in either layout.
         let is_affordable = old.is_none() || self.draft.open_bytes() < MAX_SPLITTING_BATCH_BYTES;
         if head.number.is_none() && is_affordable {
-            head.number = self.split_if_long(string);
+            head.number = self.split_if_long(key, string);
         }
         self.store(key, old, head, string);
     }
 
     /// Stores the chunks of a string and returns their number, unless the string belongs in its head.
-    fn split_if_long(&mut self, string: &[u8]) -> Option<Number> {
+    fn split_if_long(&mut self, key: &[u8], string: &[u8]) -> Option<Number> {
         if string.len() <= MAX_WHOLE_BYTES || !self.draft.try_use_second_layouts() {
             return None;
         }
+        // The head follows the chunks, and may be in a later entry.
+        self.draft.label(Action::Changed, self.database, key);
         let number = self.next_number();
         for (index, chunk) in string.chunks(CHUNK_BYTES).enumerate() {
             self.draft.put(&number.chunk_key(self.database, index), chunk);
@@ -120,7 +123,7 @@ impl Db {
         }
         let (old, whole) = self.stored(key).unzip();
         if let Some(number) = old.and_then(|old| old.number) {
-            patches.iter().for_each(|patch| self.patch_chunks(number, patch));
+            patches.iter().for_each(|patch| self.patch_chunks(key, number, patch));
             self.touch(key);
             return Ok(());
         }
@@ -132,7 +135,7 @@ impl Db {
         Ok(())
     }
 
-    fn patch_chunks(&mut self, number: Number, patch: &Patch<impl AsRef<[u8]>>) {
+    fn patch_chunks(&mut self, name: &[u8], number: Number, patch: &Patch<impl AsRef<[u8]>>) {
         let old_len = StoredString::chunked(self.tree(), self.elements(number)).len();
         let new_len = old_len.max(patch.end());
         // A gap between the old end and the patch is filled, because a reader finds a chunk by its rank.
@@ -145,6 +148,7 @@ impl Db {
             chunk.extend_from_slice(self.tree().get(&key).unwrap_or_default());
             chunk.resize(CHUNK_BYTES.min(new_len - start), 0);
             patch.apply(&mut chunk, start);
+            self.draft.label(Action::Changed, self.database, name);
             self.draft.put(&key, &chunk);
         }
     }

@@ -89,6 +89,28 @@ impl Subtree {
         Self::inner(Inner { separators, children: vec![lower, upper], sums })
     }
 
+    /// The size of the pairs that have these ranks.
+    pub(super) fn size_bytes_of(&self, ranks: Range<usize>) -> u64 {
+        let ranks = ranks.start..ranks.end.min(self.len);
+        if ranks.is_empty() {
+            return 0;
+        }
+        match &self.node {
+            Node::Leaf(pairs) => pairs.run().part(ranks).size_bytes(),
+            Node::Inner(inner) if ranks.len() == self.len => inner.sums.size_bytes,
+            Node::Inner(inner) => {
+                let mut size_bytes = 0;
+                let mut first = 0;
+                for child in &inner.children {
+                    size_bytes +=
+                        child.size_bytes_of(ranks.start.saturating_sub(first)..ranks.end.saturating_sub(first));
+                    first += child.len;
+                }
+                size_bytes
+            }
+        }
+    }
+
     /// Stores a pair.
     pub(super) fn put(&mut self, put: &mut Put<'_>) -> Option<Split> {
         let index = match &mut self.node {

@@ -12,7 +12,7 @@ use std::iter::repeat_n;
 use std::ops::Range;
 use std::sync::Arc;
 
-use super::sums::Sums;
+use super::sums::{PAIR_OVERHEAD_BYTES, Sums};
 
 /// A longer pair lies outside its node, so that a copy of the node shares it.
 pub(super) const MAX_PACKED_PAIR_BYTES: usize = 768;
@@ -126,6 +126,13 @@ impl<'a> Run<'a> {
     /// The sums of all pairs.
     pub(super) fn sums(&self) -> Sums {
         (0..self.len()).map(|index| self.sums_at(index)).sum()
+    }
+
+    /// The size in [`Self::sums`], without the time for hashing.
+    pub(super) fn size_bytes(&self) -> u64 {
+        let (keys, values, long) = self.contents();
+        let long_bytes: usize = long.iter().map(|pair| pair.bytes.len()).sum();
+        (keys.len() + values.len() + long_bytes) as u64 + self.len() as u64 * PAIR_OVERHEAD_BYTES
     }
 
     /// The packed keys, the packed values, and the long pairs.

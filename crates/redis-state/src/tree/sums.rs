@@ -6,13 +6,13 @@ use std::ops::{AddAssign, SubAssign};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_128_with_seed};
 
 /// What a pair costs beside its bytes, on average.
-const PAIR_OVERHEAD_BYTES: u64 = 16;
+pub(crate) const PAIR_OVERHEAD_BYTES: u64 = 16;
 
 /// The arithmetic wraps, so this can also be the difference between two sets.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Sums {
     pub(crate) hash: u128,
-    pub(super) size_bytes: u64,
+    pub(crate) size_bytes: u64,
 }
 
 impl Sums {

@@ -76,6 +76,8 @@ impl RedisLog {
                 let old = self.map.get_mut(key)?;
                 *old = [old.get(..front)?, middle, old.get(old.len().checked_sub(back)?..)?].concat();
             }
+            // A label only names a key.
+            Change::Delete { count: 0, .. } => {}
             Change::Delete { key, count } => {
                 self.map.remove(key)?;
                 for _ in 1..count {
