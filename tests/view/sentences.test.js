@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Recording } from '../../crates/raft-view/page/model/recording.js';
+import { purposeOf, shorthand, tagText } from '../../crates/raft-view/page/text/commands.js';
 import { explain } from '../../crates/raft-view/page/text/explanations.js';
 import { html } from '../../crates/raft-view/page/text/markup.js';
 import { summary } from '../../crates/raft-view/page/text/summary.js';
@@ -74,10 +75,33 @@ test('each entry is explained by its purpose', () => {
     ['quota', /how much data/],
     ['txn', /request to run a transaction/],
     ['keep-alive', /request to renew a lease/],
+    ['redis-begin', /only this leader executes Redis commands/],
+    ['redis-part', /continues a large change/],
+    ['redis-del', /request to delete Redis keys/],
   ];
   const history = historyOf(...applied(1, ...purposes.map(([operation], i) => entry(i + 1, operation))));
   for (const [i, [, purpose]] of purposes.entries())
     assert.match(plain(explain(`entry:2:${i + 1}:${i + 1}`, { history, world: history.world, t: 1 })), purpose);
+});
+
+test('a Redis entry names its keys as text, in its explanation and on its tag', () => {
+  const several = { operation: 'redis', key: 'redis/0/a/b', other_keys: ['redis/3/c'], more: true };
+  for (const [command, purpose, tag] of [
+    [several, /change the Redis keys a\/b, c in database 3 and maybe more$/, 'a/b +'],
+    [{ operation: 'redis-del', key: 'redis/0/a' }, /delete the Redis key a$/, 'del a'],
+    [{ operation: 'redis-expire', key: 'redis/0/a' }, /^it deletes the Redis key a, whose time/, 'expire a'],
+    [{ operation: 'redis-flush', key: 'redis/2/' }, /empty Redis database 2$/, 'flush 2'],
+  ]) {
+    assert.match(plain({ text: purposeOf(command) }), purpose);
+    assert.equal(tagText(shorthand(command)), tag);
+  }
+  assert.doesNotMatch(purposeOf({ ...several, other_keys: ['redis/<img>/<img>'] }).source, /<img/);
+});
+
+test('redis-begin is explained when a leader appends it, and an expiry has no waiting client', () => {
+  const sentences = told(append(1e6, 1, entry(2, 'redis-begin')), append(2e6, 1, entry(3, 'redis-expire')));
+  assert.equal(sentences.length, 1);
+  assert.match(sentences[0], /^n1 appends “redis-begin”.*it changes no key/);
 });
 
 test('withheld heartbeats are told as such, and so is a server that resumes and catches up', () => {

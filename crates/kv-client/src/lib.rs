@@ -57,6 +57,8 @@ mod watch;
 
 pub use api::backup::{Backup, BackupPiece};
 pub use api::cluster::status::{ClusterStatus, HashReport, NodeReport};
+#[doc(hidden)]
+pub use api::cluster::{redis_data::RedisHashes, status::Overview};
 pub use api::kv::{GetResponse, SetOptions};
 pub use api::lease::{Lease, LeaseDetails, Leases};
 pub use api::lock::Lock;

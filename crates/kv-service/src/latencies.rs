@@ -30,7 +30,7 @@ impl CallKind {
     pub(crate) const fn of(call: &ApiCall) -> Self {
         match call {
             ApiCall::Write { .. } => Self::Write,
-            ApiCall::Read(_, consistency) => Self::of_read(*consistency),
+            ApiCall::Read(_, consistency) | ApiCall::ListAnnex(_, consistency) => Self::of_read(*consistency),
             ApiCall::ReadAt(..) => Self::LocalRead,
             ApiCall::Backup(_) => Self::Backup,
             ApiCall::Users(_) => Self::Auth,

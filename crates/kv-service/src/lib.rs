@@ -26,6 +26,7 @@
 //! | `pins` | how long a compacted revision stays in memory for a reader or a watch |
 //! | `watch_requests`, `watch` | which watches this node serves, and which events they receive |
 //! | `members`, `backup` | the answers about members, and the pieces of a backup |
+//! | `redis_data` | the answers about the data of Redis clients: its size, its hash and its keys |
 //! | `recording` | who sees how much of the protocol's events |
 //! | `maintenance` | when the leader proposes compactions, expiries and the quota |
 //! | `shared_quota` | how much of a shared quota the data of Redis clients leaves to the store |
@@ -53,6 +54,7 @@ mod passwords;
 mod pins;
 mod reads;
 mod recording;
+mod redis_data;
 mod request;
 mod response;
 mod sender_network;

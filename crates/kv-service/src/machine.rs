@@ -1,10 +1,10 @@
 //! The state machine of a node. It has two parts, which know neither each other nor `raft-node`: the key-value store, and the map
 //! that holds the data of Redis clients. An entry belongs to one of them, and a snapshot has both.
 
+mod describe;
 mod restoring;
 
 use bytes::Bytes;
-use kv_store::protocol::{LogEntry, Summary};
 use kv_store::{FEATURE_LEVEL, KvStore, Limits, SnapshotCursor, Stamp};
 use raft_core::{ClusterTime, LogIndex};
 use raft_node::{FeatureLevels, RestoreError, StateMachine};
@@ -134,6 +134,7 @@ impl StateMachine for KvMachine {
         Some(Reply(if self.was_redis {
             // A machine that was restored or cloned has not seen the raise.
             self.redis.set_feature_level(self.feature_level());
+            self.store.skip_entry(index.0);
             PartReply::Redis(self.redis.apply(command))
         } else {
             PartReply::Store(self.store.apply_slice(index.0, Stamp(stamp.0), command, effort)?)
@@ -171,17 +172,7 @@ impl StateMachine for KvMachine {
     }
 
     fn describe_command(command: &Bytes) -> raft_view::Command {
-        match redis_state::Entry::decode(command) {
-            Some(redis_state::Entry::Begin) => return raft_view::Command::new("redis-begin"),
-            // Its keys are those of the map, which no client knows and no role permits.
-            Some(redis_state::Entry::Part(_)) => return raft_view::Command::new("redis"),
-            None => {}
-        }
-        let Ok(entry) = LogEntry::decode(command) else { return raft_view::Command::new("unreadable") };
-        let Summary { name, key, value } = entry.summary();
-        let named = raft_view::Command::new(name);
-        let with_key = key.into_iter().fold(named, raft_view::Command::with_key);
-        value.into_iter().fold(with_key, raft_view::Command::with_value)
+        describe::describe(command)
     }
 
     fn feature_levels(&self) -> FeatureLevels {

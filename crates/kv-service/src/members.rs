@@ -11,6 +11,7 @@ use raft_node::{LevelBlocked, MemberRequest, MemberRole, Status};
 
 use crate::context::{Context, Node};
 use crate::errors::rejection;
+use crate::redis_data;
 use crate::request::{ClientRequest, RequestId};
 
 /// Replies with the members' addresses and feature levels if the client asked for details.
@@ -32,6 +33,7 @@ pub(crate) fn reply_status(
         details.statistics = statistics.cloned().map(Box::new);
         details.memory = memory.map(Box::new);
         details.notes = Some(Box::new(notes(memory, context.node)));
+        details.annex = Some(Box::new(redis_data::status(context.node.machine().redis())));
         details.to_payload()
     });
     context.reply_with(id, Ok(ResponseBody::NodeStatus(node_status(context.node))), details.unwrap_or_default());

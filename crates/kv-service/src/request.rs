@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use kv_store::auth::{Identity, Right};
-use kv_store::protocol::{AnyRead, ApiCall, PinId, UserCall};
+use kv_store::protocol::{AnnexListing, AnyRead, ApiCall, PinId, UserCall};
 use kv_store::{ReadOptions, Revision};
 use raft_core::Instant;
 use raft_node::ConnectionId;
@@ -91,6 +91,7 @@ impl ClientRequest {
 #[derive(Debug)]
 pub(crate) enum PendingRead {
     Store(AnyRead),
+    RedisKeys(Box<AnnexListing>),
     Members,
     /// The revision at which a watch starts.
     Watch,
@@ -115,6 +116,7 @@ impl PendingRead {
     pub(crate) fn right(&self) -> Right<'_> {
         match self {
             Self::Store(read) => read.right(),
+            Self::RedisKeys(listing) => listing.right(),
             Self::Rights(call) => call.right(),
             Self::Users(call) => call.right(),
             Self::Events(_) | Self::Write(_) => Right::User,
@@ -128,7 +130,7 @@ impl PendingRead {
     pub(crate) fn is_short(&self) -> bool {
         match self {
             Self::Store(read) => read.is_short(),
-            Self::Events(_) => false,
+            Self::RedisKeys(_) | Self::Events(_) => false,
             Self::Members
             | Self::Watch
             | Self::Backup

@@ -7,6 +7,8 @@ use crate::request::Detail;
 
 /// How much of a key or a value is kept.
 const MAX_TEXT_BYTES: usize = 64;
+/// How many keys are kept beside the first.
+const MAX_OTHER_KEYS: usize = 2;
 
 /// The place of an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -58,19 +60,34 @@ pub struct Command {
     /// The beginning of its value.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub value: Option<String>,
+    /// The beginnings of its next few keys, if it has several.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub other_keys: Vec<String>,
+    /// Whether it may have further keys.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub more: bool,
 }
 
 impl Command {
     /// A command without key and value.
     #[must_use]
     pub const fn new(operation: &'static str) -> Self {
-        Self { operation: Word::Borrowed(operation), key: None, value: None }
+        Self { operation: Word::Borrowed(operation), key: None, value: None, other_keys: Vec::new(), more: false }
     }
 
     /// The same with a key.
     #[must_use]
     pub fn with_key(self, key: &[u8]) -> Self {
         Self { key: Some(shortened(key)), ..self }
+    }
+
+    /// The same with the first few of these keys.
+    #[must_use]
+    pub fn with_keys(self, keys: impl IntoIterator<Item = impl AsRef<[u8]>>) -> Self {
+        let mut keys = keys.into_iter().map(|key| shortened(key.as_ref())).fuse();
+        let key = keys.next();
+        let other_keys = keys.by_ref().take(MAX_OTHER_KEYS).collect();
+        Self { key, other_keys, more: keys.next().is_some(), ..self }
     }
 
     /// The same with a value.
@@ -80,7 +97,11 @@ impl Command {
     }
 
     pub(crate) fn reduce_to(&mut self, detail: Detail) {
-        self.key.take_if(|_| detail < Detail::Keys);
+        if detail < Detail::Keys {
+            self.key = None;
+            self.other_keys.clear();
+            self.more = false;
+        }
         self.value.take_if(|_| detail < Detail::Values);
     }
 }

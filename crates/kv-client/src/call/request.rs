@@ -6,7 +6,7 @@ use bytes::Bytes;
 use kv_store::api::{Consistency, MemberChange, RequestBody};
 use kv_store::auth::{AuthRequest, Change};
 use kv_store::ops::{self, OpRequest};
-use kv_store::protocol::disguise;
+use kv_store::protocol::{AnnexListing, disguise};
 use kv_store::{Command, MAX_ENVELOPE_BYTES, Query, ReadOptions, Revision};
 
 use crate::call::handshake::later;
@@ -46,6 +46,8 @@ pub enum CallRequest {
     ChangeAuth(Box<AuthChange>),
     /// A read of [`kv_store::ops`].
     ReadOp(ops::Read, Consistency),
+    /// A page of the keys of Redis clients.
+    ListAnnex(AnnexListing, Consistency),
     /// The state hash of one node.
     StateHash {
         /// `None`: at its current revision.
@@ -106,7 +108,12 @@ impl CallRequest {
     pub(crate) const fn is_change(&self) -> bool {
         match self {
             Self::Write(_) | Self::TransferLeadership { .. } | Self::ChangeMembers { .. } | Self::ChangeAuth(_) => true,
-            Self::Read { .. } | Self::ReadOp(..) | Self::StateHash { .. } | Self::Members | Self::ReadAuth(_) => false,
+            Self::Read { .. }
+            | Self::ReadOp(..)
+            | Self::ListAnnex(..)
+            | Self::StateHash { .. }
+            | Self::Members
+            | Self::ReadAuth(_) => false,
         }
     }
 
@@ -123,6 +130,7 @@ impl CallRequest {
             | Self::ReadAuth(_)
             | Self::ChangeAuth(_)
             | Self::ReadOp(..)
+            | Self::ListAnnex(..)
             | Self::StateHash { .. } => true,
         }
     }
@@ -130,7 +138,9 @@ impl CallRequest {
     /// Whether it is about one node, and not about the cluster.
     pub(crate) const fn is_local(&self) -> bool {
         match self {
-            Self::Read { when: When::Now(consistency), .. } | Self::ReadOp(_, consistency) => match consistency {
+            Self::Read { when: When::Now(consistency), .. }
+            | Self::ListAnnex(_, consistency)
+            | Self::ReadOp(_, consistency) => match consistency {
                 Consistency::Local | Consistency::LocalFrom { .. } => true,
                 Consistency::Linearizable | Consistency::Lease => false,
             },
@@ -163,6 +173,9 @@ impl CallRequest {
             }
             Self::ReadOp(read, consistency) => {
                 disguise::op_request(&OpRequest::Read(read.clone(), client.not_behind(*consistency)))
+            }
+            Self::ListAnnex(listing, consistency) => {
+                disguise::op_request(&OpRequest::ListAnnex(listing.clone(), client.not_behind(*consistency)))
             }
             Self::StateHash { revision } => (RequestBody::StateHash { revision: *revision }, Bytes::new()),
             Self::Write(write) => (RequestBody::Write, write.envelope(client, deadline, now)?),
@@ -206,6 +219,7 @@ impl CallRequest {
             | Self::Members
             | Self::ChangeMembers { .. }
             | Self::ReadOp(..)
+            | Self::ListAnnex(..)
             | Self::StateHash { .. }
             | Self::ReadAuth(_) => None,
             Self::ChangeAuth(auth) => auth.ticket.take(),

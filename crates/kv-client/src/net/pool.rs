@@ -99,6 +99,14 @@ impl Pool {
         opened.unwrap_or_else(|_| Err(format!("{address} did not respond within {limit:?}")))
     }
 
+    /// The addresses to which this runtime has an open connection for requests.
+    pub(crate) fn connected(&self) -> Vec<String> {
+        let runtimes = self.runtimes.lock().unwrap_or_else(PoisonError::into_inner);
+        let servers = runtimes.get(&runtime::Handle::current().id()).into_iter().flatten();
+        let is_open = |server: &ServerConnections| server.requests.try_lock().is_ok_and(|slot| open(&slot).is_some());
+        servers.filter(|(_, server)| is_open(server)).map(|(address, _)| address.clone()).collect()
+    }
+
     /// Adds a watch to a connection to `address`, opened within `limit` if the others are full.
     ///
     /// # Errors

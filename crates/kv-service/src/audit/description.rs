@@ -41,6 +41,7 @@ impl Description {
             ApiCall::Backup(BackupPart::Next(_))
             | ApiCall::Read(..)
             | ApiCall::ReadAt(..)
+            | ApiCall::ListAnnex(..)
             | ApiCall::Watch { .. }
             | ApiCall::Unwatch(_)
             | ApiCall::Progress

@@ -4,6 +4,7 @@ use bytes::Bytes;
 use kv_store::{KvStore, Limits, RestoringStore, SnapshotCheck, SnapshotError, SnapshotSummary};
 use raft_core::LogIndex;
 use raft_node::RestoreError;
+use redis_state::usage::Summary;
 use redis_state::{Restoring, State};
 
 fn refused(error: SnapshotError) -> RestoreError {
@@ -54,6 +55,11 @@ impl MachineCheck {
     /// Adds the next bytes, split anywhere.
     pub fn push(&mut self, chunk: &[u8]) -> Result<(), RestoreError> {
         self.store.push_with_annex(chunk, &mut |block| self.annex.push(block)).map_err(refused)
+    }
+
+    /// The data of Redis clients so far, if there is any.
+    pub fn redis_summary(&self) -> Option<Summary> {
+        self.annex.0.as_ref().ok()?.summary()
     }
 
     /// Returns the state of the store, and the index that it has applied.

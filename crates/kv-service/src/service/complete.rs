@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use kv_store::api::{Leadership, RequestError, RequestErrorKind, ResponseBody};
 use kv_store::auth::Right;
-use kv_store::protocol::Outline;
+use kv_store::protocol::{Outline, disguise};
 use kv_store::{Refusal, Reply};
 use raft_node::{Answer, Failure, StateCopy};
 
@@ -14,7 +14,7 @@ use crate::reads::{StoreReader, behind};
 use crate::request::{ClientRequest, PendingRead, Waiting};
 use crate::slow_log::Subject;
 use crate::users::{self, Rights};
-use crate::{backup, members, recording};
+use crate::{backup, members, recording, redis_data};
 
 impl ClientService {
     /// Replies to a client, now that the node has done its part.
@@ -95,6 +95,7 @@ impl ClientService {
             Some(PendingRead::Watch) => self.watches.cancel_pending(request.id),
             Some(
                 PendingRead::Store(_)
+                | PendingRead::RedisKeys(_)
                 | PendingRead::Members
                 | PendingRead::Backup
                 | PendingRead::BackupStart { .. }
@@ -125,6 +126,12 @@ impl ClientService {
                 let response = StoreReader { pins, clients, slow_log }.read(&request, &read, context);
                 self.last_effort = response.visited;
                 context.reply_with(id, response.body, response.payload);
+            }
+            PendingRead::RedisKeys(listing) => {
+                let (page, effort) = redis_data::page(context.node.machine().redis(), *listing);
+                self.last_effort = effort;
+                self.clients.note_read(id.connection, page.keys.len());
+                context.reply_with(id, Ok(disguise::acknowledgement(context.store().revision())), page.to_payload());
             }
             PendingRead::Rights(call) => self.serve(request, *call, Rights::Current, context)?,
             PendingRead::Users(call) => self.users.handle_confirmed(request, *call, Ok(()), context)?,

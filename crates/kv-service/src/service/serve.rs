@@ -12,7 +12,7 @@ use crate::reads::{StoreReader, request_read};
 use crate::request::{ClientRequest, PendingRead, Waiting};
 use crate::users::Rights;
 use crate::watch::Filter;
-use crate::{backup, level, members, memory, recording};
+use crate::{backup, level, members, memory, recording, redis_data};
 
 impl ClientService {
     /// Checks a request, and serves it once its rights are known.
@@ -78,6 +78,11 @@ impl ClientService {
                     context.node.read(Waiting::Client(request), deadline);
                 }
             }
+            ApiCall::ListAnnex(listing, consistency) => {
+                self.own_state.check(consistency, context.node)?;
+                request.read = Some(PendingRead::RedisKeys(Box::new(listing)));
+                request_read(request, consistency, context.node);
+            }
             ApiCall::Watch { keys, from, previous, format } => {
                 let filter = Filter { keys, previous, format };
                 self.watches.start(request, filter, from, rights, &self.users.callers, context)?;
@@ -123,6 +128,7 @@ impl ClientService {
     fn findings(&self, inquiry: Inquiry, request: &ClientRequest, context: &Context<'_, '_>) -> Findings {
         match inquiry {
             Inquiry::Readable => Findings::Readable(context.store().auth().readable(request.identity)),
+            Inquiry::AnnexHash(at) => Findings::AnnexHash(redis_data::hash(context.node.machine().redis(), at)),
             Inquiry::Clients => {
                 let open = self.users.callers.iter().map(|(id, caller)| (id, caller, self.watches.count_of(id)));
                 Findings::Clients(self.clients.list(open, context.now))

@@ -50,9 +50,13 @@ impl Route {
         Some(match call {
             ApiCall::Write { .. } => Self::Log,
             ApiCall::Read(_, Linearizable | Lease)
+            | ApiCall::ListAnnex(_, Linearizable | Lease)
             | ApiCall::Members(_)
             | ApiCall::Backup(BackupPart::Begin { consistency: Linearizable | Lease }) => Self::Linearizable,
-            ApiCall::Read(_, Local | LocalFrom { .. }) | ApiCall::StateHash(_) | ApiCall::Inquiry(_) => Self::Local,
+            ApiCall::Read(_, Local | LocalFrom { .. })
+            | ApiCall::ListAnnex(_, Local | LocalFrom { .. })
+            | ApiCall::StateHash(_)
+            | ApiCall::Inquiry(_) => Self::Local,
             ApiCall::ReadAt(..) | ApiCall::Watch { .. } => Self::History,
             ApiCall::Backup(_) => Self::Snapshot,
             ApiCall::ChangeMembers(..) => Self::Leader,

@@ -97,6 +97,12 @@ impl KvStore {
         }
     }
 
+    /// Notes an entry that another part of the state machine applies, so that a backup states how far the whole machine is.
+    #[doc(hidden)]
+    pub fn skip_entry(&mut self, index: u64) {
+        self.applied_index = self.applied_index.max(index);
+    }
+
     /// Whether an entry is begun and not finished ([`Self::apply_slice`]).
     pub const fn is_applying(&self) -> bool {
         self.unfinished.is_some()

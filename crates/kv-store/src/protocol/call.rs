@@ -4,16 +4,19 @@ use bytes::Bytes;
 
 use super::envelope::decode_whole;
 use super::{
-    AnyEnvelope, AnyRead, AuthRequest, BackupPart, Consistency, EnvelopeError, Inquiry, MemberChange, OpRequest,
-    ReadOptions, RequestBody, RequestError, RequestErrorKind, SessionHeader, Token, WatchFormat, auth_request,
-    read_request,
+    AnnexListing, AnyEnvelope, AnyRead, AuthRequest, BackupPart, Consistency, EnvelopeError, Inquiry, MemberChange,
+    OpRequest, ReadOptions, RequestBody, RequestError, RequestErrorKind, SessionHeader, Token, WatchFormat,
+    auth_request, read_request,
 };
-use crate::model::{Change, Keys, Password, Revision, Right, SizeError, SizeLimits};
+use crate::model::{Change, Keys, MAX_KEY_BYTES, Password, Revision, Right, SizeError, SizeLimits};
 
 const EVENTS_MARK: &[u8] = b"\0events";
 
 /// The largest request about users: a permission with two keys, and room to spare.
 const MAX_USER_CALL_BYTES: u64 = 16 << 10;
+
+/// The largest request for keys of the annex: a prefix, a cursor, and room to spare.
+const MAX_ANNEX_LISTING_BYTES: u64 = 16 << 10;
 
 /// A decoded request, of any version.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,6 +32,8 @@ pub enum ApiCall {
     Read(AnyRead, Consistency),
     /// Reads the store, once the node has reached this revision.
     ReadAt(AnyRead, Revision),
+    /// Lists keys of the annex, once the node's state is recent enough.
+    ListAnnex(AnnexListing, Consistency),
     /// Starts a watch.
     Watch {
         /// Whose changes.
@@ -44,7 +49,7 @@ pub enum ApiCall {
     Unwatch(u64),
     /// Returns a revision up to which all watches of the connection have received everything.
     Progress,
-    /// Returns what the node knows of its clients.
+    /// Returns what the node knows of itself and its clients.
     Inquiry(Inquiry),
     /// Is about users.
     Users(UserCall),
@@ -132,6 +137,7 @@ impl ApiCall {
                 OpRequest::Watch { keys, from, previous } => {
                     Self::Watch { keys, from, previous, format: WatchFormat::Model }
                 }
+                OpRequest::ListAnnex(listing, consistency) => Self::ListAnnex(listing, consistency),
                 OpRequest::Progress => Self::Progress,
                 OpRequest::Inquiry(inquiry) => Self::Inquiry(inquiry),
             },
@@ -144,12 +150,13 @@ impl ApiCall {
         match self {
             Self::Read(read, _) | Self::ReadAt(read, _) => read.right(),
             Self::Watch { keys, .. } => Right::ReadKeys(keys),
+            Self::ListAnnex(listing, _) => listing.right(),
             Self::Users(call) => call.right(),
             // They reveal no more than the revision.
             Self::Unwatch(_) | Self::Progress | Self::Status(_) => Right::None,
             Self::Write { .. } | Self::Events(_) | Self::Inquiry(Inquiry::Readable) => Right::User,
             Self::StateHash(_)
-            | Self::Inquiry(Inquiry::Clients)
+            | Self::Inquiry(Inquiry::Clients | Inquiry::AnnexHash(_))
             | Self::Members(_)
             | Self::ChangeMembers(..)
             | Self::TransferLeadership(_)
@@ -172,6 +179,10 @@ impl ApiCall {
                 limits.of_operations().check_keys(keys.borrowed())
             }
             Self::Watch { keys, .. } => limits.check_keys(keys.borrowed()),
+            Self::ListAnnex(listing, _) => {
+                SizeError::check_bytes("the prefix", listing.prefix.len(), MAX_KEY_BYTES as u64)
+                    .and_then(|()| SizeError::check_bytes("the request", payload_bytes, MAX_ANNEX_LISTING_BYTES))
+            }
             Self::Users(_) => SizeError::check_bytes("the request", payload_bytes, MAX_USER_CALL_BYTES),
             Self::Unwatch(_)
             | Self::Progress

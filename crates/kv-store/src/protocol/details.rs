@@ -7,7 +7,7 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use super::{NodeMemory, NodeStatistics};
+use super::{AnnexStatus, NodeMemory, NodeStatistics};
 use crate::encoding::encoded;
 use crate::model::{LeaseId, Roster};
 
@@ -60,6 +60,10 @@ pub struct Details {
     #[doc(hidden)]
     #[serde(skip)]
     pub notes: Option<Box<ClusterNotes>>,
+    /// For `raftctl`. Only with the node's status, and not from releases up to 0.1.2.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub annex: Option<Box<AnnexStatus>>,
 }
 
 /// What a node knows of its cluster without asking the leader.
@@ -167,11 +171,13 @@ impl Details {
     #[must_use]
     pub fn to_payload(&self) -> Bytes {
         // Only the last fields can be omitted.
-        match (&self.memory, &self.notes) {
-            (_, None) => encoded(self),
-            (None, Some(_)) => encoded(&(self, &self.memory, &self.notes)),
-            (Some(_), Some(_)) => encoded(&(self, &self.notes)),
-        }
+        let hidden = match (&self.notes, &self.annex) {
+            (None, None) => return encoded(self),
+            (notes, None) => encoded(notes),
+            (notes, annex) => encoded(&(notes, annex)),
+        };
+        let public = if self.memory.is_some() { encoded(self) } else { encoded(&(self, &self.memory)) };
+        [public, hidden].concat().into()
     }
 
     /// Reads the payload of a response; `None` if the server sent no details.
@@ -182,8 +188,9 @@ impl Details {
         let (feature_level, later) = postcard::take_from_bytes(later).unwrap_or_default();
         let (statistics, later) = postcard::take_from_bytes(later).unwrap_or_default();
         let (memory, later) = postcard::take_from_bytes(later).unwrap_or_default();
-        let notes = postcard::from_bytes(later).unwrap_or_default();
-        Some(Self { expiries, lease_keys, members, feature_level, statistics, memory, notes })
+        let (notes, later) = postcard::take_from_bytes(later).unwrap_or_default();
+        let annex = postcard::from_bytes(later).unwrap_or_default();
+        Some(Self { expiries, lease_keys, members, feature_level, statistics, memory, notes, annex })
     }
 }
 
@@ -243,7 +250,16 @@ mod tests {
         assert_eq!(details.to_payload()[..], *[&payload[..], &[1, 1, 1, 2, 3, 4, 5, 1]].concat());
         let notes = Some(Box::new(ClusterNotes { learners: vec![4], ..ClusterNotes::default() }));
         let with_notes = Details { notes, ..details.clone() };
-        for details in [details, Details { memory: None, ..with_notes.clone() }, with_notes] {
+        let annex = Some(Box::new(AnnexStatus { keys: 8, size_bytes: 9, ..AnnexStatus::default() }));
+        let with_annex = Details { annex, ..with_notes.clone() };
+        assert_eq!(with_annex.to_payload()[..], *[&with_notes.to_payload()[..], &[1, 0, 0, 8, 9]].concat());
+        for details in [
+            details,
+            Details { notes: None, ..with_annex.clone() },
+            with_annex,
+            Details { memory: None, ..with_notes.clone() },
+            with_notes,
+        ] {
             assert_eq!(Details::from_payload(&details.to_payload()), Some(details));
         }
     }

@@ -1,8 +1,9 @@
-//! Questions about a node's clients, which that node answers from what it knows. A wire format (rule 11).
+//! Questions that one node answers from what it knows. A wire format (rule 11).
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
+use super::{AnnexHash, AnnexPosition};
 use crate::encoding::encoded;
 use crate::model::Keys;
 
@@ -13,6 +14,8 @@ pub enum Inquiry {
     Clients,
     /// Which keys may the sender read?
     Readable,
+    /// Which hash did its annex have at this position?
+    AnnexHash(AnnexPosition),
 }
 
 /// The answer to an [`Inquiry`] of the same name.
@@ -22,6 +25,8 @@ pub enum Findings {
     Clients(ClientList),
     /// The keys, in order. The ranges neither overlap nor touch.
     Readable(Vec<Keys>),
+    /// The hash.
+    AnnexHash(AnnexHash),
 }
 
 /// The clients of one node.

@@ -10,10 +10,11 @@
 //! | `any` | [`AnyWrite`] and [`AnyRead`], which are in those |
 //! | [`disguise`] | the requests that travel under the name of another one |
 //! | `response`, `reply` | responses and watch messages in each version; the store's reply to an entry |
-//! | `wire`, `envelope`, `read_request`, `auth_request`, `details`, `statistics`, `inquiry` | the formats (rule 11) |
+//! | `wire`, `envelope`, `read_request`, `auth_request`, `details`, `statistics`, `inquiry`, `annex` | the formats (rule 11) |
 //! | `op_decoder` | reading nested operations within limits |
 //! | `compat` | the released types for decoded entries |
 
+mod annex;
 mod any;
 mod auth_request;
 mod call;
@@ -32,6 +33,7 @@ mod response;
 mod statistics;
 mod wire;
 
+pub use self::annex::{AnnexCursor, AnnexHash, AnnexListing, AnnexPage, AnnexPosition, AnnexStatus};
 pub use self::any::{AnyRead, AnyWrite};
 pub use self::auth_request::{AuthRequest, AuthResponse, AuthStatus, Token};
 pub use self::call::{ApiCall, UserCall};

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::op_decoder::Decoder;
-use super::{Consistency, EnvelopeError, Inquiry, RequestError};
+use super::{AnnexListing, Consistency, EnvelopeError, Inquiry, RequestError};
 use crate::encoding::encoded;
 use crate::model::{KeyChange, Keys, Read, Revision};
 
@@ -42,9 +42,12 @@ pub enum OpRequest {
         /// Whether a revision that takes several pushes is first sent as [`WatchPush::Preview`].
         previews: bool,
     },
-    /// Asks the node about its clients.
+    /// Asks the node about itself.
     #[doc(hidden)]
     Inquiry(Inquiry),
+    /// Returns a page of the keys in the annex, with their sizes.
+    #[doc(hidden)]
+    ListAnnex(AnnexListing, Consistency),
 }
 
 impl OpRequest {
@@ -88,6 +91,7 @@ impl Decoder<'_> {
                 OpRequest::RelayedWatch { keys, from, previous, previews }
             }
             4 => OpRequest::Inquiry(self.value()?),
+            5 => OpRequest::ListAnnex(self.value()?, self.value()?),
             _ => return Err(postcard::Error::DeserializeBadEnum),
         })
     }

@@ -33,7 +33,17 @@ impl SnapshotReader {
     /// # Errors
     /// As [`RestoringStore::push`].
     pub fn push(&mut self, chunk: &[u8]) -> Result<Vec<KeyChange>, SnapshotError> {
-        self.0.push(chunk)?;
+        self.push_with_annex(chunk, &mut |_| {})
+    }
+
+    /// As [`RestoringStore::push_with_annex`].
+    #[doc(hidden)]
+    pub fn push_with_annex(
+        &mut self,
+        chunk: &[u8],
+        annex: &mut dyn FnMut(&[u8]),
+    ) -> Result<Vec<KeyChange>, SnapshotError> {
+        self.0.push_with_annex(chunk, annex)?;
         Ok(self.0.take_listed())
     }
 

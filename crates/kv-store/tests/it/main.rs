@@ -1,6 +1,7 @@
 //! The store from outside: it applies entries and returns replies.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
 
+mod annex;
 mod any_size;
 mod auth;
 mod calls;

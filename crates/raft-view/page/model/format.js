@@ -1,7 +1,7 @@
 // The recording format (`docs/internals/formats-recording.md`). All times are in microseconds.
 
 /** @typedef {{index: number, term: number}} Position */
-/** @typedef {{operation: string, key?: string, value?: string}} Command */
+/** @typedef {{operation: string, key?: string, value?: string, other_keys?: string[], more?: boolean}} Command */
 /** @typedef {{voters: number[], learners: number[], old_voters?: number[]}} Members */
 /** @typedef {{index: number, count: number, term: number, command?: Command, members?: Members}} Run */
 /** @typedef {'follower' | 'pre-candidate' | 'candidate' | 'leader'} Role */

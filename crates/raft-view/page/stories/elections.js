@@ -24,8 +24,11 @@ export async function election(stage) {
   const killed = await stage.expect('the kill', () => cluster.eventsSince('fault', from).at(0));
   const won = cluster.eventsSince('role', killed.t).findLast(({ role }) => role === 'leader');
   cluster.replay(killed.t - 1);
+  const hasRedis = leader.log.some(({ command }) => command?.operation.startsWith('redis'));
+  const redis = 'With the entry “redis-begin”, a new leader also takes over the commands of Redis clients.';
   await stage.ask(
     html`${stage.chip(leader.id)} won term ${leader.term}${won && `, ${duration(won.t - killed.t)} after the kill`}.
+      ${hasRedis && redis}
       Below is what the servers recorded, in slow motion. When you have seen it, restart ${stage.chip(old.id)}. Will it
       lead again?`,
     `Restart n${old.id}`,

@@ -2,7 +2,7 @@
 
 /** @import {Command} from '#model/format' */
 /** @import {Markup} from '#text/markup' */
-import { html } from '#text/markup';
+import { html, listed } from '#text/markup';
 import { quoted } from '#text/words';
 
 /** What follows "asks to", for the commands that are recorded without a key. */
@@ -19,7 +19,15 @@ const DEEDS = new Map([
   ['users', 'change users or their permissions'],
   ['import', 'import keys'],
   ['redis', 'change Redis keys'],
+  ['redis-del', 'delete Redis keys'],
+  ['redis-flush', 'empty a Redis database'],
+  ['redis-script', 'load or remove Lua scripts'],
+  ['redis-config', 'change a Redis setting'],
 ]);
+
+/** Why a leader appends `redis-begin`. */
+export const REDIS_BEGIN_PURPOSE =
+  'it changes no key, but from here on only this leader executes Redis commands, and late changes of others are ignored';
 
 /** The entries that the cluster appends for its own sake. */
 const CHORES = new Map([
@@ -28,8 +36,14 @@ const CHORES = new Map([
   ['expire', 'it ends the leases whose time has run out, and deletes their keys, at the same point on every server'],
   ['quota', 'it sets how much data the cluster accepts, so that all servers refuse the same writes'],
   ['roster', 'it records a requested change of the members, or their names and addresses'],
-  ['redis-begin', 'from here on, this leader executes the commands of Redis clients, and no earlier one can write'],
+  ['redis-begin', REDIS_BEGIN_PURPOSE],
+  ['redis-expire', 'it deletes Redis keys whose time has run out'],
+  ['redis-part', 'it continues a large change of Redis keys, which takes effect with its last entry'],
+  ['redis-receipt', 'it records that a waiting Redis client has received an element, so no later leader puts it back'],
 ]);
+
+/** The commands that a server proposes by itself. */
+const INTERNAL = ['quota', 'compact', 'expire', 'redis-begin', 'redis-expire', 'redis-part', 'redis-receipt'];
 
 /** Why a leader appends a no-op in the middle of its term. */
 export const IDLE_PURPOSE = `It changes no data, but records the cluster’s time: once a minute, or to renew a read
@@ -39,12 +53,33 @@ export const IDLE_PURPOSE = `It changes no data, but records the cluster’s tim
 const TAG_CHARACTERS = 11;
 
 /** Whether a server has proposed a command by itself. @type {(command?: Command) => boolean} */
-export const isInternal = (command) => ['quota', 'compact', 'expire', 'redis-begin'].includes(command?.operation ?? '');
+export const isInternal = (command) => INTERNAL.includes(command?.operation ?? '');
+
+/** Splits `redis/0/name`. @param {string} key */
+function redisKey(key) {
+  const [, database, ...name] = key.split('/');
+  return { database, name: name.join('/') };
+}
+
+/** Returns "the Redis keys a, b in database 1 and maybe more". @param {Command} command that has a key */
+function redisSubjects({ operation, key = '', other_keys = [], more }) {
+  const keys = [key, ...other_keys].map(redisKey);
+  const rest = more ? ['maybe more'] : [];
+  if (operation === 'redis-flush')
+    return listed([...keys.map(({ database }) => `Redis database ${database}`), ...rest]);
+  const names = keys.map(
+    ({ database, name }) => html`${quoted(name)}${database !== '0' && ` in database ${database}`}`,
+  );
+  return html`the Redis ${keys.length > 1 ? 'keys' : 'key'} ${listed([...names, ...rest])}`;
+}
 
 /** Returns what follows "asks to". @param {Command} [command] */
 export function deed(command) {
   if (command?.key === undefined) return html`${DEEDS.get(command?.operation ?? '') ?? 'write'}`;
   const { operation, key, value } = command;
+  if (operation === 'redis') return html`change ${redisSubjects(command)}`;
+  if (operation === 'redis-del') return html`delete ${redisSubjects(command)}`;
+  if (operation === 'redis-flush') return html`empty ${redisSubjects(command)}`;
   if (operation === 'set') return html`set ${quoted(key)}${value !== undefined && html` to ${quoted(value)}`}`;
   if (operation === 'del-prefix') return html`delete the keys that begin with ${quoted(key)}`;
   return html`${operation === 'del' ? 'delete' : operation === 'incr' ? 'increment' : 'change'} ${quoted(key)}`;
@@ -52,6 +87,8 @@ export function deed(command) {
 
 /** Returns what an entry is for. @param {Command} command @returns {Markup} */
 export function purposeOf(command) {
+  if (command.operation === 'redis-expire' && command.key !== undefined)
+    return html`it deletes ${redisSubjects(command)}, whose time has run out`;
   return html`${CHORES.get(command.operation) ?? html`a client’s request to ${deed(command)}`}`;
 }
 
@@ -60,8 +97,14 @@ export function purposeOf(command) {
  * @param {Command} command
  * @returns {[subject: string, value: string]}
  */
-export function shorthand({ operation, key, value }) {
+export function shorthand({ operation, key, value, other_keys }) {
   if (key === undefined) return [operation === 'configuration' ? 'config' : operation, ''];
+  if (operation.startsWith('redis')) {
+    // The `redis/0/` that most keys share would fill the tag.
+    const { database, name } = redisKey(key);
+    const verb = operation.slice('redis-'.length);
+    return [`${verb} ${verb === 'flush' ? database : name}`.trim(), other_keys ? ' +' : ''];
+  }
   if (operation !== 'set') return [`${operation} ${key}`, ''];
   return [key, value === undefined ? '' : `=${value}`];
 }

@@ -6,7 +6,7 @@
 import { MILLISECOND, SECOND } from '#model/format';
 import { isIdle, lastIndex, runAt } from '#model/log';
 import { idsOf, majorityOf } from '#model/world';
-import { deed, IDLE_PURPOSE, isInternal } from '#text/commands';
+import { deed, IDLE_PURPOSE, isInternal, REDIS_BEGIN_PURPOSE } from '#text/commands';
 import { html } from '#text/markup';
 import { chip, duration, entries, roughly, tile } from '#text/words';
 
@@ -101,8 +101,10 @@ export class Requests {
   /** @param {EventOf<'append'>} event of a leader @param {Scene} scene @returns {Sentence | undefined} */
   tellProposal({ t, entries: runs }, scene) {
     const [run] = runs;
-    if (!run || run.members || isInternal(run.command)) return undefined;
     const { me, server, world } = scene;
+    const begin = runs.find(({ command }) => command?.operation === 'redis-begin');
+    if (begin) return { text: html`${me} appends “redis-begin”, ${tile(begin, world)}: ${REDIS_BEGIN_PURPOSE}.` };
+    if (!run || run.members || isInternal(run.command)) return undefined;
     if (isIdle(server, run.index)) {
       const text = html`${me} has nothing to write, and appends a no-op, ${tile(run, world)}. ${IDLE_PURPOSE}`;
       return { text, isRoutine: true, once: 'idle' };

@@ -246,6 +246,7 @@ impl Ledger {
         match &entry.payload {
             Payload::Command(command) => match redis_state::Entry::decode(command) {
                 Some(of_redis) if self.replica.feature_level() >= redis_state::FEATURE_LEVEL => {
+                    self.replica.skip_entry(entry.position.index.0);
                     self.redis.apply(of_redis, command, coverage)?;
                 }
                 _ => self.apply(entry, command, coverage)?,

@@ -30,7 +30,7 @@ impl Client {
     pub async fn node_clients(&self, address: &str) -> Result<ClientList, Error> {
         match self.inquire(address, Inquiry::Clients).await? {
             Findings::Clients(clients) => Ok(clients),
-            other @ Findings::Readable(_) => Err(unexpected(&other)),
+            other @ (Findings::Readable(_) | Findings::AnnexHash(_)) => Err(unexpected(&other)),
         }
     }
 
@@ -39,11 +39,11 @@ impl Client {
     pub async fn readable_keys(&self) -> Result<Vec<Keys>, Error> {
         match self.inquire(&self.address(), Inquiry::Readable).await? {
             Findings::Readable(keys) => Ok(keys),
-            other @ Findings::Clients(_) => Err(unexpected(&other)),
+            other @ (Findings::Clients(_) | Findings::AnnexHash(_)) => Err(unexpected(&other)),
         }
     }
 
-    async fn inquire(&self, address: &str, inquiry: Inquiry) -> Result<Findings, Error> {
+    pub(super) async fn inquire(&self, address: &str, inquiry: Inquiry) -> Result<Findings, Error> {
         let payload = self.ask_node(address, disguise::op_request(&OpRequest::Inquiry(inquiry))).await?;
         Findings::from_payload(&payload).ok_or_else(|| unexpected(&payload))
     }

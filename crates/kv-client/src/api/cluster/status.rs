@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use kv_store::api::{Consistency, LeaderChange, NodeStatus, RequestBody, RequestErrorKind, Response, ResponseBody};
+use kv_store::protocol::AnnexStatus;
 use kv_store::{Details, LevelStatus, NodeMemory, NodeStatistics, Query, ReadOptions, Revision, StateHash};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
@@ -17,7 +18,7 @@ use crate::error::{Error, ErrorKind};
 const NODE_LIMIT: Duration = Duration::from_secs(1);
 
 /// The pause before the next request to a node that has not reached a revision yet.
-const RETRY_PAUSE: Duration = Duration::from_millis(20);
+pub(super) const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
 /// The whole cluster, as its reachable nodes see it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -66,6 +67,21 @@ impl HashReport {
     }
 }
 
+/// All that the nodes send with their status. Each map is by ID, and has the nodes that have sent its part.
+#[derive(Clone, Debug)]
+pub struct Overview {
+    /// The roles and positions.
+    pub cluster: ClusterStatus,
+    /// `None` if the servers are too old to report it.
+    pub level: Option<LevelStatus>,
+    /// The memory.
+    pub memory: BTreeMap<u64, NodeMemory>,
+    /// The main metrics.
+    pub statistics: BTreeMap<u64, NodeStatistics>,
+    /// The data of Redis clients.
+    pub redis: BTreeMap<u64, AnnexStatus>,
+}
+
 /// # Status
 impl Client {
     /// Returns the status of every node: first of the endpoints, then of the members they name. Takes no more than the timeout,
@@ -90,10 +106,9 @@ impl Client {
     /// # Errors
     /// As [`Client::status`].
     pub async fn status_with_memory(&self) -> Result<(Detailed<ClusterStatus>, BTreeMap<u64, NodeMemory>), Error> {
-        let found = self.survey().await?;
-        let details = feature_level(&found).map(|level| Details::default().with_feature_level(level));
-        let memory = found.iter().filter_map(|(id, view)| Some((*id, *view.memory.as_deref()?))).collect();
-        Ok((Detailed { found: summary(found), details }, memory))
+        let Overview { cluster, level, memory, .. } = self.overview().await?;
+        let details = level.map(|level| Details::default().with_feature_level(level));
+        Ok((Detailed { found: cluster, details }, memory))
     }
 
     /// The same with the main metrics of each node, by ID. Embedded nodes and those of earlier releases send none.
@@ -101,9 +116,21 @@ impl Client {
     /// # Errors
     /// As [`Client::status`].
     pub async fn status_with_statistics(&self) -> Result<(ClusterStatus, BTreeMap<u64, NodeStatistics>), Error> {
+        let Overview { cluster, statistics, .. } = self.overview().await?;
+        Ok((cluster, statistics))
+    }
+
+    /// All of that at once. For `raftctl`.
+    #[doc(hidden)]
+    pub async fn overview(&self) -> Result<Overview, Error> {
         let mut found = self.survey().await?;
-        let statistics = found.iter_mut().filter_map(|(id, view)| Some((*id, *view.statistics.take()?))).collect();
-        Ok((summary(found), statistics))
+        Ok(Overview {
+            level: feature_level(&found),
+            memory: found.iter().filter_map(|(id, view)| Some((*id, *view.memory.as_deref()?))).collect(),
+            statistics: found.iter_mut().filter_map(|(id, view)| Some((*id, *view.statistics.take()?))).collect(),
+            redis: found.iter().filter_map(|(id, view)| Some((*id, *view.redis.as_deref()?))).collect(),
+            cluster: summary(found),
+        })
     }
 
     /// The status of the first endpoint alone, with the members' addresses. Needs no leader and no user, and is not retried.
@@ -132,7 +159,7 @@ impl Client {
     }
 
     /// Every node that responds, by ID.
-    async fn survey(&self) -> Result<NodeViews, Error> {
+    pub(super) async fn survey(&self) -> Result<NodeViews, Error> {
         let limit = NODE_LIMIT.min(self.shared.state.config.timeout / 2);
         let endpoints = self.shared.state.config.endpoints.clone();
         let deadline = Instant::from_std(self.deadline());
@@ -156,7 +183,7 @@ impl Client {
     }
 
     /// Returns the state hash of every member at `revision`, or at that of a linearizable read now. Waits until the timeout for
-    /// members that have not reached it.
+    /// members that have not reached it. The data of Redis clients has no revisions, and is not in these hashes.
     ///
     /// # Errors
     /// Those of the linearizable read, and of [`Client::status`], which names the members.
@@ -246,11 +273,13 @@ impl Client {
         while let Some(response) = requests.join_next().await {
             match response {
                 Ok((address, Ok((ResponseBody::NodeStatus(status), details)))) => {
-                    let Details { members, feature_level, statistics, memory, .. } = details.unwrap_or_default();
+                    let Details { members, feature_level, statistics, memory, annex: redis, .. } =
+                        details.unwrap_or_default();
                     let peers = members.into_iter().map(|member| (member.id, member.peers)).collect();
-                    statuses
-                        .found
-                        .insert(status.id, NodeView { address, status, peers, feature_level, statistics, memory });
+                    statuses.found.insert(
+                        status.id,
+                        NodeView { address, status, peers, feature_level, statistics, memory, redis },
+                    );
                 }
                 Ok((
                     address,
@@ -279,7 +308,7 @@ impl Client {
     }
 
     /// The same with the details of the response, unless the server is of the first release.
-    async fn request_with_details(
+    pub(super) async fn request_with_details(
         &self,
         address: &str,
         body: RequestBody,
@@ -299,16 +328,17 @@ impl Client {
 type NodeViews = BTreeMap<u64, NodeView>;
 
 /// What a node reports of itself and the others.
-struct NodeView {
+pub(super) struct NodeView {
     /// The address that reached it.
-    address: String,
+    pub(super) address: String,
     status: NodeStatus,
     /// The members' addresses for peers.
     peers: BTreeMap<u64, String>,
     /// As this node knows it; `None` if it is of the first release.
-    feature_level: Option<LevelStatus>,
+    pub(super) feature_level: Option<LevelStatus>,
     statistics: Option<Box<NodeStatistics>>,
     memory: Option<Box<NodeMemory>>,
+    pub(super) redis: Option<Box<AnnexStatus>>,
 }
 
 /// The responses to a round of requests.

@@ -27,6 +27,7 @@ fn status(id: u64, term: u64, leader: Option<u64>, members: &[(u64, Option<&str>
         feature_level: None,
         statistics: None,
         memory: None,
+        redis: None,
     }
 }
 
