@@ -46,7 +46,10 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "redis-state",
         ],
     ),
-    ("raftctl", &["kv-client", "kv-store", "raft-view", "etcd-api", "raft-net", "raft-tls", "redis-resp"]),
+    (
+        "raftctl",
+        &["kv-client", "kv-store", "raft-view", "etcd-api", "raft-net", "raft-tls", "redis-resp", "redis-state"],
+    ),
     ("raftd-local", &[]),
     ("raftd-manuals", &["raftd", "raftctl"]),
     ("xtask", &["raftd-local"]),

@@ -15,6 +15,7 @@ mod clients;
 mod compact;
 pub(crate) mod completions;
 mod du;
+pub(crate) mod hash;
 pub(crate) mod help;
 mod history;
 mod import;
@@ -47,6 +48,7 @@ pub(crate) const GROUPS: &[&[Spec]] = &[
     revert::COMMANDS,
     compact::COMMANDS,
     status::COMMANDS,
+    hash::COMMANDS,
     top::COMMANDS,
     du::COMMANDS,
     clients::COMMANDS,

@@ -84,6 +84,23 @@ impl Report for Finished {
     }
 }
 
+/// A remark for standard error, in either format.
+pub(crate) struct Note(pub(crate) String);
+
+impl Report for Note {
+    fn text(&self, _: bool) -> Text {
+        Text::note(format!("note: {}", self.0))
+    }
+
+    fn json(&self) -> Json {
+        Json::Null
+    }
+
+    fn is_always_text(&self) -> bool {
+        true
+    }
+}
+
 /// How a command ended.
 pub(crate) type Outcome = Result<Box<dyn Report>, CommandError>;
 

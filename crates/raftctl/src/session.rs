@@ -1,5 +1,8 @@
 //! The connection to the cluster, which all commands of a script or the REPL share.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use kv_client::{Client, ClientConfig, Consistency, Error, Options};
 
 /// A client and its configuration.
@@ -9,6 +12,7 @@ pub struct Session {
     config: ClientConfig,
     options: Options,
     reads: Consistency,
+    has_checked_redis: Arc<AtomicBool>,
 }
 
 impl Session {
@@ -21,7 +25,13 @@ impl Session {
     ) -> Result<Self, Error> {
         let mut own = options.clone();
         own.is_one_shot = is_one_shot;
-        Ok(Self { client: Client::with_options(config.clone(), own)?, config, options, reads })
+        Ok(Self {
+            client: Client::with_options(config.clone(), own)?,
+            config,
+            options,
+            reads,
+            has_checked_redis: Arc::default(),
+        })
     }
 
     /// The client.
@@ -41,7 +51,18 @@ impl Session {
 
     /// The same session for a command with its own `--read`.
     pub(crate) fn with_reads(&self, reads: Consistency) -> Self {
-        Self { client: self.client.clone(), config: self.config.clone(), options: self.options.clone(), reads }
+        Self {
+            client: self.client.clone(),
+            config: self.config.clone(),
+            options: self.options.clone(),
+            reads,
+            has_checked_redis: Arc::clone(&self.has_checked_redis),
+        }
+    }
+
+    /// Returns true the first time, so that a script with a thousand empty results looks for Redis keys only once.
+    pub(crate) fn should_check_redis(&self) -> bool {
+        !self.has_checked_redis.swap(true, Ordering::Relaxed)
     }
 
     /// The consistency that `--read` has chosen.

@@ -51,12 +51,16 @@ fn a_page_writes_through_any_node_and_sees_a_minority_without_a_leader() {
 }
 
 #[test]
-fn the_entries_of_redis_clients_are_named_and_show_no_data() {
+fn the_entries_of_redis_clients_show_keys_and_no_values() {
     let cluster = Cluster::start(1);
     let address = cluster.address(1);
     assert_eq!(Redis::ready(&address).ask("SET password hunter2"), "OK");
     let lines = post(&address, "/view/events", &[], VALUES).unwrap().1;
-    assert!(lines.contains(r#"{"operation":"redis-begin"}"#) && lines.contains(r#"{"operation":"redis"}"#), "{lines}");
+    assert!(
+        lines.contains(r#"{"operation":"redis-begin"}"#)
+            && lines.contains(r#"{"operation":"redis","key":"redis/0/password"}"#),
+        "{lines}"
+    );
     assert!(!lines.contains("hunter2"), "{lines}");
 }
 

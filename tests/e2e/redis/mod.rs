@@ -4,10 +4,12 @@ mod access;
 mod accounts;
 mod diagnostics;
 mod failover;
+mod names;
 mod planned;
 mod quota;
 mod serving;
 mod storage;
+mod tools;
 
 use raftd_tests::{Cluster, Redis};
 

@@ -18,7 +18,7 @@ fn fill(redis: &mut Redis) {
 }
 
 #[track_caller]
-fn tool(words: &[&str]) -> String {
+pub(super) fn tool(words: &[&str]) -> String {
     let output = raftd().args(words).output().unwrap();
     assert!(output.status.success(), "{}", output.stderr.escape_ascii());
     String::from_utf8(output.stdout).unwrap()
@@ -39,7 +39,10 @@ fn a_cluster_writes_nothing_for_redis_before_its_first_client() {
     cluster.node(1).terminate();
     let log = tool(&["log", "--data-dir", &data]);
     let entries: Vec<_> = log.lines().filter_map(|line| Some(line.split_once("op=redis")?.1)).collect();
-    assert_eq!(entries, ["_begin", " epoch=1 part=1 bytes=14 puts=2 deletes=0"]);
+    assert_eq!(
+        entries,
+        ["_begin", r#" epoch=1 part=1 bytes=14 puts=2 deletes=0 changed="redis/0/a" changed="redis/0/b""#]
+    );
 }
 
 #[test]
@@ -72,14 +75,17 @@ fn a_backup_and_a_recovery_have_the_data() {
         ["backup", "n1", "n7"].map(|name| cluster.folder().join(name).to_str().unwrap().to_owned());
     cluster.ctl().run(&["backup", &backup]).done();
     cluster.node(1).terminate();
-    assert!(tool(&["verify", "--data-dir", &old]).contains("sound=true"));
+    let verified = tool(&["verify", "--data-dir", &old]);
+    assert!(verified.contains("sound=true"));
     let replayed = tool(&["replay", "--data-dir", &old]);
-    let hash = replayed.split_whitespace().find(|field| field.starts_with("redis_hash=")).unwrap();
+    let (_, summary) = replayed.trim_end().split_once("redis_bytes").unwrap();
+    assert!(summary.contains("redis_hash=") && summary.contains("redis_keys=5 redis_position="), "{summary}");
+    assert!(verified.contains(summary), "{verified}");
 
     let (member, address) = (cluster.member(7), cluster.address(7));
     let restore = ["restore", "--from", &backup, "--data-dir", &new];
     for words in [&restore[..], &["recover", "--data-dir", &old, "--into", &new, "--yes"]] {
-        assert!(tool(&[words, &["--id", "7", "--cluster", &member]].concat()).contains(hash));
+        assert!(tool(&[words, &["--id", "7", "--cluster", &member]].concat()).contains(summary));
         let mut node = Node::new(cluster.folder(), 7, &["--listen", &address]);
         node.start();
         assert_eq!(Redis::ready(&address).eval(CONTENTS), EXPECTED);

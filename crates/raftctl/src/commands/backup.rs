@@ -6,15 +6,17 @@ use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
 use kv_client::{Client, Consistency};
-use kv_store::{Limits, SnapshotCheck, SnapshotSummary};
+use kv_store::protocol::AnnexStatus;
+use kv_store::{Limits, SnapshotCheck};
 
 use crate::arguments::Arguments;
 use crate::error::{CommandError, FailureKind};
-use crate::output::json::{Json, json};
+use crate::output::json::{Json, joined, json, optional};
 use crate::output::progress::Progress;
 use crate::output::text::Text;
 use crate::output::{Report, Sink};
 use crate::part_file::{PartFile, unwritable};
+use crate::redis_data::{self, BackupCheck};
 use crate::session::Session;
 use crate::spec::{Command, Mode, Parsed, Spec};
 use crate::words::quote;
@@ -69,25 +71,36 @@ pub(crate) struct BackedUp {
     /// The revision of the state in the backup.
     pub(crate) revision: u64,
     pub(crate) bytes: u64,
+    /// The log index of its last command. Unlike the revision, that also rises with the writes of Redis clients.
+    pub(crate) index: Option<u64>,
+    /// `None` if the cluster has never had a Redis client.
+    pub(crate) redis: Option<AnnexStatus>,
 }
 
 impl Report for BackedUp {
     fn text(&self, _: bool) -> Text {
-        let Self { file, revision, bytes } = self;
-        Text::line(format!("backed up to {}: revision {revision}, {bytes} bytes", quote(file.as_bytes())))
+        let Self { file, revision, bytes, index, redis } = self;
+        let of_redis =
+            index.zip(*redis).map(|(index, redis)| format!(", index {index}; Redis: {}", redis_data::text(&redis)));
+        let file = quote(file.as_bytes());
+        Text::line(format!("backed up to {file}: revision {revision}, {bytes} bytes{}", of_redis.unwrap_or_default()))
     }
 
     fn json(&self) -> Json {
-        json!({"ok": true, "op": "backup", "file": self.file, "revision": self.revision, "bytes": self.bytes})
+        joined([
+            json!({"ok": true, "op": "backup", "file": self.file, "revision": self.revision, "bytes": self.bytes}),
+            optional("index", self.index),
+            optional("redis", self.redis.as_ref().map(redis_data::json)),
+        ])
     }
 }
 
 /// Writes a backup to `file`.
 async fn to_file(client: &Client, reads: Consistency, file: &Path) -> Result<BackedUp, CommandError> {
     let mut part = PartFile::create(file, "backup")?;
-    let (summary, bytes) = copy_unless_interrupted(client, reads, Target::File(&mut part)).await?;
+    let copied = copy_unless_interrupted(client, reads, Target::File(&mut part)).await?;
     part.finish()?;
-    Ok(BackedUp { file: file.to_string_lossy().into_owned(), revision: summary.revision.0, bytes })
+    Ok(BackedUp { file: file.to_string_lossy().into_owned(), ..copied })
 }
 
 /// Writes a backup to standard output.
@@ -96,8 +109,7 @@ async fn to_output(client: &Client, reads: Consistency) -> Result<BackedUp, Comm
         let message = "a terminal cannot show a backup; name a file, or pipe it: raftctl backup - | gzip > monday.gz";
         return Err(CommandError::usage(message));
     }
-    let (summary, bytes) = copy_unless_interrupted(client, reads, Target::StandardOutput).await?;
-    Ok(BackedUp { file: "-".to_owned(), revision: summary.revision.0, bytes })
+    copy_unless_interrupted(client, reads, Target::StandardOutput).await
 }
 
 /// The destination of a backup.
@@ -125,7 +137,7 @@ async fn copy_unless_interrupted(
     client: &Client,
     reads: Consistency,
     target: Target<'_>,
-) -> Result<(SnapshotSummary, u64), CommandError> {
+) -> Result<BackedUp, CommandError> {
     tokio::select! {
         copied = copy(client, reads, target) => copied,
         // Returning removes the partial file. If signals cannot be received, this branch is disabled.
@@ -135,28 +147,34 @@ async fn copy_unless_interrupted(
     }
 }
 
-/// Copies all chunks, and verifies the checksum and the state hash of the whole.
-async fn copy(
-    client: &Client,
-    reads: Consistency,
-    mut target: Target<'_>,
-) -> Result<(SnapshotSummary, u64), CommandError> {
+/// Copies all chunks, and verifies the checksum and the hashes of the whole. The result names `-` as its file.
+async fn copy(client: &Client, reads: Consistency, mut target: Target<'_>) -> Result<BackedUp, CommandError> {
     let mut progress = Progress::new();
     progress.show("waiting for a snapshot ..");
     let mut backup = client.backup(reads).await?;
     let mut check = SnapshotCheck::new(Limits::default());
+    let mut redis = BackupCheck::new();
     let mut bytes = 0;
     let address = backup.address().to_owned();
-    let corrupt = |error: kv_store::SnapshotError| {
+    let corrupt = |error: &dyn std::error::Error| {
         let message =
             format!("the backup from {address} is corrupt: {error}; retry, and compare the nodes with `raftctl hash`");
         CommandError::new(FailureKind::Server, message)
     };
     while let Some(chunk) = backup.next().await? {
-        check.push(&chunk.data).map_err(&corrupt)?;
+        check.push_with_annex(&chunk.data, &mut |block| redis.push(block)).map_err(|error| corrupt(&error))?;
         bytes += chunk.data.len() as u64;
         target.write(chunk.data).await?;
         progress.show(&format!("{} of {} MiB from {address}", bytes >> 20, chunk.total_bytes >> 20));
     }
-    Ok((check.finish().map_err(&corrupt)?, bytes))
+
+    let index = check.applied_index();
+    let revision = check.finish().map_err(|error| corrupt(&error))?.revision.0;
+    let redis = match redis.finish() {
+        Ok(redis) => Some(redis).filter(AnnexStatus::is_used),
+        // A later server's data is still backed up, and the checksum has covered it.
+        Err(redis_state::SnapshotError::UnknownVersion(_)) => None,
+        Err(error @ redis_state::SnapshotError::Damaged(_)) => return Err(corrupt(&error)),
+    };
+    Ok(BackedUp { file: "-".to_owned(), revision, bytes, index, redis })
 }

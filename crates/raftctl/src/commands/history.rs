@@ -9,6 +9,7 @@ use crate::error::CommandError;
 use crate::output::json::{Json, bytes_field, joined, json, optional, optional_bytes};
 use crate::output::text::{Text, tabbed};
 use crate::output::{Report, Sink, units};
+use crate::redis_data;
 use crate::session::Session;
 use crate::spec::{Command, FlagSpec, Parsed, Spec};
 
@@ -73,7 +74,12 @@ impl Command for ListChanges {
                 page.changes.into_iter().all(|change| sink.send(&Change { change, keys_only: self.keys_only }));
             match page.next {
                 Some(next) if is_read && !more => start = next,
-                Some(_) | None => return Ok(Listed { changes, more, oldest: page.oldest.0, revision }),
+                Some(_) | None => {
+                    if changes == 0 || redis_data::may_be_meant(&self.keys) {
+                        redis_data::note_omitted(session, sink, "history", "those have no history").await;
+                    }
+                    return Ok(Listed { changes, more, oldest: page.oldest.0, revision });
+                }
             }
         }
     }

@@ -15,6 +15,7 @@ use crate::error::{CommandError, FailureKind};
 use crate::output::json::{Json, bytes_field, joined, json};
 use crate::output::text::{Text, tabbed};
 use crate::output::{Report, Sink};
+use crate::redis_data;
 use crate::session::Session;
 use crate::spec::{Command, FlagSpec, Mode, Parsed, Spec};
 use crate::words::{printable, quote};
@@ -118,7 +119,7 @@ impl Get {
 impl Command for Get {
     type Report = Got;
 
-    async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Got, CommandError> {
+    async fn run(&self, session: &Session, sink: &mut dyn Sink) -> Result<Got, CommandError> {
         let (client, key) = (session.client(), self.key.clone());
         let (got, details) = match self.revision {
             // The history has no expiries.
@@ -126,6 +127,9 @@ impl Command for Get {
             None => client.get_with_expiry(key.clone(), session.reads()).await.map(|got| (got.found, got.details))?,
         };
         let expiry = details.and_then(|details| *details.expiries.first()?);
+        if got.item.is_none() {
+            redis_data::note_empty(session, sink, "get").await;
+        }
         Ok(Got { key, found: got.item.map(Value::of), expiry, revision: got.revision.0, raw: self.raw })
     }
 

@@ -11,6 +11,7 @@ use crate::error::CommandError;
 use crate::output::json::{Json, bytes_field, joined, json, optional_bytes};
 use crate::output::text::{Text, tabbed};
 use crate::output::{Report, Sink};
+use crate::redis_data;
 use crate::session::Session;
 use crate::spec::{Caution, Command, FlagSpec, Mode, Parsed, Spec};
 use crate::words::{printable, quote};
@@ -199,9 +200,13 @@ impl Scan {
 impl Command for Scan {
     type Report = Scanned;
 
-    async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Scanned, CommandError> {
+    async fn run(&self, session: &Session, sink: &mut dyn Sink) -> Result<Scanned, CommandError> {
         // The first release's scan has no end bound.
-        if self.to.is_none() { self.read_prefix(session).await } else { self.read_range(session).await }
+        let scanned = if self.to.is_none() { self.read_prefix(session).await } else { self.read_range(session).await }?;
+        if scanned.page.items.is_empty() {
+            redis_data::note_empty(session, sink, "scan").await;
+        }
+        Ok(scanned)
     }
 }
 
@@ -296,10 +301,15 @@ impl Count {
 impl Command for Count {
     type Report = Counted;
 
-    async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Counted, CommandError> {
+    async fn run(&self, session: &Session, sink: &mut dyn Sink) -> Result<Counted, CommandError> {
         let get = Get { keys: self.keys.clone(), limit: 0, keys_only: true, count: true };
         let mut range = session.client().range(get, self.revision.map(Revision), session.reads()).await?;
         while range.next().await?.is_some() {}
+        if redis_data::may_be_meant(&self.keys) {
+            redis_data::note_omitted(session, sink, "count", "`du` covers both").await;
+        } else if range.count() == 0 {
+            redis_data::note_empty(session, sink, "count").await;
+        }
         Ok(Counted { count: range.count(), revision: self.revision.unwrap_or(range.revision().0) })
     }
 }
@@ -354,7 +364,7 @@ impl Delete {
 impl Command for Delete {
     type Report = Deleted;
 
-    async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Deleted, CommandError> {
+    async fn run(&self, session: &Session, sink: &mut dyn Sink) -> Result<Deleted, CommandError> {
         let (client, keys) = (session.client(), self.keys.clone());
         let written = if let Keys::Key(key) = keys {
             client.delete(key).await?
@@ -363,6 +373,11 @@ impl Command for Delete {
         } else {
             client.delete_keys(keys).await?
         };
+        if redis_data::may_be_meant(&self.keys) {
+            redis_data::note_omitted(session, sink, "del", "delete them with a Redis client").await;
+        } else if written.result == 0 {
+            redis_data::note_empty(session, sink, "del").await;
+        }
         Ok(Deleted { deleted: written.result, revision: written.revision.0 })
     }
 

@@ -19,6 +19,7 @@ use crate::output::json::{Json, bytes_field, joined, json, optional_bytes};
 use crate::output::progress::Progress;
 use crate::output::text::{Text, counted, tabbed};
 use crate::output::{Form, Report, Sink};
+use crate::redis_data;
 use crate::session::Session;
 use crate::spec::{Command, FlagSpec, Parsed, Proposal, Spec};
 use crate::words::printable;
@@ -132,6 +133,9 @@ impl Command for Revert {
         }
         if !self.is_dry_run && count > SHOWN_STEPS && sink.form() == Form::Text {
             sink.send(&Omitted(count - SHOWN_STEPS));
+        }
+        if count == 0 || redis_data::may_be_meant(&self.keys) {
+            redis_data::note_omitted(session, sink, "revert", "only a backup has their earlier values").await;
         }
         if !self.is_dry_run && plan.done.set + plan.done.deleted > 0 {
             plan.rest = Some((Apply(Scope { seen: Some(seen), ..scope }), self.asks));

@@ -1,18 +1,20 @@
-//! The commands that check on the cluster: `status`, `health` and `hash`.
+//! The commands that check on the cluster: `status` and `health`.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use kv_client::{ClusterStatus, LevelBlocker, LevelStatus, NodeMemory, NodeReport, Revision, ScanRequest};
+use kv_client::{ClusterStatus, LevelBlocker, LevelStatus, NodeMemory, NodeReport, Overview, ScanRequest};
+use kv_store::protocol::AnnexStatus;
 
 use crate::error::CommandError;
 use crate::output::escape::harmless;
 use crate::output::json::{Json, joined, json, optional};
 use crate::output::text::{Text, table};
 use crate::output::units::size;
-use crate::output::{Report, Sink};
+use crate::output::{Note, Report, Sink};
+use crate::redis_data;
 use crate::session::Session;
-use crate::spec::{Command, FlagSpec, Spec};
+use crate::spec::{Command, Spec};
 
 pub(super) const COMMANDS: &[Spec] = &[
     Spec {
@@ -31,17 +33,6 @@ pub(super) const COMMANDS: &[Spec] = &[
         parse: |_| Ok(Box::new(CheckHealth)),
         ..Spec::DEFAULT
     },
-    Spec {
-        name: "hash",
-        usage: "[--rev R]",
-        summary: "compare the state hashes of all nodes at one revision",
-        flags: &[FlagSpec::valued("--rev", "R", "compare at revision R, a recent one, instead of the current one")],
-        notes: "Exit code 1 unless all hashes are equal. A member that does not answer in time has\n\
-                the hash null.",
-        examples: &["hash", "hash --rev 1200"],
-        parse: |arguments| Ok(Box::new(CompareHashes { revision: arguments.revision()? })),
-        ..Spec::DEFAULT
-    },
 ];
 
 // --- status ----------------------------------------------------------------------------------------------------------
@@ -52,10 +43,16 @@ pub(crate) struct ShowStatus;
 impl Command for ShowStatus {
     type Report = StatusReport;
 
-    async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<StatusReport, CommandError> {
-        let (status, memory) = session.client().status_with_memory().await?;
-        let level = status.details.and_then(|details| details.feature_level);
-        Ok(StatusReport { status: Status::of(status.found), level, memory })
+    async fn run(&self, session: &Session, sink: &mut dyn Sink) -> Result<StatusReport, CommandError> {
+        let overview = session.client().overview().await?;
+        if let Some(note) = redis_data::too_old(&redis_data::silent_nodes(&overview)) {
+            sink.send(&Note(note));
+        }
+        let Overview { cluster, level, memory, mut redis, .. } = overview;
+        if !redis.values().any(AnnexStatus::is_used) {
+            redis.clear();
+        }
+        Ok(StatusReport { status: Status::of(cluster), level, memory, redis })
     }
 }
 
@@ -131,6 +128,8 @@ pub(crate) struct StatusReport {
     pub(crate) level: Option<LevelStatus>,
     /// By node ID, of the nodes that report it.
     pub(crate) memory: BTreeMap<u64, NodeMemory>,
+    /// Likewise. Empty if the cluster has never had a Redis client.
+    pub(crate) redis: BTreeMap<u64, AnnexStatus>,
 }
 
 impl Report for StatusReport {
@@ -148,6 +147,9 @@ impl Report for StatusReport {
         for (id, memory) in &self.memory {
             let _ = writeln!(out, "memory   node {id}: {}", memory_line(memory));
         }
+        for (id, redis) in &self.redis {
+            let _ = writeln!(out, "redis    node {id}: {}", redis_data::text(redis));
+        }
         let mut rows = vec![["node", "address", "role", "term", "commit", "applied", "revision"].map(str::to_owned)];
         rows.extend(nodes.iter().map(status_row));
         Text::out(out + &table(&rows))
@@ -156,11 +158,13 @@ impl Report for StatusReport {
     fn json(&self) -> Json {
         let Status { cluster, leader, term, last_change, nodes } = &self.status;
         let last_change = last_change.as_ref().map(|(term, reason)| json!({"term": term, "reason": reason}));
+        let redis: BTreeMap<_, _> = self.redis.iter().map(|(id, redis)| (id, redis_data::json(redis))).collect();
         joined([
             json!({"ok": true, "op": "status", "cluster": cluster, "leader": leader, "term": term}),
             json!({"last_change": last_change, "nodes": nodes.iter().map(node_object).collect::<Json>()}),
             optional("feature_level", self.level.as_ref()),
             optional("memory", Some(&self.memory).filter(|memory| !memory.is_empty())),
+            optional("redis", Some(redis).filter(|redis| !redis.is_empty())),
         ])
     }
 }
@@ -245,59 +249,6 @@ impl Report for Healthy {
     }
 }
 
-// --- hash ------------------------------------------------------------------------------------------------------------
-
-#[derive(Debug)]
-pub(crate) struct CompareHashes {
-    pub(crate) revision: Option<u64>,
-}
-
-impl Command for CompareHashes {
-    type Report = Hashes;
-
-    async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Hashes, CommandError> {
-        let report = session.client().state_hash(self.revision.map(Revision)).await?;
-        let equal = report.is_equal();
-        let hashes = report.hashes.into_iter().map(|(id, hash)| (id, hash.map(|hash| hash.to_string()))).collect();
-        Ok(Hashes { revision: report.revision.0, hashes, equal })
-    }
-}
-
-/// The answer of `hash`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Hashes {
-    /// The revision at which the hashes were computed.
-    pub revision: u64,
-    /// By node ID: 32 hexadecimal digits, or `None` if the member did not answer in time.
-    pub hashes: Vec<(u64, Option<String>)>,
-    /// Whether all members answered with the same hash.
-    pub equal: bool,
-}
-
-impl Report for Hashes {
-    fn text(&self, _: bool) -> Text {
-        let mut out = format!("revision {}\n", self.revision);
-        for (id, hash) in &self.hashes {
-            let _ = writeln!(out, "node {id}  {}", hash.as_deref().unwrap_or("timed out"));
-        }
-        let verdict = match (self.equal, self.hashes.iter().any(|(_, hash)| hash.is_none())) {
-            (true, _) => "equal",
-            (false, true) => "not known to be equal",
-            (false, false) => "NOT EQUAL",
-        };
-        Text::line(out + verdict)
-    }
-
-    fn json(&self) -> Json {
-        let by_node: Json = self.hashes.iter().map(|(id, hash)| (id.to_string(), json!(hash))).collect();
-        json!({"ok": true, "op": "hash", "revision": self.revision, "hashes": by_node, "equal": self.equal})
-    }
-
-    fn is_negative(&self) -> bool {
-        !self.equal
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -316,7 +267,7 @@ mod tests {
         let status = Status { cluster: None, leader: None, term: 0, last_change: None, nodes: vec![] };
         let level = Some(LevelStatus::new(0, 1, vec![LevelBlocker::new(3, "held")]));
         assert_eq!(
-            StatusReport { status, level, memory: BTreeMap::new() }.json().to_string(),
+            StatusReport { status, level, memory: BTreeMap::new(), redis: BTreeMap::new() }.json().to_string(),
             concat!(
                 r#"{"ok":true,"op":"status","cluster":null,"leader":null,"term":0,"last_change":null,"nodes":[],"#,
                 r#""feature_level":{"level":0,"supported":1,"blocked_by":[{"id":3,"reason":"held"}]}}"#

@@ -21,7 +21,7 @@ use std::io::{self, IsTerminal};
 use std::pin::pin;
 use std::time::{Duration, Instant};
 
-use kv_client::Client;
+use kv_client::{Client, Overview};
 use raft_view::Detail;
 use ratatui::DefaultTerminal;
 use ratatui::crossterm::event::{self, Event, KeyCode, KeyEvent, KeyModifiers};
@@ -116,9 +116,9 @@ fn has_screen() -> bool {
         && std::env::var_os("TERM").is_none_or(|name| name != "dumb")
 }
 
-async fn survey(client: &Client, ticks: &mut Interval) -> Result<figures::Survey, CommandError> {
+async fn survey(client: &Client, ticks: &mut Interval) -> Result<Overview, CommandError> {
     ticks.tick().await;
-    Ok(client.status_with_statistics().await?)
+    Ok(client.overview().await?)
 }
 
 /// Draws the screen until the user quits. It outlasts an outage of all nodes.

@@ -11,6 +11,7 @@ use crate::error::CommandError;
 use crate::output::json::{Json, bytes_field, joined, json, optional, optional_bytes};
 use crate::output::text::{Text, tabbed};
 use crate::output::{Finished, Report, Sink};
+use crate::redis_data;
 use crate::session::Session;
 use crate::spec::{Command, FlagSpec, Mode, Parsed, Spec};
 
@@ -94,6 +95,9 @@ impl Command for Watch {
             |resume: Option<Revision>, error: Error| CommandError { resume: resume.map(|at| at.0), ..error.into() };
         let subscribed = self.subscribe(session.client()).await;
         let mut subscription = subscribed.map_err(|error| ended(error.oldest().or(self.request.from), error))?;
+        if self.request.keys.start().starts_with(redis_data::NAMESPACE) {
+            redis_data::note_omitted(session, sink, "watch", "subscribe to their keyspace notifications").await;
+        }
         let mut left = self.count.unwrap_or(u64::MAX);
         let mut is_read = sink.send(&Watching { revision: subscription.began_at().0 });
         while left > 0 && is_read {

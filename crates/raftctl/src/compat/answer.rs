@@ -8,6 +8,8 @@ use serde::{Serialize, Serializer};
 use super::failure::{Exit, Failure};
 use crate::commands::backup::BackedUp;
 pub use crate::commands::bench::Measured;
+use crate::commands::hash::Compared;
+pub use crate::commands::hash::Hashes;
 use crate::commands::help::HelpText;
 pub use crate::commands::kv::Value;
 use crate::commands::kv::{Got, Incremented, Swapped, Written};
@@ -15,7 +17,7 @@ use crate::commands::lease::LeaseReport;
 use crate::commands::member::Membership;
 use crate::commands::range::{Deleted, Scanned};
 pub use crate::commands::range::{Entry, Page};
-pub use crate::commands::status::{Hashes, Node, NodeState, Status};
+pub use crate::commands::status::{Node, NodeState, Status};
 use crate::commands::status::{StatusReport, node_object};
 use crate::commands::txn::{self, Transacted};
 pub use crate::commands::watch::Event;
@@ -203,11 +205,15 @@ impl Answer {
             Self::Leased { id, ttl_ms, revision } => Box::new(LeaseReport::Alive { id, ttl_ms, revision }),
             Self::Revoked { id, deleted, revision } => Box::new(LeaseReport::Revoked { id, deleted, revision }),
             Self::Leases { leases, revision } => Box::new(LeaseReport::Listed { leases, keys: Vec::new(), revision }),
-            Self::Status(status) => Box::new(StatusReport { status, level: None, memory: Default::default() }),
+            Self::Status(status) => {
+                Box::new(StatusReport { status, level: None, memory: Default::default(), redis: Default::default() })
+            }
             Self::Leader { leader, term } => Box::new(Leadership { leader, term }),
             Self::Members(members) => Box::new(Membership { members, addresses: Vec::new() }),
-            Self::Hashes(hashes) => Box::new(hashes),
-            Self::BackedUp { file, revision, bytes } => Box::new(BackedUp { file, revision, bytes }),
+            Self::Hashes(all) => Box::new(Compared { all, redis: None, not_covered: Vec::new() }),
+            Self::BackedUp { file, revision, bytes } => {
+                Box::new(BackedUp { file, revision, bytes, index: None, redis: None })
+            }
             Self::Bench(measured) => Box::new(measured),
             Self::Help(text) => Box::new(HelpText(text)),
         }

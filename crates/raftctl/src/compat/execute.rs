@@ -12,12 +12,13 @@ use super::command::Command;
 use super::failure::Failure;
 use crate::commands::backup::{BackedUp, Backup};
 use crate::commands::completions::Completions;
+use crate::commands::hash::CompareHashes;
 use crate::commands::help::Help;
 use crate::commands::kv::{CompareAndSwap, Get, Got, Increment, Incremented, Set, Swapped, Written};
 use crate::commands::lease::{Lease, LeaseReport};
 use crate::commands::member::{Member, TransferLeadership};
 use crate::commands::range::{Delete, Deleted, Scan};
-use crate::commands::status::{CompareHashes, ShowStatus};
+use crate::commands::status::ShowStatus;
 use crate::commands::txn::{self, Transact, Transacted};
 use crate::commands::watch::{Event, Watch, Watching};
 use crate::error::CommandError;
@@ -126,9 +127,9 @@ async fn run(command: Command, session: &Session, sink: &mut dyn Sink) -> Result
         }
         Command::Members => Answer::Members(Member::List.run(session, sink).await?.members),
         Command::ChangeMembers { change } => Answer::Members(Member::Change(change).run(session, sink).await?.members),
-        Command::Hash { revision } => Answer::Hashes(CompareHashes { revision }.run(session, sink).await?),
+        Command::Hash { revision } => Answer::Hashes(CompareHashes { revision }.run(session, sink).await?.all),
         Command::Backup { file } => {
-            let BackedUp { file, revision, bytes } = Backup { file: Some(file) }.run(session, sink).await?;
+            let BackedUp { file, revision, bytes, .. } = Backup { file: Some(file) }.run(session, sink).await?;
             Answer::BackedUp { file, revision, bytes }
         }
         Command::Bench(plan) => Answer::Bench(plan.run(session, sink).await?),

@@ -4,14 +4,17 @@
 //! index=1 term=1 stamp=0 kind=noop
 //! index=2 term=1 stamp=51200813 kind=command client=5b6f01c2 sequence=1 op=set key="a" value="1" if_absent=false
 //! index=3 term=1 stamp=51912003 kind=configuration voters 1 2 members=1=10.0.0.1:7001/DISK,2=10.0.0.2:7001/DISK
+//! index=5 term=1 stamp=60044310 kind=command op=redis epoch=1 part=1 bytes=7 puts=1 deletes=0 changed="redis/0/a"
 //! ```
 //! Stamps are cluster time in nanoseconds (rule 6).
 
 use std::fmt;
 use std::io::{self, Write};
 
-use kv_store::protocol::EntryText;
+use kv_store::protocol::{EntryText, Quoted};
 use raft_core::{Configuration, Entry, LogIndex, Payload};
+use redis_state::layout::full_name;
+use redis_state::names::{Action, MAX_NAME_BYTES, PartReader, Subject};
 
 use super::StoppedNode;
 use super::flags::LogFlags;
@@ -44,10 +47,40 @@ pub(super) fn run(flags: &LogFlags) -> Result<(), RunError> {
 
 /// Writes entries, one per line.
 pub(crate) fn print_entries<'a>(output: &mut dyn Write, entries: impl Iterator<Item = &'a Entry>) -> io::Result<()> {
+    let mut parts = PartReader::default();
     for entry in entries {
-        writeln!(output, "{}", EntryLine(entry))?;
+        write!(output, "{}", EntryLine(entry))?;
+        if let Payload::Command(bytes) = &entry.payload
+            && let Some(redis_state::Entry::Part(part)) = redis_state::Entry::decode(bytes)
+        {
+            parts.read(&part).into_iter().try_for_each(|subject| write!(output, " {}", SubjectField(subject)))?;
+        }
+        writeln!(output)?;
     }
     Ok(())
+}
+
+/// One thing that an entry for Redis clients changes: `deleted="redis/0/a"`.
+struct SubjectField<'a>(Subject<'a>);
+
+impl fmt::Display for SubjectField<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.0 {
+            Subject::Scripts => f.write_str("other=scripts"),
+            Subject::Settings => f.write_str("other=settings"),
+            Subject::Receipts => f.write_str("other=receipts"),
+            Subject::Key { action, database, name } => {
+                let field = match action {
+                    Action::Changed => "changed",
+                    Action::Deleted => "deleted",
+                    Action::Expired => "expired",
+                    Action::Flushed => "flushed",
+                };
+                let suffix = if name.len() == MAX_NAME_BYTES { "_start" } else { "" };
+                write!(f, "{field}{suffix}={}", Quoted(&full_name(database, name)))
+            }
+        }
+    }
 }
 
 /// An entry as a line.

@@ -13,13 +13,13 @@ use std::time::{Duration, SystemTime};
 use std::{fs, io};
 
 use kv_service::KvMachine;
-use kv_store::Revision;
 use raft_core::{
     ClusterId, ClusterTime, Configuration, HardState, LogIndex, LogPosition, Member, NodeId, Snapshot, Term, Write,
     WriteNumber,
 };
 use raft_node::StateMachine;
 use raft_storage::{Formation, FsDisk, OpenError, Options, SnapshotError, Snapshots, Storage, WriteError};
+use redis_state::usage::Summary;
 
 use super::output::Progress;
 use crate::config::parse_members;
@@ -159,8 +159,12 @@ fn check_empty(directory: &Path) -> Result<(), RunError> {
 
 /// Returns a summary of a state.
 pub(crate) fn summary(machine: &KvMachine) -> String {
-    let (store, redis) = (machine.store(), machine.redis());
-    let (Revision(revision), keys, hash) = (store.revision(), store.key_count(), store.state_hash());
-    let of_redis = format!(" redis_bytes={} redis_hash={:032x}", redis.tree().size_bytes(), redis.tree().hash());
-    format!("revision={revision} keys={keys} hash={hash}{}", if redis.progress().epoch > 0 { &of_redis } else { "" })
+    let store = machine.store();
+    let of_redis = redis_fields(machine.redis().summary());
+    format!("revision={} keys={} hash={}{of_redis}", store.revision(), store.key_count(), store.state_hash())
+}
+
+/// The end of a summary. It is empty for a cluster that has never had a Redis client.
+pub(super) fn redis_fields(redis: Option<Summary>) -> String {
+    redis.map(|redis| format!(" {redis}")).unwrap_or_default()
 }

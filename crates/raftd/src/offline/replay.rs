@@ -52,6 +52,12 @@ pub(super) fn run(flags: &ReplayFlags) -> Result<(), RunError> {
         None => {
             let to = chosen_index(flags.to, stopped.last_index());
             let state = State::at(&flags.data_dir, stopped, to)?;
+            let has_redis_keys = state.machine.redis().summary().is_some_and(|redis| redis.keys > 0);
+            if flags.show.is_some() && has_redis_keys {
+                note(format_args!(
+                    "`get` and `scan` do not cover the Redis keys; `raftd log` names those that have changed"
+                ));
+            }
             to_stdout(|output| print_state(output, &state, flags.show.as_ref()))
         }
     }

@@ -27,7 +27,9 @@ pub(super) fn run(flags: &RestoreFlags) -> Result<(), RunError> {
     let mut machine = Input::open(&flags.from)?.read()?;
     let index = LogIndex(machine.store().applied_index());
     let cluster = node.create(&mut machine, index)?;
-    to_stdout(|output| write!(output, "restored cluster={cluster} {}\n{}", summary(&machine), node.next_steps()))
+    to_stdout(|output| {
+        write!(output, "restored cluster={cluster} {} index={index}\n{}", summary(&machine), node.next_steps())
+    })
 }
 
 /// A file or standard input, unpacked if it is compressed with gzip.

@@ -17,8 +17,10 @@ use kv_store::protocol::Quoted;
 use raft_core::LogPosition;
 use raft_node::check_covered;
 use raft_storage::{Corruption, FsDisk, OpenError, SnapshotError, Snapshots, Verified, VerifiedLog, verify};
+use redis_state::usage::Summary;
 
 use super::flags::VerifyFlags;
+use super::new_cluster::redis_fields;
 use super::output::{Progress, note, to_stdout};
 use crate::exit::RunError;
 
@@ -69,6 +71,7 @@ struct Checked {
     last: LogPosition,
     size_bytes: u64,
     summary: SnapshotSummary,
+    redis: Option<Summary>,
 }
 
 fn check_snapshot(
@@ -84,15 +87,17 @@ fn check_snapshot(
         progress.report(format_args!("reading the snapshot at {last}: {} MiB", size_bytes >> 20));
         check.push(&chunk).map_err(|error| reader.damaged(error.reason))?;
     }
+    let redis = check.redis_summary();
     let (summary, applied) = check.finish().map_err(|error| reader.damaged(error.reason))?;
     check_covered(last, applied).map_err(|error| reader.damaged(error.reason))?;
-    Ok(Checked { last, size_bytes, summary })
+    Ok(Checked { last, size_bytes, summary, redis })
 }
 
 impl fmt::Display for Checked {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { last, size_bytes, summary: SnapshotSummary { revision, state_hash, keys } } = self;
-        write!(f, "snapshot at={last} bytes={size_bytes} revision={revision} keys={keys} hash={state_hash}")
+        let Self { last, size_bytes, summary: SnapshotSummary { revision, state_hash, keys }, redis } = self;
+        write!(f, "snapshot at={last} bytes={size_bytes} revision={revision} keys={keys} hash={state_hash}")?;
+        f.write_str(&redis_fields(*redis))
     }
 }
 

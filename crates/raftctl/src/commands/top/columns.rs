@@ -5,6 +5,7 @@ use kv_client::NodeStatistics;
 use super::figures::{Figures, Node};
 use crate::output::escape::harmless;
 use crate::output::units::{count, latency, size, uptime};
+use crate::redis_data;
 
 /// The space between two columns.
 const GAP: &str = "  ";
@@ -80,6 +81,12 @@ pub(super) fn store(store: &NodeStatistics) -> [(String, f64); 2] {
     ]
 }
 
+/// The size of the Redis data, if there is any.
+pub(super) fn redis(figures: &Figures) -> Option<String> {
+    let redis = figures.redis()?;
+    Some(format!("Redis keys ({}) {}, position {}", count(redis.keys as f64), size(redis.size_bytes), redis.position))
+}
+
 /// What needs attention, and why figures are missing.
 pub(super) fn warnings(figures: &Figures) -> Vec<String> {
     let of_node = |Node { report, statistics, .. }| {
@@ -92,6 +99,6 @@ pub(super) fn warnings(figures: &Figures) -> Vec<String> {
     };
     match &figures.outage {
         Some(outage) => vec![harmless(outage)],
-        None => figures.nodes().filter_map(of_node).collect(),
+        None => figures.nodes().filter_map(of_node).chain(redis_data::too_old(&figures.without_redis)).collect(),
     }
 }

@@ -4,20 +4,23 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use kv_client::{ClusterStatus, NodeReport, NodeStatistics};
+use kv_client::{ClusterStatus, NodeReport, NodeStatistics, Overview};
+use kv_store::protocol::AnnexStatus;
 
 use super::protocol::{Piece, Protocol};
+use crate::redis_data;
 
 /// How many intervals are kept: one for each column of a very wide chart.
 pub(super) const MAX_TREND: usize = 512;
-
-pub(super) type Survey = (ClusterStatus, BTreeMap<u64, NodeStatistics>);
 
 /// Everything that `top` shows.
 #[derive(Debug)]
 pub(super) struct Figures {
     pub(super) cluster: ClusterStatus,
     statistics: BTreeMap<u64, NodeStatistics>,
+    redis: BTreeMap<u64, AnnexStatus>,
+    /// The nodes that are too old to report their Redis data.
+    pub(super) without_redis: Vec<u64>,
     activities: BTreeMap<u64, Activity>,
     /// The activity of all nodes together, the latest first; `None` where no node has reported any.
     pub(super) trend: VecDeque<Option<Activity>>,
@@ -31,6 +34,8 @@ pub(super) struct Figures {
 pub(super) struct Node<'a> {
     pub(super) report: &'a NodeReport,
     pub(super) statistics: Option<&'a NodeStatistics>,
+    /// `None` until the cluster has had a Redis client.
+    pub(super) redis: Option<&'a AnnexStatus>,
     /// `None` until there are two samples of one process.
     pub(super) activity: Option<&'a Activity>,
 }
@@ -51,10 +56,12 @@ pub(super) struct Activity {
 pub(super) struct Rates(BTreeMap<u64, f64>);
 
 impl Figures {
-    pub(super) fn new((cluster, statistics): Survey) -> Self {
+    pub(super) fn new(survey: Overview) -> Self {
         Self {
-            cluster,
-            statistics,
+            without_redis: redis_data::silent_nodes(&survey),
+            cluster: survey.cluster,
+            statistics: survey.statistics,
+            redis: survey.redis,
             activities: BTreeMap::new(),
             trend: VecDeque::new(),
             outage: None,
@@ -62,19 +69,29 @@ impl Figures {
         }
     }
 
-    pub(super) fn update(&mut self, (cluster, statistics): Survey) {
+    pub(super) fn update(&mut self, survey: Overview) {
         let activity = |(&id, now)| Some((id, Activity::between(self.statistics.get(&id)?, now)?));
-        self.activities = statistics.iter().filter_map(activity).collect();
+        self.activities = survey.statistics.iter().filter_map(activity).collect();
         self.trend.push_front(self.activities.values().cloned().reduce(Activity::plus));
         self.trend.truncate(MAX_TREND);
-        (self.cluster, self.statistics, self.outage) = (cluster, statistics, None);
+        self.without_redis = redis_data::silent_nodes(&survey);
+        self.cluster = survey.cluster;
+        self.statistics = survey.statistics;
+        self.redis = survey.redis;
+        self.outage = None;
     }
 
     /// Keeps the list of nodes, and nothing that they have reported.
     pub(super) fn note_outage(&mut self, reason: String) {
         let mut cluster = ClusterStatus { leader: None, ..self.cluster.clone() };
         cluster.nodes.iter_mut().for_each(|node| node.status = None);
-        self.update((cluster, BTreeMap::new()));
+        self.update(Overview {
+            cluster,
+            level: None,
+            memory: BTreeMap::new(),
+            statistics: BTreeMap::new(),
+            redis: BTreeMap::new(),
+        });
         self.outage = Some(reason);
     }
 
@@ -82,6 +99,7 @@ impl Figures {
         self.cluster.nodes.iter().map(|report| Node {
             report,
             statistics: self.statistics.get(&report.id),
+            redis: self.redis.get(&report.id).filter(|redis| redis.is_used()),
             activity: self.activities.get(&report.id),
         })
     }
@@ -95,6 +113,11 @@ impl Figures {
     /// The latest activity of all nodes together.
     pub(super) fn total(&self) -> Option<&Activity> {
         self.trend.front()?.as_ref()
+    }
+
+    /// The latest Redis data that any node has.
+    pub(super) fn redis(&self) -> Option<&AnnexStatus> {
+        self.nodes().filter_map(|node| node.redis).max_by_key(|redis| redis.position)
     }
 
     /// The statistics that describe the store: the leader's, else any.

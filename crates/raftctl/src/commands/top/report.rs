@@ -8,6 +8,7 @@ use super::columns;
 use super::figures::{Activity, Figures, Node, Rates};
 use crate::output::Report;
 use crate::output::text::Text;
+use crate::redis_data;
 
 pub(crate) struct TopReport {
     text: String,
@@ -34,6 +35,7 @@ impl Report for TopReport {
 pub(super) fn text(figures: &Figures) -> String {
     let mut lines = vec![columns::summary(figures)];
     lines.extend(figures.store().map(|store| columns::store(store).map(|(text, _)| text).join(", ")));
+    lines.extend(columns::redis(figures));
     lines.extend(columns::table(figures, usize::MAX));
     let protocol = figures.logs(usize::MAX).into_iter().chain(figures.protocol.changes(Instant::now()));
     lines.extend(
@@ -70,6 +72,7 @@ fn node(node: Node<'_>) -> Value {
             })
         }),
         node.activity.map(activity),
+        node.redis.map(|redis| json!({"redis": redis_data::json(redis)})),
     ])
 }
 

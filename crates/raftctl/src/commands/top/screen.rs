@@ -68,6 +68,9 @@ pub(super) fn draw(buffer: &mut Buffer, figures: &Figures, interval: Duration, h
         part.render(take(height(part), gap), buffer);
     }
     draw_store(buffer, take(1, 0), figures);
+    if let Some(redis) = columns::redis(figures) {
+        Line::from(redis).render(take(1, 0), buffer);
+    }
     let [charts, footer_area] = Layout::vertical([Fill(1), Length(1)]).areas(free);
     draw_charts(buffer, charts, figures);
     footer(figures, interval).render(footer_area, buffer);

@@ -1,15 +1,16 @@
-use kv_client::{ClusterStatus, NodeReport, NodeStatistics, NodeStatus, Revision};
+use kv_client::{ClusterStatus, LevelStatus, NodeReport, NodeStatistics, NodeStatus, Revision};
+use kv_store::protocol::{AnnexPosition, AnnexStatus};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Color;
 
-use super::figures::{MAX_TREND, Survey};
+use super::figures::MAX_TREND;
 use super::*;
 use crate::feed::Polled;
 use crate::output::units;
 
 /// Node 1 leads and serves 1,000 writes a second, node 2 is of an earlier release, node 3 is down.
-fn survey_at(seconds: u64, change: impl Fn(&mut NodeStatistics)) -> Survey {
+fn survey_at(seconds: u64, change: impl Fn(&mut NodeStatistics)) -> Overview {
     let node = |id, role: Option<&str>| NodeReport {
         id,
         address: Some(format!("10.0.0.{id}:7001")),
@@ -33,7 +34,8 @@ fn survey_at(seconds: u64, change: impl Fn(&mut NodeStatistics)) -> Survey {
     (leader.resident_bytes, leader.max_history_bytes) = (Some(30 << 20), 256 << 20);
     change(&mut leader);
     let nodes = vec![node(1, Some("leader")), node(2, Some("follower")), node(3, None)];
-    (ClusterStatus { cluster: None, leader: Some(1), term: 7, last_change: None, nodes }, [(1, leader)].into())
+    let cluster = ClusterStatus { cluster: None, leader: Some(1), term: 7, last_change: None, nodes };
+    Overview { cluster, level: None, memory: [].into(), statistics: [(1, leader)].into(), redis: [].into() }
 }
 
 fn figures(change: impl Fn(&mut NodeStatistics)) -> Figures {
@@ -79,6 +81,17 @@ fn text_says_why_figures_are_missing_and_escapes_what_servers_send() {
                     node 2 sends no rates, latencies or sizes: it is embedded, or needs an upgrade\n\
                     node 3 is unreachable";
     assert!(text.ends_with(warnings), "{text}");
+}
+
+#[test]
+fn redis_data_has_a_line_of_its_own_and_nodes_that_do_not_report_it_are_named() {
+    let redis = AnnexStatus { position: AnnexPosition { epoch: 2, part: 9 }, keys: 20, size_bytes: 30 << 20 };
+    let level = Some(LevelStatus::new(5, 6, Vec::new()));
+    let figures = Figures::new(Overview { level, redis: [(1, redis)].into(), ..survey_at(10, |_| ()) });
+    for shown in [report::text(&figures), lines(&drawn(&figures, 80, 24, true)).join("\n")] {
+        assert!(shown.contains("Redis keys (20) 30MiB, position 9@2"), "{shown}");
+        assert!(shown.contains("any Redis data of node 2 is not covered"), "{shown}");
+    }
 }
 
 #[test]

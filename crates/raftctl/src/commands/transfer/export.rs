@@ -15,10 +15,11 @@ use crate::commands::kv::REVISION;
 use crate::commands::range::PREFIX;
 use crate::error::CommandError;
 use crate::output::escape::harmless_json;
-use crate::output::json::{Json, json};
+use crate::output::json::{Json, joined, json};
 use crate::output::progress::Progress;
 use crate::output::text::{Text, counted};
 use crate::output::{Report, Sink, units};
+use crate::redis_data::{self, BackupCheck, Omitted};
 use crate::session::Session;
 use crate::spec::{Command, FlagSpec, Mode, Parsed, Spec};
 
@@ -38,7 +39,8 @@ pub(in crate::commands) const COMMANDS: &[Spec] = &[Spec {
             UTF-8 are in base64, under key_b64 or value_b64. A key that expires has ttl_ms, the time\n\
             that it has left; that is 0 if its expiry has ended since the revision.\n\
             The result goes to standard error. The export is complete only if the exit code is 0.\n\
-            If it fails, its last line is one that `import file` refuses.",
+            If it fails, its last line is one that `import file` refuses.\n\
+            Redis keys are not exported; `backup` includes them.",
     examples: &["export --prefix config/", "export --from-backup monday.raftd --prefix config/"],
     parse: Export::parse,
     ..Spec::DEFAULT
@@ -73,7 +75,15 @@ impl Export {
             let records = with_expiries(page, session).await?;
             out = off_thread(move || out.write(records).map(|()| out)).await?;
         }
+        if self.may_mislead(&out.exported) {
+            out.exported.redis = Omitted::in_cluster(session).await;
+        }
         Ok(out.exported)
+    }
+
+    /// Whether the user may believe that the export has the Redis keys too.
+    fn may_mislead(&self, exported: &Exported) -> bool {
+        exported.keys == 0 || redis_data::may_be_meant(&Keys::Prefix(self.prefix.clone()))
     }
 
     /// Reads the backup twice: its checksum and its leases follow its keys.
@@ -82,7 +92,8 @@ impl Export {
             .open(|start| SnapshotReader::new(Limits::default()).push(start).map(drop).map_err(unusable))
             .map_err(|error| source.error(error))?;
         let (mut progress, mut checked) = (Progress::new(), 0);
-        let rest = read_backup(&mut file, source, |keys| {
+        let mut redis = BackupCheck::new();
+        let rest = read_backup(&mut file, source, &mut |block| redis.push(block), |keys| {
             checked += keys.len() as u64;
             progress.update(|| format!("checked {}", counted(checked, "key")));
             Ok(true)
@@ -94,11 +105,14 @@ impl Export {
             Record::new(key, value, lease.map(|id| leases.get(&id).map_or(0, |lease| lease.left_ms)))
         };
         let end = Keys::Prefix(self.prefix.clone()).end();
-        read_backup(&mut file, source, |keys| {
+        read_backup(&mut file, source, &mut |_| {}, |keys| {
             let is_past_the_end = keys.last().zip(end.as_ref()).is_some_and(|(last, end)| last.key >= end);
             out.write(keys.into_iter().filter(|item| item.key.starts_with(&self.prefix)).map(record))?;
             Ok(out.exported.is_read && !is_past_the_end)
         })?;
+        if self.may_mislead(&out.exported) {
+            out.exported.redis = redis.finish().map_or(Omitted::Unknown, |redis| Omitted::of(&redis));
+        }
         Ok(out.exported)
     }
 }
@@ -160,6 +174,7 @@ async fn times_left(items: &[KeyValue], session: &Session) -> Result<BTreeMap<By
 fn read_backup(
     file: &mut File,
     source: &Source,
+    take_annex: &mut dyn FnMut(&[u8]),
     mut take: impl FnMut(Vec<KeyValue>) -> Result<bool, CommandError>,
 ) -> Result<Option<SnapshotRest>, CommandError> {
     let (mut reader, mut chunk) = (SnapshotReader::new(Limits::default()), Vec::new());
@@ -169,7 +184,7 @@ fn read_backup(
         if (&mut *file).take(256 << 10).read_to_end(&mut chunk).map_err(|error| source.error(error))? == 0 {
             return reader.finish().map(Some).map_err(|error| source.error(unusable(error)));
         }
-        let changes = reader.push(&chunk).map_err(|error| source.error(unusable(error)))?;
+        let changes = reader.push_with_annex(&chunk, take_annex).map_err(|error| source.error(unusable(error)))?;
         if !take(changes.into_iter().filter_map(|change| change.current).collect())? {
             return Ok(None);
         }
@@ -196,7 +211,10 @@ struct Writer {
 
 impl Writer {
     fn new(revision: u64) -> Self {
-        Self { exported: Exported { keys: 0, size_bytes: 0, revision, is_read: true }, progress: Progress::new() }
+        Self {
+            exported: Exported { keys: 0, size_bytes: 0, revision, is_read: true, redis: Omitted::Nothing },
+            progress: Progress::new(),
+        }
     }
 
     fn write(&mut self, records: impl IntoIterator<Item = Record>) -> Result<(), CommandError> {
@@ -229,19 +247,29 @@ struct Exported {
     revision: u64,
     /// `false` once the reader is gone, as in `raftctl export | head`.
     is_read: bool,
+    /// It is a part of the report and no separate note, because programs read the JSON form from standard error.
+    redis: Omitted,
 }
 
 impl Report for Exported {
     fn text(&self, _: bool) -> Text {
-        let Self { keys, size_bytes, revision, is_read } = *self;
+        let Self { keys, size_bytes, revision, is_read, redis } = *self;
         if !is_read {
             return Text::line("the reader has closed the pipe before the end".to_owned());
         }
-        Text::line(format!("exported {} ({}) of revision {revision}", counted(keys, "key"), units::size(size_bytes)))
+        let line = format!("exported {} ({}) of revision {revision}", counted(keys, "key"), units::size(size_bytes));
+        let note = redis.note("export", "`backup` and `raftd restore` cover both").map(|note| format!("note: {note}"));
+        Text { note: note.unwrap_or_default(), ..Text::line(line) }
     }
 
     fn json(&self) -> Json {
-        json!({"ok": true, "op": "export", "keys": self.keys, "bytes": self.size_bytes, "revision": self.revision, "complete": self.is_read})
+        let omitted = match self.redis {
+            Omitted::Nothing => Json::Null,
+            Omitted::Keys(keys) => json!({"redis_keys_omitted": keys}),
+            Omitted::Unknown => json!({"redis_keys_omitted": null}),
+        };
+        let result = json!({"ok": true, "op": "export", "keys": self.keys, "bytes": self.size_bytes, "revision": self.revision, "complete": self.is_read});
+        joined([result, omitted])
     }
 
     fn is_negative(&self) -> bool {
