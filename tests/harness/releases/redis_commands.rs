@@ -38,6 +38,8 @@ pub(super) const READ: &str = "
     redis XRANGE stream - + ; XPENDING stream workers ; XINFO GROUPS stream
     redis CONFIG GET notify-keyspace-events ; SELECT 3 ; GET text
     raftctl get text | shape
+    shaped raftctl du redis/3/
+    shaped raftctl hash
 ";
 
 /// Changes a value of each type.
