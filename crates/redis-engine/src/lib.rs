@@ -22,6 +22,7 @@
 //! | `activity`, `reports`, `counters` | what clients have done: for metrics, the slow log, the audit log and `INFO` |
 //! | `args`, `error`, `glob`, `limits`, `time_limit`, `environment` | what all of them use |
 //! | `long_double` | the arithmetic of `INCRBYFLOAT` |
+//! | `inspect` | reading a copy of the map for the data browser |
 //! | `bench` | an executor whose log commits at once, for tests |
 
 mod activity;
@@ -38,6 +39,8 @@ mod environment;
 mod error;
 mod executor;
 mod glob;
+#[doc(hidden)]
+pub mod inspect;
 mod limits;
 mod long_double;
 mod memory;

@@ -39,7 +39,7 @@ impl Db {
         rank(key) - rank(&[])
     }
 
-    fn stored_keys(&self, ranks: Range<usize>) -> impl Iterator<Item = (&[u8], &[u8])> {
+    pub(crate) fn stored_keys(&self, ranks: Range<usize>) -> impl Iterator<Item = (&[u8], &[u8])> {
         let first = self.ranks_of(Region::Heads.of(self.database)).start;
         self.tree().pairs(first + ranks.start..first + ranks.end).map(|(key, head)| (key.split_at(1).1, head))
     }

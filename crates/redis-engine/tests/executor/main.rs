@@ -12,6 +12,7 @@ mod formats;
 mod full;
 mod handover;
 mod info;
+mod inspector;
 mod limits;
 mod memory;
 mod monitor;

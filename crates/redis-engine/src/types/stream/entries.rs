@@ -38,6 +38,13 @@ pub(crate) struct Entry<'a> {
     fields: &'a [u8],
 }
 
+impl<'a> Entry<'a> {
+    /// Its fields and their values in turn.
+    pub(crate) fn words(self) -> impl Iterator<Item = &'a [u8]> {
+        decode_fields(self.fields)
+    }
+}
+
 impl From<Entry<'_>> for Response {
     fn from(entry: Entry<'_>) -> Self {
         let mut output = Output::default();
@@ -104,6 +111,12 @@ impl Stream {
 
     pub(crate) fn entries<'a>(&self, db: &'a Db) -> impl DoubleEndedIterator<Item = Entry<'a>> + use<'a> {
         self.between(db, Id::ZERO, Id::MAX)
+    }
+
+    /// The entries without the first `offset`.
+    pub(crate) fn entries_from<'a>(&self, db: &'a Db, offset: usize) -> impl Iterator<Item = Entry<'a>> + use<'a> {
+        let ranks = Section::entries().ranks_from(db, &self.collection, offset);
+        db.pairs(&self.collection, ranks).map(|(element, fields)| Entry { id: id_in(element), fields })
     }
 
     pub(crate) fn after<'a>(&self, db: &'a Db, id: Id) -> impl Iterator<Item = Entry<'a>> + use<'a> {

@@ -34,9 +34,14 @@ impl Group {
 
     /// All groups of a stream, in the order of their names.
     pub(crate) fn all(db: &Db, stream: &Stream) -> impl ExactSizeIterator<Item = Self> {
+        Self::all_from(db, stream, 0)
+    }
+
+    /// The same without the first `offset`.
+    pub(crate) fn all_from(db: &Db, stream: &Stream, offset: usize) -> impl ExactSizeIterator<Item = Self> {
         let group =
             |(name, state)| Self { collection: stream.collection.clone(), name, state: GroupState::decode(state) };
-        Section::groups().names(db, &stream.collection).map(group)
+        Section::groups().names(db, &stream.collection, offset).map(group)
     }
 
     /// Creates a group whose name is new, and its stream if that does not exist.
@@ -78,7 +83,12 @@ impl Group {
 
     /// All consumers, in the order of their names.
     pub(crate) fn consumers(&self, db: &Db) -> impl ExactSizeIterator<Item = Consumer> {
-        let consumers = Section::consumers(self.state.number).names(db, &self.collection);
+        self.consumers_from(db, 0)
+    }
+
+    /// The same without the first `offset`.
+    pub(crate) fn consumers_from(&self, db: &Db, offset: usize) -> impl ExactSizeIterator<Item = Consumer> {
+        let consumers = Section::consumers(self.state.number).names(db, &self.collection, offset);
         consumers.map(|(name, state)| Consumer { name, state: ConsumerState::decode(state) })
     }
 
@@ -149,6 +159,12 @@ impl Group {
             let id = id_in(element);
             Some((id, if owner.is_some() { self.pending_at(db, id)? } else { Pending::decode(value) }))
         })
+    }
+
+    /// The pending entries of all consumers, without the first `offset`.
+    pub(crate) fn pending_from(&self, db: &Db, offset: usize) -> impl Iterator<Item = (Id, Pending)> {
+        let ranks = Section::pending(self.state.number).ranks_from(db, &self.collection, offset);
+        db.pairs(&self.collection, ranks).map(|(element, value)| (id_in(element), Pending::decode(value)))
     }
 
     pub(crate) fn pending_at(&self, db: &Db, id: Id) -> Option<Pending> {

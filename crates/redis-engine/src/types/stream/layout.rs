@@ -68,6 +68,12 @@ impl Section {
         db.rank(collection, &self.0)..db.rank(collection, &end)
     }
 
+    /// The same without the first `offset`.
+    pub(super) fn ranks_from(&self, db: &Db, collection: &Collection, offset: usize) -> Range<usize> {
+        let all = self.ranks(db, collection);
+        all.start + offset.min(all.len())..all.end
+    }
+
     /// The ranks of the IDs from `first` to `last`, both included.
     pub(super) fn between(&self, db: &Db, collection: &Collection, first: Id, last: Id) -> Range<usize> {
         let (start, mut beyond) = (db.rank(collection, &self.at(first)), self.at(last));
@@ -75,13 +81,14 @@ impl Section {
         start..db.rank(collection, &beyond).max(start)
     }
 
-    /// The names in this section, with their values.
+    /// The names in this section after the first `offset`, with their values.
     pub(super) fn names<'a>(
         self,
         db: &'a Db,
         collection: &Collection,
+        offset: usize,
     ) -> impl ExactSizeIterator<Item = (Bytes, &'a [u8])> + use<'a> {
-        let pairs = db.pairs(collection, self.ranks(db, collection));
+        let pairs = db.pairs(collection, self.ranks_from(db, collection, offset));
         pairs.map(move |(element, value)| (Bytes::copy_from_slice(element.split_at(self.0.len()).1), value))
     }
 }
