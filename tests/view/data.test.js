@@ -132,6 +132,17 @@ describe('the data browser', NEEDS_BROWSER, () => {
     assert.equal(await get('..'), 'one\ntwo');
   });
 
+  test('deletes a folder, but only after a confirmation', async (t) => {
+    await cluster.raftctl(['txn', 'then set old/a 1; set old/b/c 2; set older 3']);
+    const reader = await Reader.open(t, browser, `${new URL(cluster.url).origin}/data/#old/a`);
+    assert.match(await reader.answer('Delete the folder old/', 'dismiss'), /begins with old\/ .* 2 keys/);
+    assert.equal(await get('old/a'), '1');
+    await reader.answer('Delete the folder old/', 'accept');
+    await reader.sees('#deletion', /Deleted 2 keys of the folder old\//);
+    await reader.sees('#facts', /does not exist/);
+    assert.equal(await get('older'), '3');
+  });
+
   test('a version that was to expire is restored with a time to live', async (t) => {
     await cluster.raftctl(['set', 'lock', 'mine', '--ttl', '1h']);
     await cluster.raftctl(['del', 'lock']);

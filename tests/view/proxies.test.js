@@ -5,6 +5,7 @@ import { after, before, describe, test } from 'node:test';
 import { launch, NEEDS_BROWSER, needs, Reader } from './support/browser.js';
 import { Cluster } from './support/cluster.js';
 import { PROXIES, startProxy } from './support/proxies.js';
+import { redis } from './support/redis.js';
 
 /** Reached only if a proxy holds a stream back. */
 const PATIENCE_MS = 60_000;
@@ -83,6 +84,13 @@ describe('behind a proxy', NEEDS_BROWSER, () => {
         await reader.page.getByLabel('Value', { exact: true }).fill('by the browser');
         await reader.click(/^Save$/);
         await reader.sees('#outcome', /was saved/);
+
+        await redis(cluster.url, `SADD ${program} member`);
+        await reader.click('Redis 0');
+        await reader.page.getByRole('link', { name: `${program} set` }).click();
+        await reader.sees('#rows', /^member$/);
+        await reader.answer('Delete key', 'accept');
+        await reader.sees('#outcome', /was deleted/);
         assert.deepEqual(elsewhere, []);
       });
     });

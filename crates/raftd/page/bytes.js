@@ -57,11 +57,11 @@ const spelledOut = (character) => `\\u{${character.codePointAt(0)?.toString(16)}
 export const visible = (text, kept = '') =>
   text.replace(DECEPTIVE, (found) => (kept.includes(found) ? found : spelledOut(found)));
 
+/** Any bytes as one line of text. @param {Bytes} bytes */
+export const lineOf = (bytes) => visible(toText(bytes) ?? bytes.replace(/[^ -~]/g, (byte) => `\\x${hexOf(byte)}`));
+
 /** A key as it is shown, so that it differs from the same key with more blanks. @param {Bytes} bytes */
-export function nameOf(bytes) {
-  const text = toText(bytes) ?? bytes.replace(/[^ -~]/g, (byte) => `\\x${hexOf(byte)}`);
-  return visible(text).replace(DECEPTIVE_IN_NAMES, spelledOut);
-}
+export const nameOf = (bytes) => lineOf(bytes).replace(DECEPTIVE_IN_NAMES, spelledOut);
 
 /** @param {Bytes} bytes */
 export const toHex = (bytes) => Array.from(bytes, hexOf).join(' ');

@@ -1,21 +1,17 @@
-// The selected key: its value, and the writes to it. Each write is conditional on the version that the user has seen.
+// The selected key of the store: its value, and the writes to it. Each write is conditional on the version that the user has seen.
 
 /** @import {Api, Change, Entry} from './api.js' */
 /** @import {Bytes} from './bytes.js' */
-/** @import {Format} from './value.js' */
-import { Failure } from './api.js';
 import { nameOf } from './bytes.js';
-import { button, element, setText } from './dom.js';
+import { Failure } from './connection.js';
+import { element, setText } from './dom.js';
 import { Editor } from './editor.js';
 import { History } from './history.js';
-import { formatsOf, render } from './value.js';
+import { Viewer } from './viewer.js';
 import { counted, duration, size } from './words.js';
 
-/** How much of a value is shown until the user asks for all: laying out megabytes takes seconds. */
-const SHOWN_CHARACTERS = 50_000;
-
 export class Selection {
-  #api;
+  viewer = new Viewer();
   #refresh;
   #history;
   /** @type {Entry | undefined} */
@@ -24,11 +20,6 @@ export class Selection {
   #loadedAt;
   /** Why the key cannot be read. */
   #denial = '';
-  /** @type {Format | undefined} */
-  #format;
-  #showsAll = false;
-  /** What the value was drawn for. */
-  #drawn = '';
   #wantsEditor;
   /** @type {Editor | undefined} */
   #editor;
@@ -36,7 +27,7 @@ export class Selection {
 
   /** @param {Api} api @param {Bytes} key @param {boolean} wantsEditor @param {() => void} refresh */
   constructor(api, key, wantsEditor, refresh) {
-    this.#api = api;
+    this.keyspace = api;
     this.key = key;
     this.#wantsEditor = wantsEditor;
     this.#refresh = refresh;
@@ -47,16 +38,17 @@ export class Selection {
     return this.#editor?.isChanged ?? false;
   }
 
-  /** Reads the key even if nothing has changed, since renewing a lease makes no revision. @param {string} revision */
-  async load(revision) {
+  /** Reads the key even if nothing has changed, since renewing a lease makes no revision. */
+  async load() {
+    const revision = this.keyspace.version;
     try {
-      const entry = await this.#api.get(this.key, this.#entry);
+      const entry = await this.keyspace.get(this.key, this.#entry);
       const isSame = entry ? entry.revision === this.#entry?.revision : !this.#entry && revision === this.#loadedAt;
       if (!isSame || !this.#loadedAt) await this.#history.load();
       [this.#entry, this.#loadedAt, this.#denial] = [entry, revision, ''];
     } catch (error) {
-      if (!(error instanceof Failure && [400, 403, 413, 431].includes(error.status))) throw error;
-      this.#history = new History(this.#api, this.key, (change) => this.#restore(change));
+      if (!(error instanceof Failure && error.isAboutKey)) throw error;
+      this.#history = new History(this.keyspace, this.key, (change) => this.#restore(change));
       [this.#entry, this.#loadedAt, this.#denial] = [undefined, undefined, error.message || 'the key is too long'];
     }
   }
@@ -68,9 +60,9 @@ export class Selection {
     setText(element('outcome'), this.#outcome);
     element('viewer').hidden = Boolean(this.#editor) || !this.#loadedAt;
     element('editor').hidden = !this.#editor;
-    for (const id of ['delete', 'value']) element(id).hidden = !this.#entry;
+    element('delete').hidden = !this.#entry;
     setText(element('edit'), this.#entry ? 'Edit' : 'Create');
-    this.#drawValue();
+    this.viewer.draw(this.#entry?.value);
     this.#editor?.draw(this.#entry);
     this.#history.draw(this.#entry);
   }
@@ -81,40 +73,6 @@ export class Selection {
     const { value, revision, version, ttlMs } = this.#entry;
     const expiry = ttlMs === undefined ? '' : `, expires in ${duration(ttlMs)}`;
     return `${size(value.length)}, revision ${revision}, written ${counted(version, 'time')}${expiry}`;
-  }
-
-  #drawValue() {
-    const wanted = [this.#entry?.revision, this.#format, this.#showsAll].join();
-    if (wanted === this.#drawn) return;
-    this.#drawn = wanted;
-    const formats = this.#entry ? formatsOf(this.#entry.value) : [];
-    const format = formats.find((one) => one === this.#format) ?? formats[0];
-    const hadFocus = element('formats').contains(document.activeElement);
-    element('formats').replaceChildren(...formats.map((one) => this.#formatButton(one, one === format)));
-    if (hadFocus)
-      /** @type {HTMLElement | undefined} */ (element('formats').children[formats.indexOf(format)])?.focus();
-    const text = this.#entry ? render(this.#entry.value, format) : '';
-    const isCut = text.length > SHOWN_CHARACTERS && !this.#showsAll;
-    setText(element('value'), isCut ? `${text.slice(0, SHOWN_CHARACTERS)}…` : text);
-    element('value').classList.toggle('hex', format === 'Hex');
-    element('show-all').hidden = !isCut;
-    setText(element('show-all'), `Show all ${size(this.#entry?.value.length ?? 0)}`);
-  }
-
-  /** @param {Format} format @param {boolean} isChosen */
-  #formatButton(format, isChosen) {
-    const choose = () => {
-      this.#format = format;
-      this.draw();
-    };
-    const made = button('', choose, format);
-    made.setAttribute('aria-pressed', String(isChosen));
-    return made;
-  }
-
-  showAll() {
-    this.#showsAll = true;
-    this.draw();
   }
 
   showEarlier() {
@@ -146,10 +104,10 @@ export class Selection {
     this.#refresh();
   }
 
+  /** Returns whether the key was deleted. */
   async delete() {
     const seen = this.#entry;
-    if (confirm(`Delete ${nameOf(this.key)}?`)) await this.#write('deleted', undefined, seen);
-    this.#refresh();
+    return confirm(`Delete ${nameOf(this.key)}?`) && (await this.#write('deleted', undefined, seen));
   }
 
   /** @param {Change} change */
@@ -186,13 +144,12 @@ export class Selection {
    */
   async #write(done, value, seen, ttl) {
     try {
-      await this.#api.write(this.key, value, seen, ttl);
+      await this.keyspace.write(this.key, value, seen, ttl);
       this.#outcome = `The key was ${done}.`;
       return true;
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
-      const reason = error.status === 412 ? 'the key has changed since you saw it' : error.message;
-      this.#outcome = `${error.maybeApplied ? 'Perhaps not' : 'Not'} ${done}: ${reason}.`;
+      this.#outcome = error.outcome(done);
       return false;
     }
   }

@@ -1,32 +1,41 @@
-// The keys as a tree of prefixes. Only one page of each open folder is loaded, so the size of the store does not matter.
+// A keyspace as a tree of prefixes. Only one page of each open folder is loaded, so the number of keys does not matter.
 
-/** @import {Api, Item} from './api.js' */
 /** @import {Bytes} from './bytes.js' */
-import { nameOf, toUrl } from './bytes.js';
+/** @import {Item, Keyspace} from './keyspaces.js' */
+import { nameOf } from './bytes.js';
 import { arrange, button, make, setText } from './dom.js';
-import { counted, size } from './words.js';
+import { counted, duration } from './words.js';
 
 const PAGE = 100;
 /** How long a key or a folder that has changed is marked. */
 const FRESH_MS = 2000;
 
 /**
- * @typedef {{api: Api, refresh: () => void}} Context
- * @typedef {{item: Item, li: HTMLElement, head: HTMLElement, amount: HTMLElement, changedAt: number, inside?: Level}} Row
+ * @typedef {{keyspace: Keyspace, refresh: () => void, deleteFolder: (folder: Item) => void}} Context
+ * @typedef {{item: Item, li: HTMLElement, head: HTMLElement, note: HTMLElement, remove?: HTMLElement, changedAt: number, inside?: Level}} Row
  */
+
+/** @param {Item} item */
+const isFolder = (item) => item.keys !== undefined;
+
+/** @param {Item} item */
+function noteOf({ keys, note = '', expiresAt }) {
+  if (keys !== undefined) return counted(keys, 'key');
+  return expiresAt === undefined ? note : `${note}, ${duration(expiresAt - Date.now())} left`;
+}
 
 /** One page of the keys and folders with a prefix, or of the keys that a search has found. */
 export class Level {
   #context;
   #prefix;
   #search;
-  /** Where this page starts, after those before it. @type {Bytes[]} */
+  /** Where this page starts, after those before it. @type {string[]} */
   #starts = [''];
-  /** @type {Bytes | undefined} */
+  /** @type {string | undefined} */
   #next;
   /** By name, with a mark for folders. @type {Map<string, Row>} */
   #rows = new Map();
-  /** The store's revision when the page was loaded. @type {string | undefined} */
+  /** The keyspace's version when the page was loaded. @type {string | undefined} */
   #loadedAt;
   /** A search that has not filled its page yet, or took several requests for that, is not started again at each change. */
   #isCostly = false;
@@ -48,65 +57,78 @@ export class Level {
     return this.#isCostly && this.#next !== undefined && this.#rows.size < PAGE;
   }
 
-  /** Loads the page and the open folders on it, as far as they may have changed. @param {string} revision @param {Bytes} [reveal] a key whose folders are opened */
-  async load(revision, reveal) {
-    if (this.isSearching || (revision !== this.#loadedAt && !this.#isCostly)) await this.#loadPage(revision);
+  /** Loads the page and the open folders on it, as far as they may have changed. @param {Bytes} [reveal] a key whose folders are opened */
+  async load(reveal) {
+    const { version } = this.#context.keyspace;
+    if (this.isSearching || (version !== this.#loadedAt && !this.#isCostly)) await this.#loadPage(version);
     const rows = [...this.#rows.values()];
-    for (const row of rows.filter(({ item }) => item.isFolder && reveal?.startsWith(item.name))) {
+    for (const row of rows.filter(({ item }) => isFolder(item) && reveal?.startsWith(item.name))) {
       row.inside ??= new Level(this.#context, row.item.name);
     }
-    await Promise.all(rows.map(({ inside }) => inside?.load(revision, reveal)));
+    await Promise.all(rows.map(({ inside }) => inside?.load(reveal)));
   }
 
-  /** @param {string} revision */
-  async #loadPage(revision) {
-    const [kept, turns] = [this.isSearching ? [...this.#rows] : [], this.#turns];
-    const from = (this.isSearching ? this.#next : this.#starts.at(-1)) ?? '';
-    const page = await this.#context.api.list({
+  /** @param {string} version */
+  async #loadPage(version) {
+    const rows = new Map(this.isSearching ? this.#rows : []);
+    const turns = this.#turns;
+    const page = await this.#context.keyspace.list({
       prefix: this.#prefix,
       search: this.#search,
-      from,
-      limit: PAGE - kept.length,
+      cursor: (this.isSearching ? this.#next : this.#starts.at(-1)) ?? '',
+      limit: PAGE - rows.size,
     });
     if (turns !== this.#turns) return;
     const changedAt = this.#loadedAt && !this.#isCostly ? Date.now() : 0;
-    const rows = page.items.map((item) => {
-      const id = `${item.isFolder}:${item.name}`;
+    for (const item of page.items) {
+      // Names that were cut may be alike.
+      const id = `${item.isCut ? rows.size : isFolder(item)}:${item.name}`;
       const row = this.#rows.get(id) ?? this.#row(item, changedAt);
-      if (row.item.amount !== item.amount || row.item.revision !== item.revision)
-        Object.assign(row, { item, changedAt });
-      return /** @type {const} */ ([id, row]);
-    });
-    [this.#rows, this.#next, this.#loadedAt] = [new Map([...kept, ...rows]), page.next, revision];
+      if (row.item.keys !== item.keys || row.item.stamp !== item.stamp) row.changedAt = changedAt;
+      row.item = item;
+      rows.set(id, row);
+    }
+    this.#rows = rows;
+    this.#next = page.next;
+    this.#loadedAt = version;
     this.#isCostly ||= Boolean(this.#search) && page.next !== undefined && this.#rows.size < PAGE;
   }
 
   /** @param {Item} item @param {number} changedAt @returns {Row} */
   #row(item, changedAt) {
-    const amount = make('span', 'soft');
+    const note = make('span', 'soft');
     // A key that is just the prefix has no rest to show.
-    const parts = [make('span', 'bytes', nameOf(item.name.slice(this.#prefix.length) || item.name)), ' ', amount];
+    const parts = [make('span', 'bytes', nameOf(item.name.slice(this.#prefix.length) || item.name)), ' ', note];
     const toggle = () => {
       row.inside = row.inside ? undefined : new Level(this.#context, item.name);
       this.#context.refresh();
     };
-    const head = item.isFolder ? button('item', toggle, ...parts) : make('a', 'item', ...parts);
-    if (!item.isFolder) head.setAttribute('href', `#${toUrl(item.name)}`);
+    const head = isFolder(item) ? button('item', toggle, ...parts) : make('a', 'item', ...parts);
     /** @type {Row} */
-    const row = { item, li: make('li', ''), head, amount, changedAt };
+    const row = { item, li: make('li', ''), head, note, changedAt };
+    if (isFolder(item)) {
+      row.remove = button('remove', () => this.#context.deleteFolder(row.item));
+      row.remove.title = `Delete the folder ${nameOf(item.name)}`;
+    } else if (item.isCut) {
+      head.classList.add('cut');
+      head.title = 'This name is too long to be opened here.';
+    } else {
+      head.setAttribute('href', this.#context.keyspace.link(item.name));
+    }
     return row;
   }
 
   /** @param {Bytes | undefined} selected */
   draw(selected) {
     const rows = [...this.#rows.values()];
-    for (const { item, li, head, amount, changedAt, inside } of rows) {
-      setText(amount, item.isFolder ? counted(item.amount, 'key') : size(item.amount));
+    for (const { item, li, head, note, remove, changedAt, inside } of rows) {
+      setText(note, noteOf(item));
       head.classList.toggle('fresh', Date.now() < changedAt + FRESH_MS);
-      if (item.isFolder) head.setAttribute('aria-expanded', String(Boolean(inside)));
+      if (isFolder(item)) head.setAttribute('aria-expanded', String(Boolean(inside)));
       else head.setAttribute('aria-current', String(item.name === selected));
       inside?.draw(selected);
-      arrange(li, inside ? [head, inside.element] : [head]);
+      // Only an open folder can be deleted, so that the user has seen what is in it.
+      arrange(li, inside && remove ? [head, remove, inside.element] : [head]);
     }
     arrange(
       this.#list,
@@ -122,7 +144,7 @@ export class Level {
   #pagerParts() {
     const isLoading = !this.#loadedAt || this.isSearching;
     if (isLoading) setText(this.#note, this.#search ? 'Searching…' : 'Loading…');
-    else setText(this.#note, this.#search ? 'No key contains this.' : 'There are no keys.');
+    else setText(this.#note, this.#emptyNote());
     return [
       ...(isLoading || this.#rows.size === 0 ? [this.#note] : []),
       ...(this.#starts.length > 1 ? [this.#back] : []),
@@ -130,7 +152,14 @@ export class Level {
     ];
   }
 
-  /** @param {Bytes[]} starts */
+  #emptyNote() {
+    const isOnlyPage = this.#starts.length === 1 && this.#next === undefined;
+    if (!isOnlyPage) return 'This page is empty.';
+    const place = this.#prefix ? 'this folder' : this.#context.keyspace.title;
+    return this.#search ? `No key in ${place} contains this.` : `No keys in ${place}.`;
+  }
+
+  /** @param {string[]} starts */
   #turn(starts) {
     [this.#starts, this.#next, this.#loadedAt, this.#isCostly] = [starts, undefined, undefined, false];
     this.#turns++;

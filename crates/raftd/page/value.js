@@ -26,11 +26,11 @@ function isJson(text) {
   }
 }
 
-/** @param {Bytes} value @param {Format} format */
-export function render(value, format) {
+/** @param {Bytes} value @param {Format} format @param {number} start the offset of its first byte */
+export function render(value, format, start = 0) {
   if (format === 'Hex')
     return hexLines(value)
-      .map(([hex, bytes], i) => hexRow(i * BYTES_PER_LINE, hex, bytes))
+      .map(([hex, bytes], i) => hexRow(start + i * BYTES_PER_LINE, hex, bytes))
       .join('\n');
   const text = toText(value) ?? '';
   return visible(format === 'JSON' ? indented(text) : text.replaceAll('\r\n', '\n'), '\n\t');

@@ -1,7 +1,8 @@
 // Numbers in words.
 
-/** @param {number} count @param {string} noun */
-export const counted = (count, noun) => `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
+/** @param {number} count @param {string} noun @param {string} plural */
+export const counted = (count, noun, plural = `${noun}s`) =>
+  `${count.toLocaleString('en')} ${count === 1 ? noun : plural}`;
 
 /** @param {number} bytes */
 export function size(bytes) {
@@ -11,7 +12,7 @@ export function size(bytes) {
 
 /** @param {number} ms */
 export function duration(ms) {
-  const seconds = Math.floor(ms / 1000);
+  const seconds = Math.max(0, Math.floor(ms / 1000));
   if (seconds < 120) return counted(seconds, 'second');
   if (seconds < 7200) return counted(Math.floor(seconds / 60), 'minute');
   return seconds < 172_800 ? counted(Math.floor(seconds / 3600), 'hour') : counted(Math.floor(seconds / 86_400), 'day');

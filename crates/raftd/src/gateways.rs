@@ -54,11 +54,12 @@ impl Gateways {
         tls: &Tls,
         clients: &Clients,
     ) -> Result<Arc<Self>, RunError> {
+        let redis = Arc::new(Redis::start(config, budget, tls, clients)?);
         Ok(Arc::new(Self {
             clients: clients.clone(),
             etcd: Arc::new(Etcd::new(config, budget, clients)),
-            redis: Arc::new(Redis::start(config, budget, tls, clients)?),
-            kv: Arc::new(Kv::new(budget, clients)),
+            kv: Arc::new(Kv::new(budget, clients, Arc::downgrade(&redis))),
+            redis,
             view: Arc::new(View::new(config, tls, clients)),
         }))
     }

@@ -207,6 +207,19 @@ fn a_stream_resumes_at_another_node_after_any_event() {
 }
 
 #[test]
+fn a_prefix_is_deleted_unless_it_is_empty_or_has_a_condition() {
+    let cluster = Cluster::start(1);
+    let address = cluster.address(1);
+    fill(&cluster.ctl(), ["a", "a/", "a/b/c", "ab"]);
+    assert_eq!(call(&address, "DELETE ?prefix", &[], b"").status, 400);
+    assert_eq!(call(&address, "DELETE a/?prefix", &["If-Match: *"], b"").status, 400);
+    for deleted in [2, 0] {
+        assert_eq!(call(&address, "DELETE a/?prefix", &[], b"").json()["deleted"], deleted);
+    }
+    assert_eq!(names(&address, "?list", &[]), ["a", "ab"]);
+}
+
+#[test]
 fn a_stream_ends_with_its_client() {
     let cluster = Cluster::start(1);
     let watches = || {
@@ -234,6 +247,7 @@ fn a_user_sees_and_writes_only_what_it_may() {
         ["GET top", "PUT other/open", "DELETE top", "GET top?history", "GET t?list", "GET ?watch"].map(status),
         [403; 6]
     );
+    assert_eq!(status("DELETE other/?prefix"), 403);
     assert_eq!(names(&address, "?list&separator=/&limit=1", &[&alice]), ["app/ 2", "other/ 1"]);
     assert_eq!(names(&address, "?list&search=e", &[&alice]), ["other/open"]);
 
@@ -251,7 +265,7 @@ fn it_has_the_defaults_and_guards_of_the_other_protocols() {
         (&["--trusted-proxies", "127.0.0.9", "--protocols", "kv"], None),
     ] {
         let cluster = Cluster::start_with(1, flags);
-        for path in ["/kv/?list", "/data/", "/data/main.js"] {
+        for path in ["/kv/?list", "/data/", "/data/main.js", "/data/redis/databases"] {
             let response = request(&cluster.address(1), "GET", path, &[], b"").unwrap();
             let is_refused =
                 |reason| response.status == 403 && String::from_utf8_lossy(&response.body).contains(reason);

@@ -80,6 +80,16 @@ export class Reader {
     return this.page.getByRole('button', { name }).click();
   }
 
+  /** Clicks a button, answers its question with `accept` or `dismiss`, and returns that question. */
+  async answer(name, choice) {
+    const answered = this.page.waitForEvent('dialog').then(async (dialog) => {
+      await dialog[choice]();
+      return dialog.message();
+    });
+    await this.click(name);
+    return answered;
+  }
+
   async signIn(user, password) {
     await this.page.getByLabel('User').fill(user);
     await this.page.getByLabel('Password').fill(password);

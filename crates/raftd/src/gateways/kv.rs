@@ -4,10 +4,11 @@
 //! |---|---|
 //! | `call` | what a request asks for, from its method, path and query |
 //! | `preconditions` | what `If-Match` and `If-None-Match` mean |
-//! | `key` | how one key is read, written and deleted |
+//! | `key` | how one key is read, written and deleted, and how a prefix is deleted |
 //! | `list`, `history`, `watch` | the pages of keys, the pages of a key's changes, and the stream of events |
 //! | `fields`, `failure` | the JSON of keys, and the status and the JSON of errors |
 //! | `data_page` | the files of the data browser |
+//! | `redis_data` | what the data browser reads and deletes in the Redis databases |
 
 mod call;
 pub(super) mod data_page;
@@ -17,9 +18,11 @@ mod history;
 mod key;
 mod list;
 mod preconditions;
+#[cfg_attr(not(feature = "redis"), path = "kv/redis_data/absent.rs")]
+mod redis_data;
 mod watch;
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -39,16 +42,19 @@ use self::call::Call;
 use self::failure::Failure;
 use self::preconditions::Preconditions;
 use super::gateway::{Gateway, Shutdown};
+use super::redis::Redis;
+use crate::clients::Clients;
 use crate::clients::login::{LastLogin, Login, LoginError};
 use crate::clients::requests::Requests;
-use crate::clients::{Clients, LocalClients};
 use crate::config::{Budget, Buffer};
-use crate::http::response::{Content, holding};
+use crate::http::response::{Content, holding, json};
 use crate::http::{RequestBody, Visit};
 use crate::metrics::{Families, NodeSample};
 
 /// The path below which the API is served.
 const PATH: &str = "/kv/";
+/// The path below which the data browser reaches the Redis databases.
+const REDIS_PATH: &str = "/data/redis/";
 /// The time for the body of a request.
 const BODY_LIMIT: Duration = Duration::from_secs(30);
 /// The memory for values and responses, unless the budget is smaller.
@@ -57,24 +63,26 @@ const MAX_BYTES: usize = 256 << 20;
 /// around `curl` would leave one behind in each round. Until then, each write has a session that ends with it.
 const REQUESTS_BEFORE_A_SESSION: u32 = 64;
 
-/// Whether a request with this path is for the API.
+/// Whether a request with this path is for the API, or for the Redis databases.
 pub(super) fn is_call(path: &str) -> bool {
-    path.starts_with(PATH) || path == "/kv"
+    path.starts_with(PATH) || path == "/kv" || path.starts_with(REDIS_PATH)
 }
 
 /// What the requests of all connections share.
 pub(super) struct Kv {
-    local_clients: LocalClients,
+    clients: Clients,
+    /// Weak, because its thread holds the node, whose router holds this.
+    redis: Weak<Redis>,
     /// One permit for each byte of the values that are being received, and of the responses that are not written yet.
     room: Arc<Semaphore>,
     max_bytes: usize,
 }
 
 impl Kv {
-    pub(super) fn new(budget: Option<Budget>, clients: &Clients) -> Self {
+    pub(super) fn new(budget: Option<Budget>, clients: &Clients, redis: Weak<Redis>) -> Self {
         // The JSON of the largest value may take six times its size.
         let max_bytes = Buffer::KvBodies.limit(budget, MAX_BYTES).max(8 * MAX_PUT_BYTES);
-        Self { local_clients: clients.local.clone(), room: Arc::new(Semaphore::new(max_bytes)), max_bytes }
+        Self { clients: clients.clone(), redis, room: Arc::new(Semaphore::new(max_bytes)), max_bytes }
     }
 
     /// Responds to a request for which [`is_call`] holds. A stream of events ends when the server stops.
@@ -86,6 +94,9 @@ impl Kv {
         last: &LastLogin,
     ) -> Response<Content> {
         let responded = async {
+            if request.uri.path().starts_with(REDIS_PATH) {
+                return Ok(self.serve_redis_data(request, visit).await?.map(Content::Whole));
+            }
             let call = Call::parse(&request.method, &request.uri, &request.headers)?;
             let login = self.log_in(request, visit, last)?;
             let served = self.serve(call, request, body, &login.client, visit).await;
@@ -100,7 +111,7 @@ impl Kv {
     }
 
     fn log_in(&self, request: &Parts, visit: &Visit, last: &LastLogin) -> Result<Login, LoginError> {
-        let builder = |credentials| self.local_clients.for_caller(visit.caller(), credentials);
+        let builder = |credentials| self.clients.local.for_caller(visit.caller(), credentials);
         let authorization = request.headers.get(header::AUTHORIZATION);
         let mut login = last.resume(authorization, |credentials| Ok(builder(credentials)?.one_shot().build()?))?;
         if login.requests == REQUESTS_BEFORE_A_SESSION {
@@ -131,9 +142,12 @@ impl Kv {
                 return Ok(key::put(client, key, value, lease, preconditions).await?.map(Content::Whole));
             }
             Call::Delete { key } => return Ok(key::delete(client, key, preconditions()?).await?.map(Content::Whole)),
+            Call::DeletePrefix { prefix } => {
+                return Ok(key::delete_prefix(client, prefix, &preconditions()?).await?.map(Content::Whole));
+            }
             Call::Watch(wanted) => {
                 let slot =
-                    self.local_clients.stream_slots().try_acquire_owned().map_err(|_| Failure::busy("streams"))?;
+                    self.clients.local.stream_slots().try_acquire_owned().map_err(|_| Failure::busy("streams"))?;
                 let response = watch::start(client, wanted, slot, visit.stopping.clone()).await?;
                 visit.expect_watches();
                 return Ok(response);
@@ -142,8 +156,22 @@ impl Kv {
             Call::List(wanted) => list::respond(client, &wanted).await?,
             Call::History { wanted, consistency } => history::respond(client, wanted, consistency).await?,
         };
-        let room = self.room_for(read.body().len())?;
-        Ok(read.map(|body| Content::Whole(holding(body, room))))
+        Ok(self.with_room(read)?.map(Content::Whole))
+    }
+
+    async fn serve_redis_data(&self, request: &Parts, visit: &Visit) -> Result<Response<Bytes>, Failure> {
+        let redis =
+            self.redis.upgrade().ok_or_else(|| Failure::unavailable("the node is stopping; use another one"))?;
+        let fields = redis_data::serve(request, &visit.connection, &self.clients, &redis).await?;
+        let response = json(StatusCode::OK, fields);
+        // A deletion has happened by now, so its short response must not be refused.
+        if request.method.is_safe() { self.with_room(response) } else { Ok(response) }
+    }
+
+    /// Makes a response take room until it is written.
+    fn with_room(&self, response: Response<Bytes>) -> Result<Response<Bytes>, Failure> {
+        let room = self.room_for(response.body().len())?;
+        Ok(response.map(|body| holding(body, room)))
     }
 
     /// Receives a value. It takes room as it arrives, so that a client cannot reserve any by a header alone.

@@ -7,9 +7,11 @@
 //! | `users` | the rights of a connection |
 //! | `reports` | what the executor's requests become in the counts, the logs and the list of clients |
 //! | `process` | what `INFO` says about the process |
+//! | `deletion` | deleting keys for the data browser |
 //! | `metrics` | the metrics that only Redis clients have |
 //! | `absent` | stands in for this module without the cargo feature `redis` |
 
+mod deletion;
 mod follow;
 mod metrics;
 mod node;
@@ -27,6 +29,7 @@ use raft_node::metrics::Limit;
 use redis_engine::Settings;
 use redis_gateway::{Caller, Route};
 
+pub(super) use self::deletion::DeletionError;
 use self::follow::{Published, Publisher};
 use self::node::RedisNode;
 use super::gateway::{Gateway, Shutdown};
@@ -86,8 +89,17 @@ impl Redis {
 
     /// Returns who the client is, or the error for it.
     fn admit(&self, connection: &Connection) -> Result<Caller, &'static str> {
+        self.caller_of(connection, self.clients.admit(Protocol::Redis, connection))
+    }
+
+    /// The same for a connection of the data browser, which does not count as a Redis client.
+    pub(super) fn check(&self, connection: &Connection) -> Result<Caller, &'static str> {
+        self.caller_of(connection, self.clients.check(Protocol::Redis, connection))
+    }
+
+    fn caller_of(&self, connection: &Connection, verdict: Result<(), Refusal>) -> Result<Caller, &'static str> {
         let lacks_root = self.awaits_root && !self.clients.cluster.auth().was_enabled();
-        match self.clients.admit(Protocol::Redis, connection) {
+        match verdict {
             Ok(()) | Err(Refusal::NeedsUsers(_)) if lacks_root => {
                 return Err("LOADING this node is starting, or cannot set the initial root password yet; see its log");
             }

@@ -21,6 +21,7 @@ pub(super) enum Call {
     Get { key: Bytes, when: When },
     Put { key: Bytes, lease: PutLease },
     Delete { key: Bytes },
+    DeletePrefix { prefix: Bytes },
     List(List),
     History { wanted: History, consistency: Consistency },
     Watch(Watch),
@@ -74,6 +75,15 @@ impl Call {
                 check_is_value(headers)?;
                 Self::Put { key: checked(key)?, lease: query.lease()? }
             }
+            Method::DELETE if query.switch("prefix")? => {
+                // A variable that a script has not set must not empty the store.
+                if key.is_empty() {
+                    return Err(Failure::usage(
+                        "the prefix is empty; to delete all keys, use: raftctl del --prefix ''",
+                    ));
+                }
+                Self::DeletePrefix { prefix: key }
+            }
             Method::DELETE => Self::Delete { key: checked(key)? },
             _ => {
                 let message = "use GET, PUT or DELETE, as in: curl -X PUT --data-binary VALUE URL";
@@ -113,14 +123,14 @@ fn checked(key: Bytes) -> Result<Bytes, Failure> {
 }
 
 /// The parameters that have not been used yet. Their values are bytes, as keys are.
-struct Query {
+pub(super) struct Query {
     left: BTreeMap<String, Vec<u8>>,
     /// The names that were asked for.
     known: Vec<&'static str>,
 }
 
 impl Query {
-    fn parse(text: &str) -> Result<Self, Failure> {
+    pub(super) fn parse(text: &str) -> Result<Self, Failure> {
         let mut left = BTreeMap::new();
         for pair in text.split('&').filter(|pair| !pair.is_empty()) {
             let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
@@ -131,13 +141,13 @@ impl Query {
         Ok(Self { left, known: Vec::new() })
     }
 
-    fn take(&mut self, name: &'static str) -> Option<Vec<u8>> {
+    pub(super) fn take(&mut self, name: &'static str) -> Option<Vec<u8>> {
         self.known.push(name);
         self.left.remove(name)
     }
 
     /// The value of a parameter, as `parse` reads it.
-    fn value<T>(
+    pub(super) fn value<T>(
         &mut self,
         name: &'static str,
         expected: &str,
@@ -214,7 +224,7 @@ impl Query {
         Ok(Watch { keys, start: Some(start) })
     }
 
-    fn finish(self) -> Result<(), Failure> {
+    pub(super) fn finish(self) -> Result<(), Failure> {
         let Some(unknown) = self.left.keys().next() else { return Ok(()) };
         Err(Failure::usage(format!(
             "unknown parameter {}; this request takes {}",

@@ -1,4 +1,4 @@
-//! The data browser at `/data/`. Its files are in `page/`, and it needs nothing of the node but the HTTP API.
+//! The data browser at `/data/`. Its files are in `page/`, and it needs nothing of the node but the HTTP API and `redis_data`.
 
 use bytes::Bytes;
 use hyper::{Response, StatusCode};
@@ -19,14 +19,21 @@ macro_rules! modules {
 const MODULES: &[(&str, &str)] = modules![
     "api.js",
     "bytes.js",
+    "connection.js",
+    "deletion.js",
     "diff.js",
     "dom.js",
     "editor.js",
     "history.js",
     "key.js",
+    "keyspaces.js",
     "main.js",
+    "redis-key.js",
+    "redis.js",
+    "table.js",
     "tree.js",
     "value.js",
+    "viewer.js",
     "words.js"
 ];
 

@@ -14,7 +14,7 @@ pub(super) struct Failure {
     status: StatusCode,
     name: &'static str,
     pub(super) message: String,
-    maybe_applied: bool,
+    pub(super) maybe_applied: bool,
     oldest: Option<Revision>,
 }
 
@@ -38,6 +38,10 @@ impl Failure {
     pub(super) fn precondition() -> Self {
         let message = "the key is not as If-Match or If-None-Match requires; read it again";
         Self::new(StatusCode::PRECONDITION_FAILED, "precondition_failed", message)
+    }
+
+    pub(super) fn unavailable(message: impl Into<String>) -> Self {
+        Self::new(StatusCode::SERVICE_UNAVAILABLE, "unavailable", message)
     }
 
     pub(super) fn busy(what: &str) -> Self {

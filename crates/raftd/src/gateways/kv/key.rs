@@ -1,4 +1,4 @@
-//! `GET`, `PUT` and `DELETE` of one key.
+//! `GET`, `PUT` and `DELETE` of one key, and `DELETE` of a prefix.
 
 use bytes::Bytes;
 use hyper::header::{self, HeaderName, HeaderValue};
@@ -67,6 +67,18 @@ pub(super) async fn delete(
 ) -> Result<Response<Bytes>, Failure> {
     let key = Keys::Key(key);
     write(client, &key, Op::Delete(key.clone()), &preconditions).await.map(written)
+}
+
+pub(super) async fn delete_prefix(
+    client: &Client,
+    prefix: Bytes,
+    preconditions: &Preconditions,
+) -> Result<Response<Bytes>, Failure> {
+    if !preconditions.is_empty() {
+        return Err(Failure::usage("a prefix has no ETag; omit If-Match and If-None-Match"));
+    }
+    let deleted = client.delete_prefix(prefix).await?;
+    Ok(json(StatusCode::OK, Fields::default().with("deleted", deleted.result).with("revision", deleted.revision.0)))
 }
 
 /// Runs a put or a deletion of `key`, and returns the revision that it has made.
