@@ -60,6 +60,22 @@ groups:
         annotations:
           summary: "Requests to {{ $labels.instance }} are slow. Check fsync, round trips and CPU."
 
+      # The two rules above include Redis requests. This one also counts the client's faults, which job queues tend to hide.
+      - alert: RaftdRedisErrors
+        expr: sum by (job) (rate(raftd_redis_requests_total{outcome!="ok"}[5m])) / sum by (job) (rate(raftd_redis_requests_total[5m])) > 0.1
+          and sum by (job) (rate(raftd_redis_requests_total{outcome!="ok"}[5m])) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than 10 % of the Redis requests to {{ $labels.job }} get an error. Check INFO errorstats."
+
+      - alert: RaftdRedisConnectionsClosed
+        expr: rate(raftd_redis_closed_connections_total{reason!="leader_changed"}[5m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps closing Redis connections ({{ $labels.reason }}). Its log says why."
+
       - alert: RaftdSlowDisk
         expr: histogram_quantile(0.99, rate(raftd_disk_wal_fsync_duration_seconds_bucket[5m])) > 0.1
         for: 10m

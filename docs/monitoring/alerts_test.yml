@@ -230,3 +230,25 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: a, To: "2"}
             exp_annotations: {summary: "The clocks of a and node 2 differ by more than a second. Run NTP."}
+
+  # The idle cluster has only a monitoring agent, which tries a command that is not served. Node b closes connections once.
+  - interval: 1m
+    input_series:
+      - {series: 'raftd_redis_requests_total{job="raftd",instance="a",outcome="ok"}', values: '0+600x30'}
+      - {series: 'raftd_redis_requests_total{job="raftd",instance="a",outcome="denied"}', values: '0+120x30'}
+      - {series: 'raftd_redis_requests_total{job="raftd-busy",instance="b",outcome="ok"}', values: '0+6000x30'}
+      - {series: 'raftd_redis_requests_total{job="raftd-busy",instance="b",outcome="rejected"}', values: '0+120x30'}
+      - {series: 'raftd_redis_requests_total{job="raftd-idle",instance="c",outcome="rejected"}', values: '0+4x30'}
+      - {series: 'raftd_redis_closed_connections_total{job="raftd",instance="a",reason="refused"}', values: '0+1x30'}
+      - {series: 'raftd_redis_closed_connections_total{job="raftd",instance="b",reason="relay_lost"}', values: '1x17 50x12'}
+    alert_rule_test:
+      - alertname: RaftdRedisErrors
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd}
+            exp_annotations: {summary: "More than 10 % of the Redis requests to raftd get an error. Check INFO errorstats."}
+      - alertname: RaftdRedisConnectionsClosed
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, instance: a, reason: refused}
+            exp_annotations: {summary: "a keeps closing Redis connections (refused). Its log says why."}

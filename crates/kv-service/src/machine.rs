@@ -8,6 +8,8 @@ use bytes::Bytes;
 use kv_store::{FEATURE_LEVEL, KvStore, Limits, SnapshotCursor, Stamp};
 use raft_core::{ClusterTime, LogIndex};
 use raft_node::{FeatureLevels, RestoreError, StateMachine};
+use redis_state::layout::DATABASES;
+use redis_state::usage::KeyCounts;
 use redis_state::{Progress, State};
 
 pub use self::restoring::MachineCheck;
@@ -73,6 +75,12 @@ impl KvMachine {
     #[must_use]
     pub const fn redis(&self) -> &State {
         &self.redis
+    }
+
+    /// Counts the keys of each Redis database.
+    #[doc(hidden)]
+    pub fn redis_key_counts(&self) -> impl Iterator<Item = KeyCounts> {
+        (0..DATABASES).map(|database| self.redis.tree().key_counts(database))
     }
 
     /// See [`KvStore::begin_new_history_at`].

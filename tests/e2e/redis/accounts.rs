@@ -53,3 +53,15 @@ fn the_leader_audits_and_counts_a_client_that_its_follower_lists() {
     assert_eq!(metrics[r#"raftd_redis_requests_total{outcome="denied"}"#], 1.0);
     assert_eq!(metrics[r#"raftd_network_connections{protocol="relay",transport="plaintext"}"#], 1.0);
 }
+
+#[test]
+fn the_keys_of_each_database_are_counted() {
+    let cluster = Cluster::start(1);
+    let mut redis = Redis::ready(&cluster.address(1));
+    for request in ["SELECT 3", "SET a 1 EX 3600", "RPUSH b 1 2 3"] {
+        redis.ask(request);
+    }
+    let metrics = scrape(&cluster.address(1));
+    let series = [r#"keys{db="0"}"#, r#"keys{db="3"}"#, r#"expiring_keys{db="3"}"#];
+    assert_eq!(series.map(|series| metrics[&format!("raftd_redis_{series}")]), [0.0, 2.0, 1.0]);
+}

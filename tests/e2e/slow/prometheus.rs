@@ -3,15 +3,18 @@
 use std::fs::{self, File};
 use std::process::{Command, Stdio};
 
+use raft_net::Dialer;
+use raft_tls::{Certificates, Context, Files, Purpose};
 use raftd_local::skips::has_or_skips;
 use raftd_local::{Process, certificates};
 use raftd_tests::http::get;
-use raftd_tests::patience::until;
+use raftd_tests::patience::{PATIENCE, until};
 use raftd_tests::programs::{folder, programs};
 use raftd_tests::workspace::document;
 use raftd_tests::{Cluster, Ctl};
 use serde_json::Value;
 use tempfile::TempDir;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 /// Starts Prometheus with the example configuration, its lines for TLS included.
 fn start_prometheus(cluster: &Cluster, certificates: &str, address: &str) -> Process {
@@ -48,7 +51,7 @@ struct Monitored {
     client_flags: Vec<String>,
     ctl: Ctl,
     cluster: Cluster,
-    _certificates: TempDir,
+    certificates: TempDir,
 }
 
 impl Monitored {
@@ -67,10 +70,23 @@ impl Monitored {
         ctl.clone().with("--timeout", "60s").run(&["set", "a", "1"]).done();
         let address = cluster.address(4);
         let prometheus = start_prometheus(&cluster, files.path().to_str().unwrap(), &address);
-        Some(Self { _prometheus: prometheus, address, client_flags, ctl, cluster, _certificates: files })
+        Some(Self { _prometheus: prometheus, address, client_flags, ctl, cluster, certificates: files })
     }
 
-    /// Runs the script `meanwhile` until the query has a finite value.
+    fn use_redis(&self) -> std::io::Result<usize> {
+        let file = |name: &str| self.certificates.path().join(name);
+        let files =
+            Files::default().with_trusted_ca(file("ca.pem")).with_identity(file("root.pem"), file("root-key.pem"));
+        let tls = Context::new(Certificates::load(&files, Purpose::Clients).unwrap());
+        tokio::runtime::Runtime::new()?.block_on(async {
+            let mut stream = Dialer::new(self.cluster.address(1)).stream(Some(&tls), PATIENCE).await.unwrap();
+            stream.write_all(b"PING\r\nSET a 1\r\nGET a\r\nQUIT\r\n").await?;
+            stream.flush().await?;
+            stream.read_to_end(&mut Vec::new()).await
+        })
+    }
+
+    /// Runs the script `meanwhile` and a Redis client until the query has a finite value.
     #[track_caller]
     fn wait_for(&self, expression: &str, meanwhile: &str) {
         let has_number = |values: &Vec<f64>| values.iter().any(|value| value.is_finite());
@@ -78,6 +94,8 @@ impl Monitored {
             let values = query(&self.address, expression);
             if !values.as_ref().is_ok_and(has_number) {
                 self.ctl.run_with_input(&[], meanwhile.as_bytes());
+                // After an election, the next round tries again.
+                let _ = self.use_redis();
                 // `top` takes its interval, which gives Prometheus time to scrape.
                 self.ctl.run(&["top", "--interval", "500ms"]);
             }

@@ -32,6 +32,7 @@ pub(super) fn all(
         replication(&mut all, node);
         requests(&mut all, node);
         store(&mut all, node);
+        redis_data(&mut all, node);
         memory(&mut all, &mut limits, node);
         disk(&mut all, node);
         peers(&mut all, node);
@@ -102,7 +103,15 @@ fn store(all: &mut Families, node: &NodeSample) {
         .set(node.used("quota_bytes"));
     all.gauge("raftd_server_quota_backend_bytes", "The quota; infinite if there is none.")
         .set(node.limit("quota_bytes").bound);
-    // A node stores this data even if it is built without the gateway.
+}
+
+/// A node stores this data even if it is built without the gateway.
+fn redis_data(all: &mut Families, node: &NodeSample) {
+    // Most databases are never used. The first always has a series, so that a flush shows as a drop to zero.
+    let databases = || node.redis_keys.iter().copied().enumerate().filter(|(db, (keys, _))| *db == 0 || *keys > 0);
+    all.gauge("raftd_redis_keys", "Keys in a Redis database.").by("db", databases().map(|(db, (keys, _))| (db, keys)));
+    all.gauge("raftd_redis_expiring_keys", "Those of them that have an expiry.")
+        .by("db", databases().map(|(db, (_, expiring))| (db, expiring)));
     all.gauge("raftd_redis_data_bytes", "Size of the data of Redis clients, as its quota counts it.")
         .set(node.redis_bytes);
     all.gauge("raftd_redis_epoch", "Executors of Redis commands that the cluster has had.").set(node.redis_epoch);

@@ -25,6 +25,8 @@ pub(crate) struct NodeSample {
     pub(crate) memory: NodeMemory,
     pub(crate) redis_bytes: u64,
     pub(crate) redis_epoch: u64,
+    /// For each database, its keys and those of them that expire.
+    pub(crate) redis_keys: Vec<(usize, usize)>,
     pub(crate) revision: u64,
     pub(crate) oldest_revision: u64,
 }
@@ -57,6 +59,7 @@ impl NodeSample {
                 memory,
                 redis_bytes,
                 redis_epoch,
+                redis_keys: replica.machine().redis_key_counts().map(|counts| (counts.keys, counts.expiring)).collect(),
                 revision: store.revision().0,
                 oldest_revision: store.oldest_revision().0,
             }
