@@ -1,6 +1,6 @@
 //! The routes through which the data browser reads and deletes Redis keys. `tests/view` has the page.
 
-use raftd_tests::http::{Response, request};
+use raftd_tests::http::{Response, request, scrape};
 use raftd_tests::shorthand::done;
 use raftd_tests::{Cluster, Redis};
 use serde_json::json;
@@ -102,4 +102,11 @@ fn each_request_needs_a_user_and_has_its_current_permissions() {
     }
     assert_eq!(as_alice("DELETE key?db=0&key=a:1").json(), json!({"deleted": 1}));
     cluster.node(1).wait_for_log(r#"command=del db=0 key="a:1" user="alice" address="#);
+    let log = cluster.log_of(1);
+    let refusal = r#"audit: op=redis command=del db=0 prefix="a:" user="alice""#;
+    assert!(log.lines().any(|line| line.contains(refusal) && line.contains(r#"result="rejected""#)));
+    // The page asks twice per second.
+    assert_eq!(log.matches(r#"audit: op=login name="alice""#).count(), 1);
+    let denied_reads = r#"raftd_server_request_duration_seconds_count{operation="read",outcome="denied"}"#;
+    assert_eq!(scrape(&address)[denied_reads], 5.0);
 }

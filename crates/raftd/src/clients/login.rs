@@ -103,6 +103,11 @@ impl Passwords {
 
     /// Returns the identity of user `name`, which is valid for as long as this password.
     pub(crate) async fn verify(&self, caller: &Caller, name: &str, password: &[u8]) -> Result<Identity, LoginError> {
+        self.remembered_or(caller, name, password, |credentials| self.ask_node(caller, credentials)).await
+    }
+
+    /// The same for a connection that stays logged in. That is audited even if the password was remembered.
+    pub(crate) async fn log_in(&self, caller: &Caller, name: &str, password: &[u8]) -> Result<Identity, LoginError> {
         let mut has_asked_node = false;
         let ask_node = |credentials| {
             has_asked_node = true;

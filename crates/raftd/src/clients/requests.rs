@@ -33,6 +33,7 @@ impl Logged {
 pub(crate) enum Requests<'a> {
     /// The node, because the gateway reaches the data only through local clients.
     Native,
+    /// The gateway, for those that it executes itself.
     Reported(&'a RequestLog),
 }
 

@@ -45,7 +45,7 @@ use super::gateway::{Gateway, Shutdown};
 use super::redis::Redis;
 use crate::clients::Clients;
 use crate::clients::login::{LastLogin, Login, LoginError};
-use crate::clients::requests::Requests;
+use crate::clients::requests::{RequestLog, Requests};
 use crate::config::{Budget, Buffer};
 use crate::http::response::{Content, holding, json};
 use crate::http::{RequestBody, Visit};
@@ -73,6 +73,8 @@ pub(super) struct Kv {
     clients: Clients,
     /// Weak, because its thread holds the node, whose router holds this.
     redis: Weak<Redis>,
+    /// Those for the Redis databases. All others are native requests.
+    requests: RequestLog,
     /// One permit for each byte of the values that are being received, and of the responses that are not written yet.
     room: Arc<Semaphore>,
     max_bytes: usize,
@@ -82,7 +84,13 @@ impl Kv {
     pub(super) fn new(budget: Option<Budget>, clients: &Clients, redis: Weak<Redis>) -> Self {
         // The JSON of the largest value may take six times its size.
         let max_bytes = Buffer::KvBodies.limit(budget, MAX_BYTES).max(8 * MAX_PUT_BYTES);
-        Self { clients: clients.clone(), redis, room: Arc::new(Semaphore::new(max_bytes)), max_bytes }
+        Self {
+            clients: clients.clone(),
+            redis,
+            requests: RequestLog::new(clients.logged),
+            room: Arc::new(Semaphore::new(max_bytes)),
+            max_bytes,
+        }
     }
 
     /// Responds to a request for which [`is_call`] holds. A stream of events ends when the server stops.
@@ -162,7 +170,7 @@ impl Kv {
     async fn serve_redis_data(&self, request: &Parts, visit: &Visit) -> Result<Response<Bytes>, Failure> {
         let redis =
             self.redis.upgrade().ok_or_else(|| Failure::unavailable("the node is stopping; use another one"))?;
-        let fields = redis_data::serve(request, &visit.connection, &self.clients, &redis).await?;
+        let fields = redis_data::serve(request, &visit.connection, &self.clients, &redis, &self.requests).await?;
         let response = json(StatusCode::OK, fields);
         // A deletion has happened by now, so its short response must not be refused.
         if request.method.is_safe() { self.with_room(response) } else { Ok(response) }
@@ -202,7 +210,7 @@ impl Kv {
 
 impl Gateway for Kv {
     fn requests(&self) -> Requests<'_> {
-        Requests::Native
+        Requests::Reported(&self.requests)
     }
 
     fn limits(&self, _: Option<&NodeSample>) -> Vec<Limit> {

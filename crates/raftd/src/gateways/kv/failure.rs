@@ -11,7 +11,7 @@ use crate::http::response::json;
 
 #[derive(Debug)]
 pub(super) struct Failure {
-    status: StatusCode,
+    pub(super) status: StatusCode,
     name: &'static str,
     pub(super) message: String,
     pub(super) maybe_applied: bool,

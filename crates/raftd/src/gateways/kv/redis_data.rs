@@ -6,10 +6,12 @@
 //! |---|---|
 //! | `call` | the routes and their parameters |
 //! | `access` | who is calling, and the copy of the map as that user may see it |
+//! | `account` | the counts and the log lines of requests |
 //! | `json` | the responses |
 //! | `absent` | stands in for this module without the cargo feature `redis` |
 
 mod access;
+mod account;
 mod call;
 mod json;
 
@@ -23,32 +25,61 @@ use redis_gateway::Caller;
 use redis_state::layout::{DATABASES, full_name};
 
 use self::access::{Access, denied};
+use self::account::Account;
 use self::call::Call;
 use super::failure::Failure;
 use super::fields::Fields;
+use crate::clients::requests::RequestLog;
 use crate::clients::{Clients, Connection};
 use crate::gateways::redis::{DeletionError, Redis};
+
+/// What is left to do once the copy of the map is read.
+enum Next {
+    Respond(Fields),
+    Delete { caller: Caller, database: u8, batch: Batch },
+}
 
 pub(super) async fn serve(
     request: &Parts,
     connection: &Connection,
     clients: &Clients,
     redis: &Redis,
+    requests: &RequestLog,
 ) -> Result<Fields, Failure> {
     let call = Call::parse(&request.method, &request.uri)?;
-    let access = Access::open(&request.headers, connection.caller(), clients).await?;
+    let mut account = Account::open(&call, connection.caller());
+    let next = Access::open(&request.headers, connection.caller(), clients).await.and_then(|access| {
+        account.user.clone_from(&access.user);
+        connection.usage().user.clone_from(&access.user);
+        read(call, access, redis.check(connection))
+    });
+    match next.inspect_err(|failure| account.close(Err(failure), requests))? {
+        Next::Respond(fields) => {
+            account.close(Ok(()), requests);
+            Ok(fields)
+        }
+        // The executor counts and logs it, like any command.
+        Next::Delete { caller, database, batch } => {
+            let deleted = redis.delete(caller, database, batch.keys).await?;
+            Ok(Fields::default().with("deleted", deleted).with_bytes("next", batch.next.as_deref()))
+        }
+    }
+}
+
+/// `admitted` is how a Redis client would fare on the same connection.
+fn read(call: Call, access: Access<'_>, admitted: Result<Caller, &str>) -> Result<Next, Failure> {
     // An operator who keeps Redis clients from this port does not expect their data on it.
-    let caller = match redis.check(connection) {
+    let caller = match admitted {
         Ok(caller) => Caller { user: access.user.clone(), ..caller },
-        Err(error) => return refuse(&call, access, error),
+        Err(error) => return refuse(&call, access, error).map(Next::Respond),
     };
-    match call {
-        Call::Databases => Ok(Fields::default().with("position", access.position()).with("counts", key_counts(access))),
+    Ok(Next::Respond(match call {
+        Call::Databases => Fields::default().with("position", access.position()).with("counts", key_counts(access)),
         Call::List { database, prefix, cursor, limit } => {
-            Ok(json::listing(&access.inspect().database(database).list(&prefix, &cursor, limit)))
+            json::listing(&access.inspect().database(database).list(&prefix, &cursor, limit))
         }
         Call::Search { database, text, cursor, limit } => {
-            Ok(json::listing(&access.inspect().database(database).search(&text, &cursor, limit)))
+            json::listing(&access.inspect().database(database).search(&text, &cursor, limit))
         }
         Call::Read { database, key, part, offset } => {
             access.check_read(&full_name(database, &key))?;
@@ -57,19 +88,17 @@ pub(super) async fn serve(
             let mut database = inspector.database(database);
             let found = database.summary(&key).zip(database.contents(&key, &part, offset));
             let (summary, contents) = found.ok_or_else(Failure::not_found)?;
-            Ok(json::contents(&summary, &contents, now))
+            json::contents(&summary, &contents, now)
         }
         Call::DeleteKey { database, key } => {
             access.check_read(&full_name(database, &key))?;
             access.inspect().database(database).summary(&key).ok_or_else(Failure::not_found)?;
-            Ok(Fields::default().with("deleted", redis.delete(caller, database, vec![key]).await?))
+            return Ok(Next::Delete { caller, database, batch: Batch { keys: vec![key], next: None } });
         }
         Call::DeleteFolder { database, prefix, from } => {
-            let Batch { keys, next } = next_batch(access, database, &prefix, from)?;
-            let deleted = redis.delete(caller, database, keys).await?;
-            Ok(Fields::default().with("deleted", deleted).with_bytes("next", next.as_deref()))
+            return Ok(Next::Delete { caller, database, batch: next_batch(access, database, &prefix, from)? });
         }
-    }
+    }))
 }
 
 fn key_counts(access: Access<'_>) -> Vec<usize> {

@@ -32,7 +32,7 @@ impl Account {
         let mut native = raft_node::Caller::at(caller.address);
         native.is_encrypted = caller.is_encrypted;
         let name = str::from_utf8(&login.user).map_err(|_| error_for(LoginError::Malformed))?;
-        let identity = clients.passwords.verify(&native, name, &login.password).await.map_err(error_for)?;
+        let identity = clients.passwords.log_in(&native, name, &login.password).await.map_err(error_for)?;
         Ok(Self { name: Some(name.to_owned()), logged_in: Some(identity), ..Self::of(caller, clients) })
     }
 
