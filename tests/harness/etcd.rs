@@ -3,7 +3,7 @@
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use etcd_api::{Client, Empty, Method, StatusResponse};
+use etcd_api::Client;
 use raftd_local::ports::Ports;
 use raftd_local::process::Process;
 use raftd_local::skips::has_or_skips;
@@ -18,17 +18,12 @@ const PATIENCE: Duration = Duration::from_secs(60);
 /// A cluster of etcd. Dropping it ends it.
 pub struct Etcd {
     /// The process of each member.
-    pub members: Vec<Process>,
+    members: Vec<Process>,
     ports: Ports,
     _folder: TempDir,
 }
 
 impl Etcd {
-    /// Starts `size` members of the `etcd` on the path, like [`Etcd::start_program`].
-    pub fn start(size: u64) -> Option<Self> {
-        Self::start_program("etcd", size, &[])
-    }
-
     /// Starts `size` members with additional flags, and waits until they serve. Returns `None`, and reports the test as skipped,
     /// if `program` is not installed.
     ///
@@ -71,18 +66,4 @@ pub async fn connect(address: &str) -> Client {
     let stream = TcpStream::connect(address).await.expect("the server listens");
     stream.set_nodelay(true).expect("the socket is open");
     Client::over(stream, address, false).await.expect("the server speaks HTTP/2")
-}
-
-/// The endpoint that says it leads.
-///
-/// # Panics
-/// If a server is not reachable.
-pub async fn leader(endpoints: &[String]) -> Option<&String> {
-    for address in endpoints {
-        let status: StatusResponse = connect(address).await.call(Method::Status, &Empty {}).await.ok()?;
-        if status.header?.member_id == status.leader {
-            return Some(address);
-        }
-    }
-    None
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# BullMQ: results, delays, priorities, retries and flows; empty jobs per second; then jobs while the leader is killed.
+# BullMQ: results, delays, priorities, retries and flows; then jobs while the leader is killed.
 # shellcheck source=tests/redis/common.sh
 source "$(dirname "$0")/common.sh"
 
@@ -10,7 +10,6 @@ javascript bullmq.mjs
 start_nodes
 
 timeout 60 node bullmq.mjs check
-timeout 300 node bullmq.mjs speed
 start worker node bullmq.mjs work
 enqueue_under_kills node bullmq.mjs produce
 drain 20

@@ -7,9 +7,8 @@ PROGRAMS=${PROGRAMS:-$SCRIPTS/../../target/redis-programs}
 source "$SCRIPTS/../etcd/common.sh"
 export PYTHONPATH=$SCRIPTS/programs PYTHONDONTWRITEBYTECODE=1 PYTHONUNBUFFERED=1
 
-# need_redis, need_valkey: the one on the PATH, so that any version can be tried; otherwise conda-forge's.
+# need_redis: the one on the PATH, so that any version can be tried; otherwise conda-forge's.
 need_redis() { command -v redis-server > /dev/null || from_conda redis-server=7.2.11; }
-need_valkey() { command -v valkey-server > /dev/null || from_conda valkey-server=9.1.0; }
 
 # javascript PROGRAM: copies it to the working folder, where its imports find what from_npm has installed.
 javascript() { cp "$SCRIPTS/programs/$1" . && ln -sfn "$INSTALLED/node_modules" node_modules; }

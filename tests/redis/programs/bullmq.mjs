@@ -1,4 +1,4 @@
-// What bullmq.sh does with BullMQ. The argument names one of the four functions.
+// What bullmq.sh and `cargo xtask bench` do with BullMQ. The argument names one of the four functions.
 
 import assert from 'node:assert/strict';
 import { appendFileSync, existsSync } from 'node:fs';
@@ -10,7 +10,6 @@ import { FlowProducer, Queue, QueueEvents, Worker } from 'bullmq';
 
 const { hostname, port } = new URL(process.env.REDIS_URL);
 const connection = { host: hostname, port: Number(port), retryStrategy: () => 20, maxRetriesPerRequest: null };
-const SPEED_JOBS = 10_000;
 
 /** @param {Error} error */
 const warn = (error) => console.error(error.message);
@@ -47,20 +46,21 @@ async function check() {
   console.log('ok: counts of jobs and workers');
 }
 
-/** One process adds jobs and works them at the same time, each with 50 in flight. */
+/** One process adds jobs and works them at the same time, each with 50 in flight. The next argument says how many. */
 async function speed() {
+  const jobs = Number(process.argv[3]);
   const queue = new Queue('speed', { connection, defaultJobOptions: { removeOnComplete: true } });
   const worker = new Worker('speed', async () => {}, { connection, concurrency: 50 });
   await Promise.all([queue.waitUntilReady(), worker.waitUntilReady()]);
   let completed = 0;
-  const done = new Promise((resolve) => worker.on('completed', () => ++completed === SPEED_JOBS && resolve(null)));
+  const done = new Promise((resolve) => worker.on('completed', () => ++completed === jobs && resolve(null)));
   const begin = performance.now();
   const add = async () => {
-    for (let added = 0; added < SPEED_JOBS / 50; added++) await queue.add('empty', 0);
+    for (let added = 0; added < jobs / 50; added++) await queue.add('empty', 0);
   };
   await Promise.all([done, ...Array.from({ length: 50 }, add)]);
-  const rate = Math.round((1000 * SPEED_JOBS) / (performance.now() - begin));
-  console.log(`BullMQ: ${rate} empty jobs per second, added and worked`);
+  const rate = Math.round((1000 * jobs) / (performance.now() - begin));
+  console.log(JSON.stringify({ rate }));
 }
 
 async function work() {

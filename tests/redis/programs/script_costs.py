@@ -1,13 +1,15 @@
-"""Compares the CPU time of the scripts in script_costs.lua, for lua-speed.sh.
+"""Compares the CPU time of the scripts in script_costs.lua, for `cargo xtask bench`.
 
 The arguments are the number of rounds, and then the loopback port and the process ID of raftd and of Valkey.
+It prints JSON: for each server, the median µs of each script.
 """
 
 import hashlib
+import json
 import socket
 import sys
 from pathlib import Path
-from statistics import geometric_mean, median
+from statistics import median
 
 JOB = '{"class":"Mailer","queue":"default","args":[1234,"user@example.com"],"retry":true,"created_at":1700000000.25}'
 # Requests are sent in pipelines, so that the cost of a short script is not hidden by that of the network.
@@ -45,8 +47,7 @@ class Server:
         return (self.cpu_ns() - start_ns) / count
 
 
-def compare(script: str, rounds: int, ours: Server, theirs: Server) -> float:
-    name = script.splitlines()[0].removeprefix("-- ")
+def compare(name: str, script: str, rounds: int, ours: Server, theirs: Server) -> tuple[float, float]:
     request = encode("EVALSHA", hashlib.sha1(script.encode()).hexdigest(), "1", name, JOB)
     for server in (ours, theirs):
         server.send(encode("SCRIPT", "LOAD", script) + request)
@@ -55,9 +56,7 @@ def compare(script: str, rounds: int, ours: Server, theirs: Server) -> float:
         count *= 2
     samples = [(ours.cost_ns(request, count), theirs.cost_ns(request, count)) for _ in range(rounds)]
     our_us, their_us = (median(side) / 1000 for side in zip(*samples, strict=True))
-    ratio = median(our_ns / their_ns for our_ns, their_ns in samples)
-    print(f"{name:40} raftd {our_us:8.1f} µs   Valkey {their_us:8.1f} µs   ratio {ratio:.2f}")
-    return ratio
+    return our_us, their_us
 
 
 def main() -> None:
@@ -65,8 +64,12 @@ def main() -> None:
     ours = Server(*sys.argv[2:4])
     theirs = Server(*sys.argv[4:6])
     scripts = Path(__file__).with_suffix(".lua").read_text().split("\n\n")
-    ratios = [compare(script, rounds, ours, theirs) for script in scripts]
-    print(f"ratios: median {median(ratios):.2f}, geometric mean {geometric_mean(ratios):.2f}, worst {max(ratios):.2f}")
+    our_us: dict[str, float] = {}
+    their_us: dict[str, float] = {}
+    for script in scripts:
+        name = script.splitlines()[0].removeprefix("-- ")
+        our_us[name], their_us[name] = compare(name, script, rounds, ours, theirs)
+    print(json.dumps({"raftd": our_us, "valkey": their_us}))
 
 
 if __name__ == "__main__":

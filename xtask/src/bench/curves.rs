@@ -3,14 +3,14 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use rustix::process::Signal;
 
 use super::measure::Bench;
 use super::nodes::Nodes;
-use super::part::Part;
-use super::results::{Figures, Point};
-use super::system::{System, Timers};
+use super::results::Point;
+use super::system::{System, Tuning};
+use super::table::whole_number;
 
 /// A slow follower runs for this long, and is then paused for as long.
 const STRIDE: Duration = Duration::from_millis(50);
@@ -34,115 +34,111 @@ enum Followers {
     OneSlow,
 }
 
-/// The steps of a curve: the values of what is varied.
-const fn steps(part: Part) -> &'static [u64] {
-    match part {
-        Part::Nodes => &[1, 3, 5, 7],
-        Part::Connections => &[10, 100, 1_000, 8_000],
-        Part::Keys => &[10_000, 100_000, 1_000_000, 10_000_000],
-        Part::Values => &[16, 128, 1_024, 16_384, 131_072, 1_048_576],
-        Part::Followers => &[0, 1, 2],
-        Part::Put
-        | Part::Get
-        | Part::Local
-        | Part::Mix
-        | Part::Failover
-        | Part::FailoverEqual
-        | Part::Million
-        | Part::Memory => &[],
-    }
+const USUAL: Setup =
+    Setup { nodes: 3, connections: 16, in_flight: 256, keys: 100_000, value_bytes: 128, followers: Followers::Well };
+
+/// A quantity that grows.
+pub(crate) struct Curve {
+    /// Its name.
+    pub(crate) varied: &'static str,
+    steps: &'static [u64],
+    setup: fn(u64) -> Setup,
+    /// The step that the rates of the others are published as multiples of. Its own rate, from a short window,
+    /// could be mistaken for the sustained one.
+    pub(crate) usual: Option<u64>,
+    /// A step in words.
+    pub(crate) label: fn(u64) -> String,
 }
 
-/// The meaning of a step of [`Part::Followers`].
-pub(crate) const fn followers_name(at: u64) -> &'static str {
-    match followers(at) {
-        Followers::Well => "all healthy",
-        Followers::OneDead => "one dead",
-        Followers::OneSlow => "one slow",
-    }
-}
+pub(crate) const MEMBERS: Curve = Curve {
+    varied: "members",
+    steps: &[1, 3, 5, 7],
+    setup: |nodes| Setup { nodes: nodes as usize, ..USUAL },
+    usual: Some(USUAL.nodes as u64),
+    label: whole_number,
+};
 
-const fn followers(at: u64) -> Followers {
-    match at {
-        1 => Followers::OneDead,
-        2 => Followers::OneSlow,
-        _ => Followers::Well,
-    }
-}
+pub(crate) const CONNECTIONS: Curve = Curve {
+    varied: "connections",
+    steps: &[10, 100, 1_000, 8_000],
+    setup: |connections| Setup { connections, in_flight: connections, ..USUAL },
+    usual: None,
+    label: whole_number,
+};
 
-fn setup(part: Part, at: u64) -> Result<Setup> {
-    let usual = Setup {
-        nodes: 3,
-        connections: 16,
-        in_flight: 256,
-        keys: 100_000,
-        value_bytes: 128,
-        followers: Followers::Well,
-    };
-    Ok(match part {
-        Part::Nodes => Setup { nodes: usize::try_from(at)?, ..usual },
-        Part::Connections => Setup { connections: at, in_flight: at, ..usual },
-        Part::Keys => Setup { keys: at, ..usual },
-        // More of the largest would exceed the limit on uncommitted bytes, and be rejected.
-        Part::Values => Setup { value_bytes: at, keys: 100, in_flight: 8, ..usual },
-        Part::Followers => Setup { followers: followers(at), ..usual },
-        Part::Put
-        | Part::Get
-        | Part::Local
-        | Part::Mix
-        | Part::Failover
-        | Part::FailoverEqual
-        | Part::Million
-        | Part::Memory => usual,
-    })
+pub(crate) const KEYS: Curve = Curve {
+    varied: "keys",
+    steps: &[10_000, 100_000, 1_000_000],
+    setup: |keys| Setup { keys, ..USUAL },
+    usual: Some(USUAL.keys),
+    label: whole_number,
+};
+
+pub(crate) const VALUES: Curve = Curve {
+    varied: "bytes",
+    steps: &[128, 1_024, 16_384, 1_048_576],
+    // More of the largest would exceed the limit on uncommitted bytes, and be rejected.
+    setup: |value_bytes| Setup { value_bytes, keys: 100, in_flight: 8, ..USUAL },
+    usual: None,
+    label: whole_number,
+};
+
+pub(crate) const FOLLOWERS: Curve = Curve {
+    varied: "followers",
+    steps: &[0, 1, 2],
+    setup: |at| Setup { followers: Followers::at(at), ..USUAL },
+    usual: Some(0),
+    label: |at| Followers::at(at).name().to_owned(),
+};
+
+impl Followers {
+    const fn at(step: u64) -> Self {
+        match step {
+            1 => Self::OneDead,
+            2 => Self::OneSlow,
+            _ => Self::Well,
+        }
+    }
+
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Well => "all healthy",
+            Self::OneDead => "one dead",
+            Self::OneSlow => "one slow",
+        }
+    }
 }
 
 impl Bench {
-    /// The steps of a curve in this run.
-    pub(crate) fn steps(&self, part: Part) -> &'static [u64] {
-        let all = steps(part);
-        all.get(..self.effort.steps).unwrap_or(all)
-    }
-
-    /// Measures a curve.
-    pub(crate) fn curve(&self, part: Part) -> Result<Vec<Point>> {
-        let programs = self.programs.iter().find(|programs| programs.system == System::Raftd);
-        let programs = programs.context("raftd is always built")?;
+    /// Measures a curve, each step on a new cluster.
+    pub(crate) fn curve(&self, curve: &Curve) -> Result<Vec<Point>> {
+        let programs = self.programs_of(System::Raftd)?;
         let mut points = Vec::new();
-        for at in self.steps(part) {
-            let setup = setup(part, *at)?;
-            let mut nodes = Nodes::start(programs, &self.folder, setup.nodes, Timers::Default)?;
+        for &at in curve.steps {
+            let setup = (curve.setup)(at);
+            let mut nodes = Nodes::start(programs, &self.folder, setup.nodes, Tuning::Default)?;
+            let keys = self.keys(setup.keys);
+            let value_bytes = format!("--value-bytes={}", setup.value_bytes);
+            nodes.at_leader(&["fill", &keys, &value_bytes])?;
+            nodes.wait_for_snapshots();
+
             let leader = nodes.leader()?;
-            let (keys, bytes) = (setup.keys.to_string(), setup.value_bytes.to_string());
-            nodes.measure(&["fill", "--keys", &keys, "--value-bytes", &bytes], leader)?;
             let follower = leader % setup.nodes + 1;
             if setup.followers == Followers::OneDead {
                 nodes.kill(follower)?;
             }
+            let connections = format!("--connections={}", setup.connections);
+            let load = ["--kind=put", &keys, &value_bytes, &connections];
+            let write = || self.effort.short.measure_at(&nodes, leader, setup.in_flight, &load);
             for _ in 0..self.effort.rounds {
                 let figures = match setup.followers {
-                    Followers::Well | Followers::OneDead => self.write(&nodes, leader, setup)?,
-                    Followers::OneSlow => while_slow(&nodes, follower, || self.write(&nodes, leader, setup))?,
+                    Followers::Well | Followers::OneDead => write()?,
+                    Followers::OneSlow => while_slow(&nodes, follower, write)?,
                 };
-                eprintln!("{}, {at}: {:?} per second", part.title(), figures.0.get("ops_per_s"));
-                points.push(Point { who: System::Raftd.name().to_owned(), at: *at, figures });
+                points.push(Point::new(System::Raftd, at, figures));
             }
         }
         Ok(points)
-    }
-
-    fn write(&self, nodes: &Nodes<'_>, leader: usize, setup: Setup) -> Result<Figures> {
-        let arguments = [
-            ("--keys", setup.keys),
-            ("--value-bytes", setup.value_bytes),
-            ("--in-flight", setup.in_flight),
-            ("--connections", setup.connections),
-            ("--warm-up-ms", self.effort.warm_up_ms),
-            ("--window-ms", self.effort.window_ms),
-        ];
-        let words: Vec<String> = arguments.iter().map(|(name, value)| format!("{name}={value}")).collect();
-        let words: Vec<&str> = ["run", "--kind=put"].into_iter().chain(words.iter().map(String::as_str)).collect();
-        nodes.measure(&words, leader)
     }
 }
 

@@ -1,27 +1,56 @@
-//! The measurements. The systems alternate, one cluster at a time, so that they do not share the machine and its drift affects them alike.
+//! What all measurements share. The systems take turns, so that only one is under load and the machine's drift affects them alike.
 
-use std::io::{BufRead, BufReader};
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use anyhow::{Context, Result, bail};
-use serde_json::Value;
+use anyhow::{Context, Result};
 
+use super::curves;
 use super::nodes::Nodes;
 use super::part::Part;
 use super::results::{Figures, Point};
-use super::system::{Programs, System, Timers};
-use crate::child::bound_to_us;
+use super::system::{Programs, System, Tuning};
 
-/// Requests in flight, over 16 connections.
-const IN_FLIGHT: [u64; 5] = [1, 16, 64, 256, 1_024];
 /// The usual size of a cluster.
 pub(crate) const NODES: usize = 3;
-/// How long writes pause before the memory of a million keys is measured: until the servers have taken their snapshots.
-const SETTLE: Duration = Duration::from_secs(30);
-/// How long after the first write a leader is killed.
-const BEFORE_KILL: Duration = Duration::from_millis(200);
+
+/// How long a load is measured, and how long it runs before that.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Window {
+    warm_up_ms: u64,
+    length_ms: u64,
+    /// If set, the warm-up goes on for so many of raftd's snapshots, and the window until the next one.
+    after_snapshots: Option<u64>,
+}
+
+impl Window {
+    const fn new(warm_up_ms: u64, length_ms: u64) -> Self {
+        Self { warm_up_ms, length_ms, after_snapshots: None }
+    }
+
+    /// Its length for a program that takes whole seconds.
+    pub(crate) const fn seconds(self) -> u64 {
+        self.length_ms.div_ceil(1_000)
+    }
+
+    /// Keeps requests to the leader in flight. `load` has the further arguments of the load generator.
+    pub(crate) fn measure(self, nodes: &Nodes<'_>, in_flight: u64, load: &[&str]) -> Result<Figures> {
+        self.measure_at(nodes, nodes.leader()?, in_flight, load)
+    }
+
+    /// Likewise, without asking for the leader, which needs a healthy cluster.
+    pub(crate) fn measure_at(self, nodes: &Nodes<'_>, leader: usize, in_flight: u64, load: &[&str]) -> Result<Figures> {
+        let mut own = vec![
+            "run".to_owned(),
+            format!("--in-flight={in_flight}"),
+            format!("--warm-up-ms={}", self.warm_up_ms),
+            format!("--window-ms={}", self.length_ms),
+        ];
+        own.extend(self.after_snapshots.map(|count| format!("--after-snapshots={count}")));
+        let arguments: Vec<&str> = own.iter().map(String::as_str).chain(load.iter().copied()).collect();
+        nodes.measure(&arguments, leader)
+    }
+}
 
 /// How thorough the measurements are.
 #[derive(Clone, Copy, Debug)]
@@ -30,12 +59,47 @@ pub(crate) struct Effort {
     pub(crate) rounds: u64,
     /// How often a leader is killed.
     pub(crate) kills: u64,
-    /// How long each load is measured, in ms.
-    pub(crate) window_ms: u64,
-    /// The warm-up before that, in ms.
-    pub(crate) warm_up_ms: u64,
-    /// The most steps of a curve.
-    pub(crate) steps: usize,
+    /// For most loads.
+    pub(crate) short: Window,
+    /// For writes. It stays well below the pause of five seconds after which raftd would take a snapshot in another system's turn.
+    pub(crate) medium: Window,
+    /// For the sustained writes of etcd and Valkey.
+    pub(crate) long: Window,
+    /// For those of raftd.
+    pub(crate) cycle: Window,
+    /// How long writes pause before memory is measured.
+    rest: Duration,
+    /// All amounts of data are divided by this.
+    divisor: u64,
+}
+
+impl Effort {
+    /// Only shows that everything works.
+    pub(crate) const QUICK: Self = {
+        let window = Window::new(200, 500);
+        let rest = Duration::ZERO;
+        Self { rounds: 1, kills: 1, short: window, medium: window, long: window, cycle: window, rest, divisor: 50 }
+    };
+
+    /// For figures that are published.
+    pub(crate) const fn full(rounds: u64) -> Self {
+        Self {
+            rounds,
+            kills: 5,
+            short: Window::new(300, 1_000),
+            medium: Window::new(300, 2_000),
+            long: Window::new(1_000, 12_000),
+            // A new cluster has about filled its history at its second snapshot, so that later cycles are alike.
+            cycle: Window { warm_up_ms: 0, length_ms: 1_000, after_snapshots: Some(2) },
+            rest: Duration::from_secs(15),
+            divisor: 1,
+        }
+    }
+
+    /// The amount that stands for `full` in this run.
+    pub(crate) const fn amount(self, full: u64) -> u64 {
+        full.div_ceil(self.divisor)
+    }
 }
 
 /// The systems to measure, and how.
@@ -43,181 +107,83 @@ pub(crate) struct Bench {
     pub(crate) programs: Vec<Programs>,
     /// The folder for data, on the disk that is measured.
     pub(crate) folder: PathBuf,
+    /// The folder in which BullMQ is installed.
+    pub(crate) bullmq: PathBuf,
     pub(crate) effort: Effort,
 }
 
 impl Bench {
+    /// Measures one part. Those with reads hand their clusters on in `filled`, because filling takes as long as measuring.
+    pub(crate) fn measure<'a>(&'a self, part: Part, filled: &mut Vec<Nodes<'a>>) -> Result<Vec<Point>> {
+        if !matches!(part, Part::Get | Part::Local | Part::Mix) {
+            filled.clear();
+        }
+        match part {
+            Part::Put => self.writes(),
+            Part::Get | Part::Local | Part::Mix => self.reads(part, filled),
+            Part::EtcdApi => self.etcd_api(),
+            Part::Redis => self.redis(),
+            Part::RedisReplicated => self.redis_replicated(),
+            Part::RedisMemory => self.redis_memory(),
+            Part::Lua => self.lua(),
+            Part::Failover => self.failover(Tuning::Default),
+            Part::FailoverEqual => self.failover(Tuning::EqualTimers),
+            Part::Million => self.million(),
+            Part::Memory => self.memory(),
+            Part::Nodes => self.curve(&curves::MEMBERS),
+            Part::Connections => self.curve(&curves::CONNECTIONS),
+            Part::Keys => self.curve(&curves::KEYS),
+            Part::Values => self.curve(&curves::VALUES),
+            Part::Followers => self.curve(&curves::FOLLOWERS),
+        }
+    }
+
     /// The programs of the systems that `part` applies to.
     pub(crate) fn programs_for(&self, part: Part) -> impl Iterator<Item = &Programs> {
         self.programs.iter().filter(move |programs| programs.system.has(part))
     }
 
-    /// Estimates how long `parts` take.
-    pub(crate) fn estimate(&self, parts: &[Part]) -> Duration {
-        let Effort { rounds, kills, window_ms, warm_up_ms, .. } = self.effort;
-        let seconds = |part: Part, system: System| match part {
-            Part::Put | Part::Get | Part::Local | Part::Mix => {
-                rounds * (IN_FLIGHT.len() as u64 * (window_ms + warm_up_ms + 200) / 1_000 + 2)
-            }
-            Part::Failover if system == System::Etcd => kills * 5,
-            Part::Failover | Part::FailoverEqual => kills * 3,
-            Part::Million if system == System::Etcd => 70 + rounds * 20,
-            Part::Million => 40 + rounds * 4,
-            Part::Memory => 270,
-            Part::Nodes | Part::Connections | Part::Keys | Part::Values | Part::Followers => {
-                // Filling the largest store takes longer than measuring it.
-                let steps = self.steps(part);
-                let filling = if part == Part::Keys { steps.iter().sum::<u64>() / 100_000 } else { 0 };
-                steps.len() as u64 * (rounds * (window_ms + warm_up_ms) / 1_000 + 4) + filling
-            }
-        };
-        let of_part = |&part: &Part| self.programs_for(part).map(move |programs| seconds(part, programs.system));
-        Duration::from_secs(parts.iter().flat_map(of_part).sum())
+    pub(crate) fn programs_of(&self, system: System) -> Result<&Programs> {
+        let found = self.programs.iter().find(|programs| programs.system == system);
+        found.with_context(|| format!("this part needs --against {}", system.name()))
     }
 
-    /// Measures those of `parts` that are a load. Reads go first, since many writes slow them down in a system that keeps history.
-    pub(crate) fn load(&self, parts: &[Part]) -> Result<Vec<(Part, Point)>> {
+    /// Starts a usual cluster.
+    pub(crate) fn start<'a>(&self, programs: &'a Programs) -> Result<Nodes<'a>> {
+        Nodes::start(programs, &self.folder, NODES, Tuning::Default)
+    }
+
+    /// Starts one of each system that `part` applies to.
+    pub(crate) fn start_all(&self, part: Part) -> Result<Vec<Nodes<'_>>> {
+        self.programs_for(part).map(|programs| self.start(programs)).collect()
+    }
+
+    /// The `--keys` of the load generator.
+    pub(crate) fn keys(&self, full: u64) -> String {
+        format!("--keys={}", self.effort.amount(full))
+    }
+
+    /// Measures each cluster once in each round.
+    pub(crate) fn in_turns(
+        &self,
+        clusters: &[Nodes<'_>],
+        at: u64,
+        measure: impl Fn(&Nodes<'_>) -> Result<Figures>,
+    ) -> Result<Vec<Point>> {
         let mut points = Vec::new();
-        let order = [Part::Local, Part::Get, Part::Mix, Part::Put];
-        let chosen: Vec<Part> = order.into_iter().filter(|part| parts.contains(part)).collect();
-        for round in 1..=self.effort.rounds {
-            if chosen.contains(&Part::Put) {
-                points.push((Part::Put, Point { who: "floor".to_owned(), at: 1, figures: self.floor()? }));
-            }
-            for programs in self.programs.iter().filter(|programs| chosen.iter().any(|part| programs.system.has(*part)))
-            {
-                let nodes = Nodes::start(programs, &self.folder, NODES, Timers::Default)?;
-                let leader = nodes.leader()?;
-                // Before version 3.6, etcd reads much more slowly once it has been filled by transactions.
-                nodes.measure(&["fill", "--at-once", "1"], leader)?;
-                for part in chosen.iter().filter(|part| programs.system.has(**part)) {
-                    for at in IN_FLIGHT {
-                        let figures = self.measure(&nodes, leader, *part, at)?;
-                        let ops = figures.0.get("ops_per_s").copied().unwrap_or_default();
-                        let name = programs.system.name();
-                        eprintln!("round {round}, {name}, {}, {at} in flight: {ops:.0} per second", part.title());
-                        points.push((*part, Point { who: name.to_owned(), at, figures }));
-                    }
-                }
+        for _ in 0..self.effort.rounds {
+            for nodes in clusters {
+                // One system must not pay for the snapshot of another.
+                clusters.iter().for_each(Nodes::wait_for_snapshots);
+                points.push(Point::new(nodes.system(), at, measure(nodes)?));
             }
         }
         Ok(points)
     }
 
-    fn measure(&self, nodes: &Nodes<'_>, leader: usize, part: Part, in_flight: u64) -> Result<Figures> {
-        let kind = part.kind().context("only loads have requests in flight")?;
-        let Effort { window_ms, warm_up_ms, .. } = self.effort;
-        let (in_flight, window, warm_up) = (in_flight.to_string(), window_ms.to_string(), warm_up_ms.to_string());
-        let arguments =
-            ["run", "--kind", kind, "--in-flight", &in_flight, "--window-ms", &window, "--warm-up-ms", &warm_up];
-        let figures = nodes.measure(&arguments, leader)?;
-        if figures.0.get("errors").is_some_and(|errors| *errors > 0.0) {
-            eprintln!("warning: some requests failed: {figures:?}");
-        }
-        Ok(figures)
+    /// Leaves the clusters alone, so that they take their snapshots and release memory.
+    pub(crate) fn rest<'a>(&self, clusters: impl IntoIterator<Item = &'a Nodes<'a>>) {
+        std::thread::sleep(self.effort.rest);
+        clusters.into_iter().for_each(Nodes::wait_for_snapshots);
     }
-
-    /// Measures the lower bound of one write: round trips and `fdatasync`.
-    fn floor(&self) -> Result<Figures> {
-        std::fs::create_dir_all(&self.folder)?;
-        let programs = self.programs.first().context("there is a system to measure")?;
-        let output = bound_to_us(&programs.loader).arg("floor").arg(&self.folder).stderr(Stdio::inherit()).output()?;
-        let line: Value = serde_json::from_slice(&output.stdout).context("cannot measure the lower bound")?;
-        Ok(Figures::of(&line))
-    }
-
-    /// Measures how long a writer waits when the leader is killed with SIGKILL. Each leader catches up before the next one is killed.
-    pub(crate) fn failover(&self, timers: Timers) -> Result<Vec<Point>> {
-        let mut points = Vec::new();
-        for programs in self.programs_for(Part::Failover) {
-            let mut nodes = Nodes::start(programs, &self.folder, NODES, timers)?;
-            // Longer than every gap: a window that ends within one would cut it short.
-            let window_ms = if programs.system == System::Etcd && timers == Timers::Default { 3_500 } else { 1_500 };
-            for kill in 1..=self.effort.kills {
-                let leader = nodes.leader()?;
-                let command = nodes.loader(&["gap", "--window-ms", &window_ms.to_string()], &nodes.endpoints(1));
-                let figures = while_writing(command, || nodes.kill(leader))?;
-                let gap = figures.0.get("longest_gap_ms").copied().unwrap_or_default();
-                eprintln!("{}, kill {kill}: no write for {gap} ms", programs.system.name());
-                points.push(Point { who: programs.system.name().to_owned(), at: 1, figures });
-                nodes.start_node(leader)?;
-                wait_until_caught_up(&nodes, leader, &format!("kill {kill}"))?;
-            }
-        }
-        Ok(points)
-    }
-
-    /// Measures restarts, memory and a backup with a million keys.
-    pub(crate) fn million(&self) -> Result<Vec<Point>> {
-        const KEYS: u64 = 1_000_000;
-        let mut points = Vec::new();
-        for programs in self.programs_for(Part::Million) {
-            let name = programs.system.name();
-            let mut note = |figures: Figures| {
-                eprintln!("{name}, a million keys: {:?}", figures.0);
-                points.push(Point { who: name.to_owned(), at: KEYS, figures });
-            };
-            let mut nodes = Nodes::start(programs, &self.folder, NODES, Timers::Default)?;
-            let filled = timed(|| nodes.measure(&["fill", "--keys", &KEYS.to_string()], nodes.leader()?))?;
-            note(Figures::one("fill_ms", filled));
-            // A usual log has single writes after the last snapshot.
-            nodes.measure(&["fill", "--at-once", "1", "--keys", "100000"], nodes.leader()?)?;
-            // The systems release memory when writes pause.
-            std::thread::sleep(SETTLE);
-            note(nodes.measure(&["run", "--kind", "get", "--window-ms", "500"], nodes.leader()?)?.of_a("read"));
-            if programs.system != System::Valkey {
-                note(nodes.measure(&["back-up"], nodes.leader()?)?.of_a("backup"));
-            }
-            for round in 1..=self.effort.rounds {
-                let marker = format!("follower {round}");
-                let follower = nodes.leader()? % NODES + 1;
-                nodes.measure(&["mark", &marker], 1)?;
-                nodes.kill(follower)?;
-                let restarted = timed(|| {
-                    nodes.start_node(follower)?;
-                    nodes.measure(&["until-served", "marker", &marker], follower)
-                })?;
-                note(Figures::one("follower_ms", restarted));
-                for id in 1..=NODES {
-                    nodes.kill(id)?;
-                }
-                let restarted = timed(|| {
-                    (1..=NODES).try_for_each(|id| nodes.start_node(id))?;
-                    nodes.measure(&["until-served", "write", "again"], 1)
-                })?;
-                note(Figures::one("cluster_ms", restarted));
-            }
-        }
-        Ok(points)
-    }
-}
-
-/// Runs `work`, and returns how many ms it took.
-fn timed<T>(work: impl FnOnce() -> Result<T>) -> Result<f64> {
-    let begun = Instant::now();
-    work()?;
-    Ok((begun.elapsed().as_secs_f64() * 1_000.0).round())
-}
-
-/// Runs the load generator and, once it writes, `work`. Returns its figures.
-fn while_writing(mut loader: Command, work: impl FnOnce() -> Result<()>) -> Result<Figures> {
-    let mut child = loader.stdout(Stdio::piped()).spawn().context("cannot start the load generator")?;
-    let mut lines = BufReader::new(child.stdout.take().context("standard output is piped")?).lines();
-    let begun = lines.next().transpose()?;
-    std::thread::sleep(BEFORE_KILL);
-    let done = work();
-    let last = lines.next().transpose()?;
-    let status = child.wait()?;
-    done?;
-    match (begun, last) {
-        (Some(_), Some(line)) if status.success() => Ok(Figures::of(&serde_json::from_str(&line)?)),
-        (_, last) => bail!("the load generator failed: {status}, {last:?}"),
-    }
-}
-
-/// Waits until node `id` has every write before this call.
-pub(crate) fn wait_until_caught_up(nodes: &Nodes<'_>, id: usize, marker: &str) -> Result<()> {
-    nodes.measure(&["mark", marker], nodes.leader()?)?;
-    nodes.measure(&["until-served", "marker", marker], id)?;
-    Ok(())
 }

@@ -3,37 +3,45 @@
 //! | file | does |
 //! |---|---|
 //! | `part` | the parts of the benchmark |
-//! | `system` | builds each system and knows its flags |
+//! | `system`, `tools` | the systems with their flags, and the other programs that a run needs |
 //! | `nodes` | starts a cluster for a measurement |
-//! | `measure`, `memory` | measure all systems |
+//! | `measure` | what all measurements share: their length, and taking turns |
+//! | `loads`, `redis`, `recovery`, `memory` | compare the systems |
 //! | `curves` | measures raftd alone while one quantity grows |
 //! | `results`, `setting` | the stored results, with machine and versions |
-//! | `page`, `plot`, `why` | `docs/operate/benchmarks.md`, its charts and its explanations |
+//! | `page`, `sections`, `table`, `plot` | `docs/operate/benchmarks.md`, its tables and its charts |
 //!
-//! The load comes from the load generators in `tests/bench/load`, which are separate programs: no client is linked here.
+//! The load comes from separate programs, mostly from `tests/bench/load`: no client is linked here.
 
 mod curves;
+mod loads;
 mod measure;
 mod memory;
 mod nodes;
 mod page;
 mod part;
 mod plot;
+mod recovery;
+mod redis;
 mod results;
+mod sections;
 mod setting;
 mod system;
-mod why;
+mod table;
+mod tools;
 
-use std::path::PathBuf;
+use std::path::Path;
 use std::process::ExitCode;
+use std::time::Instant;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
+use clap::ValueEnum;
 use measure::{Bench, Effort};
 use part::Part;
-use raftd_local::cargo::{target_directory, workspace_root};
-use results::{Point, Results, Section};
+use raftd_local::cargo::{build_programs, target_directory, workspace_root};
+use results::{Results, Section};
 use setting::Setting;
-use system::{System, Timers};
+use system::System;
 
 /// The exit status if a program is not installed.
 const MISSING_PROGRAM: u8 = 3;
@@ -50,12 +58,26 @@ pub(crate) struct Arguments {
     /// Number of rounds; in each, every system is measured once
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u64).range(1..=20))]
     rounds: u64,
-    /// Measure one short round, as a check; the page goes to target/bench
+    /// Measure one short round with little data, as a check; the page goes to target/bench
     #[arg(long)]
     quick: bool,
     /// Write the page from the stored results
     #[arg(long)]
     render: bool,
+}
+
+impl Arguments {
+    /// The parts to measure, in the order of the page.
+    fn parts(&self) -> Vec<Part> {
+        let is_chosen = |part: &Part| {
+            if !self.only.is_empty() {
+                return self.only.contains(part);
+            }
+            // A run without Valkey must not need its programs.
+            tools::of_part(*part).is_empty() || self.against.contains(&System::Valkey)
+        };
+        Part::value_variants().iter().copied().filter(is_chosen).collect()
+    }
 }
 
 /// Measures, and writes the page. A program that is not installed has an exit status of its own.
@@ -69,61 +91,58 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     std::fs::create_dir_all(&kept).with_context(|| format!("cannot create {}", kept.display()))?;
     let file = kept.join("results.json");
     let mut results = Results::read(&file)?;
-    if !arguments.render {
-        let systems: Vec<System> = arguments.against.iter().copied().chain([System::Raftd]).collect();
-        if let Some(missing) = systems.iter().find_map(|system| system.missing()) {
-            eprintln!("error: {missing}");
+    if arguments.render {
+        page::write(&results, &pages)?;
+    } else {
+        let missing = tools::missing(&arguments.against, &arguments.parts());
+        if !missing.is_empty() {
+            eprintln!("error: not found on the PATH: {}", missing.join(", "));
             return Ok(ExitCode::from(MISSING_PROGRAM));
         }
-        measure(arguments, &systems, folder, |part, section| {
+        measure(arguments, &folder, |part, section| {
             results.0.insert(part, section);
-            results.write(&file)
+            results.write(&file)?;
+            page::write(&results, &pages)
         })?;
     }
-    page::write(&results, &pages)?;
     eprintln!("written: {}", pages.join("benchmarks.md").display());
     Ok(ExitCode::SUCCESS)
 }
 
-/// Measures the chosen parts, and passes each to `keep` when it is done.
-fn measure(
-    arguments: &Arguments,
-    systems: &[System],
-    folder: PathBuf,
-    mut keep: impl FnMut(Part, Section) -> Result<()>,
-) -> Result<()> {
-    let programs = systems.iter().map(|system| system.build()).collect::<Result<Vec<_>>>()?;
-    let effort = if arguments.quick {
-        Effort { rounds: 1, kills: 2, window_ms: 500, warm_up_ms: 200, steps: 2 }
-    } else {
-        Effort { rounds: arguments.rounds, kills: 10, window_ms: 2_000, warm_up_ms: 500, steps: usize::MAX }
-    };
-    let usual = Part::ALL.into_iter().filter(|part| !arguments.quick || *part != Part::Memory);
-    let parts = if arguments.only.is_empty() { usual.collect() } else { arguments.only.clone() };
+/// Measures the chosen parts, and passes each to `keep` when it is done. A part that fails does not stop the others.
+fn measure(arguments: &Arguments, folder: &Path, mut keep: impl FnMut(Part, Section) -> Result<()>) -> Result<()> {
+    let parts = arguments.parts();
+    let bullmq = folder.join("bullmq");
+    if parts.contains(&Part::Redis) {
+        tools::install_bullmq(&bullmq)?;
+    }
+    let built = build_programs(&["raftd", "raftd-load"], true)?;
+    // raftd goes last, because it takes a snapshot some seconds after it was filled, which would disturb the next system.
+    let systems = arguments.against.iter().copied().chain([System::Raftd]);
+    let programs = systems.map(|system| system.programs(&built)).collect::<Result<Vec<_>>>()?;
     let setting = Setting::of_this_run(&programs, command())?;
-    let bench = Bench { programs, folder, effort };
-    eprintln!("this takes about {} s", bench.estimate(&parts).as_secs());
+    let effort = if arguments.quick { Effort::QUICK } else { Effort::full(arguments.rounds) };
+    let bench = Bench { programs, folder: folder.join("data"), bullmq, effort };
+    // An interrupted run leaves its data.
+    nodes::remove(&bench.folder)?;
+    std::fs::create_dir_all(&bench.folder)?;
 
-    let mut keep = |part: Part, points: Vec<Point>| keep(part, Section { setting: setting.clone(), points });
-    let (loads, others): (Vec<Part>, Vec<Part>) = parts.into_iter().partition(|part| part.kind().is_some());
-    if !loads.is_empty() {
-        let points = bench.load(&loads)?;
-        for part in loads {
-            let own = points.iter().filter(|(of, _)| *of == part).map(|(_, point)| point.clone()).collect();
-            keep(part, own)?;
+    let mut filled = Vec::new();
+    let mut failed = Vec::new();
+    for (number, part) in (1..).zip(&parts) {
+        eprintln!("part {number} of {}: {}", parts.len(), part.name());
+        let begun = Instant::now();
+        match bench.measure(*part, &mut filled) {
+            Ok(points) => keep(*part, Section { setting: setting.clone(), points })?,
+            Err(error) => {
+                eprintln!("error: {error:#}");
+                failed.push(part.name());
+                filled.clear();
+            }
         }
+        eprintln!("  took {} s", begun.elapsed().as_secs());
     }
-    for part in others {
-        let points = match part {
-            Part::Failover => bench.failover(Timers::Default)?,
-            Part::FailoverEqual => bench.failover(Timers::Equal)?,
-            Part::Million => bench.million()?,
-            Part::Memory => bench.memory()?,
-            Part::Nodes | Part::Connections | Part::Keys | Part::Values | Part::Followers => bench.curve(part)?,
-            Part::Put | Part::Get | Part::Local | Part::Mix => continue,
-        };
-        keep(part, points)?;
-    }
+    ensure!(failed.is_empty(), "some parts have failed; repeat them with --only {}", failed.join(","));
     Ok(())
 }
 

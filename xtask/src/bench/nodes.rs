@@ -3,22 +3,29 @@
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 use raftd_local::{Ports, Process};
 use rustix::process::Signal;
 use serde_json::Value;
 
 use super::results::Figures;
-use super::system::{Address, Programs, Timers};
+use super::system::{Address, Programs, System, Tuning};
+use super::tools::output_of;
 use crate::child::bound_to_us;
+
+/// A server that was killed while it wrote a snapshot may leave its file for good.
+const SNAPSHOT_PATIENCE: Duration = Duration::from_secs(10);
 
 /// A cluster of one system.
 pub(crate) struct Nodes<'a> {
     programs: &'a Programs,
     folder: PathBuf,
     addresses: Vec<Address>,
-    timers: Timers,
+    tuning: Tuning,
+    /// The `--protocol` of the load generator; at first the system's own.
+    pub(crate) protocol: &'static str,
     /// By node; `None` if it was killed.
     processes: Vec<Option<Process>>,
     _ports: Ports,
@@ -26,15 +33,15 @@ pub(crate) struct Nodes<'a> {
 
 impl<'a> Nodes<'a> {
     /// Starts `count` nodes without data, and waits for a leader.
-    pub(crate) fn start(programs: &'a Programs, folder: &Path, count: usize, timers: Timers) -> Result<Self> {
-        let folder = folder.join(programs.system.name());
-        // An interrupted run leaves its data.
-        remove(&folder)?;
+    pub(crate) fn start(programs: &'a Programs, folder: &Path, count: usize, tuning: Tuning) -> Result<Self> {
         let ports = Ports::reserve()?;
+        // Several clusters of a system can run at once.
+        let folder = folder.join(format!("{}-{}", programs.system.name(), ports.address(0)));
         let address = |id: u64| Address { client: ports.address(2 * id), peer: ports.address(2 * id + 1) };
         let addresses = (0..).take(count).map(address).collect();
         let processes = (0..count).map(|_| None).collect();
-        let mut nodes = Self { programs, folder, addresses, timers, processes, _ports: ports };
+        let protocol = programs.system.protocol();
+        let mut nodes = Self { programs, folder, addresses, tuning, protocol, processes, _ports: ports };
         for id in 1..=count {
             nodes.start_node(id)?;
         }
@@ -42,12 +49,48 @@ impl<'a> Nodes<'a> {
         Ok(nodes)
     }
 
+    pub(crate) const fn system(&self) -> System {
+        self.programs.system
+    }
+
+    /// The loopback port on which the leader serves clients.
+    pub(crate) fn leader_port(&self) -> Result<&str> {
+        let address = self.addresses.get(self.leader()? - 1).context("the leader is a node")?;
+        address.client.rsplit(':').next().context("an address has a port")
+    }
+
+    /// The process of a running node.
+    pub(crate) fn running(&self, id: usize) -> Result<&Process> {
+        self.processes.get(id - 1).and_then(Option::as_ref).context("the node is not running")
+    }
+
+    /// Waits until no node has the temporary file of a snapshot, or of Valkey's rewrite.
+    pub(crate) fn wait_for_snapshots(&self) {
+        let is_temporary =
+            |name: &str| name.starts_with("temp-") || (name.starts_with("snapshot-") && name.contains('.'));
+        let is_writing = |id| {
+            let mut files = fs::read_dir(self.data(id)).into_iter().flatten().flatten();
+            files.any(|file| is_temporary(&file.file_name().to_string_lossy()))
+        };
+        let begun = Instant::now();
+        while (1..=self.addresses.len()).any(is_writing) && begun.elapsed() < SNAPSHOT_PATIENCE {
+            std::thread::sleep(Duration::from_millis(20));
+        }
+    }
+
+    /// Waits until node `id` has every write before this call.
+    pub(crate) fn wait_until_caught_up(&self, id: usize, marker: &str) -> Result<()> {
+        self.at_leader(&["mark", marker])?;
+        self.measure(&["until-served", "marker", marker], id)?;
+        Ok(())
+    }
+
     /// Starts a node that is not running, on its data.
     pub(crate) fn start_node(&mut self, id: usize) -> Result<()> {
         let data = self.data(id);
         fs::create_dir_all(&data).with_context(|| format!("cannot create {}", data.display()))?;
         let log = File::options().create(true).append(true).open(self.folder.join(format!("n{id}.log")))?;
-        let mut command = self.programs.serve(id, &data, &self.addresses, self.timers)?;
+        let mut command = self.programs.serve(id, &data, &self.addresses, self.tuning)?;
         let process = Process::start(command.stdout(log.try_clone()?).stderr(log)).context("cannot start a server")?;
         *self.process(id)? = Some(process);
         Ok(())
@@ -61,8 +104,7 @@ impl<'a> Nodes<'a> {
 
     /// Sends a signal to a running node.
     pub(crate) fn signal(&self, id: usize, signal: Signal) -> Result<()> {
-        let process = self.processes.get(id - 1).and_then(Option::as_ref).context("the node is not running")?;
-        process.signal(signal).with_context(|| format!("cannot send a signal to node {id}"))
+        self.running(id)?.signal(signal).with_context(|| format!("cannot send a signal to node {id}"))
     }
 
     /// The leader's ID; waits until there is one.
@@ -78,10 +120,15 @@ impl<'a> Nodes<'a> {
         Ok(Figures::of(&self.ask(arguments, &self.endpoints(first))?))
     }
 
+    /// Likewise, with the requests going to the leader.
+    pub(crate) fn at_leader(&self, arguments: &[&str]) -> Result<Figures> {
+        self.measure(arguments, self.leader()?)
+    }
+
     /// The command of the load generator, with the processes of the servers.
     pub(crate) fn loader(&self, arguments: &[&str], endpoints: &str) -> Command {
         let mut command = bound_to_us(&self.programs.loader);
-        command.args(arguments).args(["--endpoints", endpoints]).stdin(Stdio::null());
+        command.args(arguments).args(["--protocol", self.protocol, "--endpoints", endpoints]).stdin(Stdio::null());
         for (index, process) in self.processes.iter().enumerate() {
             if let Some(process) = process {
                 command.args(["--server", &format!("{}={}", process.pid(), self.data(index + 1).display())]);
@@ -98,11 +145,7 @@ impl<'a> Nodes<'a> {
     }
 
     fn ask(&self, arguments: &[&str], endpoints: &str) -> Result<Value> {
-        let output = self.loader(arguments, endpoints).stderr(Stdio::inherit()).output()?;
-        let text = String::from_utf8_lossy(&output.stdout);
-        if !output.status.success() {
-            bail!("the load generator for {} failed at {arguments:?}: {text}", self.programs.system.name());
-        }
+        let text = output_of(&mut self.loader(arguments, endpoints))?;
         let last = text.lines().last().unwrap_or("null");
         serde_json::from_str(last).with_context(|| format!("the load generator printed {last}"))
     }
@@ -119,12 +162,13 @@ impl<'a> Nodes<'a> {
 impl Drop for Nodes<'_> {
     fn drop(&mut self) {
         self.processes.clear();
-        // What cannot be removed is removed at the next start.
+        // What cannot be removed is removed by the next run.
         let _ = remove(&self.folder);
     }
 }
 
-fn remove(folder: &Path) -> Result<()> {
+/// Removes a folder with all that is in it, if it exists.
+pub(crate) fn remove(folder: &Path) -> Result<()> {
     match fs::remove_dir_all(folder) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
             Err(error).with_context(|| format!("cannot remove {}", folder.display()))

@@ -1,9 +1,10 @@
 //! The parts of the benchmark.
 
+use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 
-/// A part of the benchmark, in the order of the page.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, clap::ValueEnum)]
+/// A part of the benchmark, in the order of the page and of a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ValueEnum)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Part {
     /// Writes
@@ -14,6 +15,16 @@ pub(crate) enum Part {
     Local,
     /// Nine linearizable reads for each write
     Mix,
+    /// raftd through its etcd API, beside etcd
+    EtcdApi,
+    /// Redis clients, beside one Valkey that syncs each write
+    Redis,
+    /// Their writes, beside a Valkey that syncs on two of three nodes
+    RedisReplicated,
+    /// The memory that their data takes
+    RedisMemory,
+    /// The CPU time of Lua scripts
+    Lua,
     /// How long writes stall when the leader is killed, with each system's default timeouts
     Failover,
     /// The same with equal timeouts
@@ -35,22 +46,10 @@ pub(crate) enum Part {
 }
 
 impl Part {
-    /// All parts.
-    pub(crate) const ALL: [Self; 13] = [
-        Self::Put,
-        Self::Get,
-        Self::Local,
-        Self::Mix,
-        Self::Failover,
-        Self::FailoverEqual,
-        Self::Million,
-        Self::Memory,
-        Self::Nodes,
-        Self::Connections,
-        Self::Keys,
-        Self::Values,
-        Self::Followers,
-    ];
+    /// Its name for `--only`, which is also that of its chart.
+    pub(crate) fn name(self) -> String {
+        self.to_possible_value().expect("no part is hidden").get_name().to_owned()
+    }
 
     pub(crate) const fn title(self) -> &'static str {
         match self {
@@ -58,6 +57,11 @@ impl Part {
             Self::Get => "Linearizable reads",
             Self::Local => "Local reads",
             Self::Mix => "Nine linearizable reads for each write",
+            Self::EtcdApi => "The etcd API",
+            Self::Redis => "Redis clients",
+            Self::RedisReplicated => "Redis clients, beside a replicated Valkey",
+            Self::RedisMemory => "Memory of Redis data",
+            Self::Lua => "Lua scripts",
             Self::Failover => "The leader is killed, default timers",
             Self::FailoverEqual => "The leader is killed, equal timers",
             Self::Memory => "Memory",
@@ -67,53 +71,6 @@ impl Part {
             Self::Keys => "Writes by number of keys",
             Self::Values => "Writes by value size",
             Self::Followers => "Writes with a dead or a slow follower",
-        }
-    }
-
-    /// The `--kind` of the load generator, for parts that are a load on a healthy cluster.
-    pub(crate) const fn kind(self) -> Option<&'static str> {
-        match self {
-            Self::Put => Some("put"),
-            Self::Get => Some("get"),
-            Self::Local => Some("local"),
-            Self::Mix => Some("mix"),
-            Self::Failover
-            | Self::FailoverEqual
-            | Self::Million
-            | Self::Memory
-            | Self::Nodes
-            | Self::Connections
-            | Self::Keys
-            | Self::Values
-            | Self::Followers => None,
-        }
-    }
-
-    /// The quantity that is varied.
-    pub(crate) const fn varied(self) -> &'static str {
-        match self {
-            Self::Put | Self::Get | Self::Local | Self::Mix => "requests in flight",
-            Self::Failover | Self::FailoverEqual => "kills",
-            Self::Million | Self::Memory | Self::Keys => "keys",
-            Self::Nodes => "members",
-            Self::Connections => "connections",
-            Self::Values => "bytes",
-            Self::Followers => "followers",
-        }
-    }
-
-    /// The file name of its chart, without the extension.
-    pub(crate) const fn picture(self) -> Option<&'static str> {
-        match self {
-            Self::Put => Some("put"),
-            Self::Get => Some("get"),
-            Self::Local => Some("local"),
-            Self::Mix => Some("mix"),
-            Self::Nodes => Some("nodes"),
-            Self::Connections => Some("connections"),
-            Self::Keys => Some("keys"),
-            Self::Values => Some("values"),
-            Self::Failover | Self::FailoverEqual | Self::Million | Self::Memory | Self::Followers => None,
         }
     }
 }

@@ -1,6 +1,9 @@
-//! Line charts with two logarithmic axes, as SVG.
+//! Line charts with two logarithmic axes, and bar charts, as SVG.
 
 use std::fmt::Write as _;
+
+use super::system::System;
+use super::table::number;
 
 /// The size of a chart, in its own units.
 const WIDTH: f64 = 720.0;
@@ -10,12 +13,28 @@ const LEFT: f64 = 64.0;
 const RIGHT: f64 = 90.0;
 const TOP: f64 = 34.0;
 const BOTTOM: f64 = 46.0;
-/// Distinguishable for the colour-blind.
-const COLOURS: [&str; 4] = ["#0072b2", "#d55e00", "#009e73", "#cc79a7"];
+/// The height of a bar, and of a line of text.
+const LEADING: f64 = 15.0;
 
-/// One line: its name and its points.
+/// Distinguishable for the colour-blind.
+const fn colour(system: System) -> &'static str {
+    match system {
+        System::Raftd => "#0072b2",
+        System::Etcd => "#d55e00",
+        System::Valkey => "#009e73",
+    }
+}
+
+/// The bars of one load, which have a scale of their own.
+pub(crate) struct Bars {
+    pub(crate) label: String,
+    pub(crate) decimals: usize,
+    pub(crate) values: Vec<(System, f64)>,
+}
+
+/// The line of one system.
 pub(crate) struct Line {
-    pub(crate) name: String,
+    pub(crate) system: System,
     pub(crate) points: Vec<(f64, f64)>,
 }
 
@@ -61,16 +80,12 @@ pub(crate) fn draw(title: &str, across: &str, lines: &[Line]) -> String {
     let y_axis = Axis::over(&up_all, (HEIGHT - BOTTOM, TOP)).widened();
     across_all.sort_by(f64::total_cmp);
     across_all.dedup();
-    let mut svg = format!(
-        "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {WIDTH} {HEIGHT}\" font-family=\"sans-serif\" font-size=\"12\">\n\
-         <rect width=\"100%\" height=\"100%\" fill=\"white\"/>\n\
-         <text x=\"{LEFT}\" y=\"20\" font-size=\"14\">{title}</text>\n"
-    );
+    let mut svg = frame(title, HEIGHT);
     let mut add = |text: String| writeln!(svg, "{text}").expect("a string can be written");
     for value in across_all {
         let (x, end) = (x_axis.at(value), HEIGHT - BOTTOM);
         add(format!("<path d=\"M{x:.1} {TOP}V{end}\" stroke=\"#ddd\"/>"));
-        add(format!("<text x=\"{x:.1}\" y=\"{}\" text-anchor=\"middle\">{value}</text>", end + 16.0));
+        add(format!("<text x=\"{x:.1}\" y=\"{}\" text-anchor=\"middle\">{}</text>", end + 16.0, number(value, 0)));
     }
     for value in y_axis.powers() {
         let (y, end, name) = (y_axis.at(value), WIDTH - RIGHT, short(value));
@@ -79,18 +94,53 @@ pub(crate) fn draw(title: &str, across: &str, lines: &[Line]) -> String {
     }
     let middle = f64::midpoint(LEFT, WIDTH - RIGHT);
     add(format!("<text x=\"{middle}\" y=\"{}\" text-anchor=\"middle\">{across}</text>", HEIGHT - 10.0));
-    for (line, colour) in lines.iter().zip(COLOURS.iter().cycle()) {
+    for (place, line) in (1..).zip(lines) {
+        let colour = colour(line.system);
         let drawn: Vec<(f64, f64)> = shown(line).iter().map(|(x, y)| (x_axis.at(*x), y_axis.at(*y))).collect();
         let path: Vec<String> = drawn.iter().map(|(x, y)| format!("{x:.1},{y:.1}")).collect();
         add(format!("<polyline points=\"{}\" fill=\"none\" stroke=\"{colour}\" stroke-width=\"2\"/>", path.join(" ")));
         for (x, y) in &drawn {
             add(format!("<circle cx=\"{x:.1}\" cy=\"{y:.1}\" r=\"3\" fill=\"{colour}\"/>"));
         }
-        if let Some((x, y)) = drawn.last() {
-            add(format!("<text x=\"{:.1}\" y=\"{:.1}\" fill=\"{colour}\">{}</text>", x + 8.0, y + 4.0, line.name));
-        }
+        // Names at the ends of the lines would overlap where two systems are equally fast.
+        let x = WIDTH - RIGHT + LEADING;
+        let y = TOP + f64::from(place) * LEADING;
+        add(format!("<text x=\"{x}\" y=\"{y}\" fill=\"{colour}\">{}</text>", line.system.title()));
     }
     svg + "</svg>\n"
+}
+
+/// Draws each group below its label. The longest bar of each spans the chart.
+pub(crate) fn draw_bars(title: &str, groups: &[Bars]) -> String {
+    let mut body = String::new();
+    let mut add = |text: String| writeln!(body, "{text}").expect("a string can be written");
+    let mut y = TOP + LEADING;
+    for group in groups {
+        add(format!("<text x=\"{LEFT}\" y=\"{}\">{}</text>", y - 2.0, group.label));
+        let longest = group.values.iter().map(|(_, value)| *value).fold(f64::MIN_POSITIVE, f64::max);
+        for &(system, value) in &group.values {
+            y += LEADING;
+            let length = value / longest * (WIDTH - LEFT - RIGHT);
+            let colour = colour(system);
+            add(format!("<text x=\"{}\" y=\"{y}\" text-anchor=\"end\">{}</text>", LEFT - 6.0, system.title()));
+            add(format!(
+                "<rect x=\"{LEFT}\" y=\"{}\" width=\"{length:.1}\" height=\"12\" fill=\"{colour}\"/>",
+                y - 10.0
+            ));
+            add(format!("<text x=\"{:.1}\" y=\"{y}\">{}</text>", LEFT + length + 6.0, number(value, group.decimals)));
+        }
+        y += 1.8 * LEADING;
+    }
+    frame(title, y - LEADING) + &body + "</svg>\n"
+}
+
+/// The beginning of a chart.
+fn frame(title: &str, height: f64) -> String {
+    format!(
+        "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {WIDTH} {height}\" font-family=\"sans-serif\" font-size=\"12\">\n\
+         <rect width=\"100%\" height=\"100%\" fill=\"white\"/>\n\
+         <text x=\"{LEFT}\" y=\"20\" font-size=\"14\">{title}</text>\n"
+    )
 }
 
 /// A power of ten with a unit prefix.
@@ -115,12 +165,19 @@ mod tests {
     }
 
     #[test]
+    fn bars_are_proportional_to_their_values() {
+        let values = vec![(System::Raftd, 1.0), (System::Valkey, 2.0)];
+        let svg = draw_bars("title", &[Bars { label: "load".to_owned(), decimals: 0, values }]);
+        assert!(svg.contains("width=\"283.0\"") && svg.contains("width=\"566.0\""), "{svg}");
+    }
+
+    #[test]
     fn every_name_and_positive_point_is_drawn() {
-        let line = |name: &str, points: &[(f64, f64)]| Line { name: name.to_owned(), points: points.to_vec() };
-        let lines = [line("a", &[(1.0, 10.0), (10.0, 100.0)]), line("b", &[(1.0, 0.0), (1.0, 5.0)])];
+        let line = |system, points: &[(f64, f64)]| Line { system, points: points.to_vec() };
+        let lines = [line(System::Raftd, &[(1.0, 10.0), (10.0, 100.0)]), line(System::Etcd, &[(1.0, 0.0), (1.0, 5.0)])];
         let svg = draw("title", "across", &lines);
         assert_eq!(svg.matches("<circle").count(), 3);
-        assert!(svg.contains(">a</text>") && svg.contains(">b</text>") && svg.ends_with("</svg>\n"));
+        assert!(svg.contains(">raftd</text>") && svg.contains(">etcd</text>") && svg.ends_with("</svg>\n"));
         assert!(!svg.contains("NaN") && !svg.contains("inf"), "{svg}");
         assert!(!draw("nothing", "", &[]).contains("NaN"));
     }

@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use super::part::Part;
 use super::setting::Setting;
+use super::system::System;
 
 /// The figures of one measurement, named as the load generator prints them. Those of a nested object have its name in front, as in
 /// `servers.cpu_us_per_op`.
@@ -44,6 +45,9 @@ impl Figures {
     }
 }
 
+/// The step of all points of a part in which no quantity is varied.
+pub(crate) const ONLY_STEP: u64 = 1;
+
 /// One measurement.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Point {
@@ -52,6 +56,12 @@ pub(crate) struct Point {
     /// The value of what is varied: requests in flight, members, ..
     pub(crate) at: u64,
     pub(crate) figures: Figures,
+}
+
+impl Point {
+    pub(crate) fn new(system: System, at: u64, figures: Figures) -> Self {
+        Self { who: system.name().to_owned(), at, figures }
+    }
 }
 
 /// The results of one part, and where they were measured.
@@ -72,11 +82,13 @@ impl Section {
 
     /// The median of a figure.
     pub(crate) fn median(&self, who: &str, at: u64, figure: &str) -> Option<f64> {
-        let values = self.values(who, at, figure);
-        let middle = values.len() / 2;
-        let upper = *values.get(middle)?;
-        let lower = if values.len().is_multiple_of(2) { *values.get(middle - 1)? } else { upper };
-        Some(f64::midpoint(lower, upper))
+        median(&self.values(who, at, figure))
+    }
+
+    /// The systems that have results, raftd first.
+    pub(crate) fn systems(&self) -> Vec<System> {
+        let has_points = |system: &System| self.points.iter().any(|point| point.who == system.name());
+        System::ALL.into_iter().filter(has_points).collect()
     }
 
     /// The values of what is varied, in ascending order.
@@ -86,6 +98,14 @@ impl Section {
         steps.dedup();
         steps
     }
+}
+
+/// The median of values in ascending order.
+pub(crate) fn median(values: &[f64]) -> Option<f64> {
+    let middle = values.len() / 2;
+    let upper = *values.get(middle)?;
+    let lower = if values.len().is_multiple_of(2) { *values.get(middle - 1)? } else { upper };
+    Some(f64::midpoint(lower, upper))
 }
 
 /// The latest results of each part.

@@ -21,6 +21,9 @@ pub(crate) struct Setting {
     /// By system.
     pub(crate) versions: BTreeMap<String, String>,
     pub(crate) command: String,
+    /// When the run began, which tells two runs of one command apart.
+    #[serde(default)]
+    pub(crate) begun: String,
 }
 
 impl Setting {
@@ -33,15 +36,17 @@ impl Setting {
         let cores = std::thread::available_parallelism()?;
         let folder = target_directory()?;
         let folder = folder.to_string_lossy();
-        let changed = !output_of("git", &["status", "--porcelain", "--", "crates", "tests/bench/load"]).is_empty();
+        let changed =
+            !output_of("git", &["status", "--porcelain", "--", "crates", "tests/bench/load", "xtask"]).is_empty();
         let commit = output_of("git", &["rev-parse", "--short", "HEAD"]);
         Ok(Self {
             machine: format!("{cores} cores of {processor}, {} GiB", memory_kib.div_ceil(1 << 20)),
             kernel: output_of("uname", &["-sr"]),
             file_system: output_of("df", &["--output=fstype", &folder]).lines().last().unwrap_or_default().to_owned(),
             commit: if changed { commit + "+" } else { commit },
-            versions: programs.iter().map(|each| (each.system.name().to_owned(), each.version.clone())).collect(),
+            versions: programs.iter().map(|each| (each.system.title().to_owned(), each.version.clone())).collect(),
             command,
+            begun: output_of("date", &["-u", "+%F %T UTC"]),
         })
     }
 }

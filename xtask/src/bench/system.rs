@@ -1,10 +1,10 @@
-//! The systems that are compared: how each is built and started.
+//! The systems that are compared: how each is found and started.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use anyhow::{Context, Result, bail};
-use raftd_local::cargo::{build, build_programs, cargo, target_directory, workspace_root};
+use anyhow::{Context, Result};
+use raftd_local::cargo::Built;
 use serde::{Deserialize, Serialize};
 
 use super::part::Part;
@@ -21,13 +21,14 @@ pub(crate) enum System {
     Valkey,
 }
 
-/// The election timeout and the heartbeat interval.
+/// How the servers' settings differ from their defaults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Timers {
-    /// The defaults of each system.
+pub(crate) enum Tuning {
     Default,
-    /// 200 to 400 ms, and 20 ms, for all systems.
-    Equal,
+    /// An election timeout of 200 to 400 ms and a heartbeat interval of 20 ms, for all systems.
+    EqualTimers,
+    /// raftd serves the reads of Redis clients under its lease.
+    RedisLeaseReads,
 }
 
 /// The programs of one system.
@@ -46,9 +47,6 @@ pub(crate) struct Address {
     pub(crate) peer: String,
 }
 
-/// The programs that etcd needs, and their Debian packages.
-const NEEDED_FOR_ETCD: [(&str, &str); 2] = [("etcd", "etcd-server"), ("protoc", "protobuf-compiler")];
-
 impl System {
     /// In the order of the page.
     pub(crate) const ALL: [Self; 3] = [Self::Raftd, Self::Etcd, Self::Valkey];
@@ -61,59 +59,54 @@ impl System {
         }
     }
 
+    /// Its name on the page.
+    pub(crate) const fn title(self) -> &'static str {
+        match self {
+            Self::Raftd | Self::Etcd => self.name(),
+            Self::Valkey => "Valkey",
+        }
+    }
+
+    /// The `--protocol` of the load generator.
+    pub(crate) const fn protocol(self) -> &'static str {
+        match self {
+            Self::Raftd => "native",
+            Self::Etcd => "etcd",
+            Self::Valkey => "redis-waitaof",
+        }
+    }
+
     /// Whether it is measured in `part`. Valkey has no linearizable reads and no failover of its own, and etcd's data is not in
     /// its memory.
     pub(crate) const fn has(self, part: Part) -> bool {
         match part {
             Part::Put | Part::Local | Part::Million => true,
-            Part::Get | Part::Mix | Part::Failover | Part::FailoverEqual => !matches!(self, Self::Valkey),
-            Part::Memory => !matches!(self, Self::Etcd),
+            Part::Get | Part::Mix | Part::EtcdApi | Part::Failover | Part::FailoverEqual => {
+                !matches!(self, Self::Valkey)
+            }
+            Part::Redis | Part::RedisReplicated | Part::RedisMemory | Part::Lua | Part::Memory => {
+                !matches!(self, Self::Etcd)
+            }
             Part::Nodes | Part::Connections | Part::Keys | Part::Values | Part::Followers => {
                 matches!(self, Self::Raftd)
             }
         }
     }
 
-    /// The programs that are not installed, and how to install them; `None` if there are none.
-    pub(crate) fn missing(self) -> Option<String> {
-        let needed: &[(&str, &str)] = match self {
-            Self::Raftd => &[],
-            Self::Etcd => &NEEDED_FOR_ETCD,
-            Self::Valkey => &[("valkey-server", "valkey-server")],
+    /// Its programs: ours are among `built`, and the others on the `PATH`.
+    pub(crate) fn programs(self, built: &Built) -> Result<Programs> {
+        let server = match self {
+            Self::Raftd => built.find("raftd")?,
+            Self::Etcd => PathBuf::from("etcd"),
+            Self::Valkey => PathBuf::from("valkey-server"),
         };
-        let absent = |program: &str| version_of(Path::new(program)).is_err();
-        let missing: Vec<&(&str, &str)> = needed.iter().filter(|(program, _)| absent(program)).collect();
-        let names: Vec<&str> = missing.iter().map(|(program, _)| *program).collect();
-        let packages: Vec<&str> = missing.iter().map(|(_, package)| *package).collect();
-        let remedy = format!("{} not found; on Debian: apt install {}", names.join(" and "), packages.join(" "));
-        (!missing.is_empty()).then_some(remedy)
-    }
-
-    /// Builds the programs of the system.
-    pub(crate) fn build(self) -> Result<Programs> {
-        let (server, loader) = match self {
-            Self::Raftd => {
-                let built = build_programs(&["raftd", "raftd-load"], true)?;
-                (built.find("raftd")?, built.find("raftd-load")?)
-            }
-            Self::Etcd => {
-                let mut command = cargo();
-                command.args(["build", "--release", "--target-dir"]).arg(target_directory()?.join("load-etcd"));
-                command.current_dir(workspace_root().join("tests/bench/load/etcd"));
-                (PathBuf::from("etcd"), build(&mut command)?.find("raftd-load-etcd")?)
-            }
-            Self::Valkey => {
-                let built = build_programs(&["raftd", "raftd-load"], true)?;
-                (PathBuf::from("valkey-server"), built.find("raftd-load-valkey")?)
-            }
-        };
-        Ok(Programs { system: self, version: version_of(&server)?, server, loader })
+        Ok(Programs { system: self, version: version_of(&server)?, server, loader: built.find("raftd-load")? })
     }
 }
 
 impl Programs {
     /// The command that starts node `id`, counted from 1, on the data in `folder`.
-    pub(crate) fn serve(&self, id: usize, folder: &Path, nodes: &[Address], timers: Timers) -> Result<Command> {
+    pub(crate) fn serve(&self, id: usize, folder: &Path, nodes: &[Address], tuning: Tuning) -> Result<Command> {
         let own = id.checked_sub(1).and_then(|index| nodes.get(index)).context("unknown node")?;
         let list = |node: &dyn Fn(usize, &Address) -> String| {
             nodes.iter().enumerate().map(|(index, address)| node(index + 1, address)).collect::<Vec<_>>().join(",")
@@ -123,8 +116,11 @@ impl Programs {
             System::Raftd => {
                 command.args(["--id", &id.to_string(), "--listen", &own.client, "--peer-listen", &own.peer]);
                 command.args(["--cluster", &list(&|id, address| format!("{id}={}", address.peer))]);
-                if timers == Timers::Equal {
+                if tuning == Tuning::EqualTimers {
                     command.args(["--election-timeout", "200ms..400ms", "--heartbeat-interval", "20ms"]);
+                }
+                if tuning == Tuning::RedisLeaseReads {
+                    command.arg("--redis-lease-reads");
                 }
             }
             System::Etcd => {
@@ -135,7 +131,7 @@ impl Programs {
                 command.args(["--initial-cluster", &list(&|id, address| format!("n{id}=http://{}", address.peer))]);
                 // A long run exceeds the default of 2 GiB.
                 command.args(["--quota-backend-bytes", "8589934592"]);
-                if timers == Timers::Equal {
+                if tuning == Tuning::EqualTimers {
                     command.args(["--election-timeout", "200", "--heartbeat-interval", "20"]);
                 }
             }
@@ -167,12 +163,12 @@ impl Programs {
     }
 }
 
-/// The first line of `--version`.
+/// The number in the first line of `--version`.
 fn version_of(program: &Path) -> Result<String> {
     let output = Command::new(program).arg("--version").stderr(Stdio::null()).output();
     let output = output.with_context(|| format!("cannot run {}", program.display()))?;
-    match String::from_utf8_lossy(&output.stdout).lines().next() {
-        Some(line) if output.status.success() => Ok(line.to_owned()),
-        Some(_) | None => bail!("{} prints no version", program.display()),
-    }
+    let text = String::from_utf8_lossy(&output.stdout);
+    let mut words = text.lines().next().unwrap_or_default().split([' ', '=']);
+    let number = words.find(|word| word.starts_with(|first: char| first.is_ascii_digit()));
+    number.map(str::to_owned).with_context(|| format!("{} prints no version", program.display()))
 }

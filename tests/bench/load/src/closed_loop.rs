@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use bytes::Bytes;
 use clap::ValueEnum;
 use hdrhistogram::Histogram;
@@ -11,8 +11,8 @@ use rand_core::{Rng, SeedableRng};
 use rand_pcg::Pcg64Mcg;
 use serde::Serialize;
 use tokio::task::JoinSet;
-use tokio::time::sleep_until;
 
+use crate::snapshots::Snapshots;
 use crate::usage::{Server, Spent, Usage, own_cpu, per};
 use crate::{Read, Target};
 
@@ -35,6 +35,10 @@ pub(crate) enum Kind {
     Local,
     /// Nine linearizable reads for each write
     Mix,
+    /// Transactions of one comparison and one write; etcd API only
+    Txn,
+    /// Writes of a key with 1,000 watches, each until all have the event; etcd API only, one in flight
+    Watch,
 }
 
 /// The keys and their values.
@@ -90,6 +94,9 @@ pub(crate) struct Plan {
     /// Duration of the measurement, in ms
     #[arg(long, default_value_t = 2_000, value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) window_ms: u64,
+    /// Measure whole snapshot cycles of the first --server: prolong the warm-up by N snapshots, and the window to the next one
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
+    pub(crate) after_snapshots: Option<u64>,
 }
 
 /// The results.
@@ -98,6 +105,10 @@ pub(crate) struct Measured {
     target: &'static str,
     #[serde(flatten)]
     plan: Plan,
+    /// How long the window has lasted.
+    measured_ms: u64,
+    /// Those that the first server has completed in the window, if it is one of raftd.
+    snapshots: u64,
     operations: u64,
     errors: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -112,15 +123,18 @@ pub(crate) struct Measured {
     servers: Option<Spent>,
 }
 
-/// The time of the measurement: responses within it count.
-#[derive(Clone, Copy)]
-struct Window {
-    start: Instant,
-    end: Instant,
+/// How far the measurement is.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Phase {
+    WarmUp,
+    /// Only the responses of this phase count.
+    Window,
+    Over,
 }
 
 /// The latencies and errors of all requests. They share one histogram, because many would not fit into the caches.
 struct Samples {
+    phase: Phase,
     latency_us: Histogram<u64>,
     errors: u64,
     first_error: Option<String>,
@@ -129,11 +143,12 @@ struct Samples {
 impl Samples {
     fn new() -> Self {
         let latency_us = Histogram::new_with_bounds(1, 86_400_000_000, 3).expect("a day has so many µs");
-        Self { latency_us, errors: 0, first_error: None }
+        Self { phase: Phase::WarmUp, latency_us, errors: 0, first_error: None }
     }
 
-    /// Adds the result of a request; `counts` if it ended within the window.
-    fn add(&mut self, result: Result<()>, took: Duration, counts: bool) {
+    /// Adds the result of a request that has just ended.
+    fn add(&mut self, result: Result<()>, took: Duration) {
+        let counts = self.phase == Phase::Window;
         match result {
             Ok(()) if counts => {
                 self.latency_us.saturating_record(u64::try_from(took.as_micros()).unwrap_or(u64::MAX));
@@ -149,6 +164,7 @@ impl Samples {
 
 /// Measures `plan`, and what the `servers` spend during the window.
 pub(crate) async fn run<T: Target>(endpoints: &[String], plan: Plan, servers: &[Server]) -> Result<Measured> {
+    ensure!(plan.kind != Kind::Watch || plan.in_flight == 1, "--kind watch needs --in-flight 1");
     let mut connections = Vec::new();
     for _ in 0..plan.connections.min(plan.in_flight).max(1) {
         let target = T::connect(endpoints).await?;
@@ -156,17 +172,28 @@ pub(crate) async fn run<T: Target>(endpoints: &[String], plan: Plan, servers: &[
         target.get(plan.data.key(0), Read::Local).await?;
         connections.push(target);
     }
-    let start = Instant::now() + Duration::from_millis(plan.warm_up_ms);
-    let window = Window { start, end: start + Duration::from_millis(plan.window_ms) };
     let samples = Arc::new(Mutex::new(Samples::new()));
     let mut working = JoinSet::new();
     for (number, target) in (0..plan.in_flight as u64).zip(connections.iter().cycle()) {
-        working.spawn(repeat(target.clone(), plan, number, window, Arc::clone(&samples)));
+        working.spawn(repeat(target.clone(), plan, number, Arc::clone(&samples)));
     }
 
-    sleep_until(window.start.into()).await;
+    let mut snapshots = Snapshots::in_folder(servers.first().map(|server| server.folder.as_path()))?;
+    snapshots.count_for(Duration::from_millis(plan.warm_up_ms)).await?;
+    for _ in 0..plan.after_snapshots.unwrap_or(0) {
+        snapshots.next().await?;
+    }
+
     let before = (Usage::of(servers)?, own_cpu()?);
-    sleep_until(window.end.into()).await;
+    let begun = Instant::now();
+    lock(&samples).phase = Phase::Window;
+    let mut snapshot_count = snapshots.count_for(Duration::from_millis(plan.window_ms)).await?;
+    if plan.after_snapshots.is_some() {
+        snapshots.next().await?;
+        snapshot_count += 1;
+    }
+    lock(&samples).phase = Phase::Over;
+    let measured_ms = u64::try_from(begun.elapsed().as_millis())?;
     let after = (Usage::of(servers)?, own_cpu()?);
 
     while let Some(ended) = working.join_next().await {
@@ -181,10 +208,12 @@ pub(crate) async fn run<T: Target>(endpoints: &[String], plan: Plan, servers: &[
     Ok(Measured {
         target: T::NAME,
         plan,
+        measured_ms,
+        snapshots: snapshot_count,
         operations,
         errors: samples.errors,
         first_error: samples.first_error.clone(),
-        ops_per_s: per(operations, plan.window_ms) * 1_000.0,
+        ops_per_s: per(operations * 1_000, measured_ms),
         p50_us: latency(0.5),
         p99_us: latency(0.99),
         p999_us: latency(0.999),
@@ -195,26 +224,23 @@ pub(crate) async fn run<T: Target>(endpoints: &[String], plan: Plan, servers: &[
 }
 
 /// Keeps one request in flight until the window ends.
-async fn repeat<T: Target>(target: T, plan: Plan, number: u64, window: Window, samples: Arc<Mutex<Samples>>) {
+async fn repeat<T: Target>(target: T, plan: Plan, number: u64, samples: Arc<Mutex<Samples>>) {
     // Every run requests the same keys.
     let mut random = Pcg64Mcg::seed_from_u64(number);
     let value = plan.data.value();
-    loop {
+    while lock(&samples).phase != Phase::Over {
         let key = plan.data.key(random.next_u64() % plan.data.keys);
-        let is_put = match plan.kind {
-            Kind::Put => true,
-            Kind::Get | Kind::Local => false,
-            Kind::Mix => random.next_u64().is_multiple_of(10),
-        };
-        let read = if plan.kind == Kind::Local { Read::Local } else { Read::Linearizable };
         let begun = Instant::now();
-        let result = if is_put { target.put(key, value.clone()).await } else { target.get(key, read).await.map(drop) };
-        let ended = Instant::now();
-        if ended >= window.end {
-            return;
-        }
+        let result = match plan.kind {
+            Kind::Put => target.put(key, value.clone()).await,
+            Kind::Mix if random.next_u64().is_multiple_of(10) => target.put(key, value.clone()).await,
+            Kind::Get | Kind::Mix => target.get(key, Read::Linearizable).await.map(drop),
+            Kind::Local => target.get(key, Read::Local).await.map(drop),
+            Kind::Txn => target.compare_and_put(key, value.clone()).await,
+            Kind::Watch => target.put_watched(value.clone()).await,
+        };
         let has_failed = result.is_err();
-        lock(&samples).add(result, ended.duration_since(begun), ended >= window.start);
+        lock(&samples).add(result, begun.elapsed());
         if has_failed {
             tokio::time::sleep(PAUSE_AFTER_ERROR).await;
         }

@@ -1,31 +1,48 @@
-//! The command line of all load generators.
+//! The command line.
 
 use std::io::Write;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use clap::{Parser, Subcommand};
+use clap::{Parser, Subcommand, ValueEnum};
 use serde::Serialize;
 use serde_json::json;
 
-use crate::Target;
 use crate::closed_loop::{self, Data, Plan};
+use crate::etcd::Etcd;
 use crate::floor::Echoes;
 use crate::moments::{self, Served};
+use crate::redis::Redis;
 use crate::usage::{Server, Usage};
+use crate::{Raftd, Target};
 
 /// Puts load on a running cluster and prints what it measures, as a line of JSON
 #[derive(Parser)]
 struct Arguments {
     #[command(subcommand)]
     what: What,
+    /// The protocol to speak; raftd serves all on the same port
+    #[arg(long, global = true, value_enum, default_value_t = Protocol::Native)]
+    protocol: Protocol,
     /// The cluster's nodes; requests go to the first one
     #[arg(long, global = true, value_delimiter = ',', value_name = "HOST:PORT,..")]
     endpoints: Vec<String>,
     /// A server on this machine and its data: its use of CPU, disk and memory is measured
     #[arg(long = "server", global = true, value_name = "PID=FOLDER")]
     servers: Vec<Server>,
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+enum Protocol {
+    /// raftd's own
+    Native,
+    /// The etcd API
+    Etcd,
+    /// The Redis protocol
+    Redis,
+    /// The same, with `WAITAOF 1 1` after writes: for Valkey with replicas
+    RedisWaitaof,
 }
 
 #[derive(Subcommand)]
@@ -75,12 +92,12 @@ enum What {
     },
 }
 
-/// Runs the load generator for `T`.
+/// Runs the load generator.
 ///
 /// # Errors
 /// If the cluster is unreachable, or no request succeeds.
-pub fn main<T: Target>() -> Result<()> {
-    let Arguments { what, endpoints, servers } = Arguments::parse();
+pub fn main() -> Result<()> {
+    let Arguments { what, protocol, endpoints, servers } = Arguments::parse();
     if let What::Floor { folder } = &what {
         let floor = Echoes::start()?.measure(folder)?;
         let us = |time: Duration| u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
@@ -92,19 +109,19 @@ pub fn main<T: Target>() -> Result<()> {
         }));
     }
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    runtime.block_on(execute::<T>(what, &endpoints, &servers))
+    match protocol {
+        Protocol::Native => runtime.block_on(execute::<Raftd>(what, &endpoints, &servers)),
+        Protocol::Etcd => runtime.block_on(execute::<Etcd>(what, &endpoints, &servers)),
+        Protocol::Redis => runtime.block_on(execute::<Redis<false>>(what, &endpoints, &servers)),
+        Protocol::RedisWaitaof => runtime.block_on(execute::<Redis<true>>(what, &endpoints, &servers)),
+    }
 }
 
 async fn execute<T: Target>(what: What, endpoints: &[String], servers: &[Server]) -> Result<()> {
     match what {
         What::Run(plan) => print(&closed_loop::run::<T>(endpoints, plan, servers).await?),
         What::Fill { data, at_once } => closed_loop::fill::<T>(endpoints, data, at_once).await,
-        What::Leader => loop {
-            if let Ok(Some(leader)) = T::leader(endpoints).await {
-                return print(&json!({ "leader": leader }));
-            }
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        },
+        What::Leader => print(&json!({ "leader": moments::until_elected::<T>(endpoints).await? })),
         What::Gap { window_ms } => {
             print(&moments::longest_gap::<T>(endpoints, Duration::from_millis(window_ms)).await?)
         }

@@ -1,35 +1,36 @@
 //! The load generator of the benches: the same load for every key-value system that is compared.
 //!
-//! A load generator is a program that implements [`Target`] with one system's client, used as its users would, and calls [`main`]. It
-//! prints a line of JSON, which `cargo xtask bench` reads.
+//! Each protocol implements [`Target`]. The program prints a line of JSON, which `cargo xtask bench` reads.
 //!
 //! | module | does |
 //! |---|---|
-//! | `command` | the command line of all load generators |
+//! | `command` | the command line |
 //! | `closed_loop` | measures throughput and latency with a fixed number of requests in flight |
 //! | `usage` | reads the CPU time, disk writes and memory of the servers |
+//! | `snapshots` | counts a server's snapshots, so that a window can span whole cycles |
 //! | `moments` | measures single events: a failover, a restart, a backup |
 //! | [`writers`] | measures how long a change of leader stalls writes |
 //! | [`floor`] | measures the lower bound of a replicated durable write on this machine |
-//! | `raftd`, `valkey` | implement [`Target`] for raftd and for Valkey |
+//! | `raftd`, `etcd`, `redis` | implement [`Target`] for each protocol |
 
 mod closed_loop;
 mod command;
+mod etcd;
 pub mod floor;
 mod moments;
 mod raftd;
+mod redis;
+mod snapshots;
 mod usage;
-mod valkey;
 pub mod writers;
 
 use std::future::Future;
 
-use anyhow::Result;
+use anyhow::{Result, bail};
 use bytes::Bytes;
 
 pub use command::main;
 pub use raftd::Raftd;
-pub use valkey::Valkey;
 pub use writers::Writers;
 
 /// The consistency of a read.
@@ -43,7 +44,7 @@ pub enum Read {
 
 /// A connection of one system's client. Clones share it.
 pub trait Target: Clone + Send + Sync + 'static {
-    /// The system's name.
+    /// The protocol's name.
     const NAME: &'static str;
 
     /// Opens a connection. Requests go to the first endpoint, except those of [`Target::put_with_retries`].
@@ -54,6 +55,16 @@ pub trait Target: Clone + Send + Sync + 'static {
 
     /// Writes at most 100 keys in one transaction.
     fn put_all(&self, pairs: Vec<(Bytes, Bytes)>) -> impl Future<Output = Result<()>> + Send;
+
+    /// Writes a key in a transaction with one comparison, which holds.
+    fn compare_and_put(&self, _key: Bytes, _value: Bytes) -> impl Future<Output = Result<()>> + Send {
+        async { bail!("this load needs --protocol etcd") }
+    }
+
+    /// Writes a key that has a thousand watches, and waits until each has its event.
+    fn put_watched(&self, _value: Bytes) -> impl Future<Output = Result<()>> + Send {
+        async { bail!("this load needs --protocol etcd") }
+    }
 
     /// Reads a key.
     fn get(&self, key: Bytes, read: Read) -> impl Future<Output = Result<Option<Bytes>>> + Send;

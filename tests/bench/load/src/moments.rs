@@ -58,6 +58,18 @@ pub(crate) async fn longest_gap<T: Target>(endpoints: &[String], lasts: Duration
     Ok(Gap { writes, longest_gap_ms: milliseconds(longest) })
 }
 
+/// Waits for a leader, and returns its endpoint.
+pub(crate) async fn until_elected<T: Target>(endpoints: &[String]) -> Result<String> {
+    let begun = Instant::now();
+    loop {
+        if let Ok(Some(leader)) = T::leader(endpoints).await {
+            return Ok(leader);
+        }
+        ensure!(begun.elapsed() < SERVED_LIMIT, "no leader after {} s", SERVED_LIMIT.as_secs());
+        sleep(ATTEMPT_PAUSE).await;
+    }
+}
+
 /// Writes the marker that [`until_served`] looks for.
 pub(crate) async fn mark<T: Target>(endpoints: &[String], value: String) -> Result<()> {
     T::connect(endpoints).await?.put_with_retries(marker(), value.into()).await

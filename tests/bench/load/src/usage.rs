@@ -3,7 +3,6 @@
 //! Disk writes are those of the block device, including the file system's own. The count of a process (`write_bytes` in `/proc/PID/io`) is
 //! useless, as it adds a whole folio of the page cache, up to some MiB, for each byte that changes in it.
 
-use std::collections::BTreeMap;
 use std::fs;
 use std::os::linux::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -20,7 +19,7 @@ const TICK_US: u64 = 10_000;
 pub(crate) struct Server {
     pid: u32,
     /// The folder with its data.
-    folder: PathBuf,
+    pub(crate) folder: PathBuf,
 }
 
 impl FromStr for Server {
@@ -41,8 +40,6 @@ pub(crate) struct Usage {
     loops_us: Vec<u64>,
     disk_bytes: u64,
     snapshot_bytes: u64,
-    /// The sizes of the log files.
-    log_files: BTreeMap<PathBuf, u64>,
     /// The memory of the server that uses the most.
     resident_bytes: u64,
     /// The most that any has had since its start.
@@ -57,12 +54,8 @@ pub(crate) struct Spent {
     loop_us_per_op: f64,
     /// Everything written to the block device with the first server's data.
     disk_bytes_per_op: f64,
-    /// Of that, everything but the next two.
-    log_bytes_per_op: f64,
     /// Of that, what the threads for snapshots wrote.
     snapshot_bytes_per_op: f64,
-    /// Of that, the growth of the log files, which are preallocated.
-    filled_ahead_bytes_per_op: f64,
     /// The memory of the server that uses the most.
     resident_bytes: u64,
     /// The most that any has had since its start.
@@ -84,7 +77,6 @@ impl Usage {
             usage.resident_bytes = usage.resident_bytes.max(resident);
             let peak = number_after(&process.join("status"), "VmHWM:")? * 1_024;
             usage.peak_resident_bytes = usage.peak_resident_bytes.max(peak);
-            usage.log_files.extend(log_files(&server.folder)?);
         }
         if let Some(server) = servers.first() {
             usage.disk_bytes = written_to_device(&server.folder)?;
@@ -94,19 +86,15 @@ impl Usage {
 
     /// The usage since `before`, per operation.
     pub(crate) fn since(&self, before: &Self, operations: u64) -> Spent {
-        let grown = |(path, size): (&PathBuf, &u64)| size - before.log_files.get(path).copied().unwrap_or(0).min(*size);
         let disk_bytes = self.disk_bytes - before.disk_bytes;
         // The count of a thread is lost when it ends.
         let snapshot_bytes = self.snapshot_bytes.saturating_sub(before.snapshot_bytes);
-        let filled_bytes: u64 = self.log_files.iter().map(grown).sum();
         let loops_us = self.loops_us.iter().zip(&before.loops_us).map(|(after, before)| after.saturating_sub(*before));
         Spent {
             cpu_us_per_op: per(self.cpu_us - before.cpu_us, operations),
             loop_us_per_op: per(loops_us.max().unwrap_or(0), operations),
             disk_bytes_per_op: per(disk_bytes, operations),
-            log_bytes_per_op: per(disk_bytes.saturating_sub(snapshot_bytes + filled_bytes), operations),
             snapshot_bytes_per_op: per(snapshot_bytes, operations),
-            filled_ahead_bytes_per_op: per(filled_bytes, operations),
             resident_bytes: self.resident_bytes,
             peak_resident_bytes: self.peak_resident_bytes,
         }
@@ -157,13 +145,6 @@ fn written_to_device(folder: &Path) -> Result<u64> {
     Ok(sectors * 512)
 }
 
-fn log_files(folder: &Path) -> Result<BTreeMap<PathBuf, u64>> {
-    let entries = fs::read_dir(folder).with_context(|| format!("cannot read {}", folder.display()))?;
-    let logs = entries.flatten().filter(|entry| entry.file_name().to_string_lossy().starts_with("log-"));
-    // A file may be removed at the same time.
-    Ok(logs.filter_map(|entry| Some((entry.path(), entry.metadata().ok()?.len()))).collect())
-}
-
 /// The number in the line that starts with `name`.
 fn number_after(path: &Path, name: &str) -> Result<u64> {
     let text = fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
@@ -193,13 +174,11 @@ mod tests {
 
     #[test]
     fn usage_is_the_difference_per_operation() {
-        let files = |size| BTreeMap::from([(PathBuf::from("log-1"), size)]);
-        let before = Usage { cpu_us: 100, disk_bytes: 1_000, log_files: files(50), ..Usage::default() };
-        let after =
-            Usage { cpu_us: 400, disk_bytes: 3_000, log_files: files(70), resident_bytes: 9, ..Usage::default() };
+        let before = Usage { cpu_us: 100, disk_bytes: 1_000, ..Usage::default() };
+        let after = Usage { cpu_us: 400, disk_bytes: 3_000, resident_bytes: 9, ..Usage::default() };
         let spent = after.since(&before, 10);
         assert_eq!((spent.cpu_us_per_op, spent.disk_bytes_per_op), (30.0, 200.0));
-        assert_eq!((spent.filled_ahead_bytes_per_op, spent.resident_bytes), (2.0, 9));
+        assert_eq!(spent.resident_bytes, 9);
         let loops = |loops_us: [u64; 2]| Usage { loops_us: loops_us.into(), ..Usage::default() };
         assert_eq!(loops([900, 70]).since(&loops([890, 20]), 10).loop_us_per_op, 5.0);
     }

@@ -1,8 +1,5 @@
-//! The load generator for raftd.
+//! The load generator.
 
-use anyhow::Result;
-use raftd_load::Raftd;
-
-fn main() -> Result<()> {
-    raftd_load::main::<Raftd>()
+fn main() -> anyhow::Result<()> {
+    raftd_load::main()
 }

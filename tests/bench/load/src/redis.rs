@@ -1,4 +1,6 @@
-//! Valkey as a target, with writes as durable as raftd's: `WAITAOF 1 1` waits until the primary and one replica have synced them.
+//! The Redis protocol as a target, be it Valkey's or raftd's.
+//!
+//! To make Valkey's writes as durable as raftd's, `WAITAOF 1 1` waits until the primary and one replica have synced them.
 //!
 //! That command blocks its connection. So the writes that are waiting on a connection are sent together and share one, which is
 //! the fastest way to use it, and one that general client libraries do not take.
@@ -23,22 +25,23 @@ const MAX_WAITING: usize = 1 << 14;
 /// How many connections are waiting for their writes.
 static WRITING: AtomicUsize = AtomicUsize::new(0);
 
-/// A connection to Valkey.
+/// A connection. With `WAITAOF`, that command follows its writes.
 #[derive(Clone, Debug)]
-pub struct Valkey(mpsc::Sender<Request>);
+pub(crate) struct Redis<const WAITAOF: bool>(mpsc::Sender<Request>);
 
 #[derive(Debug)]
 struct Request {
     words: Vec<Bytes>,
-    is_write: bool,
+    needs_waitaof: bool,
     reply: oneshot::Sender<Option<Bytes>>,
 }
 
-impl Valkey {
+impl<const WAITAOF: bool> Redis<WAITAOF> {
     async fn call(&self, command: &'static str, arguments: impl IntoIterator<Item = Bytes>) -> Result<Option<Bytes>> {
         let (reply, replied) = oneshot::channel();
         let words = [command.into()].into_iter().chain(arguments).collect();
-        let is_sent = self.0.send(Request { words, is_write: matches!(command, "SET" | "MSET"), reply }).await.is_ok();
+        let needs_waitaof = WAITAOF && matches!(command, "SET" | "MSET");
+        let is_sent = self.0.send(Request { words, needs_waitaof, reply }).await.is_ok();
         replied.await.ok().filter(|_| is_sent).with_context(|| format!("{command} has failed"))
     }
 
@@ -47,8 +50,8 @@ impl Valkey {
     }
 }
 
-impl Target for Valkey {
-    const NAME: &'static str = "valkey";
+impl<const WAITAOF: bool> Target for Redis<WAITAOF> {
+    const NAME: &'static str = if WAITAOF { "redis-waitaof" } else { "redis" };
 
     async fn connect(endpoints: &[String]) -> Result<Self> {
         let stream = TcpStream::connect(endpoints.first().context("no endpoints given")?).await?;
@@ -71,7 +74,7 @@ impl Target for Valkey {
     }
 
     async fn put_with_retries(&self, key: Bytes, value: Bytes) -> Result<()> {
-        // The primary never changes.
+        // Valkey's primary never changes, and a node of raftd relays to its leader.
         self.put(key, value).await
     }
 
@@ -81,7 +84,7 @@ impl Target for Valkey {
     }
 
     async fn back_up(&self) -> Result<u64> {
-        bail!("Valkey writes its backups to its own disk")
+        bail!("the Redis protocol has no backups")
     }
 
     async fn delete_all(&self) -> Result<()> {
@@ -98,10 +101,10 @@ impl Target for Valkey {
 async fn serve(mut stream: BufReader<TcpStream>, mut waiting: mpsc::Receiver<Request>) -> Result<()> {
     let (mut batch, mut out) = (Vec::new(), Vec::new());
     while waiting.recv_many(&mut batch, usize::MAX).await > 0 {
-        let has_writes = batch.iter().any(|request| request.is_write);
+        let needs_waitaof = batch.iter().any(|request| request.needs_waitaof);
         batch.iter().for_each(|request| encode(&request.words, &mut out));
         let mut reply_count = batch.len();
-        if has_writes {
+        if needs_waitaof {
             if WRITING.fetch_add(1, Ordering::Relaxed) == 0 {
                 encode(&["WAIT", "1", "0"].map(Bytes::from), &mut out);
                 reply_count += 1;
@@ -116,7 +119,7 @@ async fn serve(mut stream: BufReader<TcpStream>, mut waiting: mpsc::Receiver<Req
         for _ in 0..reply_count {
             replies.push(read_reply(&mut stream).await?);
         }
-        WRITING.fetch_sub(has_writes.into(), Ordering::Relaxed);
+        WRITING.fetch_sub(needs_waitaof.into(), Ordering::Relaxed);
         batch.drain(..).zip(replies).for_each(|(request, reply)| _ = request.reply.send(reply));
     }
     Ok(())

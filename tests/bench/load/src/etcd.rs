@@ -1,0 +1,199 @@
+//! The etcd API as a target, be it etcd's or raftd's. The client is that of `etcd-api`, which leaves more of the shared cores to the
+//! servers than a general gRPC library does.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context, Result, ensure};
+use bytes::Bytes;
+use etcd_api::{
+    Client, CompactionRequest, Compare, DeleteRangeRequest, DeleteRangeResponse, Empty, Method, PutRequest,
+    PutResponse, RangeRequest, RangeResponse, RequestOp, Responses, SnapshotResponse, StatusResponse, TxnRequest,
+    TxnResponse, WatchCreateRequest, WatchRequest, WatchResponse, compare_result, compare_target,
+};
+use tokio::net::TcpStream;
+use tokio::sync::{Mutex, mpsc};
+use tokio::time::{sleep, timeout};
+
+use crate::{Read, Target};
+
+/// How long [`Target::put_with_retries`] waits for one node before it tries the next.
+const NODE_LIMIT: Duration = Duration::from_millis(100);
+/// Its pause after an error.
+const PAUSE: Duration = Duration::from_millis(2);
+/// A node that has not told its status after this long is not taken for the leader.
+const STATUS_LIMIT: Duration = Duration::from_secs(1);
+/// The thousand watches of [`Target::put_watched`]. Each stream has a connection of its own.
+const WATCH_STREAMS: usize = 4;
+const WATCHES_PER_STREAM: usize = 250;
+const WATCHED_KEY: Bytes = Bytes::from_static(b"watched");
+
+/// A connection to a server of the etcd API.
+#[derive(Clone)]
+pub(crate) struct Etcd {
+    endpoints: Arc<[String]>,
+    first: Client,
+    /// The node that has acknowledged the last write of [`Target::put_with_retries`].
+    last_good: Arc<Mutex<Client>>,
+    /// Empty until [`Target::put_watched`] is called.
+    watches: Arc<Mutex<Vec<Watches>>>,
+}
+
+impl Target for Etcd {
+    const NAME: &'static str = "etcd";
+
+    async fn connect(endpoints: &[String]) -> Result<Self> {
+        let first = connect(endpoints.first().context("no endpoints given")?).await?;
+        let last_good = Arc::new(Mutex::new(first.clone()));
+        Ok(Self { endpoints: endpoints.into(), first, last_good, watches: Arc::default() })
+    }
+
+    async fn put(&self, key: Bytes, value: Bytes) -> Result<()> {
+        put(&self.first, key, value).await.map(drop)
+    }
+
+    async fn put_all(&self, pairs: Vec<(Bytes, Bytes)>) -> Result<()> {
+        let success = pairs.into_iter().map(|(key, value)| put_operation(key, value)).collect();
+        self.first.call::<TxnResponse>(Method::Txn, &TxnRequest { success, ..TxnRequest::default() }).await?;
+        Ok(())
+    }
+
+    async fn compare_and_put(&self, key: Bytes, value: Bytes) -> Result<()> {
+        let always = Compare {
+            key: key.clone(),
+            target: compare_target::MOD,
+            result: compare_result::LESS,
+            mod_revision: i64::MAX,
+            ..Compare::default()
+        };
+        let request = TxnRequest { compare: vec![always], success: vec![put_operation(key, value)], failure: vec![] };
+        let response: TxnResponse = self.first.call(Method::Txn, &request).await?;
+        ensure!(response.succeeded, "the comparison has failed");
+        Ok(())
+    }
+
+    async fn put_watched(&self, value: Bytes) -> Result<()> {
+        let endpoint = self.endpoints.first().context("no endpoints given")?;
+        let mut streams = self.watches.lock().await;
+        while streams.len() < WATCH_STREAMS {
+            streams.push(Watches::open(endpoint).await?);
+        }
+        self.put(WATCHED_KEY, value).await?;
+        for stream in streams.iter_mut() {
+            let events = stream.receive_for_each().await?;
+            ensure!(events == WATCHES_PER_STREAM, "{WATCHES_PER_STREAM} watches have received {events} events");
+        }
+        Ok(())
+    }
+
+    async fn get(&self, key: Bytes, read: Read) -> Result<Option<Bytes>> {
+        let request = RangeRequest { key, serializable: read == Read::Local, ..RangeRequest::default() };
+        let found: RangeResponse = self.first.call(Method::Range, &request).await?;
+        Ok(found.kvs.into_iter().next().map(|pair| pair.value))
+    }
+
+    async fn put_with_retries(&self, key: Bytes, value: Bytes) -> Result<()> {
+        let mut node = self.last_good.lock().await;
+        let mut endpoints = self.endpoints.iter().cycle();
+        loop {
+            match timeout(NODE_LIMIT, put(&node, key.clone(), value.clone())).await {
+                Ok(Ok(_)) => return Ok(()),
+                Ok(Err(_)) => sleep(PAUSE).await,
+                Err(_) => {}
+            }
+            for endpoint in endpoints.by_ref().take(self.endpoints.len()) {
+                if let Ok(reachable) = connect(endpoint).await {
+                    *node = reachable;
+                    break;
+                }
+            }
+        }
+    }
+
+    async fn leader(endpoints: &[String]) -> Result<Option<String>> {
+        for endpoint in endpoints {
+            if let Ok(Ok(true)) = timeout(STATUS_LIMIT, is_leader(endpoint)).await {
+                return Ok(Some(endpoint.clone()));
+            }
+        }
+        Ok(None)
+    }
+
+    async fn back_up(&self) -> Result<u64> {
+        let (requests, receiver) = mpsc::channel(1);
+        requests.try_send(Empty {})?;
+        drop(requests);
+        let mut pieces = self.first.stream::<SnapshotResponse>(Method::Snapshot, receiver).await?;
+        let mut bytes = 0;
+        while let Some(piece) = pieces.next().await? {
+            bytes += piece.blob.len() as u64;
+        }
+        Ok(bytes)
+    }
+
+    async fn delete_all(&self) -> Result<()> {
+        // A zero byte at both ends stands for all keys.
+        let request = DeleteRangeRequest { key: "\0".into(), range_end: "\0".into(), prev_kv: false };
+        self.first.call::<DeleteRangeResponse>(Method::DeleteRange, &request).await?;
+        Ok(())
+    }
+
+    async fn compact(&self) -> Result<()> {
+        let written = put(&self.first, "compacted".into(), Bytes::new()).await?;
+        let revision = written.header.context("a response has a header")?.revision;
+        self.first.call::<Empty>(Method::Compact, &CompactionRequest { revision, physical: false }).await?;
+        Ok(())
+    }
+}
+
+/// One stream of watches of [`WATCHED_KEY`].
+struct Watches {
+    /// Dropping it would end the stream.
+    _requests: mpsc::Sender<WatchRequest>,
+    responses: Responses<WatchResponse>,
+}
+
+impl Watches {
+    /// Returns when the server has created all of them.
+    async fn open(endpoint: &str) -> Result<Self> {
+        let (requests, receiver) = mpsc::channel(WATCHES_PER_STREAM);
+        for _ in 0..WATCHES_PER_STREAM {
+            let create = WatchCreateRequest { key: WATCHED_KEY, ..WatchCreateRequest::default() };
+            requests.try_send(WatchRequest { create_request: Some(create), ..WatchRequest::default() })?;
+        }
+        let responses = connect(endpoint).await?.stream(Method::Watch, receiver).await?;
+        let mut watches = Self { _requests: requests, responses };
+        watches.receive_for_each().await?;
+        Ok(watches)
+    }
+
+    /// Waits for as many responses as there are watches, and counts their events.
+    async fn receive_for_each(&mut self) -> Result<usize> {
+        let mut events = 0;
+        for _ in 0..WATCHES_PER_STREAM {
+            let response = self.responses.next().await?.context("the stream has ended")?;
+            events += response.events.len();
+        }
+        Ok(events)
+    }
+}
+
+async fn connect(endpoint: &str) -> Result<Client> {
+    let stream = TcpStream::connect(endpoint).await.with_context(|| format!("cannot connect to {endpoint}"))?;
+    stream.set_nodelay(true)?;
+    Ok(Client::over(stream, endpoint, false).await?)
+}
+
+async fn is_leader(endpoint: &str) -> Result<bool> {
+    let status: StatusResponse = connect(endpoint).await?.call(Method::Status, &Empty {}).await?;
+    Ok(status.header.is_some_and(|header| header.member_id == status.leader))
+}
+
+async fn put(node: &Client, key: Bytes, value: Bytes) -> Result<PutResponse> {
+    Ok(node.call(Method::Put, &PutRequest { key, value, ..PutRequest::default() }).await?)
+}
+
+fn put_operation(key: Bytes, value: Bytes) -> RequestOp {
+    let put = PutRequest { key, value, ..PutRequest::default() };
+    RequestOp { request_put: Some(Box::new(put)), ..RequestOp::default() }
+}
