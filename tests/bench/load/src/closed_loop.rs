@@ -22,6 +22,8 @@ const KEYS_IN_FLIGHT: usize = 2_000;
 const BYTES_IN_FLIGHT: usize = 8 << 20;
 /// The pause after a failed request, so that a server that rejects requests at once is not flooded.
 const PAUSE_AFTER_ERROR: Duration = Duration::from_millis(10);
+/// Only to fail instead of hanging.
+const PATIENCE: Duration = Duration::from_secs(30);
 
 /// The kind of requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ValueEnum)]
@@ -135,6 +137,8 @@ enum Phase {
 /// The latencies and errors of all requests. They share one histogram, because many would not fit into the caches.
 struct Samples {
     phase: Phase,
+    /// The requests that have ended in this phase.
+    ended: usize,
     latency_us: Histogram<u64>,
     errors: u64,
     first_error: Option<String>,
@@ -143,11 +147,17 @@ struct Samples {
 impl Samples {
     fn new() -> Self {
         let latency_us = Histogram::new_with_bounds(1, 86_400_000_000, 3).expect("a day has so many µs");
-        Self { phase: Phase::WarmUp, latency_us, errors: 0, first_error: None }
+        Self { phase: Phase::WarmUp, ended: 0, latency_us, errors: 0, first_error: None }
+    }
+
+    fn enter(&mut self, phase: Phase) {
+        self.phase = phase;
+        self.ended = 0;
     }
 
     /// Adds the result of a request that has just ended.
     fn add(&mut self, result: Result<()>, took: Duration) {
+        self.ended += 1;
         let counts = self.phase == Phase::Window;
         match result {
             Ok(()) if counts => {
@@ -178,6 +188,8 @@ pub(crate) async fn run<T: Target>(endpoints: &[String], plan: Plan, servers: &[
         working.spawn(repeat(target.clone(), plan, number, Arc::clone(&samples)));
     }
 
+    // The first requests can outlast the warm-up: they create watches, or wait for Valkey's new replicas.
+    until_ended(&samples, plan.in_flight).await?;
     let mut snapshots = Snapshots::in_folder(servers.first().map(|server| server.folder.as_path()))?;
     snapshots.count_for(Duration::from_millis(plan.warm_up_ms)).await?;
     for _ in 0..plan.after_snapshots.unwrap_or(0) {
@@ -186,13 +198,15 @@ pub(crate) async fn run<T: Target>(endpoints: &[String], plan: Plan, servers: &[
 
     let before = (Usage::of(servers)?, own_cpu()?);
     let begun = Instant::now();
-    lock(&samples).phase = Phase::Window;
+    lock(&samples).enter(Phase::Window);
     let mut snapshot_count = snapshots.count_for(Duration::from_millis(plan.window_ms)).await?;
     if plan.after_snapshots.is_some() {
         snapshots.next().await?;
         snapshot_count += 1;
     }
-    lock(&samples).phase = Phase::Over;
+    // A stall that outlasts the window prolongs it, and so shows as a low rate.
+    until_ended(&samples, plan.in_flight).await?;
+    lock(&samples).enter(Phase::Over);
     let measured_ms = u64::try_from(begun.elapsed().as_millis())?;
     let after = (Usage::of(servers)?, own_cpu()?);
 
@@ -221,6 +235,16 @@ pub(crate) async fn run<T: Target>(endpoints: &[String], plan: Plan, servers: &[
         client_cpu_us_per_op: per(after.1 - before.1, operations),
         servers: (!servers.is_empty()).then(|| after.0.since(&before.0, operations)),
     })
+}
+
+/// Waits until `count` requests have ended in the current phase.
+async fn until_ended(samples: &Mutex<Samples>, count: usize) -> Result<()> {
+    let begun = Instant::now();
+    while lock(samples).ended < count {
+        ensure!(begun.elapsed() < PATIENCE, "the server has not answered in {PATIENCE:?}");
+        tokio::time::sleep(Duration::from_millis(5)).await;
+    }
+    Ok(())
 }
 
 /// Keeps one request in flight until the window ends.
