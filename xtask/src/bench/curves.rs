@@ -110,7 +110,7 @@ impl Followers {
 }
 
 impl Bench {
-    /// Measures a curve, each step on a new cluster.
+    /// Measures a curve, each step once and on a new cluster.
     pub(crate) fn curve(&self, curve: &Curve) -> Result<Vec<Point>> {
         let programs = self.programs_of(System::Raftd)?;
         let mut points = Vec::new();
@@ -129,14 +129,12 @@ impl Bench {
             }
             let connections = format!("--connections={}", setup.connections);
             let load = ["--kind=put", &keys, &value_bytes, &connections];
-            let write = || self.effort.short.measure_at(&nodes, leader, setup.in_flight, &load);
-            for _ in 0..self.effort.rounds {
-                let figures = match setup.followers {
-                    Followers::Well | Followers::OneDead => write()?,
-                    Followers::OneSlow => while_slow(&nodes, follower, write)?,
-                };
-                points.push(Point::new(System::Raftd, at, figures));
-            }
+            let write = || self.effort.medium.measure_at(&nodes, leader, setup.in_flight, &load);
+            let figures = match setup.followers {
+                Followers::Well | Followers::OneDead => write()?,
+                Followers::OneSlow => while_slow(&nodes, follower, write)?,
+            };
+            points.push(Point::new(System::Raftd, at, figures));
         }
         Ok(points)
     }

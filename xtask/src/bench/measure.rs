@@ -88,7 +88,7 @@ impl Effort {
             kills: 5,
             short: Window::new(300, 1_000),
             medium: Window::new(300, 2_000),
-            long: Window::new(1_000, 12_000),
+            long: Window::new(1_000, 10_000),
             // A new cluster has about filled its history at its second snapshot, so that later cycles are alike.
             cycle: Window { warm_up_ms: 0, length_ms: 1_000, after_snapshots: Some(2) },
             rest: Duration::from_secs(15),

@@ -32,9 +32,9 @@ impl Bench {
         Ok(points)
     }
 
-    /// A follower misses 1 GiB of values, and gets them in a snapshot while they are overwritten.
+    /// A follower misses 512 MiB of values, and gets them in a snapshot while they are overwritten.
     fn large(&self, programs: &Programs) -> Result<Figures> {
-        let keys = self.keys(262_144);
+        let keys = self.keys(131_072);
         let value_bytes = "--value-bytes=4096";
         let mut nodes = self.start(programs)?;
         let leader = nodes.leader()?;

@@ -42,6 +42,8 @@ impl Bench {
         let mut points = Vec::new();
         let mut note = |system, figures| points.push(Point::new(system, ONLY_STEP, figures));
         for nodes in &clusters {
+            // Valkey's first write waits up to a second for its new replicas.
+            nodes.at_leader(&["mark", "started"])?;
             let filled = timed(|| nodes.at_leader(&["fill", &self.keys(1_000_000)]))?;
             note(nodes.system(), Figures::one("fill_ms", filled));
             // A usual log has single writes after the last snapshot.
@@ -59,9 +61,12 @@ impl Bench {
             for nodes in &mut clusters {
                 let follower_ms = restart_follower(nodes, &format!("round {round}"))?;
                 note(nodes.system(), Figures::one("follower_ms", follower_ms));
-                let cluster_ms = restart_cluster(nodes)?;
-                note(nodes.system(), Figures::one("cluster_ms", cluster_ms));
             }
+        }
+        // Once is enough for what takes many seconds.
+        for nodes in &mut clusters {
+            let cluster_ms = restart_cluster(nodes)?;
+            note(nodes.system(), Figures::one("cluster_ms", cluster_ms));
         }
         Ok(points)
     }

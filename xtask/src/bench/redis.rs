@@ -72,7 +72,7 @@ impl Bench {
     }
 
     fn bullmq(&self) -> Result<Vec<Point>> {
-        let jobs = self.effort.amount(10_000).to_string();
+        let jobs = self.effort.amount(5_000).to_string();
         self.on_new_sides(|nodes| {
             let mut node = bound_to_us(Path::new("node"));
             node.arg(self.bullmq.join("bullmq.mjs")).args(["speed", &jobs]);
@@ -205,7 +205,7 @@ fn benchmark(nodes: &Nodes<'_>, arguments: &str) -> Result<Command> {
 
 /// Sends `command` once with each number below `count`.
 fn fill(nodes: &Nodes<'_>, count: u64, command: &str) -> Result<()> {
-    let arguments = format!("-r {count} -n {count} --sequential -P 16 -- {command}");
+    let arguments = format!("-r {count} -n {count} --sequential -c 10 -P 200 -- {command}");
     output_of(&mut benchmark(nodes, &arguments)?).map(drop)
 }
 

@@ -53,7 +53,7 @@ const fn method(part: Part) -> &'static str {
         }
         Part::Redis => {
             "The leader of three raftd nodes runs beside **one unreplicated** Valkey with `appendfsync always`. The client is `valkey-benchmark`,\n\
-             which measures latency in steps of 8 µs. BullMQ adds and works 10,000 empty jobs, 50 at a time. The bulk load is a million small\n\
+             which measures latency in steps of 8 µs. BullMQ adds and works 5,000 empty jobs, 50 at a time. The bulk load is a million small\n\
              `SET`s from `valkey-cli --pipe`, and each `PING` during it opens a connection."
         }
         Part::RedisReplicated => {
@@ -74,7 +74,7 @@ const fn method(part: Part) -> &'static str {
             "Here both systems have election timeouts of 200 to 400 ms, and send a heartbeat every 20 ms."
         }
         Part::Million => {
-            "The keys are written in transactions of 100, followed by 10,000 single writes and a rest. Only the restarts have several rounds. Servers\n\
+            "The keys are written in transactions of 100, followed by 10,000 single writes and a rest. Only the follower's restart has several rounds. Servers\n\
              are stopped with `kill -9`. A follower has restarted when it serves the last write made before it was killed, and a cluster when it\n\
              acknowledges a write. etcd's backup comes from the leader. raftd's comes from a follower, which first has to write a snapshot, at\n\
              32 MiB per second, unless it has done so during the rest."
@@ -84,7 +84,7 @@ const fn method(part: Part) -> &'static str {
              to rewrite its file. The peak under small writes is [above](#writes)."
         }
         Part::Nodes => {
-            "From here on raftd runs alone, by default with 256 writes in flight. All members share the cores and the disk."
+            "From here on raftd runs alone, for one round and by default with 256 writes in flight. All members share the cores and the disk."
         }
         Part::Connections => "Each connection has one request in flight, so every request needs its own system calls.",
         Part::Keys => "The store is filled first, and each write goes to a random key.",
@@ -147,8 +147,8 @@ fn ceiling(section: &Section) -> Option<Block> {
     let loop_us = section.median(System::Raftd.name(), SATURATED, "servers.loop_us_per_op").filter(|us| *us > 0.0)?;
     let thousands = number(1_000.0 / loop_us, 0);
     Some(Block::Text(format!(
-        "In the same window, the leader's event loop took {loop_us:.1} µs per write. It is one thread, so with enough such cores the ceiling\n\
-         would be {thousands},000 writes per second."
+        "In the same window, the leader's event loop took {loop_us:.1} µs per write. It is one thread, so at that cost its ceiling\n\
+         is {thousands},000 writes per second, however many cores there are."
     )))
 }
 
@@ -272,7 +272,7 @@ fn memory(section: &Section) -> Block {
         Row::new("a million keys, compacted, at rest", "rest.resident_bytes", Unit::MIB),
         Row::new("all of them deleted and compacted, at rest", "deleted.resident_bytes", Unit::MIB),
         Row::new(
-            "peak with 1 GiB of 4 KiB values, while a follower catches up under writes",
+            "peak with 512 MiB of 4 KiB values, while a follower catches up under writes",
             "large.peak_resident_bytes",
             Unit::MIB,
         ),
@@ -281,9 +281,9 @@ fn memory(section: &Section) -> Block {
 }
 
 fn curve(part: Part, section: &Section, curve: &Curve) -> Vec<Block> {
+    let title = format!("{}: {}", part.title(), curve_rate_name(curve));
     let point = |at| Some((at as f64, curve_rate(section, curve, at)?));
     let line = Line { system: System::Raftd, points: section.steps().into_iter().filter_map(point).collect() };
-    let title = format!("{}: {}", part.title(), curve_rate_name(curve));
     vec![Block::Chart(draw(&title, curve.varied, &[line])), curve_table(section, curve)]
 }
 
