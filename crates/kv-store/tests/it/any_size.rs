@@ -202,6 +202,16 @@ fn what_level_4_adds_is_refused_below_it_as_release_0_1_1_does() {
     assert_eq!(restored(&new.store), new.store);
 }
 
+/// Nodes of 0.1.1 apply the same entry, and stop at their limit.
+#[test]
+fn below_the_level_a_deletion_stops_at_the_limit_of_a_command() {
+    let mut shop = Shop::with_ops();
+    (0..101).for_each(|folder| shop.fill(&format!("k/{folder}/"), 100));
+    let keys_before = shop.store.key_count();
+    shop.write(&Write::Op(Op::Delete(prefix("k/")))).unwrap();
+    assert_eq!(keys_before - shop.store.key_count(), kv_store::MAX_KEYS_PER_COMMAND);
+}
+
 /// `raftctl` 0.1.1 verifies each backup, and knows version 4.
 #[test]
 fn only_a_long_key_makes_a_snapshot_of_version_5() {
