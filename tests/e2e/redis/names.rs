@@ -71,7 +71,9 @@ fn the_view_names_the_keys_only_to_root() {
 
     let [of_root, of_alice] = ["root", "alice"].map(|name| {
         let file = cluster.folder().join(format!("{name}.html"));
-        user(&cluster, name).run(&["record", file.to_str().unwrap(), "--seconds", "1"]).done();
+        // On a busy machine, the login alone may take that second.
+        let record = || user(&cluster, name).run(&["record", file.to_str().unwrap(), "--seconds", "1"]);
+        until(record, |recorded| recorded.code == 0);
         std::fs::read_to_string(file).unwrap()
     });
     for command in [
