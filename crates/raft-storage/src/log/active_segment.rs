@@ -66,7 +66,7 @@ impl<F: DiskFile> ActiveSegment<F> {
         if needed <= self.filled_to {
             return Ok(());
         }
-        let stepped = needed.next_multiple_of(FILL_STEP_BYTES).min(segment_bytes);
+        let stepped = self.step_end(needed).min(segment_bytes);
         self.fill_to(stepped.max(needed))
     }
 
@@ -76,7 +76,15 @@ impl<F: DiskFile> ActiveSegment<F> {
         if wanted <= self.filled_to {
             return Ok(());
         }
-        self.fill_to((self.filled_to + FILL_STEP_BYTES).min(segment_bytes))
+        self.fill_to(self.step_end(wanted).min(segment_bytes))
+    }
+
+    /// The first end of a step at or after `offset`. All servers write about the same bytes, so the segment's random ID shifts its
+    /// steps. While one server fills, the others then still make a majority.
+    fn step_end(&self, offset: u64) -> u64 {
+        let random = (self.header.segment_id % u128::from(FILL_STEP_BYTES)) as u64;
+        let shift = self.header.unit.up(random);
+        (offset + shift).next_multiple_of(FILL_STEP_BYTES) - shift
     }
 
     /// Fills the file up to offset `to`; durable on return. If there is no space, the next call writes the same filler

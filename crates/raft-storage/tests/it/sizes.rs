@@ -1,7 +1,7 @@
 //! Entries and batches of the largest sizes (F10).
 
 use raft_core::{Configuration, DiskId, Entry, HardState, LogIndex, LogPosition, Member, Payload, Term};
-use raft_storage::{MAX_ENTRY_BYTES, MemDisk, Storage, WriteError};
+use raft_storage::{Disk, DiskFile, MAX_ENTRY_BYTES, MemDisk, Storage, WriteError};
 
 use crate::helpers::{
     AROUND_PAYLOAD_BYTES, FIRST_SEGMENT, HEADER_BYTES, SECOND_SEGMENT, SECTOR, append, command, node, options, sized,
@@ -97,4 +97,22 @@ fn a_group_of_writes_may_truncate_its_own_entries() {
     disk.crash(|_, _| 0);
     let (_, recovered) = Storage::open(disk, options(2)).unwrap();
     assert_eq!(recovered.entries, [&entries[..1], &entries[2..]].concat());
+}
+
+#[test]
+fn servers_with_the_same_log_fill_their_segments_at_different_entries() {
+    let filling_entries = |seed| {
+        let disk = MemDisk::new();
+        let (mut storage, _) = Storage::open(disk.clone(), small_segments(seed, 64 << 20)).unwrap();
+        let file = disk.clone().open(FIRST_SEGMENT).unwrap().unwrap();
+        let grows = |index: &u64| {
+            let before = file.len().unwrap();
+            append(&mut storage, &[sized(*index, 16 << 10)]);
+            file.len().unwrap() > before
+        };
+        // The filler of a new segment ends at the same place on all.
+        Vec::from_iter((1..=200).filter(grows).skip(1))
+    };
+    let [first, second] = [1, 2].map(filling_entries);
+    assert!(first.len() >= 2 && first.iter().all(|index| !second.contains(index)), "{first:?} and {second:?}");
 }
