@@ -65,6 +65,14 @@ pub(crate) struct Inbox<M: StateMachine, S: Service<M>> {
     pub(crate) own: mpsc::Receiver<HandleRequest<M, S>>,
 }
 
+impl<M: StateMachine, S: Service<M>> Inbox<M, S> {
+    fn is_empty(&self) -> bool {
+        let Self { disk, snapshots, log_reads, peers, links, clients, own } = self;
+        let are_threads_quiet = disk.is_empty() && snapshots.is_empty() && log_reads.is_empty() && own.is_empty();
+        are_threads_quiet && peers.is_empty() && links.is_empty() && clients.is_empty()
+    }
+}
+
 /// The event loop and what it owns.
 pub(crate) struct EventLoop<M: StateMachine, S: Service<M>> {
     pub(crate) server: Server<M, S>,
@@ -148,8 +156,10 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
                 return Ok(());
             }
             // Lets the connections write and read. Without it a busy loop would fill their queues and never see them
-            // drained.
-            tokio::task::yield_now().await;
+            // drained. It costs a system call, which a loop that is about to wait makes anyway.
+            if !inbox.is_empty() || self.next_wakeup() == IMMEDIATELY {
+                tokio::task::yield_now().await;
+            }
         }
     }
 

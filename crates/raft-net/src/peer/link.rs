@@ -268,11 +268,13 @@ async fn unacknowledged(socket: &Socket, written: &Notify, limit: Duration) -> S
     loop {
         written.notified().await;
         let begun = Instant::now();
-        while let Some(silence) = socket.unacknowledged_for() {
+        loop {
+            // The pause comes first, so that a busy link does not ask the system after each write.
+            tokio::time::sleep(limit / 4).await;
+            let Some(silence) = socket.unacknowledged_for() else { break };
             if silence >= limit && begun.elapsed() >= limit {
                 return format!("no data was acknowledged for {} ms; check the network", limit.as_millis());
             }
-            tokio::time::sleep(limit / 4).await;
         }
     }
 }
