@@ -2,6 +2,7 @@
 
 use std::error::Error;
 use std::path::PathBuf;
+use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -154,16 +155,17 @@ impl Gateway {
         if needs_leader && !call.view.has_leader {
             return Err(errors::NO_LEADER);
         }
-        // The futures of the other methods are boxed, so that those of the most frequent ones stay small.
-        if method == Method::Range {
-            exchange.unary_with_reads(call, kv::range).await
+        // Each future is boxed, so that a frequent method does not pay for the size of another's.
+        let responding: Pin<Box<dyn Future<Output = _> + Send>> = if method == Method::Range {
+            Box::pin(exchange.unary_with_reads(call, kv::range))
         } else if method == Method::Put {
-            exchange.unary_with_reads(call, kv::put).await
+            Box::pin(exchange.unary_with_reads(call, kv::put))
         } else if method == Method::Txn {
-            Box::pin(exchange.unary_with_reads(call, kv::txn)).await
+            Box::pin(exchange.unary_with_reads(call, kv::txn))
         } else {
-            Box::pin(dispatch(method, call, exchange)).await
-        }
+            Box::pin(dispatch(method, call, exchange))
+        };
+        responding.await
     }
 }
 
@@ -231,15 +233,20 @@ fn method_of(request: &Parts) -> Result<Method, Status> {
     }
 }
 
+/// A call has a handful of headers. Comparing their names is quicker than parsing and hashing the wanted one.
+fn header<'a>(request: &'a Parts, wanted: &str) -> Option<&'a HeaderValue> {
+    request.headers.iter().find_map(|(name, value)| (name.as_str() == wanted).then_some(value))
+}
+
 /// Whether the client would rather fail than wait for a leader.
 fn needs_leader(request: &Parts) -> bool {
-    let is_set = |name| request.headers.get(name).is_some_and(|value| value == "true");
+    let is_set = |name| header(request, name).is_some_and(|value| value == "true");
     is_set("hasleader") || is_set("grpc-metadata-hasleader")
 }
 
 /// A token goes before a certificate.
 fn identity(request: &Parts, caller: &Caller) -> Result<Identity, Status> {
-    let token = ["token", "grpc-metadata-token", "authorization"].iter().find_map(|name| request.headers.get(*name));
+    let token = ["token", "grpc-metadata-token", "authorization"].iter().find_map(|name| header(request, name));
     match token.filter(|token| !token.is_empty()).map(|token| token.to_str().unwrap_or_default()) {
         Some(token) if caller.is_confidential() => Ok(Identity::Token(token.to_owned())),
         Some(token) if names_a_user(token) => Err(errors::NOT_CONFIDENTIAL),

@@ -6,7 +6,10 @@ pub(crate) mod pieces;
 mod responses;
 
 use std::error::Error;
+use std::future::poll_fn;
+use std::pin::pin;
 use std::sync::Arc;
+use std::task::Poll;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
@@ -16,6 +19,7 @@ use http_body_util::combinators::BoxBody;
 use hyper::header::{CONTENT_TYPE, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Response, Version};
+use tokio::time::timeout;
 
 pub use self::responses::ResponseBody;
 pub(crate) use self::responses::{RESULT_END, RESULT_START, Sink};
@@ -76,22 +80,31 @@ impl RequestStream {
 
     /// The request of a call that is no stream. Its memory counts until this is dropped.
     pub(crate) async fn only<M: Message>(&mut self) -> Result<M, Status> {
-        let receive = async {
-            loop {
-                // To the end: a stream that is dropped before it is reset, and HTTP/1 would close the connection.
-                let has_more = self.receive().await?;
-                match self.encoding {
-                    Encoding::Grpc if !has_more || self.buffer.len() > MAX_REQUEST_BYTES + 5 => {
-                        let missing = || Status::new(Code::Internal, "grpc: the request has no whole message");
-                        return self.take_grpc()?.ok_or_else(missing);
-                    }
-                    Encoding::Json if self.buffer.len() > MAX_JSON_BYTES => return Err(errors::REQUEST_TOO_LARGE),
-                    Encoding::Json if !has_more => return M::from_json(&self.buffer),
-                    Encoding::Grpc | Encoding::Json => {}
-                }
+        // Most requests have arrived whole, and need no timer.
+        let at_once = poll_fn(|context| Poll::Ready(pin!(self.receive_all()).poll(context))).await;
+        match at_once {
+            Poll::Ready(received) => received?,
+            Poll::Pending => {
+                Box::pin(timeout(REQUEST_LIMIT, self.receive_all())).await.map_err(|_| errors::TIMEOUT)??
             }
+        }
+        let incomplete = || Status::new(Code::Internal, "grpc: the request has no whole message");
+        match self.encoding {
+            Encoding::Grpc => self.take_grpc()?.ok_or_else(incomplete),
+            Encoding::Json if self.buffer.len() > MAX_JSON_BYTES => Err(errors::REQUEST_TOO_LARGE),
+            Encoding::Json => M::from_json(&self.buffer),
+        }
+    }
+
+    /// Receives until the body ends or is too long. Loses nothing when it is dropped.
+    async fn receive_all(&mut self) -> Result<(), Status> {
+        let max_bytes = match self.encoding {
+            Encoding::Grpc => MAX_REQUEST_BYTES + 5,
+            Encoding::Json => MAX_JSON_BYTES,
         };
-        tokio::time::timeout(REQUEST_LIMIT, receive).await.unwrap_or(Err(errors::TIMEOUT))
+        // To the end: a stream that is dropped before it is reset, and HTTP/1 would close the connection.
+        while self.buffer.len() <= max_bytes && self.receive().await? {}
+        Ok(())
     }
 
     /// The next request of a stream; `None` after the last. Loses nothing when it is dropped.

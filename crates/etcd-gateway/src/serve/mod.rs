@@ -62,7 +62,7 @@ impl Call {
     async fn client(&self) -> Result<Client, Status> {
         let client = self.node.shared_client(&self.identity)?.on_behalf_of(self.caller.address);
         if self.view.revision == Revision(0) && self.node.view().await?.revision == Revision(0) {
-            client.execute(Op::Txn(Txn::default())).await.map_err(|error| self.failure(error))?;
+            Box::pin(client.execute(Op::Txn(Txn::default()))).await.map_err(|error| self.failure(error))?;
         }
         Ok(client)
     }

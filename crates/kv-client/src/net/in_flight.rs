@@ -120,6 +120,14 @@ impl InFlight {
 
     /// Queues a frame for the socket, once there is room. Returns at which byte it ends.
     pub(crate) async fn send(&self, frame: &Frame, until: Instant) -> Result<u64, ConnectionError> {
+        match self.try_send(frame)? {
+            Some(end) => Ok(end),
+            // Boxed, so that the future of every request stays small.
+            None => Box::pin(self.send_later(frame, until)).await,
+        }
+    }
+
+    async fn send_later(&self, frame: &Frame, until: Instant) -> Result<u64, ConnectionError> {
         loop {
             let room = self.room.notified();
             // There may be room since, without a notification to come.

@@ -180,7 +180,7 @@ async fn wait_for_end(requested: &Notify, visit: &Visit, half_closable: Option<S
     if timeout(FIRST_REQUEST_LIMIT, requested.notified()).await.is_err() || visit.restriction().is_some() {
         return;
     }
-    let idle = async { while timeout(IDLE_LIMIT, requested.notified()).await.is_ok() {} };
+    let idle = async { while !visit.may_watch() && timeout(IDLE_LIMIT, requested.notified()).await.is_ok() {} };
     let limited = async {
         tokio::select! {
             () = idle => {}

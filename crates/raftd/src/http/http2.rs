@@ -47,17 +47,16 @@ impl Server {
             let (body, gathering) = body::gather(frames);
             // Boxed, since each future that it is passed to would have room for a copy of its kilobytes.
             let response = Box::pin(respond(head, body));
+            let Some(gathering) = gathering else {
+                tokio::spawn(exchange(response, responder));
+                continue;
+            };
             tokio::spawn(async move {
                 let gather_forever = async {
                     gathering.await;
                     std::future::pending::<Infallible>().await
                 };
-                tokio::select! {
-                    biased;
-                    // Without a result, the client has reset the stream or has left: there is nobody to tell.
-                    _ = exchange(response, responder) => {}
-                    never = gather_forever => match never {},
-                }
+                unless(gather_forever, exchange(response, responder)).await
             });
         }
         Ok(())
@@ -69,30 +68,36 @@ impl Server {
     }
 }
 
-/// Sends the response. A reset of the stream drops it, which cancels the request.
+/// Sends the response. A reset of the stream drops it, which cancels the request; there is nobody to tell then.
 async fn exchange<B: Body<Data = Bytes> + Unpin>(
     response: impl Future<Output = Response<B>>,
     mut responder: SendResponse<Bytes>,
 ) -> Option<()> {
-    let (mut head, mut body) = unless(poll_fn(|context| responder.poll_reset(context)), response).await?.into_parts();
-    if let Some(length) = body.size_hint().exact() {
-        head.headers.entry(CONTENT_LENGTH).or_insert(length.into());
-    }
-    let mut stream = responder.send_response(Response::from_parts(head, ()), body.is_end_stream()).ok()?;
+    let response = unless(poll_fn(|context| responder.poll_reset(context)), response).await?;
+    let (mut stream, mut body) = send_head(response, responder)?;
     while !body.is_end_stream() {
         let next = async { body.frame().await.map(Result::ok) };
         let Some(frame) = unless(poll_fn(|context| stream.poll_reset(context)), next).await? else {
             return stream.send_data(Bytes::new(), true).ok();
         };
-        match frame?.into_data() {
-            Ok(data) => {
-                wait_for_room(&mut stream).await?;
-                stream.send_data(data, body.is_end_stream()).ok()?;
-            }
+        let data = match frame?.into_data() {
+            Ok(data) => data,
             Err(trailers) => return stream.send_trailers(trailers.into_trailers().ok()?).ok(),
-        }
+        };
+        wait_for_room(&mut stream).await?;
+        stream.send_data(data, body.is_end_stream()).ok()?;
     }
     Some(())
+}
+
+/// It is a function of its own, so that the task of each request needs no room for the head.
+fn send_head<B: Body>(response: Response<B>, mut responder: SendResponse<Bytes>) -> Option<(SendStream<Bytes>, B)> {
+    let (mut head, body) = response.into_parts();
+    if let Some(length) = body.size_hint().exact() {
+        head.headers.entry(CONTENT_LENGTH).or_insert(length.into());
+    }
+    let stream = responder.send_response(Response::from_parts(head, ()), body.is_end_stream()).ok()?;
+    Some((stream, body))
 }
 
 /// The library buffers whatever it is given, so a client that does not read must hold up the sender here.

@@ -24,22 +24,18 @@ pub(crate) struct Gathered {
     window: FlowControl,
 }
 
-/// Returns the body, and a future that must run for it to proceed.
-pub(super) fn gather(mut frames: RecvStream) -> (Gathered, impl Future<Output = ()>) {
+/// Returns the body, and a future that must run for it to proceed, unless it has arrived whole.
+pub(super) fn gather(mut frames: RecvStream) -> (Gathered, Option<impl Future<Output = ()>>) {
     let mut arrived = || frames.data().now_or_never().flatten();
     // Some clients end a request with an empty frame.
     let (first, second) = (arrived(), arrived().filter(|piece| !piece.as_ref().is_ok_and(Bytes::is_empty)));
     let (pieces, rest) = (!frames.is_end_stream()).then(|| mpsc::channel(1)).unzip();
     let window = frames.flow_control().clone();
-    let gathering = async move {
-        if let Some(pieces) = pieces {
-            forward(frames, &pieces).await;
-        }
-    };
+    let gathering = pieces.map(|pieces| forward(frames, pieces));
     (Gathered { first, second, rest, window }, gathering)
 }
 
-async fn forward(mut frames: RecvStream, pieces: &mpsc::Sender<Piece>) {
+async fn forward(mut frames: RecvStream, pieces: mpsc::Sender<Piece>) {
     let mut waiting = Vec::new();
     let last = loop {
         tokio::select! {
