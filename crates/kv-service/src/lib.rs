@@ -18,7 +18,7 @@
 //! |---|---|
 //! | `service` | what happens to each request; start here |
 //! | `machine` | how the node applies entries to the store and to the data of Redis clients, and takes and restores snapshots |
-//! | `observer` | what the thread for Redis clients learns about the node |
+//! | `observer`, `redis_lease` | what the thread for Redis clients learns about the node |
 //! | `settings`, `level` | which requests this node's settings and the cluster's feature level allow |
 //! | `users`, `passwords`, `sender_network` | who sends a request, and whether it is allowed |
 //! | `audit` | what is logged about a request |
@@ -55,6 +55,7 @@ mod pins;
 mod reads;
 mod recording;
 mod redis_data;
+mod redis_lease;
 mod request;
 mod response;
 mod sender_network;
@@ -78,6 +79,8 @@ pub use machine::{KvMachine, Reply};
 pub use observer::{Observed, Observer};
 #[doc(hidden)]
 pub use passwords::{DerivedKey, PasswordJob, hash_password};
+#[doc(hidden)]
+pub use redis_lease::RedisLease;
 pub use request::{ClientRequest, Waiting};
 #[doc(hidden)]
 pub use sender_network::network_of;

@@ -33,6 +33,7 @@ use crate::orders::Orders;
 use crate::passwords::{DerivedKey, PasswordJob};
 use crate::pins::Pins;
 use crate::reads::OwnState;
+use crate::redis_lease::RedisLease;
 use crate::request::{ClientRequest, PendingRead, RequestId, Waiting};
 use crate::settings::ServiceLimits;
 use crate::slow_log::SlowLog;
@@ -61,6 +62,8 @@ pub struct ClientService {
     clients: Clients,
     slow_log: SlowLog,
     observers: Vec<AssertUnwindSafe<Box<dyn Observer>>>,
+    /// Present once it is shared.
+    redis_lease: Option<Arc<RedisLease>>,
     backups: u64,
     /// What is sent with the status; `None` in a node that is not monitored.
     statistics: Option<Box<NodeStatistics>>,
@@ -88,6 +91,7 @@ impl ClientService {
             clients: Clients::default(),
             slow_log: SlowLog::default(),
             observers: Vec::new(),
+            redis_lease: None,
             backups: 0,
             statistics: None,
             memory: None,
@@ -149,6 +153,12 @@ impl ClientService {
     pub fn with_foreign_clients(mut self, clients: Arc<dyn ForeignClients>) -> Self {
         self.clients.foreign = Some(clients);
         self
+    }
+
+    /// Publishes the read lease from the next iteration on, and returns where.
+    #[doc(hidden)]
+    pub fn share_redis_lease(&mut self) -> Arc<RedisLease> {
+        Arc::clone(self.redis_lease.get_or_insert_default())
     }
 
     /// Lets `observer` follow the node, after those that were added before.
@@ -302,6 +312,9 @@ impl Service<KvMachine> for ClientService {
     }
 
     fn turn(&mut self, now: Instant, node: &mut Node<'_>, replies: &mut Replies) -> bool {
+        if let Some(lease) = &self.redis_lease {
+            lease.publish(node);
+        }
         for observer in &mut self.observers {
             observer.observe(now, node.replica, memory::is_full(self.memory.as_ref(), node.machine().store()));
         }

@@ -15,6 +15,7 @@ use crate::answer::{Failure, Leadership, Members};
 use crate::event::NodeEvent;
 use crate::machine::StateMachine;
 use crate::metrics::Metrics;
+use crate::monotonic_clock::MonotonicClock;
 use crate::replica::{MemberRequest, Replica, Status};
 use crate::service::{NoClients, Service, Waiter};
 
@@ -66,6 +67,7 @@ pub struct Handle<M: StateMachine, S: Service<M> = NoClients> {
     /// The leader known to the node.
     pub(crate) leader: watch::Receiver<Option<Leadership>>,
     pub(crate) is_waiting_for_disk: Arc<AtomicBool>,
+    pub(crate) clock: MonotonicClock,
 }
 
 impl<M: StateMachine, S: Service<M>> Clone for Handle<M, S> {
@@ -75,6 +77,7 @@ impl<M: StateMachine, S: Service<M>> Clone for Handle<M, S> {
             events: self.events.clone(),
             leader: self.leader.clone(),
             is_waiting_for_disk: Arc::clone(&self.is_waiting_for_disk),
+            clock: self.clock,
         }
     }
 }
@@ -204,6 +207,13 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     #[must_use]
     pub fn is_waiting_for_disk(&self) -> bool {
         self.is_waiting_for_disk.load(Ordering::Relaxed)
+    }
+
+    /// Reads the node's clock.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn now(&self) -> raft_core::Instant {
+        self.clock.now()
     }
 
     /// Runs `function` on the node's thread, so it must be quick. A [`Service::turn`] follows. Returns `None` if the

@@ -173,8 +173,13 @@ fn run<M: StateMachine, S: Service<M>>(
     let (requests, own_inbox) = mpsc::channel(INBOX_EVENTS);
     let (events, _) = broadcast::channel(EVENTS_KEPT);
     let (leader, known_leader) = watch::channel(None);
-    let handle =
-        Handle { requests, events: events.downgrade(), leader: known_leader, is_waiting_for_disk: Arc::default() };
+    let handle = Handle {
+        requests,
+        events: events.downgrade(),
+        leader: known_leader,
+        is_waiting_for_disk: Arc::default(),
+        clock,
+    };
     let (serving, dropped) = (TaskTracker::new(), CancellationToken::new());
     let peer_links = PeerLinkRegistry::default();
     let context = AcceptContext {

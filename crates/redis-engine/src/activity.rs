@@ -1,7 +1,7 @@
 //! What clients have done, from the execution of a request to its report.
 //!
-//! Each batch has a [`Ledger`], which is held with its replies and reported when they are released. An ordinary request only
-//! increments a count in it. Its times are readings of the clock that the executor takes anyway.
+//! Requests that wait together share a [`Ledger`], which is held like their replies and reported when it is released. An ordinary
+//! request only increments a count in it. Its times are readings of the clock that the executor takes anyway.
 //!
 //! | file | content |
 //! |---|---|
@@ -22,6 +22,8 @@ pub(crate) use self::audit::Trail;
 pub(crate) use self::samples::{Candidate, Samples};
 pub(crate) use self::slow_log::SlowEntry;
 use self::slow_log::SlowLog;
+use crate::command::Table;
+use crate::dependency::Dependency;
 use crate::reports::{AuditRecord, Auditing, Finished, Outcome, Report, Reporting, RequestKind, Verdict};
 
 #[derive(Debug, Default)]
@@ -30,8 +32,8 @@ pub(crate) struct Activity {
     pub(crate) now: Duration,
     pub(crate) auditing: Auditing,
     pub(crate) running: Running,
-    /// That of the open batch.
-    pub(crate) open: Ledger,
+    /// Those that are not held yet. There are a few at most.
+    open: Vec<Ledger>,
     pub(crate) slow_log: SlowLog,
     /// `None` if the driver takes no reports.
     report: Option<Report>,
@@ -41,15 +43,17 @@ pub(crate) struct Activity {
 #[derive(Debug, Default)]
 pub(crate) struct Running {
     pub(crate) kind: RequestKind,
+    pub(crate) dependency: Dependency,
     pub(crate) written_bytes: usize,
     /// The requests of the transaction, if it is an `EXEC`.
     pub(crate) queued: Vec<Vec<Bytes>>,
     pub(crate) trail: Trail,
 }
 
-/// The requests of one batch.
+/// The requests of one round or one batch that have the same dependency.
 #[derive(Debug, Default)]
 pub(crate) struct Ledger {
+    pub(crate) dependency: Dependency,
     /// The start of the first, on the monotonic clock.
     started_at: Duration,
     /// Their latencies are set when the batch ends.
@@ -68,10 +72,6 @@ pub(crate) enum Fate {
 }
 
 impl Ledger {
-    pub(crate) const fn is_empty(&self) -> bool {
-        self.groups.is_empty() && self.audit.is_empty()
-    }
-
     pub(crate) const fn size_bytes(&self) -> usize {
         size_of::<Self>() + self.samples.size_bytes() + self.audit_bytes
     }
@@ -96,11 +96,36 @@ impl Activity {
         self.report.as_mut().filter(|report| **report != Report::default()).map(std::mem::take)
     }
 
-    /// Counts a request whose reply is in the open batch.
-    pub(crate) fn count(&mut self, kind: RequestKind, outcome: Outcome) {
-        let Ledger { started_at, groups, .. } = &mut self.open;
+    /// The open ledger for requests with this dependency.
+    pub(crate) fn ledger(&mut self, dependency: Dependency) -> &mut Ledger {
+        match self.open.iter().position(|ledger| ledger.dependency == dependency) {
+            Some(index) => self.open.get_mut(index).expect("it was just found"),
+            None => self.open.push_mut(Ledger { dependency, ..Ledger::default() }),
+        }
+    }
+
+    pub(crate) fn open_bytes(&self) -> usize {
+        self.open.iter().map(Ledger::size_bytes).sum()
+    }
+
+    /// Takes the open ledgers whose dependencies are selected.
+    pub(crate) fn seal<S>(
+        &mut self,
+        table: &Table<S>,
+        is_selected: impl Fn(Dependency) -> bool,
+    ) -> impl Iterator<Item = Ledger> {
+        self.open.extract_if(.., move |ledger| is_selected(ledger.dependency)).map(|mut ledger| {
+            ledger.samples.seal(table);
+            ledger
+        })
+    }
+
+    /// Counts a request that is answered in this round.
+    pub(crate) fn count(&mut self, kind: RequestKind, outcome: Outcome, dependency: Dependency) {
+        let now = self.now;
+        let Ledger { started_at, groups, .. } = self.ledger(dependency);
         if groups.is_empty() {
-            *started_at = self.now;
+            *started_at = now;
         }
         match groups.iter_mut().find(|group| group.kind == kind && group.outcome == outcome) {
             Some(group) => group.count += 1,
@@ -112,8 +137,11 @@ impl Activity {
     pub(crate) fn keep_trail(&mut self) {
         if self.running.trail.len() > 0 {
             let trail = std::mem::take(&mut self.running.trail);
-            self.open.audit_bytes += trail.size_bytes();
-            self.open.audit.extend(trail.into_records());
+            // The audit log lists requests in the order of their execution, and before their replies.
+            self.running.dependency = Dependency::Everything;
+            let ledger = self.ledger(Dependency::Everything);
+            ledger.audit_bytes += trail.size_bytes();
+            ledger.audit.extend(trail.into_records());
         }
     }
 

@@ -1,17 +1,14 @@
-//! The batches between their execution and their commit. Nothing leaves before it is true.
+//! What the executor asks of its node: the commit of its batches, and the [proofs](crate::dependency) that replies wait for.
 //!
-//! What a batch has for clients is held until the state has applied it and all batches before it. A batch without changes has
-//! only read, perhaps from a writer that was replaced without knowing. It is held until a linearizable read, or a later batch,
-//! shows that the epoch was still the present one. So reads are linearizable, and an idle worker writes nothing.
+//! A proof needs no entry, so reads are linearizable and an idle worker still writes nothing.
 
 use std::collections::VecDeque;
 use std::time::Duration;
 
 use bytes::Bytes;
-use redis_state::Progress;
+use redis_state::{Draft, Progress};
 
-use crate::activity::Ledger;
-use crate::clients::Parcels;
+use crate::dependency::{Horizon, Watermark};
 
 /// The entries of a large batch are proposed a few at a time, so that those of other clients of the log get between them.
 const MAX_PROPOSALS: usize = 4;
@@ -24,6 +21,8 @@ const MAX_SMALL_BATCHES: usize = 2;
 const RETRY_AFTER: Duration = Duration::from_millis(10);
 /// Clients should not wait forever for a log that takes nothing. Their connections end, which leaves the outcome open.
 const MAX_STALL: Duration = Duration::from_secs(10);
+/// For so long after a proof, replies that depend on no data need none. It is less than the default election timeout.
+const RECENT: Duration = Duration::from_millis(100);
 
 /// What the executor asks of its node. The answer to each is the state's [`Progress`], or that it has failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,14 +41,12 @@ pub enum Request {
     },
 }
 
-#[derive(Debug)]
-struct Held {
-    parcels: Parcels,
-    ledger: Ledger,
-    /// How many parts must be applied.
-    parts: u64,
-    /// For a batch without changes: the first read that begins after it.
-    read: Option<u64>,
+/// A batch or a read that is under way.
+#[derive(Clone, Copy, Debug)]
+struct Step {
+    /// What is reached when it succeeds.
+    mark: Watermark,
+    began_at: Duration,
 }
 
 #[derive(Debug)]
@@ -57,18 +54,24 @@ pub(crate) struct Batches {
     applied: Progress,
     /// Those after the applied ones, in order.
     entries: VecDeque<Bytes>,
+    /// Of the entries.
+    size_bytes: usize,
+    /// The batches that they belong to.
+    uncommitted: VecDeque<Step>,
     /// The number of the last part that was proposed.
     proposed: u64,
     unanswered_proposals: usize,
-    is_reading: bool,
+    read: Option<Step>,
     reads: u64,
-    confirmed_reads: u64,
-    held: VecDeque<Held>,
-    /// Of the entries, the parcels and the ledgers.
-    size_bytes: usize,
+    /// The numbers of the last proof that has begun, and of the last that a reply waits for.
+    last_proof: u64,
+    wanted_proof: u64,
+    reached: Watermark,
+    /// When the latest proof that has succeeded began.
+    proven_at: Option<Duration>,
     /// Set after a failure. Then all that is not applied is requested again.
     retry_at: Option<Duration>,
-    /// When the oldest batch began to wait, or the last answer brought progress.
+    /// When the oldest batch or reply began to wait, or the last answer brought progress.
     waiting_since: Duration,
     is_fenced: bool,
 }
@@ -78,21 +81,43 @@ impl Batches {
         Self {
             applied,
             entries: VecDeque::new(),
+            size_bytes: 0,
+            uncommitted: VecDeque::new(),
             proposed: applied.parts,
             unanswered_proposals: 0,
-            is_reading: false,
+            read: None,
             reads: 0,
-            confirmed_reads: 0,
-            held: VecDeque::new(),
-            size_bytes: 0,
+            last_proof: 0,
+            wanted_proof: 0,
+            reached: Watermark { part: applied.parts, proof: 0 },
+            proven_at: None,
             retry_at: None,
             waiting_since: Duration::ZERO,
             is_fenced: false,
         }
     }
 
+    /// Whether nothing waits for the node.
     pub(crate) fn is_empty(&self) -> bool {
-        self.held.is_empty()
+        self.entries.is_empty() && !self.needs_proof()
+    }
+
+    const fn needs_proof(&self) -> bool {
+        self.wanted_proof > self.reached.proof
+    }
+
+    pub(crate) const fn reached(&self) -> Watermark {
+        self.reached
+    }
+
+    pub(crate) fn horizon(&self, draft: &Draft, now: Duration) -> Horizon {
+        Horizon {
+            reached: self.reached,
+            sealed_part: self.sealed_parts(),
+            has_open_changes: draft.open_bytes() > 0,
+            next_proof: self.last_proof + 1,
+            has_recent_proof: !self.is_fenced && self.proven_at.is_some_and(|proven_at| now < proven_at + RECENT),
+        }
     }
 
     pub(crate) const fn size_bytes(&self) -> usize {
@@ -129,14 +154,35 @@ impl Batches {
         retry_at.or_else(|| (!self.is_empty()).then(|| self.waiting_since + MAX_STALL))
     }
 
-    pub(crate) fn add(&mut self, entries: Vec<Bytes>, parcels: Parcels, ledger: Ledger, now: Duration) {
+    /// Adds the entries of a batch, which has at least one.
+    pub(crate) fn add(&mut self, entries: Vec<Bytes>, now: Duration) {
+        self.begin_waiting(now);
+        self.size_bytes += entries.iter().map(Bytes::len).sum::<usize>();
+        self.entries.extend(entries);
+        let batch = self.begin_step(self.sealed_parts(), now);
+        self.uncommitted.push_back(batch);
+    }
+
+    /// Has the state read until the proof with this number is reached. That is quicker than a commit, which needs the disks.
+    pub(crate) fn want_proof(&mut self, proof: u64, now: Duration) {
+        self.begin_waiting(now);
+        self.wanted_proof = self.wanted_proof.max(proof);
+    }
+
+    fn begin_waiting(&mut self, now: Duration) {
         if self.is_empty() {
             self.waiting_since = now;
         }
-        self.size_bytes += parcels.size_bytes() + ledger.size_bytes() + entries.iter().map(Bytes::len).sum::<usize>();
-        let read = entries.is_empty().then_some(self.reads + 1);
-        self.entries.extend(entries);
-        self.held.push_back(Held { parcels, ledger, parts: self.sealed_parts(), read });
+    }
+
+    const fn begin_step(&mut self, part: u64, now: Duration) -> Step {
+        self.last_proof += 1;
+        Step { mark: Watermark { part, proof: self.last_proof }, began_at: now }
+    }
+
+    fn complete(&mut self, step: Step) {
+        self.reached = self.reached.join(step.mark);
+        self.proven_at = self.proven_at.max(Some(step.began_at));
     }
 
     /// Takes what must be asked of the node now.
@@ -154,9 +200,8 @@ impl Batches {
         let mut requests: Vec<_> = next.map(|(entry, part)| Request::Propose { part, entry: entry.clone() }).collect();
         self.proposed += requests.len() as u64;
         self.unanswered_proposals += requests.len();
-        // Only the last batch can need a read: any other is confirmed by that read, or by the changes after it.
-        if !self.is_reading && self.held.back().is_some_and(|last| last.read > Some(self.confirmed_reads)) {
-            self.is_reading = true;
+        if self.read.is_none() && self.needs_proof() {
+            self.read = Some(self.begin_step(0, now));
             self.reads += 1;
             requests.push(Request::Read { number: self.reads });
         }
@@ -174,9 +219,10 @@ impl Batches {
                 self.unanswered_proposals -= 1;
                 parts >= Some(part)
             }
-            Request::Read { number } => {
-                self.is_reading = false;
-                self.confirmed_reads = if parts.is_some() { number } else { self.confirmed_reads };
+            Request::Read { .. } => {
+                if let Some(read) = self.read.take().filter(|_| parts.is_some()) {
+                    self.complete(read);
+                }
                 parts.is_some()
             }
         };
@@ -191,25 +237,11 @@ impl Batches {
         while Some(self.applied.parts) < parts
             && let Some(entry) = self.entries.pop_front()
         {
-            (self.applied.parts, self.size_bytes) = (self.applied.parts + 1, self.size_bytes - entry.len());
+            self.applied.parts += 1;
+            self.size_bytes -= entry.len();
         }
-    }
-
-    /// Takes the parcels and the ledger of the oldest batch, if they have become true.
-    pub(crate) fn take_released(&mut self) -> Option<(Parcels, Ledger)> {
-        let held = self.held.pop_front_if(|held| {
-            let is_committed = self.applied.parts >= held.parts;
-            // A later commit proves as well as a read does that the epoch was still the present one.
-            let is_confirmed =
-                self.applied.parts > held.parts || held.read.is_none_or(|read| read <= self.confirmed_reads);
-            is_committed && is_confirmed
-        })?;
-        self.size_bytes -= held.parcels.size_bytes() + held.ledger.size_bytes();
-        Some((held.parcels, held.ledger))
-    }
-
-    /// The ledgers of the batches that were not released, the oldest first.
-    pub(crate) fn into_ledgers(self) -> impl Iterator<Item = Ledger> {
-        self.held.into_iter().map(|held| held.ledger)
+        while let Some(batch) = self.uncommitted.pop_front_if(|batch| batch.mark.part <= self.applied.parts) {
+            self.complete(batch);
+        }
     }
 }

@@ -24,7 +24,7 @@ pub(crate) use self::channels::{Channels, Subscription};
 pub(crate) use self::client::{Client, Replies, Transaction};
 pub use self::closures::{Closures, Reason};
 pub(crate) use self::incoming::request_bytes;
-pub(crate) use self::outbox::{Clients, Parcels};
+pub(crate) use self::outbox::{Clients, Parcel};
 pub use self::outbox::{Close, Delivery};
 pub(crate) use self::postponed::{Obstacle, Postponed};
 pub(crate) use self::waiters::{Waiter, Waiters};

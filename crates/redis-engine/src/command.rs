@@ -98,6 +98,10 @@ pub(crate) const ADMIN: u16 = NO_SCRIPT | 1 << 9;
 pub(crate) const QUIET: u16 = READ | 1 << 10;
 /// The audit log lists it.
 pub(crate) const AUDITED: u16 = 1 << 11;
+/// Its reply depends on nothing that is replicated.
+pub(crate) const LOCAL: u16 = 1 << 12;
+/// It has no keys and uses no data itself, but only the leader may answer it. Any other command without keys depends on all data.
+pub(crate) const LEADER: u16 = 1 << 13;
 
 /// Which arguments are keys. The name of the command is at index 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -9,6 +9,7 @@
 //! | `strings`, `stored_string` | writing and reading strings, of which long ones lie in chunks |
 //! | `collection` | the elements of a collection, on which `types` builds |
 //! | `keyspace` | whole databases: scans, expiry in the background, flushing |
+//! | `last_writes` | which uncommitted writes a request has seen |
 //! | `replies` | replies that may be large |
 //! | `effects`, `events`, `cursors` | what else a command causes; keyspace notifications; the positions of scans |
 
@@ -19,6 +20,7 @@ mod effects;
 mod events;
 mod keys;
 mod keyspace;
+mod last_writes;
 mod replies;
 mod stored_string;
 mod strings;

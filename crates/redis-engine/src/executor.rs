@@ -1,6 +1,7 @@
 //! The executor of one epoch. Its driver reports events, calls [`Executor::flush`], and carries out the [`Actions`].
 
 mod ending;
+mod holding;
 mod reporting;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,19 +11,20 @@ use std::time::Duration;
 use bytes::{Bytes, BytesMut};
 use redis_state::{Draft, Progress};
 
-use crate::activity::Fate;
+use self::holding::Batch;
 use crate::batches::{Batches, Request};
 use crate::clients::{Client, Close, Closures, Delivery, Reason};
 use crate::commands;
 use crate::environment::{ClientId, Clock, Cluster, Peer, Settings, User};
 use crate::error::Error;
+use crate::held::Held;
 use crate::limits::{BACKLOG_SHARES, MAX_UNCOMMITTED_BYTES};
 use crate::memory::Auditor;
 use crate::server::{Login, Server, Stage};
 
 /// A round of requests ends after this time, so that a pipeline of slow ones does not keep replies and other clients waiting.
-/// Sockets and the node are attended to only between rounds, so another client's reply takes about six of them.
-const MAX_ROUND: Duration = Duration::from_millis(10);
+/// Sockets and the node are attended to only between rounds, so another client's reply takes several of them.
+const MAX_ROUND: Duration = Duration::from_millis(1);
 /// So many keys expire between two rounds of requests.
 const EXPIRIES_PER_FLUSH: usize = 1_000;
 /// Keys expire in the background at most this often, so that a stream of deadlines does not make an entry for each.
@@ -63,6 +65,7 @@ pub struct Statistics {
 pub struct Executor {
     server: Server,
     batches: Batches,
+    held: Held,
     logins: Vec<Login>,
     auditor: Auditor,
     /// When keys may expire in the background next, on the monotonic clock.
@@ -96,6 +99,7 @@ impl Executor {
         Self {
             server,
             batches,
+            held: Held::default(),
             logins: Vec::new(),
             auditor: Auditor::default(),
             next_expiry: Duration::ZERO,
@@ -138,7 +142,7 @@ impl Executor {
         self.auditor.note_input(bytes.len());
         self.server.counters.input_bytes += bytes.len() as u64;
         if !bytes.is_empty() {
-            self.server.receipts.acknowledge(&mut self.server.db, id);
+            self.server.receipts.acknowledge(&mut self.server.db, &mut self.server.clients, id);
         }
         let Some(client) = self.server.clients.all.get_mut(&id) else { return };
         client.incoming.uncredited_bytes += bytes.len();
@@ -150,7 +154,7 @@ impl Executor {
 
     /// Handles a client that has closed its half of the connection. It still gets the replies to what it has sent.
     pub fn handle_input_ended(&mut self, id: ClientId) {
-        self.server.receipts.acknowledge(&mut self.server.db, id);
+        self.server.receipts.acknowledge(&mut self.server.db, &mut self.server.clients, id);
         if let Some(client) = self.wake(id) {
             client.has_ended = true;
         }
@@ -166,7 +170,7 @@ impl Executor {
         server.receipts.note_written(id, written_bytes, server.clock.monotonic());
         // After `QUIT` the client will send nothing more.
         if server.clients.all.get(&id).is_some_and(|client| client.is_closing) {
-            server.receipts.acknowledge(&mut server.db, id);
+            server.receipts.acknowledge(&mut server.db, &mut server.clients, id);
         }
         self.handle_written_in_doubt(id, written_bytes);
     }
@@ -217,13 +221,8 @@ impl Executor {
         let start = self.server.clock.monotonic();
         self.server.activity.now = start;
         self.server.counters.note_round(start);
-        while let Some((parcels, ledger)) = self.batches.take_released() {
-            self.server.activity.close(ledger, Fate::Released);
-            self.server.clients.release(parcels);
-        }
-        let max_unwritten_bytes = self.server.settings.buffer_bytes / 8;
-        let mut deliveries = self.server.clients.deliver(max_unwritten_bytes, &mut self.server.runnable);
-        self.server.counters.output_bytes += deliveries.iter().map(|delivery| delivery.bytes.len() as u64).sum::<u64>();
+        self.release();
+        let mut deliveries = self.deliver();
         // While the log is behind, the driver passes on no reports.
         if !self.is_log_behind() {
             self.auditor.audit_replies(&mut self.server, start);
@@ -241,11 +240,13 @@ impl Executor {
         }
         if self.server.stage.has_ended() {
             // These only close connections, which says nothing about the data.
-            let parcels = self.server.clients.seal();
-            self.server.clients.release(parcels);
-            deliveries.extend(self.server.clients.deliver(max_unwritten_bytes, &mut self.server.runnable));
-        } else if self.server.db.draft.open_bytes() == 0 || self.batches.should_seal() {
-            self.seal();
+            self.server.clients.release_open();
+            deliveries.extend(self.deliver());
+        } else {
+            self.hold(if self.batches.should_seal() { Batch::Seal } else { Batch::KeepOpen });
+            if self.release() {
+                deliveries.extend(self.deliver());
+            }
         }
         let requests = self.batches.take_requests(self.server.clock.monotonic());
         Actions { requests, deliveries, logins: std::mem::take(&mut self.logins) }
@@ -264,7 +265,7 @@ impl Executor {
             server.unblock(id, redis_resp::Reply::NullArray.into());
         }
         while let Some((_, id)) = server.receipts.first_deadline().filter(|(deadline, _)| *deadline <= now) {
-            server.receipts.acknowledge(&mut server.db, id);
+            server.receipts.acknowledge(&mut server.db, &mut server.clients, id);
         }
         if now >= self.next_expiry && may_write {
             server.begin_own_work();
@@ -293,7 +294,7 @@ impl Executor {
             }
             self.logins.extend(self.server.login.take());
             if self.server.db.draft.is_large() {
-                self.seal();
+                self.hold(Batch::Seal);
             }
             self.server.activity.now = self.server.clock.monotonic();
             if self.server.activity.now >= end {
@@ -301,19 +302,6 @@ impl Executor {
             }
         }
         self.interrupted = self.server.runnable.front().copied();
-    }
-
-    fn seal(&mut self) {
-        let server = &mut self.server;
-        if server.db.draft.open_bytes() > 0 || server.clients.has_open() || !server.activity.open.is_empty() {
-            server.counters.peak_bytes = server.counters.peak_bytes.max(server.db.tree().size_bytes());
-            self.batches.add(
-                server.db.draft.seal(),
-                server.clients.seal(),
-                server.seal_ledger(),
-                server.clock.monotonic(),
-            );
-        }
     }
 
     // --- queries -------------------------------------------------------------------------------------------------
@@ -338,7 +326,8 @@ impl Executor {
 
     /// Whether so much waits for its commit that nothing is executed.
     fn is_log_behind(&self) -> bool {
-        self.batches.is_full() || self.batches.size_bytes() + self.server.open_bytes() >= MAX_UNCOMMITTED_BYTES
+        let uncommitted_bytes = self.batches.size_bytes() + self.held.size_bytes() + self.server.open_bytes();
+        self.batches.is_full() || uncommitted_bytes >= MAX_UNCOMMITTED_BYTES
     }
 
     fn may_write_in_background(&self) -> bool {
@@ -363,7 +352,7 @@ impl Executor {
             let left = (Duration::from_millis(deadline_ms as u64 + 1)).saturating_sub(server.clock.wall());
             self.next_expiry.max(server.clock.monotonic() + left.min(MAX_EXPIRY_SLEEP))
         });
-        let has_requests = self.interrupted.is_some() || server.lifted_obstacle().is_some();
+        let has_requests = !server.runnable.is_empty() || server.lifted_obstacle().is_some();
         let next_round = (has_requests && !self.is_log_behind()).then(|| server.clock.monotonic());
         let of_clients = [server.waiters.first_deadline(), server.receipts.first_deadline()];
         let timers =

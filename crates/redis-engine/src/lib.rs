@@ -7,13 +7,13 @@
 //! ```
 //!
 //! One [`Executor`] runs the requests of all clients in order, on its own copy of the map and without waiting for commits. So
-//! pipelines, transactions and scripts work as in Redis. What has run becomes a batch, and its replies are held until that is
-//! committed. This crate is a part of raftd.
+//! pipelines, transactions and scripts work as in Redis. Their changes become batches, and a reply is held until all that it
+//! depends on is committed. This crate is a part of raftd.
 //!
 //! | module | content |
 //! |---|---|
 //! | `executor` | the events and actions of an epoch; start here |
-//! | `batches` | when entries are proposed, and when replies may leave |
+//! | `dependency`, `held`, `batches` | what a reply waits for; the replies that wait; when entries are proposed |
 //! | `requests`, `effects`, `server` | the way of one request, what it means for other clients, and all that it works on |
 //! | `commands` | one file for each family; a command is one row (`command`) and one function |
 //! | `db`, `types` | keys, expiry and rights; the layouts of lists, sorted sets and streams |
@@ -34,11 +34,13 @@ mod command;
 mod commands;
 mod counters;
 mod db;
+mod dependency;
 mod effects;
 mod environment;
 mod error;
 mod executor;
 mod glob;
+mod held;
 #[doc(hidden)]
 pub mod inspect;
 mod limits;

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
+use crate::clients::Clients;
 use crate::db::{DATABASES, Db, End, Popped, Region};
 use crate::environment::ClientId;
 use crate::error::Result;
@@ -75,10 +76,11 @@ impl Receipts {
         written
     }
 
-    /// Deletes the receipts of the replies that were written to a client.
-    pub(crate) fn acknowledge(&mut self, db: &mut Db, client: ClientId) {
+    /// Deletes the receipts of the replies that were written to a client. Once it gets another reply, those jobs stay its own.
+    pub(crate) fn acknowledge(&mut self, db: &mut Db, clients: &mut Clients, client: ClientId) {
         for receipt in self.take_written(client) {
             db.draft.delete(&receipt.key);
+            clients.hold_for_everything(client);
         }
     }
 

@@ -6,6 +6,7 @@ use redis_resp::{Limits, Protocol, Reply};
 use crate::clients::{Close, Reason, Transaction, Waiter, request_bytes};
 use crate::command::{BLOCKING, IMMEDIATE, NO_AUTH, SUBSCRIBER};
 use crate::db::{Key, Wait};
+use crate::dependency::Dependency;
 use crate::environment::{ClientId, Standing};
 use crate::error::{Error, Result};
 use crate::limits::{MAX_ARGUMENTS, MAX_TRANSACTION_BYTES, MAX_VALUE_BYTES};
@@ -46,7 +47,7 @@ impl Server {
             Ok(None) if client.has_ended => self.close(id),
             Ok(None) => {}
             Err(error) => {
-                self.activity.count(RequestKind::Other, Outcome::Rejected);
+                self.activity.count(RequestKind::Other, Outcome::Rejected, Dependency::Everything);
                 self.clients.send(id, Error::new(error).into());
                 self.disconnect(id, Close::AfterWriting, Reason::PROTOCOL);
             }
@@ -88,20 +89,21 @@ impl Server {
         match found.and_then(admit) {
             Ok(command) if is_queuing && !command.is(IMMEDIATE) => {
                 let reply = self.enqueue(request).unwrap_or_else(|error| self.refuse(error));
-                self.reply_without_running(RequestKind::Other, reply.into());
+                self.reply_without_running(RequestKind::Other, reply.into(), self.clients.dependency_of(id));
             }
             Ok(command) => self.run(command, request),
             Err(error) => {
                 let reply = self.refuse(error);
-                self.reply_without_running(kind, reply.into());
+                // A refusal may follow from the size of the data, or from the users.
+                self.reply_without_running(kind, reply.into(), Dependency::Everything);
             }
         }
         self.spread_effects();
     }
 
-    fn reply_without_running(&mut self, kind: RequestKind, reply: Response) {
-        self.activity.count(kind, Outcome::of(reply.error()));
-        self.reply(self.sender, reply);
+    fn reply_without_running(&mut self, kind: RequestKind, reply: Response, dependency: Dependency) {
+        self.activity.count(kind, Outcome::of(reply.error()), dependency);
+        self.reply(self.sender, reply, dependency);
     }
 
     fn admit(&mut self, command: &'static Command, request: &[Bytes], standing: Standing) -> Result<&'static Command> {
@@ -180,7 +182,7 @@ impl Server {
     pub(crate) fn answer(&mut self, command: &Command, reply: Response) {
         let leaves_receipt = self.leaves_receipt(command);
         let popped = self.db.popped.take().filter(|_| leaves_receipt);
-        if self.reply(self.sender, reply)
+        if self.reply(self.sender, reply, self.activity.running.dependency)
             && let Some(popped) = popped
         {
             let sent_bytes = self.client().outgoing.sent_bytes;

@@ -3,6 +3,7 @@
 
 mod accounting;
 mod auditing;
+mod dependencies;
 mod monitoring;
 mod shortage;
 
@@ -22,6 +23,7 @@ use crate::clients::{Channels, Client, Clients, Close, Closures, Postponed, Reas
 use crate::command::{self, ADMIN, GROW, QUIET, READ, Run, SOURCES, Table, WRITE};
 use crate::counters::Counters;
 use crate::db::{Db, Effect};
+use crate::dependency::Dependency;
 use crate::environment::{ClientId, Clock, Cluster, Host, Right, Settings, Standing};
 use crate::error::{DISK_FULL, Error, KEY_DENIED, OUT_OF_MEMORY, Result};
 use crate::limits::{MAX_ADDRESSED_MESSAGES, MAX_STALL};
@@ -189,9 +191,9 @@ impl Server {
         standing
     }
 
-    /// The size of the changes, replies and records in the open batch.
-    pub(crate) const fn open_bytes(&self) -> usize {
-        self.db.draft.open_bytes() + self.clients.open_bytes() + self.activity.open.size_bytes()
+    /// The size of the changes in the open batch, and of the replies and records that are not held yet.
+    pub(crate) fn open_bytes(&self) -> usize {
+        self.db.draft.open_bytes() + self.clients.open_bytes() + self.activity.open_bytes()
     }
 
     pub(crate) fn max_clients(&self) -> Option<usize> {
@@ -252,7 +254,7 @@ impl Server {
         self.db.room.free_to(used_bytes);
         self.db.is_reading = false;
         self.db.delete_empty_collections();
-        match result.and_then(|reply| self.db.check_changes(mark).map(|()| reply)) {
+        let response = match result.and_then(|reply| self.db.check_changes(mark).map(|()| reply)) {
             Ok(reply) => {
                 self.audit_call(command, request, &reply);
                 reply
@@ -262,7 +264,9 @@ impl Server {
                 self.audit_rollback(command, request, first_record, &error);
                 error.into()
             }
-        }
+        };
+        self.note_dependency(command, mark);
+        response
     }
 
     /// Who receives a message on `channel`: the subscribers that have the right to.
@@ -295,9 +299,9 @@ impl Server {
     }
 
     /// Sends the reply to a request, and counts it if it is an error. Returns whether the client wants it.
-    pub(crate) fn reply(&mut self, id: ClientId, reply: Response) -> bool {
+    pub(crate) fn reply(&mut self, id: ClientId, reply: Response, dependency: Dependency) -> bool {
         self.counters.note_reply(&reply);
-        self.clients.reply(id, reply)
+        self.clients.reply(id, reply, dependency)
     }
 
     /// Ends the wait of a client with `reply`. Returns whether it was blocked.
@@ -307,14 +311,14 @@ impl Server {
         }
         let was_blocked = self.waiters.remove(id);
         if was_blocked {
-            self.activity.count(RequestKind::Read, Outcome::of(reply.error()));
-            self.reply(id, reply);
+            self.activity.count(RequestKind::Read, Outcome::of(reply.error()), Dependency::Everything);
+            self.reply(id, reply, Dependency::Everything);
             self.runnable.push_back(id);
         }
         was_blocked
     }
 
-    /// Ends a connection as its client wishes, when the open batch is committed and delivered.
+    /// Ends a connection as its client wishes, when its replies are delivered.
     pub(crate) fn close(&mut self, id: ClientId) {
         self.end_connection(id, Close::AfterWriting);
     }

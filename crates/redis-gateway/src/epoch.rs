@@ -153,7 +153,7 @@ impl<N: Node> Epoch<N> {
                 Some(Ok(answer)) = self.answers.join_next() => self.handle_answer(answer),
                 Ok(()) = view.changed() => self.follow(&mut view),
                 1.. = events.recv_many(&mut arrived, MAX_EVENTS), if !self.executor.is_congested() => {}
-                // The timer would round up to a millisecond, which is a tenth of a round.
+                // The timer would round up to a millisecond, which is a whole round.
                 () = yield_now(), if due <= Instant::now() => {}
                 () = &mut timer => {}
             }

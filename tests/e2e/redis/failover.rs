@@ -85,3 +85,19 @@ fn a_leader_without_a_majority_answers_neither_a_write_nor_a_read() {
         |reply| reply.as_ref().is_some_and(|reply| reply.starts_with("LOADING raftd has no leader")),
     );
 }
+
+#[test]
+fn only_with_their_own_setting_reads_trust_the_lease_and_ping_fails_either_way() {
+    for (setting, expected) in [("--redis-lease-reads=true", Some("1")), ("--redis-lease-reads=false", None)] {
+        let mut cluster = Cluster::start_with(3, &[&STEADY[..], &["--read-lease", "5s", setting]].concat());
+        let (leader, _) = roles(&cluster);
+        let mut redis = Redis::ready(&cluster.address(leader));
+        assert_eq!([redis.ask("SET key 1"), redis.ask("GET key")], ["OK", "1"]);
+        for id in cluster.ids().into_iter().filter(|id| *id != leader) {
+            cluster.node(id).kill();
+        }
+        assert_eq!(redis.try_ask("GET key").ok().as_deref(), expected, "{setting}");
+        let ping = || Redis::connect(&cluster.address(leader)).unwrap().try_ask("PING").ok();
+        until(ping, |reply| reply.as_deref() != Some("PONG"));
+    }
+}

@@ -199,6 +199,8 @@ counts! {
     RedisPartEarly => "committed parts whose predecessor was missing",
     RedisDrained => "deliveries of an executor that was draining",
     RedisUnknown => "Redis commands whose connection ended before their reply",
+    RedisProbe => "Redis reads that were compared with the committed log",
+    RedisLeaseRead => "Redis reads that a lease confirmed",
     RedisScript => "Lua scripts sent",
     RedisLongString => "answered operations on a Redis string in chunks",
     RedisLongReply => "Redis replies that arrived in several pages",

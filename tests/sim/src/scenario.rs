@@ -47,6 +47,8 @@ pub(crate) struct RedisPlan {
     pub(crate) oblivious_per_mille: u64,
     /// Whether one of the strings is long enough to be stored in chunks.
     pub(crate) has_long_string: bool,
+    /// Whether executors use the read lease of their server, if that has one.
+    pub(crate) has_lease_reads: bool,
 }
 
 /// The conditions of a run.
@@ -393,6 +395,7 @@ fn draw_redis(random: &mut Random, settings: &Settings) -> Option<RedisPlan> {
         oblivious_per_mille: random.pick(&[0, 500, 1_000]),
         // In smaller pieces, the transfer of a snapshot with that string would take most of a run.
         has_long_string: settings.snapshot_chunk_bytes >= 8 << 10 && random.chance(700),
+        has_lease_reads: random.chance(700),
     })
 }
 

@@ -113,11 +113,24 @@ impl<M: StateMachine, W> Replica<M, W> {
         raft.lease_until().filter(|until| now < *until).map(|_| raft.term())
     }
 
+    /// Until when the lease shows that the state machine has all that is committed, unless a later iteration says otherwise.
+    #[doc(hidden)]
+    pub fn up_to_date_until(&self) -> Option<Instant> {
+        let is_applied = self.shared.is_state_usable() && !self.shared.has_more_to_apply();
+        self.shared.raft()?.lease_until().filter(|_| is_applied)
+    }
+
+    /// Has the next flush renew the lease, if that is due.
+    #[doc(hidden)]
+    pub fn renew_lease(&mut self) {
+        self.is_lease_used = self.configuration().is_some_and(|configuration| configuration.read_lease().is_some());
+    }
+
     /// Starts a lease read: like [`Replica::lease`], after applying all committed entries. The leader also renews its
     /// lease.
     pub fn use_lease(&mut self, now: Instant) -> Option<Term> {
         self.shared.now = now;
-        self.is_lease_used = self.configuration().is_some_and(|configuration| configuration.read_lease().is_some());
+        self.renew_lease();
         if self.lease(now).is_some() {
             // Followers may have acknowledged entries to their clients that were committed in this iteration.
             self.apply_committed();

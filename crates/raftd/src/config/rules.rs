@@ -31,7 +31,14 @@ pub(super) fn check_presence(reader: &Reader<'_>) -> Result<(), ConfigError> {
 
 /// Checks that the values fit together.
 pub(super) fn check_values(settings: &Settings, reader: &Reader<'_>) -> Result<(), ConfigError> {
-    let rules = [check_heartbeat, check_client_certificates, check_members, check_advertised, check_request_size];
+    let rules = [
+        check_heartbeat,
+        check_lease_reads,
+        check_client_certificates,
+        check_members,
+        check_advertised,
+        check_request_size,
+    ];
     rules.iter().try_for_each(|rule| rule(settings)).map_err(|(row, problem)| reader.invalid(row, problem))
 }
 
@@ -40,6 +47,13 @@ fn check_heartbeat(settings: &Settings) -> Result<(), Violation> {
     if settings.heartbeat_interval * 2 >= election_min {
         let election_min_half_ms = election_min.as_millis().div_ceil(2);
         return Err((&TABLE.heartbeat_interval, Problem::HeartbeatTooSlow { election_min, election_min_half_ms }));
+    }
+    Ok(())
+}
+
+fn check_lease_reads(settings: &Settings) -> Result<(), Violation> {
+    if settings.redis_lease_reads == Some(true) && settings.read_lease.is_zero() {
+        return Err((&TABLE.redis_lease_reads, Problem::Needs(TABLE.read_lease.name)));
     }
     Ok(())
 }

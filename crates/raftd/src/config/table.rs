@@ -168,6 +168,8 @@ settings! {
     redis_quota: Option<u64> = "redis-quota", SIZE in 0..=PIB, Optional;
     /// Push an element back if the reply to its blocking pop may be lost, which is the default; the leader's value applies
     redis_receipts: Option<bool> = "redis-receipts", SWITCH, Optional;
+    /// Answer the reads of Redis clients under --read-lease, which trusts the clocks; the leader's value applies
+    redis_lease_reads: Option<bool> = "redis-lease-reads", SWITCH, Optional;
     /// Name under which Sentinel's commands report the leader, by default mymaster
     redis_master_name: Option<String> = "redis-master-name", MEMBER_NAME, Optional;
 

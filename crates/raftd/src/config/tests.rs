@@ -121,6 +121,7 @@ fn the_warning_names_the_port_for_redis_if_only_that_is_exposed() {
 const REFUSED: &str = r#"
 --heartbeat-interval 75ms => the heartbeat interval must be less than half the minimum election timeout (150ms), so less than 75ms
 --election-timeout 50ms..100ms => ! heartbeat-interval 30ms (the default): the heartbeat interval must be less than half the minimum election timeout (50ms), so less than 25ms
+--redis-lease-reads true => this also needs --read-lease
 --election-timeout 150ms..299ms => the maximum must be at least twice the minimum, as in 150ms..300ms
 --election-timeout 300ms..150ms => the maximum must be at least twice the minimum, as in 300ms..600ms
 --election-timeout 150ms => expected a range MIN..MAX, such as 150ms..300ms

@@ -70,6 +70,7 @@ impl Redis {
         };
         let requests = Arc::new(RequestLog::new(clients.logged));
         let node = RedisNode::new(
+            config,
             clients.clone(),
             Arc::clone(&published),
             Arc::clone(&requests),

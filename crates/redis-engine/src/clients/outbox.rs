@@ -1,4 +1,4 @@
-//! The connections and their replies. A reply is in the open batch, then held with that until its commit, and then delivered as
+//! The connections and their replies. A reply is collected during its round, then held until it is true, and then delivered as
 //! fast as its client reads. Its memory is counted all the way.
 
 use std::collections::{BTreeMap, VecDeque};
@@ -10,6 +10,7 @@ use redis_state::Excerpt;
 use super::client::{Client, Replies};
 use super::closures::{Closures, Reason};
 use super::outgoing::Pace;
+use crate::dependency::{Dependency, Horizon, Watermark};
 use crate::environment::ClientId;
 use crate::response::{Output, Response};
 
@@ -42,32 +43,24 @@ pub enum Close {
     Now,
 }
 
-/// What one batch has for one client.
+/// What one round has for one client. It leaves as a whole, so that the replies to a pipeline share a write to the socket.
 #[derive(Debug, Default)]
 pub(crate) struct Parcel {
     pub(super) output: Output,
+    dependency: Dependency,
     pub(crate) wants_report: bool,
     pub(super) close: Option<Close>,
 }
 
 impl Parcel {
+    pub(crate) const fn size_bytes(&self) -> usize {
+        size_of::<Self>() + self.output.held_bytes()
+    }
+
     fn close(&mut self, close: Option<Close>) {
         if self.close != Some(Close::Now) {
             self.close = close.or(self.close);
         }
-    }
-}
-
-/// What one batch has for all clients.
-#[derive(Debug, Default)]
-pub(crate) struct Parcels {
-    by_client: BTreeMap<ClientId, Parcel>,
-    held_bytes: usize,
-}
-
-impl Parcels {
-    pub(crate) fn size_bytes(&self) -> usize {
-        self.held_bytes + self.by_client.len() * size_of::<Parcel>()
     }
 }
 
@@ -76,7 +69,9 @@ pub(crate) struct Clients {
     pub(crate) all: BTreeMap<ClientId, Box<Client>>,
     /// Those that the driver has not taken.
     pub(crate) closures: BTreeMap<Reason, Closures>,
-    open: Parcels,
+    /// The parcels of this round, and the memory of their replies.
+    open: BTreeMap<ClientId, Parcel>,
+    open_bytes: usize,
     /// The clients that get their next page, in turn.
     queue: VecDeque<ClientId>,
     /// The memory of replies at each stage of their way.
@@ -102,31 +97,46 @@ impl Clients {
         self.unwritten_bytes -= client.outgoing.unwritten_bytes();
     }
 
-    // --- the open batch ------------------------------------------------------------------------------------------
+    // --- the round -----------------------------------------------------------------------------------------------
 
     pub(crate) fn parcel(&mut self, id: ClientId) -> &mut Parcel {
-        self.open.by_client.entry(id).or_default()
+        self.open.entry(id).or_default()
     }
 
     pub(crate) fn close(&mut self, id: ClientId, close: Close) {
+        self.hold_for_everything(id);
         self.parcel(id).close(Some(close));
     }
 
+    /// What the replies of this round to a client depend on so far. Its further requests share that, so their records stay in order.
+    pub(crate) fn dependency_of(&self, id: ClientId) -> Dependency {
+        self.open.get(&id).map(|parcel| parcel.dependency).unwrap_or_default()
+    }
+
+    /// Lets nothing more reach a client before all that has run is true.
+    pub(crate) fn hold_for_everything(&mut self, id: ClientId) {
+        self.parcel(id).dependency = Dependency::Everything;
+    }
+
     /// Sends the reply to a request, unless the client has turned replies off. Returns whether it did.
-    pub(crate) fn reply(&mut self, id: ClientId, response: Response) -> bool {
+    pub(crate) fn reply(&mut self, id: ClientId, response: Response, dependency: Dependency) -> bool {
         let Some(client) = self.all.get_mut(&id) else { return false };
         let is_wanted = client.replies == Replies::On || matches!(response, Response::Value(Reply::Push(_)));
         if let Replies::Skip(left) = client.replies {
             client.replies = if left > 1 { Replies::Skip(left - 1) } else { Replies::On };
         }
-        if is_wanted {
-            self.send(id, response);
-        }
+        // Later replies wait also for one that is not sent, since they tell the client that its request is done.
+        self.write(id, dependency, |output, protocol| {
+            if is_wanted {
+                output.push(response, protocol);
+            }
+        });
         is_wanted
     }
 
+    /// Sends something that may follow from any request so far.
     pub(crate) fn send(&mut self, id: ClientId, response: Response) {
-        self.write(id, |output, protocol| output.push(response, protocol));
+        self.write(id, Dependency::Everything, |output, protocol| output.push(response, protocol));
     }
 
     /// Sends a published message to its receivers. Each form of it has `text` as its last item.
@@ -138,7 +148,9 @@ impl Clients {
             match (message, &shared) {
                 (Reply::Push(mut items), Some(text)) => {
                     items.pop();
-                    self.write(id, |output, protocol| output.push_shared(&items, text, protocol));
+                    self.write(id, Dependency::Everything, |output, protocol| {
+                        output.push_shared(&items, text, protocol)
+                    });
                 }
                 (message, _) => self.send(id, message.into()),
             }
@@ -148,9 +160,11 @@ impl Clients {
         self.shared.extend(shared);
     }
 
-    fn write(&mut self, id: ClientId, write: impl FnOnce(&mut Output, Protocol)) {
+    fn write(&mut self, id: ClientId, dependency: Dependency, write: impl FnOnce(&mut Output, Protocol)) {
         let Some(client) = self.all.get_mut(&id) else { return };
-        let output = &mut self.open.by_client.entry(id).or_default().output;
+        let parcel = self.open.entry(id).or_default();
+        parcel.dependency = parcel.dependency.max(dependency);
+        let output = &mut parcel.output;
         let encoded_before = output.encoded_bytes();
         let held_before = output.held_bytes();
         let listings_before = output.listings();
@@ -158,36 +172,49 @@ impl Clients {
 
         client.outgoing.sent_bytes += (output.encoded_bytes() - encoded_before) as u64;
         client.outgoing.listings += output.listings() - listings_before;
-        self.open.held_bytes += output.held_bytes() - held_before;
+        self.open_bytes += output.held_bytes() - held_before;
         self.uncommitted_bytes += output.held_bytes() - held_before;
     }
 
-    pub(crate) fn has_open(&self) -> bool {
-        !self.open.by_client.is_empty()
-    }
-
     pub(crate) const fn open_bytes(&self) -> usize {
-        self.open.held_bytes
+        self.open_bytes
     }
 
-    /// Takes the parcels of the open batch.
-    pub(crate) fn seal(&mut self) -> Parcels {
-        std::mem::take(&mut self.open)
+    /// Takes the parcels of the round, each with the mark that it must wait for.
+    pub(crate) fn seal(&mut self, horizon: Horizon) -> impl Iterator<Item = (Watermark, ClientId, Parcel)> {
+        self.open_bytes = 0;
+        std::mem::take(&mut self.open).into_iter().map(move |(id, parcel)| {
+            let outgoing = self.all.get_mut(&id).map(|client| &mut client.outgoing);
+            let earlier = outgoing.as_ref().map(|outgoing| outgoing.mark).unwrap_or_default();
+            let mark = horizon.mark_for(parcel.dependency, earlier);
+            if let Some(outgoing) = outgoing {
+                outgoing.mark = mark;
+            }
+            (mark, id, parcel)
+        })
     }
 
-    /// Drops the open batch, when those before it were dropped.
+    /// Releases the parcels of the round without holding them.
+    pub(crate) fn release_open(&mut self) {
+        self.open_bytes = 0;
+        let parcels = std::mem::take(&mut self.open);
+        self.release(parcels);
+    }
+
+    /// Drops the parcels of the round, when those that were held are dropped.
     pub(crate) fn discard_open(&mut self) {
-        self.open = Parcels::default();
+        self.open.clear();
+        self.open_bytes = 0;
         self.uncommitted_bytes = 0;
     }
 
     // --- after the commit ----------------------------------------------------------------------------------------
 
-    /// Takes the parcels of a batch that is committed.
-    pub(crate) fn release(&mut self, parcels: Parcels) {
-        self.uncommitted_bytes -= parcels.held_bytes;
-        // Short replies go before the next pages of long ones, and keep their order.
-        for (id, parcel) in parcels.by_client.into_iter().rev() {
+    /// Takes parcels that have become true.
+    pub(crate) fn release(&mut self, parcels: impl IntoIterator<Item = (ClientId, Parcel)>) {
+        let mut short = Vec::new();
+        for (id, parcel) in parcels {
+            self.uncommitted_bytes -= parcel.output.held_bytes();
             let Some(Client { outgoing, .. }) = self.all.get_mut(&id).map(Box::as_mut) else { continue };
             self.undelivered_bytes += parcel.output.held_bytes();
             outgoing.parcel.output.append(parcel.output);
@@ -196,8 +223,10 @@ impl Clients {
             if std::mem::replace(&mut outgoing.is_queued, true) {
                 continue;
             }
-            if outgoing.is_short() { self.queue.push_front(id) } else { self.queue.push_back(id) }
+            if outgoing.is_short() { short.push(id) } else { self.queue.push_back(id) }
         }
+        // Short replies go before the next pages of long ones, and keep their order.
+        short.into_iter().rev().for_each(|id| self.queue.push_front(id));
     }
 
     pub(crate) fn note_written(&mut self, id: ClientId, written_bytes: u64) {

@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use super::outbox::{Close, Delivery, Parcel};
+use crate::dependency::Watermark;
 use crate::environment::ClientId;
 
 /// A connection reports what it has written after so many bytes, or when a receipt waits for that. Fewer are taken to be written,
@@ -26,6 +27,8 @@ impl Pace {
 
 #[derive(Debug, Default)]
 pub(crate) struct Outgoing {
+    /// That of its latest reply that was held.
+    pub(super) mark: Watermark,
     /// What is committed and not delivered.
     pub(super) parcel: Parcel,
     /// Whether the client is in the queue of those that get a page.

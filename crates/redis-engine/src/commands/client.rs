@@ -8,25 +8,25 @@ use redis_resp::{Protocol, Reply};
 use super::introspection::help;
 use crate::args::Args;
 use crate::clients::{Client, Close, Reason, Replies, Subscription};
-use crate::command::{ADMIN, AUDITED, NO_KEYS, NO_SCRIPT, data, server};
+use crate::command::{ADMIN, AUDITED, LOCAL, NO_KEYS, NO_SCRIPT, data, server};
 use crate::db::Db;
 use crate::environment::ClientId;
 use crate::error::{Error, Result, SYNTAX};
 use crate::server::{Command, Server};
 
 pub(super) const COMMANDS: &[Command] = &[
-    server("client|id", 2, NO_SCRIPT, NO_KEYS, |server, _| Ok(server.sender.0.into())),
-    server("client|getname", 2, NO_SCRIPT, NO_KEYS, getname),
-    server("client|setname", 3, NO_SCRIPT, NO_KEYS, setname),
-    server("client|setinfo", 4, NO_SCRIPT, NO_KEYS, setinfo),
-    server("client|info", 2, NO_SCRIPT, NO_KEYS, |server, _| Ok(lines(server, |id, _| id == server.sender))),
-    server("client|list", -2, NO_SCRIPT, NO_KEYS, list),
+    server("client|id", 2, NO_SCRIPT | LOCAL, NO_KEYS, |server, _| Ok(server.sender.0.into())),
+    server("client|getname", 2, NO_SCRIPT | LOCAL, NO_KEYS, getname),
+    server("client|setname", 3, NO_SCRIPT | LOCAL, NO_KEYS, setname),
+    server("client|setinfo", 4, NO_SCRIPT | LOCAL, NO_KEYS, setinfo),
+    server("client|info", 2, NO_SCRIPT | LOCAL, NO_KEYS, |server, _| Ok(lines(server, |id, _| id == server.sender))),
+    server("client|list", -2, NO_SCRIPT | LOCAL, NO_KEYS, list),
     server("client|kill", -3, ADMIN | AUDITED, NO_KEYS, kill),
     server("client|unblock", -3, ADMIN | AUDITED, NO_KEYS, unblock),
-    server("client|reply", 3, NO_SCRIPT, NO_KEYS, reply),
+    server("client|reply", 3, NO_SCRIPT | LOCAL, NO_KEYS, reply),
     // No key is ever evicted, and none records its last use.
-    data("client|no-evict", 3, NO_SCRIPT, NO_KEYS, on_or_off),
-    data("client|no-touch", 3, NO_SCRIPT, NO_KEYS, on_or_off),
+    data("client|no-evict", 3, NO_SCRIPT | LOCAL, NO_KEYS, on_or_off),
+    data("client|no-touch", 3, NO_SCRIPT | LOCAL, NO_KEYS, on_or_off),
     server("client|help", 2, 0, NO_KEYS, help),
 ];
 

@@ -8,19 +8,19 @@ use redis_resp::{Protocol, Reply, parse_integer};
 use super::client::name;
 use crate::args::{Args, timeout_in_milliseconds};
 use crate::clients::Replies;
-use crate::command::{IMMEDIATE, NO_AUTH, NO_KEYS, SUBSCRIBER, data, server};
+use crate::command::{IMMEDIATE, LEADER, LOCAL, NO_AUTH, NO_KEYS, SUBSCRIBER, data, server};
 use crate::environment::Standing;
 use crate::error::{Error, Result};
 use crate::server::{Command, Login, REDIS_VERSION, Server};
 
 pub(super) const COMMANDS: &[Command] = &[
-    server("ping", -1, SUBSCRIBER, NO_KEYS, ping),
-    data("echo", 2, 0, NO_KEYS, |_, args| Ok(args.bytes()?.into())),
-    server("time", 1, 0, NO_KEYS, time),
-    server("hello", -1, NO_AUTH, NO_KEYS, hello),
-    server("auth", -2, NO_AUTH, NO_KEYS, auth),
+    server("ping", -1, SUBSCRIBER | LOCAL, NO_KEYS, ping),
+    data("echo", 2, LOCAL, NO_KEYS, |_, args| Ok(args.bytes()?.into())),
+    server("time", 1, LOCAL, NO_KEYS, time),
+    server("hello", -1, NO_AUTH | LEADER, NO_KEYS, hello),
+    server("auth", -2, NO_AUTH | LEADER, NO_KEYS, auth),
     server("quit", -1, NO_AUTH | IMMEDIATE | SUBSCRIBER, NO_KEYS, quit),
-    server("reset", 1, NO_AUTH | IMMEDIATE | SUBSCRIBER, NO_KEYS, reset),
+    server("reset", 1, NO_AUTH | IMMEDIATE | SUBSCRIBER | LOCAL, NO_KEYS, reset),
     server("wait", 3, 0, NO_KEYS, wait),
     server("waitaof", 4, 0, NO_KEYS, waitaof),
 ];
@@ -122,7 +122,7 @@ fn reset(server: &mut Server, _: &mut Args<'_>) -> Result {
     Ok(Reply::status("RESET"))
 }
 
-/// Every reply waits until a majority has the writes before it on disk, and no failover can lose them then. So there is nothing
+/// This reply waits until a majority has the writes before it on disk, and no failover can lose them then. So there is nothing
 /// more to wait for, and the answer is the number of replicas that was asked for, up to the number that there is.
 fn wait(server: &mut Server, args: &mut Args<'_>) -> Result {
     let wanted = args.integer()?;

@@ -6,7 +6,7 @@ use redis_resp::Reply;
 use super::sentinel::host_and_port;
 use crate::args::Args;
 use crate::clients::Subscription;
-use crate::command::{NO_KEYS, NO_SCRIPT, data, server};
+use crate::command::{LEADER, NO_KEYS, NO_SCRIPT, data, server};
 use crate::counters::Calls;
 use crate::db::{DATABASES, Db};
 use crate::environment::Process;
@@ -14,7 +14,7 @@ use crate::error::Result;
 use crate::server::{Command, REDIS_VERSION, Server};
 
 pub(super) const COMMANDS: &[Command] =
-    &[server("info", -1, 0, NO_KEYS, info), data("role", 1, NO_SCRIPT, NO_KEYS, role)];
+    &[server("info", -1, 0, NO_KEYS, info), data("role", 1, NO_SCRIPT | LEADER, NO_KEYS, role)];
 
 /// Names and values. A name may contain the code of an error, for which a script can choose any bytes.
 type Fields = Vec<(Vec<u8>, String)>;

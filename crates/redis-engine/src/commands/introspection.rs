@@ -4,7 +4,7 @@ use redis_resp::Reply;
 
 use crate::args::Args;
 use crate::command::{
-    ADMIN, BLOCKING, Family, GROW, Keys, NO_AUTH, NO_KEYS, NO_SCRIPT, READ, WRITE, server, server_large,
+    ADMIN, BLOCKING, Family, GROW, Keys, LOCAL, NO_AUTH, NO_KEYS, NO_SCRIPT, READ, WRITE, server, server_large,
 };
 use crate::error::{Error, Result, SYNTAX};
 use crate::glob;
@@ -12,11 +12,11 @@ use crate::response::{Response, Shape};
 use crate::server::{Command, Server};
 
 pub(super) const COMMANDS: &[Command] = &[
-    server_large("command", -1, 0, NO_KEYS, info),
-    server_large("command|info", -2, 0, NO_KEYS, info),
-    server("command|count", 2, 0, NO_KEYS, |server, _| Ok(server.table.0.len().into())),
-    server("command|list", -2, 0, NO_KEYS, list),
-    server("command|getkeys", -3, 0, NO_KEYS, getkeys),
+    server_large("command", -1, LOCAL, NO_KEYS, info),
+    server_large("command|info", -2, LOCAL, NO_KEYS, info),
+    server("command|count", 2, LOCAL, NO_KEYS, |server, _| Ok(server.table.0.len().into())),
+    server("command|list", -2, LOCAL, NO_KEYS, list),
+    server("command|getkeys", -3, LOCAL, NO_KEYS, getkeys),
     server("command|help", 2, 0, NO_KEYS, help),
 ];
 

@@ -4,7 +4,7 @@ use redis_resp::Reply;
 
 use super::introspection::help;
 use crate::args::Args;
-use crate::command::{ALL, FIRST, FIRST_TWO, GROW, NO_KEYS, QUIET, READ, SECOND, SOURCES, WRITE, data, server};
+use crate::command::{ALL, FIRST, FIRST_TWO, GROW, LOCAL, NO_KEYS, QUIET, READ, SECOND, SOURCES, WRITE, data, server};
 use crate::db::{Class, DATABASES, Db, Kind};
 use crate::error::{Error, NO_SUCH_KEY, Result, SYNTAX};
 use crate::server::Command;
@@ -20,7 +20,7 @@ pub(super) const COMMANDS: &[Command] = &[
     data("copy", -3, GROW | SOURCES, FIRST_TWO, copy),
     data("move", 3, WRITE, FIRST, move_key),
     data("randomkey", 1, READ, NO_KEYS, randomkey),
-    data("select", 2, 0, NO_KEYS, select),
+    data("select", 2, LOCAL, NO_KEYS, select),
     data("dbsize", 1, READ, NO_KEYS, |db, _| Ok(db.key_count().into())),
     data("flushdb", -1, WRITE, NO_KEYS, |db, args| flush(db, args, db.database..db.database + 1)),
     data("flushall", -1, WRITE, NO_KEYS, |db, args| flush(db, args, 0..DATABASES)),

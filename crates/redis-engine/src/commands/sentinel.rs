@@ -5,19 +5,21 @@ use redis_resp::Reply;
 
 use super::introspection::help;
 use crate::args::Args;
-use crate::command::{NO_AUTH, NO_KEYS, server};
+use crate::command::{LEADER, NO_AUTH, NO_KEYS, server};
 use crate::error::{Error, Result};
 use crate::server::{Command, Server};
 
 /// They need no login, because libraries send none to sentinels unless they are configured to. The addresses are no secret to
 /// anybody who can reach one of them.
 pub(super) const COMMANDS: &[Command] = &[
-    server("sentinel|get-master-addr-by-name", 3, NO_AUTH, NO_KEYS, address),
-    server("sentinel|masters", 2, NO_AUTH, NO_KEYS, |server, _| Ok(Reply::array([master(server)]))),
-    server("sentinel|master", 3, NO_AUTH, NO_KEYS, |server, args| check_name(server, args).map(|()| master(server))),
-    server("sentinel|replicas", 3, NO_AUTH, NO_KEYS, replicas),
-    server("sentinel|slaves", 3, NO_AUTH, NO_KEYS, replicas),
-    server("sentinel|sentinels", 3, NO_AUTH, NO_KEYS, sentinels),
+    server("sentinel|get-master-addr-by-name", 3, NO_AUTH | LEADER, NO_KEYS, address),
+    server("sentinel|masters", 2, NO_AUTH | LEADER, NO_KEYS, |server, _| Ok(Reply::array([master(server)]))),
+    server("sentinel|master", 3, NO_AUTH | LEADER, NO_KEYS, |server, args| {
+        check_name(server, args).map(|()| master(server))
+    }),
+    server("sentinel|replicas", 3, NO_AUTH | LEADER, NO_KEYS, replicas),
+    server("sentinel|slaves", 3, NO_AUTH | LEADER, NO_KEYS, replicas),
+    server("sentinel|sentinels", 3, NO_AUTH | LEADER, NO_KEYS, sentinels),
     server("sentinel|help", 2, 0, NO_KEYS, help),
 ];
 

@@ -5,18 +5,19 @@ use redis_resp::Reply;
 
 use crate::args::Args;
 use crate::clients::Transaction;
-use crate::command::{ALL, IMMEDIATE, NO_KEYS, NO_SCRIPT, server, server_large};
+use crate::command::{ALL, IMMEDIATE, LEADER, LOCAL, NO_KEYS, NO_SCRIPT, server, server_large};
 use crate::db::Key;
+use crate::dependency::Dependency;
 use crate::error::{Error, Result};
 use crate::response::{Response, Shape};
 use crate::server::{Command, Server};
 
 pub(super) const COMMANDS: &[Command] = &[
-    server("multi", 1, IMMEDIATE, NO_KEYS, multi),
-    server_large("exec", 1, IMMEDIATE, NO_KEYS, exec),
-    server("discard", 1, IMMEDIATE, NO_KEYS, discard),
+    server("multi", 1, IMMEDIATE | LOCAL, NO_KEYS, multi),
+    server_large("exec", 1, IMMEDIATE | LEADER, NO_KEYS, exec),
+    server("discard", 1, IMMEDIATE | LOCAL, NO_KEYS, discard),
     server("watch", -2, IMMEDIATE, ALL, watch),
-    server("unwatch", 1, NO_SCRIPT, NO_KEYS, unwatch),
+    server("unwatch", 1, NO_SCRIPT | LOCAL, NO_KEYS, unwatch),
 ];
 
 fn multi(server: &mut Server, _: &mut Args<'_>) -> Result {
@@ -58,6 +59,8 @@ fn run(server: &mut Server, transaction: &Transaction) -> Result<Response> {
     checked.map_err(|Error(reason)| Error::of_parts(&[b"EXECABORT Transaction discarded because of: ", &reason]))?;
     let Server { db, watches, sender, .. } = server;
     if watches.is_outdated(*sender, |key| db.in_database(key.database, |db| db.kind_of(&key.name).is_some())) {
+        // The reply reveals a write to a key that this request has not looked up.
+        server.depend_on(Dependency::Everything);
         return Ok(Reply::NullArray.into());
     }
     let mark = server.db.mark();

@@ -14,6 +14,7 @@ use redis_state::{Draft, Tree};
 use super::cursors::Cursors;
 use super::effects::{Effect, Key, Popped, Wait};
 use super::events::{Class, Classes};
+use super::last_writes::LastWrites;
 use super::layout::{DATABASES, Kind, Number, Region, SETTINGS, full_name};
 use crate::environment::{Right, User};
 use crate::error::{DISK_FULL, Error, KEY_DENIED, Result};
@@ -27,6 +28,7 @@ pub(crate) const NOTIFICATIONS: &str = "notify-keyspace-events";
 #[derive(Debug)]
 pub(crate) struct Db {
     pub(crate) draft: Draft,
+    pub(crate) last_writes: LastWrites,
     /// The selected database.
     pub(crate) database: u8,
     /// The time since 1970. It stays the same during a request, even a transaction or a script.
@@ -100,6 +102,7 @@ impl Db {
         let mut db = Self {
             last_number: last_number.max().unwrap_or_default(),
             draft,
+            last_writes: LastWrites::new(),
             database: 0,
             now_ms: 0,
             time_limit,
@@ -133,6 +136,11 @@ impl Db {
         self.draft.tree()
     }
 
+    /// The first part of the open batch.
+    pub(crate) const fn open_part(&self) -> u64 {
+        self.draft.sealed().parts + 1
+    }
+
     /// The ranks of the keys of the map that begin with this byte.
     pub(crate) fn ranks_of(&self, first_byte: u8) -> Range<usize> {
         ranks_of(self.tree(), first_byte)
@@ -154,6 +162,7 @@ impl Db {
     pub(crate) fn begin_request(&mut self) {
         (self.wait, self.popped) = (None, None);
         self.time_limit.restart();
+        self.last_writes.begin_request();
     }
 
     pub(crate) const fn mark(&self) -> Mark {
@@ -165,13 +174,17 @@ impl Db {
         }
     }
 
+    pub(crate) const fn has_changed_since(&self, mark: Mark) -> bool {
+        self.draft.bytes_since(mark.draft) > 0
+    }
+
     /// Checks that the changes since `mark` may stay.
     pub(crate) fn check_changes(&self, mark: Mark) -> Result<()> {
         if self.is_denied {
             return Err(KEY_DENIED);
         }
         self.room.check()?;
-        if self.is_disk_full && self.draft.bytes_since(mark.draft) > 0 {
+        if self.is_disk_full && self.has_changed_since(mark) {
             return Err(DISK_FULL);
         }
         if self.time_limit.is_exceeded() {
@@ -228,6 +241,7 @@ impl Db {
         }
         if key.is_empty() || !matches!(self.effects.last(), Some(Effect::Changed(last)) if is_same(last)) {
             self.is_denied |= !self.may_write(key);
+            self.last_writes.note_write(self.database, key, self.open_part());
             self.effect_bytes += key.len();
             self.effects.push(Effect::Changed(Key { database: self.database, name: key.clone() }));
         }

@@ -37,7 +37,9 @@ impl Db {
         self.stored(key).filter(|(head, _)| !head.has_expired(self.now_ms)).map(|(head, _)| head.kind)
     }
 
+    /// Every use of a key by its name begins here.
     pub(super) fn stored(&self, key: &[u8]) -> Option<(Head, &[u8])> {
+        self.last_writes.note_lookup(self.database, key);
         Head::decode(self.tree().get(&Region::Heads.key(self.database, key))?)
     }
 
@@ -47,6 +49,7 @@ impl Db {
         }
         self.draft.label(Action::Expired, self.database, key);
         self.remove(key, head);
+        self.last_writes.note_write(self.database, key, self.open_part());
         self.expired_keys += 1;
         self.effects.push(Effect::Expired(Key { database: self.database, name: key.clone() }));
         self.notify(Class::Expired, "expired", key);

@@ -76,7 +76,7 @@ impl Executor {
     }
 
     fn is_committed(&self) -> bool {
-        self.batches.is_empty() && self.server.db.draft.open_bytes() == 0
+        self.batches.is_empty() && self.held.is_empty() && self.server.db.draft.open_bytes() == 0
     }
 
     /// Gives up what is not committed, and closes each connection once it has got what is. The executor takes no more answers,
@@ -85,8 +85,9 @@ impl Executor {
     pub fn end(&mut self, reason: Reason) {
         // A slow reader must not keep the whole map and the scripts in memory.
         let draft = State::default().read_only_draft();
-        let held = std::mem::replace(&mut self.batches, Batches::new(draft.sealed()));
-        let abandoned = held.into_ledgers().chain([self.server.seal_ledger()]);
+        self.batches = Batches::new(draft.sealed());
+        let open = Vec::from_iter(self.server.activity.seal(self.server.table, |_| true));
+        let abandoned = std::mem::take(&mut self.held).into_ledgers().chain(open);
         let mut activity = std::mem::take(&mut self.server.activity);
         activity.now = self.server.clock.monotonic();
         abandoned.for_each(|ledger| activity.close(ledger, Fate::Abandoned));

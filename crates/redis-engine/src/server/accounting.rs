@@ -6,8 +6,9 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::{Command, Server};
-use crate::activity::{Candidate, Ledger};
+use crate::activity::Candidate;
 use crate::command::WRITE;
+use crate::dependency::Dependency;
 use crate::reports::Outcome;
 use crate::response::Response;
 
@@ -34,11 +35,14 @@ impl Server {
         let outcome = Outcome::of(response.error());
         let queued = std::mem::take(&mut self.activity.running.queued);
         self.counters.note_call(command, response, executing);
-        self.activity.count(kind, outcome);
+        let dependency = self.activity.running.dependency.max(self.clients.dependency_of(self.sender));
+        self.activity.count(kind, outcome, dependency);
 
         let Some(threshold) = self.activity.slow_log.threshold() else { return };
         let is_slow = executing >= threshold;
-        if !is_slow && !self.activity.open.samples.is_longest(executing) {
+        let may_wait_long = dependency != Dependency::Connection;
+        let stands_for_others = may_wait_long && self.activity.ledger(dependency).samples.is_longest(executing);
+        if !is_slow && !stands_for_others {
             return;
         }
         let client = self.client();
@@ -56,13 +60,7 @@ impl Server {
             since_1970: self.now,
             executing,
         };
-        let samples = &mut self.activity.open.samples;
+        let samples = &mut self.activity.ledger(dependency).samples;
         if is_slow { samples.add(candidate, self.table) } else { samples.set_longest(candidate) }
-    }
-
-    /// Takes the ledger of the open batch.
-    pub(crate) fn seal_ledger(&mut self) -> Ledger {
-        self.activity.open.samples.seal(self.table);
-        std::mem::take(&mut self.activity.open)
     }
 }

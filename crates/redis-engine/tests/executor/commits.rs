@@ -35,7 +35,7 @@ pub(crate) struct Node {
     state: State,
     pub(crate) clock: TestClock,
     /// Those that are not answered yet.
-    requests: Vec<Request>,
+    pub(crate) requests: Vec<Request>,
     received: [Vec<u8>; 2],
     pub(crate) credit_bytes: [usize; 2],
 }

@@ -7,6 +7,7 @@ mod audit;
 mod commits;
 mod costs;
 mod delivery;
+mod dependencies;
 mod flow;
 mod formats;
 mod full;

@@ -27,6 +27,10 @@ fn commit_after(node: &mut Node, requests: &str, delay: Duration) -> Vec<SlowReq
     node.send(0, requests);
     node.clock.now.update(|now| now + delay);
     node.settle();
+    while node.executor.next_wakeup().is_some() {
+        node.wait();
+        node.settle();
+    }
     node.executor.take_report().unwrap().slow
 }
 

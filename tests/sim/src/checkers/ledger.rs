@@ -49,7 +49,7 @@ pub(crate) struct Ledger {
     /// The state of every server after each entry, in short.
     marks: Vec<Mark>,
     leases: Leases,
-    redis: RedisLog,
+    pub(super) redis: RedisLog,
     pub(crate) rights: Rights,
     pub(crate) table: TableModel,
     /// Each write: its reply where it was applied.

@@ -27,6 +27,7 @@ mod read_lease;
 pub(crate) mod real_time;
 pub(crate) mod redis_jobs;
 mod redis_log;
+pub(crate) mod redis_probes;
 pub(crate) mod redis_strings;
 pub(crate) mod rights;
 mod slices;
@@ -116,6 +117,10 @@ pub(crate) struct Checkers {
 }
 
 impl Checkers {
+    pub(crate) const fn redis_probes(&mut self) -> &mut redis_probes::RedisProbes {
+        &mut self.ledger.redis.probes
+    }
+
     pub(crate) fn new(nodes: usize, twin: Option<usize>) -> Self {
         Self {
             election_safety: election_safety::ElectionSafety::default(),

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use redis_state::{Change, Entry, Part, Progress, State};
 
 use super::Verdict;
+use super::redis_probes::RedisProbes;
 use crate::coverage::{Count, Coverage};
 
 /// The effects of the committed entries for Redis clients.
@@ -20,6 +21,7 @@ pub(crate) struct RedisLog {
     map: BTreeMap<Vec<u8>, Vec<u8>>,
     /// The changes of a batch whose last part is still to come.
     unfinished: Vec<u8>,
+    pub(crate) probes: RedisProbes,
 }
 
 impl RedisLog {
@@ -64,6 +66,7 @@ impl RedisLog {
         while !rest.is_empty() {
             let change = Change::take(&mut rest).ok_or("a batch ends within a change")?;
             self.change(change).ok_or_else(|| format!("{change:?} does not fit the map"))?;
+            self.probes.note_committed(&self.map);
         }
         Ok(())
     }

@@ -1,11 +1,12 @@
 //! The node as the gateway sees it.
 
-use std::cell::RefCell;
+use std::cell::{OnceCell, RefCell};
 use std::io;
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
+use kv_service::RedisLease;
 use raft_core::NodeId;
 use raft_net::Stream;
 use raft_node::Failure;
@@ -21,6 +22,7 @@ use super::users::Account;
 use super::{process, reports};
 use crate::clients::requests::RequestLog;
 use crate::clients::{Clients, NodeHandle};
+use crate::config::Config;
 use crate::net::PeerDialer;
 
 /// The time for one attempt. The gateway repeats what fails.
@@ -33,18 +35,31 @@ pub(super) struct RedisNode {
     published: Arc<Published>,
     requests: Arc<RequestLog>,
     peers: PeerDialer,
+    has_lease_reads: bool,
+    /// From the first lease read on.
+    lease: OnceCell<Arc<RedisLease>>,
     /// When each cause of a failure was logged, for the recent ones.
     logged: RefCell<Vec<(Failure, Instant)>>,
 }
 
 impl RedisNode {
     pub(super) fn new(
+        config: &Config,
         clients: Clients,
         published: Arc<Published>,
         requests: Arc<RequestLog>,
         peers: PeerDialer,
     ) -> Self {
-        Self { clients, published, requests, peers, logged: RefCell::default() }
+        let has_lease_reads = config.settings().redis_lease_reads == Some(true);
+        Self {
+            clients,
+            published,
+            requests,
+            peers,
+            has_lease_reads,
+            lease: OnceCell::new(),
+            logged: RefCell::default(),
+        }
     }
 
     fn handle(&self) -> Option<&NodeHandle> {
@@ -54,6 +69,15 @@ impl RedisNode {
     async fn read_state<T: Send + 'static>(&self, read: fn(&State) -> T) -> Option<T> {
         let result = self.handle()?.read(TIMEOUT, move |machine| read(machine.redis())).await;
         self.or_log("confirm the reads", result)
+    }
+
+    async fn read_under_lease(&self) -> Option<Progress> {
+        let node = self.handle().filter(|_| self.has_lease_reads)?;
+        if self.lease.get().is_none() {
+            let lease = node.with_service(|service, _| service.share_redis_lease()).await?;
+            self.lease.get_or_init(|| lease);
+        }
+        self.lease.get()?.read(|| node.now())
     }
 
     /// The gateway reacts alike to every failure, but the operator needs to know why its clients wait.
@@ -83,6 +107,9 @@ impl Node for RedisNode {
     }
 
     async fn read(&self) -> Option<Progress> {
+        if let Some(progress) = self.read_under_lease().await {
+            return Some(progress);
+        }
         self.read_state(State::progress).await
     }
 

@@ -43,7 +43,7 @@ impl Connection {
 }
 
 pub(super) fn all() -> Vec<Client> {
-    let roles = [Role::Reader, Role::Writer, Role::Writer, Role::Worker, Role::Worker];
+    let roles = [Role::Reader, Role::Writer, Role::Writer, Role::Worker, Role::Worker, Role::Prober];
     roles.into_iter().map(|role| Client { role, serial: 0, connection: None }).collect()
 }
 
@@ -58,9 +58,25 @@ impl Redis {
     }
 
     fn pause(&mut self, world: &mut World, client: usize) {
-        let longest = self.random.pick(&PAUSES);
+        let role = self.client(client).role;
+        let longest = match role {
+            Role::Prober if self.prober.reads_left > 0 => 2 * MILLIS,
+            Role::Prober => 10 * SECONDS,
+            Role::Reader | Role::Writer | Role::Worker | Role::Auditor => self.random.pick(&PAUSES),
+        };
         let time = self.random.below(longest);
         self.act_after(world, client, time);
+    }
+
+    /// Cuts the pause of the client that reads probes short.
+    pub(super) fn wake_prober(&mut self, world: &mut World) {
+        let is_pausing =
+            |client: &Client| client.connection.as_ref().is_none_or(|connection| connection.calls.is_empty());
+        if let Some(prober) =
+            self.clients.iter().position(|client| matches!(client.role, Role::Prober) && is_pausing(client))
+        {
+            self.pause(world, prober);
+        }
     }
 
     pub(super) fn start_clients(&mut self, world: &mut World) {

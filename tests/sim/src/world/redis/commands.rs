@@ -5,6 +5,7 @@
 
 use redis_resp::{Reply, encode_request, parse_integer};
 
+use super::probes::Question;
 use super::{NO_JOB_IS_LOST, Redis};
 use crate::checkers::Violation;
 use crate::checkers::redis_strings::{Action, SLOTS, Ticket};
@@ -34,6 +35,8 @@ pub(super) enum Role {
     Writer,
     /// It pops jobs.
     Worker,
+    /// It reads the probes after each write to them.
+    Prober,
     /// It reads all strings and the list of jobs, at the end of the run.
     Auditor,
 }
@@ -49,6 +52,8 @@ pub(super) enum Call {
     LongString(Ticket),
     /// It reads and deletes a list of the numbers from this one on.
     Drain(i64),
+    Probe(Question),
+    Deletion,
     Push(i64),
     Pop,
     List,
@@ -70,21 +75,21 @@ impl Call {
                 world.checkers.redis_strings.refused(ticket).then_some(())?
             }
             Self::Push(job) => world.checkers.redis_jobs.refused(job),
-            Self::Status | Self::Drain(_) | Self::Pop => {}
-            Self::List => return None,
+            Self::Status | Self::Drain(_) | Self::Deletion | Self::Pop => {}
+            Self::Probe(_) | Self::List => return None,
         }
         Some(())
     }
 }
 
-struct Pipeline<'a> {
+pub(super) struct Pipeline<'a> {
     client: usize,
     bytes: &'a mut Vec<u8>,
     calls: Vec<Call>,
 }
 
 impl Pipeline<'_> {
-    fn add(&mut self, words: &[&str], call: Call) {
+    pub(super) fn add(&mut self, words: &[&str], call: Call) {
         encode_request(words, self.bytes);
         self.calls.push(call);
     }
@@ -136,17 +141,22 @@ impl Redis {
             pipeline.add(&["LRANGE", "jobs", "0", "-1"], Call::List);
             return pipeline.calls;
         }
+        if matches!(role, Role::Prober) {
+            self.add_probe_read(world, &mut pipeline);
+            return pipeline.calls;
+        }
         for _ in 0..self.random.pick(&[1, 1, 2, 3]) {
             // Increments never lead from one value to another.
             self.last_value += 1_000;
             let (slot, value) = (self.random.index(SLOTS), self.last_value);
-            match (role, self.random.below(12)) {
+            match (role, self.random.below(14)) {
                 (Role::Worker, _) => pipeline.add(&["BLPOP", "jobs", "1"], Call::Pop),
                 (Role::Writer, 0..4) => {
                     let job = world.checkers.redis_jobs.next_job();
                     pipeline.add(&["RPUSH", "jobs", &job.to_string()], Call::Push(job));
                 }
                 (Role::Writer, 10) if self.random.chance(200) => pipeline.add_drain(value),
+                (Role::Writer, 12..) => self.add_probe_write(world, &mut pipeline, value),
                 // Its expiry is a write that no client has asked for.
                 (Role::Writer, 4) => pipeline.add(&["SET", "lock", "held", "PX", "200"], Call::Status),
                 (Role::Writer, 5..10) => {
@@ -208,7 +218,7 @@ impl Redis {
     /// Returns `None` if the call cannot have such a reply.
     fn understand(&mut self, world: &mut World, call: Call, reply: &Reply) -> Option<()> {
         match (call, reply) {
-            (Call::Status, Reply::Status(_)) | (Call::Pop, Reply::NullArray) => {}
+            (Call::Status, Reply::Status(_)) | (Call::Pop, Reply::NullArray) | (Call::Deletion, Reply::Integer(_)) => {}
             (_, Reply::Error(text)) if text.starts_with(b"MISCONF") || text.starts_with(b"EXECABORT") => {
                 call.refuse(world)?
             }
@@ -232,6 +242,7 @@ impl Redis {
                 let elements = Reply::array(drained(first));
                 return (replies.iter().filter(|reply| **reply == elements).count() == DRAIN_READS).then_some(());
             }
+            (Call::Probe(question), _) => question.check(world, reply)?,
             (Call::Push(job), Reply::Integer(1..)) => world.checkers.redis_jobs.acknowledged(job),
             (Call::Pop, Reply::Array(popped)) => self.find_job(world, popped.get(1)?)?,
             (Call::List, Reply::Array(jobs)) => {
@@ -255,7 +266,7 @@ fn drained(first: i64) -> impl Iterator<Item = String> {
 }
 
 /// The number in a reply, if it has one. That of `EXEC` or `MGET` is in its first element.
-fn outcome_of(reply: &Reply) -> Option<Option<i64>> {
+pub(super) fn outcome_of(reply: &Reply) -> Option<Option<i64>> {
     match reply {
         Reply::Null | Reply::Status(_) => Some(None),
         Reply::Integer(number) => Some(Some(*number)),

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use kv_service::RedisLease;
 use raft_core::{Raft, Term};
 use raft_node::Failure;
 use redis_engine::{Actions, Anybody, ClientId, Clock, Executor, Peer, Request, Settings};
@@ -82,6 +83,16 @@ struct Epoch {
     /// With the time at which the last delivery arrives, so that they stay in order.
     connections: BTreeMap<ClientId, Time>,
     drains_until: Option<Time>,
+    lease: Option<Arc<RedisLease>>,
+}
+
+impl Epoch {
+    /// This needs no iteration of the server, which may be paused.
+    fn read_under_lease(&self, world: &World, node: usize) -> Option<Progress> {
+        let machine = world.node(node);
+        let started = machine.process.as_ref()?.started;
+        self.lease.as_ref()?.read(|| machine.clock(started, world.now))
+    }
 }
 
 impl Gateway {
@@ -220,6 +231,9 @@ impl Redis {
             epoch.drains_until = Some(world.now + DRAIN_LIMIT);
         }
         epoch.executor.set_disk_full(is_disk_full);
+        if is_disk_full {
+            world.checkers.redis_probes().allow_hidden_expiry();
+        }
         // A transfer that is prepared, and then fails.
         if !world.is_healed && self.random.chance(10) {
             epoch.executor.prepare_handover();
@@ -259,12 +273,22 @@ impl Redis {
             Settings { has_receipts: self.plan.has_receipts, buffer_bytes: BUFFER_BYTES, ..Settings::default() };
         let create = if is_read_only { Executor::read_only } else { Executor::new };
         let executor = create(draft, settings, clock, self.random.bits());
-        Some(Epoch { executor, connections: BTreeMap::new(), drains_until: None })
+        let server = &mut world.node_mut(node).process.as_mut()?.server;
+        let lease = self.plan.has_lease_reads.then(|| server.with_service(|service, _| service.share_redis_lease()));
+        Some(Epoch { executor, connections: BTreeMap::new(), drains_until: None, lease })
     }
 
     /// Hands a request to the server, unless it is lost. Returns `false` if the epoch ends here.
     fn carry_out(&mut self, world: &mut World, node: usize, gateway: &mut Gateway, request: Request) -> bool {
         let entry = if let Request::Propose { entry, .. } = &request { Some(entry.clone()) } else { None };
+        if entry.is_none()
+            && let Some(progress) = gateway.epoch.as_ref().and_then(|epoch| epoch.read_under_lease(world, node))
+        {
+            world.coverage.count(Count::RedisLeaseRead);
+            gateway.answers.push((Some(request), Some(progress)));
+            gateway.plan_turn(world, node, world.now);
+            return true;
+        }
         // Few batches have several parts, and those follow each other so closely that little else would get between them.
         let mut is_torn = false;
         if let Some(bytes) = &entry

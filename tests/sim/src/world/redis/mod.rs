@@ -5,6 +5,7 @@
 //! | `gateway` | drives a server's [`redis_engine::Executor`] as `redis-gateway` does, but with delays and losses |
 //! | `clients` | connections, and the bytes on them |
 //! | `commands` | what clients send, and what the checkers learn from the replies |
+//! | `probes` | reads that meet uncommitted writes on purpose |
 //!
 //! A follower's relay only moves bytes, so here it is a part of the connection. All choices come from a stream of their own, and
 //! a run without Redis clients makes none.
@@ -12,6 +13,7 @@
 mod clients;
 mod commands;
 mod gateway;
+mod probes;
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -22,6 +24,7 @@ use redis_engine::{ClientId, Delivery};
 
 use self::clients::Client;
 use self::gateway::Gateway;
+use self::probes::Prober;
 use super::{Event, World};
 use crate::checkers::Violation;
 use crate::node::Process;
@@ -66,6 +69,7 @@ pub(crate) struct Redis {
     /// a later epoch that has the same number.
     late_parts: BTreeMap<u64, (u64, Bytes)>,
     clients: Vec<Client>,
+    prober: Prober,
     last_connection: u64,
     last_value: i64,
     /// Whether the list of jobs was read after all workers had left.
@@ -81,6 +85,7 @@ impl Redis {
             gateways: BTreeMap::new(),
             late_parts: BTreeMap::new(),
             clients: clients::all(),
+            prober: Prober::default(),
             last_connection: 0,
             last_value: 0,
             is_audited: false,
