@@ -29,7 +29,7 @@ const COMMANDS: &str = r#"
     raftd --config secured.toml --check-config | settings
     raftd --id 1 --data-dir d --listen 127.0.0.1:7001 --also-listen 127.0.0.1:7601 --leader-priority 3 --cert-file server.pem --key-file server-key.pem --trusted-ca-file ca.pem --peer-cert-file server.pem --peer-key-file server-key.pem --peer-trusted-ca-file ca.pem --allow-shared-ca --etcd-name a --etcd-client-urls https://a:2379 --etcd-peer-urls https://a:2380 --etcd-metrics --slow-request-threshold 2s --check-config | settings
     raftd --id 1 --data-dir d --listen 127.0.0.1:7001 --redis-listen 127.0.0.1:7701 --redis-quota 1GiB --redis-receipts=false --redis-master-name jobs --check-config | settings
-    raftd --id 1 --data-dir d --listen 127.0.0.1:7001 --peer-also-listen 127.0.0.1:7102 --http-listen 127.0.0.1:7501 --http-also-listen 127.0.0.1:7502 --exit-when-removed --etcd-max-txn-ops 1024 --token-ttl 1d --token-ttl-fixed --check-config | settings
+    raftd --id 1 --data-dir d --listen 127.0.0.1:7001 --peer-also-listen 127.0.0.1:7102 --http-listen 127.0.0.1:7501 --http-also-listen 127.0.0.1:7502 --exit-when-removed --etcd-max-txn-ops 1024 --token-ttl 1d --token-ttl-fixed --read-lease 100ms --redis-lease-reads --check-config | settings
     raftd etcd --name a --data-dir d --listen-client-urls http://127.0.0.1:7001 --listen-peer-urls http://127.0.0.1:7101 --check-config | settings
     raftctl --cacert ca.pem --cert root.pem --key root-key.pem --endpoints $NOBODY --timeout 1s get a
     start 1 2 3 --cluster 1=127.0.0.1:7001,2=127.0.0.1:7002,3=127.0.0.1:7003 --segment-size 64KiB --history-bytes 4KiB
@@ -165,7 +165,7 @@ const COMMANDS: &str = r#"
     xtask cluster up -n 5 --name x --release --detach --tls --help > /dev/null
     xtask cluster --name x --help > /dev/null
     for command in 'kill leader' 'restart 1' 'pause 1' 'resume 1' 'cut 1-2' 'isolate 3' status heal down rm; do xtask cluster $command --name x --help > /dev/null || exit; done
-    xtask bench --against etcd --only put,get --rounds 2 --quick --render --help > /dev/null
+    xtask bench --against etcd --only put,get --rounds 2 --quick --programs . --render --help > /dev/null
     xtask fuzz log --minutes 5 --help > /dev/null
     xtask package --only crates --verify --debug --help > /dev/null
     xtask ci --help > /dev/null

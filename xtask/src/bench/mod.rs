@@ -30,7 +30,7 @@ mod system;
 mod table;
 mod tools;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Instant;
 
@@ -38,13 +38,14 @@ use anyhow::{Context, Result, ensure};
 use clap::ValueEnum;
 use measure::{Bench, Effort};
 use part::Part;
-use raftd_local::cargo::{build_programs, target_directory, workspace_root};
+use raftd_local::cargo::{Built, build_programs, target_directory, workspace_root};
 use results::{Results, Section};
 use setting::Setting;
 use system::System;
 
 /// The exit status if a program is not installed.
 const MISSING_PROGRAM: u8 = 3;
+const PROGRAMS: [&str; 2] = ["raftd", "raftd-load"];
 
 /// The arguments of `cargo xtask bench`.
 #[derive(clap::Args)]
@@ -61,6 +62,9 @@ pub(crate) struct Arguments {
     /// Measure one short round with little data, as a check; the page goes to target/bench
     #[arg(long)]
     quick: bool,
+    /// Build nothing: measure the raftd and raftd-load in this directory, which must be of the present commit
+    #[arg(long, value_name = "DIR")]
+    programs: Option<PathBuf>,
     /// Write the page from the stored results
     #[arg(long)]
     render: bool,
@@ -116,7 +120,10 @@ fn measure(arguments: &Arguments, folder: &Path, mut keep: impl FnMut(Part, Sect
     if parts.contains(&Part::Redis) {
         tools::install_bullmq(&bullmq)?;
     }
-    let built = build_programs(&["raftd", "raftd-load"], true)?;
+    let built = match &arguments.programs {
+        Some(directory) => Built::in_directory(directory, &PROGRAMS)?,
+        None => build_programs(&PROGRAMS, true)?,
+    };
     // raftd goes last, because it takes a snapshot some seconds after it was filled, which would disturb the next system.
     let systems = arguments.against.iter().copied().chain([System::Raftd]);
     let programs = systems.map(|system| system.programs(&built)).collect::<Result<Vec<_>>>()?;

@@ -120,7 +120,7 @@ impl Programs {
                     command.args(["--election-timeout", "200ms..400ms", "--heartbeat-interval", "20ms"]);
                 }
                 if tuning == Tuning::RedisLeaseReads {
-                    command.arg("--redis-lease-reads");
+                    command.args(["--read-lease", "100ms", "--redis-lease-reads"]);
                 }
             }
             System::Etcd => {
