@@ -164,7 +164,10 @@ impl Bench {
     /// Starts three nodes of raftd, or one of Valkey.
     fn start_side<'a>(&self, programs: &'a Programs, tuning: Tuning) -> Result<Nodes<'a>> {
         let count = if programs.system == System::Raftd { NODES } else { 1 };
-        Nodes::start(programs, &self.folder, count, tuning)
+        let nodes = Nodes::start(programs, &self.folder, count, tuning)?;
+        // A new cluster keeps Redis clients waiting until it has raised its feature level, which must not be measured.
+        ping(nodes.leader_port()?)?;
+        Ok(nodes)
     }
 
     fn start_sides(&self, tuning: Tuning) -> Result<Vec<Nodes<'_>>> {
