@@ -29,23 +29,22 @@ Unless a section says otherwise:
 - CPU time and bytes to disk cover all servers together. Memory is the resident size of the largest server.
 - A ratio is raftd's figure divided by the other system's. Of two ratios, the first is to etcd and the second to Valkey.";
 
-const SEVERAL_RUNS: &str =
-    "**The sections are from different runs**, so their figures do not compare. Each names its run.";
+const OTHER_RUN: &str = "**This section is from another run**, so its figures do not compare with the rest:";
 
 /// Writes the page and the charts into `folder`.
 pub(crate) fn write(results: &Results, folder: &Path) -> Result<()> {
     let mut paragraphs = vec![HEAD.to_owned()];
-    let mut runs: Vec<&Setting> = results.0.values().map(|section| &section.setting).collect();
-    runs.dedup();
-    match runs[..] {
-        [] => {}
-        [only] => paragraphs.push(format!("All figures are from one run: {}", describe(only))),
-        _ => paragraphs.push(SEVERAL_RUNS.to_owned()),
+    let mut runs = results.0.values().map(|section| &section.setting);
+    let first_run = runs.next();
+    if let Some(first_run) = first_run {
+        let is_only_run = runs.all(|run| run == first_run);
+        let scope = if is_only_run { "All figures" } else { "Except where a section names another, the figures" };
+        paragraphs.push(format!("{scope} are from one run:\n{}", describe(first_run)));
     }
     for (part, section) in &results.0 {
         paragraphs.push(format!("## {}", part.title()));
-        if runs.len() > 1 {
-            paragraphs.push(format!("Measured by {}", describe(&section.setting)));
+        if Some(&section.setting) != first_run {
+            paragraphs.push(format!("{OTHER_RUN}\n{}", describe(&section.setting)));
         }
         for block in blocks(*part, section) {
             match block {
@@ -105,9 +104,9 @@ mod tests {
     fn two_runs_of_one_command_on_one_commit_are_told_apart() {
         let first = section("ops_per_s", &[("raftd", 1, 1.0)]);
         let mut second = first.clone();
-        assert!(page_of([(Part::Put, first.clone()), (Part::Get, second.clone())]).contains("from one run"));
+        assert!(page_of([(Part::Put, first.clone()), (Part::Get, second.clone())]).contains("All figures are"));
         second.setting.begun = "later".to_owned();
-        assert!(page_of([(Part::Put, first), (Part::Get, second)]).contains(SEVERAL_RUNS));
+        assert!(page_of([(Part::Put, first), (Part::Get, second)]).contains(OTHER_RUN));
     }
 
     #[test]
