@@ -24,7 +24,10 @@ use crate::server::{Login, Server, Stage};
 
 /// A round of requests ends after this time, so that a pipeline of slow ones does not keep replies and other clients waiting.
 /// Sockets and the node are attended to only between rounds, so another client's reply takes several of them.
-const MAX_ROUND: Duration = Duration::from_millis(1);
+const MIN_ROUND: Duration = Duration::from_millis(1);
+/// The work between two rounds grows with the number of clients that wait for a turn, so a round does too.
+const ROUND_PER_CLIENT: Duration = Duration::from_micros(50);
+const MAX_ROUND: Duration = Duration::from_millis(10);
 /// So many keys expire between two rounds of requests.
 const EXPIRIES_PER_FLUSH: usize = 1_000;
 /// Keys expire in the background at most this often, so that a stream of deadlines does not make an entry for each.
@@ -283,7 +286,8 @@ impl Executor {
             self.server.runnable.push_back(id);
         }
         self.server.activity.now = self.server.clock.monotonic();
-        let end = self.server.activity.now + MAX_ROUND;
+        let for_all_clients = ROUND_PER_CLIENT * self.server.runnable.len() as u32;
+        let end = self.server.activity.now + for_all_clients.clamp(MIN_ROUND, MAX_ROUND);
         while !self.is_log_behind() {
             if !self.server.run_postponed() {
                 let Some(&id) = self.server.runnable.front() else { break };

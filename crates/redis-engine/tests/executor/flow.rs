@@ -1,8 +1,9 @@
 //! A client is read only as fast as its requests run, and they run only as fast as the log commits.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use redis_engine::{Settings, WINDOW_BYTES};
+use redis_engine::{Anybody, ClientId, Peer, Settings, WINDOW_BYTES};
 
 use crate::commits::Node;
 use crate::support::lines;
@@ -56,6 +57,20 @@ fn nobody_is_read_while_waiting_requests_fill_their_share_of_the_buffers() {
     assert!(!node.executor.is_congested());
     node.settle();
     assert_eq!(node.take(0), ["$-1"; 10].join(" "));
+}
+
+#[test]
+fn a_round_is_longer_while_many_clients_wait() {
+    for (clients, commands) in [(1, 10), (100, 50), (1_000, 100)] {
+        let mut node = Node::new();
+        for id in (2..).take(clients).map(ClientId) {
+            node.executor.handle_connected(id, Peer { address: ([127, 0, 0, 1], 1).into(), user: Arc::new(Anybody) });
+            node.executor.handle_input(id, "INCR n\r\n".repeat(200).as_str().into());
+        }
+        node.clock.step.set(Duration::from_micros(100));
+        node.flush();
+        assert_eq!(node.executor.statistics().commands, commands, "{clients} clients");
+    }
 }
 
 /// Small writes fill an entry long before their bytes do.
