@@ -45,3 +45,17 @@ impl RedisLease {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The event loop of a paused server withdraws nothing.
+    #[test]
+    fn a_grant_ends_by_the_clock_alone() {
+        let progress = Progress { epoch: 1, parts: 2 };
+        let grant = Grant { until: Instant(100), progress };
+        let lease = RedisLease { grant: Mutex::new(Some(grant)), ..RedisLease::default() };
+        assert_eq!([99, 100, 101].map(|now| lease.read(|| Instant(now))), [Some(progress), None, None]);
+    }
+}
