@@ -8,6 +8,7 @@
 //! | `postponed`, `closures` | whose request must run again; why the server ends a connection |
 //! | `channels` | who has subscribed to what |
 //! | `watches` | who has sent `WATCH` for which key |
+//! | `tracking` | who may have cached which key |
 //! | `waiters` | who is blocked on which key, and until when |
 
 mod channels;
@@ -17,6 +18,7 @@ mod incoming;
 mod outbox;
 mod outgoing;
 mod postponed;
+mod tracking;
 mod waiters;
 mod watches;
 
@@ -27,5 +29,6 @@ pub(crate) use self::incoming::request_bytes;
 pub(crate) use self::outbox::{Clients, Parcel};
 pub use self::outbox::{Close, Delivery};
 pub(crate) use self::postponed::{Obstacle, Postponed};
+pub(crate) use self::tracking::{Copies, Scope, Tracker, Trackers};
 pub(crate) use self::waiters::{Waiter, Waiters};
 pub(crate) use self::watches::Watches;

@@ -6,6 +6,7 @@ use bytes::Bytes;
 
 use crate::args::{Args, leading_integer};
 use crate::db::Db;
+use crate::declined::equivalent_of;
 use crate::error::{Error, Result};
 use crate::reports::RequestKind;
 use crate::response::Response;
@@ -238,10 +239,8 @@ impl<S> Table<S> {
         let Some(subcommand) = rest.first().filter(|_| !family.subcommands.is_empty()) else {
             return family.plain.ok_or_else(|| Error::arity(&String::from_utf8_lossy(name).to_lowercase()));
         };
-        in_lower_case(subcommand, |name| family.subcommands.get(name).copied()).ok_or_else(|| {
-            let (subcommand, name) = (quoted(subcommand, MAX_QUOTED_BYTES), name.to_ascii_uppercase());
-            Error::of_parts(&[b"ERR unknown subcommand '", subcommand, b"'. Try ", &name, b" HELP."])
-        })
+        let found = in_lower_case(subcommand, |name| family.subcommands.get(name).copied());
+        found.ok_or_else(|| unknown_subcommand(name, quoted(subcommand, MAX_QUOTED_BYTES)))
     }
 }
 
@@ -258,7 +257,18 @@ fn quoted(text: &[u8], max_bytes: usize) -> &[u8] {
     text.get(..max_bytes).unwrap_or(text).split(|byte| *byte == 0).next().unwrap_or_default()
 }
 
+fn unknown_subcommand(name: &[u8], subcommand: &[u8]) -> Error {
+    let advice = match equivalent_of(&[name, b"|", subcommand].concat()) {
+        Some(equivalent) => format!("In raftd, {equivalent}"),
+        None => format!("Try {} HELP", String::from_utf8_lossy(name).to_uppercase()),
+    };
+    Error::of_parts(&[b"ERR unknown subcommand '", subcommand, b"'. ", advice.as_bytes(), b"."])
+}
+
 fn unknown_command(name: &[u8], arguments: &[Bytes]) -> Error {
+    if let Some(equivalent) = equivalent_of(name) {
+        return Error::of_parts(&[b"ERR unknown command '", name, b"'. In raftd, ", equivalent.as_bytes(), b"."]);
+    }
     let mut listed = Vec::new();
     for argument in arguments {
         let Some(room @ 1..) = MAX_QUOTED_BYTES.checked_sub(listed.len()) else { break };

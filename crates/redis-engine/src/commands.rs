@@ -3,11 +3,13 @@
 mod algebra;
 mod bits;
 mod client;
+mod cluster;
 mod config;
 mod connection;
 mod diagnostics;
 mod expiry;
 mod hashes;
+mod hyperloglog;
 mod info;
 mod introspection;
 mod keys;
@@ -29,22 +31,27 @@ mod streams_info;
 mod streams_pending;
 mod streams_read;
 mod strings;
+mod tracking;
 mod transactions;
 
 use std::sync::LazyLock;
 
 use crate::command::Table;
+use crate::environment::Mode;
 use crate::server::{Command, Server};
 
+/// Those of a standalone server.
 const FAMILIES: &[&[Command]] = &[
     algebra::COMMANDS,
     bits::COMMANDS,
     client::COMMANDS,
+    cluster::COMMANDS,
     config::COMMANDS,
     connection::COMMANDS,
     diagnostics::COMMANDS,
     expiry::COMMANDS,
     hashes::COMMANDS,
+    hyperloglog::COMMANDS,
     info::COMMANDS,
     introspection::COMMANDS,
     keys::COMMANDS,
@@ -54,7 +61,6 @@ const FAMILIES: &[&[Command]] = &[
     random::COMMANDS,
     scan::COMMANDS,
     scripts::COMMANDS,
-    sentinel::COMMANDS,
     sets::COMMANDS,
     sorted_sets::COMMANDS,
     sorted_sets_pops::COMMANDS,
@@ -66,10 +72,24 @@ const FAMILIES: &[&[Command]] = &[
     streams_pending::COMMANDS,
     streams_read::COMMANDS,
     strings::COMMANDS,
+    tracking::COMMANDS,
     transactions::COMMANDS,
 ];
 
-pub(crate) fn table() -> &'static Table<Server> {
-    static TABLE: LazyLock<Table<Server>> = LazyLock::new(|| Table::new(FAMILIES.iter().copied().flatten()));
-    &TABLE
+fn standalone() -> impl Iterator<Item = &'static Command> {
+    FAMILIES.iter().copied().flatten()
+}
+
+pub(crate) fn table(mode: Mode) -> &'static Table<Server> {
+    static COMBINED: LazyLock<Table<Server>> = LazyLock::new(|| Table::new(standalone().chain(sentinel::COMMANDS)));
+    static STANDALONE: LazyLock<Table<Server>> = LazyLock::new(|| Table::new(standalone()));
+    static SENTINEL: LazyLock<Table<Server>> = LazyLock::new(|| {
+        let companions = standalone().filter(|row| sentinel::COMPANIONS.contains(&row.name));
+        Table::new(companions.chain(sentinel::COMMANDS).chain(sentinel::OF_SENTINEL_ALONE))
+    });
+    match mode {
+        Mode::Combined => &COMBINED,
+        Mode::Standalone => &STANDALONE,
+        Mode::Sentinel => &SENTINEL,
+    }
 }

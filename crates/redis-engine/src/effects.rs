@@ -43,7 +43,7 @@ impl Server {
         };
         loop {
             ready.extend(self.drain_effects(&allowance).into_iter().filter(|key| listed.insert(key.clone())));
-            let Some(key) = ready.pop_front() else { return };
+            let Some(key) = ready.pop_front() else { return self.broadcast_invalidations() };
             listed.remove(&key);
             self.serve_waiters(&key, &allowance);
         }
@@ -51,11 +51,14 @@ impl Server {
 
     /// Returns the keys whose waiters must run again, perhaps with repetitions.
     fn drain_effects(&mut self, allowance: &Allowance) -> Vec<Key> {
+        self.invalidate(None);
+        self.db.followed_effects = 0;
         let (mut effects, mut ready) = (std::mem::take(&mut self.db.effects), Vec::new());
         self.db.time_limit.restart();
         for effect in effects.drain(..) {
             match effect {
                 Effect::Changed(key) => {
+                    self.changes += 1;
                     self.watches.note_changed(&key);
                     // A stream wakes its readers itself when it has something new. A read that is run in vain repeats its misses.
                     if self.waiters.is_awaited(&key)
@@ -69,11 +72,12 @@ impl Server {
                     ready.extend(Some(key).filter(|key| self.waiters.is_awaited(key)));
                 }
                 Effect::Flushed(database) => {
+                    self.changes += 1;
                     self.watches.note_flushed(database);
                     ready.extend(self.waiters.keys().filter(|key| key.database == database).cloned());
                 }
                 Effect::Woken(key) => ready.extend(Some(key).filter(|key| self.waiters.is_awaited(key))),
-                Effect::Missed(_) => {}
+                Effect::Missed(_) | Effect::Cached { .. } | Effect::CachesOutdated => {}
                 Effect::Published { is_shard, channel, message, receivers } => {
                     let mut messages = receivers
                         .unwrap_or_else(|| self.channels.messages(is_shard, &channel, &message, &self.db.time_limit));
@@ -150,6 +154,7 @@ impl Server {
                 self.answer(command, reply);
                 self.runnable.push_back(id);
             }
+            self.invalidate_after_reply(id);
         }
     }
 }

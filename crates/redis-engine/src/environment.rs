@@ -119,6 +119,28 @@ pub struct Peer {
     pub user: Arc<dyn User>,
 }
 
+/// What an executor is to its clients.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Mode {
+    /// A standalone server that also answers `SENTINEL`.
+    #[default]
+    Combined,
+    /// A standalone server.
+    Standalone,
+    /// A sentinel, which has no data.
+    Sentinel,
+}
+
+impl Mode {
+    /// As `HELLO` and `INFO` report it.
+    pub(crate) const fn name(self) -> &'static str {
+        match self {
+            Self::Combined | Self::Standalone => "standalone",
+            Self::Sentinel => "sentinel",
+        }
+    }
+}
+
 /// What an operator sets.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Settings {

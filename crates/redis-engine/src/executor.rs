@@ -1,5 +1,6 @@
 //! The executor of one epoch. Its driver reports events, calls [`Executor::flush`], and carries out the [`Actions`].
 
+mod discovery;
 mod ending;
 mod holding;
 mod reporting;
@@ -15,7 +16,7 @@ use self::holding::Batch;
 use crate::batches::{Batches, Request};
 use crate::clients::{Client, Close, Closures, Delivery, Reason};
 use crate::commands;
-use crate::environment::{ClientId, Clock, Cluster, Peer, Settings, User};
+use crate::environment::{ClientId, Clock, Mode, Peer, Settings, User};
 use crate::error::Error;
 use crate::held::Held;
 use crate::limits::{BACKLOG_SHARES, MAX_UNCOMMITTED_BYTES};
@@ -97,7 +98,7 @@ impl Executor {
     #[must_use]
     pub fn read_only(draft: Draft, settings: Settings, clock: Box<dyn Clock>, seed: u64) -> Self {
         let batches = Batches::new(draft.sealed());
-        let mut server = Server::new(commands::table(), draft, settings, clock.into(), seed);
+        let mut server = Server::new(commands::table(Mode::default()), draft, settings, clock.into(), seed);
         server.db.is_disk_full = true;
         Self {
             server,
@@ -112,11 +113,6 @@ impl Executor {
     }
 
     // --- events --------------------------------------------------------------------------------------------------
-
-    /// Notes what the node knows about the cluster.
-    pub fn set_cluster(&mut self, cluster: Cluster) {
-        self.server.cluster = cluster;
-    }
 
     /// Replaces [`Settings::quota_bytes`], for a node that shares the quota with other data.
     #[doc(hidden)]
@@ -276,6 +272,10 @@ impl Executor {
             server.spread_effects();
             let has_more = server.db.earliest_deadline_ms().is_some_and(|deadline_ms| deadline_ms < server.db.now_ms);
             self.next_expiry = if has_more { now } else { now + EXPIRY_INTERVAL };
+        } else if now >= self.next_expiry && server.may_hide_cached_keys() {
+            server.begin_own_work();
+            server.invalidate_hidden_keys();
+            self.next_expiry = now + EXPIRY_INTERVAL;
         }
     }
 
@@ -352,7 +352,8 @@ impl Executor {
     /// When a request or a timer can run next.
     fn next_work(&self) -> Option<Duration> {
         let server = &self.server;
-        let expiry = server.db.earliest_deadline_ms().filter(|_| self.may_write_in_background()).map(|deadline_ms| {
+        let follows_deadlines = self.may_write_in_background() || server.may_hide_cached_keys();
+        let expiry = server.db.earliest_deadline_ms().filter(|_| follows_deadlines).map(|deadline_ms| {
             let left = (Duration::from_millis(deadline_ms as u64 + 1)).saturating_sub(server.clock.wall());
             self.next_expiry.max(server.clock.monotonic() + left.min(MAX_EXPIRY_SLEEP))
         });

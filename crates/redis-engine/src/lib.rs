@@ -16,11 +16,12 @@
 //! | `dependency`, `held`, `batches` | what a reply waits for; the replies that wait; when entries are proposed |
 //! | `requests`, `effects`, `server` | the way of one request, what it means for other clients, and all that it works on |
 //! | `commands` | one file for each family; a command is one row (`command`) and one function |
-//! | `db`, `types` | keys, expiry and rights; the layouts of lists, sorted sets and streams |
+//! | `db`, `types` | keys, expiry and rights; the layouts of lists, sorted sets, streams and HyperLogLogs |
 //! | `clients`, `receipts`, `sources` | connections and what they wait for; pops whose reply may be lost; scripts |
 //! | `response`, `memory` | replies of any size; what waits when the memory of connections is short |
 //! | `activity`, `reports`, `counters` | what clients have done: for metrics, the slow log, the audit log and `INFO` |
 //! | `args`, `error`, `glob`, `limits`, `time_limit`, `environment` | what all of them use |
+//! | `topology`, `declined` | the addresses that Sentinel names; what takes the place of commands such as `BGSAVE` |
 //! | `long_double` | the arithmetic of `INCRBYFLOAT` |
 //! | `inspect` | reading a copy of the map for the data browser |
 //! | `bench` | an executor whose log commits at once, for tests |
@@ -34,6 +35,7 @@ mod command;
 mod commands;
 mod counters;
 mod db;
+mod declined;
 mod dependency;
 mod effects;
 mod environment;
@@ -53,6 +55,8 @@ mod response;
 mod server;
 mod sources;
 mod time_limit;
+#[doc(hidden)]
+pub mod topology;
 mod types;
 
 pub use batches::Request;
@@ -62,7 +66,7 @@ pub use clients::{Close, Delivery};
 pub use clients::{Closures, Reason};
 pub use environment::{Anybody, ClientId, Clock, Cluster, Peer, Right, Settings, Standing, User};
 #[doc(hidden)]
-pub use environment::{Host, Process};
+pub use environment::{Host, Mode, Process};
 pub use executor::{Actions, Executor, Statistics};
 pub use limits::WINDOW_BYTES;
 #[doc(hidden)]

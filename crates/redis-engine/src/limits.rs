@@ -38,3 +38,9 @@ pub(crate) const MAX_REQUEST_TIME: Duration = Duration::from_secs(30);
 pub(crate) const MAX_SCRIPT_TIME: Duration = Duration::from_secs(5);
 /// The most that `slowlog-max-len` can be. An entry takes up to 10 KiB.
 pub(crate) const MAX_SLOW_ENTRIES: i64 = 1_024;
+/// The table of the keys that clients have cached may be as large as one of so many shares of all buffers.
+pub(crate) const TRACKING_SHARES: usize = 8;
+/// How many prefixes one client may track. Each is compared with all others.
+pub(crate) const MAX_PREFIXES: usize = 1_024;
+/// The size of a request to a sentinel, which serves clients that have not logged in.
+pub(crate) const MAX_SENTINEL_REQUEST_BYTES: usize = 64 << 10;

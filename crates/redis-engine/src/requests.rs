@@ -7,9 +7,9 @@ use crate::clients::{Close, Reason, Transaction, Waiter, request_bytes};
 use crate::command::{BLOCKING, IMMEDIATE, NO_AUTH, SUBSCRIBER};
 use crate::db::{Key, Wait};
 use crate::dependency::Dependency;
-use crate::environment::{ClientId, Standing};
+use crate::environment::{ClientId, Mode, Standing};
 use crate::error::{Error, Result};
-use crate::limits::{MAX_ARGUMENTS, MAX_TRANSACTION_BYTES, MAX_VALUE_BYTES};
+use crate::limits::{MAX_ARGUMENTS, MAX_SENTINEL_REQUEST_BYTES, MAX_TRANSACTION_BYTES, MAX_VALUE_BYTES};
 use crate::reports::{Outcome, RequestKind};
 use crate::response::Response;
 use crate::server::{Command, Server};
@@ -30,10 +30,12 @@ impl Server {
             return false;
         }
         let standing = self.act_for(id);
+        let request_bytes =
+            if self.mode == Mode::Sentinel { MAX_SENTINEL_REQUEST_BYTES } else { MAX_TRANSACTION_BYTES };
         let limits = Limits {
             arguments: MAX_ARGUMENTS,
-            argument_bytes: MAX_VALUE_BYTES,
-            request_bytes: MAX_TRANSACTION_BYTES,
+            argument_bytes: MAX_VALUE_BYTES.min(request_bytes),
+            request_bytes,
             is_authenticated: standing != Standing::Anonymous,
         };
         let client = self.client();
@@ -98,6 +100,7 @@ impl Server {
                 self.reply_without_running(kind, reply.into(), Dependency::Everything);
             }
         }
+        self.invalidate_after_reply(id);
         self.spread_effects();
     }
 

@@ -4,6 +4,7 @@
 mod accounting;
 mod auditing;
 mod dependencies;
+mod invalidation;
 mod monitoring;
 mod shortage;
 
@@ -16,6 +17,7 @@ use redis_resp::Reply;
 use redis_script::Interpreter;
 use redis_state::Draft;
 
+use self::invalidation::Caches;
 use self::monitoring::{Moment, Monitors};
 use crate::activity::Activity;
 use crate::args::Args;
@@ -24,7 +26,7 @@ use crate::command::{self, ADMIN, GROW, QUIET, READ, Run, SOURCES, Table, WRITE}
 use crate::counters::Counters;
 use crate::db::{Db, Effect};
 use crate::dependency::Dependency;
-use crate::environment::{ClientId, Clock, Cluster, Host, Right, Settings, Standing};
+use crate::environment::{ClientId, Clock, Cluster, Host, Mode, Right, Settings, Standing};
 use crate::error::{DISK_FULL, Error, KEY_DENIED, OUT_OF_MEMORY, Result};
 use crate::limits::{MAX_ADDRESSED_MESSAGES, MAX_STALL};
 use crate::receipts::Receipts;
@@ -32,6 +34,7 @@ use crate::reports::{Outcome, RequestKind};
 use crate::response::Response;
 use crate::sources::Sources;
 use crate::time_limit::TimeLimit;
+use crate::topology::Topology;
 
 pub(crate) type Command = command::Command<Server>;
 
@@ -40,12 +43,17 @@ pub(crate) const REDIS_VERSION: &str = "7.2.4";
 
 #[derive(Debug)]
 pub(crate) struct Server {
+    pub(crate) mode: Mode,
+    /// The commands of that mode.
     pub(crate) table: &'static Table<Self>,
     pub(crate) clock: Rc<dyn Clock>,
     pub(crate) host: Option<Box<dyn Host>>,
     pub(crate) settings: Settings,
     pub(crate) cluster: Cluster,
+    pub(crate) topology: Topology,
     pub(crate) db: Db,
+    /// How often keys have changed in this epoch, other than by expiry. It shows an export that a writer still runs.
+    pub(crate) changes: u64,
     /// The time of the request, since 1970.
     pub(crate) now: Duration,
     /// The client whose request runs.
@@ -66,6 +74,7 @@ pub(crate) struct Server {
     pub(crate) addressed_messages: usize,
     pub(crate) monitors: Monitors,
     pub(crate) watches: Watches,
+    pub(crate) caches: Caches,
     pub(crate) waiters: Waiters,
     pub(crate) receipts: Receipts,
     pub(crate) sources: Sources,
@@ -139,6 +148,7 @@ impl Server {
     ) -> Self {
         let db = Db::new(draft, TimeLimit::new(Rc::clone(&clock)), seed);
         Self {
+            mode: Mode::default(),
             table,
             sources: Sources::new(&db),
             counters: Counters { started_at: clock.monotonic(), ..Counters::default() },
@@ -147,7 +157,9 @@ impl Server {
             host: None,
             settings,
             cluster: Cluster::default(),
+            topology: Topology::of(&Cluster::default(), db.draft.sealed().epoch),
             db,
+            changes: 0,
             now: Duration::ZERO,
             sender: ClientId::default(),
             clients: Clients::default(),
@@ -161,6 +173,7 @@ impl Server {
             addressed_messages: 0,
             monitors: Monitors::default(),
             watches: Watches::default(),
+            caches: Caches::default(),
             waiters: Waiters::default(),
             receipts: Receipts::default(),
             interpreter: None,
@@ -229,6 +242,11 @@ impl Server {
         if command.keys.of(request).into_iter().all(is_allowed) { Ok(()) } else { Err(KEY_DENIED) }
     }
 
+    /// A user with restricted rights sees only its own connections. That is enough for a queue to list its workers.
+    pub(crate) fn may_see(&self, client: &Client) -> bool {
+        self.db.user.as_ref().is_none_or(|user| user.name() == client.user.name())
+    }
+
     /// Runs and counts a command of a transaction or a script.
     pub(crate) fn call_nested(&mut self, command: &'static Command, request: &[Bytes]) -> Response {
         let reply = self.call(command, request);
@@ -266,6 +284,7 @@ impl Server {
             }
         };
         self.note_dependency(command, mark);
+        self.note_cached_keys(command, request);
         response
     }
 
@@ -287,8 +306,13 @@ impl Server {
                 Effect::Published { is_shard, channel, message, receivers } => {
                     self.addressed_messages += receivers.insert(self.messages(*is_shard, channel, message)).len();
                 }
-                Effect::Changed(_) | Effect::Expired(_) | Effect::Flushed(_) | Effect::Woken(_) | Effect::Missed(_) => {
-                }
+                Effect::Changed(_)
+                | Effect::Expired(_)
+                | Effect::Flushed(_)
+                | Effect::Woken(_)
+                | Effect::Missed(_)
+                | Effect::Cached { .. }
+                | Effect::CachesOutdated => {}
             }
         }
         self.db.effects = effects;
@@ -301,6 +325,7 @@ impl Server {
     /// Sends the reply to a request, and counts it if it is an error. Returns whether the client wants it.
     pub(crate) fn reply(&mut self, id: ClientId, reply: Response, dependency: Dependency) -> bool {
         self.counters.note_reply(&reply);
+        self.end_opting(id);
         self.clients.reply(id, reply, dependency)
     }
 
@@ -355,14 +380,19 @@ impl Server {
         self.channels.remove(id);
         self.monitors.clients.remove(&id);
         self.watches.remove(id);
+        self.caches.trackers.remove(id);
         self.waiters.remove(id);
     }
 }
 
 pub(crate) fn may_receive(client: &Client, channel: &[u8]) -> bool {
+    may_read(client, || channel_in_roles(channel))
+}
+
+fn may_read(client: &Client, name_in_roles: impl FnOnce() -> Vec<u8>) -> bool {
     match client.user.standing() {
         Standing::Open | Standing::Root => true,
-        Standing::Restricted => client.user.has(Right::Read(&channel_in_roles(channel))),
+        Standing::Restricted => client.user.has(Right::Read(&name_in_roles())),
         Standing::Anonymous => false,
     }
 }

@@ -6,7 +6,10 @@ use anyhow::{Result, ensure};
 
 use crate::frame::{Frame, Word, encode, has_keyword, keyword, show, words};
 use crate::grammar::Grammar;
-use crate::promises::{drop_sign_of_zero, forwarded, is_comparable, normalize, normalize_messages, normalize_misses};
+use crate::promises::{
+    drop_sign_of_zero, forwarded, is_comparable, normalize, normalize_invalidations, normalize_messages,
+    normalize_misses,
+};
 use crate::side::{CONNECTIONS, DATABASES, Event, START_MS};
 use crate::twins::{Received, Twins};
 use crate::values::Random;
@@ -78,7 +81,9 @@ impl Game<'_, '_> {
         let sets_deadline = |request: &[Word]| has_keyword(request, "exat") || has_keyword(request, "pxat");
         let follows_deadline = queued.iter().flatten().any(|request| sets_deadline(request));
         let lists_keys = ["keys", "scan", "randomkey"].into_iter().any(|name| has_keyword(&request, name));
-        if !is_comparable(&request, queued.is_some()) || (follows_deadline && lists_keys) {
+        // Redis loses the invalidations of a swap, which raftd promises not to.
+        let outdates_caches = grammar.has_family("caching") && has_keyword(&request, "swapdb");
+        if !is_comparable(&request, queued.is_some()) || outdates_caches || (follows_deadline && lists_keys) {
             return Ok(());
         }
         let replies = self.send(index, &request)?;
@@ -120,6 +125,7 @@ impl Game<'_, '_> {
                 (Some(reply), None) => normalize(request, reply),
                 (None, _) => {}
             }
+            normalize_invalidations(frames);
             normalize_messages(request, frames);
             let executed = queued.iter().flatten().filter(|_| keyword(request, 0) == "exec").map(Vec::as_slice);
             executed.chain([request]).for_each(|request| normalize_misses(request, frames));

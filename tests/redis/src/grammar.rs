@@ -37,7 +37,7 @@ static FAMILIES: LazyLock<Vec<Family>> = LazyLock::new(|| {
 
 /// The families whose requests a script may forward. The others are about the connection.
 fn is_about_data(family: &Family) -> bool {
-    !matches!(family.name, "transactions" | "scripts" | "messages" | "connections")
+    !matches!(family.name, "transactions" | "scripts" | "messages" | "connections" | "caching")
 }
 
 /// Parses up to the next closing bracket.
@@ -77,6 +77,10 @@ impl Grammar {
         let mut families = vec![*random.pick(&about_data); 3];
         families.extend(FAMILIES.iter().filter(|family| random.one_in(if is_about_data(family) { 5 } else { 3 })));
         Self(families)
+    }
+
+    pub(crate) fn has_family(&self, name: &str) -> bool {
+        self.0.iter().any(|family| family.name == name)
     }
 
     pub(crate) fn request(&self, random: &mut Random) -> Vec<Word> {

@@ -107,6 +107,13 @@ pub(crate) fn normalize_messages(request: &[Word], frames: &mut [Frame]) {
     }
 }
 
+/// An invalidation has its place among the replies. Its order among the other pushes that one request causes is open.
+pub(crate) fn normalize_invalidations(frames: &mut [Frame]) {
+    for pushes in frames.chunk_by_mut(|a, b| a.kind == b'>' && b.kind == b'>') {
+        pushes.sort_by_key(|push| push.begins_with("invalidate").then(|| push.clone()));
+    }
+}
+
 /// If chance picks the elements of a `SORT`, it also picks the keys that its `GET` looks up.
 pub(crate) fn reads_by_chance(request: &[Word]) -> bool {
     let (command, _) = forwarded(request);
@@ -152,6 +159,8 @@ pub(crate) fn is_comparable(request: &[Word], is_queued: bool) -> bool {
         "bitfield" => {
             !(has_keyword(command, "sat") && command.iter().any(|word| word.starts_with(b"-922337203685477580")))
         }
+        // Redis sends both an error and `OK` if two prefixes after the first overlap.
+        "client" => command.iter().filter(|word| word.eq_ignore_ascii_case(b"prefix")).count() <= 2,
         // The tables of commands and of settings differ. A test compares the commands that both have.
         "command" => command.len() > 1,
         "config" => !has_keyword(command, "*"),

@@ -26,6 +26,9 @@ const ABOUT_THE_SERVER: [&str; 10] =
 /// Random requests leave these out too, and `diagnostics` compares them.
 const DIAGNOSTICS: [&str; 3] = ["latency", "module", "monitor"];
 
+/// A standalone server answers these with an error.
+const ALWAYS_REFUSED: [&str; 4] = ["asking", "cluster", "readonly", "readwrite"];
+
 pub(crate) fn redis() -> Option<Theirs> {
     check_version().inspect_err(|error| skips::skip(PROGRAM, error)).ok().map(|()| Theirs::start().unwrap())
 }
@@ -51,6 +54,7 @@ fn random_requests_get_the_replies_of_redis_and_use_every_command() {
     let mut unused = our_commands();
     unused.retain(|name| !ABOUT_THE_SERVER.contains(&name.split('|').next().unwrap()) && !name.ends_with("|help"));
     unused.retain(|name| !DIAGNOSTICS.contains(&name.split('|').next().unwrap()));
+    unused.retain(|name| !ALWAYS_REFUSED.contains(&name.split('|').next().unwrap()));
     // There is never a script to kill, and no debugger. `SESSIONS` turns the latter off.
     unused.retain(|name| !tally.contains_key(name) && name != "script|kill" && name != "script|debug");
     assert!(unused.is_empty(), "these have never succeeded; add them to commands.txt: {unused:?}");
@@ -118,6 +122,8 @@ const SESSIONS: &[&str] = &[
     "FUNCTION LIST LIBRARYNAME a WITHCODE\r\nFUNCTION LIST WITHCODE WITHCODE\r\nFUNCTION LIST LIBRARYNAME\r\n",
     "SCRIPT DEBUG NO\r\n|SCRIPT DEBUG x\r\n|SCRIPT DEBUG\r\n",
     "RPUSH l \"a\\x00b\" a \"a\\x00a\"\r\nSORT l ALPHA\r\nSORT l ALPHA DESC\r\nSORT l ALPHA STORE m\r\nLRANGE m 0 -1\r\n",
+    "READONLY\r\nREADWRITE\r\nASKING\r\nCLUSTER\r\nCLUSTER x\r\nCLUSTER SLOTS x\r\nMULTI\r\nCLUSTER INFO\r\nEXEC\r\n",
+    "CONFIG SET hll-sparse-max-bytes 24\r\nPFADD p a b\r\nGET p\r\nPFADD p c\r\nGET p\r\nCONFIG SET hll-sparse-max-bytes 3000\r\n",
     "WAITAOF 2 0 0\r\nWAITAOF 0 -1 0\r\n",
     "BLPOP nothing 0\r\nPING\r\n",
 ];
@@ -131,6 +137,54 @@ fn pipelines_and_broken_requests_are_treated_as_in_redis() {
         for piece in session.split('|') {
             twins.compare(format!("{piece:?}"), &Event::Send(0, piece.into()), |_, _| {}).unwrap();
         }
+    }
+}
+
+/// Each server has its own IDs, so random requests cannot name a connection.
+#[test]
+fn redirected_invalidations_arrive_as_in_redis() {
+    let Some(mut theirs) = redis() else { return };
+    let steps = [
+        (
+            1,
+            "CLIENT TRACKING ON REDIRECT 0\r\nCLIENT TRACKING ON REDIRECT # REDIRECT #\r\nCLIENT TRACKING ON REDIRECT x",
+        ),
+        (1, "CLIENT TRACKING ON REDIRECT #\r\nCLIENT GETREDIR\r\nMGET a b"),
+        (2, "SET a 1\r\nSET a 2"),
+        (1, "SET b 1\r\nGET a"),
+        (0, "QUIT"),
+        (2, "SET a 3"),
+        (1, "CLIENT TRACKINGINFO"),
+    ];
+    for receiver in ["PING", "HELLO 3", "SUBSCRIBE __redis__:invalidate"] {
+        for tracker in ["HELLO 2", "HELLO 3"] {
+            let [ours, theirs] = [&mut Ours::default() as &mut dyn Side, &mut theirs].map(|side| {
+                side.reset().unwrap();
+                let id = String::from_utf8(ask(side, "client id").line).unwrap();
+                let mut send = |(index, lines): (usize, &str)| {
+                    let received = side.handle(&Event::Send(index, (lines.replace('#', &id) + "\r\n").into())).unwrap();
+                    String::from_utf8(received.join(&b'|')).unwrap().replace(&format!(":{id}\r"), ":#\r")
+                };
+                send((0, receiver));
+                send((1, tracker));
+                steps.map(send)
+            });
+            assert_eq!(ours, theirs, "{receiver}, {tracker}");
+            assert_eq!(ours[2].contains("invalidate"), receiver != "PING");
+        }
+    }
+}
+
+#[test]
+fn a_counter_has_the_bytes_and_estimates_of_redis_at_every_size() {
+    let Some(mut theirs) = redis() else { return };
+    let mut ours = Ours::default();
+    let mut twins = Twins::new(&mut ours, &mut theirs).unwrap();
+    for step in 0..60_u32 {
+        let elements: String = (step.pow(3)..(step + 1).pow(3)).map(|number| format!(" visitor:{number}")).collect();
+        let requests =
+            [&*format!("pfadd p{elements}"), "pfcount p", "get p", "del q", "pfmerge q p", "get q", "pfcount p q"];
+        assert_eq!(twins.compare_large(&requests.map(words)).unwrap(), 0);
     }
 }
 

@@ -16,7 +16,8 @@ pub(crate) const FORWARDERS: [&str; 5] = [
 ];
 
 /// The keys that mostly have one type.
-const KEYS: [(&str, &str); 6] = [
+const KEYS: [(&str, &str); 7] = [
+    ("COUNTER", "p1|p2|p3"),
     ("STRING", "s1|s2|s3|w_a|w_b|w_1"),
     ("LIST", "l1|l2|l3"),
     ("HASH", "h1|h2|h_a|h_1"),
@@ -117,6 +118,8 @@ impl Random {
             "DIGEST" => digest(self.pick::<&str>(&FORWARDERS)),
             // Beyond these sizes Redis changes its encodings, and the map stores values outside its leaves.
             "VALUE" | "MEMBER" if self.one_in(40) => self.among("a|b").repeat(*self.pick(&[65, 300, 1_000])),
+            // Elements of every length, and so many that their registers become neighbours.
+            "VISITOR" => format!("{:01$}", self.below(100_000), self.below(20)).into(),
             "MANY" => self.below(400).to_string().into(),
             _ => {
                 let pool = POOLS.iter().find(|(known, ..)| *known == name);

@@ -10,10 +10,13 @@ use super::outgoing::Outgoing;
 use crate::environment::{Peer, User};
 use crate::error::Result;
 use crate::limits::CONNECTION_BYTES;
+use crate::topology::Entrance;
 
 #[derive(Debug)]
 pub(crate) struct Client {
     pub(crate) peer: Peer,
+    /// A follower of release 0.1.2 does not report it.
+    pub(crate) entrance: Option<Entrance>,
     /// The user that has logged in, or else the peer's.
     pub(crate) user: Arc<dyn User>,
     pub(crate) database: u8,
@@ -76,6 +79,7 @@ impl Client {
         Self {
             user: Arc::clone(&peer.user),
             peer,
+            entrance: None,
             database: 0,
             protocol: Protocol::default(),
             replies: Replies::On,

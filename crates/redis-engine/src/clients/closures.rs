@@ -30,6 +30,10 @@ impl Reason {
         label: "missed_message",
         text: "the messages of one request took too much time or memory; publish less at once",
     };
+    pub(crate) const MISSED_INVALIDATION: Self = Self {
+        label: "slow_subscriber",
+        text: "a client is too far behind with its invalidations; it must read faster",
+    };
     pub(crate) const REQUEST_MEMORY: Self = Self {
         label: "request_memory",
         text: "requests, watches and subscriptions take too much memory; send less at once, or raise --memory",

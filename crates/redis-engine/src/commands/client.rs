@@ -6,8 +6,9 @@ use bytes::Bytes;
 use redis_resp::{Protocol, Reply};
 
 use super::introspection::help;
+use super::tracking::redirect_of;
 use crate::args::Args;
-use crate::clients::{Client, Close, Reason, Replies, Subscription};
+use crate::clients::{Client, Close, Reason, Replies, Scope, Subscription};
 use crate::command::{ADMIN, AUDITED, LOCAL, NO_KEYS, NO_SCRIPT, data, server};
 use crate::db::Db;
 use crate::environment::ClientId;
@@ -68,10 +69,8 @@ fn setinfo(server: &mut Server, args: &mut Args<'_>) -> Result {
     Ok(Reply::OK)
 }
 
-/// A user with restricted rights sees only its own connections. That is enough for a queue to list its workers.
 fn lines(server: &Server, is_wanted: impl Fn(ClientId, &Client) -> bool) -> Reply {
-    let is_visible = |client: &Client| server.db.user.as_ref().is_none_or(|user| user.name() == client.user.name());
-    let clients = server.clients.connected().filter(|(id, client)| is_wanted(*id, client) && is_visible(client));
+    let clients = server.clients.connected().filter(|(id, client)| is_wanted(*id, client) && server.may_see(client));
     Reply::text(clients.map(|(id, client)| line(server, id, client)).collect::<String>())
 }
 
@@ -83,11 +82,16 @@ fn line(server: &Server, id: ClientId, client: &Client) -> String {
         [client.connected_at_ms, client.active_at_ms].map(|at_ms| (server.db.now_ms - at_ms).max(0) / 1_000);
     let [sub, psub, ssub] = [Subscription::Channel, Subscription::Pattern, Subscription::Shard]
         .map(|kind| server.channels.count_of(id, kind));
+    let tracker = server.caches.trackers.get(id);
+    let redir = redirect_of(server, id);
     let states = [
         (server.monitors.clients.contains(&id), 'O'),
         (sub + psub + ssub > 0, 'P'),
         (transaction.is_some(), 'x'),
         (server.waiters.get(id).is_some(), 'b'),
+        (tracker.is_some(), 't'),
+        (tracker.is_some_and(|tracker| tracker.is_redirect_broken), 'R'),
+        (tracker.is_some_and(|tracker| tracker.scope == Scope::Broadcast), 'B'),
     ];
     let flags: String = states.into_iter().filter_map(|(is_set, letter)| is_set.then_some(letter)).collect();
     let flags = if flags.is_empty() { "N" } else { &flags };
@@ -103,7 +107,7 @@ fn line(server: &Server, id: ClientId, client: &Client) -> String {
     format!(
         "id={id} addr={addr} laddr={laddr} fd=-1 name={name} age={age} idle={idle} flags={flags} db={database} sub={sub} \
          psub={psub} ssub={ssub} multi={multi} qbuf={qbuf} qbuf-free=0 argv-mem={argv_mem} multi-mem={multi_mem} rbs=0 rbp=0 \
-         obl=0 oll=0 omem={omem} tot-mem={total} events=r cmd={last_command} user={user} redir=-1 resp={resp} \
+         obl=0 oll=0 omem={omem} tot-mem={total} events=r cmd={last_command} user={user} redir={redir} resp={resp} \
          lib-name={library_name} lib-ver={library_version}\n"
     )
 }

@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use redis_resp::{Reply, parse_integer};
 
+use super::hyperloglog::SPARSE_SETTING;
 use super::introspection::help;
 use crate::args::Args;
 use crate::command::{ADMIN, AUDITED, NO_KEYS, NO_SCRIPT, server};
@@ -12,6 +13,7 @@ use crate::error::{Error, Result, SYNTAX};
 use crate::glob;
 use crate::limits::{MAX_SCRIPT_TIME, MAX_SLOW_ENTRIES, MAX_VALUE_BYTES};
 use crate::server::{Command, Server};
+use crate::types::hyperloglog::MAX_SPARSE_BYTES;
 
 pub(super) const COMMANDS: &[Command] = &[
     server("config|get", -3, NO_SCRIPT, NO_KEYS, get),
@@ -24,12 +26,13 @@ const SLOW_THRESHOLD: &str = "slowlog-log-slower-than";
 const SLOW_ENTRIES: &str = "slowlog-max-len";
 
 /// The settings that choose between Redis' encodings, with their defaults. A program that tunes them may do so, but here only
-/// `stream-node-max-entries` has an effect: it is the step of approximate trims.
-const TUNINGS: [(&str, i64, Form); 16] = [
+/// two have an effect: that of HyperLogLog, and `stream-node-max-entries`, which is the step of approximate trims.
+const TUNINGS: [(&str, i64, Form); 17] = [
     ("hash-max-listpack-entries", 512, Form::Count),
     ("hash-max-listpack-value", 64, Form::Size),
     ("hash-max-ziplist-entries", 512, Form::Count),
     ("hash-max-ziplist-value", 64, Form::Size),
+    (SPARSE_SETTING, MAX_SPARSE_BYTES as i64, Form::Size),
     ("list-compress-depth", 0, Form::Depth),
     ("list-max-listpack-size", -2, Form::Signed),
     ("list-max-ziplist-size", -2, Form::Signed),

@@ -9,7 +9,7 @@ use super::client::name;
 use crate::args::{Args, timeout_in_milliseconds};
 use crate::clients::Replies;
 use crate::command::{IMMEDIATE, LEADER, LOCAL, NO_AUTH, NO_KEYS, SUBSCRIBER, data, server};
-use crate::environment::Standing;
+use crate::environment::{Mode, Standing};
 use crate::error::{Error, Result};
 use crate::server::{Command, Login, REDIS_VERSION, Server};
 
@@ -43,6 +43,10 @@ fn time(server: &mut Server, _: &mut Args<'_>) -> Result {
 
 /// Logs the client in. The first run of a request only asks for the password to be verified, and returns `false`.
 fn log_in(server: &mut Server, user: &Bytes, password: &Bytes) -> Result<bool> {
+    // Some libraries send the data's password to sentinels too. It grants nothing there, and could not be verified without a leader.
+    if server.mode == Mode::Sentinel {
+        return Ok(true);
+    }
     let client = server.client();
     if let Some(verified) = client.login.take() {
         client.user = verified?;
@@ -58,7 +62,8 @@ fn log_in(server: &mut Server, user: &Bytes, password: &Bytes) -> Result<bool> {
 fn auth(server: &mut Server, args: &mut Args<'_>) -> Result {
     let (password, user) = (args.last()?, args.optional());
     args.end()?;
-    if user.is_none() && server.client().user.standing() == Standing::Open {
+    let has_no_password = server.mode != Mode::Sentinel && server.client().user.standing() == Standing::Open;
+    if user.is_none() && has_no_password {
         return Err(Error::fixed(
             "ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration \
              is correct?",
@@ -97,15 +102,18 @@ fn hello(server: &mut Server, args: &mut Args<'_>) -> Result {
     }
     client.protocol = protocol;
     new_name.into_iter().for_each(|name| client.name = name);
-    Ok(Reply::map([
+    let mut fields = vec![
         ("server", "redis".into()),
         ("version", REDIS_VERSION.into()),
         ("proto", Reply::Integer(if protocol == Protocol::Resp2 { 2 } else { 3 })),
         ("id", server.sender.0.into()),
-        ("mode", "standalone".into()),
-        ("role", "master".into()),
-        ("modules", Reply::Array(Vec::new())),
-    ]))
+        ("mode", server.mode.name().into()),
+    ];
+    if server.mode != Mode::Sentinel {
+        fields.push(("role", "master".into()));
+    }
+    fields.push(("modules", Reply::Array(Vec::new())));
+    Ok(Reply::map(fields))
 }
 
 fn quit(server: &mut Server, _: &mut Args<'_>) -> Result {

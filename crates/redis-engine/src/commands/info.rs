@@ -3,18 +3,19 @@
 
 use redis_resp::Reply;
 
-use super::sentinel::host_and_port;
+use super::sentinel;
 use crate::args::Args;
 use crate::clients::Subscription;
-use crate::command::{LEADER, NO_KEYS, NO_SCRIPT, data, server};
+use crate::command::{LEADER, NO_KEYS, NO_SCRIPT, server};
 use crate::counters::Calls;
 use crate::db::{DATABASES, Db};
-use crate::environment::Process;
+use crate::environment::{Mode, Process};
 use crate::error::Result;
 use crate::server::{Command, REDIS_VERSION, Server};
+use crate::topology::{Port, host_and_port};
 
 pub(super) const COMMANDS: &[Command] =
-    &[server("info", -1, 0, NO_KEYS, info), data("role", 1, NO_SCRIPT | LEADER, NO_KEYS, role)];
+    &[server("info", -1, 0, NO_KEYS, info), server("role", 1, NO_SCRIPT | LEADER, NO_KEYS, role)];
 
 /// Names and values. A name may contain the code of an error, for which a script can choose any bytes.
 type Fields = Vec<(Vec<u8>, String)>;
@@ -24,7 +25,7 @@ macro_rules! fields {
     ($($name:ident: $value:expr),* $(,)?) => { vec![$((stringify!($name).into(), $value.to_string())),*] };
 }
 
-const SECTIONS: [Section; 12] = [
+const SECTIONS: &[Section] = &[
     ("Server", about_server),
     ("Clients", clients),
     ("Memory", memory),
@@ -42,12 +43,16 @@ const SECTIONS: [Section; 12] = [
     ("Keyspace", keyspace),
 ];
 
+const OF_SENTINEL: &[Section] =
+    &[("Server", about_server), ("Clients", clients), ("Stats", stats), ("Sentinel", about_master)];
+
 fn info(server: &mut Server, args: &mut Args<'_>) -> Result {
     let wanted: Vec<_> = std::iter::from_fn(|| args.keyword()).collect();
     let has = |word: &str| wanted.iter().any(|name| name.eq_ignore_ascii_case(word));
     let (wants_all, wants_default) = (has("all") || has("everything"), wanted.is_empty() || has("default"));
     let is_wanted = |(title, _): &Section| wants_all || has(title) || (wants_default && *title != "Commandstats");
-    let sections = SECTIONS.into_iter().filter(is_wanted).map(|(title, fields)| {
+    let all = if server.mode == Mode::Sentinel { OF_SENTINEL } else { SECTIONS };
+    let sections = all.iter().copied().filter(is_wanted).map(|(title, fields)| {
         let lines = fields(server).into_iter().flat_map(|(name, value)| [name, format!(":{value}\r\n").into()]);
         format!("# {title}\r\n").into_bytes().into_iter().chain(lines.flatten()).collect()
     });
@@ -63,10 +68,10 @@ fn about_server(server: &mut Server) -> Fields {
     let uptime = server.clock.monotonic().saturating_sub(server.counters.started_at).as_secs();
     let own = fields![
         redis_version: REDIS_VERSION,
-        redis_mode: "standalone",
+        redis_mode: server.mode.name(),
         raftd_version: env!("CARGO_PKG_VERSION"),
         raftd_epoch: server.db.draft.sealed().epoch,
-        raftd_leader: server.cluster.address,
+        raftd_leader: server.topology.master_address(Port::Shared).unwrap_or_default(),
         arch_bits: usize::BITS,
         run_id: run_id(server),
         tcp_port: host_and_port(&server.cluster.address).1,
@@ -77,9 +82,14 @@ fn about_server(server: &mut Server) -> Fields {
     [own, of_process(server, |process| fields![process_id: process.id])].concat()
 }
 
-/// It changes whenever connections and scripts of `EVAL` are lost.
+/// That of the data changes whenever connections and scripts of `EVAL` are lost.
 fn run_id(server: &Server) -> String {
-    format!("{:040x}", server.db.draft.sealed().epoch)
+    sentinel::run_id(if server.mode == Mode::Sentinel { server.topology.own } else { server.db.draft.sealed().epoch })
+}
+
+fn about_master(server: &mut Server) -> Fields {
+    let master = sentinel::summary(server).map(|summary| fields![master0: summary]).unwrap_or_default();
+    [fields![sentinel_masters: master.len(), sentinel_tilt: 0], master].concat()
 }
 
 fn clients(server: &mut Server) -> Fields {
@@ -90,7 +100,7 @@ fn clients(server: &mut Server) -> Fields {
         pubsub_clients: subscribers.count(),
         total_blocking_keys: server.waiters.keys().count(),
         total_blocking_keys_on_nokey: server.waiters.keys_watched_for_removal(),
-        tracking_clients: 0,
+        tracking_clients: server.caches.trackers.ids().len(),
     ];
     [own, server.max_clients().map(|count| fields![maxclients: count]).unwrap_or_default()].concat()
 }
@@ -164,7 +174,11 @@ fn stats(server: &mut Server) -> Fields {
         pubsub_channels: server.channels.names(Subscription::Channel).count(),
         pubsub_patterns: server.channels.names(Subscription::Pattern).count(),
         pubsubshard_channels: server.channels.names(Subscription::Shard).count(),
+        tracking_total_keys: server.caches.copies.name_count(),
+        tracking_total_items: server.caches.copies.len(),
+        tracking_total_prefixes: server.caches.trackers.prefix_count(),
         total_error_replies: server.counters.errors,
+        raftd_changes: server.changes,
         raftd_returned_elements: server.receipts.returned_elements,
     ]
 }
@@ -198,6 +212,9 @@ fn keyspace(server: &mut Server) -> Fields {
     (0..DATABASES).filter_map(|database| server.db.in_database(database, line)).collect()
 }
 
-fn role(db: &mut Db, _: &mut Args<'_>) -> Result {
-    Ok(Reply::Array(vec!["master".into(), db.draft.sealed().parts.into(), Reply::Array(Vec::new())]))
+fn role(server: &mut Server, _: &mut Args<'_>) -> Result {
+    if server.mode == Mode::Sentinel {
+        return Ok(Reply::Array(vec!["sentinel".into(), Reply::array([server.settings.master_name.clone()])]));
+    }
+    Ok(Reply::Array(vec!["master".into(), server.db.draft.sealed().parts.into(), Reply::Array(Vec::new())]))
 }

@@ -100,8 +100,13 @@ fn getkeys(server: &mut Server, args: &mut Args<'_>) -> Result {
         return Err(Error::fixed("ERR Invalid number of arguments specified for command"));
     }
     let keys = command.keys.of(request);
-    // Only a script may have none.
-    if keys.is_empty() && !command.name.starts_with("eval") {
+    let least_keys = match command.name {
+        name if name.starts_with("eval") => 0,
+        // It runs without a source, but Redis describes it with one.
+        "pfmerge" => 2,
+        _ => 1,
+    };
+    if keys.len() < least_keys {
         return Err(Error::fixed("ERR Invalid arguments specified for command"));
     }
     Ok(Reply::array(keys))

@@ -125,6 +125,7 @@ fn select(db: &mut Db, args: &mut Args<'_>) -> Result {
 fn flush(db: &mut Db, args: &mut Args<'_>, mut databases: std::ops::Range<u8>) -> Result {
     let _ = args.flag("sync") || args.flag("async");
     args.end()?;
+    db.outdate_caches();
     databases.try_for_each(|database| db.in_database(database, Db::flush)).map(|()| Reply::OK)
 }
 

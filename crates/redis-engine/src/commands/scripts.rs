@@ -83,12 +83,13 @@ fn run(server: &mut Server, invocation: &Invocation<'_>, flags: Flags, args: &Ar
         last_error: None,
         server,
     };
-    script.server.db.is_in_script = true;
+    script.server.set_in_script(true);
     let result = interpreter.run(invocation, &mut script);
     // An error that the script passes on is counted once, as its reply.
     script.last_error.take_if(|last| matches!(&result, Ok(Reply::Error(text)) if text.starts_with(last)));
     script.count_last_error();
-    (script.server.db.is_in_script, script.server.db.time_limit) = (false, outer_limit);
+    script.server.set_in_script(false);
+    script.server.db.time_limit = outer_limit;
     let checked = script.server.db.check_changes(script.mark);
     (server.interpreter, server.db.database, server.db.protocol) = (Some(interpreter), database, invocation.protocol);
     checked?;
@@ -143,7 +144,8 @@ impl Script<'_> {
         }
         let denied = Error::fixed("ERR ACL failure in script: No permissions to access a key");
         self.server.check_rights(command, request).map_err(|_| denied)?;
-        if self.is_read_only && (command.is(WRITE) || command.name.ends_with("publish")) {
+        let has_effects = command.is(WRITE) || matches!(command.name, "publish" | "spublish" | "pfcount");
+        if self.is_read_only && has_effects {
             return Err(Error::fixed("ERR Write commands are not allowed from read-only scripts."));
         }
         if !self.may_grow {

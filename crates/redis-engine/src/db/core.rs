@@ -16,7 +16,7 @@ use super::effects::{Effect, Key, Popped, Wait};
 use super::events::{Class, Classes};
 use super::last_writes::LastWrites;
 use super::layout::{DATABASES, Kind, Number, Region, SETTINGS, full_name};
-use crate::environment::{Right, User};
+use crate::environment::{ClientId, Right, User};
 use crate::error::{DISK_FULL, Error, KEY_DENIED, Result};
 use crate::limits::{MAX_REQUEST_TIME, MAX_TRANSACTION_BYTES};
 use crate::response::Room;
@@ -46,6 +46,8 @@ pub(crate) struct Db {
     /// Whether a key that is looked up counts as a hit or a miss.
     pub(crate) is_reading: bool,
     pub(crate) effects: Vec<Effect>,
+    /// For so many of them, the caches of clients are taken care of.
+    pub(crate) followed_effects: usize,
     /// The keys that the command has changed, if it is audited. Unlike the effects, they include unwatched changes.
     pub(crate) touched: Option<Vec<Key>>,
     /// Set by a command that would block. In a transaction or a script nobody looks at it, so there the command does not.
@@ -113,6 +115,7 @@ impl Db {
             is_in_script: false,
             is_reading: false,
             effects: Vec::new(),
+            followed_effects: 0,
             touched: None,
             wait: None,
             popped: None,
@@ -205,6 +208,11 @@ impl Db {
     pub(super) fn undo(&mut self, mark: Mark) -> Vec<Effect> {
         let undone = self.effects.drain(mark.effects..).collect();
         (self.database, self.effect_bytes) = (mark.database, mark.effect_bytes);
+        if self.followed_effects > mark.effects {
+            // A copy may have been forgotten silently, for a write of its own client that does not happen after all.
+            self.followed_effects = mark.effects;
+            self.outdate_caches();
+        }
         self.shrunk.clear();
         (self.is_denied, self.wait, self.popped) = (false, None, None);
         if mark.draft != self.draft.mark() {
@@ -258,6 +266,15 @@ impl Db {
     /// Runs the commands that wait for `key` again.
     pub(crate) fn wake(&mut self, key: &Bytes) {
         self.effects.push(Effect::Woken(Key { database: self.database, name: key.clone() }));
+    }
+
+    pub(crate) fn note_cached(&mut self, client: ClientId, name: &Bytes) {
+        self.effect_bytes += size_of::<Effect>() + name.len();
+        self.effects.push(Effect::Cached { client, name: name.clone() });
+    }
+
+    pub(crate) fn outdate_caches(&mut self) {
+        self.effects.push(Effect::CachesOutdated);
     }
 
     pub(crate) fn publish(&mut self, is_shard: bool, channel: Bytes, message: Bytes) {

@@ -27,6 +27,10 @@ pub(crate) enum Effect {
     Woken(Key),
     /// A read has not found the key. This only serves to publish its `keymiss` again after a rollback.
     Missed(Key),
+    /// The client may keep a copy of what it has read of the key.
+    Cached { client: ClientId, name: Bytes },
+    /// All clients must drop all their copies.
+    CachesOutdated,
     Published {
         is_shard: bool,
         channel: Bytes,

@@ -67,7 +67,12 @@ impl Db {
                     }
                 }),
                 Effect::Missed(Key { database, name }) => self.in_database(database, |db| db.note_miss(&name)),
-                Effect::Changed(_) | Effect::Flushed(_) | Effect::Woken(_) | Effect::Published { .. } => {}
+                Effect::Changed(_)
+                | Effect::Flushed(_)
+                | Effect::Woken(_)
+                | Effect::Cached { .. }
+                | Effect::CachesOutdated
+                | Effect::Published { .. } => {}
             }
         }
     }

@@ -8,7 +8,7 @@ use redis_state::names::Action;
 use super::core::{Collection, Db};
 use super::cursors::{Position, Setbacks};
 use super::effects::Effect;
-use super::layout::{DATABASES, Head, Region, split_deadline_key};
+use super::layout::{DATABASES, Head, Region, deadline_key, split_deadline_key};
 use crate::environment::Right;
 use crate::error::{KEY_DENIED, Result};
 
@@ -147,6 +147,8 @@ impl Db {
         if first == second {
             return Ok(());
         }
+        // Redis tells no client, and so leaves their caches wrong.
+        self.outdate_caches();
         let (mark, before) = (self.mark(), self.tree().clone());
         let moves = [(first, second), (second, first)]
             .map(|(from, to)| (to, REGIONS.map(|region| (region, self.ranks_of(region.of(from))))));
@@ -172,6 +174,12 @@ impl Db {
     /// No key expires before the end of this millisecond.
     pub(crate) const fn earliest_deadline_ms(&self) -> Option<i64> {
         self.earliest_deadline_ms
+    }
+
+    /// Whether any key of any database has such a deadline.
+    pub(crate) fn has_deadline_in(&self, range_ms: Range<i64>) -> bool {
+        let rank = |database, deadline_ms| self.tree().rank(&deadline_key(database, deadline_ms, &[]));
+        (0..DATABASES).any(|database| rank(database, range_ms.start) < rank(database, range_ms.end))
     }
 
     /// Deletes up to `limit` keys that have expired, from all databases. A large key counts as several.

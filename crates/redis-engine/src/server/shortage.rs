@@ -16,7 +16,7 @@ impl Server {
     /// The memory that a client holds beside its replies.
     pub(crate) fn request_bytes(&self, id: ClientId, client: &Client) -> usize {
         let listed_bytes = self.channels.size_bytes(id) + self.watches.size_bytes(id) + self.waiters.size_bytes(id);
-        client.own_bytes() + client.request_bytes() + listed_bytes
+        client.own_bytes() + client.request_bytes() + listed_bytes + self.caches.trackers.size_bytes(id)
     }
 
     pub(crate) const fn are_replies_short(&self) -> bool {

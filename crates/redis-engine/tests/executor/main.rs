@@ -4,14 +4,17 @@
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test that fails may panic")]
 
 mod audit;
+mod caches;
 mod commits;
 mod costs;
+mod declined;
 mod delivery;
 mod dependencies;
 mod flow;
 mod formats;
 mod full;
 mod handover;
+mod hyperloglog;
 mod info;
 mod inspector;
 mod limits;
