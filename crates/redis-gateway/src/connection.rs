@@ -49,7 +49,7 @@ pub(crate) async fn serve(
     // The executor limits what a client has not read. A worker may be busy for minutes.
     let _ = socket.allow_slow_reader();
     let (mut reader, mut writer) = tokio::io::split(stream);
-    let _ = upstream.send((id, Event::Opened(caller, Rc::clone(&mailbox)))).await;
+    let _ = upstream.send((id, Event::Opened(caller, guard.entrance(), Rc::clone(&mailbox)))).await;
     let result = tokio::select! {
         biased;
         () = mailbox.killed.notified() => Err(None),

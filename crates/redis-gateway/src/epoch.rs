@@ -6,8 +6,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use redis_engine::{Actions, ClientId, Executor, Peer, Reason, Request, Settings, Statistics, User};
-use redis_state::{Entry, Progress};
+use redis_engine::{Actions, ClientId, Executor, Mode, Peer, Reason, Request, Settings, Statistics, User};
+use redis_state::{Entry, Progress, State};
 use tokio::sync::watch;
 use tokio::task::{JoinSet, yield_now};
 use tokio::time::{Instant, sleep_until, timeout};
@@ -62,11 +62,14 @@ impl<N: Node> Epoch<N> {
         statistics: &Arc<Mutex<Statistics>>,
         closed: &Arc<Closed>,
     ) -> Option<Self> {
+        node.prepare_to_serve().await?;
         let hold = node.hold_leadership().await;
         let clock = SystemClock { start: Instant::now() };
         let seed = getrandom::u64().unwrap_or_default();
         let is_read_only = node.condition().is_disk_full;
-        let mut executor = if is_read_only {
+        let mut executor = if node.mode() == Mode::Sentinel {
+            Executor::read_only(State::default().read_only_draft(), settings.clone(), Box::new(clock), seed)
+        } else if is_read_only {
             let draft = node.read_only_draft().await?;
             info!("executing only the reads of Redis clients, because the disk is full");
             Executor::read_only(draft, settings.clone(), Box::new(clock), seed)
@@ -76,6 +79,7 @@ impl<N: Node> Epoch<N> {
             info!(epoch, "executing the commands of Redis clients");
             Executor::new(draft, settings.clone(), Box::new(clock), seed ^ epoch)
         };
+        executor.set_mode(node.mode());
         executor.set_host(Box::new(NodeHost { node: Rc::clone(node), closed: Arc::clone(closed) }));
         let statistics = (Arc::clone(statistics), *statistics.lock().unwrap_or_else(PoisonError::into_inner));
         Some(Self {
@@ -172,7 +176,11 @@ impl<N: Node> Epoch<N> {
     }
 
     fn follow(&mut self, view: &mut watch::Receiver<View>) {
-        self.executor.set_cluster(view.borrow_and_update().cluster.clone());
+        let cluster = view.borrow_and_update().cluster.clone();
+        match self.node.topology() {
+            Some(topology) => self.executor.set_topology(cluster, topology),
+            None => self.executor.set_cluster(cluster),
+        }
         let condition = self.node.condition();
         self.executor.set_disk_full(condition.is_disk_full);
 
@@ -226,8 +234,9 @@ impl<N: Node> Epoch<N> {
 
     fn handle_event(&mut self, id: ClientId, event: Event) {
         match event {
-            Event::Opened(caller, mailbox) => {
+            Event::Opened(caller, entrance, mailbox) => {
                 self.executor.handle_connected(id, Peer { address: caller.address, user: self.node.user(&caller) });
+                self.executor.set_entrance(id, entrance);
                 self.connections.insert(id, (caller, mailbox));
             }
             Event::Input(bytes) => self.executor.handle_input(id, bytes),

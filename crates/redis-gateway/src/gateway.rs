@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use raft_net::Stream;
-use redis_engine::{Settings, Statistics, Usage};
+use redis_engine::{Mode, Reason, Settings, Statistics, Usage};
 use tokio::sync::mpsc;
 use tokio::task::LocalSet;
 use tokio::time::{sleep, timeout};
@@ -84,6 +84,7 @@ impl Gateway {
             released: released.clone(),
             _stops_on_drop: stopping.clone().drop_guard(),
         };
+        let name = if node.mode() == Mode::Sentinel { "raftd-sentinel" } else { "raftd-redis" };
         let run = move || {
             let thread = Thread {
                 node: Rc::new(node),
@@ -100,7 +101,7 @@ impl Gateway {
             // As a task, it takes its turn among the connections. So the requests that arrive together become one batch.
             let _ = tasks.block_on(&runtime, tasks.spawn_local(thread.run(arrived)));
         };
-        std::thread::Builder::new().name("raftd-redis".to_owned()).stack_size(redis_script::STACK_BYTES).spawn(run)?;
+        std::thread::Builder::new().name(name.to_owned()).stack_size(redis_script::STACK_BYTES).spawn(run)?;
         Ok(gateway)
     }
 
@@ -274,7 +275,8 @@ impl<N: Node> Thread<N> {
         };
         let mut epoch = self.during(route, beginning).await??;
         let mut events = self.switch.open();
-        let reason = self.during(route, epoch.serve(&mut events)).await.unwrap_or(LEADER_CHANGED);
+        let interruption = if self.node.mode() == Mode::Sentinel { Reason::STOPPING } else { LEADER_CHANGED };
+        let reason = self.during(route, epoch.serve(&mut events)).await.unwrap_or(interruption);
         if self.stopping.is_cancelled() {
             epoch.prepare_to_stop(&mut events).await;
         }

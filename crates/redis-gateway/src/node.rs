@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use raft_net::Stream;
-use redis_engine::{Cluster, Login, Process, Report, Reporting, Usage, User};
+use redis_engine::topology::{Entrance, Topology};
+use redis_engine::{Cluster, Login, Mode, Process, Report, Reporting, Usage, User};
 use redis_state::{Draft, Progress};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
@@ -44,6 +45,24 @@ pub trait Node: Send + 'static {
     #[doc(hidden)]
     fn condition(&self) -> Condition {
         Condition::default()
+    }
+
+    /// Which commands its executors serve.
+    #[doc(hidden)]
+    fn mode(&self) -> Mode {
+        Mode::default()
+    }
+
+    /// All addresses of all nodes. The view is marked as changed whenever this changes.
+    #[doc(hidden)]
+    fn topology(&self) -> Option<Topology> {
+        None
+    }
+
+    /// Does what a new leader must do before its first client; `None` if that fails.
+    #[doc(hidden)]
+    fn prepare_to_serve(&self) -> impl Future<Output = Option<()>> {
+        std::future::ready(Some(()))
     }
 
     /// Reads the state linearizably, and returns a copy of its map; `None` if that fails.
@@ -86,6 +105,11 @@ pub trait Node: Send + 'static {
 pub trait ClientGuard: Send + 'static {
     /// Receives the totals of the connection, a few times per second while they change. A leader of release 0.1.2 sends none.
     fn note_usage(&self, usage: Usage);
+
+    /// Where the connection was accepted.
+    fn entrance(&self) -> Option<Entrance> {
+        None
+    }
 }
 
 /// What a leader knows beside its [`View`].

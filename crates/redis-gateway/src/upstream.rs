@@ -6,6 +6,7 @@ use std::rc::{Rc, Weak};
 use std::time::Duration;
 
 use bytes::BytesMut;
+use redis_engine::topology::Entrance;
 use redis_engine::{ClientId, Delivery, Usage};
 use tokio::sync::{Notify, mpsc, watch};
 
@@ -20,7 +21,7 @@ const MAX_WAIT: Duration = Duration::from_secs(2);
 /// What happens on a connection.
 #[derive(Debug)]
 pub(crate) enum Event {
-    Opened(Caller, Rc<Mailbox>),
+    Opened(Caller, Option<Entrance>, Rc<Mailbox>),
     Input(BytesMut),
     /// The client has closed its half.
     InputEnded,

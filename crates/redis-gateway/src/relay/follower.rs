@@ -112,10 +112,11 @@ async fn send(
                     bytes.chunks(MAX_PAYLOAD_BYTES).for_each(|chunk| frames::put(&Up::Input(client), chunk, &mut out));
                     continue;
                 }
-                Event::Opened(caller, mailbox) => {
+                Event::Opened(caller, entrance, mailbox) => {
                     mailboxes.borrow_mut().insert(id, mailbox);
                     has_unannounced = true;
-                    Up::Opened(client, caller)
+                    frames::put(&Up::Opened(client, caller), &frames::payload_of(entrance), &mut out);
+                    continue;
                 }
                 Event::InputEnded => Up::InputEnded(client),
                 Event::Written { bytes, was_present } => Up::Written { client, bytes, was_present },

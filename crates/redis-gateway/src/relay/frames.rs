@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use bytes::{Buf, BytesMut};
 use redis_engine::Usage;
+use redis_engine::topology::{Entrance, Port};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -35,6 +36,7 @@ pub(super) enum Up {
     },
     /// Shows that the follower still runs.
     Heartbeat,
+    /// The payload says where. Release 0.1.2 neither sends nor reads it.
     Opened(u64, Caller),
     /// The payload is the input.
     Input(u64),
@@ -83,6 +85,17 @@ pub(super) fn usage_in(payload: &[u8]) -> Option<(u64, Usage)> {
     let fields = payload.strip_prefix(USAGE)?;
     let (client, user, requests, written_bytes, subscriptions, idle_ms) = postcard::from_bytes(fields).ok()?;
     Some((client, Usage { user, requests, written_bytes, subscriptions, idle: Duration::from_millis(idle_ms) }))
+}
+
+/// The payload of an [`Up::Opened`]. The clients of a sentinel are never relayed.
+pub(super) fn payload_of(entrance: Option<Entrance>) -> Vec<u8> {
+    let Some(Entrance { node, port }) = entrance else { return Vec::new() };
+    postcard::to_extend(&(node, port == Port::Dedicated), Vec::new()).expect("a vector takes any fields")
+}
+
+pub(super) fn entrance_in(payload: &[u8]) -> Option<Entrance> {
+    let (node, is_dedicated) = postcard::from_bytes(payload).ok()?;
+    Some(Entrance { node, port: if is_dedicated { Port::Dedicated } else { Port::Shared } })
 }
 
 /// Writes the frames in `out`, and empties it.
@@ -172,6 +185,14 @@ mod tests {
         bytes.extend(b"later fields");
         assert_eq!(usage_in(&bytes[5..]), Some((7, usage)));
         assert_eq!(usage_in(&bytes[5..12]), None);
+    }
+
+    #[test]
+    fn an_entrance_is_frozen_and_may_be_missing() {
+        for (entrance, payload) in [(Some(Entrance { node: 3, port: Port::Dedicated }), &[3, 1][..]), (None, &[])] {
+            assert_eq!(payload_of(entrance), payload);
+            assert_eq!(entrance_in(payload), entrance);
+        }
     }
 
     #[tokio::test]

@@ -74,7 +74,7 @@ async fn receive(
             Up::Hello { .. } | Up::Heartbeat => continue,
             Up::Opened(client, caller) => {
                 theirs.insert(*ours.entry(client).or_insert_with(|| switch.next_client()), client);
-                (client, Event::Opened(caller, Rc::clone(mailbox)))
+                (client, Event::Opened(caller, frames::entrance_in(&payload), Rc::clone(mailbox)))
             }
             Up::Input(client) => (client, Event::Input(payload)),
             Up::InputEnded(client) => (client, Event::InputEnded),
