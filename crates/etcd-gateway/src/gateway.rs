@@ -84,6 +84,14 @@ impl Gateway {
         self
     }
 
+    /// The same gateway, which accepts passwords and tokens without TLS. For `raftd` too.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_plaintext_passwords(self) -> Self {
+        self.node.allows_plaintext.get_or_init(|| ());
+        self
+    }
+
     /// The same gateway, which calls `on_snapshot` whenever it has sent one. For `raftd` too.
     #[doc(hidden)]
     #[must_use]
@@ -146,7 +154,11 @@ impl Gateway {
             Exchange { encoding, requests: RequestStream::new(encoding, body, account)?, connection, needs_leader };
         let call = Call {
             // A client that authenticates again still sends its old token.
-            identity: if method == Method::Authenticate { Identity::Anonymous } else { identity(request, caller)? },
+            identity: if method == Method::Authenticate {
+                Identity::Anonymous
+            } else {
+                identity(request, caller, &self.node)?
+            },
             view: self.node.view().await?,
             node: Arc::clone(&self.node),
             caller: Arc::clone(caller),
@@ -245,10 +257,10 @@ fn needs_leader(request: &Parts) -> bool {
 }
 
 /// A token goes before a certificate.
-fn identity(request: &Parts, caller: &Caller) -> Result<Identity, Status> {
+fn identity(request: &Parts, caller: &Caller, node: &LocalNode) -> Result<Identity, Status> {
     let token = ["token", "grpc-metadata-token", "authorization"].iter().find_map(|name| header(request, name));
     match token.filter(|token| !token.is_empty()).map(|token| token.to_str().unwrap_or_default()) {
-        Some(token) if caller.is_confidential() => Ok(Identity::Token(token.to_owned())),
+        Some(token) if node.takes_secrets_from(caller) => Ok(Identity::Token(token.to_owned())),
         Some(token) if names_a_user(token) => Err(errors::NOT_CONFIDENTIAL),
         // A proxy may pass on the credentials that were meant for itself.
         Some(_) | None => Ok(caller.user.clone().map_or(Identity::Anonymous, Identity::User)),

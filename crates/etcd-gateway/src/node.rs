@@ -42,13 +42,6 @@ pub struct Caller {
     pub user: Option<String>,
 }
 
-impl Caller {
-    /// Whether it may send a password or a token.
-    pub(crate) fn is_confidential(&self) -> bool {
-        self.is_encrypted || self.address.is_none_or(|address| address.ip().to_canonical().is_loopback())
-    }
-}
-
 /// Returns a client that stays with the node and acts as `Caller`, or with these credentials; `None` if there are too many.
 /// One for a caller without an address is shared, and writes many times.
 pub type Connect = Box<dyn Fn(&Caller, Option<Credentials>) -> Option<Client> + Send + Sync>;
@@ -93,6 +86,8 @@ pub(crate) struct LocalNode {
     pub(crate) spool: OnceLock<PathBuf>,
     /// The most operations in one list of a transaction, if not etcd's default.
     pub(crate) max_txn_operations: OnceLock<usize>,
+    /// Set if the operator trusts the network with passwords.
+    pub(crate) allows_plaintext: OnceLock<()>,
     /// Called when a snapshot has been sent.
     pub(crate) on_snapshot: OnceLock<Box<dyn Fn() + Send + Sync>>,
     /// Held while a snapshot is prepared and sent.
@@ -113,9 +108,16 @@ impl LocalNode {
             remainders: Mutex::default(),
             spool: OnceLock::new(),
             max_txn_operations: OnceLock::new(),
+            allows_plaintext: OnceLock::new(),
             on_snapshot: OnceLock::new(),
             exporting: tokio::sync::Mutex::default(),
         })
+    }
+
+    /// Whether a caller may send a password or a token.
+    pub(crate) fn takes_secrets_from(&self, caller: &Caller) -> bool {
+        let is_local = caller.address.is_none_or(|address| address.ip().to_canonical().is_loopback());
+        caller.is_encrypted || is_local || self.allows_plaintext.get().is_some()
     }
 
     /// The counts that are known for the next pages of lists.

@@ -27,6 +27,7 @@ pub struct ClientBuilder {
     pub(crate) config: ClientConfig,
     pub(crate) tls: Option<Tls>,
     pub(crate) credentials: Option<Credentials>,
+    pub(crate) allows_plaintext_passwords: bool,
     pub(crate) is_one_shot: bool,
     /// A server in this process that takes the place of the first endpoint.
     pub(crate) in_process: Option<raft_net::InProcess>,
@@ -39,7 +40,14 @@ impl Client {
     /// the first endpoint. If the first endpoint is a socket (`unix:PATH`), the client stays with that node.
     pub fn builder(endpoints: impl IntoIterator<Item = impl Into<String>>) -> ClientBuilder {
         let config = ClientConfig::new(endpoints);
-        ClientBuilder { config, tls: None, credentials: None, is_one_shot: false, in_process: None }
+        ClientBuilder {
+            config,
+            tls: None,
+            credentials: None,
+            allows_plaintext_passwords: false,
+            is_one_shot: false,
+            in_process: None,
+        }
     }
 }
 
@@ -60,6 +68,13 @@ impl ClientBuilder {
     /// has one.
     pub fn credentials(mut self, credentials: Credentials) -> Self {
         self.credentials = Some(credentials);
+        self
+    }
+
+    /// Sends passwords to other machines even without TLS, so that anyone who can read the network sees them. The nodes need
+    /// `--allow-plaintext-passwords`.
+    pub const fn allow_plaintext_passwords(mut self) -> Self {
+        self.allows_plaintext_passwords = true;
         self
     }
 
@@ -93,13 +108,14 @@ impl ClientBuilder {
     /// [`ErrorKind::Invalid`] if the settings cannot work, and [`ErrorKind::Server`] if the operating system provides no
     /// random numbers.
     pub fn build(self) -> Result<Client, Error> {
-        let Self { config, tls, credentials, is_one_shot, in_process } = self;
+        let Self { config, tls, credentials, allows_plaintext_passwords, is_one_shot, in_process } = self;
         let mut seed = [0; 16];
         getrandom::fill(&mut seed).map_err(|error| {
             Error::new(ErrorKind::Server, format!("cannot get random numbers from the operating system: {error}"))
         })?;
         let state = ClientState::new(config, is_one_shot, u128::from_ne_bytes(seed))?;
         let mut pool = Pool::new(Arc::clone(state.cluster()), tls);
+        pool.trusts_network = allows_plaintext_passwords;
         if let Some(server) = in_process {
             let mut routing = state.routing();
             routing.is_pinned = true;

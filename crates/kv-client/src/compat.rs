@@ -36,6 +36,9 @@ pub struct Options {
     pub is_one_shot: bool,
     /// A server in this process that takes the place of the first endpoint. The client stays with it.
     pub in_process: Option<raft_net::InProcess>,
+    /// See [`ClientBuilder::allow_plaintext_passwords`].
+    #[doc(hidden)]
+    pub allows_plaintext_passwords: bool,
 }
 
 /// # Older ways to create a client
@@ -53,8 +56,8 @@ impl Client {
 
     /// Creates a client with TLS and other options. New code uses [`Client::builder`].
     pub fn with_options(config: ClientConfig, options: Options) -> Result<Self, Error> {
-        let Options { tls, credentials, is_one_shot, in_process } = options;
-        ClientBuilder { config, tls, credentials, is_one_shot, in_process }.build()
+        let Options { tls, credentials, is_one_shot, in_process, allows_plaintext_passwords } = options;
+        ClientBuilder { config, tls, credentials, allows_plaintext_passwords, is_one_shot, in_process }.build()
     }
 }
 

@@ -184,6 +184,14 @@ impl ClientService {
         Self { audit_log, ..self }
     }
 
+    /// Accepts passwords and tokens on connections without TLS.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn with_plaintext_passwords(mut self) -> Self {
+        self.users.callers.allows_plaintext = true;
+        self
+    }
+
     /// Returns the passwords that the driver must hash, off the event loop. For `raftd` and the simulator.
     #[doc(hidden)]
     pub fn password_jobs(&mut self) -> Receiver<PasswordJob> {

@@ -152,7 +152,7 @@ fn confidential(call: &Call, password: String) -> Result<Option<Password>, Statu
     if password.is_empty() {
         return Ok(None);
     }
-    if !call.caller.is_confidential() {
+    if !call.node.takes_secrets_from(&call.caller) {
         return Err(errors::NOT_CONFIDENTIAL);
     }
     Password::new(password).map(Some).map_err(|error| Status::new(Code::InvalidArgument, error.to_string()))

@@ -65,7 +65,7 @@ impl Connection {
         hello: &Hello,
         purpose: Purpose,
         limit: Duration,
-    ) -> Result<(Arc<Self>, Welcome), raft_net::ConnectError> {
+    ) -> Result<(Self, Welcome), raft_net::ConnectError> {
         let (framed, welcome, _) =
             dialer.open(encryption, hello, &Announcement::default(), limit, MAX_FRAME_BYTES).await?;
         let parts = framed.into_parts();
@@ -85,7 +85,7 @@ impl Connection {
         let is_confidential = encryption.is_some() || is_local || dialer.is_direct();
         let (logins, last_denial) = Default::default();
         let connection = Self { socket, overhead_bytes, slots, in_flight, tasks, is_confidential, logins, last_denial };
-        Ok((Arc::new(connection), welcome))
+        Ok((connection, welcome))
     }
 
     /// Whether the connection still carries requests.

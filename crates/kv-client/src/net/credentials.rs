@@ -15,8 +15,8 @@ use crate::error::ConnectionError;
 use crate::net::connection::Connection;
 
 /// Why a password is not sent.
-pub(crate) const NOT_CONFIDENTIAL: &str =
-    "the password was not sent, as the connection is neither encrypted nor local; connect with TLS";
+pub(crate) const NOT_CONFIDENTIAL: &str = "the password was not sent, as the connection is neither encrypted nor local; connect with TLS, or allow \
+     plaintext passwords on both sides (--allow-plaintext-passwords)";
 
 /// A user and its password. Clones share the token that servers issue for them.
 #[derive(Clone, Debug)]
@@ -32,8 +32,8 @@ struct Secrets {
 }
 
 impl Credentials {
-    /// The credentials of `user`. They are sent only over TLS or within this machine, and are not verified while
-    /// users are not enabled.
+    /// The credentials of `user`. By default they are sent only over TLS or within this machine. They are not verified
+    /// while users are not enabled.
     pub fn new(user: impl Into<String>, password: Password) -> Self {
         Self { user: user.into(), secrets: Arc::new(Mutex::new(Secrets { password: Some(password), token: None })) }
     }
@@ -195,7 +195,7 @@ mod tests {
         let accepting = async { accept(listener.accept().await.unwrap().0, &limits, |_| Ok(welcome)).await };
         let (opened, _server) =
             tokio::join!(Connection::open(&dialer, None, &hello, Purpose::Requests, patience), accepting);
-        let mut connection = Arc::into_inner(opened.unwrap().0).unwrap();
+        let mut connection = opened.unwrap().0;
         assert!(std::mem::take(&mut connection.is_confidential), "it is on loopback, and now counts as remote");
         let credentials = Credentials::new("app", Password::new("pw").unwrap());
         let verdict = credentials.log_in(&connection, 0, Instant::now() + patience).await;

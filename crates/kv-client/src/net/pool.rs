@@ -23,6 +23,8 @@ pub(crate) struct Pool {
     runtimes: Mutex<HashMap<runtime::Id, Servers>>,
     cluster: Arc<KnownCluster>,
     tls: Option<Tls>,
+    /// Whether every connection may carry a password.
+    pub(crate) trusts_network: bool,
     /// Used for its address in place of TCP.
     pub(crate) in_process: Option<(Arc<str>, InProcess)>,
 }
@@ -67,7 +69,7 @@ impl PooledConnection {
 impl Pool {
     /// A pool without connections. `cluster` learns from their handshakes.
     pub(crate) fn new(cluster: Arc<KnownCluster>, tls: Option<Tls>) -> Self {
-        Self { runtimes: Mutex::default(), cluster, tls, in_process: None }
+        Self { runtimes: Mutex::default(), cluster, tls, trusts_network: false, in_process: None }
     }
 
     /// Returns the connection to `address`, opened within `limit` if there is none.
@@ -152,7 +154,9 @@ impl Pool {
     ) -> Result<(Arc<Connection>, Welcome), String> {
         let encryption = self.tls.as_ref().map(|tls| &tls.0 as &dyn Encryption);
         let opened = Connection::open(dialer, encryption, &self.cluster.hello(), purpose, limit).await;
-        opened.map_err(|error| error.to_string())
+        let (mut connection, welcome) = opened.map_err(|error| error.to_string())?;
+        connection.is_confidential |= self.trusts_network;
+        Ok((Arc::new(connection), welcome))
     }
 
     fn learn(&self, address: &str, welcome: &Welcome) -> Result<Greeting, String> {

@@ -17,6 +17,8 @@ use crate::request::ClientRequest;
 pub(crate) struct Callers {
     connections: BTreeMap<ConnectionId, Connection>,
     pub(crate) tokens: Tokens,
+    /// Whether the operator trusts the network with passwords.
+    pub(crate) allows_plaintext: bool,
 }
 
 #[derive(Debug)]
@@ -134,10 +136,15 @@ impl Callers {
     }
 
     pub(super) fn check_confidential(&self, connection: ConnectionId) -> Result<(), RequestError> {
-        if self.connections.get(&connection).is_some_and(|known| known.caller.is_confidential()) {
+        if self
+            .connections
+            .get(&connection)
+            .is_some_and(|known| known.caller.is_confidential() || self.allows_plaintext)
+        {
             return Ok(());
         }
-        let message = "passwords are rejected on a connection that is neither encrypted nor local; connect with TLS";
+        let message = "passwords are rejected on a connection that is neither encrypted nor local; connect with TLS, \
+                       or start the nodes with --allow-plaintext-passwords";
         Err(rejection(RequestErrorKind::Denied, message.to_owned()))
     }
 

@@ -100,7 +100,8 @@ fn check_peers(node: &Node<'_>) -> Result<(), RequestError> {
     let Some(id) = node.replica.members_accepting_plaintext().first().map(|id| id.as_u64()) else { return Ok(()) };
     let message = format!(
         "node {id} accepts peers without TLS on an address other than loopback or through a proxy, or has not been \
-         reached; start all members with --peer-cert-file and --peer-tls require first"
+         reached; start all members with --peer-cert-file and --peer-tls require first, or on a private network with \
+         --allow-plaintext-passwords"
     );
     Err(rejection(RequestErrorKind::NotReady, message))
 }
