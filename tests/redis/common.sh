@@ -10,6 +10,24 @@ export PYTHONPATH=$SCRIPTS/programs PYTHONDONTWRITEBYTECODE=1 PYTHONUNBUFFERED=1
 # need_redis: the one on the PATH, so that any version can be tried; otherwise conda-forge's.
 need_redis() { command -v redis-server > /dev/null || from_conda redis-server=7.2.11; }
 
+# Unpacks the libraries, which are plain Ruby.
+debian_create() (
+    mkdir -p "$INSTALLED" && cd "$INSTALLED" && apt-get download "$@" || exit
+    for package in ./*.deb; do dpkg-deb -x "$package" . || exit; done
+)
+
+# need_sidekiq: the one on the PATH, so that any version can be tried; otherwise Debian's.
+need_sidekiq() {
+    local gems
+    need ruby
+    if command -v sidekiq > /dev/null; then return; fi
+    need apt-get
+    install_once "sidekiq 6.4.1" debian_create ruby-sidekiq=6.4.1+dfsg-1 ruby-redis ruby-connection-pool ruby-rack
+    gems=$INSTALLED/usr/share/rubygems-integration/all/gems
+    RUBYLIB=$(printf %s: "$gems"/*/lib)$INSTALLED/usr/lib/ruby/vendor_ruby
+    export RUBYLIB PATH=$gems/sidekiq-6.4.1/bin:$PATH
+}
+
 # javascript PROGRAM: copies it to the working folder, where its imports find what from_npm has installed.
 javascript() { cp "$SCRIPTS/programs/$1" . && ln -sfn "$INSTALLED/node_modules" node_modules; }
 
@@ -28,6 +46,9 @@ ask() {
 }
 
 # The cluster. ADDRESS is the one node that clients talk to, and the leader at first. With SERVER=redis there is one node.
+
+# Further flags of each node, by its name.
+declare -A FLAGS=()
 
 start_nodes() {
     local ports i members=()
@@ -51,8 +72,10 @@ start_nodes() {
 }
 
 start_node() {
+    local flags
+    read -ra flags <<< "${FLAGS[$1]:-}"
     if [[ $SERVER == raftd ]]; then
-        start "$1" "$RAFTD" --id "${1#node}" --data-dir "$1" --listen "${NODES[$1]}" --cluster "$MEMBERS"
+        start "$1" "$RAFTD" --id "${1#node}" --data-dir "$1" --listen "${NODES[$1]}" --cluster "$MEMBERS" "${flags[@]}"
     else
         mkdir -p "$1"
         start "$1" redis-server --bind 127.0.0.1 --port "${NODES[$1]#*:}" --dir "$1" --appendonly yes --appendfsync always

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# `raftctl import redis` from a real Redis: every type, a password, TLS, a failover, and what it refuses.
+# `raftctl import redis` and `export redis` with a real Redis: every type, a password, TLS, a failover, and what it refuses.
 # shellcheck source=tests/redis/common.sh
 source "$(dirname "$0")/common.sh"
 
@@ -39,6 +39,23 @@ start_node "$LEADER"
 wait "$importing" || fail "the import has not survived a failover"
 wait_for "the cluster to serve again" all_answer
 expect "the same after a failover" same python3 -m dataset compare "$source" "$REDIS_URL"
+
+export_back() { "${RAFTCTL:-${RAFTD%/*}/raftctl}" --endpoints "$(commas "${NODES[@]}")" export redis "$source" --replace; }
+quietly at_source flushall
+find_leader
+export_back &> interrupted.log &
+exporting=$!
+until [[ $(at_source dbsize) != 0 ]] || ! kill -0 "$exporting"; do :; done
+stop "$LEADER"
+start_node "$LEADER"
+wait "$exporting" || fail "the export has not survived a failover"
+wait_for "the cluster to serve again" all_answer
+expect "the same after the way back, through a failover" same python3 -m dataset compare "$source" "$REDIS_URL"
+
+start writer redis-cli -p "${ADDRESS#*:}" -r -1 -i 0.002 set constant 1
+wait_for "the writer" prints :1 ask "$ADDRESS" EXISTS constant
+expect "the export notices a writer that changes nothing" "*the cluster was written to*exit=6" export_back
+stop writer
 
 REDISCLI_AUTH=s3/cret start writer redis-cli -p "$port" -r -1 -i 0.002 incr busy
 wait_for "the writer" prints 1 at_source exists busy

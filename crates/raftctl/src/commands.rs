@@ -25,6 +25,7 @@ pub(crate) mod lock;
 pub(crate) mod member;
 pub(crate) mod range;
 mod record;
+mod redis_copy;
 pub(crate) mod repl;
 mod revert;
 pub(crate) mod status;

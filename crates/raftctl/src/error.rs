@@ -95,7 +95,7 @@ impl FailureKind {
 /// Why a command failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct CommandError {
-    /// The name of the command. The shell fills this and `writes` in from the command's row.
+    /// The name of the command. The shell fills this in from the command's row, and sets `writes` if the row does.
     pub(crate) op: String,
     /// Whether the command may write. Only then is `maybe_applied` shown.
     pub(crate) writes: bool,

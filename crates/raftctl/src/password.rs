@@ -9,6 +9,8 @@ use kv_client::{Password, PasswordError};
 
 use crate::output::escape::harmless;
 
+const OF_REDIS: Source = Source { flag: "--redis-password-file", variable: "RAFTCTL_REDIS_PASSWORD" };
+
 /// Returns the password of `user`, to authenticate with.
 pub(crate) fn current(user: &str, file: Option<&Path>) -> Result<Password, String> {
     let source = Source { flag: "--password-file", variable: "RAFTCTL_PASSWORD" };
@@ -21,11 +23,14 @@ pub(crate) fn of_etcd(user: &str, file: Option<&Path>) -> Result<Password, Strin
     source.given(file).unwrap_or_else(|| source.prompt(&format!("Password of {user} in etcd: ")))
 }
 
-/// Returns the password of the Redis to import, if there is one. The prompt names no user: other programs take the only
-/// word before the `@` of a URL for the password.
-pub(crate) fn of_redis(has_user: bool, file: Option<&Path>) -> Option<Result<Password, String>> {
-    let source = Source { flag: "--redis-password-file", variable: "RAFTCTL_REDIS_PASSWORD" };
-    source.given(file).or_else(|| has_user.then(|| source.prompt("Password for Redis: ")))
+/// Returns the password of the other Redis in a copy, if the file or the environment has one.
+pub(crate) fn of_redis(file: Option<&Path>) -> Option<Result<Password, String>> {
+    OF_REDIS.given(file)
+}
+
+/// Asks for that password. The prompt names no user, since the word in the URL may be a mistyped password.
+pub(crate) fn typed_for_redis() -> Result<Password, String> {
+    OF_REDIS.prompt("Password for Redis: ")
 }
 
 /// Returns the password that `user` is to get. A typed one is asked for twice.

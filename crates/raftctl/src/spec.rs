@@ -69,7 +69,7 @@ impl Spec {
 
     /// Marks `error` as one of this command.
     pub(crate) fn blame(&self, error: CommandError) -> CommandError {
-        CommandError { op: self.name.to_owned(), writes: self.writes, ..error }
+        CommandError { op: self.name.to_owned(), writes: self.writes || error.writes, ..error }
     }
 
     /// Returns the flag that `spelling` stands for.

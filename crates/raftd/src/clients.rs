@@ -53,7 +53,7 @@ impl Clients {
         let (local, arrivals) = LocalClients::new(address.to_string(), max_connections);
         let cluster = Arc::<Cluster>::default();
         let logged = Logged::of(config);
-        let passwords = Arc::new(Passwords::new(Arc::clone(&cluster), local.clone(), logged));
+        let passwords = Arc::new(Passwords::new(config, Arc::clone(&cluster), local.clone()));
         let listed = config.network().protocols;
         (Self { registry: Arc::default(), cluster, local, passwords, logged, listed }, arrivals)
     }

@@ -12,7 +12,7 @@
 //! | `flags`, `environment`, `file`, `embedded` | the sources, which `source` merges and `reader` parses |
 //! | `etcd` | one more source: the translation of etcd's command line |
 //! | `rules`, `warning` | what is invalid, or suspicious, about several settings together |
-//! | `valid`, `network` | the result, a [`Config`] |
+//! | `valid`, `network`, `passwords` | the result, a [`Config`] |
 //! | `system_memory`, `budget` | how much memory the process may use, and the limits that follow |
 //! | `print`, `error` | the output of `--check-config`, and the errors |
 //! | `compat` | the released enum [`Setting`], as a view of the table |
@@ -30,6 +30,7 @@ mod lists;
 pub(crate) mod log;
 mod names;
 mod network;
+mod passwords;
 mod print;
 mod reader;
 mod row;

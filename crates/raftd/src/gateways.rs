@@ -90,6 +90,7 @@ impl Gateways {
             guards,
             monitor: Arc::clone(monitor),
             etcd: Arc::clone(&self.etcd),
+            redis: Arc::downgrade(&self.redis),
             kv: Arc::clone(&self.kv),
             view: Arc::clone(&self.view),
         });

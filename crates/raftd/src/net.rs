@@ -8,12 +8,13 @@
 //! | `tls`, `pace` | the certificates, and the rate of handshakes |
 //! | `http_threads` | the threads that serve HTTP connections |
 //! | `expected_id` | the ID by which a cluster dials a node that has none yet |
-//! | `peer_dialer` | connections to other members beside the node's links |
+//! | `peer_dialer`, `livez` | connections to other members beside the node's links, and what is asked there |
 //! | `root_socket` | the socket whose clients are `root` |
 
 mod detection;
 mod expected_id;
 mod http_threads;
+mod livez;
 mod pace;
 mod peer_dialer;
 mod root_socket;
@@ -23,6 +24,7 @@ mod tls;
 pub(crate) use self::detection::{Detected, read_proxy_header};
 pub(crate) use self::expected_id::expected_id;
 pub(crate) use self::http_threads::{HttpConnection, HttpThreads};
+pub(crate) use self::livez::Livez;
 pub(crate) use self::pace::MAX_HANDSHAKES_PER_SECOND;
 pub(crate) use self::peer_dialer::PeerDialer;
 pub(crate) use self::root_socket::RootSocket;

@@ -70,6 +70,7 @@ fn check(inputs: &Inputs) -> Result<(), RunError> {
     let loaded = inputs.load()?;
     data_dir::refuse_foreign_data(loaded.config.data_dir())?;
     server::initial_root(&loaded.config)?;
+    loaded.config.settings().read_redis_password().map_err(RunError::Usage)?;
     let mut text = loaded.to_toml();
     text.extend(Tls::load(&loaded.config)?.warnings().iter().map(|warning| format!("# warning: {warning}\n")));
     print(&text)

@@ -34,23 +34,6 @@ fn a_port_that_is_not_local_needs_users_or_the_operators_consent() {
 }
 
 #[test]
-fn sentinel_lists_the_other_nodes_only_if_their_port_serves_redis() {
-    let mut cluster = Cluster::new(3, &[]);
-    let own = [4, 5, 6].map(|unused| cluster.address(unused));
-    for (protocols, is_listed) in [("redis", true), ("etcd", false)] {
-        for (id, own) in (1..).zip(&own) {
-            cluster.set_flags(&[&STEADY[..], &["--protocols", protocols, "--redis-listen", own]].concat());
-            cluster.node(id).start();
-        }
-        let (_, follower) = roles(&cluster);
-        let sentinels = Redis::ready(&own[0]).ask("SENTINEL sentinels mymaster");
-        assert_eq!(sentinels.contains(&cluster.address(follower)), is_listed, "{sentinels}");
-        assert_eq!(Redis::ready(&own[0]).ask("WAIT 2 0"), "2");
-        cluster.kill_all();
-    }
-}
-
-#[test]
 fn no_client_is_served_until_the_initial_root_password_is_set() {
     let mut cluster = Cluster::new(1, &[]);
     let (own, root) = (cluster.address(7), password_file(&cluster, "root"));

@@ -29,7 +29,7 @@ const COMMANDS: &str = r#"
     raftd --config secured.toml --check-config | settings
     raftd --id 1 --data-dir d --listen 127.0.0.1:7001 --also-listen 127.0.0.1:7601 --leader-priority 3 --cert-file server.pem --key-file server-key.pem --trusted-ca-file ca.pem --peer-cert-file server.pem --peer-key-file server-key.pem --peer-trusted-ca-file ca.pem --allow-shared-ca --etcd-name a --etcd-client-urls https://a:2379 --etcd-peer-urls https://a:2380 --etcd-metrics --slow-request-threshold 2s --check-config | settings
     raftd --id 1 --data-dir d --listen 127.0.0.1:7001 --redis-listen 127.0.0.1:7701 --redis-quota 1GiB --redis-receipts=false --redis-master-name jobs --check-config | settings
-    raftd --id 1 --data-dir d --listen 127.0.0.1:7001 --peer-also-listen 127.0.0.1:7102 --http-listen 127.0.0.1:7501 --http-also-listen 127.0.0.1:7502 --exit-when-removed --etcd-max-txn-ops 1024 --token-ttl 1d --token-ttl-fixed --read-lease 100ms --redis-lease-reads --check-config | settings
+    raftd --id 1 --data-dir d --listen 127.0.0.1:7001 --peer-also-listen 127.0.0.1:7102 --http-listen 127.0.0.1:7501 --http-also-listen 127.0.0.1:7502 --exit-when-removed --etcd-max-txn-ops 1024 --token-ttl 1d --token-ttl-fixed --read-lease 100ms --redis-lease-reads --sentinel-listen 127.0.0.1:7801 --redis-sentinel-commands=false --redis-password-file password --allow-plaintext-passwords --check-config | settings
     raftd etcd --name a --data-dir d --listen-client-urls http://127.0.0.1:7001 --listen-peer-urls http://127.0.0.1:7101 --check-config | settings
     raftctl --cacert ca.pem --cert root.pem --key root-key.pem --endpoints $NOBODY --timeout 1s get a
     start 1 2 3 --cluster 1=127.0.0.1:7001,2=127.0.0.1:7002,3=127.0.0.1:7003 --segment-size 64KiB --history-bytes 4KiB
@@ -124,6 +124,8 @@ const COMMANDS: &str = r#"
     raftctl import etcd $NOBODY --prefix r/ --once --replace --etcd-user root --etcd-password-file password --etcd-cacert ca.pem --etcd-cert root.pem --etcd-key root-key.pem
     raftctl import etcd $NOBODY --merge
     raftctl import etcd $NOBODY --from 2
+    raftctl import redis redis://$NOBODY/1 --dry-run --into-database 2 --allow-plaintext-passwords
+    raftctl export redis rediss://root@$NOBODY/1 --replace --into-database 2 --redis-password-file password --redis-cacert ca.pem --redis-cert root.pem --redis-key root-key.pem
     raftctl import redis rediss://root@$NOBODY/1 --replace --redis-password-file password --redis-cacert ca.pem --redis-cert root.pem --redis-key root-key.pem
     raftctl set u/1 x > /dev/null; raftctl history --prefix u/ --limit 5 --rev 99999 --keys | shape
     R=$(raftctl set u/1 y | sed 's/.*"revision"://; s/}//'); raftctl del u/1 > /dev/null; raftctl revert u/1 --to $R --dry-run | shape; shaped raftctl revert --prefix u/ --to $R --yes --ttl 240h

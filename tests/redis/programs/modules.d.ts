@@ -2,3 +2,4 @@
 declare module 'bullmq';
 declare module 'ioredis';
 declare module 'node:*';
+declare module 'redis';

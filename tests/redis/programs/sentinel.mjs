@@ -1,30 +1,50 @@
-// What sentinel.sh does with ioredis. The arguments are the addresses of the Sentinels.
+// What sentinel.sh does with ioredis or node-redis, whichever the argument names.
 
-import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { appendFileSync } from 'node:fs';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
+import { createSentinel } from 'redis';
 
+/** @typedef {(number: string) => Promise<unknown>} Write */
+
+/** @type {string} */
+const library = process.argv[2];
 /** @type {string[]} */
-const addresses = process.argv.slice(2);
+const addresses = process.env.SENTINELS.split(',');
 const sentinels = addresses.map((address) => address.split(':')).map(([host, port]) => ({ host, port: Number(port) }));
-const retries = { retryStrategy: () => 20, sentinelRetryStrategy: () => 20, maxRetriesPerRequest: null };
-const connect = () => new Redis({ sentinels, name: 'mymaster', ...retries }).on('error', () => {});
-const [client, subscriber] = [connect(), connect()];
-const master = () => `${client.stream.remoteAddress}:${client.stream.remotePort}`;
+const password = process.env.PASSWORD;
+/** A sentinel hangs together with its node, and neither library limits its wait by default. */
+const SENTINEL_TIMEOUT_MS = 500;
 
-await subscriber.subscribe('news');
-let written = 0;
-// A write that is repeated after a failover adds nothing to a set.
-while (written < 10) await client.sadd('numbers', written++);
-console.log(`master ${master()}`);
-while (!existsSync('killed')) await client.sadd('numbers', written++);
-await client.sadd('numbers', written++);
-assert.equal(await client.scard('numbers'), written);
+/** @param {Error} error */
+const report = (error) => console.log(error.message);
 
-const heard = new Promise((resolve) => subscriber.once('message', (/** @type {string[]} */ ...all) => resolve(all)));
-while ((await client.publish('news', 'again')) === 0) await sleep(20);
-assert.deepEqual(await heard, ['news', 'again']);
-console.log(`then ${master()}`);
-process.exit(0);
+/** @returns {Promise<Write>} */
+async function withIoredis() {
+  const listening = { failoverDetector: true, sentinelCommandTimeout: SENTINEL_TIMEOUT_MS, disconnectTimeout: 100 };
+  const connect = () => new Redis({ sentinels, name: 'mymaster', password, ...listening }).on('error', report);
+  const client = connect();
+  const subscriber = connect();
+  subscriber.on('message', (/** @type {string[]} */ ...[, text]) => appendFileSync('heard', `${text}\n`));
+  await subscriber.subscribe('news');
+  return (number) => Promise.all([client.sadd(library, number), client.publish('news', number)]);
+}
+
+/** @returns {Promise<Write>} */
+async function withNodeRedis() {
+  const client = createSentinel({
+    name: 'mymaster',
+    sentinelRootNodes: sentinels,
+    nodeClientOptions: { password },
+    sentinelClientOptions: { pingInterval: 100, socket: { socketTimeout: SENTINEL_TIMEOUT_MS } },
+  });
+  await client.on('error', report).connect();
+  return (number) => client.sAdd(library, number);
+}
+
+const write = await (library === 'ioredis' ? withIoredis() : withNodeRedis());
+for (let number = 0; ; number++) {
+  await write(`${number}`).then(() => appendFileSync(library, `${number}\n`), report);
+  await sleep(10);
+}

@@ -15,6 +15,14 @@ else
   FAILURES = [Redis::BaseError, Errno::ECONNRESET].freeze # The library does not wrap a reset while it connects.
 end
 
+if ENV.key?("SENTINELS")
+  sentinels = ENV["SENTINELS"].split(",").map { |address| address.split(":") }
+  options = { url: "redis://mymaster", password: ENV.fetch("PASSWORD"), role: :master, network_timeout: 1,
+              sentinels: sentinels.map { |host, port| { host: host, port: port.to_i } } }
+  Sidekiq.configure_client { |config| config.redis = options.dup }
+  Sidekiq.configure_server { |config| config.redis = options.dup }
+end
+
 def note(file, text)
   File.write(file, "#{text}\n", mode: "a")
 end

@@ -1,13 +1,12 @@
 //! `import etcd`: copies the keys of a running etcd at one revision, then applies its changes until Ctrl-C, and compares
-//! the result with etcd. `import redis` and `import file` share its row, and are in `redis/` and `transfer/`.
+//! the result with etcd. `import redis` and `import file` share its row, and are in `redis_copy/` and `transfer/`.
 
-mod dial;
+pub(super) mod dial;
 mod error;
 mod leases;
 mod plan;
-mod redis;
 mod source;
-mod tally;
+pub(super) mod tally;
 mod target;
 
 use std::time::Duration;
@@ -22,6 +21,7 @@ use self::plan::{Plan, Start};
 use self::source::{Goal, Pager, Source};
 use self::tally::{Imported, Phase, SharedTally};
 use self::target::{Change, Target};
+use super::redis_copy::{self, Direction};
 use super::transfer::import::ImportFile;
 use crate::error::CommandError;
 use crate::output::json::{Json, json};
@@ -34,7 +34,7 @@ use crate::spec::{Command, FlagSpec, Mode, Spec};
 
 pub(super) const COMMANDS: &[Spec] = &[Spec {
     name: "import",
-    usage: "etcd ENDPOINT [--prefix P] [--once] [--replace] [--merge] [--from REV] | redis SOURCE [--replace] | file FILE [--prefix P] [--replace] [--dry-run]",
+    usage: "etcd ENDPOINT [--prefix P] [--once] [--replace] [--merge] [--from REV] | redis SOURCE [--replace] [--dry-run] | file FILE [--prefix P] [--replace] [--dry-run]",
     summary: "copy the keys of a running etcd and follow its changes, or those of a Redis or a file",
     words: (2, 2),
     flags: &[
@@ -43,16 +43,17 @@ pub(super) const COMMANDS: &[Spec] = &[Spec {
         FlagSpec::switch("--replace", "first delete the keys here that begin with P, or all keys"),
         FlagSpec::switch("--merge", "keep the keys here, unless etcd has the same ones"),
         FlagSpec::valued("--from", "REV", "resume an import: skip the copy, and follow from etcd's revision REV"),
-        FlagSpec::switch("--dry-run", "only check the file"),
+        FlagSpec::switch("--dry-run", "only check the file, or name what would not work of a Redis"),
         FlagSpec::valued("--etcd-user", "NAME", "authenticate to etcd as this user"),
         FlagSpec::valued("--etcd-password-file", "FILE", "its password; else RAFTCTL_ETCD_PASSWORD, else a prompt"),
         FlagSpec::valued("--etcd-cacert", "FILE", "use TLS, and verify etcd with this CA certificate (PEM)"),
         FlagSpec::valued("--etcd-cert", "FILE", "client certificate for etcd (PEM)"),
         FlagSpec::valued("--etcd-key", "FILE", "private key of that certificate (PEM)"),
-        FlagSpec::valued("--redis-password-file", "FILE", "the password for Redis; else RAFTCTL_REDIS_PASSWORD"),
-        FlagSpec::valued("--redis-cacert", "FILE", "verify a rediss:// source with this CA certificate (PEM)"),
-        FlagSpec::valued("--redis-cert", "FILE", "client certificate for Redis (PEM)"),
-        FlagSpec::valued("--redis-key", "FILE", "private key of that certificate (PEM)"),
+        redis_copy::INTO_DATABASE,
+        redis_copy::PASSWORD_FILE,
+        redis_copy::CA,
+        redis_copy::CERTIFICATE,
+        redis_copy::KEY,
     ],
     notes: "ENDPOINT is HOST:PORT or a URL; separate several members by commas.\n\
                 To switch over, stop the clients of etcd and press Ctrl-C: the import catches up\n\
@@ -63,7 +64,7 @@ pub(super) const COMMANDS: &[Spec] = &[Spec {
                 otherwise keys with a lease are skipped. History and users are not copied.\n\
                 Each revision of etcd is applied atomically, up to 1,024 keys and 2 MiB.\n\
                 Without --replace, --merge or --from, no key here may begin with P.\n\n\
-                SOURCE is redis://[USER:PASSWORD@]HOST:PORT[/DATABASE], or rediss:// for TLS, of Redis 6.2\n\
+                SOURCE is redis://[[USER:]PASSWORD@]HOST[:PORT][/DB], or rediss:// for TLS, of Redis 6.2\n\
                 or later. Stop its writers first. All databases are copied, or only the one named, with\n\
                 deadlines and consumer groups; then both sides are compared. These databases must be empty\n\
                 here, unless --replace empties them. Other keys than those of Redis are not touched.\n\n\
@@ -74,12 +75,13 @@ pub(super) const COMMANDS: &[Spec] = &[Spec {
     examples: &[
         "import etcd 127.0.0.1:2379",
         "import etcd https://etcd-1:2379,https://etcd-2:2379 --etcd-cacert ca.pem --prefix app/ --once",
+        "import redis redis://127.0.0.1:6379 --dry-run",
         "import redis redis://127.0.0.1:6379",
         "import file config.jsonl",
     ],
     writes: true,
-    parse: |arguments| match (arguments.required(0), redis::FLAGS.iter().find(|flag| arguments.has(flag))) {
-        (b"redis", _) => Ok(Box::new(redis::Plan::parse(arguments)?)),
+    parse: |arguments| match (arguments.required(0), redis_copy::FLAGS.iter().find(|flag| arguments.has(flag))) {
+        (b"redis", _) => Ok(Box::new(redis_copy::Plan::parse(Direction::Import, arguments)?)),
         (_, Some(flag)) => Err(format!("{flag} applies only to `import redis`")),
         (b"file", None) => ImportFile::parse(arguments),
         _ => Ok(Box::new(Plan::parse(arguments)?)),

@@ -25,6 +25,9 @@ pub(crate) struct Security {
     /// File with the password of --user.
     #[arg(long, env = "RAFTCTL_PASSWORD_FILE", value_name = "FILE")]
     password_file: Option<PathBuf>,
+    /// Send passwords without TLS, on a private network; the nodes need the same flag.
+    #[arg(long, env = "RAFTCTL_ALLOW_PLAINTEXT_PASSWORDS", value_parser = clap::builder::BoolishValueParser::new())]
+    allow_plaintext_passwords: bool,
 }
 
 impl Security {
@@ -34,6 +37,7 @@ impl Security {
         options.tls = self.tls()?;
         warn(options.tls.iter().flat_map(Tls::warnings));
         options.credentials = self.credentials()?;
+        options.allows_plaintext_passwords = self.allow_plaintext_passwords;
         Ok(options)
     }
 

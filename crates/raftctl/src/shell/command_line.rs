@@ -99,6 +99,7 @@ mod tests {
             "--key key.pem",
             "--user alice",
             "--password-file secret",
+            "--allow-plaintext-passwords",
         ] {
             let before = meaning(&format!("{flag} set k v"));
             assert_ne!(before, meaning("set k v"), "{flag}");

@@ -34,6 +34,8 @@ pub(crate) enum Listener {
     Shared,
     /// An address for one protocol, such as `--redis-listen`. An operator who sets it has asked for that protocol.
     Dedicated,
+    /// `--sentinel-listen`.
+    Sentinel,
     /// An address for peers, or `--http-listen`.
     NotForClients,
 }
@@ -86,7 +88,7 @@ pub(super) fn check(
     match (arrival.listener, arrival.restriction) {
         (Listener::NotForClients, _) => Err(Refusal::WrongAddress(protocol)),
         (_, Some(restriction)) => Err(Refusal::Restricted(restriction)),
-        (Listener::Dedicated, None) => Ok(()),
+        (Listener::Dedicated | Listener::Sentinel, None) => Ok(()),
         (Listener::Shared, None) => check_shared_port(protocol, listed, has_users),
     }
 }

@@ -81,9 +81,13 @@ impl LocalClients {
 
     /// Creates a client for another member that relays events to its viewer. It acts as the node itself.
     pub(crate) fn for_member(&self, timeout: Duration) -> Result<Client, LocalClientError> {
-        let mut owner = Caller::default();
-        owner.user = Some(kv_store::auth::ROOT.to_owned());
-        self.for_viewer(&owner, None, timeout)
+        self.for_viewer(&owner(), None, timeout)
+    }
+
+    /// Creates a client for the node's own changes of users.
+    #[cfg(feature = "redis")]
+    pub(crate) fn for_owner(&self) -> Result<Client, LocalClientError> {
+        Ok(self.for_caller(&owner(), None)?.one_shot().build()?)
     }
 
     /// Configures a client for a connection of another protocol.
@@ -134,6 +138,12 @@ impl LocalClients {
         let address = self.address.read().unwrap_or_else(PoisonError::into_inner).clone();
         Client::builder([address]).in_process(server)
     }
+}
+
+fn owner() -> Caller {
+    let mut owner = Caller::default();
+    owner.user = Some(kv_store::auth::ROOT.to_owned());
+    owner
 }
 
 fn max_viewers(max_connections: usize) -> usize {

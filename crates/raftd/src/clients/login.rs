@@ -19,13 +19,16 @@ use super::basic_auth;
 use super::cluster::Cluster;
 use super::local::{LocalClientError, LocalClients};
 use super::requests::Logged;
+use crate::config::Config;
 
 /// Why a caller is not logged in.
 #[derive(Clone, Debug, thiserror::Error)]
 pub(crate) enum LoginError {
     #[error("invalid Authorization; expected Basic, with user and password")]
     Malformed,
-    #[error("passwords are rejected on a connection that is neither encrypted nor local; use TLS")]
+    #[error(
+        "passwords are rejected on a connection that is neither encrypted nor local; use TLS, or start the nodes with --allow-plaintext-passwords"
+    )]
     NotConfidential,
     #[error("wrong user or password")]
     WrongPassword,
@@ -91,14 +94,23 @@ pub(crate) struct Passwords {
     cluster: Arc<Cluster>,
     local: LocalClients,
     logged: Logged,
+    /// `--allow-plaintext-passwords`.
+    allows_plaintext: bool,
     /// By a hash with a secret key. It includes the number of the password, and so ends with that.
     verified: Mutex<BTreeMap<u64, Verification>>,
     secret: RandomState,
 }
 
 impl Passwords {
-    pub(super) fn new(cluster: Arc<Cluster>, local: LocalClients, logged: Logged) -> Self {
-        Self { cluster, local, logged, verified: Mutex::default(), secret: RandomState::new() }
+    pub(super) fn new(config: &Config, cluster: Arc<Cluster>, local: LocalClients) -> Self {
+        Self {
+            cluster,
+            local,
+            logged: Logged::of(config),
+            allows_plaintext: config.network().allows_plaintext_passwords,
+            verified: Mutex::default(),
+            secret: RandomState::new(),
+        }
     }
 
     /// Returns the identity of user `name`, which is valid for as long as this password.
@@ -131,7 +143,7 @@ impl Passwords {
         password: &[u8],
         ask_node: impl FnOnce(Credentials) -> F,
     ) -> Result<Identity, LoginError> {
-        if !caller.is_confidential() {
+        if !caller.is_confidential() && !self.allows_plaintext {
             return Err(LoginError::NotConfidential);
         }
         let current_identity = || self.cluster.auth().password(name).map(|(identity, _)| identity);

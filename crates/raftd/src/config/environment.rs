@@ -35,7 +35,7 @@ pub(super) fn read(variables: impl IntoIterator<Item = (OsString, OsString)>) ->
     for (name, text) in ours {
         match known.get(&name) {
             _ if name == CONFIG_VARIABLE => environment.config_file = Some(text.into()),
-            Some(row) if text.to_str().is_some() || row.kind == Kind::Path => {
+            Some(row) if text.to_str().is_some() || matches!(row.kind, Kind::Path | Kind::Secret) => {
                 environment.values.insert(row.name, Value { text, origin: Origin::Environment });
             }
             // It may be meant for other programs.

@@ -13,7 +13,8 @@ use super::error::FileError;
 use super::names;
 use super::row::Row;
 use super::source::{Origin, Value, Values};
-use super::syntax::Kind;
+use super::syntax::{HIDDEN, Kind};
+use super::table::TABLE;
 use crate::units::shorten;
 
 /// No configuration comes near this size, but a file that was named by mistake might.
@@ -119,6 +120,8 @@ impl Source<'_> {
 
     fn wrong(&self, line: usize, message: &str) -> FileError {
         let text = self.text.lines().nth(line - 1).unwrap_or_default();
+        let may_have_secret = text.replace('_', "-").contains(TABLE.redis_password.name);
+        let text = if may_have_secret { HIDDEN } else { text };
         FileError::Syntax { path: self.path.to_owned(), line, message: message.to_owned(), text: shorten(text.trim()) }
     }
 
@@ -139,7 +142,7 @@ fn value_text(kind: Kind, value: &DeValue<'_>) -> Result<String, &'static str> {
         Kind::Age => (integer().or_else(string), "a string such as \"24h\", or 0"),
         Kind::Switch => (value.as_bool().map(|is_on| is_on.to_string()), "true or false"),
         Kind::List | Kind::RepeatableList => (string().or_else(|| joined(value)), "a string or an array of strings"),
-        Kind::DurationRange | Kind::Path | Kind::Text => (string(), "a string"),
+        Kind::DurationRange | Kind::Path | Kind::Secret | Kind::Text => (string(), "a string"),
     };
     text.ok_or(wanted)
 }

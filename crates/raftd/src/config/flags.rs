@@ -30,7 +30,7 @@ fn flag(row: &Row) -> Arg {
     match kind {
         Kind::Switch => flag.num_args(0..=1).default_missing_value("true"),
         Kind::RepeatableList => flag.action(ArgAction::Append),
-        Kind::Path => flag.value_parser(value_parser!(OsString)),
+        Kind::Path | Kind::Secret => flag.value_parser(value_parser!(OsString)),
         // A negative number is then reported as such, and not as an unknown flag.
         Kind::Number | Kind::Size | Kind::Duration | Kind::Age | Kind::DurationRange => flag.allow_hyphen_values(true),
         Kind::List | Kind::Text => flag,

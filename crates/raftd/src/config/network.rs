@@ -27,6 +27,8 @@ pub(crate) struct NetworkConfig {
     /// The ports on which some socket has every IPv4 address.
     pub(crate) ipv4_wildcard_ports: Vec<u16>,
     pub(crate) redis_listen: Option<HostPort>,
+    pub(crate) sentinel_listen: Option<HostPort>,
+    pub(crate) allows_plaintext_passwords: bool,
     /// `None`: all of them while users are enabled. That is the default unless only loopback addresses are served.
     pub(crate) protocols: Option<Protocols>,
     /// In lower case.
@@ -114,6 +116,8 @@ impl NetworkConfig {
             http_also_listen: settings.http_also_listen.clone(),
             ipv4_wildcard_ports: on_all_ipv4.map(HostPort::port).collect(),
             redis_listen: settings.redis_listen.clone(),
+            sentinel_listen: settings.sentinel_listen.clone(),
+            allows_plaintext_passwords: settings.allow_plaintext_passwords,
             protocols: settings.protocols.as_deref().map(Protocols::of).or(is_local.then_some(Protocols::ALL)),
             allowed_hosts: settings.allowed_hosts.clone(),
             trusted_proxies: settings.trusted_proxies.clone(),
@@ -157,6 +161,25 @@ mod tests {
         let with_users = |flags: &str| warnings(&format!("--initial-root-password-file p {flags}"));
         assert!(matches!(with_users(FOR_PEERS)[..], [Warning::Unencrypted { .. }]));
         assert!(matches!(with_users("")[..], [Warning::Unencrypted { .. }, Warning::OpenToPeers { .. }]));
+
+        let allowing = |flags: &str| with_users(&format!("--allow-plaintext-passwords {flags}"));
+        assert!(matches!(allowing("")[..], [Warning::PlaintextPasswords { open_to_peers: Some(_) }]));
+        assert!(matches!(allowing(FOR_PEERS)[..], [Warning::PlaintextPasswords { open_to_peers: None }]));
+        assert_eq!(allowing(&format!("{FOR_CLIENTS} {FOR_PEERS}")), []);
+    }
+
+    #[test]
+    fn the_redis_password_is_never_shown() {
+        let long = format!("redis-password = '{}'", "hunter2".repeat(200));
+        for (flags, file, wanted) in [
+            ("", "redis-password = 'hunter2'", "# redis-password is set by"),
+            ("--redis-password-file p", "redis-password = 'hunter2'", "not both"),
+            ("", "redis_password = hunter2", "(hidden)"),
+            ("", &long, "1 to 1024 bytes"),
+        ] {
+            let shown = load(flags, file).map_or_else(|error| error, |loaded| loaded.to_toml());
+            assert!(shown.contains(wanted) && !shown.contains("hunter2"), "{shown}");
+        }
     }
 
     #[test]

@@ -26,6 +26,7 @@ impl Loaded {
             let (name, source) = (row.name, self.values.get(row.name).map(|value| self.source(row, &value.origin)));
             // Writing to a String cannot fail.
             let _ = match (source, self.printed.get(row.name)) {
+                (Some(source), _) if row.kind == Kind::Secret => writeln!(text, "# {name} is set by {source}"),
                 (Some(source), Some(value)) => writeln!(text, "{name} = {}  # {source}", toml_value(row, value)),
                 (Some(source), None) => {
                     writeln!(text, "# {name} is not valid UTF-8, so a file cannot contain it; pass it as {source}")

@@ -17,7 +17,7 @@ pub(super) struct Row {
     pub(super) presence: Presence,
     /// The settings without which this one would be ignored, and would leave open what the operator means to close.
     pub(super) needs: &'static [&'static str],
-    /// A variable that other programs read as well. It replaces both the `RAFTD_*` variable and the flag.
+    /// A variable that other programs read as well, or that holds a secret. It replaces both the `RAFTD_*` variable and the flag.
     pub(super) shared_variable: Option<&'static str>,
 }
 

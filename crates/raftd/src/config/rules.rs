@@ -34,6 +34,7 @@ pub(super) fn check_values(settings: &Settings, reader: &Reader<'_>) -> Result<(
     let rules = [
         check_heartbeat,
         check_lease_reads,
+        check_redis_password,
         check_client_certificates,
         check_members,
         check_advertised,
@@ -54,6 +55,13 @@ fn check_heartbeat(settings: &Settings) -> Result<(), Violation> {
 fn check_lease_reads(settings: &Settings) -> Result<(), Violation> {
     if settings.redis_lease_reads == Some(true) && settings.read_lease.is_zero() {
         return Err((&TABLE.redis_lease_reads, Problem::Needs(TABLE.read_lease.name)));
+    }
+    Ok(())
+}
+
+fn check_redis_password(settings: &Settings) -> Result<(), Violation> {
+    if settings.redis_password.is_some() && settings.redis_password_file.is_some() {
+        return Err((&TABLE.redis_password, Problem::Expected("either this or --redis-password-file, not both")));
     }
     Ok(())
 }

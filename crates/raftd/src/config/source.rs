@@ -5,6 +5,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 
 use super::row::Row;
+use super::syntax::{HIDDEN, Kind};
 use super::table::ROWS;
 use crate::units::shorten;
 
@@ -29,7 +30,8 @@ pub enum Origin {
 /// Describes a value with its source: `--listen x`, `RAFTD_LISTEN=x`, `raftd.toml:3: listen = x` or
 /// `listen x (the default)`.
 pub(super) fn describe(row: &Row, text: &str, origin: &Origin) -> String {
-    let (name, text) = (row.name, shorten(text));
+    let name = row.name;
+    let text = shorten(if row.kind == Kind::Secret { HIDDEN } else { text });
     match origin {
         Origin::Flag => format!("--{name} {text}"),
         Origin::Environment => format!("{}={text}", row.variable()),

@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use ipnet::IpNet;
+use kv_store::auth::Password;
 use raft_core::NodeId;
 
 use super::address::HostPort;
@@ -33,8 +34,10 @@ pub(super) enum Kind {
     DurationRange,
     /// A flag without a value, or `true` or `false`.
     Switch,
-    /// The only kind whose value need not be UTF-8.
+    /// Its value need not be UTF-8.
     Path,
+    /// The same, and it is never shown.
+    Secret,
     /// Items that are separated by commas.
     List,
     /// A list whose flag may also be repeated.
@@ -158,6 +161,16 @@ pub(super) const DIRECTORY: Syntax<PathBuf> = path("DIR", |text| parse_path(text
 
 pub(super) const FILE: Syntax<PathBuf> =
     path("FILE", |text| parse_path(text).ok_or(Problem::Expected("the name of a file")));
+
+pub(super) const PASSWORD: Syntax<Password> = Syntax {
+    kind: Kind::Secret,
+    placeholder: "PASSWORD",
+    parser: Parser::Bytes(|text| Password::new(text.as_encoded_bytes()).or(Err(Problem::Expected("1 to 1024 bytes")))),
+    print: |_| HIDDEN.to_owned(),
+};
+
+/// What is shown in place of a secret.
+pub(super) const HIDDEN: &str = "(hidden)";
 
 const fn path(placeholder: &'static str, parse: fn(&OsStr) -> Result<PathBuf, Problem>) -> Syntax<PathBuf> {
     Syntax { kind: Kind::Path, placeholder, parser: Parser::Bytes(parse), print: |path| path.display().to_string() }

@@ -15,6 +15,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use ipnet::IpNet;
+use kv_store::auth::Password;
 use kv_store::protocol::MAX_LARGE_OP_PARTS;
 use kv_store::{MAX_KEY_BYTES, MAX_TRANSACTION_OPERATIONS, MAX_VALUE_BYTES};
 use raft_core::NodeId;
@@ -185,4 +186,16 @@ settings! {
     token_ttl: Option<Duration> = "token-ttl", AGE in Duration::from_secs(1)..=Duration::from_secs(366 * 86_400), Optional;
     /// Count --token-ttl from the login, whether the token is used or not
     token_ttl_fixed: bool = "token-ttl-fixed", SWITCH, Optional;
+
+    /// Address on which this node is a Sentinel for Redis clients, usually with port 26379
+    sentinel_listen: Option<HostPort> = "sentinel-listen", FIXED_LISTEN_ADDRESS, Optional;
+    /// Answer SENTINEL on the ports for data too, which is the default; the leader's value applies
+    redis_sentinel_commands: Option<bool> = "redis-sentinel-commands", SWITCH, Optional;
+    /// Require this password, like requirepass: enables users and sets it for the user default; or set RAFTD_REDIS_PASSWORD
+    redis_password_file: Option<PathBuf> = "redis-password-file", FILE, Optional;
+    /// That password itself
+    // It has no flag, because other users of the machine can see those.
+    redis_password: Option<Password> = "redis-password", PASSWORD, Optional, variable "RAFTD_REDIS_PASSWORD";
+    /// On a private network: accept passwords without TLS, and allow users although peers have no TLS
+    allow_plaintext_passwords: bool = "allow-plaintext-passwords", SWITCH, Optional;
 }

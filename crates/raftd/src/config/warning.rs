@@ -53,6 +53,11 @@ pub enum Warning {
         /// The address that clients can connect to.
         listen: HostPort,
     },
+    /// `--allow-plaintext-passwords` is set, and clients or peers can connect without TLS.
+    PlaintextPasswords {
+        /// The address at which peers need no certificate, if there is one.
+        open_to_peers: Option<HostPort>,
+    },
 }
 
 impl fmt::Display for Warning {
@@ -66,8 +71,18 @@ impl fmt::Display for Warning {
             Self::Unencrypted { listen } => write!(
                 f,
                 "traffic is unencrypted unless clients of {listen} use TLS, which those on other hosts need to log in; set \
-                 --cert-file and --client-tls require"
+                 --cert-file and --client-tls require, or --allow-plaintext-passwords on a private network"
             ),
+            Self::PlaintextPasswords { open_to_peers } => {
+                f.write_str(
+                    "--allow-plaintext-passwords: anyone who can read this network sees passwords, tokens and data",
+                )?;
+                let Some(listen) = open_to_peers else { return Ok(()) };
+                write!(
+                    f,
+                    ", and anyone who can reach {listen} can act as a peer, and read and write everything without a password"
+                )
+            }
             Self::OpenToPeers { listen } => write!(
                 f,
                 "peers need no certificate: anyone who can reach {listen} can act as one, and read and write everything"
@@ -121,9 +136,12 @@ fn exposure(settings: &Settings, network: &NetworkConfig) -> Vec<Warning> {
     let for_redis = settings.redis_listen.as_ref().filter(|own| shared.is_loopback() && !own.is_loopback());
     let (listen, for_peers) = (for_redis.unwrap_or(shared).clone(), settings.most_exposed_to_peers());
     let peers = (network.peer_tls < TlsMode::Require).then(|| Warning::OpenToPeers { listen: for_peers.clone() });
-    if network.client_tls >= TlsMode::Require {
+    let has_plaintext = network.client_tls < TlsMode::Require || peers.is_some();
+    if settings.allow_plaintext_passwords && has_plaintext {
+        vec![Warning::PlaintextPasswords { open_to_peers: peers.map(|_| for_peers.clone()) }]
+    } else if network.client_tls >= TlsMode::Require {
         peers.into_iter().collect()
-    } else if settings.initial_root_password_file.is_some() {
+    } else if settings.starts_with_users() {
         // Users trust the peers on a loopback address, as they trust passwords there.
         [Warning::Unencrypted { listen }].into_iter().chain(peers.filter(|_| !for_peers.is_loopback())).collect()
     } else {

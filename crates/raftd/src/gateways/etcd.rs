@@ -74,6 +74,9 @@ impl Etcd {
             .with_max_bytes(max_bytes)
             .serving(config.data_dir().to_owned(), calls.clone().map(|calls| calls as _))
             .with_snapshot_hook(move || drop(tokio::spawn(warn_of_redis(Arc::clone(&cluster)))));
+        if settings.allow_plaintext_passwords {
+            gateway = gateway.with_plaintext_passwords();
+        }
         if let Some(limit) = settings.etcd_max_txn_ops {
             gateway = gateway.with_max_txn_operations(usize::try_from(limit).unwrap_or(usize::MAX));
         }

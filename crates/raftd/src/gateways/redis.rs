@@ -4,7 +4,8 @@
 //! |---|---|
 //! | `node` | the node as the gateway sees it |
 //! | `follow` | what the event loop publishes for the gateway: where commands run, and whether there is room |
-//! | `users` | the rights of a connection |
+//! | `sentinel`, `topology`, `directory` | the sentinel; the addresses that it names; how nodes learn those of each other |
+//! | `users`, `password` | the rights of a connection; the counterpart of `requirepass` |
 //! | `reports` | what the executor's requests become in the counts, the logs and the list of clients |
 //! | `process` | what `INFO` says about the process |
 //! | `deletion` | deleting keys for the data browser |
@@ -12,28 +13,37 @@
 //! | `absent` | stands in for this module without the cargo feature `redis` |
 
 mod deletion;
+mod directory;
 mod follow;
 mod metrics;
 mod node;
+mod password;
 mod process;
 mod reports;
+mod sentinel;
+mod topology;
 mod users;
 
 use std::sync::Arc;
 
 use futures_util::FutureExt;
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, join_all};
+use hyper::HeaderMap;
 use kv_service::Observer;
 use raft_net::Stream;
 use raft_node::metrics::Limit;
 use redis_engine::Settings;
+use redis_engine::topology::{Entrance, Port};
 use redis_gateway::{Caller, Route};
+use tokio_util::task::AbortOnDropHandle;
 
 pub(super) use self::deletion::DeletionError;
 use self::follow::{Published, Publisher};
 use self::node::RedisNode;
+use self::reports::Served;
+use self::topology::OwnPorts;
 use super::gateway::{Gateway, Shutdown};
-use crate::clients::admission::{self, Refusal, Restriction};
+use crate::clients::admission::{self, Listener, Refusal, Restriction};
 use crate::clients::requests::{RequestLog, Requests};
 use crate::clients::{Clients, Connection, Protocol};
 use crate::config::{Budget, Buffer, Config, RedisQuota};
@@ -41,14 +51,17 @@ use crate::exit::RunError;
 use crate::metrics::{Families, NodeSample};
 use crate::net::{PeerDialer, ServeRedis, Tls};
 
-/// Its thread ends when it is dropped.
+/// Its threads end when it is dropped.
 pub(super) struct Redis {
+    id: u64,
     gateway: redis_gateway::Gateway,
+    sentinel: Option<redis_gateway::Gateway>,
+    _asking_others: Option<AbortOnDropHandle<()>>,
     clients: Clients,
     published: Arc<Published>,
     publisher: Publisher,
     requests: Arc<RequestLog>,
-    /// Whether the cluster is formed with a password for root, and so is never open to everybody.
+    /// Whether the cluster is formed with a password, and so is never open to everybody.
     awaits_root: bool,
 }
 
@@ -75,17 +88,32 @@ impl Redis {
             Arc::clone(&published),
             Arc::clone(&requests),
             PeerDialer::new(config, tls),
+            given.read_redis_password().map_err(RunError::Usage)?,
         );
+        let sentinel = given.sentinel_listen.as_ref().map(|_| sentinel::start(&published, &settings)).transpose();
+        let sentinel =
+            sentinel.map_err(|error| RunError::failed_at("cannot start the thread of the sentinel", error))?;
+        let asking_others = Arc::clone(&published.directory).keep_asking(PeerDialer::new(config, tls));
         let gateway = redis_gateway::Gateway::start(node, settings)
             .map_err(|error| RunError::failed_at("cannot start the thread for Redis clients", error))?;
         Ok(Self {
+            id: config.id().as_u64(),
             gateway,
+            sentinel,
+            _asking_others: OwnPorts::of(config).exist().then(|| AbortOnDropHandle::new(tokio::spawn(asking_others))),
             clients: clients.clone(),
             publisher: Publisher::new(config, &clients.cluster, Arc::clone(&published)),
             published,
             requests,
-            awaits_root: given.initial_root_password_file.is_some(),
+            awaits_root: given.starts_with_users(),
         })
+    }
+
+    /// Adds where this node serves Redis clients to a response for another member.
+    pub(super) fn add_addresses(&self, headers: &mut HeaderMap) {
+        if let Ok(listing) = self.published.directory.header().try_into() {
+            headers.insert(directory::HEADER, listing);
+        }
     }
 
     /// Returns who the client is, or the error for it.
@@ -99,7 +127,8 @@ impl Redis {
     }
 
     fn caller_of(&self, connection: &Connection, verdict: Result<(), Refusal>) -> Result<Caller, &'static str> {
-        let lacks_root = self.awaits_root && !self.clients.cluster.auth().was_enabled();
+        let reaches_data = connection.arrival().listener != Listener::Sentinel;
+        let lacks_root = reaches_data && self.awaits_root && !self.clients.cluster.auth().was_enabled();
         match verdict {
             Ok(()) | Err(Refusal::NeedsUsers(_)) if lacks_root => {
                 return Err("LOADING this node is starting, or cannot set the initial root password yet; see its log");
@@ -138,9 +167,15 @@ impl Redis {
 
 impl ServeRedis for Redis {
     fn serve_client(&self, stream: Stream, connection: Connection) -> BoxFuture<'_, ()> {
+        let (gateway, port) = match connection.arrival().listener {
+            Listener::Sentinel => (self.sentinel.as_ref().expect("its port is open only if it runs"), Port::Sentinel),
+            Listener::Dedicated => (&self.gateway, Port::Dedicated),
+            Listener::Shared | Listener::NotForClients => (&self.gateway, Port::Shared),
+        };
+        let entrance = Entrance { node: self.id, port };
         match self.admit(&connection) {
-            Ok(caller) => self.gateway.serve_listed_client(stream, caller, connection).boxed(),
-            Err(error) => self.gateway.refuse_counted(stream, error).boxed(),
+            Ok(caller) => gateway.serve_listed_client(stream, caller, Served { connection, entrance }).boxed(),
+            Err(error) => gateway.refuse_counted(stream, error).boxed(),
         }
     }
 
@@ -163,7 +198,7 @@ impl Gateway for Redis {
     fn add_metrics(&self, all: &mut Families, _: Option<&NodeSample>) {
         let latencies = self.requests.latencies().clone();
         metrics::add_requests(all, latencies);
-        metrics::add_to(all, &self.gateway, &self.published, &self.clients.registry);
+        metrics::add_to(all, &self.gateway, self.sentinel.as_ref(), &self.published, &self.clients.registry);
     }
 
     fn observer(&self) -> Option<Box<dyn Observer>> {
@@ -174,7 +209,11 @@ impl Gateway for Redis {
         Some(match step {
             // Lets workers keep their jobs, executes nothing more, and waits for the commit of what has run.
             Shutdown::BeforeNode => self.gateway.release_node().boxed(),
-            Shutdown::AfterNode => self.gateway.stop().boxed(),
+            // The sentinel stays until now, to announce the leader that takes over.
+            Shutdown::AfterNode => {
+                let both = self.sentinel.iter().chain([&self.gateway]);
+                join_all(both.map(redis_gateway::Gateway::stop)).map(drop).boxed()
+            }
         })
     }
 }

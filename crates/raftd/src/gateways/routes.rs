@@ -1,6 +1,6 @@
 //! Who responds to each HTTP request: a gateway, or the server's own metrics and probes.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use bytes::Bytes;
 use http_body_util::Either;
@@ -10,6 +10,7 @@ use hyper::{Method, Response, StatusCode};
 
 use super::etcd::{self, Etcd};
 use super::kv::{self, Kv, data_page};
+use super::redis::Redis;
 use super::view::{self, Call, View};
 use crate::clients::admission::{Refusal, Restriction};
 use crate::clients::login::LastLogin;
@@ -36,6 +37,7 @@ pub(super) struct Routes {
     pub(super) guards: Guards,
     pub(super) monitor: Arc<Monitor>,
     pub(super) etcd: Arc<Etcd>,
+    pub(super) redis: Weak<Redis>,
     pub(super) kv: Arc<Kv>,
     pub(super) view: Arc<View>,
 }
@@ -200,7 +202,13 @@ impl Routes {
                 let format = accepted_format(request);
                 response(StatusCode::OK, format.content_type(), self.monitor.scrape(format).await)
             }
-            Route::Livez(single) => with_time(probes::livez(self.monitor.is_live(), single, &query)),
+            Route::Livez(single) => {
+                let mut response = with_time(probes::livez(self.monitor.is_live(), single, &query));
+                if let Some(redis) = self.redis.upgrade().filter(|_| visit.connection.arrival().may_be_peer) {
+                    redis.add_addresses(response.headers_mut());
+                }
+                response
+            }
             Route::Readyz(single) => {
                 probes::readyz(self.readiness(visit).await, self.monitor.is_learner(), single, &query)
             }

@@ -24,7 +24,7 @@ pub(crate) enum Detected {
 }
 
 /// No entry begins with another.
-const BEGINNINGS: [(&[u8], Detected); 16] = [
+const BEGINNINGS: [(&[u8], Detected); 15] = [
     (b"\x16\x03", Detected::Tls),
     (b"PRI ", Detected::Http2),
     (b"GET ", Detected::Http1),
@@ -37,11 +37,14 @@ const BEGINNINGS: [(&[u8], Detected); 16] = [
     (b"CONNECT ", Detected::Http1),
     (b"TRACE ", Detected::Http1),
     (b"*", Detected::Redis),
-    (b"PING", Detected::Redis),
     (b"RELAY 2\n", Detected::Relay),
     (b"PROXY ", Detected::Proxy),
     (b"\r\n\r\n\0", Detected::Proxy),
 ];
+
+/// The commands with which load balancers begin their checks of a Redis: as a line, and in any case.
+const INLINE_COMMANDS: [&[u8]; 9] =
+    [b"AUTH", b"CLIENT", b"ECHO", b"HELLO", b"INFO", b"PING", b"ROLE", b"SELECT", b"SENTINEL"];
 
 impl Detected {
     /// Waits for as many bytes as decide it. They remain to be read.
@@ -51,13 +54,22 @@ impl Detected {
             if let Some((_, protocol)) = BEGINNINGS.iter().find(|(beginning, _)| first.starts_with(beginning)) {
                 return Ok(*protocol);
             }
-            if !BEGINNINGS.iter().any(|(beginning, _)| beginning.starts_with(first)) {
+            if INLINE_COMMANDS.iter().any(|command| begins_in_any_case(first, command)) {
+                return Ok(Self::Redis);
+            }
+            let is_undecided = BEGINNINGS.iter().any(|(beginning, _)| beginning.starts_with(first))
+                || INLINE_COMMANDS.iter().any(|command| begins_in_any_case(command, first));
+            if !is_undecided {
                 return Ok(Self::Native);
             }
             let more = first.len() + 1;
             first = stream.peek(more).await?;
         }
     }
+}
+
+fn begins_in_any_case(bytes: &[u8], beginning: &[u8]) -> bool {
+    bytes.get(..beginning.len()).is_some_and(|first| first.eq_ignore_ascii_case(beginning))
 }
 
 /// Reads a PROXY header of version 1 or 2. Returns the client's address; `None` for the proxy's own connections.
@@ -110,7 +122,8 @@ mod tests {
     async fn first_bytes_decide_and_are_kept() {
         let others =
             [(&raft_net::MAGIC[..], Detected::Native), (b"GEX", Detected::Native), (b"GET key\r\n", Detected::Http1)];
-        for (bytes, protocol) in BEGINNINGS.into_iter().chain(others) {
+        let lines = INLINE_COMMANDS.into_iter().chain([&b"info replication"[..]]).map(|line| (line, Detected::Redis));
+        for (bytes, protocol) in BEGINNINGS.into_iter().chain(others).chain(lines) {
             let mut stream = trickle(bytes);
             assert_eq!(Detected::in_stream(&mut stream).await.unwrap(), protocol);
             assert_eq!(rest(stream).await, bytes);

@@ -55,8 +55,8 @@ pub(crate) struct ProtocolRouter {
     registry: Arc<Registry>,
     http_threads: HttpThreads,
     handlers: Handlers,
-    /// What `--redis-listen` is bound to.
-    redis_address: Option<SocketAddr>,
+    /// What `--redis-listen` and `--sentinel-listen` are bound to.
+    redis_ports: Vec<(SocketAddr, Listener)>,
 }
 
 impl ProtocolRouter {
@@ -75,7 +75,7 @@ impl ProtocolRouter {
             registry: Arc::clone(registry),
             http_threads: http_threads.clone(),
             handlers,
-            redis_address: None,
+            redis_ports: Vec::new(),
         }
     }
 
@@ -90,12 +90,18 @@ impl ProtocolRouter {
         network.further_router_listeners = listen_on_all(&self.config.http_also_listen)?;
         network.client_listeners = listen_on_all(&self.config.also_listen)?;
         network.peer_listeners = listen_on_all(&self.config.peer_also_listen)?;
-        let for_redis = self.config.redis_listen.as_ref().map(listen).transpose()?;
-        self.redis_address = for_redis.as_ref().and_then(|socket| socket.local_addr().ok());
-        network.client_listeners.extend(for_redis);
+        let for_redis =
+            [(&self.config.redis_listen, Listener::Dedicated), (&self.config.sentinel_listen, Listener::Sentinel)];
+        for (address, listener) in for_redis {
+            let Some(socket) = address.as_ref().map(listen).transpose()? else { continue };
+            self.redis_ports.extend(socket.local_addr().map(|bound| (bound, listener)));
+            network.client_listeners.push(socket);
+        }
         let dialing = self.tls.peers.clone().filter(|_| self.config.peer_tls >= TlsMode::Dial);
         network.peer_encryption = dialing.map(|context| Arc::new(context) as Arc<dyn Encryption>);
-        network.authenticates_peers = self.config.peer_tls == TlsMode::Require;
+        // With that setting, the operator vouches for all who can reach the port.
+        network.authenticates_peers =
+            self.config.peer_tls == TlsMode::Require || self.config.allows_plaintext_passwords;
         network.is_behind_proxy = !self.config.trusted_proxies.is_empty();
         network.router = Some(Arc::new(self));
         Ok(network)
@@ -111,7 +117,8 @@ impl ProtocolRouter {
         let from = *from;
         let (mut caller, mut proof) = (Caller::at(from), Proof::Plaintext);
         // Pools open connections long before their first command, so on Redis' own port no byte is awaited without need.
-        let is_redis_port = self.is_at_redis_port(&stream);
+        let redis_port = self.redis_port_of(&stream);
+        let is_redis_port = redis_port.is_some();
         if (!is_redis_port || self.tls.clients.is_some()) && Detected::in_stream(&mut stream).await? == Detected::Tls {
             let (accepted, proven) = self.accept_tls(stream, from).await.map_err(|error| {
                 self.tls.failed_handshakes.fetch_add(1, Ordering::Relaxed);
@@ -122,9 +129,7 @@ impl ProtocolRouter {
             (stream, proof) = (accepted.stream, proven);
         }
         let mut arrival = Arrival::new(&self.config, serves, proof);
-        if is_redis_port {
-            arrival.listener = Listener::Dedicated;
-        }
+        arrival.listener = redis_port.unwrap_or(arrival.listener);
         match if is_redis_port { Detected::Redis } else { Detected::in_stream(&mut stream).await? } {
             Detected::Native | Detected::Tls => return Ok(Routed::Native(stream, self.gate(caller, arrival, proof))),
             version @ (Detected::Http1 | Detected::Http2) => {
@@ -160,10 +165,12 @@ impl ProtocolRouter {
         Ok(Routed::Done)
     }
 
-    fn is_at_redis_port(&self, stream: &Stream) -> bool {
-        let Some(bound) = self.redis_address else { return false };
-        let Some(local) = stream.socket().local_address() else { return false };
-        local.port() == bound.port() && (bound.ip().is_unspecified() || local.ip() == bound.ip())
+    fn redis_port_of(&self, stream: &Stream) -> Option<Listener> {
+        self.redis_ports.iter().find_map(|(bound, listener)| {
+            let local = stream.socket().local_address()?;
+            let has_address = bound.ip().is_unspecified() || local.ip() == bound.ip();
+            (has_address && local.port() == bound.port()).then_some(*listener)
+        })
     }
 
     fn redis(&self) -> io::Result<Arc<dyn ServeRedis>> {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use kv_service::{ClientService, KvMachine, ServiceLimits, TokenLife};
 use kv_store::Policy;
-use kv_store::auth::{Password, PasswordError, PasswordHash};
+use kv_store::auth::{Password, PasswordHash};
 use kv_store::protocol::Profile;
 use raft_core::NodeId;
 use raft_node::{Limits, Node, NodeConfig, StartError};
@@ -40,11 +40,19 @@ pub(crate) fn start_node(
 
 /// Reads and hashes the initial password of root, if there is one.
 pub(crate) fn initial_root(config: &Config) -> Result<Option<PasswordHash>, RunError> {
-    let Some(file) = &config.settings().initial_root_password_file else { return Ok(None) };
-    let read = std::fs::File::open(file).map_err(PasswordError::Unreadable).and_then(Password::read);
-    let password =
-        read.map_err(|error| RunError::Usage(format!("cannot use --initial-root-password-file: {error}")))?;
+    let password = match config.settings().read_initial_root_password().map_err(RunError::Usage)? {
+        Some(password) => password,
+        // Root must not share the Redis password, or the old one would still work after a change.
+        None if config.settings().starts_with_users() => unknown_password()?,
+        None => return Ok(None),
+    };
     Ok(Some(kv_service::hash_password(password).map_err(RunError::failed)?))
+}
+
+fn unknown_password() -> Result<Password, RunError> {
+    let mut bytes = [0; 32];
+    getrandom::fill(&mut bytes).map_err(|error| RunError::failed(format!("cannot get random numbers: {error}")))?;
+    Password::new(bytes).map_err(RunError::failed)
 }
 
 /// The service of a node with this budget.
@@ -60,6 +68,9 @@ pub(super) fn service(config: &Config, budget: Option<Budget>) -> ClientService 
     let mut service = ClientService::new(service_limits(config, policy)).with_former_policy(former_policy);
     if budget.is_some() && settings.quota_bytes.is_none() {
         service = service.with_shared_quota();
+    }
+    if settings.allow_plaintext_passwords {
+        service = service.with_plaintext_passwords();
     }
     let ttl = settings.token_ttl.unwrap_or(TokenLife::default().ttl);
     let service = service.with_token_life(TokenLife { ttl, is_extended: !settings.token_ttl_fixed });

@@ -13,7 +13,7 @@ use crate::output::text::counted;
 use crate::output::units;
 
 /// The time between two progress lines: on a terminal, and in a log.
-pub(super) const PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(10));
+pub(in crate::commands) const PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(10));
 
 /// What was imported.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

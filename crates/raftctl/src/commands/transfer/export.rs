@@ -1,4 +1,5 @@
-//! `export`: writes the keys of one revision, or of a backup, to standard output.
+//! `export`: writes the keys of one revision, or of a backup, to standard output. `export redis` shares its row, and is in
+//! `redis_copy/`.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -13,6 +14,7 @@ use super::record::{INCOMPLETE, Record};
 use crate::arguments::Arguments;
 use crate::commands::kv::REVISION;
 use crate::commands::range::PREFIX;
+use crate::commands::redis_copy::{self, Direction};
 use crate::error::CommandError;
 use crate::output::escape::harmless_json;
 use crate::output::json::{Json, joined, json};
@@ -28,20 +30,34 @@ const RUNS_ALONE: &str =
 
 pub(in crate::commands) const COMMANDS: &[Spec] = &[Spec {
     name: "export",
-    usage: "[--prefix P] [--rev R] [--from-backup FILE]",
-    summary: "write keys to standard output as JSON lines, for `import file`",
+    usage: "[--prefix P] [--rev R] [--from-backup FILE] | redis TARGET [--replace]",
+    summary: "write keys to standard output as JSON lines, for `import file`; or copy the Redis keys to a Redis",
+    words: (0, 2),
     flags: &[
         PREFIX,
         REVISION,
         FlagSpec::valued("--from-backup", "FILE", "read this backup instead of the cluster; - for standard input"),
+        FlagSpec::switch("--replace", "first delete the keys in the databases of TARGET"),
+        redis_copy::INTO_DATABASE,
+        redis_copy::PASSWORD_FILE,
+        redis_copy::CA,
+        redis_copy::CERTIFICATE,
+        redis_copy::KEY,
     ],
     notes: "All keys are from one revision. A line is {\"key\":\"a\",\"value\":\"1\"}. Bytes that are not\n\
             UTF-8 are in base64, under key_b64 or value_b64. A key that expires has ttl_ms, the time\n\
             that it has left; that is 0 if its expiry has ended since the revision.\n\
             The result goes to standard error. The export is complete only if the exit code is 0.\n\
-            If it fails, its last line is one that `import file` refuses.\n\
-            Redis keys are not exported; `backup` includes them.",
-    examples: &["export --prefix config/", "export --from-backup monday.raftd --prefix config/"],
+            If it fails, its last line is one that `import file` refuses.\n\n\
+            Redis keys are not among those lines. `export redis` copies them to TARGET, which is\n\
+            redis://[[USER:]PASSWORD@]HOST[:PORT][/DB], or rediss:// for TLS, of Redis 7.0 or later or\n\
+            of Valkey. Stop the writers first. All databases are copied, or only the one named; then both\n\
+            sides are compared. These databases must be empty there, unless --replace empties them.",
+    examples: &[
+        "export --prefix config/",
+        "export --from-backup monday.raftd --prefix config/",
+        "export redis redis://127.0.0.1:6379",
+    ],
     parse: Export::parse,
     ..Spec::DEFAULT
 }];
@@ -55,6 +71,14 @@ struct Export {
 
 impl Export {
     fn parse(arguments: &Arguments) -> Parsed {
+        match arguments.positional()[..] {
+            [] => {}
+            [b"redis", _] => return Ok(Box::new(redis_copy::Plan::parse(Direction::Export, arguments)?)),
+            _ => return Err("expected `export` with only flags, or `export redis redis://HOST:PORT`".to_owned()),
+        }
+        if let Some(flag) = redis_copy::FLAGS.into_iter().chain(["--replace"]).find(|flag| arguments.has(flag)) {
+            return Err(format!("{flag} applies only to `export redis`"));
+        }
         arguments.at_most_one_of(&["--rev", "--from-backup"])?;
         Ok(Box::new(Self {
             prefix: Bytes::copy_from_slice(arguments.value(PREFIX.name).unwrap_or_default()),
@@ -258,7 +282,9 @@ impl Report for Exported {
             return Text::line("the reader has closed the pipe before the end".to_owned());
         }
         let line = format!("exported {} ({}) of revision {revision}", counted(keys, "key"), units::size(size_bytes));
-        let note = redis.note("export", "`backup` and `raftd restore` cover both").map(|note| format!("note: {note}"));
+        let note = redis
+            .note("export", "`backup` and `raftd restore` cover both, and `export redis` copies the latter")
+            .map(|note| format!("note: {note}"));
         Text { note: note.unwrap_or_default(), ..Text::line(line) }
     }
 

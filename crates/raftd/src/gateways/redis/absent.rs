@@ -18,11 +18,19 @@ pub(super) struct Redis;
 
 impl Redis {
     pub(super) fn start(config: &Config, _: Option<Budget>, _: &Tls, _: &Clients) -> Result<Self, RunError> {
-        if config.network().redis_listen.is_some() {
-            return Err(RunError::Usage("--redis-listen: this raftd is built without the feature `redis`".to_owned()));
+        let given = config.settings();
+        let needing_redis = [
+            ("--redis-listen", given.redis_listen.is_some()),
+            ("--sentinel-listen", given.sentinel_listen.is_some()),
+            ("the Redis password", given.has_redis_password()),
+        ];
+        match needing_redis.into_iter().find(|(_, is_set)| *is_set) {
+            Some((name, _)) => Err(RunError::Usage(format!("{name}: this raftd is built without the feature `redis`"))),
+            None => Ok(Self),
         }
-        Ok(Self)
     }
+
+    pub(super) const fn add_addresses(&self, _: &mut hyper::HeaderMap) {}
 }
 
 impl ServeRedis for Redis {

@@ -7,11 +7,14 @@ use std::time::Duration;
 use kv_service::{Observed, Observer};
 use raft_core::{Instant, NodeId, Raft};
 use redis_engine::Cluster;
+use redis_engine::topology::Topology;
 use redis_gateway::{Condition, Route, View};
 use tokio::sync::watch;
 
-use crate::clients::{self, Protocol, admission};
-use crate::config::{Config, Protocols, RedisQuota};
+use super::directory::Directory;
+use super::topology::{Knowledge, OwnPorts};
+use crate::clients;
+use crate::config::{Config, RedisQuota};
 
 /// The members' addresses are published this often. Anything else is published as soon as it changes.
 const REFRESH_INTERVAL: Duration = Duration::from_millis(250);
@@ -20,6 +23,10 @@ const REFRESH_INTERVAL: Duration = Duration::from_millis(250);
 pub(super) struct Published {
     pub(super) view: watch::Sender<View>,
     pub(super) condition: RwLock<Condition>,
+    /// A sentinel answers by itself, so its route never changes.
+    pub(super) sentinel_view: watch::Sender<View>,
+    pub(super) directory: Arc<Directory>,
+    topology: RwLock<Topology>,
     quota: RedisQuota,
     /// The size of the key-value store. It is not in the view, because each write would then wake the gateway.
     store_bytes: AtomicU64,
@@ -27,7 +34,19 @@ pub(super) struct Published {
 
 impl Published {
     pub(super) fn new(quota: RedisQuota) -> Self {
-        Self { view: watch::Sender::default(), condition: RwLock::default(), quota, store_bytes: AtomicU64::new(0) }
+        Self {
+            view: watch::Sender::default(),
+            condition: RwLock::default(),
+            sentinel_view: watch::Sender::new(View { route: Route::Own { term: 0 }, ..View::default() }),
+            directory: Arc::default(),
+            topology: RwLock::default(),
+            quota,
+            store_bytes: AtomicU64::new(0),
+        }
+    }
+
+    pub(super) fn topology(&self) -> Topology {
+        self.topology.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// How much data the clients may store now.
@@ -50,6 +69,7 @@ struct Facts {
     is_full: bool,
     condition: Condition,
     has_users: bool,
+    directory_version: u64,
 }
 
 #[derive(Clone, Debug)]
@@ -57,25 +77,20 @@ pub(super) struct Publisher {
     /// Weak, because it has a handle of the node that owns this.
     cluster: Weak<clients::Cluster>,
     published: Arc<Published>,
-    /// Where clients reach `--redis-listen`.
-    own_address: Option<String>,
-    /// `--protocols`.
-    listed: Option<Protocols>,
+    ports: OwnPorts,
+    /// A leader sets the password of `default` when its epoch begins, and `raftctl` may need that before any Redis client.
+    has_password: bool,
     facts: Facts,
     next_refresh: Instant,
 }
 
 impl Publisher {
     pub(super) fn new(config: &Config, cluster: &Arc<clients::Cluster>, published: Arc<Published>) -> Self {
-        let own_address = config.network().redis_listen.as_ref().map(|own| {
-            let reached = if own.is_wildcard() { &config.client_address(own.port()) } else { own };
-            reached.with_port(own.port()).to_string()
-        });
         Self {
             cluster: Arc::downgrade(cluster),
             published,
-            own_address,
-            listed: config.network().protocols,
+            ports: OwnPorts::of(config),
+            has_password: config.settings().has_redis_password(),
             facts: Facts::default(),
             next_refresh: Instant::default(),
         }
@@ -93,7 +108,7 @@ impl Observer for Publisher {
         let facts = Facts {
             leader: replica.leader().zip(replica.raft().map(Raft::term).map(|term| term.0)),
             has_level: machine.feature_level() >= redis_state::FEATURE_LEVEL,
-            is_used: machine.redis().progress().epoch > 0,
+            is_used: machine.redis().progress().epoch > 0 || self.has_password,
             is_full,
             condition: Condition {
                 // If only this disk is full, the leadership moves and no write needs to fail.
@@ -101,33 +116,47 @@ impl Observer for Publisher {
                 is_handing_over: replica.wants_transfer(),
             },
             has_users: machine.store().auth().is_enabled(),
+            directory_version: self.published.directory.version(),
         };
         if facts == self.facts && now < self.next_refresh {
             return;
         }
         let Some(cluster) = self.cluster.upgrade() else { return };
         let Some(shared_address) = cluster.address() else { return };
-        // Sentinel must not send clients to a port that refuses them.
-        let is_shared = admission::check_shared_port(Protocol::Redis, self.listed, facts.has_users).is_ok();
-        let own_address = self.own_address.as_deref().filter(|_| !is_shared);
         self.facts = facts;
         self.next_refresh = now.after(REFRESH_INTERVAL);
-        publish(&self.published, view(facts, replica, shared_address, own_address), facts.condition);
+
+        let own = self.ports.addresses(shared_address, facts.has_users);
+        let knowledge = Knowledge { replica, directory: &self.published.directory, own: &own };
+        knowledge.update_directory();
+        let topology = knowledge.topology(self.published.topology().master);
+        let for_data = own.shared.or(own.dedicated).unwrap_or_default();
+        let view = view(facts, replica, for_data);
+        let of_sentinel = Cluster { address: own.sentinel.unwrap_or_default(), ..view.cluster.clone() };
+
+        let has_new_topology = replace(&self.published.topology, topology);
+        if has_new_topology {
+            self.published.sentinel_view.send_modify(|view| view.cluster = of_sentinel);
+        }
+        // Under the view's lock, so that nobody sees a handover end while this node still seems to lead.
+        self.published.view.send_if_modified(|old_view| {
+            let has_new_condition = replace(&self.published.condition, facts.condition);
+            let has_new_view = *old_view != view;
+            *old_view = view;
+            has_new_view || has_new_condition || has_new_topology
+        });
     }
 }
 
-fn publish(published: &Published, view: View, condition: Condition) {
-    published.view.send_if_modified(|old_view| {
-        let mut old_condition = published.condition.write().unwrap_or_else(PoisonError::into_inner);
-        let has_changed = *old_view != view || *old_condition != condition;
-        *old_view = view;
-        *old_condition = condition;
-        has_changed
-    });
+/// Returns whether the value is another.
+fn replace<T: PartialEq>(published: &RwLock<T>, value: T) -> bool {
+    let mut old = published.write().unwrap_or_else(PoisonError::into_inner);
+    let has_changed = *old != value;
+    *old = value;
+    has_changed
 }
 
-/// `own_address` is that of `--redis-listen`, if only that serves Redis.
-fn view(facts: Facts, replica: &Observed, shared_address: &str, own_address: Option<&str>) -> View {
+fn view(facts: Facts, replica: &Observed, address: String) -> View {
     let members = || replica.configuration().into_iter().flat_map(|configuration| configuration.members());
     let route = match facts.leader {
         None => Route::Unknown,
@@ -137,15 +166,8 @@ fn view(facts: Facts, replica: &Observed, shared_address: &str, own_address: Opt
             Route::Leader { id: leader.as_u64(), address: member.address.clone(), term }
         }),
     };
-    let others = members().filter(|(id, _)| *id != replica.id());
-    let others: Vec<_> =
-        others.map(|(id, member)| replica.client_address(id).unwrap_or(&member.address).to_owned()).collect();
-    let cluster = Cluster {
-        address: own_address.unwrap_or(shared_address).to_owned(),
-        others: others.len(),
-        // The others are presumably set up alike, and a node does not learn their `--redis-listen`.
-        sentinels: if own_address.is_some() { Vec::new() } else { others },
-        is_full: facts.is_full,
-    };
+    let others = members().filter(|(id, _)| *id != replica.id()).count();
+    // The topology has the sentinels.
+    let cluster = Cluster { address, others, sentinels: Vec::new(), is_full: facts.is_full };
     View { route, cluster_id: replica.cluster().map_or(0, |cluster| cluster.0), is_used: facts.is_used, cluster }
 }

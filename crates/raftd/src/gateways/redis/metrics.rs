@@ -21,7 +21,13 @@ pub(super) fn add_requests(all: &mut Families, mut latencies: Latencies) {
     }
 }
 
-pub(super) fn add_to(all: &mut Families, gateway: &Gateway, published: &Published, registry: &Registry) {
+pub(super) fn add_to(
+    all: &mut Families,
+    gateway: &Gateway,
+    sentinel: Option<&Gateway>,
+    published: &Published,
+    registry: &Registry,
+) {
     let Statistics { blocked_clients, commands, errors, expired_keys, returned_elements, .. } = gateway.statistics();
     all.gauge("raftd_redis_quota_bytes", "The quota of the data of Redis clients while this node leads.")
         .set(published.finite_quota_bytes().map_or(f64::INFINITY, |quota_bytes| quota_bytes as f64));
@@ -34,6 +40,10 @@ pub(super) fn add_to(all: &mut Families, gateway: &Gateway, published: &Publishe
     all.counter("raftd_redis_expired_keys_total", "Redis keys that this node has expired.").set(expired_keys);
     all.counter("raftd_redis_returned_elements_total", "Popped elements pushed back because their reply may be lost.")
         .set(returned_elements);
+    let mut closed = gateway.closed_connections();
+    for (reason, count) in sentinel.into_iter().flat_map(Gateway::closed_connections) {
+        *closed.entry(reason).or_default() += count;
+    }
     all.counter("raftd_redis_closed_connections_total", "Redis connections that this node has ended or refused.")
-        .by("reason", gateway.closed_connections());
+        .by("reason", closed);
 }

@@ -7,19 +7,21 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use kv_service::RedisLease;
+use kv_store::auth::Password;
 use raft_core::NodeId;
 use raft_net::Stream;
 use raft_node::Failure;
-use redis_engine::{Login, Process, Report, Reporting, User};
+use redis_engine::topology::Topology;
+use redis_engine::{Login, Mode, Process, Report, Reporting, User};
 use redis_gateway::{Caller, Condition, Node, View};
 use redis_state::{Draft, Progress, State};
 use tokio::sync::watch;
-use tokio::time::Instant;
-use tracing::info;
+use tokio::time::{Instant, sleep};
+use tracing::{info, warn};
 
 use super::follow::Published;
 use super::users::Account;
-use super::{process, reports};
+use super::{password, process, reports};
 use crate::clients::requests::RequestLog;
 use crate::clients::{Clients, NodeHandle};
 use crate::config::Config;
@@ -35,6 +37,8 @@ pub(super) struct RedisNode {
     published: Arc<Published>,
     requests: Arc<RequestLog>,
     peers: PeerDialer,
+    password: Option<Password>,
+    mode: Mode,
     has_lease_reads: bool,
     /// From the first lease read on.
     lease: OnceCell<Arc<RedisLease>>,
@@ -49,13 +53,17 @@ impl RedisNode {
         published: Arc<Published>,
         requests: Arc<RequestLog>,
         peers: PeerDialer,
+        password: Option<Password>,
     ) -> Self {
         let has_lease_reads = config.settings().redis_lease_reads == Some(true);
+        let answers_sentinel = config.settings().redis_sentinel_commands.unwrap_or(true);
         Self {
             clients,
             published,
             requests,
             peers,
+            password,
+            mode: if answers_sentinel { Mode::Combined } else { Mode::Standalone },
             has_lease_reads,
             lease: OnceCell::new(),
             logged: RefCell::default(),
@@ -119,6 +127,23 @@ impl Node for RedisNode {
 
     fn condition(&self) -> Condition {
         *self.published.condition.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn mode(&self) -> Mode {
+        self.mode
+    }
+
+    fn topology(&self) -> Option<Topology> {
+        Some(self.published.topology())
+    }
+
+    async fn prepare_to_serve(&self) -> Option<()> {
+        let Some(password) = &self.password else { return Some(()) };
+        let Err(error) = password::enforce(password, &self.clients).await else { return Some(()) };
+        warn!("cannot apply the Redis password; serving no Redis clients until then: {error}");
+        // Each attempt may cost a hash.
+        sleep(TIMEOUT).await;
+        None
     }
 
     async fn read_only_draft(&self) -> Option<Draft> {

@@ -6,6 +6,7 @@ use bytes::Bytes;
 use kv_service::latencies::{CallKind, Outcome};
 use kv_service::{AuditLine, AuditLog, SlowLine};
 use kv_store::protocol::Quoted;
+use redis_engine::topology::Entrance;
 use redis_engine::{AuditRecord, Auditing, Finished, Report, Reporting, RequestKind, SlowRequest, Usage, Verdict};
 use redis_gateway::ClientGuard;
 
@@ -35,9 +36,19 @@ pub(super) fn record(report: &Report, requests: &RequestLog) {
     }
 }
 
-impl ClientGuard for Connection {
+/// A client's connection, for as long as a gateway serves it.
+pub(super) struct Served {
+    pub(super) connection: Connection,
+    pub(super) entrance: Entrance,
+}
+
+impl ClientGuard for Served {
+    fn entrance(&self) -> Option<Entrance> {
+        Some(self.entrance)
+    }
+
     fn note_usage(&self, reported: Usage) {
-        let mut usage = self.usage();
+        let mut usage = self.connection.usage();
         usage.user = reported.user;
         usage.requests = reported.requests;
         usage.written_bytes = reported.written_bytes;

@@ -1,7 +1,6 @@
 //! Reads another node's wall clock from its response to `/livez`.
 //!
-//! Every port answers that probe, without a login and outside the event loop. Releases that know nothing of this comparison
-//! take part too, because each HTTP response has a `Date`.
+//! Releases that know nothing of this comparison take part too, because each HTTP response has a `Date`.
 
 use std::ops::RangeInclusive;
 use std::time::SystemTime;
@@ -9,13 +8,11 @@ use std::time::SystemTime;
 use bytes::Bytes;
 use hyper::Response;
 use raft_net::Stream;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-const REQUEST: &[u8] = b"GET /livez HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
+use crate::net::Livez;
+
 /// The header with the wall clock, in milliseconds since 1970.
 const TIME_HEADER: &str = "raftd-time-ms";
-/// Many times the size of a node's response.
-const MAX_RESPONSE_BYTES: u64 = 8 << 10;
 /// A `Date` is rounded down to a second, and the server may reuse it for another.
 const MAX_DATE_LAG_MS: i64 = 2_000;
 
@@ -26,29 +23,21 @@ pub(crate) fn with_time(mut response: Response<Bytes>) -> Response<Bytes> {
 }
 
 /// Returns how far the clock at the other end is ahead of ours, at least; `None` if it does not say.
-pub(super) async fn offset_ms(mut stream: Stream) -> Option<i64> {
+pub(super) async fn offset_ms(stream: Stream) -> Option<i64> {
     let sent_ms = now_ms();
-    stream.write_all(REQUEST).await.ok()?;
-    stream.flush().await.ok()?;
-    let mut response = Vec::new();
-    stream.take(MAX_RESPONSE_BYTES).read_to_end(&mut response).await.ok()?;
+    let response = Livez::ask(stream).await?;
     let ours = sent_ms..=now_ms();
-    let theirs = time_in(&String::from_utf8_lossy(&response))?;
+    let theirs = time_in(&response)?;
     Some(gap_ms(&ours, &theirs))
 }
 
 /// What the sender's clock may have shown when it wrote `response`.
-fn time_in(response: &str) -> Option<RangeInclusive<i64>> {
-    let (head, _body) = response.split_once("\r\n\r\n")?;
-    let header = |wanted| {
-        let mut headers = head.lines().filter_map(|line| line.split_once(':'));
-        headers.find_map(|(name, value)| name.eq_ignore_ascii_case(wanted).then_some(value.trim()))
-    };
-    if let Some(time) = header(TIME_HEADER) {
+fn time_in(response: &Livez) -> Option<RangeInclusive<i64>> {
+    if let Some(time) = response.header(TIME_HEADER) {
         let time_ms = time.parse().ok()?;
         return Some(time_ms..=time_ms);
     }
-    let date_ms = unix_ms(httpdate::parse_http_date(header("date")?).ok()?);
+    let date_ms = unix_ms(httpdate::parse_http_date(response.header("date")?).ok()?);
     Some(date_ms..=date_ms + MAX_DATE_LAG_MS)
 }
 
@@ -74,6 +63,7 @@ mod tests {
 
     #[test]
     fn the_date_stands_in_for_the_exact_time_of_an_earlier_release() {
+        let time_in = |response: &str| time_in(&Livez::parse(response)?);
         let head = "HTTP/1.1 200 OK\r\nDate: Thu, 01 Jan 1970 00:01:00 GMT\r\n";
         assert_eq!(time_in(&format!("{head}\r\nok")), Some(60_000..=62_000));
         assert_eq!(time_in(&format!("{head}raftd-time-ms: 60123\r\n\r\nok")), Some(60_123..=60_123));

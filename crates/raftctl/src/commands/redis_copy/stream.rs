@@ -7,7 +7,7 @@
 use bytes::Bytes;
 use redis_resp::Reply;
 
-use super::link::{Request, array, integer, string, strings};
+use super::link::{Request, array, field, integer, string, strings};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Group {
@@ -119,9 +119,4 @@ fn placeholder(key: &Bytes, id: &Bytes) -> Request {
 /// The name of a group or a consumer.
 pub(super) fn name(reply: &Reply) -> Option<Bytes> {
     string(field(reply, "name")?)
-}
-
-fn field<'a>(reply: &'a Reply, name: &str) -> Option<&'a Reply> {
-    let (pairs, _) = array(reply)?.as_chunks();
-    pairs.iter().find(|[found, _]| string(found).is_some_and(|found| found == name)).map(|[_, value]| value)
 }

@@ -5,11 +5,10 @@ use std::collections::VecDeque;
 use bytes::Bytes;
 use redis_resp::{Reply, parse_double};
 
-use super::error::{ImportError, Side};
+use super::error::{CopyError, Side};
 use super::head::{Head, Kind};
-use super::link::{Request, array, scanned, string, strings};
+use super::link::{Request, array, is_gone, scanned, string, strings};
 use super::piece::Piece;
-use super::source::is_gone;
 use super::stream::{self, Counters, Entry, Group, Pending};
 
 /// How many pending entries are read at once. They are small, whatever the size of the entries.
@@ -86,8 +85,8 @@ impl<'a> Pages<'a> {
     }
 
     /// Reads the source's reply to `page`, and plans the reads that follow from it.
-    pub(super) fn advance(&mut self, page: &Page, reply: Reply) -> Result<Piece, ImportError> {
-        let (piece, cursor) = page.read_with_cursor(Side::Source, reply)?;
+    pub(super) fn advance(&mut self, side: Side, page: &Page, reply: Reply) -> Result<Piece, CopyError> {
+        let (piece, cursor) = page.read_with_cursor(side, reply)?;
         let count = self.head.page_elements();
         let further = |from: u64| Some(from + count).filter(|next| *next < self.head.length);
         let next = match (&page.step, &piece) {
@@ -122,15 +121,15 @@ impl<'a> Pages<'a> {
 }
 
 impl Page {
-    pub(super) fn read(&self, side: Side, reply: Reply) -> Result<Piece, ImportError> {
+    pub(super) fn read(&self, side: Side, reply: Reply) -> Result<Piece, CopyError> {
         Ok(self.read_with_cursor(side, reply)?.0)
     }
 
-    fn read_with_cursor(&self, side: Side, reply: Reply) -> Result<(Piece, Option<Bytes>), ImportError> {
+    fn read_with_cursor(&self, side: Side, reply: Reply) -> Result<(Piece, Option<Bytes>), CopyError> {
         if is_gone(&reply) {
             return Ok((Piece::Gone, None));
         }
-        self.parse(&self.request.checked(side, reply)?).ok_or(ImportError::Unexpected(side))
+        self.parse(&self.request.checked(side, reply)?).ok_or(CopyError::Unexpected(side))
     }
 
     fn parse(&self, reply: &Reply) -> Option<(Piece, Option<Bytes>)> {
@@ -177,7 +176,7 @@ mod tests {
         let (mut pages, mut requests) = (Pages::new(&head), Vec::new());
         for reply in replies {
             let page = pages.next().unwrap();
-            let writes = pages.advance(&page, reply).unwrap().writes(&head.key);
+            let writes = pages.advance(Side::Source, &page, reply).unwrap().writes(&head.key);
             requests.extend([page.request].into_iter().chain(writes));
         }
         assert!(pages.is_done());

@@ -1,6 +1,5 @@
-//! How far an import from Redis is, its progress line, and its result.
+//! How far a copy is, and its progress line.
 
-use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::sync::{Mutex, PoisonError};
 
@@ -8,38 +7,8 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::sleep;
 
 use crate::commands::import::tally::PAUSES;
-use crate::output::json::{Json, json};
 use crate::output::progress::Progress;
-use crate::output::text::{Text, counted};
-use crate::output::{Report, units};
-
-/// What was imported.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Imported {
-    /// The databases that have keys at the end, with the number of these.
-    pub(super) keys: BTreeMap<u32, u64>,
-    /// The size of the keys, values and elements that were copied.
-    pub(super) size_bytes: u64,
-    /// How often the connection to the cluster was lost.
-    pub(super) reconnects: u64,
-}
-
-impl Report for Imported {
-    fn text(&self, _: bool) -> Text {
-        let (keys, size) = (counted(self.keys.values().sum(), "key"), units::size(self.size_bytes));
-        let databases = counted(self.keys.len() as u64, "database");
-        Text::line(format!("copied {keys} ({size}) in {databases}; the copy equals the source"))
-    }
-
-    fn json(&self) -> Json {
-        let databases: Vec<_> =
-            self.keys.iter().map(|(database, keys)| json!({"database": database, "keys": keys})).collect();
-        json!({
-            "ok": true, "op": "import", "keys": self.keys.values().sum::<u64>(), "bytes": self.size_bytes,
-            "databases": databases, "reconnects": self.reconnects,
-        })
-    }
-}
+use crate::output::units;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Phase {
@@ -106,7 +75,7 @@ pub(super) async fn supervise(tally: &SharedTally) {
         if progress.is_terminal() {
             progress.show(&line);
         } else {
-            // The import does not depend on its progress line.
+            // The copy does not depend on its progress line.
             let _ = writeln!(io::stderr(), "{line}");
         }
     }

@@ -9,7 +9,7 @@ use redis_resp::{Reply, encode_request, parse_integer};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 
-use super::error::{ImportError, Side};
+use super::error::{CopyError, Side};
 use crate::commands::import::dial;
 use crate::words::printable;
 
@@ -54,19 +54,19 @@ impl Request {
     }
 
     /// Turns a reply that is an error into one. Of the request it shows the name and the first argument.
-    pub(super) fn checked(&self, side: Side, reply: Reply) -> Result<Reply, ImportError> {
+    pub(super) fn checked(&self, side: Side, reply: Reply) -> Result<Reply, CopyError> {
         let Reply::Error(reason) = reply else { return Ok(reply) };
         let reason = String::from_utf8_lossy(&reason).trim_end_matches(['.', ' ']).to_owned();
         let request = self.0.iter().take(2).map(|word| printable(word)).collect::<Vec<_>>().join(" ");
         Err(match reason.split(' ').next() {
-            Some("NOAUTH" | "NOPERM" | "DENIED") => ImportError::Denied(side, reason),
-            _ => ImportError::Refused { side, request, reason },
+            Some("NOAUTH" | "NOPERM" | "DENIED") => CopyError::Denied(side, reason),
+            _ => CopyError::Refused { side, request, reason },
         })
     }
 }
 
 pub(super) struct Link {
-    side: Side,
+    pub(super) side: Side,
     stream: Stream,
     input: BytesMut,
     /// How long the server may be silent.
@@ -79,9 +79,9 @@ impl Link {
         address: &str,
         tls: Option<&dyn Encryption>,
         patience: Duration,
-    ) -> Result<Self, ImportError> {
+    ) -> Result<Self, CopyError> {
         let stream = within(patience, dial::open(address, tls)).await;
-        let stream = stream.map_err(|error| ImportError::Lost(side, format!("{address}: {error}")))?;
+        let stream = stream.map_err(|error| CopyError::Lost(side, format!("{address}: {error}")))?;
         Ok(Self { side, stream, input: BytesMut::new(), patience })
     }
 
@@ -89,7 +89,7 @@ impl Link {
         self.stream.socket().peer_address().is_some_and(|address| address.ip().to_canonical().is_loopback())
     }
 
-    pub(super) async fn log_in(&mut self, user: Option<&[u8]>, password: &[u8]) -> Result<(), ImportError> {
+    pub(super) async fn log_in(&mut self, user: Option<&[u8]>, password: &[u8]) -> Result<(), CopyError> {
         let words: Vec<_> = user.into_iter().chain([password]).map(Bytes::copy_from_slice).collect();
         // The text of an unknown error is not shown, because it may repeat the arguments.
         let reason = match self.send(&[Request::new("AUTH").all(&words)]).await?.first() {
@@ -100,11 +100,11 @@ impl Link {
             Some(Reply::Error(_)) => "it does not accept AUTH; does it need a password at all?".to_owned(),
             _ => return Ok(()),
         };
-        Err(ImportError::Denied(self.side, reason))
+        Err(CopyError::Denied(self.side, reason))
     }
 
     /// Returns a reply for each request, which may be an error.
-    pub(super) async fn send(&mut self, requests: &[Request]) -> Result<Vec<Reply>, ImportError> {
+    pub(super) async fn send(&mut self, requests: &[Request]) -> Result<Vec<Reply>, CopyError> {
         let mut output = Vec::new();
         requests.iter().for_each(|request| encode_request(request.words(), &mut output));
         // A slow network gets a second for each MiB that it has to carry first.
@@ -114,10 +114,10 @@ impl Link {
         let writing = async { writer.write_all(&output).await.and(writer.flush().await) };
         let reading = read_replies(&mut reader, &mut self.input, requests.len(), patience);
         let ((), replies) =
-            tokio::try_join!(writing, reading).map_err(|error| ImportError::Lost(self.side, error.to_string()))?;
+            tokio::try_join!(writing, reading).map_err(|error| CopyError::Lost(self.side, error.to_string()))?;
         let loading = replies.iter().find(|reply| matches!(reply, Reply::Error(text) if text.starts_with(b"LOADING")));
         if loading.is_some() {
-            return Err(ImportError::Lost(self.side, "it is loading, or has no leader".to_owned()));
+            return Err(CopyError::Lost(self.side, "it is loading, or has no leader".to_owned()));
         }
         Ok(replies)
     }
@@ -204,6 +204,18 @@ pub(super) fn strings(reply: &Reply) -> Option<Vec<Bytes>> {
 
 pub(super) const fn integer(reply: &Reply) -> Option<i64> {
     if let Reply::Integer(number) = reply { Some(*number) } else { None }
+}
+
+/// A value in a reply of names and values.
+pub(super) fn field<'a>(reply: &'a Reply, name: &str) -> Option<&'a Reply> {
+    let (pairs, _) = array(reply)?.as_chunks();
+    pairs.iter().find(|[found, _]| string(found).is_some_and(|found| found == name)).map(|[_, value]| value)
+}
+
+/// Whether a reply says that a key differs from what its head described: it has expired, or a writer has replaced it.
+pub(super) fn is_gone(reply: &Reply) -> bool {
+    let codes: [&[u8]; 3] = [b"WRONGTYPE", b"NOGROUP", b"ERR no such key"];
+    *reply == Reply::Null || matches!(reply, Reply::Error(text) if codes.iter().any(|code| text.starts_with(code)))
 }
 
 /// The reply of TIME.

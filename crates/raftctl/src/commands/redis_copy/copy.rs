@@ -1,20 +1,24 @@
 //! Copies the selected database.
 
-use super::error::{Findings, ImportError};
-use super::head::{Head, Kind, MAX_VALUE_BYTES, groups};
+use super::endpoint::Endpoint;
+use super::error::{CopyError, Findings};
+use super::head::{Head, Kind, groups};
 use super::link::{Request, Scan};
 use super::pages::Pages;
 use super::source::{Source, too_large};
 use super::tally::SharedTally;
-use super::target::Target;
 
-pub(super) async fn copy(source: &mut Source, target: &mut Target<'_>, tally: &SharedTally) -> Result<(), ImportError> {
+pub(super) async fn copy(
+    source: &mut Source<'_>,
+    target: &mut Endpoint<'_>,
+    tally: &SharedTally,
+) -> Result<(), CopyError> {
     let mut scan = Scan::new();
-    while let Some(keys) = source.scan(&mut scan).await? {
+    while let Some(keys) = source.server.scan(&mut scan).await? {
         let mut unfit = Findings::default();
         let heads = source.describe(&keys, &mut unfit).await?;
         if !unfit.is_empty() {
-            return Err(ImportError::Unfit(unfit));
+            return Err(CopyError::Unfit(unfit));
         }
         for group in groups(heads) {
             let (before_bytes, mut attempt) = (tally.read().size_bytes, 1);
@@ -30,26 +34,25 @@ pub(super) async fn copy(source: &mut Source, target: &mut Target<'_>, tally: &S
 
 /// Copies keys from their start, whatever an earlier attempt has left. Returns `false` if a failover has interrupted it.
 async fn copy_group(
-    source: &mut Source,
-    target: &mut Target<'_>,
+    source: &mut Source<'_>,
+    target: &mut Endpoint<'_>,
     group: &[Head],
     attempt: u32,
     tally: &SharedTally,
-) -> Result<bool, ImportError> {
+) -> Result<bool, CopyError> {
     let collections = group.iter().filter(|head| head.kind != Kind::String);
     let mut writes: Vec<_> = collections.map(|head| Request::on("DEL", &head.key)).collect();
     let mut size_bytes: u64 = group.iter().map(|head| head.key.len() as u64).sum();
     let mut unfinished: Vec<_> = group.iter().map(Pages::new).collect();
     while !unfinished.is_empty() {
-        let pages: Vec<_> = unfinished.iter_mut().filter_map(Pages::next).collect();
-        let replies = source.send(&pages.iter().map(|page| page.request.clone()).collect::<Vec<_>>()).await?;
-        for ((key, page), reply) in unfinished.iter_mut().zip(&pages).zip(replies) {
-            let (piece, head) = (key.advance(page, reply)?, key.head);
+        let pieces = source.read(&mut unfinished).await?;
+        for (key, (_, piece)) in unfinished.iter().zip(pieces) {
+            let head = key.head;
             let sizes_bytes = piece.sizes_bytes();
-            if let Some(largest_bytes) = sizes_bytes.iter().find(|size_bytes| **size_bytes > MAX_VALUE_BYTES) {
+            if let Some(finding) = sizes_bytes.iter().copied().find_map(too_large) {
                 let mut unfit = Findings::default();
-                unfit.add(source.database(), &head.key, &too_large(*largest_bytes));
-                return Err(ImportError::Unfit(unfit));
+                unfit.add(source.server.database(), &head.key, &finding);
+                return Err(CopyError::Unfit(unfit));
             }
             size_bytes += sizes_bytes.iter().sum::<u64>();
             writes.extend(piece.writes(&head.key));

@@ -1,17 +1,19 @@
-//! Why an import from Redis ends early, and how to go on.
+//! Why a copy ends early, and how to go on.
 
 use std::fmt;
 
 use crate::error::{CommandError, FailureKind};
 use crate::words::printable;
 
-/// How many keys a message names.
+/// How many keys a message names, and how many a dry run does.
 const MAX_NAMED: usize = 5;
+const MAX_LISTED: usize = 1_000;
 
-/// One of the two servers.
+/// One of the two servers, as messages name it. The cluster keeps its name in both directions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Side {
     Source,
+    Target,
     Cluster,
 }
 
@@ -19,22 +21,34 @@ impl fmt::Display for Side {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Source => "the source",
+            Self::Target => "the target",
             Self::Cluster => "the cluster",
         })
     }
 }
 
 /// Keys with what is wrong with them: the first few, and their number.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Findings {
+    max_named: usize,
     named: Vec<String>,
     count: usize,
 }
 
+impl Default for Findings {
+    fn default() -> Self {
+        Self { max_named: MAX_NAMED, named: Vec::new(), count: 0 }
+    }
+}
+
 impl Findings {
+    pub(super) fn naming_many() -> Self {
+        Self { max_named: MAX_LISTED, ..Self::default() }
+    }
+
     pub(super) fn add(&mut self, database: u32, key: &[u8], finding: &str) {
         self.count += 1;
-        if self.named.len() < MAX_NAMED {
+        if self.named.len() < self.max_named {
             self.named.push(format!("{} in database {database} {finding}", printable(key)));
         }
     }
@@ -55,17 +69,17 @@ impl fmt::Display for Findings {
 }
 
 #[derive(Debug, thiserror::Error)]
-pub(super) enum ImportError {
+pub(super) enum CopyError {
     #[error("{0}")]
     Usage(String),
-    #[error("the cluster has Redis keys; pass --replace to delete them first")]
-    NotEmpty,
+    #[error("{0} has Redis keys; pass --replace to delete them first")]
+    NotEmpty(Side),
     #[error("the cluster cannot hold some keys: {0}; shrink or delete them in the source")]
     Unfit(Findings),
     #[error("the copy differs from the source: {0}; stop all writers on both sides, and repeat with --replace")]
     Differs(Findings),
-    #[error("the source was written to during the import; stop its writers, and repeat with --replace")]
-    Written,
+    #[error("{0} was written to during the copy; stop its writers, and repeat with --replace")]
+    Written(Side),
     /// The connection is of no further use, and the outcome of its last commands is unknown.
     #[error("no connection to {0}: {1}")]
     Lost(Side, String),
@@ -81,12 +95,12 @@ pub(super) enum ImportError {
     Interrupted,
 }
 
-impl ImportError {
+impl CopyError {
     pub(super) fn into_command_error(self, has_written: bool) -> CommandError {
         let of_kind = |kind| CommandError::new(kind, "");
         let failed = match &self {
             Self::Usage(_) => of_kind(FailureKind::Usage),
-            Self::NotEmpty | Self::Differs(_) | Self::Written => of_kind(FailureKind::Conflict),
+            Self::NotEmpty(_) | Self::Differs(_) | Self::Written(_) => of_kind(FailureKind::Conflict),
             Self::Unfit(_) => of_kind(FailureKind::TooLarge),
             Self::Lost(..) => of_kind(FailureKind::Unavailable),
             Self::Denied(..) => CommandError { is_denied: true, ..of_kind(FailureKind::Usage) },
@@ -95,9 +109,9 @@ impl ImportError {
             Self::Cluster(error) => error.clone().into(),
             Self::Interrupted => of_kind(FailureKind::Timeout),
         };
-        let needs_advice = has_written && !matches!(self, Self::Differs(_) | Self::Written);
+        let needs_advice = has_written && !matches!(self, Self::Differs(_) | Self::Written(_));
         let advice = if needs_advice { "; the copy is incomplete, repeat it with --replace" } else { "" };
-        CommandError { message: format!("{self}{advice}"), maybe_applied: has_written, ..failed }
+        CommandError { message: format!("{self}{advice}"), writes: true, maybe_applied: has_written, ..failed }
     }
 }
 

@@ -1,0 +1,82 @@
+//! `import redis` and `export redis`: copy the data between the cluster and a Redis with ordinary commands, while its writers are
+//! stopped, and compare the result. Both directions run the same code, from a *source* to a *target*.
+//!
+//! | file | content |
+//! |---|---|
+//! | `plan`, `url` | the arguments |
+//! | `job` | the steps of a copy; start here |
+//! | `check`, `concerns` | what would not work in the cluster: of the keys, and beside them |
+//! | `copy`, `compare` | the passes over a database |
+//! | `endpoint`, `source` | either side, and what is read only from the source |
+//! | `connect`, `link` | how a side is reached; a connection that sends pipelines, and the forms of replies |
+//! | `info`, `head` | what is known of a server, and of a key before it is read |
+//! | `pages` | the reads of each type |
+//! | `piece`, `stream` | what they return, and the commands that write it |
+//! | `tally`, `report`, `error` | progress, result and failures |
+
+mod check;
+mod compare;
+mod concerns;
+mod connect;
+mod copy;
+mod endpoint;
+mod error;
+mod head;
+mod info;
+mod job;
+mod link;
+mod pages;
+mod piece;
+mod plan;
+mod report;
+mod source;
+mod stream;
+mod tally;
+mod url;
+
+use self::endpoint::Endpoint;
+use self::error::CopyError;
+use self::job::Job;
+pub(super) use self::plan::{CA, CERTIFICATE, Direction, FLAGS, INTO_DATABASE, KEY, PASSWORD_FILE, Plan};
+use self::report::Outcome;
+use self::tally::SharedTally;
+use crate::error::CommandError;
+use crate::output::Sink;
+use crate::session::Session;
+use crate::spec::{Command, Mode};
+
+/// How many databases the cluster has.
+const DATABASES: u32 = 16;
+
+impl Command for Plan {
+    type Report = Outcome;
+
+    async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Outcome, CommandError> {
+        let tally = SharedTally::default();
+        let result = async {
+            // Before Ctrl-C is caught, as it may prompt for a password.
+            let redis = Endpoint::of_redis(connect::to_redis(self, session.config().timeout).await?, &tally);
+            let copying = async {
+                let cluster = Endpoint::of_cluster(session, &tally).await?;
+                let job = match self.direction {
+                    Direction::Import => Job::prepare(self, redis, cluster, &tally).await?,
+                    Direction::Export => Job::prepare(self, cluster, redis, &tally).await?,
+                };
+                if self.is_dry_run { job.dry_run().await } else { job.run().await }
+            };
+            tokio::select! {
+                biased;
+                () = tally::supervise(&tally) => Err(CopyError::Interrupted),
+                done = copying => done,
+            }
+        };
+        result.await.map_err(|error| error.into_command_error(tally.read().has_written))
+    }
+
+    fn mode(&self) -> Mode {
+        Mode::Alone(match self.direction {
+            Direction::Import => "`import` takes over Ctrl-C; run `raftctl import` on its own",
+            Direction::Export => "`export redis` takes over Ctrl-C; run `raftctl export redis` on its own",
+        })
+    }
+}

@@ -1,0 +1,261 @@
+//! The steps of a copy. All that can refuse it comes before the first write.
+
+use std::collections::BTreeMap;
+
+use super::check::{self, Inventory};
+use super::concerns::{self, Concern};
+use super::endpoint::Endpoint;
+use super::error::{CopyError, Findings};
+use super::info::Info;
+use super::plan::{Direction, Plan};
+use super::report::{Copied, Outcome};
+use super::source::Source;
+use super::tally::{Phase, SharedTally};
+use super::{DATABASES, compare, copy};
+use crate::flags::security::warn;
+
+/// A difference of the clocks that moves deadlines noticeably.
+const MAX_SKEW_MS: u64 = 2_000;
+
+/// Which databases are copied, and under which numbers.
+#[derive(Clone, Copy)]
+enum Scope {
+    All,
+    One { from: u32, into: u32 },
+}
+
+impl Scope {
+    fn of(plan: &Plan, source: &Info) -> Result<Self, CopyError> {
+        let filled = Vec::from_iter(source.databases().into_keys());
+        let from = match (plan.url.database, plan.into_database, &filled[..]) {
+            (Some(named), ..) => named,
+            (None, ..) if source.shows_only_first_database() => 0,
+            (None, None, _) => return Ok(Self::All),
+            (None, Some(_), []) => 0,
+            (None, Some(_), [only]) => *only,
+            (None, Some(_), _) => {
+                let advice = "name one at the end of the URL for --into-database";
+                return Err(CopyError::Usage(format!("there are keys in the databases {filled:?}; {advice}")));
+            }
+        };
+        Ok(Self::One { from, into: plan.into_database.unwrap_or(from) })
+    }
+
+    fn target_of(self, database: u32) -> Option<u32> {
+        match self {
+            Self::All => Some(database),
+            Self::One { from, into } => (database == from).then_some(into),
+        }
+    }
+
+    fn source_of(self, database: u32) -> Option<u32> {
+        match self {
+            Self::All => (database < DATABASES).then_some(database),
+            Self::One { from, into } => (database == into).then_some(from),
+        }
+    }
+
+    /// The databases that have keys in the source, with their numbers in the target.
+    fn routes(self, source: &Info) -> BTreeMap<u32, u32> {
+        source.databases().into_keys().filter_map(|from| Some((from, self.target_of(from)?))).collect()
+    }
+
+    /// Those that have keys in the target, with the number of these.
+    fn filled_in(self, target: &Info) -> BTreeMap<u32, u64> {
+        target.databases().into_iter().filter(|(database, _)| self.source_of(*database).is_some()).collect()
+    }
+}
+
+pub(super) struct Job<'a> {
+    plan: &'a Plan,
+    source: Source<'a>,
+    target: Endpoint<'a>,
+    tally: &'a SharedTally,
+    /// Both sides at the start.
+    source_info: Info,
+    target_info: Info,
+    scope: Scope,
+    routes: BTreeMap<u32, u32>,
+}
+
+impl<'a> Job<'a> {
+    pub(super) async fn prepare(
+        plan: &'a Plan,
+        mut source: Endpoint<'a>,
+        mut target: Endpoint<'a>,
+        tally: &'a SharedTally,
+    ) -> Result<Self, CopyError> {
+        let source_info = source.info().await?;
+        let target_info = target.info().await?;
+        source_info.check_server(source.side(), (6, 2))?;
+        target_info.check_server(target.side(), (7, 0))?;
+        // A failover between two readings changes the ID, so the source is read on both sides of the target.
+        if target_info.is_same_server(&source_info) || target_info.is_same_server(&source.info().await?) {
+            return Err(CopyError::Usage(format!("{} is the cluster itself", plan.direction.url_name())));
+        }
+        let scope = Scope::of(plan, &source_info)?;
+        if let Scope::One { from, .. } = scope {
+            // A database that cannot be selected must not pass for an empty one.
+            source.select(from).await?;
+        }
+        let routes = scope.routes(&source_info);
+        let source = Source::new(source, &source_info);
+        Ok(Self { plan, source, target, tally, source_info, target_info, scope, routes })
+    }
+
+    pub(super) async fn dry_run(mut self) -> Result<Outcome, CopyError> {
+        let mut obstacles = self.obstacles();
+        let inventory = self.take_inventory(Findings::naming_many()).await?;
+        let concerns = self.concerns(&inventory).await?;
+        let Inventory { keys, stored_bytes, unfit } = inventory;
+        obstacles.extend((!unfit.is_empty()).then_some(CopyError::Unfit(unfit)));
+        let obstacles = obstacles.iter().map(|error| Concern::new("obstacle", error));
+        Ok(Outcome::Checked { keys, stored_bytes, concerns: obstacles.chain(concerns).collect() })
+    }
+
+    pub(super) async fn run(mut self) -> Result<Outcome, CopyError> {
+        if let Some(obstacle) = self.obstacles().into_iter().next() {
+            return Err(obstacle);
+        }
+        let concerns = match self.plan.direction {
+            Direction::Import => self.check_import().await?,
+            Direction::Export => self.check_export().await?,
+        };
+        warn(concerns.iter().map(|concern| &concern.text));
+        self.copy().await?;
+        self.compare().await?;
+
+        let keys = self.scope.filled_in(&self.target.info().await?);
+        let tally = self.tally.read();
+        let direction = self.plan.direction;
+        Ok(Outcome::Copied(Copied {
+            direction,
+            keys,
+            size_bytes: tally.size_bytes,
+            reconnects: tally.reconnects,
+            concerns,
+        }))
+    }
+
+    fn begin(&self, phase: Phase) {
+        let sizes = self.source_info.databases();
+        self.tally.begin(phase, self.routes.keys().filter_map(|database| sizes.get(database)).sum());
+    }
+
+    /// What prevents the copy, as far as that shows without reading keys.
+    fn obstacles(&self) -> Vec<CopyError> {
+        let mut reasons = Vec::new();
+        for (from, into) in &self.routes {
+            if *into >= DATABASES && self.plan.direction == Direction::Import {
+                reasons.push(format!(
+                    "the source has keys in database {from}; the cluster has only {DATABASES}, so copy it with --into-database"
+                ));
+            }
+            if self.source_info.has_expiring_fields(*from) {
+                reasons.push(format!("database {from} has hash fields that expire, which the cluster lacks"));
+            }
+        }
+        if self.target_info.is_replica() {
+            reasons.push("the target is a replica; name its primary".to_owned());
+        }
+        if self.plan.replaces && self.routes.is_empty() {
+            reasons.push(format!("{} has no keys to copy, so --replace would only delete", self.source.server.side()));
+        }
+        let would_mix = !self.plan.replaces && !self.scope.filled_in(&self.target_info).is_empty();
+        reasons
+            .into_iter()
+            .map(CopyError::Usage)
+            .chain(would_mix.then(|| CopyError::NotEmpty(self.target.side())))
+            .collect()
+    }
+
+    async fn take_inventory(&mut self, unfit: Findings) -> Result<Inventory, CopyError> {
+        self.begin(Phase::Checking);
+        let mut inventory = Inventory { keys: 0, stored_bytes: 0, unfit };
+        for database in self.routes.keys() {
+            self.source.server.select(*database).await?;
+            inventory.add_database(&mut self.source, self.tally).await?;
+        }
+        Ok(inventory)
+    }
+
+    async fn check_import(&mut self) -> Result<Vec<Concern>, CopyError> {
+        let inventory = self.take_inventory(Findings::default()).await?;
+        if !inventory.unfit.is_empty() {
+            return Err(CopyError::Unfit(inventory.unfit));
+        }
+        self.concerns(&inventory).await
+    }
+
+    async fn concerns(&mut self, inventory: &Inventory) -> Result<Vec<Concern>, CopyError> {
+        let mut all = concerns::of_source(&mut self.source.server, &self.source_info, &mut self.target).await?;
+        if self.source_info.shows_only_first_database() && self.plan.url.database.is_none() {
+            all.push(Concern::new(
+                "unchecked",
+                "the source allows neither INFO nor SELECT, so only database 0 is read",
+            ));
+        }
+        let replaces_all = self.scope.filled_in(&self.target_info) == self.target_info.databases();
+        let staying_bytes = self.target_info.number("used_memory").filter(|_| !replaces_all).unwrap_or(0);
+        let room_bytes = self.target_info.number("maxmemory").unwrap_or(u64::MAX).saturating_sub(staying_bytes);
+        all.extend(concerns::of_size(inventory.stored_bytes, room_bytes));
+        all.extend(self.clock_skew().await?);
+        Ok(all)
+    }
+
+    async fn check_export(&mut self) -> Result<Vec<Concern>, CopyError> {
+        self.begin(Phase::Checking);
+        for (from, into) in &self.routes {
+            // The target may have fewer databases.
+            self.target.select(*into).await?;
+            self.source.server.select(*from).await?;
+            check::all_keys_are_visible(&mut self.source.server, self.tally).await?;
+        }
+        Ok(concerns::of_target(&self.target_info).into_iter().chain(self.clock_skew().await?).collect())
+    }
+
+    async fn clock_skew(&mut self) -> Result<Option<Concern>, CopyError> {
+        let skew_ms = self.source.server.time_ms().await?.abs_diff(self.target.time_ms().await?);
+        let text = format!("the clocks of both sides differ by {} s, and so will times to live", skew_ms / 1_000);
+        Ok((skew_ms > MAX_SKEW_MS).then(|| Concern::new("clocks", text)))
+    }
+
+    async fn copy(&mut self) -> Result<(), CopyError> {
+        self.begin(Phase::Copying);
+        if self.plan.replaces {
+            for database in self.scope.filled_in(&self.target.info().await?).into_keys() {
+                self.target.flush(database).await?;
+            }
+        }
+        for (from, into) in &self.routes {
+            self.source.server.select(*from).await?;
+            self.target.select(*into).await?;
+            copy::copy(&mut self.source, &mut self.target, self.tally).await?;
+        }
+        Ok(())
+    }
+
+    async fn compare(&mut self) -> Result<(), CopyError> {
+        self.begin(Phase::Comparing);
+        // A writer may have filled another database on either side.
+        let mut routes = self.scope.routes(&self.source.server.info().await?);
+        let in_target = self.target.info().await?.databases().into_keys();
+        routes.extend(in_target.filter_map(|into| Some((self.scope.source_of(into)?, into))));
+
+        let mut differences = Findings::default();
+        for (from, into) in routes {
+            self.source.server.select(from).await?;
+            self.target.select(into).await?;
+            compare::compare(&mut self.source, &mut self.target, self.tally, &mut differences).await?;
+        }
+        if !differences.is_empty() {
+            return Err(CopyError::Differs(differences));
+        }
+        // The comparison misses a write to a key that it has passed. The count of writes includes other databases.
+        let covers_all = self.plan.url.database.is_none();
+        if covers_all && self.source.server.info().await?.has_writes_since(&self.source_info) {
+            return Err(CopyError::Written(self.source.server.side()));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,49 @@
+//! `--redis-password-file`, the counterpart of Redis' `requirepass`.
+//!
+//! Backups and the data browser reach Redis keys too, so the password must guard every protocol. It is therefore that of an
+//! ordinary user. Each leader sets it before it serves: no two nodes race for it, and no connection is open that a change would revoke.
+
+use kv_store::auth::{Change, Password, ROOT};
+use raft_node::Caller;
+use tracing::info;
+
+use crate::clients::login::LoginError;
+use crate::clients::{Clients, LocalClientError};
+
+/// The user of a Redis client that names none.
+const USER: &str = "default";
+
+/// Enables users, and lets `default` log in with `password`. It writes nothing if that is so already.
+pub(super) async fn enforce(password: &Password, clients: &Clients) -> Result<(), LoginError> {
+    let owner = clients.local.for_owner()?;
+    let change = async |change: Change| {
+        info!("applying the Redis password: {change}");
+        owner.change_auth(change).await.map_err(LocalClientError::from)
+    };
+    let users = owner.users_and_roles().await.map_err(LocalClientError::from)?.users;
+    let find = |name| users.iter().find(|user| user.name == name);
+
+    if !clients.cluster.has_users() {
+        let has_root = find(ROOT).is_some_and(|root| root.roles.iter().any(|role| role == ROOT));
+        change(if has_root { Change::EnableExisting } else { Change::Enable { password: None } }).await?;
+    }
+    if find(USER).is_none() {
+        change(Change::AddUser { user: USER.to_owned(), password: Some(password.clone()) }).await?;
+    } else if !is_current(password, clients).await? {
+        change(Change::SetPassword { user: USER.to_owned(), password: Some(password.clone()) }).await?;
+    }
+    // An operator may have given it a narrower role.
+    if find(USER).is_none_or(|user| user.roles.is_empty()) {
+        change(Change::GrantRole { user: USER.to_owned(), role: ROOT.to_owned() }).await?;
+    }
+    Ok(())
+}
+
+/// The verdict is remembered, so the first client does not wait for it again.
+async fn is_current(password: &Password, clients: &Clients) -> Result<bool, LoginError> {
+    match clients.passwords.verify(&Caller::default(), USER, password.expose()).await {
+        Ok(_) => Ok(true),
+        Err(LoginError::WrongPassword) => Ok(false),
+        Err(error) => Err(error),
+    }
+}

@@ -1,0 +1,196 @@
+//! Moving in from a real Redis, and out again. Redis' own digest of its data is the judge.
+
+use std::process::{Command, Stdio};
+
+use raftd_local::Process;
+use raftd_local::skips::has_or_skips;
+use raftd_tests::shorthand::{done, ended};
+use raftd_tests::{Cluster, Ctl, Redis};
+use serde_json::{Value, json};
+
+use crate::security::users::{SECRET, password_file, user};
+
+const PROGRAM: &str = "redis-server";
+
+const EVERY_TYPE: &str = "
+    for number = 1, 2500 do
+        local text = 'value:' .. number
+        redis.call('SET', 'string:' .. number, text, 'PXAT', 99000000000123)
+        redis.call('RPUSH', 'list', text)
+        redis.call('HSET', 'hash', text, number)
+        redis.call('SADD', 'set', text)
+        redis.call('ZADD', 'sorted', number / 7, text)
+        redis.call('XADD', 'stream', number, 'field', text)
+        redis.call('PFADD', 'dense', text)
+    end
+    redis.call('XGROUP', 'CREATE', 'stream', 'group', 0)
+    redis.call('XREADGROUP', 'GROUP', 'group', 'worker', 'COUNT', 1200, 'STREAMS', 'stream', '>')
+    redis.call('XDEL', 'stream', 5)
+    redis.call('SELECT', 15)
+    return redis.call('PFADD', 'sparse', 'a', 'b')";
+
+struct RealRedis {
+    _process: Process,
+    address: String,
+    client: Redis,
+}
+
+impl RealRedis {
+    /// It listens at the address of an unused node.
+    fn start(cluster: &Cluster, id: u64) -> Option<Self> {
+        if !has_or_skips(PROGRAM) {
+            return None;
+        }
+        let address = cluster.address(id);
+        let (host, port) = address.split_once(':').unwrap();
+        let mut command = Command::new(PROGRAM);
+        command.args([
+            "--bind",
+            host,
+            "--port",
+            port,
+            "--save",
+            "",
+            "--databases",
+            "20",
+            "--enable-debug-command",
+            "yes",
+        ]);
+        let process = Process::start(command.current_dir(cluster.folder()).stdout(Stdio::null())).unwrap();
+        Some(Self { _process: process, client: Redis::ready(&address), address })
+    }
+
+    #[track_caller]
+    fn run(&mut self, requests: &str) {
+        for request in requests.split("; ") {
+            let reply = self.client.ask(request);
+            assert!(!reply.starts_with("ERR"), "{request}: {reply}");
+        }
+    }
+}
+
+fn patient(cluster: &Cluster) -> Ctl {
+    cluster.ctl().with("--timeout", "60s")
+}
+
+fn kinds(report: &Value) -> Vec<&str> {
+    report["warnings"].as_array().unwrap().iter().map(|warning| warning["kind"].as_str().unwrap()).collect()
+}
+
+#[track_caller]
+fn assert_says(report: &Value, parts: &[&str]) {
+    assert!(parts.iter().all(|part| report.to_string().contains(part)), "{report}");
+}
+
+#[test]
+fn every_type_goes_in_and_out_again_and_counters_go_on() {
+    let cluster = Cluster::start(1);
+    let Some((mut old, mut new)) = RealRedis::start(&cluster, 2).zip(RealRedis::start(&cluster, 3)) else { return };
+    let ctl = patient(&cluster);
+    assert_eq!(old.client.eval(EVERY_TYPE), "1");
+    let checked = done(&ctl, &format!("import redis redis://{} --dry-run", old.address));
+    let mut ours = Redis::ready(&cluster.address(1));
+    assert_eq!(ours.ask("DBSIZE"), "0");
+
+    assert_eq!(done(&ctl, &format!("import redis redis://{}", old.address))["keys"], checked["keys"]);
+    let info = ours.ask("INFO memory");
+    let used_bytes: u64 = info.lines().find_map(|line| line.strip_prefix("used_memory:")).unwrap().parse().unwrap();
+    assert!(
+        checked["estimated_bytes"].as_u64().unwrap().abs_diff(used_bytes) < used_bytes / 10,
+        "{checked} {used_bytes}"
+    );
+    for request in
+        ["SELECT 15", "PFADD sparse a c", "SELECT 0", "PFADD dense value:7", "PFADD dense x", "PFCOUNT dense"]
+    {
+        assert_eq!(ours.ask(request), old.client.ask(request), "{request}");
+    }
+
+    assert_eq!(done(&ctl, &format!("export redis redis://{}", new.address))["keys"], checked["keys"]);
+    for request in ["DEBUG DIGEST", "PEXPIRETIME string:9", "XINFO GROUPS stream", "XPENDING stream group"] {
+        assert_eq!(new.client.ask(request), old.client.ask(request), "{request}");
+    }
+}
+
+#[test]
+fn a_dry_run_names_all_that_would_not_work_and_the_import_warns_alike() {
+    let cluster = Cluster::start_with(1, &["--redis-quota", "1MiB"]);
+    let Some(mut old) = RealRedis::start(&cluster, 2) else { return };
+    let import = format!("import redis redis://{}", old.address);
+    old.client.send(&["FUNCTION", "LOAD", "#!lua name=app\nredis.register_function('f', function() end)"]).unwrap();
+    assert_eq!(old.client.receive().unwrap(), "app");
+    old.run("CONFIG RESETSTAT; GEOADD places 1 2 a; CONFIG SET maxmemory-policy allkeys-lru notify-keyspace-events Ex");
+    old.run("SETRANGE long-string 16777216 x; SELECT 17; SET far 1; SELECT 0");
+    old.client.eval("redis.call('RPUSH', 'long-element', 1, 2, 3, 4, 5, 6, redis.call('GET', 'long-string'))");
+
+    let checked = ended(&patient(&cluster), &format!("{import} --dry-run"), 1);
+    assert_eq!(kinds(&checked), ["obstacle", "obstacle", "command", "functions", "eviction", "notifications", "quota"]);
+    assert_says(&checked, &["database 17", "long-string", "long-element", "GEOADD", "1 function", "allkeys-lru"]);
+    assert_says(&ended(&patient(&cluster), &import, 2), &["database 17"]);
+    old.run("DEL long-string");
+    assert_eq!(ended(&patient(&cluster), &format!("{import}/0"), 2)["maybe_applied"], false);
+
+    let imported = done(&patient(&cluster), &format!("{import}/17 --into-database 3"));
+    assert_eq!(imported["databases"], json!([{"database": 3, "keys": 1}]));
+    assert_eq!(kinds(&imported), ["command", "functions", "eviction", "notifications"]);
+    assert_says(&ended(&patient(&cluster), &format!("{import} --into-database 4"), 2), &["[0, 17]"]);
+}
+
+#[test]
+fn the_right_to_read_is_enough_and_a_lone_word_is_the_password() {
+    let cluster = Cluster::start(1);
+    let Some(mut old) = RealRedis::start(&cluster, 2) else { return };
+    old.client.eval(EVERY_TYPE);
+    old.run(&format!("CONFIG SET requirepass secret; ACL SETUSER reader on >{SECRET}-reader %R~* +@read"));
+    let ctl = patient(&cluster);
+    let file = password_file(&cluster, "reader");
+    let import = format!("import --replace --redis-password-file {file} redis redis://reader@{}", old.address);
+    assert_says(&done(&ctl, &import), &["only database 0", "\"keys\":2506"]);
+    assert_says(&ended(&ctl, &format!("{import}/15"), 5), &["select"]);
+    old.run("ACL SETUSER reader +select");
+    assert_says(&done(&ctl, &import), &["grant +info", "\"keys\":2507"]);
+    assert_eq!(done(&ctl, &format!("import redis redis://secret@{}/15 --replace", old.address))["keys"], 1);
+}
+
+#[test]
+fn a_target_that_is_not_empty_or_fails_midway_gets_a_clear_error() {
+    let cluster = Cluster::start(1);
+    let Some(mut new) = RealRedis::start(&cluster, 2) else { return };
+    let ctl = patient(&cluster);
+    let export = format!("export redis redis://{}", new.address);
+    Redis::ready(&cluster.address(1)).eval("for key = 1, 8 do redis.call('SETRANGE', key, 1500000, 'x') end");
+    new.run("SET theirs 1");
+    assert_says(&ended(&ctl, &export, 6), &["the target has Redis keys", "\"maybe_applied\":false"]);
+    assert_says(
+        &ended(&ctl, &format!("export redis redis://{} --replace", cluster.address(1)), 2),
+        &["the cluster itself"],
+    );
+
+    let export = format!("{export} --replace");
+    new.run("CONFIG SET maxmemory 8mb");
+    assert_says(&ended(&ctl, &export, 6), &["the target refuses SET", "OOM", "incomplete"]);
+    new.run("CONFIG SET maxmemory-policy allkeys-lru");
+    assert_says(&ended(&ctl, &export, 6), &["the copy differs"]);
+    // Redis closes the connection at a longer request.
+    new.run("CONFIG SET maxmemory 0 client-query-buffer-limit 1mb");
+    assert_says(&ended(&ctl, &export, 3), &["no connection to the target", "incomplete"]);
+    new.run("CONFIG SET client-query-buffer-limit 1gb");
+    assert_eq!(done(&ctl, &export)["keys"], 8);
+}
+
+#[test]
+fn an_export_fails_if_its_user_cannot_see_every_key() {
+    let cluster = Cluster::start(1);
+    let Some(new) = RealRedis::start(&cluster, 2) else { return };
+    Redis::ready(&cluster.address(1)).ask("MSET app:a 1 other 2");
+    let adding = format!("user add alice --new-password-file {}", password_file(&cluster, "alice"));
+    let enabling = format!("auth enable --new-password-file {}", password_file(&cluster, "root"));
+    for line in
+        [&*adding, "role add app", "role grant app read --prefix redis/0/app:", "user grant alice app", &enabling]
+    {
+        done(&cluster.ctl(), line);
+    }
+    let export = format!("export redis redis://{}", new.address);
+    assert_says(&ended(&user(&cluster, "alice"), &export, 5), &["all keys under redis/0/"]);
+    done(&user(&cluster, "root"), "role grant app read --prefix redis/");
+    assert_eq!(done(&user(&cluster, "alice"), &export)["keys"], 2);
+}
