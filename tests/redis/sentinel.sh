@@ -63,7 +63,7 @@ follow() {
     done
     echo "${line%,}"
     for writer in "${!before[@]}"; do
-        # If its one sentinel freezes, it waits for 30 s, which SeaweedFS does not let us change.
+        # If its one sentinel freezes, it waits for a long timeout, which SeaweedFS does not let us change.
         [[ $writer == go-redis && $1 == *frozen* ]] || fail "$1: $writer does not write"
         echo "  $writer still waits"
     done

@@ -21,7 +21,7 @@ mod request;
 
 pub use number::{format_double, parse_double, parse_integer};
 pub use reading::MalformedReply;
-pub use reply::{Protocol, Reply};
+pub use reply::{Protocol, Reply, put_bulk, put_length};
 pub use request::{Limits, ProtocolError, RequestDecoder, encode_request};
 
 /// The README's example is compiled as a test.

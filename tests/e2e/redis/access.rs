@@ -119,6 +119,19 @@ fn a_certificate_names_the_user_and_only_a_peer_may_relay() {
 }
 
 #[test]
+fn a_sentinel_needs_tls_like_the_other_ports_and_reaches_its_peers_with_it() {
+    let mut secured = Secured::new(3);
+    for id in secured.cluster.ids() {
+        secured.set_flags(&["--sentinel-listen", &secured.cluster.address(id + 3)]);
+        secured.cluster.node(id).start();
+    }
+    let ask = |name| ask_over_tls(&secured, 4, name, b"SENTINEL ckquorum mymaster\r\n");
+    until(|| ask(Some("root")), |reply| reply.starts_with("+OK 3 usable"));
+    assert_eq!(ask(None), "-ERR a client certificate is required");
+    assert!(Redis::connect(&secured.cluster.address(4)).unwrap().ask("PING").starts_with("ERR TLS is required"));
+}
+
+#[test]
 fn a_relay_of_another_cluster_is_closed() {
     let mut cluster = Cluster::start_with(3, &STEADY);
     let (leader, _) = roles(&cluster);

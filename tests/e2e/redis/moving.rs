@@ -1,5 +1,7 @@
 //! Moving in from a real Redis, and out again. Redis' own digest of its data is the judge.
 
+use std::io::{self, Read, Write};
+use std::net::{TcpListener, TcpStream};
 use std::process::{Command, Stdio};
 
 use raftd_local::Process;
@@ -175,6 +177,50 @@ fn a_target_that_is_not_empty_or_fails_midway_gets_a_clear_error() {
     assert_says(&ended(&ctl, &export, 3), &["no connection to the target", "incomplete"]);
     new.run("CONFIG SET client-query-buffer-limit 1gb");
     assert_eq!(done(&ctl, &export)["keys"], 8);
+}
+
+/// Passes one connection on to `address`, and runs `script` there just before the comparison asks its first question.
+fn meddle(address: &str, script: &'static str) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let own = listener.local_addr().unwrap().to_string();
+    let mut meddler = Some(Redis::ready(address));
+    let mut server = TcpStream::connect(address).unwrap();
+    std::thread::spawn(move || {
+        let (mut client, _) = listener.accept().unwrap();
+        let [mut from, mut to] = [&server, &client].map(|stream| stream.try_clone().unwrap());
+        std::thread::spawn(move || io::copy(&mut from, &mut to));
+        let mut buffer = vec![0; 1 << 16];
+        while let Ok(count @ 1..) = client.read(&mut buffer) {
+            if let Some(mut meddler) = meddler.take_if(|_| buffer.starts_with(b"*2\r\n$11\r\nPEXPIRETIME")) {
+                assert_eq!(meddler.eval(script), "nil");
+            }
+            server.write_all(&buffer[..count]).unwrap();
+        }
+    });
+    own
+}
+
+#[test]
+fn the_comparison_finds_each_kind_of_difference() {
+    let cluster = Cluster::start(1);
+    let Some(new) = RealRedis::start(&cluster, 2) else { return };
+    Redis::ready(&cluster.address(1)).eval(
+        "for n = 1, 1500 do redis.call('RPUSH', 'list', n) end
+        redis.call('HSET', 'hash', 'a', 1)
+        redis.call('SET', 'text', 1)",
+    );
+    for (script, finding) in [
+        ("redis.call('DEL', 'text')", "text in database 0 is only in the source;"),
+        ("redis.call('SET', 'more', 1)", "more in database 0 is only in the copy;"),
+        ("redis.call('SET', 'hash', 1)", "hash in database 0 has another type;"),
+        ("redis.call('EXPIRE', 'text', 9999)", "text in database 0 has another deadline;"),
+        ("redis.call('HSET', 'hash', 'b', 1)", "hash in database 0 has another length;"),
+        ("redis.call('HSET', 'hash', 'a', 2)", "hash in database 0 has other contents;"),
+        ("redis.call('LSET', 'list', -1, 0)", "list in database 0 has other contents;"),
+    ] {
+        let export = format!("export redis redis://{} --replace", meddle(&new.address, script));
+        assert_says(&ended(&patient(&cluster), &export, 6), &[&format!("the source: {finding}")]);
+    }
 }
 
 #[test]

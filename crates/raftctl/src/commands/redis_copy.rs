@@ -6,7 +6,7 @@
 //! | `plan`, `url` | the arguments |
 //! | `job` | the steps of a copy; start here |
 //! | `check`, `concerns` | what would not work in the cluster: of the keys, and beside them |
-//! | `copy`, `compare` | the passes over a database |
+//! | `copy`, `compare`, `batch` | the passes over a database, and what each reads |
 //! | `endpoint`, `source` | either side, and what is read only from the source |
 //! | `connect`, `link` | how a side is reached; a connection that sends pipelines, and the forms of replies |
 //! | `info`, `head` | what is known of a server, and of a key before it is read |
@@ -14,6 +14,7 @@
 //! | `piece`, `stream` | what they return, and the commands that write it |
 //! | `tally`, `report`, `error` | progress, result and failures |
 
+mod batch;
 mod check;
 mod compare;
 mod concerns;

@@ -1,10 +1,12 @@
 //! The pass over the source's keys before anything is written.
 
+use std::collections::BTreeMap;
+
+use super::batch::{Batches, Selection, read_ahead};
 use super::endpoint::Endpoint;
 use super::error::{CopyError, Findings};
-use super::head::{Head, Kind, groups};
+use super::head::{Head, Kind};
 use super::link::Scan;
-use super::pages::Pages;
 use super::piece::Piece;
 use super::source::{Source, too_large};
 use super::tally::SharedTally;
@@ -27,33 +29,27 @@ pub(super) struct Inventory {
 
 impl Inventory {
     pub(super) async fn add_database(&mut self, source: &mut Source<'_>, tally: &SharedTally) -> Result<(), CopyError> {
-        let mut scan = Scan::new();
-        while let Some(keys) = source.server.scan(&mut scan).await? {
-            let mut heads = source.describe(&keys, &mut self.unfit).await?;
-            self.stored_bytes += heads.iter().map(head_bytes).sum::<u64>();
-            heads.retain(|head| head.kind != Kind::String);
-            for group in groups(heads) {
-                self.add_elements(source, &group).await?;
-            }
-            self.keys += keys.len() as u64;
-            tally.change(|tally| tally.keys = self.keys);
-        }
-        Ok(())
-    }
-
-    async fn add_elements(&mut self, source: &mut Source<'_>, group: &[Head]) -> Result<(), CopyError> {
-        let mut unfinished: Vec<_> = group.iter().map(Pages::new).collect();
-        while !unfinished.is_empty() {
-            let pieces = source.read(&mut unfinished).await?;
-            for (key, (_, piece)) in unfinished.iter_mut().zip(pieces) {
-                let sizes_bytes = piece.sizes_bytes();
-                self.stored_bytes += sizes_bytes.iter().sum::<u64>() + overhead_bytes(&piece);
-                if let Some(finding) = sizes_bytes.into_iter().find_map(too_large) {
-                    self.unfit.add(source.server.database(), &key.head.key, &finding);
-                    key.abandon();
+        let Self { keys, stored_bytes, unfit } = self;
+        let adding = |mut batches: Batches| async move {
+            let mut with_large_elements = BTreeMap::new();
+            while let Some(batch) = batches.recv().await {
+                if batch.begins_group {
+                    *keys += batch.group.len() as u64;
+                    *stored_bytes += batch.group.iter().map(head_bytes).sum::<u64>();
+                    tally.change(|tally| tally.keys = *keys);
+                }
+                for read in &batch.reads {
+                    let sizes_bytes = read.piece.sizes_bytes();
+                    *stored_bytes += sizes_bytes.iter().sum::<u64>() + overhead_bytes(&read.piece);
+                    if let Some(finding) = sizes_bytes.into_iter().find_map(too_large) {
+                        with_large_elements.insert(batch.head_of(read).key.clone(), finding);
+                    }
                 }
             }
-            unfinished.retain(|key| !key.is_done());
+            Ok(with_large_elements)
+        };
+        for (key, finding) in read_ahead(source, Selection::Collections, unfit, adding).await? {
+            unfit.add(source.server.database(), &key, &finding);
         }
         Ok(())
     }

@@ -1,15 +1,46 @@
 //! Compares the selected database of both sides: types, deadlines, lengths and all contents, and keys that only one has.
 
-use bytes::Bytes;
+use std::collections::BTreeSet;
 
+use bytes::Bytes;
+use redis_resp::Reply;
+
+use super::batch::{Batch, Batches, Selection, read_ahead};
 use super::endpoint::Endpoint;
 use super::error::{CopyError, Findings};
-use super::head::{Head, Kind, groups};
-use super::link::{Request, Scan, integer, is_gone, string};
-use super::pages::Pages;
-use super::piece::Piece;
+use super::head::Head;
+use super::link::{Request, Scan, integer, is_gone};
+use super::piece::{Piece, chunked};
 use super::source::Source;
 use super::tally::SharedTally;
+
+/// What PEXPIRETIME says of a key that does not exist.
+const NO_KEY: i64 = -2;
+
+pub(super) async fn compare(
+    source: &mut Source<'_>,
+    target: &mut Endpoint<'_>,
+    tally: &SharedTally,
+    differences: &mut Findings,
+) -> Result<(), CopyError> {
+    // In this order, the time between the two readings can only add to the lead.
+    let target_ms = target.time_ms().await?;
+    let source_lead_ms = source.server.time_ms().await?.saturating_sub(target_ms).max(0);
+    let mut comparison = Comparison {
+        target,
+        differences,
+        database: source.server.database(),
+        tolerance_ms: source.tolerance_ms(),
+        source_lead_ms,
+        suspects: Vec::new(),
+    };
+    let mut unfit = Findings::default();
+    read_ahead(source, Selection::Everything, &mut unfit, |batches| comparison.look_up(batches, tally)).await?;
+    if !unfit.is_empty() {
+        return Err(CopyError::Unfit(unfit));
+    }
+    comparison.find_surplus(&mut source.server).await
+}
 
 /// A difference, unless the key has expired meanwhile.
 struct Suspect {
@@ -18,139 +49,141 @@ struct Suspect {
     finding: &'static str,
 }
 
-impl Suspect {
-    fn of(head: &Head, finding: &'static str) -> Self {
-        Self { key: head.key.clone(), deadline_ms: head.deadline_ms, finding }
-    }
+struct Comparison<'a, 'b> {
+    target: &'a mut Endpoint<'b>,
+    differences: &'a mut Findings,
+    /// Its number in the source.
+    database: u32,
+    /// How far the deadlines of equal keys may differ.
+    tolerance_ms: u64,
+    /// How far the source's clock may be ahead of the target's.
+    source_lead_ms: i64,
+    suspects: Vec<Suspect>,
 }
 
-pub(super) async fn compare(
-    source: &mut Source<'_>,
-    target: &mut Endpoint<'_>,
-    tally: &SharedTally,
-    differences: &mut Findings,
-) -> Result<(), CopyError> {
-    let mut scan = Scan::new();
-    while let Some(keys) = source.server.scan(&mut scan).await? {
-        let (heads, mut suspects) = (source.describe(&keys, differences).await?, Vec::new());
-        for group in groups(same_heads(source, target, heads, &mut suspects).await?) {
-            compare_contents(source, target, &group, &mut suspects).await?;
+impl Comparison<'_, '_> {
+    /// Looks for the source's keys in the target.
+    async fn look_up(&mut self, mut batches: Batches, tally: &SharedTally) -> Result<(), CopyError> {
+        // The places in the present group of the keys that are known to differ.
+        let mut differing = BTreeSet::new();
+        while let Some(batch) = batches.recv().await {
+            if batch.begins_group {
+                differing = self.compare_heads(&batch.group).await?;
+                tally.change(|tally| tally.keys += batch.group.len() as u64);
+            }
+            self.compare_contents(&batch, &mut differing).await?;
+            self.confirm_suspects().await?;
         }
-        confirm(source, target, suspects, differences).await?;
-        tally.change(|tally| tally.keys += keys.len() as u64);
+        Ok(())
     }
-    let mut scan = Scan::new();
-    while let Some(keys) = target.scan(&mut scan).await? {
-        let suspects = surplus(source, target, keys).await?;
-        confirm(source, target, suspects, differences).await?;
-    }
-    Ok(())
-}
 
-/// Returns the heads that are the same in the target.
-async fn same_heads(
-    source: &Source<'_>,
-    target: &mut Endpoint<'_>,
-    heads: Vec<Head>,
-    suspects: &mut Vec<Suspect>,
-) -> Result<Vec<Head>, CopyError> {
-    let ask = |Head { key, kind, .. }: &Head| {
-        [Request::on("TYPE", key), Request::on("PEXPIRETIME", key), kind.length_request(key)]
-    };
-    let requests: Vec<_> = heads.iter().flat_map(ask).collect();
-    let replies = target.send(&requests).await?;
-    for (request, reply) in requests.iter().zip(&replies).filter(|(_, reply)| !is_gone(reply)) {
-        request.checked(target.side(), reply.clone())?;
+    fn suspect(&mut self, head: &Head, finding: &'static str) {
+        self.suspects.push(Suspect { key: head.key.clone(), deadline_ms: head.deadline_ms, finding });
     }
-    let mut same = Vec::new();
-    for (head, [name, deadline_ms, length]) in heads.into_iter().zip(replies.as_chunks().0) {
-        let kind = Kind::named(&string(name).ok_or(CopyError::Unexpected(target.side()))?);
-        let deadline_ms = integer(deadline_ms).filter(|deadline_ms| *deadline_ms >= 0);
-        if kind.is_none() {
-            suspects.push(Suspect::of(&head, "is only in the source"));
-        } else if kind != Some(head.kind) {
-            suspects.push(Suspect::of(&head, "has another type"));
-        } else if !source.is_same_deadline(head.deadline_ms, deadline_ms) {
-            suspects.push(Suspect::of(&head, "has another deadline"));
-        } else if integer(length).map(i64::unsigned_abs) != Some(head.length) {
-            suspects.push(Suspect::of(&head, "has another length"));
-        } else {
-            same.push(head);
+
+    async fn compare_heads(&mut self, group: &[Head]) -> Result<BTreeSet<usize>, CopyError> {
+        let ask = |Head { key, kind, .. }: &Head| [Request::on("PEXPIRETIME", key), kind.length_request(key)];
+        let requests = Vec::from_iter(group.iter().flat_map(ask));
+        let numbers = numbers(self.target, &requests).await?;
+        let mut differing = BTreeSet::new();
+        for (index, (head, [deadline_ms, length])) in group.iter().zip(numbers.as_chunks().0).enumerate() {
+            let finding = match (*deadline_ms, length) {
+                (Some(NO_KEY), _) => "is only in the source",
+                (_, None) => "has another type",
+                (deadline_ms, _) if !self.is_same_deadline(head.deadline_ms, deadline(deadline_ms)) => {
+                    "has another deadline"
+                }
+                (_, Some(length)) if length.unsigned_abs() != head.length => "has another length",
+                _ => continue,
+            };
+            self.suspect(head, finding);
+            differing.insert(index);
         }
+        Ok(differing)
     }
-    Ok(same)
-}
 
-/// The lengths are equal, so a hash or a set is equal if the target has each of its elements.
-async fn compare_contents(
-    source: &mut Source<'_>,
-    target: &mut Endpoint<'_>,
-    group: &[Head],
-    suspects: &mut Vec<Suspect>,
-) -> Result<(), CopyError> {
-    let mut unfinished: Vec<_> = group.iter().map(Pages::new).collect();
-    while !unfinished.is_empty() {
-        let pieces = source.read(&mut unfinished).await?;
+    fn is_same_deadline(&self, here_ms: Option<i64>, there_ms: Option<i64>) -> bool {
+        here_ms.zip(there_ms).map_or(here_ms == there_ms, |(here, there)| here.abs_diff(there) <= self.tolerance_ms)
+    }
+
+    /// The lengths are equal, so a hash or a set is equal if the target has each of its elements.
+    async fn compare_contents(&mut self, batch: &Batch, differing: &mut BTreeSet<usize>) -> Result<(), CopyError> {
         let mut requests = Vec::new();
         let mut expected = Vec::new();
-        for (key, (page, piece)) in unfinished.iter().zip(pieces) {
-            let (request, reply) = piece.lookup(&key.head.key).unzip();
-            requests.push(request.unwrap_or_else(|| page.request.clone()));
-            expected.push((page, piece, reply));
+        for read in batch.reads.iter().filter(|read| !differing.contains(&read.index)) {
+            let (request, right_reply) = read.piece.lookup(&batch.head_of(read).key).unzip();
+            requests.push(request.unwrap_or_else(|| read.page.request.clone()));
+            expected.push((read, right_reply));
         }
-        let replies = target.send(&requests).await?;
-        for ((key, (page, piece, right_reply)), reply) in unfinished.iter_mut().zip(expected).zip(replies) {
+        let replies = self.target.send(&requests).await?;
+        for ((read, right_reply), reply) in expected.into_iter().zip(replies) {
             let is_same = match right_reply {
                 Some(right_reply) => reply == right_reply,
-                None => piece != Piece::Gone && page.read(target.side(), reply)? == piece,
+                None => read.piece != Piece::Gone && read.page.read(self.target.side(), reply)? == read.piece,
             };
-            if !is_same {
-                suspects.push(Suspect::of(key.head, "has other contents"));
-                key.abandon();
+            if !is_same && differing.insert(read.index) {
+                self.suspect(batch.head_of(read), "has other contents");
             }
         }
-        unfinished.retain(|key| !key.is_done());
+        Ok(())
     }
-    Ok(())
+
+    /// Looks for the target's keys in the source.
+    async fn find_surplus(&mut self, source: &mut Endpoint<'_>) -> Result<(), CopyError> {
+        let mut scan = Scan::new();
+        while let Some(keys) = self.target.scan(&mut scan).await? {
+            let for_all = chunked(&Request::new("EXISTS"), keys.iter().map(|key| [key]));
+            let found = numbers(source, &for_all).await?.into_iter().flatten().fold(0, i64::saturating_add);
+            if found == keys.len() as i64 {
+                continue;
+            }
+            let for_each = |name| Vec::from_iter(keys.iter().map(|key| Request::on(name, key)));
+            let in_source = numbers(source, &for_each("EXISTS")).await?;
+            let deadlines_ms = numbers(self.target, &for_each("PEXPIRETIME")).await?;
+            for ((key, count), deadline_ms) in keys.into_iter().zip(in_source).zip(deadlines_ms) {
+                if count != Some(1) && deadline_ms != Some(NO_KEY) {
+                    self.suspects.push(Suspect {
+                        key,
+                        deadline_ms: deadline(deadline_ms),
+                        finding: "is only in the copy",
+                    });
+                }
+            }
+            self.confirm_suspects().await?;
+        }
+        Ok(())
+    }
+
+    /// Those whose deadline has not come by either clock are differences.
+    async fn confirm_suspects(&mut self) -> Result<(), CopyError> {
+        if self.suspects.is_empty() {
+            return Ok(());
+        }
+        // Each of the readings that the lead is based on was rounded down.
+        let margin_ms = self.source_lead_ms.saturating_add_unsigned(self.tolerance_ms + 1);
+        let now_ms = self.target.time_ms().await?.saturating_add(margin_ms);
+        for Suspect { key, deadline_ms, finding } in self.suspects.drain(..) {
+            if deadline_ms.is_none_or(|at_ms| at_ms > now_ms) {
+                self.differences.add(self.database, &key, finding);
+            }
+        }
+        Ok(())
+    }
 }
 
-/// Returns the keys of the target that the source lacks.
-async fn surplus(
-    source: &mut Source<'_>,
-    target: &mut Endpoint<'_>,
-    keys: Vec<Bytes>,
-) -> Result<Vec<Suspect>, CopyError> {
-    let replies = source.server.send(&keys.iter().map(|key| Request::on("EXISTS", key)).collect::<Vec<_>>()).await?;
-    let mut lacking = Vec::new();
-    for (key, reply) in keys.into_iter().zip(replies) {
-        if integer(&Request::on("EXISTS", &key).checked(source.server.side(), reply)?) != Some(1) {
-            lacking.push(key);
+/// The replies to requests for a number; `None` for a key of another type.
+async fn numbers(server: &mut Endpoint<'_>, requests: &[Request]) -> Result<Vec<Option<i64>>, CopyError> {
+    let side = server.side();
+    let number = |(request, reply): (&Request, Reply)| {
+        if is_gone(&reply) {
+            return Ok(None);
         }
-    }
-    let replies = target.send(&lacking.iter().map(|key| Request::on("PEXPIRETIME", key)).collect::<Vec<_>>()).await?;
-    let suspect = |(key, deadline_ms): (Bytes, Option<i64>)| {
-        let suspect = Suspect { key, deadline_ms: deadline_ms.filter(|at| *at >= 0), finding: "is only in the copy" };
-        (deadline_ms != Some(-2)).then_some(suspect)
+        integer(&request.checked(side, reply)?).map(Some).ok_or(CopyError::Unexpected(side))
     };
-    Ok(lacking.into_iter().zip(replies.iter().map(integer)).filter_map(suspect).collect())
+    requests.iter().zip(server.send(requests).await?).map(number).collect()
 }
 
-/// Adds the suspects whose deadline has not come by either clock.
-async fn confirm(
-    source: &mut Source<'_>,
-    target: &mut Endpoint<'_>,
-    suspects: Vec<Suspect>,
-    differences: &mut Findings,
-) -> Result<(), CopyError> {
-    if suspects.is_empty() {
-        return Ok(());
-    }
-    let now_ms = source.server.time_ms().await?.max(target.time_ms().await?);
-    for Suspect { key, deadline_ms, finding } in suspects {
-        let is_due = |at_ms| at_ms <= now_ms || source.is_same_deadline(Some(at_ms), Some(now_ms));
-        if !deadline_ms.is_some_and(is_due) {
-            differences.add(source.server.database(), &key, finding);
-        }
-    }
-    Ok(())
+/// PEXPIRETIME has negative numbers for keys without one.
+fn deadline(reply_ms: Option<i64>) -> Option<i64> {
+    reply_ms.filter(|at_ms| *at_ms >= 0)
 }

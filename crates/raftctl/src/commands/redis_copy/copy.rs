@@ -1,11 +1,14 @@
-//! Copies the selected database.
+//! Copies the selected database. A group of keys whose writes a failover has interrupted is copied again, from its start.
 
+use std::sync::Arc;
+
+use super::batch::{Batch, Batches, Selection, read_ahead};
 use super::endpoint::Endpoint;
 use super::error::{CopyError, Findings};
-use super::head::{Head, Kind, groups};
-use super::link::{Request, Scan};
-use super::pages::Pages;
-use super::source::{Source, too_large};
+use super::head::{Head, Kind};
+use super::link::Request;
+use super::piece::chunked;
+use super::source::Source;
 use super::tally::SharedTally;
 
 pub(super) async fn copy(
@@ -13,59 +16,69 @@ pub(super) async fn copy(
     target: &mut Endpoint<'_>,
     tally: &SharedTally,
 ) -> Result<(), CopyError> {
-    let mut scan = Scan::new();
-    while let Some(keys) = source.server.scan(&mut scan).await? {
-        let mut unfit = Findings::default();
-        let heads = source.describe(&keys, &mut unfit).await?;
-        if !unfit.is_empty() {
-            return Err(CopyError::Unfit(unfit));
+    let mut unfit = Findings::default();
+    let mut selection = Selection::Everything;
+    // The target limits the attempts.
+    for attempt in 1.. {
+        let interrupted =
+            read_ahead(source, selection, &mut unfit, |batches| write(batches, target, attempt, tally)).await?;
+        if interrupted.is_empty() {
+            break;
         }
-        for group in groups(heads) {
-            let (before_bytes, mut attempt) = (tally.read().size_bytes, 1);
-            while !copy_group(source, target, &group, attempt, tally).await? {
-                tally.change(|tally| tally.size_bytes = before_bytes);
-                attempt += 1;
-            }
-            tally.change(|tally| tally.keys += group.len() as u64);
-        }
+        selection = Selection::Groups(interrupted);
     }
-    Ok(())
+    if unfit.is_empty() { Ok(()) } else { Err(CopyError::Unfit(unfit)) }
 }
 
-/// Copies keys from their start, whatever an earlier attempt has left. Returns `false` if a failover has interrupted it.
-async fn copy_group(
-    source: &mut Source<'_>,
+/// Returns the groups that were interrupted.
+async fn write(
+    mut batches: Batches,
     target: &mut Endpoint<'_>,
-    group: &[Head],
     attempt: u32,
     tally: &SharedTally,
-) -> Result<bool, CopyError> {
-    let collections = group.iter().filter(|head| head.kind != Kind::String);
-    let mut writes: Vec<_> = collections.map(|head| Request::on("DEL", &head.key)).collect();
-    let mut size_bytes: u64 = group.iter().map(|head| head.key.len() as u64).sum();
-    let mut unfinished: Vec<_> = group.iter().map(Pages::new).collect();
-    while !unfinished.is_empty() {
-        let pieces = source.read(&mut unfinished).await?;
-        for (key, (_, piece)) in unfinished.iter().zip(pieces) {
-            let head = key.head;
-            let sizes_bytes = piece.sizes_bytes();
-            if let Some(finding) = sizes_bytes.iter().copied().find_map(too_large) {
-                let mut unfit = Findings::default();
-                unfit.add(source.server.database(), &head.key, &finding);
-                return Err(CopyError::Unfit(unfit));
-            }
-            size_bytes += sizes_bytes.iter().sum::<u64>();
-            writes.extend(piece.writes(&head.key));
-            // It comes last, or the key could expire and be created again by its next page.
-            if let Some(deadline_ms) = head.deadline_ms.filter(|_| key.is_done()) {
-                writes.push(Request::on("PEXPIREAT", &head.key).text(deadline_ms));
-            }
+) -> Result<Vec<Arc<[Head]>>, CopyError> {
+    let mut interrupted = Vec::new();
+    let mut before_group = tally.read();
+    while let Some(batch) = batches.recv().await {
+        if batch.begins_group {
+            before_group = tally.read();
+        } else if interrupted.last().is_some_and(|last| Arc::ptr_eq(last, &batch.group)) {
+            continue;
         }
-        if !target.write(&std::mem::take(&mut writes), attempt).await? {
-            return Ok(false);
+        if target.write(&writes(&batch), attempt).await? {
+            count(&batch, tally);
+        } else {
+            tally.change(|tally| tally.keys = before_group.keys);
+            tally.change(|tally| tally.size_bytes = before_group.size_bytes);
+            interrupted.push(batch.group);
         }
-        tally.change(|tally| tally.size_bytes += std::mem::take(&mut size_bytes));
-        unfinished.retain(|key| !key.is_done());
     }
-    Ok(true)
+    Ok(interrupted)
+}
+
+fn writes(batch: &Batch) -> Vec<Request> {
+    // An earlier attempt may have left a part, and a scan may return a key twice.
+    let to_empty = batch.group.iter().filter(|head| batch.begins_group && head.kind != Kind::String);
+    let mut writes = chunked(&Request::new("DEL"), to_empty.map(|head| [&head.key]));
+    for read in &batch.reads {
+        let head = batch.head_of(read);
+        writes.extend(read.piece.writes(&head.key));
+        // It comes last, or the key could expire and be created again by its next page.
+        if let Some(deadline_ms) = head.deadline_ms.filter(|_| read.ends_key) {
+            writes.push(Request::on("PEXPIREAT", &head.key).text(deadline_ms));
+        }
+    }
+    writes
+}
+
+fn count(batch: &Batch, tally: &SharedTally) {
+    tally.change(|tally| {
+        for read in &batch.reads {
+            tally.size_bytes += read.piece.sizes_bytes().iter().sum::<u64>();
+            if read.ends_key {
+                tally.keys += 1;
+                tally.size_bytes += batch.head_of(read).key.len() as u64;
+            }
+        }
+    });
 }

@@ -5,30 +5,36 @@ use std::time::Duration;
 
 use bytes::{Buf, Bytes, BytesMut};
 use raft_net::{Encryption, Stream};
-use redis_resp::{Reply, encode_request, parse_integer};
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
+use redis_resp::{Reply, parse_integer, put_bulk, put_length};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufWriter};
 use tokio::time::timeout;
 
 use super::error::{CopyError, Side};
 use crate::commands::import::dial;
 use crate::words::printable;
 
-/// The room for one read from the socket.
+/// The room for one read from the socket, and for one write.
 const READ_BYTES: usize = 256 << 10;
+const WRITE_BYTES: usize = 64 << 10;
 /// Twice the largest value of Redis. Pages aim at a thousandth of it.
 const MAX_REPLY_BYTES: usize = 1 << 30;
 /// A pause in a large reply after which it may be complete.
 const LULL: Duration = Duration::from_millis(2);
+/// Most reads fit into this.
+const USUAL_REQUEST_BYTES: usize = 96;
 /// How many keys a step of SCAN asks for.
 const SCAN_KEYS: usize = 1_000;
 
-/// A command with its arguments.
+/// A command with its arguments. A copy sends tens of millions, so each is encoded as it is built, in one allocation.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Request(Vec<Bytes>);
+pub(super) struct Request {
+    count: usize,
+    encoded_words: Vec<u8>,
+}
 
 impl Request {
     pub(super) fn new(name: &'static str) -> Self {
-        Self(vec![name.into()])
+        Self { count: 0, encoded_words: Vec::with_capacity(USUAL_REQUEST_BYTES) }.all([name])
     }
 
     pub(super) fn on(name: &'static str, key: &Bytes) -> Self {
@@ -39,25 +45,35 @@ impl Request {
         self.all([argument])
     }
 
-    pub(super) fn text(mut self, argument: impl ToString) -> Self {
-        self.0.push(argument.to_string().into());
+    pub(super) fn text(self, argument: impl ToString) -> Self {
+        self.all([argument.to_string()])
+    }
+
+    pub(super) fn all(mut self, arguments: impl IntoIterator<Item = impl AsRef<[u8]>>) -> Self {
+        for argument in arguments {
+            self.count += 1;
+            put_bulk(argument.as_ref(), &mut self.encoded_words);
+        }
         self
     }
 
-    pub(super) fn all<'a>(mut self, arguments: impl IntoIterator<Item = &'a Bytes>) -> Self {
-        self.0.extend(arguments.into_iter().cloned());
-        self
+    pub(super) const fn size_bytes(&self) -> usize {
+        self.encoded_words.len()
     }
 
-    pub(super) fn words(&self) -> &[Bytes] {
-        &self.0
+    pub(super) fn words(&self) -> Vec<Bytes> {
+        let mut encoded = Vec::new();
+        put_length(b'*', self.count, &mut encoded);
+        encoded.extend_from_slice(&self.encoded_words);
+        let decoded = Reply::decode(&encoded).ok().flatten();
+        decoded.and_then(|(array, _)| strings(&array)).expect("a request is an array of strings")
     }
 
     /// Turns a reply that is an error into one. Of the request it shows the name and the first argument.
     pub(super) fn checked(&self, side: Side, reply: Reply) -> Result<Reply, CopyError> {
         let Reply::Error(reason) = reply else { return Ok(reply) };
         let reason = String::from_utf8_lossy(&reason).trim_end_matches(['.', ' ']).to_owned();
-        let request = self.0.iter().take(2).map(|word| printable(word)).collect::<Vec<_>>().join(" ");
+        let request = self.words().iter().take(2).map(|word| printable(word)).collect::<Vec<_>>().join(" ");
         Err(match reason.split(' ').next() {
             Some("NOAUTH" | "NOPERM" | "DENIED") => CopyError::Denied(side, reason),
             _ => CopyError::Refused { side, request, reason },
@@ -105,13 +121,12 @@ impl Link {
 
     /// Returns a reply for each request, which may be an error.
     pub(super) async fn send(&mut self, requests: &[Request]) -> Result<Vec<Reply>, CopyError> {
-        let mut output = Vec::new();
-        requests.iter().for_each(|request| encode_request(request.words(), &mut output));
+        let size_bytes: usize = requests.iter().map(Request::size_bytes).sum();
         // A slow network gets a second for each MiB that it has to carry first.
-        let patience = self.patience.saturating_add(Duration::from_secs(output.len() as u64 >> 20));
-        let (mut reader, mut writer) = tokio::io::split(&mut self.stream);
+        let patience = self.patience.saturating_add(Duration::from_secs(size_bytes as u64 >> 20));
+        let (mut reader, writer) = tokio::io::split(&mut self.stream);
         // Both at once, since a server may stop reading until its replies are taken.
-        let writing = async { writer.write_all(&output).await.and(writer.flush().await) };
+        let writing = write_requests(writer, requests);
         let reading = read_replies(&mut reader, &mut self.input, requests.len(), patience);
         let ((), replies) =
             tokio::try_join!(writing, reading).map_err(|error| CopyError::Lost(self.side, error.to_string()))?;
@@ -121,6 +136,19 @@ impl Link {
         }
         Ok(replies)
     }
+}
+
+/// A large request passes the buffer by, so it is not in memory twice.
+async fn write_requests(writer: impl AsyncWrite + Unpin, requests: &[Request]) -> io::Result<()> {
+    let mut writer = BufWriter::with_capacity(WRITE_BYTES, writer);
+    let mut start = Vec::new();
+    for request in requests {
+        start.clear();
+        put_length(b'*', request.count, &mut start);
+        writer.write_all(&start).await?;
+        writer.write_all(&request.encoded_words).await?;
+    }
+    writer.flush().await
 }
 
 async fn read_replies(
@@ -133,6 +161,10 @@ async fn read_replies(
     while replies.len() < count {
         if let Some((reply, length)) = Reply::decode(input).map_err(io::Error::other)? {
             input.advance(length);
+            // The buffer would otherwise keep the size of the largest reply.
+            if length > READ_BYTES && input.is_empty() {
+                *input = BytesMut::new();
+            }
             replies.push(reply);
             continue;
         }

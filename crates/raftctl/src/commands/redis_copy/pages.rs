@@ -58,10 +58,6 @@ impl<'a> Pages<'a> {
         self.steps.is_empty()
     }
 
-    pub(super) fn abandon(&mut self) {
-        self.steps.clear();
-    }
-
     pub(super) fn next(&mut self) -> Option<Page> {
         let (step, key, count) = (self.steps.pop_front()?, &self.head.key, self.head.page_elements());
         let ranks = |name, from: u64| Request::on(name, key).text(from).text(from + count - 1);
@@ -91,7 +87,7 @@ impl<'a> Pages<'a> {
         let further = |from: u64| Some(from + count).filter(|next| *next < self.head.length);
         let next = match (&page.step, &piece) {
             (_, Piece::Gone) => {
-                self.abandon();
+                self.steps.clear();
                 None
             }
             (Step::Elements { from }, _) => further(*from).map(|from| Step::Elements { from }),

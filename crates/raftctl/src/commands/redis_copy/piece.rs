@@ -50,14 +50,13 @@ impl Piece {
         match self {
             Self::Gone => vec![Request::on("DEL", key)],
             Self::Value(value) => vec![Request::on("SET", key).bytes(value)],
-            Self::Elements(elements) => chunked("RPUSH", key, elements.iter().map(|element| [element.clone()])),
-            Self::Fields(fields) => chunked("HSET", key, fields.iter().cloned()),
-            Self::Members(members) => chunked("SADD", key, members.iter().map(|member| [member.clone()])),
-            Self::Scores(scores) => chunked(
-                "ZADD",
-                key,
-                scores.iter().map(|(member, score)| [format_double(*score).into(), member.clone()]),
-            ),
+            Self::Elements(elements) => chunked(&Request::on("RPUSH", key), elements.iter().map(|element| [element])),
+            Self::Fields(fields) => chunked(&Request::on("HSET", key), fields.iter().map(<[Bytes; 2]>::each_ref)),
+            Self::Members(members) => chunked(&Request::on("SADD", key), members.iter().map(|member| [member])),
+            Self::Scores(scores) => {
+                let pairs = scores.iter().map(|(member, score)| [format_double(*score).into(), member.clone()]);
+                chunked(&Request::on("ZADD", key), pairs)
+            }
             Self::Groups(groups) => stream::create(key).chain(groups.iter().map(|group| group.write(key))).collect(),
             Self::Consumers { group, names } => {
                 names.iter().map(|name| Request::new("XGROUP").text("CREATECONSUMER").all([key, group, name])).collect()
@@ -87,17 +86,17 @@ impl Piece {
     }
 }
 
-fn chunked<const WORDS: usize>(
-    name: &'static str,
-    key: &Bytes,
-    elements: impl Iterator<Item = [Bytes; WORDS]>,
+/// As many commands that begin with `start` as the elements need.
+pub(super) fn chunked<const WORDS: usize>(
+    start: &Request,
+    elements: impl Iterator<Item = [impl AsRef<[u8]>; WORDS]>,
 ) -> Vec<Request> {
-    let (mut requests, mut elements) = (Vec::new(), elements.peekable());
-    while elements.peek().is_some() {
-        let (mut request, mut size_bytes) = (Request::on(name, key), 0);
-        while let Some(element) = elements.next_if(|_| size_bytes < COMMAND_BYTES) {
-            size_bytes += element.iter().map(Bytes::len).sum::<usize>();
-            request = request.all(&element);
+    let mut requests = Vec::new();
+    let mut elements = elements.peekable();
+    while let Some(first) = elements.next() {
+        let mut request = start.clone().all(first);
+        while let Some(element) = elements.next_if(|_| request.size_bytes() < COMMAND_BYTES) {
+            request = request.all(element);
         }
         requests.push(request);
     }

@@ -1,4 +1,4 @@
-//! The reads of keys from the source.
+//! Finds out what the keys of the source are, before their contents are read.
 
 use bytes::Bytes;
 use redis_resp::Reply;
@@ -8,8 +8,6 @@ use super::error::{CopyError, Findings};
 use super::head::{Head, Kind, MAX_VALUE_BYTES};
 use super::info::Info;
 use super::link::{Request, integer, is_gone, string, time_ms};
-use super::pages::{Page, Pages};
-use super::piece::Piece;
 use crate::output::units;
 use crate::words::printable;
 
@@ -27,20 +25,9 @@ impl<'a> Source<'a> {
         Self { server, has_deadlines: info.version().is_some_and(|version| version >= (7, 0)) }
     }
 
-    /// Whether a deadline in the target is the one that was read here.
-    pub(super) fn is_same_deadline(&self, here_ms: Option<i64>, there_ms: Option<i64>) -> bool {
-        let tolerance_ms = if self.has_deadlines { 0 } else { INEXACT_MS };
-        here_ms.zip(there_ms).map_or(here_ms == there_ms, |(here, there)| here.abs_diff(there) <= tolerance_ms)
-    }
-
-    /// Reads the next page of each key, in one pipeline. None of them may be done.
-    pub(super) async fn read(&mut self, keys: &mut [Pages<'_>]) -> Result<Vec<(Page, Piece)>, CopyError> {
-        let pages: Vec<_> = keys.iter_mut().filter_map(Pages::next).collect();
-        let replies = self.server.send(&Vec::from_iter(pages.iter().map(|page| page.request.clone()))).await?;
-        let answered = keys.iter_mut().zip(pages).zip(replies);
-        answered
-            .map(|((key, page), reply)| key.advance(self.server.side(), &page, reply).map(|piece| (page, piece)))
-            .collect()
+    /// How far two readings of the same deadline may differ.
+    pub(super) const fn tolerance_ms(&self) -> u64 {
+        if self.has_deadlines { 0 } else { INEXACT_MS }
     }
 
     /// Returns the heads of the keys that still exist. Those that the cluster cannot hold are added to `unfit` instead.
