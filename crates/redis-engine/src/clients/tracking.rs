@@ -10,7 +10,7 @@ use crate::environment::ClientId;
 /// What an entry takes beside its name: its slot in a node that is half full, and the overhead of its allocation.
 const ENTRY_BYTES: usize = 112;
 
-/// Which keys a client is told about.
+/// The keys for which a client receives invalidations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Scope {
     /// Those that it has read.

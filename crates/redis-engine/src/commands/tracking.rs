@@ -65,7 +65,7 @@ fn receiver(server: &Server, id: i64) -> Result<ClientId> {
     if exists { Ok(id) } else { Err(Error::fixed("ERR The client ID you want redirect to does not exist")) }
 }
 
-/// A client that tracks already keeps its prefixes, and gets the other options anew.
+/// A client that tracks already keeps its prefixes, and its other options are replaced.
 fn turn_on(server: &mut Server, options: Options) -> Result<()> {
     let trackers = &mut server.caches.trackers;
     let old = trackers.get(server.sender);

@@ -147,7 +147,7 @@ impl Db {
         if first == second {
             return Ok(());
         }
-        // Redis tells no client, and so leaves their caches wrong.
+        // Redis sends no invalidation, and so leaves caches stale.
         self.outdate_caches();
         let (mark, before) = (self.mark(), self.tree().clone());
         let moves = [(first, second), (second, first)]

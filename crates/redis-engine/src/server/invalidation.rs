@@ -1,4 +1,4 @@
-//! Tells clients when a key that they may have cached has changed.
+//! Notifies clients when a key that they may have cached has changed.
 //!
 //! Reads and changes are effects, so they are seen in their order, also within a transaction. An invalidation leaves with the
 //! commit of its change, after the reply that it outdates. A connection that cannot take one is closed, which empties its cache.
@@ -24,7 +24,7 @@ const CHANNEL: &str = "__redis__:invalidate";
 pub(crate) struct Caches {
     pub(crate) trackers: Trackers,
     pub(crate) copies: Copies,
-    /// What the sender of the request is told after its reply.
+    /// The invalidations that the sender of the request receives after its reply.
     after_reply: Vec<Reply>,
     /// The changes that are not broadcast yet, by name, and the prefixes that they match.
     changes: BTreeMap<Bytes, Change>,

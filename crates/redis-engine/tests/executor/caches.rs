@@ -18,7 +18,7 @@ fn tracking(bench: &mut Bench, options: &str) -> ClientId {
     id
 }
 
-/// A client that keeps what it reads until it is told otherwise.
+/// A client that keeps what it reads until that is invalidated.
 struct Cache {
     id: ClientId,
     copies: BTreeMap<String, Reply>,

@@ -23,7 +23,7 @@ const REFRESH_INTERVAL: Duration = Duration::from_millis(250);
 pub(super) struct Published {
     pub(super) view: watch::Sender<View>,
     pub(super) condition: RwLock<Condition>,
-    /// A sentinel answers by itself, so its route never changes.
+    /// A sentinel answers locally, so its route never changes.
     pub(super) sentinel_view: watch::Sender<View>,
     pub(super) directory: Arc<Directory>,
     topology: RwLock<Topology>,
