@@ -3,7 +3,7 @@
 FROM rust:1.95-bookworm AS build
 WORKDIR /source
 COPY . .
-RUN cargo build --locked --profile dist -p raftd -p raftctl
+RUN cargo build --locked --profile dist -p raftd -p raftctl --features raftd/s3
 
 FROM debian:bookworm-slim
 COPY --from=build /source/target/dist/raftd /source/target/dist/raftctl /usr/bin/

@@ -140,6 +140,16 @@ groups:
         annotations:
           summary: "No node of {{ $labels.job }} has sent a backup for 26 hours. Check the backup job."
 
+      # The archiver reports to the leader. A cluster that has had none for a week is spared.
+      - alert: RaftdArchiveLags
+        expr: >-
+          max by (job) (raftd_archive_stored_index) < max by (job) (raftd_server_proposals_applied_total offset 5m)
+          and max by (job) (max_over_time(raftd_archive_requests_total[7d])) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.job }} lacks writes that are five minutes old. Check the log of the archiver."
+
       - alert: RaftdCertificateExpiring
         expr: >-
           raftd_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400

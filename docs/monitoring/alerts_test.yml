@@ -205,6 +205,25 @@ tests:
           - exp_labels: {severity: warning, job: raftd, instance: c}
             exp_annotations: {summary: "A certificate of c expires within 14 days. Replace it, and send SIGHUP."}
 
+  # The archiver follows a failover, and stops after 20 minutes. The other cluster has none.
+  - interval: 1m
+    input_series:
+      - {series: 'raftd_server_proposals_applied_total{job="raftd",instance="a"}', values: '0+10x30'}
+      - {series: 'raftd_archive_stored_index{job="raftd",instance="a"}', values: '0+10x4 0x25'}
+      - {series: 'raftd_archive_stored_index{job="raftd",instance="b"}', values: '0x4 50+10x15 200x9'}
+      - {series: 'raftd_archive_requests_total{job="raftd",instance="a"}', values: '0+600x4 0x25'}
+      - {series: 'raftd_server_proposals_applied_total{job="raftd-other",instance="c"}', values: '0+10x30'}
+      - {series: 'raftd_archive_stored_index{job="raftd-other",instance="c"}', values: '0x30'}
+      - {series: 'raftd_archive_requests_total{job="raftd-other",instance="c"}', values: '0x30'}
+    alert_rule_test:
+      - alertname: RaftdArchiveLags
+        eval_time: 24m
+      - alertname: RaftdArchiveLags
+        eval_time: 29m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd}
+            exp_annotations: {summary: "The archive of raftd lacks writes that are five minutes old. Check the log of the archiver."}
+
   # The other cluster has a backup from one node, which restarts afterwards.
   - interval: 1h
     input_series:

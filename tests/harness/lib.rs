@@ -5,6 +5,7 @@
 //!
 //! A test that fails prints the logs of its servers and keeps their folder.
 
+pub mod archive;
 pub mod cluster;
 pub mod counter;
 pub mod ctl;

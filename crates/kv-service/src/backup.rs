@@ -1,12 +1,13 @@
 //! Backups: this node's state in pieces, without the preface of its snapshot, which only replicas need.
 
-use bytes::Buf;
+use bytes::{Buf, Bytes};
 use kv_store::api::{Backup, BackupPart, BackupPlace};
-use raft_core::{LogIndex, LogPosition, Term};
+use raft_core::{LogIndex, LogPosition, Raft, Term};
 use raft_node::{CopyCursor, StateCopy};
 use raft_storage::SnapshotPlace;
 
 use crate::context::Context;
+use crate::log_copy;
 use crate::reads::request_read;
 use crate::request::{ClientRequest, PendingRead, Waiting};
 
@@ -28,7 +29,9 @@ pub(crate) fn request_part(mut request: ClientRequest, part: BackupPart, context
 
 /// Asks the node for the first piece.
 pub(crate) fn request_start(mut request: ClientRequest, covers: Option<LogIndex>, context: &mut Context<'_, '_>) {
-    request.read = Some(PendingRead::BackupStart { preface_bytes: None });
+    // If the answer is a piece, it is of the snapshot that is the latest now.
+    let label = context.node.replica.raft().and_then(Raft::snapshot).map(log_copy::label).map(Box::new);
+    request.read = Some(PendingRead::BackupStart { preface_bytes: None, label });
     context.node.copy_state(context.now, Waiting::Client(request), covers);
 }
 
@@ -38,7 +41,7 @@ pub(crate) fn skip_preface(
     copy: &mut StateCopy,
     context: &mut Context<'_, '_>,
 ) -> Option<ClientRequest> {
-    let (Some(PendingRead::BackupStart { preface_bytes }), StateCopy::Piece { data, next, .. }) =
+    let (Some(PendingRead::BackupStart { preface_bytes, .. }), StateCopy::Piece { data, next, .. }) =
         (&mut request.read, copy)
     else {
         return Some(request);
@@ -50,6 +53,14 @@ pub(crate) fn skip_preface(
     let Some(next) = next.filter(|_| data.is_empty()) else { return Some(request) };
     context.node.continue_copy(context.now, Waiting::Client(request), next);
     None
+}
+
+/// The payload of the response: the first piece comes with the backup's label.
+pub(crate) fn payload(request: &ClientRequest, copy: &StateCopy) -> Bytes {
+    match (&request.read, copy) {
+        (Some(PendingRead::BackupStart { label: Some(label), .. }), StateCopy::Piece { .. }) => label.to_payload(),
+        (_, _) => Bytes::new(),
+    }
 }
 
 /// The node's answer as the client receives it.

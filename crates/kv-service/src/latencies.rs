@@ -32,7 +32,7 @@ impl CallKind {
             ApiCall::Write { .. } => Self::Write,
             ApiCall::Read(_, consistency) | ApiCall::ListAnnex(_, consistency) => Self::of_read(*consistency),
             ApiCall::ReadAt(..) => Self::LocalRead,
-            ApiCall::Backup(_) => Self::Backup,
+            ApiCall::Backup(_) | ApiCall::CopyLog(_) => Self::Backup,
             ApiCall::Users(_) => Self::Auth,
             ApiCall::Watch { .. }
             | ApiCall::Unwatch(_)

@@ -25,7 +25,7 @@
 //! | `reads`, `lease_reads` | how recent the state must be that a read sees |
 //! | `pins` | how long a compacted revision stays in memory for a reader or a watch |
 //! | `watch_requests`, `watch` | which watches this node serves, and which events they receive |
-//! | `members`, `backup` | the answers about members, and the pieces of a backup |
+//! | `members`, `backup`, `log_copy` | the answers about members, the pieces of a backup, and the entries for an archive |
 //! | `redis_data` | the answers about the data of Redis clients: its size, its hash and its keys |
 //! | `recording` | who sees how much of the protocol's events |
 //! | `maintenance` | when the leader proposes compactions, expiries and the quota |
@@ -44,6 +44,7 @@ mod errors;
 pub mod latencies;
 mod lease_reads;
 mod level;
+mod log_copy;
 mod machine;
 mod maintenance;
 mod members;
@@ -72,6 +73,8 @@ mod watch_requests;
 pub use audit::{AuditLine, AuditLog};
 #[doc(hidden)]
 pub use clients::ForeignClients;
+#[doc(hidden)]
+pub use log_copy::Archivers;
 #[doc(hidden)]
 pub use machine::MachineCheck;
 pub use machine::{KvMachine, Reply};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use kv_store::auth::{Identity, Right};
-use kv_store::protocol::{AnnexListing, AnyRead, ApiCall, PinId, UserCall};
+use kv_store::protocol::{AnnexListing, AnyRead, ApiCall, BackupLabel, LogRequest, PinId, UserCall};
 use kv_store::{ReadOptions, Revision};
 use raft_core::Instant;
 use raft_node::ConnectionId;
@@ -99,7 +99,9 @@ pub(crate) enum PendingRead {
     /// Nothing is read: the request waits for the first piece of a backup. It has still to skip so many bytes, if that is known.
     BackupStart {
         preface_bytes: Option<u64>,
+        label: Option<Box<BackupLabel>>,
     },
+    Log(LogRequest),
     Events(raft_view::Request),
     /// The rights for this call, which is served after that.
     Rights(Box<ApiCall>),
@@ -120,7 +122,7 @@ impl PendingRead {
             Self::Rights(call) => call.right(),
             Self::Users(call) => call.right(),
             Self::Events(_) | Self::Write(_) => Right::User,
-            Self::Members | Self::Backup | Self::BackupStart { .. } | Self::Order(_) => Right::Root,
+            Self::Members | Self::Backup | Self::BackupStart { .. } | Self::Log(_) | Self::Order(_) => Right::Root,
             // Its keys are with the pending watch, which checks them.
             Self::Watch => Right::None,
         }
@@ -130,7 +132,7 @@ impl PendingRead {
     pub(crate) fn is_short(&self) -> bool {
         match self {
             Self::Store(read) => read.is_short(),
-            Self::RedisKeys(_) | Self::Events(_) => false,
+            Self::RedisKeys(_) | Self::Events(_) | Self::Log(_) => false,
             Self::Members
             | Self::Watch
             | Self::Backup

@@ -25,6 +25,7 @@ use crate::clients::{Clients, ForeignClients};
 use crate::context::{Context, Node};
 use crate::latencies::{CallKind, Latencies, Receipt};
 use crate::lease_reads::LeaseReads;
+use crate::log_copy::Archivers;
 use crate::machine::KvMachine;
 use crate::maintenance::Maintenance;
 use crate::memory;
@@ -65,6 +66,7 @@ pub struct ClientService {
     /// Present once it is shared.
     redis_lease: Option<Arc<RedisLease>>,
     backups: u64,
+    archivers: Archivers,
     /// What is sent with the status; `None` in a node that is not monitored.
     statistics: Option<Box<NodeStatistics>>,
     /// The latest measurement, if the driver makes any.
@@ -93,6 +95,7 @@ impl ClientService {
             observers: Vec::new(),
             redis_lease: None,
             backups: 0,
+            archivers: Archivers::default(),
             statistics: None,
             memory: None,
             last_effort: 1,

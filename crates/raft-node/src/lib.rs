@@ -112,7 +112,7 @@ pub use raft_core::{ChangeRefusal, ClusterTime, LogIndex, MemberRole, NodeId, Te
 #[doc(hidden)]
 pub use replica::LeadershipHold;
 #[doc(hidden)]
-pub use replica::{CLAIM_WAIT, Claim};
+pub use replica::{CLAIM_WAIT, Claim, EntryId, LogCopy};
 pub use replica::{
     IMMEDIATELY, LeaderChange, LevelBlocked, LevelBlockedReason, LogRead, LogReadDone, MemberRequest, MemberStatus,
     Replica, Status,

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use raft_core::{ClusterId, Config, DiskId, Instant, NodeId, Restored};
 use raft_net::peer::SendError;
 use raft_net::{Announcement, Frame, LinkKind, Welcome};
-use raft_storage::{Corruption, Disk, RandomSource, Storage, TornTail};
+use raft_storage::{Corruption, Disk, LoadLimits, RandomSource, Storage, TornTail};
 
 use crate::admission::{ConnectionId, HandshakeView, identity_of_acceptor};
 use crate::answer::{Answer, Failure};
@@ -159,9 +159,13 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         is_log_on_disk: bool,
     ) -> Result<RecoveredServer<D, M, S>, StartError> {
         let (Randomness { seed, ids }, levels) = (randomness, machine.feature_levels());
-        let loaded_bytes = is_log_on_disk.then(|| config.log_tail_bytes.saturating_mul(UNAPPLIED_TAILS));
+        let limits = LoadLimits {
+            log_bytes: is_log_on_disk.then(|| config.log_tail_bytes.saturating_mul(UNAPPLIED_TAILS)),
+            // The repair holds a second copy of the last fragment.
+            salvaged_bytes: is_log_on_disk.then_some(config.max_log_bytes / 2),
+        };
         let Opened { storage, recovered, outline, mut snapshots, machine } =
-            data_dir::open(config, &disk, ids, machine, loaded_bytes)?;
+            data_dir::open(config, &disk, ids, machine, limits)?;
         let snapshot_bytes = recovered.snapshot.as_ref().map_or(0, |snapshot| snapshots.size_bytes(snapshot.last));
         let mut protocol = Config::new(config.id, storage.identity().disk, storage.incarnation(), seed);
         protocol.election_timeout_min = config.election_timeout_min;

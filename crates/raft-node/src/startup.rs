@@ -72,6 +72,7 @@ pub(crate) fn start<M: StateMachine, S: Service<M>>(
         authenticates_peers,
         leader_priority,
         is_behind_proxy,
+        kept_log_bytes,
     } = network;
     let clock = MonotonicClock::start();
     let logger = Logger::new(clock);
@@ -112,6 +113,7 @@ pub(crate) fn start<M: StateMachine, S: Service<M>>(
     let bound = early.map_or_else(bind, Ok)?;
     server.make_inquiries();
     server.replica_mut().set_leader_priority(leader_priority);
+    server.replica_mut().keep_log(recovered.storage.retention(), kept_log_bytes);
     server.replica_mut().record_start(clock.now(), clock.unix_origin());
     server.set_own_address(with_port(config.peer_address(), bound.peer));
     if let Some(advertised) = &config.advertise_peer {

@@ -15,9 +15,10 @@ use crate::formation::{self, Formation};
 use crate::hard_state::{self, Slot};
 use crate::identity::Identity;
 use crate::identity_file;
+use crate::log::fragment::{Fragment, LogFragment};
 use crate::log::recovery::{self, TornTail};
 use crate::log::replay::ReplayedLog;
-use crate::log::salvage::{LogFragment, MAX_POSSIBLE_INDEX, SalvagedLog};
+use crate::log::salvage::{MAX_POSSIBLE_INDEX, SalvagedLog};
 use crate::log::segment;
 use crate::snapshot::{DAMAGED_SUFFIX, Snapshots};
 
@@ -119,7 +120,7 @@ pub fn survey<D: Disk>(mut disk: D) -> Result<Survey, OpenError> {
     let slot = if_readable(hard_state::read(disk))?.flatten();
     let identity = find_identity(disk, slot, slot.is_none())?;
     let formation = if_readable(formation::read(disk, identity))?.flatten();
-    let salvaged = SalvagedLog::read(disk, ..)?;
+    let salvaged = SalvagedLog::read(disk, .., None)?;
     let hard_state = slot.map(|slot| slot.hard_state);
     let has_all_segments = slot.is_some_and(|slot| salvaged.last_segment >= slot.last_segment.max(1));
     let term = hard_state.map_or(salvaged.latest_term(), |hard_state| hard_state.term);
@@ -141,7 +142,7 @@ pub fn survey<D: Disk>(mut disk: D) -> Result<Survey, OpenError> {
         is_whole: are_intact && log.is_ok_and(|contents| contents.hard_state.floor.is_none()),
         snapshots,
         set_aside,
-        stretches: salvaged.fragments,
+        stretches: salvaged.fragments.into_iter().map(Fragment::into_loaded).collect(),
         may_end: Some(may_end).filter(|last| has_all_segments && last.index < MAX_POSSIBLE_INDEX),
     })
 }

@@ -41,6 +41,7 @@
 //! | `log` | the log's format, writer and readers (table in `log/mod.rs`) |
 //! | `directory` | reads all files and checks them against each other |
 //! | `repair` | makes a corrupt directory usable again |
+//! | `retention` | how much compacted log stays on the disk |
 //! | `inspect` | what tools read of a stopped node |
 //! | `storage` | [`Storage`] opens a directory and writes to it |
 //!
@@ -73,6 +74,7 @@ mod log;
 pub mod mem_disk;
 mod options;
 mod repair;
+mod retention;
 mod small_file;
 mod snapshot;
 mod storage;
@@ -87,15 +89,19 @@ pub use fs_disk::{FsDisk, FsFile};
 pub use identity::Identity;
 pub use inspect::{Contents, Survey, Verified, VerifiedLog, feature_level, is_formed, owner, read_log, survey, verify};
 pub use log::batch::{MAX_BATCH_BYTES, MAX_ENTRY_BYTES};
+pub use log::fragment::LogFragment;
 pub use log::lookup::LogReader;
 pub use log::recovery::TornTail;
-pub use log::salvage::LogFragment;
 pub use log::scrub::{ScrubOutcome, Scrubber};
 pub use log::writer::MIN_SEGMENT_BYTES;
 pub use mem_disk::{MemDisk, Unsynced};
 pub use options::{Options, RandomSource};
 pub use repair::discard_snapshot;
+#[doc(hidden)]
+pub use retention::Retention;
 pub use snapshot::{MAX_SNAPSHOT_CHUNK_BYTES, SnapshotPiece, SnapshotPlace, SnapshotReader, SnapshotWriter, Snapshots};
+#[doc(hidden)]
+pub use storage::LoadLimits;
 pub use storage::{Recovered, Storage};
 pub use voted_disk::VotedDisks;
 

@@ -22,11 +22,12 @@ use crate::error::{Corruption, OpenError, WriteError, cannot_write, corrupt};
 use crate::formation::{self, Formation};
 use crate::hard_state::{self, HardStateFile, Slot};
 use crate::identity::Identity;
-use crate::log::active_segment::create_segment;
+use crate::log::active_segment::{NewSegment, create_segment, temporary_name};
+use crate::log::fragment::Fragment;
 use crate::log::salvage::{MAX_POSSIBLE_INDEX, SalvagedLog};
 use crate::log::segment::{LogEnd, SegmentHeader, Unit};
 use crate::options::Options;
-use crate::small_file::sync_names;
+use crate::small_file::{remove_if_no_room, sync_names};
 use crate::snapshot::{self, DAMAGED_SUFFIX, Snapshots};
 use crate::{ballast, identity_file};
 
@@ -86,7 +87,7 @@ fn repair<D: Disk>(disk: &mut D, options: &mut Options, bad_snapshot: Option<Log
     let formation = formation::read_of_node(disk, options.node)?;
     // On a full disk the new segment may need its space.
     ballast::remove(disk)?;
-    let salvaged = SalvagedLog::read(disk, ..)?;
+    let salvaged = SalvagedLog::read(disk, .., Some(0))?;
     let slot = match hard_state::read(disk) {
         Ok(slot) => slot,
         Err(OpenError::Damaged { .. }) => None,
@@ -113,9 +114,8 @@ fn repair_log<D: Disk>(
     salvaged: &SalvagedLog,
 ) -> Result<(), OpenError> {
     let Slot { identity, hard_state, last_segment, .. } = slot;
-    let kept =
-        salvaged.fragments.iter().rev().find_map(|fragment| fragment.after_committed(covered)).unwrap_or_default();
-    let last = kept.last().map_or(covered, |entry| entry.position);
+    let kept = salvaged.fragments.iter().rev().find(|fragment| fragment.follows_committed(covered));
+    let last = kept.and_then(Fragment::last).unwrap_or(covered);
     let last_there = salvaged.last_segment;
     let had = if last_there < last_segment {
         LogPosition::new(hard_state.term, MAX_POSSIBLE_INDEX)
@@ -132,7 +132,31 @@ fn repair_log<D: Disk>(
     let number = last_there.max(last_segment) + 2;
     let (segment_id, unit) = ((options.random)(), Unit::on(disk, slot.feature_level));
     let header = SegmentHeader { identity, segment_id, unit, number, start };
-    create_segment(disk, header, options.segment_size_bytes, kept)?;
+    let positions = kept.into_iter().flat_map(|fragment| fragment.positions_after(covered.index));
+    match copy_entries(disk, header, options.segment_size_bytes, positions) {
+        Err(OpenError::Write(error)) => Ok(remove_if_no_room(disk, &temporary_name(number), Err(error))?),
+        copied => copied,
+    }
+}
+
+/// Creates a segment with the entries at `positions`. They may not fit into the memory, so the old segments are read a second time.
+fn copy_entries<D: Disk>(
+    disk: &mut D,
+    header: SegmentHeader,
+    segment_bytes: u64,
+    positions: impl Iterator<Item = LogPosition>,
+) -> Result<(), OpenError> {
+    let mut segment = NewSegment::begin(disk, header, segment_bytes)?;
+    let mut missing = positions.peekable();
+    // A position identifies its entry (Log Matching, §3.5), so any copy of it will do.
+    SalvagedLog::visit(disk, .., Some(0), &mut |entry| match missing.next_if_eq(&entry.position) {
+        Some(_) => segment.push(entry),
+        None => Ok(()),
+    })?;
+    // A failing disk may have returned less this time. Then the floor is too low, and the repair must begin again, as after a crash.
+    if missing.peek().is_none() {
+        segment.finish(disk)?;
+    }
     Ok(())
 }
 

@@ -16,6 +16,7 @@ use crate::log::salvage::SalvagedLog;
 use crate::log::segment;
 use crate::log::writer::{LogWriter, WriterContext};
 use crate::options::{Options, RandomSource};
+use crate::retention::Retention;
 use crate::small_file::{TEMPORARY_SUFFIX, remove_file, sync_names};
 use crate::snapshot::{self, DAMAGED_SUFFIX, Snapshots};
 use crate::voted_disk::VotedDisks;
@@ -43,6 +44,15 @@ pub struct Recovered {
     pub remains: Vec<Vec<Entry>>,
 }
 
+/// How many bytes of entries are loaded when a directory is opened. These are the last ones; `None` stands for all.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct LoadLimits {
+    /// For [`Recovered::entries`].
+    pub log_bytes: Option<usize>,
+    /// For [`Recovered::remains`].
+    pub salvaged_bytes: Option<usize>,
+}
+
 /// An open data directory.
 pub struct Storage<D: Disk> {
     disk: D,
@@ -53,6 +63,7 @@ pub struct Storage<D: Disk> {
     log: LogWriter<D::File>,
     random: RandomSource,
     ballast: Ballast,
+    retention: Retention,
     /// After a failed write the on-disk state is unknown, so every later call fails (F1).
     has_failed: bool,
 }
@@ -84,9 +95,19 @@ impl<D: Disk> Storage<D> {
     /// # Errors
     /// As [`Storage::open`].
     pub fn open_keeping(
+        disk: D,
+        options: Options,
+        max_log_bytes: Option<usize>,
+    ) -> Result<(Self, Recovered, Vec<Entry>), OpenError> {
+        Self::open_within(disk, options, LoadLimits { log_bytes: max_log_bytes, salvaged_bytes: None })
+    }
+
+    /// Like [`Storage::open_keeping`], in bounded memory even if the log is corrupt.
+    #[doc(hidden)]
+    pub fn open_within(
         mut disk: D,
         mut options: Options,
-        max_log_bytes: Option<usize>,
+        limits: LoadLimits,
     ) -> Result<(Self, Recovered, Vec<Entry>), OpenError> {
         let (node, segment_size_bytes) = (options.node, options.segment_size_bytes);
         match identity_file::read(&mut disk)? {
@@ -94,7 +115,7 @@ impl<D: Disk> Storage<D> {
             Some(_) => {}
             None => directory::initialise(&mut disk, &mut options)?,
         }
-        let (directory, damage) = repair::read_or_repair(&mut disk, &mut options, max_log_bytes)?;
+        let (directory, damage) = repair::read_or_repair(&mut disk, &mut options, limits.log_bytes)?;
         let Directory { identity, formation, slot, snapshot, log, is_log_void, last_segment, names } = directory;
         let damage = match damage {
             Some(damage) => Some(damage),
@@ -104,7 +125,7 @@ impl<D: Disk> Storage<D> {
         ballast::remove(&mut disk)?;
         let first_segment = log.segments.front().map_or(0, |segment| segment.number);
         let remains = match slot.hard_state.floor {
-            Some(_) => SalvagedLog::read(&mut disk, ..first_segment)?.into_entries(),
+            Some(_) => SalvagedLog::read(&mut disk, ..first_segment, limits.salvaged_bytes)?.into_entries(),
             None => Vec::new(),
         };
         // The name of a repaired log may be in the page cache only.
@@ -142,6 +163,7 @@ impl<D: Disk> Storage<D> {
             log: writer,
             random: options.random,
             ballast: Ballast::new(segment_size_bytes),
+            retention: Retention::default(),
             has_failed: false,
         };
         if is_log_void {
@@ -168,6 +190,13 @@ impl<D: Disk> Storage<D> {
     #[must_use]
     pub fn voted_disks(&self) -> VotedDisks {
         self.voted_disks.clone()
+    }
+
+    /// Returns the setting for how much compacted log stays on the disk.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn retention(&self) -> Retention {
+        self.retention.clone()
     }
 
     /// Returns the cluster that this server belongs to, once it is known.
@@ -309,7 +338,11 @@ impl<D: Disk> Storage<D> {
     /// # Errors
     /// [`WriteError`]. The process must stop.
     pub fn compact(&mut self, through: LogIndex) -> Result<(), WriteError> {
-        self.guarded(|storage| storage.log.compact(&mut storage.disk, through))
+        let kept_bytes = if self.has_space() { self.retention.size_bytes() } else { 0 };
+        self.guarded(|storage| {
+            storage.log.compact(through);
+            storage.log.remove_compacted(&mut storage.disk, kept_bytes)
+        })
     }
 
     /// Records that the log continues after `base`, the last entry of the latest snapshot.
@@ -338,14 +371,20 @@ impl<D: Disk> Storage<D> {
         (log, WriterContext { disk, random, hard_state })
     }
 
-    /// Makes a change that may need more disk space. If there is none, frees the ballast and tries again.
+    /// Makes a change that may need more disk space. If there is none, frees the compacted segments, then the ballast, and tries again.
     fn growing(&mut self, mut change: impl FnMut(&mut Self) -> Result<(), WriteError>) -> Result<(), WriteError> {
-        self.guarded(|storage| match change(storage) {
-            Err(WriteError::NoSpace { .. }) if storage.ballast.is_there() => {
-                storage.ballast.release(&mut storage.disk)?;
-                change(storage)
+        self.guarded(|storage| {
+            loop {
+                match change(storage) {
+                    Err(WriteError::NoSpace { .. }) if storage.log.has_compacted() => {
+                        storage.log.remove_compacted(&mut storage.disk, 0)?;
+                    }
+                    Err(WriteError::NoSpace { .. }) if storage.ballast.is_there() => {
+                        storage.ballast.release(&mut storage.disk)?;
+                    }
+                    outcome => return outcome,
+                }
             }
-            outcome => outcome,
         })
     }
 

@@ -60,3 +60,9 @@ async fn serve(mut stream: Stream) -> io::Result<()> {
     }
     Ok(())
 }
+
+/// Returns the entries 2 to 4 if `bytes` are the content of such an object of an archive. It also tries them as a whole object.
+#[must_use]
+pub fn read_archived(bytes: &[u8]) -> Vec<kv_store::protocol::LogPage> {
+    crate::archive::read_any_object(bytes)
+}

@@ -25,11 +25,13 @@
 //! | `metrics` | the samples of the node behind metrics and probes |
 //! | `data_dir` | whose data a directory holds |
 //! | `offline` | the tools for stopped nodes: `raftd log`, `replay`, `verify`, `restore`, `recover` |
+//! | `archive` | `raftd archive`, which copies the log of a cluster and replays it to any moment |
 //! | [`logging`], [`exit`] | the log, which never blocks the server; errors and their exit statuses |
 //! | `compat` | [`start`] and the other released ways to start a server |
 //!
 //! What the server does with a request is decided in the crate `kv-service`.
 
+mod archive;
 #[cfg_attr(not(feature = "redis"), expect(dead_code, reason = "only Redis clients use some of it"))]
 mod clients;
 mod compat;

@@ -1,10 +1,11 @@
 //! The tools for stopped nodes: `raftd log`, `replay`, `verify`, `restore` and `recover`. None changes an existing data
 //! directory.
 
+pub(crate) mod backup_file;
 pub(crate) mod flags;
 mod log;
 mod new_cluster;
-mod output;
+pub(crate) mod output;
 mod recover;
 mod replay;
 mod restore;
@@ -18,6 +19,8 @@ use raft_node::{SnapshotWorker, StateMachine};
 use raft_storage::{Contents, FsDisk, read_log};
 
 use self::flags::Tool;
+pub(crate) use self::log::SubjectField;
+pub(crate) use self::new_cluster::summary;
 use self::output::note;
 pub(crate) use self::output::to_stdout;
 use crate::exit::RunError;

@@ -21,7 +21,7 @@ use self::cli::{Invocation, ServerFlags};
 use crate::config::{Inputs, Loaded, etcd};
 use crate::exit::{ExitStatus, RunError, report};
 use crate::net::Tls;
-use crate::{data_dir, logging, offline, server};
+use crate::{archive, data_dir, logging, offline, server};
 
 /// Runs the command line `arguments`, which begins with the program's name, and returns how the process ends. An error
 /// is one line on standard error.
@@ -58,6 +58,7 @@ fn run(
             }
         }
         Invocation::Offline(tool) => offline::run(&tool),
+        Invocation::Archive(flags) => archive::run(&flags),
         Invocation::Show(text) => print(&text),
     }
 }

@@ -7,6 +7,7 @@ mod dependencies;
 mod invalidation;
 mod monitoring;
 mod shortage;
+mod signing;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;

@@ -10,7 +10,7 @@ use crate::change::{Change, apply_all, effort_of};
 use crate::entry::{Entry, Part, Progress};
 use crate::layout::LABELS;
 use crate::level::{Level, SECOND_LAYOUTS_KEY};
-use crate::names::{Action, shortened};
+use crate::names::{Action, Signature, shortened};
 use crate::tree::{Garbage, Tree};
 
 /// The size of the changes in one entry.
@@ -31,8 +31,12 @@ pub struct Draft {
     sealed: Progress,
     /// Those of the open batch.
     changes: Vec<u8>,
-    /// Where its parts end because of their effort.
+    /// Where its parts end, unless their size ends them first.
     cuts: Vec<usize>,
+    /// The cuts at which the log gets a new batch. The writer still treats them all as one.
+    splits: Vec<usize>,
+    /// How many pairs were deleted in this epoch.
+    deleted_pairs: u64,
     /// The effort since the last cut.
     effort: usize,
     /// The key of the latest label in the open batch; empty if there is none.
@@ -46,6 +50,7 @@ pub struct Draft {
 pub struct Mark {
     size_bytes: usize,
     cuts: usize,
+    deleted_pairs: u64,
     effort: usize,
 }
 
@@ -57,6 +62,8 @@ impl Draft {
             sealed,
             changes: Vec::new(),
             cuts: Vec::new(),
+            splits: Vec::new(),
+            deleted_pairs: 0,
             effort: 0,
             label: Vec::new(),
             versions,
@@ -164,6 +171,7 @@ impl Draft {
 
     /// Returns the effort. Dropping the garbage at once frees only what the open batch has added: the state shares all the rest.
     fn remove(&mut self, ranks: Range<usize>) -> usize {
+        self.deleted_pairs += ranks.len() as u64;
         self.tree.remove(ranks, &mut Garbage::default())
     }
 
@@ -183,7 +191,12 @@ impl Draft {
     /// The present moment, which is valid until the batch is sealed.
     #[must_use]
     pub const fn mark(&self) -> Mark {
-        Mark { size_bytes: self.changes.len(), cuts: self.cuts.len(), effort: self.effort }
+        Mark {
+            size_bytes: self.changes.len(),
+            cuts: self.cuts.len(),
+            deleted_pairs: self.deleted_pairs,
+            effort: self.effort,
+        }
     }
 
     /// The size of the changes since `mark`.
@@ -192,11 +205,34 @@ impl Draft {
         self.changes.len() - mark.size_bytes
     }
 
+    /// How many pairs were deleted since `mark`.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn deleted_since(&self, mark: Mark) -> u64 {
+        self.deleted_pairs - mark.deleted_pairs
+    }
+
+    /// Makes the changes since `mark` begin a batch of their own, with a signature. So a replay of the log can stop right before
+    /// them. `mark` must lie between two requests, and nothing before the present moment can be undone afterwards.
+    #[doc(hidden)]
+    pub fn sign(&mut self, mark: Mark, signature: &Signature<'_>) {
+        let mut label = Vec::new();
+        Change::Delete { key: &signature.key(), count: 0 }.encode(&mut label);
+        let start = mark.size_bytes;
+        self.cuts.iter_mut().filter(|cut| **cut > start).for_each(|cut| *cut += label.len());
+        self.changes.splice(start..start, label);
+        if start > 0 {
+            self.cuts.insert(mark.cuts, start);
+            self.splits.push(start);
+        }
+    }
+
     /// Undoes the changes since `mark`. If there are any, it repeats those of the batch before it.
     pub fn roll_back(&mut self, mark: Mark) {
         if mark != self.mark() {
             self.changes.truncate(mark.size_bytes);
             self.cuts.truncate(mark.cuts);
+            self.deleted_pairs = mark.deleted_pairs;
             self.label.clear();
             (self.tree, self.effort) = (self.base.clone(), mark.effort);
             apply_all(&mut &*self.changes, &mut self.tree, &mut Garbage::default());
@@ -205,17 +241,22 @@ impl Draft {
 
     /// Ends the open batch, and returns its entries: none if it has no changes.
     pub fn seal(&mut self) -> Vec<Bytes> {
-        let (mut entries, mut start) = (Vec::new(), 0);
+        let mut entries = Vec::new();
+        let mut start = 0;
+        let mut is_first = true;
         for cut in self.cuts.drain(..).chain([self.changes.len()]) {
             for changes in self.changes.get(start..cut).unwrap_or_default().chunks(MAX_PART_BYTES) {
-                (start, self.sealed.parts) = (start + changes.len(), self.sealed.parts + 1);
+                start += changes.len();
+                self.sealed.parts += 1;
                 let Progress { epoch, parts: number } = self.sealed;
-                let (is_first, is_last) = (entries.is_empty(), start == self.changes.len());
+                let is_last = start == self.changes.len() || self.splits.contains(&start);
                 entries.push(Entry::Part(Part { epoch, number, is_first, is_last, changes }).encode());
+                is_first = is_last;
             }
         }
         if !entries.is_empty() {
             self.label.clear();
+            self.splits.clear();
             self.changes.clear();
             self.changes.shrink_to(MAX_PART_BYTES);
             (self.base, self.effort) = (self.tree.clone(), 0);

@@ -5,6 +5,8 @@
 //! is an expiry or a flush. So the writer adds a label: a deletion of no pairs, whose key has what is missing. Every release
 //! applies that as nothing, so labels need no feature level. Release 0.1.2 writes none, and its changes of elements stay unnamed.
 
+use std::borrow::Cow;
+
 use crate::change::Change;
 use crate::entry::{Part, Progress};
 use crate::layout::{LABELS, Region, SCRIPTS, SETTINGS};
@@ -75,6 +77,31 @@ impl<'a> Subject<'a> {
         let Self::Key { action: Action::Deleted, database, name } = next else { return false };
         self == Self::Key { action: Action::Expired, database, name }
             || self == Self::Key { action: Action::Flushed, database, name: &[] }
+    }
+}
+
+/// Who has made a large deletion. It is a label, and the first change of the batch that begins with that request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Signature<'a> {
+    pub command: Cow<'a, str>,
+    pub address: Cow<'a, str>,
+    pub user: Cow<'a, str>,
+}
+
+impl<'a> Signature<'a> {
+    /// The second byte is that of no [`Action`].
+    const START: [u8; 2] = [LABELS, 0xff];
+
+    /// The signature that `part` begins with, if any.
+    pub fn of(part: &Part<'a>) -> Option<Self> {
+        let text = part.changes().next()?.key().strip_prefix(&Self::START)?;
+        let mut fields = text.splitn(3, |byte| *byte == b' ').map(String::from_utf8_lossy);
+        Some(Self { command: fields.next()?, address: fields.next()?, user: fields.next()? })
+    }
+
+    pub(crate) fn key(&self) -> Vec<u8> {
+        let Self { command, address, user } = self;
+        [&Self::START, format!("{command} {address} {user}").as_bytes()].concat()
     }
 }
 

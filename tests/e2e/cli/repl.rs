@@ -304,3 +304,17 @@ fn revert_shows_its_steps_and_asks() {
     answers(&mut terminal, "scan", "a\tmeanwhile\r\nb\t1");
     answers(&mut terminal, "revert a --to 1 --yes", "set 1 and deleted 0");
 }
+
+#[test]
+fn a_deletion_that_does_not_fit_into_the_history_needs_consent() {
+    let cluster = Cluster::start_with(1, &["--history-bytes", "4KiB"]);
+    cluster.ctl().run(&["set", "large/1", &"x".repeat(5_000)]).done();
+    cluster.ctl().run(&["set", "small/1", "x"]).done();
+    let mut terminal = repl(&cluster);
+    answers(&mut terminal, "del --prefix small/", "deleted 1");
+    for (answer, result) in [("", "nothing was deleted"), ("y", "deleted 1")] {
+        enter(&mut terminal, "del --prefix large/");
+        sees(&mut terminal, "`revert` cannot bring them back");
+        answers(&mut terminal, answer, result);
+    }
+}

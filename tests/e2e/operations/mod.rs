@@ -1,5 +1,6 @@
 //! Running servers: configuration, monitoring, backups, and the tools of an operator.
 
+mod archive;
 mod backups;
 mod big_and_slow;
 mod clocks;

@@ -50,7 +50,14 @@ fn check_package(deb: &Path, installed: &Path) {
         fs::write(&unit, fs::read_to_string(&unit).unwrap().replace("ExecStart=raftd", &program)).unwrap();
     }
     let mut verify = Command::new("systemd-analyze");
-    verify.args(["verify", "--man=no", "./raftd.service", "./raftd-backup.service", "./raftd-backup.timer"]);
+    verify.args([
+        "verify",
+        "--man=no",
+        "./raftd.service",
+        "./raftd-archive.service",
+        "./raftd-backup.service",
+        "./raftd-backup.timer",
+    ]);
     if has_or_skips("systemd-analyze") {
         let complaints = output_of(verify.current_dir(installed.join("lib/systemd/system")));
         assert!(!complaints.contains("raftd"), "{complaints}");

@@ -4,6 +4,7 @@
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test fails by panicking")]
 
 mod any_size;
+mod archive;
 mod crate_packages;
 mod durability;
 mod etcd_administration;

@@ -14,10 +14,12 @@
 //! | `log` | a segment of the log | reading and opening agree; what was opened is in order, and takes entries |
 //! | `damage` | sectors that a disk has lost | what is read is what was written, or the floor tells that more was |
 //! | `snapshot` | the file of a snapshot, the state in it | what is taken for whole is the same when it is written again |
+//! | `archive` | an object of an archive | what is accepted has the entries that its name promises |
 //! | `text` | configurations, lines of the REPL, transactions | what is read and written again is read the same |
 //!
 //! Mutations rarely hit on a checksum. So every input is tried twice: as it is, and with its checksums put right.
 
+mod archive;
 mod clients;
 mod damage;
 mod etcd;
@@ -34,6 +36,7 @@ mod text;
 mod users;
 mod wire;
 
+pub use archive::archive;
 pub use clients::client_frames;
 pub use damage::damage;
 pub use etcd::etcd;
@@ -50,7 +53,8 @@ pub use users::users;
 pub type Body = fn(&[u8]);
 
 /// All targets by name. `fuzz/fuzz_targets` has a file for each.
-pub const TARGETS: [(&str, Body); 16] = [
+pub const TARGETS: [(&str, Body); 17] = [
+    ("archive", archive),
     ("client_frames", client_frames),
     ("configuration", configuration),
     ("damage", damage),

@@ -32,6 +32,7 @@ pub fn all() -> Vec<Seed> {
     let mut seeds = vec![
         seed("client_frames", "every-request", requests()),
         seed("client_frames", "answers", answers()),
+        seed("archive", "page", crate::archive::SEED.into()),
         seed("log", "entries", segment()),
         seed("snapshot", "file", snapshot_file()),
         seed("state", "store", snapshot::write(&store())),

@@ -8,6 +8,7 @@ const ALL_FLAGS: &str = r"
     commands() { sed -n 's/^  \([a-z][a-z-]*\)  *[^ ].*/\1/p'; };
     {
         raftd --help; for one in $(raftd --help | commands); do raftd help $one; done;
+        for one in $(raftd help archive | commands); do raftd help archive $one; done;
         raftctl --help; for one in $(raftctl help | commands); do raftctl help $one; done;
     } | grep -oE -- '--[a-z][a-z-]+' | sort -u
 ";
@@ -32,7 +33,7 @@ const COMMANDS: &str = r#"
     raftd --id 1 --data-dir d --listen 127.0.0.1:7001 --peer-also-listen 127.0.0.1:7102 --http-listen 127.0.0.1:7501 --http-also-listen 127.0.0.1:7502 --exit-when-removed --etcd-max-txn-ops 1024 --token-ttl 1d --token-ttl-fixed --read-lease 100ms --redis-lease-reads --sentinel-listen 127.0.0.1:7801 --redis-sentinel-commands=false --redis-password-file password --allow-plaintext-passwords --check-config | settings
     raftd etcd --name a --data-dir d --listen-client-urls http://127.0.0.1:7001 --listen-peer-urls http://127.0.0.1:7101 --check-config | settings
     raftctl --cacert ca.pem --cert root.pem --key root-key.pem --endpoints $NOBODY --timeout 1s get a
-    start 1 2 3 --cluster 1=127.0.0.1:7001,2=127.0.0.1:7002,3=127.0.0.1:7003 --segment-size 64KiB --history-bytes 4KiB
+    start 1 2 3 --cluster 1=127.0.0.1:7001,2=127.0.0.1:7002,3=127.0.0.1:7003 --segment-size 64KiB --history-bytes 4KiB --keep-log 1MiB
     until raftctl status | grep -Eq '"level":([0-9]+),"supported":\1,'; do raftctl --timeout 1s hash --rev 99999 > /dev/null; done; true
     raftctl set a 1
     raftctl put a 2
@@ -90,6 +91,11 @@ const COMMANDS: &str = r#"
     shaped raftctl backup monday.raftd
     raftctl backup monday.raftd
     raftctl backup - > piped.raftd
+    printf %064d 7 > archive.key; "$SERVER" archive run --archive a --key-file archive.key --keep 7d --interval 1s --base-interval 1d 2> /dev/null & until raftd archive verify --archive a --key-file archive.key > /dev/null 2>&1; do :; done; raftctl set gone x > /dev/null; raftctl del gone > /dev/null; kill $!; wait $!
+    export RAFTD_ARCHIVE=a RAFTD_ARCHIVE_KEY_FILE=archive.key; shaped raftd archive list; shaped raftd archive log --since 1h --until 2999-01-01T00:00Z --deletions; shaped raftd archive extract --latest latest.raftd --cluster-id $(ls a)
+    raftd archive extract --archive a --key-file archive.key --index 999999 never.raftd
+    raftd archive extract --archive a --key-file archive.key --at '1h ago' never.raftd
+    raftd archive --cloud-credentials --help > /dev/null
     shaped raftctl health
     raftctl no-such-command
     raftctl --no-such-flag
@@ -150,6 +156,7 @@ const COMMANDS: &str = r#"
     raftd log --data-dir n1 --from 2 --to 2 | shape | cut -d " " -f 1-4
     shaped raftd replay --data-dir n1 --to 4
     shaped raftd replay --data-dir n1 --to 4 --diff n2
+    shaped raftd replay --data-dir n1 --to 4 --backup replayed.raftd
     shaped raftd replay --data-dir n1 --to 4 get a
     shaped raftd replay --data-dir n1 --to 4 scan a
     raftd verify --data-dir n1 | shape | grep -v ^snapshot

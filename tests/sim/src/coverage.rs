@@ -61,6 +61,7 @@ counts! {
     ConditionalVote => "conditional votes",
     Recovered => "servers that recovered their missing entries",
     Regained => "of these, without a leader",
+    KeptLogCopied => "copies of compacted entries",
     LogRead => "reads of evicted entries",
     StartWithEvicted => "starts that left entries on the disk",
     Misdirected => "misdirected reads",

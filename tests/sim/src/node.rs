@@ -138,6 +138,8 @@ pub(crate) struct Process {
     pub(crate) log_reader: LogReader<SimDisk>,
     /// Reads of the log in progress. They finish in any order.
     pub(crate) log_reads: Vec<LogRead>,
+    /// The index after which its archiver continues.
+    pub(crate) archived: raft_core::LogIndex,
     /// How many snapshots have been restored for it since it started.
     pub(crate) restores: u64,
     /// Requests for its state hash that it has missed within a command. They arrive right after its next snapshot is restored.

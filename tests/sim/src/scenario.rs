@@ -77,6 +77,8 @@ pub(crate) struct Settings {
     pub(crate) log_tail_bytes: usize,
     /// Whether servers evict entries from memory, as a node does. Other drivers may keep the whole log there.
     pub(crate) is_log_on_disk: bool,
+    /// How much compacted log they keep for an archiver; 0 if there is none.
+    pub(crate) kept_log_bytes: u64,
     pub(crate) snapshot_chunk_bytes: usize,
     /// The shortest delay between two servers.
     pub(crate) latency: Time,
@@ -240,6 +242,7 @@ impl Scenario {
         let mut settings = Settings::draw(&mut random, &mut of_snapshots, &mut of_limits, nodes);
         settings.read_leases_ms = draw_leases(&mut Random::new(seed, 9), nodes, settings.election_timeout_ms);
         settings.is_log_on_disk = Random::new(seed, 39).chance(850);
+        settings.kept_log_bytes = Random::new(seed, 52).pick(&[0, 0, 0, 0, 0, 1, 32 << 10, 256 << 10]);
         let mut faults = draw_faults(&mut random);
         faults.extend(draw_operations(&mut Random::new(seed, 6)));
         faults.extend(draw_early_crash(&mut Random::new(seed, 10)));
@@ -330,6 +333,7 @@ impl Settings {
             snapshot_threshold_bytes: of_snapshots.pick(&[1 << 40, 2 << 10, 4 << 10, 8 << 10, 32 << 10]),
             log_tail_bytes: of_snapshots.pick(&[0, 0, 500, 4 << 10, 64 << 10]),
             is_log_on_disk: true,
+            kept_log_bytes: 0,
             snapshot_chunk_bytes: of_snapshots.pick(&[256, 1 << 10, 8 << 10, 1 << 20]),
             is_one_disk_slower: of_snapshots.chance(400),
             latency,

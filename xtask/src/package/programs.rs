@@ -16,7 +16,8 @@ const PROGRAMS: [&str; 2] = ["raftd", "raftctl"];
 const MANUALS: &str = "raftd-manuals";
 
 /// Files and folders of the workspace, and where they are installed.
-const FILES: [(&str, &str); 9] = [
+const FILES: [(&str, &str); 10] = [
+    ("xtask/package/archive.env", "etc/raftd/archive.env"),
     ("xtask/package/raftd.toml", "etc/raftd/raftd.toml"),
     ("xtask/package/backup.env", "etc/raftd/backup.env"),
     ("xtask/package/systemd", "usr/lib/systemd/system"),
@@ -70,7 +71,9 @@ fn install(root: &Path, is_debug: bool) -> Result<()> {
     let built = match is_debug {
         true => build_programs(&names, false)?,
         false => build(
-            cargo().args(["build", "--locked", "--profile", "dist"]).args(names.iter().flat_map(|name| ["-p", name])),
+            cargo()
+                .args(["build", "--locked", "--profile", "dist", "--features", "raftd/s3"])
+                .args(names.iter().flat_map(|name| ["-p", name])),
         )?,
     };
     create_folder(&root.join("usr/bin"))?;

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use kv_store::api::{self, BackupPart, Consistency, RequestBody, RequestErrorKind, Response, ResponseBody};
+use kv_store::protocol::BackupLabel;
 use tokio::time::{Instant, sleep};
 
 use crate::api::cluster::status::NodeReport;
@@ -28,6 +29,7 @@ pub struct Backup {
     ready: Option<BackupPiece>,
     /// What follows it.
     next: Option<BackupPart>,
+    label: Option<BackupLabel>,
 }
 
 /// Some of a backup.
@@ -60,7 +62,7 @@ impl Client {
             "no node that can make a backup is reachable; check the endpoints and `status`",
         );
         for address in addresses {
-            let mut backup = Backup { client: self.clone(), address, ready: None, next: None };
+            let mut backup = Backup { client: self.clone(), address, ready: None, next: None, label: None };
             match backup.advance(BackupPart::Begin { consistency }).await {
                 Ok(()) => return Ok(backup),
                 Err(error) if error.is_denied() => return Err(error),
@@ -87,6 +89,13 @@ impl Backup {
         &self.address
     }
 
+    /// Where in the log it stands; `None` if the node's release does not say that.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn label(&self) -> Option<BackupLabel> {
+        self.label
+    }
+
     /// The next piece; `None` after the last. After an error, or if the future is dropped, the same piece is next.
     ///
     /// # Errors
@@ -104,9 +113,11 @@ impl Backup {
     async fn advance(&mut self, mut part: BackupPart) -> Result<(), Error> {
         let begun = Instant::now();
         loop {
-            match self.request(part).await? {
+            let (answer, payload) = self.request(part).await?;
+            match answer {
                 api::Backup::Piece { data, total_bytes, next } => {
                     self.ready = Some(BackupPiece { data, total_bytes });
+                    self.label = self.label.or_else(|| BackupLabel::from_payload(&payload));
                     self.next = next.map(BackupPart::Next);
                     return Ok(());
                 }
@@ -121,13 +132,13 @@ impl Backup {
     }
 
     /// One request, with retries if the connection breaks.
-    async fn request(&self, part: BackupPart) -> Result<api::Backup, Error> {
+    async fn request(&self, part: BackupPart) -> Result<(api::Backup, Bytes), Error> {
         let until = Instant::from_std(self.client.deadline());
         loop {
             let reason = match self.try_request(part, until).await {
-                Ok(Response { body: Ok(ResponseBody::Backup(backup)), .. }) => return Ok(backup),
-                Ok(Response { body: Ok(other), .. }) => return Err(unexpected(&other)),
-                Ok(Response { body: Err(error), .. }) => {
+                Ok((Response { body: Ok(ResponseBody::Backup(backup)), .. }, payload)) => return Ok((backup, payload)),
+                Ok((Response { body: Ok(other), .. }, _)) => return Err(unexpected(&other)),
+                Ok((Response { body: Err(error), .. }, _)) => {
                     let kind = match error.kind {
                         RequestErrorKind::NoLeader | RequestErrorKind::LeaderChanged => ErrorKind::NoLeader,
                         RequestErrorKind::Denied | RequestErrorKind::Unauthenticated => {
@@ -158,7 +169,7 @@ impl Backup {
         }
     }
 
-    async fn try_request(&self, part: BackupPart, until: Instant) -> Result<Response, String> {
+    async fn try_request(&self, part: BackupPart, until: Instant) -> Result<(Response, Bytes), String> {
         let left = until.saturating_duration_since(Instant::now());
         let opened = self.client.shared.pool.connection(&self.address, left).await?;
         if opened.greeting.is_outside {
@@ -166,6 +177,6 @@ impl Backup {
         }
         let response =
             self.client.send(&opened.connection, &RequestBody::Backup { part }, &Bytes::new(), until, until).await;
-        response.map(|(response, _)| response).map_err(|why| format!("{}: {why}", self.address))
+        response.map_err(|why| format!("{}: {why}", self.address))
     }
 }

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use kv_store::api::{Consistency, MemberChange, RequestBody};
 use kv_store::auth::{AuthRequest, Change};
 use kv_store::ops::{self, OpRequest};
-use kv_store::protocol::{AnnexListing, disguise};
+use kv_store::protocol::{AnnexListing, LogRequest, disguise};
 use kv_store::{Command, MAX_ENVELOPE_BYTES, Query, ReadOptions, Revision};
 
 use crate::call::handshake::later;
@@ -48,6 +48,8 @@ pub enum CallRequest {
     ReadOp(ops::Read, Consistency),
     /// A page of the keys of Redis clients.
     ListAnnex(AnnexListing, Consistency),
+    /// Applied entries of the log.
+    CopyLog(LogRequest),
     /// The state hash of one node.
     StateHash {
         /// `None`: at its current revision.
@@ -111,6 +113,7 @@ impl CallRequest {
             Self::Read { .. }
             | Self::ReadOp(..)
             | Self::ListAnnex(..)
+            | Self::CopyLog(_)
             | Self::StateHash { .. }
             | Self::Members
             | Self::ReadAuth(_) => false,
@@ -131,6 +134,7 @@ impl CallRequest {
             | Self::ChangeAuth(_)
             | Self::ReadOp(..)
             | Self::ListAnnex(..)
+            | Self::CopyLog(_)
             | Self::StateHash { .. } => true,
         }
     }
@@ -146,6 +150,7 @@ impl CallRequest {
             },
             Self::StateHash { .. } => true,
             Self::Read { when: When::At(_), .. }
+            | Self::CopyLog(_)
             | Self::Write(_)
             | Self::TransferLeadership { .. }
             | Self::Members
@@ -177,6 +182,7 @@ impl CallRequest {
             Self::ListAnnex(listing, consistency) => {
                 disguise::op_request(&OpRequest::ListAnnex(listing.clone(), client.not_behind(*consistency)))
             }
+            Self::CopyLog(request) => disguise::op_request(&OpRequest::CopyLog(*request)),
             Self::StateHash { revision } => (RequestBody::StateHash { revision: *revision }, Bytes::new()),
             Self::Write(write) => (RequestBody::Write, write.envelope(client, deadline, now)?),
             Self::TransferLeadership { to } => (RequestBody::TransferLeadership { to: *to }, Bytes::new()),
@@ -220,6 +226,7 @@ impl CallRequest {
             | Self::ChangeMembers { .. }
             | Self::ReadOp(..)
             | Self::ListAnnex(..)
+            | Self::CopyLog(_)
             | Self::StateHash { .. }
             | Self::ReadAuth(_) => None,
             Self::ChangeAuth(auth) => auth.ticket.take(),

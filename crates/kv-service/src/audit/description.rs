@@ -3,7 +3,7 @@
 use std::fmt;
 
 use kv_store::api::{BackupPart, MemberChange};
-use kv_store::protocol::{AnyWrite, ApiCall, UserCall};
+use kv_store::protocol::{AnyWrite, ApiCall, LogRequest, UserCall};
 
 use super::parts;
 
@@ -38,7 +38,10 @@ impl Description {
                 MemberChange::Remove { id } => Self::other(format_args!("op=member_remove id={id}")),
             },
             ApiCall::Backup(BackupPart::Begin { .. } | BackupPart::First { .. }) => Self::other("op=backup"),
+            // An archiver asks for the end of the log when it starts.
+            ApiCall::CopyLog(LogRequest { after: None, .. }) => Self::other("op=archive"),
             ApiCall::Backup(BackupPart::Next(_))
+            | ApiCall::CopyLog(_)
             | ApiCall::Read(..)
             | ApiCall::ReadAt(..)
             | ApiCall::ListAnnex(..)

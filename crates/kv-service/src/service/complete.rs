@@ -16,6 +16,9 @@ use crate::slow_log::Subject;
 use crate::users::{self, Rights};
 use crate::{backup, members, recording, redis_data};
 
+/// Copying so much of the log takes about as long as a read of one key.
+const COPIED_BYTES_PER_EFFORT: usize = 1 << 10;
+
 impl ClientService {
     /// Replies to a client, now that the node has done its part.
     pub(super) fn complete(
@@ -66,9 +69,10 @@ impl ClientService {
         self.users.callers.check(&request, Right::Root, context.store().auth())?;
         let Some(request) = backup::skip_preface(request, &mut copy, context) else { return Ok(()) };
         self.backups += u64::from(matches!(copy, StateCopy::Piece { next: None, .. }));
+        let payload = backup::payload(&request, &copy);
         let body = ResponseBody::Backup(backup::body(copy));
         request.audit.log(Ok(&body));
-        context.reply(request.id, Ok(body));
+        context.reply_with(request.id, Ok(body), payload);
         Ok(())
     }
 
@@ -97,6 +101,7 @@ impl ClientService {
                 PendingRead::Store(_)
                 | PendingRead::RedisKeys(_)
                 | PendingRead::Members
+                | PendingRead::Log(_)
                 | PendingRead::Backup
                 | PendingRead::BackupStart { .. }
                 | PendingRead::Events(_)
@@ -132,6 +137,13 @@ impl ClientService {
                 self.last_effort = effort;
                 self.clients.note_read(id.connection, page.keys.len());
                 context.reply_with(id, Ok(disguise::acknowledgement(context.store().revision())), page.to_payload());
+            }
+            PendingRead::Log(wanted) => {
+                let payload = self.archivers.serve(wanted, context).to_payload();
+                self.last_effort += payload.len() / COPIED_BYTES_PER_EFFORT;
+                let body = disguise::acknowledgement(context.store().revision());
+                request.audit.log(Ok(&body));
+                context.reply_with(id, Ok(body), payload);
             }
             PendingRead::Rights(call) => self.serve(request, *call, Rights::Current, context)?,
             PendingRead::Users(call) => self.users.handle_confirmed(request, *call, Ok(()), context)?,

@@ -7,6 +7,7 @@ use raft_node::metrics::Limit;
 
 use super::{ClientService, MAX_TIMEOUT};
 use crate::latencies::Latencies;
+use crate::log_copy::Archivers;
 
 #[doc(hidden)]
 impl ClientService {
@@ -17,6 +18,10 @@ impl ClientService {
     /// How many backups this node has sent to their end.
     pub const fn backups(&self) -> u64 {
         self.backups
+    }
+
+    pub const fn archivers(&self) -> Archivers {
+        self.archivers
     }
 
     /// Sets what is sent with this node's status. The service cannot measure the process or the disk itself.

@@ -1,7 +1,8 @@
 //! The first half of a request: it is checked, and then answered at once or passed to the node.
 
+use bytes::Bytes;
 use kv_store::api::{BackupPart, Consistency, RequestError, ResponseBody};
-use kv_store::protocol::{ApiCall, Findings, Inquiry, disguise};
+use kv_store::protocol::{AnyEnvelope, ApiCall, Findings, Inquiry, disguise};
 use raft_core::NodeId;
 use raft_node::Failure;
 
@@ -46,19 +47,7 @@ impl ClientService {
         let ClientRequest { id, deadline, early_deadline, .. } = request;
         let now = context.now;
         match call {
-            ApiCall::Write { envelope, encoded } => {
-                level::check_write(&envelope.write, context.node)?;
-                memory::check_room(self.memory.as_ref(), context.store(), &envelope.write)?;
-                request.read = Some(PendingRead::Write(encoded.clone()));
-                let entry = self.users.attribute(&request, &envelope.principal, encoded, context)?;
-                self.limits.sizes().check_entry(entry.len())?;
-                request.audit.check_room()?;
-                if let Some((id, past)) = envelope.write.pin() {
-                    self.pins.pin(id, past, now, context.store());
-                    request.pin = Some(id);
-                }
-                context.node.propose(Waiting::Client(request), entry, deadline);
-            }
+            ApiCall::Write { envelope, encoded } => self.propose(request, &envelope, encoded, context)?,
             ApiCall::Read(read, consistency) => {
                 self.own_state.check(consistency, context.node)?;
                 request.read = Some(PendingRead::Store(read));
@@ -115,6 +104,10 @@ impl ClientService {
                 let to = to.map(|id| NodeId::new(id).ok_or_else(|| request_error(Failure::NotAVoter))).transpose()?;
                 context.node.transfer(now, Waiting::Client(request), to, deadline);
             }
+            ApiCall::CopyLog(wanted) => {
+                request.read = Some(PendingRead::Log(wanted));
+                context.node.read(Waiting::Client(request), deadline);
+            }
             ApiCall::Backup(part) => {
                 if let BackupPart::Begin { consistency } = part {
                     self.own_state.check(consistency, context.node)?;
@@ -122,6 +115,28 @@ impl ClientService {
                 backup::request_part(request, part, context);
             }
         }
+        Ok(())
+    }
+
+    fn propose(
+        &mut self,
+        mut request: ClientRequest,
+        envelope: &AnyEnvelope,
+        encoded: Bytes,
+        context: &mut Context<'_, '_>,
+    ) -> Result<(), RequestError> {
+        level::check_write(&envelope.write, context.node)?;
+        memory::check_room(self.memory.as_ref(), context.store(), &envelope.write)?;
+        request.read = Some(PendingRead::Write(encoded.clone()));
+        let entry = self.users.attribute(&request, &envelope.principal, encoded, context)?;
+        self.limits.sizes().check_entry(entry.len())?;
+        request.audit.check_room()?;
+        if let Some((id, past)) = envelope.write.pin() {
+            self.pins.pin(id, past, context.now, context.store());
+            request.pin = Some(id);
+        }
+        let deadline = request.deadline;
+        context.node.propose(Waiting::Client(request), entry, deadline);
         Ok(())
     }
 

@@ -52,6 +52,7 @@ impl Route {
             ApiCall::Read(_, Linearizable | Lease)
             | ApiCall::ListAnnex(_, Linearizable | Lease)
             | ApiCall::Members(_)
+            | ApiCall::CopyLog(_)
             | ApiCall::Backup(BackupPart::Begin { consistency: Linearizable | Lease }) => Self::Linearizable,
             ApiCall::Read(_, Local | LocalFrom { .. })
             | ApiCall::ListAnnex(_, Local | LocalFrom { .. })

@@ -81,6 +81,12 @@ impl Auth {
         self.tables.users.get(name).map(|user| Identity { user: user.id, password: 0 })
     }
 
+    /// The name of the user with this identity, if that still exists.
+    #[doc(hidden)]
+    pub fn name_of(&self, identity: Identity) -> Option<&str> {
+        self.tables.users.iter().find(|(_, user)| user.id == identity.user).map(|(name, _)| name.as_str())
+    }
+
     /// The password hash of a user, and the identity that the password proves. It ends with the user or the password.
     pub fn password(&self, name: &str) -> Option<(Identity, &PasswordHash)> {
         let user = self.tables.users.get(name)?;

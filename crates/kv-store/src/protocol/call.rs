@@ -4,9 +4,9 @@ use bytes::Bytes;
 
 use super::envelope::decode_whole;
 use super::{
-    AnnexListing, AnyEnvelope, AnyRead, AuthRequest, BackupPart, Consistency, EnvelopeError, Inquiry, MemberChange,
-    OpRequest, ReadOptions, RequestBody, RequestError, RequestErrorKind, SessionHeader, Token, WatchFormat,
-    auth_request, read_request,
+    AnnexListing, AnyEnvelope, AnyRead, AuthRequest, BackupPart, Consistency, EnvelopeError, Inquiry, LogRequest,
+    MemberChange, OpRequest, ReadOptions, RequestBody, RequestError, RequestErrorKind, SessionHeader, Token,
+    WatchFormat, auth_request, read_request,
 };
 use crate::model::{Change, Keys, MAX_KEY_BYTES, Password, Revision, Right, SizeError, SizeLimits};
 
@@ -67,6 +67,8 @@ pub enum ApiCall {
     TransferLeadership(Option<u64>),
     /// Returns a piece of a backup.
     Backup(BackupPart),
+    /// Returns applied entries of the log.
+    CopyLog(LogRequest),
 }
 
 /// A decoded [`AuthRequest`]. Unlike that, it can be matched without a catch-all arm.
@@ -138,6 +140,7 @@ impl ApiCall {
                     Self::Watch { keys, from, previous, format: WatchFormat::Model }
                 }
                 OpRequest::ListAnnex(listing, consistency) => Self::ListAnnex(listing, consistency),
+                OpRequest::CopyLog(request) => Self::CopyLog(request),
                 OpRequest::Progress => Self::Progress,
                 OpRequest::Inquiry(inquiry) => Self::Inquiry(inquiry),
             },
@@ -160,7 +163,8 @@ impl ApiCall {
             | Self::Members(_)
             | Self::ChangeMembers(..)
             | Self::TransferLeadership(_)
-            | Self::Backup(_) => Right::Root,
+            | Self::Backup(_)
+            | Self::CopyLog(_) => Right::Root,
         }
     }
 
@@ -193,7 +197,8 @@ impl ApiCall {
             | Self::Members(_)
             | Self::ChangeMembers(..)
             | Self::TransferLeadership(_)
-            | Self::Backup(_) => Ok(()),
+            | Self::Backup(_)
+            | Self::CopyLog(_) => Ok(()),
         }
         .map_err(oversized)
     }

@@ -10,7 +10,7 @@
 //! | `any` | [`AnyWrite`] and [`AnyRead`], which are in those |
 //! | [`disguise`] | the requests that travel under the name of another one |
 //! | `response`, `reply` | responses and watch messages in each version; the store's reply to an entry |
-//! | `wire`, `envelope`, `read_request`, `auth_request`, `details`, `statistics`, `inquiry`, `annex` | the formats (rule 11) |
+//! | `wire`, `envelope`, `read_request`, `auth_request`, `details`, `statistics`, `inquiry`, `annex`, `log_copy` | the formats (rule 11) |
 //! | `op_decoder` | reading nested operations within limits |
 //! | `compat` | the released types for decoded entries |
 
@@ -25,6 +25,7 @@ mod entry;
 mod entry_text;
 mod envelope;
 mod inquiry;
+mod log_copy;
 mod only_key;
 mod op_decoder;
 mod read_request;
@@ -43,6 +44,7 @@ pub use self::entry::LogEntry;
 pub use self::entry_text::EntryText;
 pub use self::envelope::{AnyEnvelope, ENVELOPE_VERSION, EnvelopeError, MAX_ENVELOPE_BYTES, Principal, SessionHeader};
 pub use self::inquiry::{ClientInfo, ClientList, Findings, Inquiry};
+pub use self::log_copy::{BackupLabel, CopiedEntry, EntryContent, EntryMark, FoundLog, LogPage, LogReply, LogRequest};
 pub(crate) use self::only_key::only_key;
 pub use self::read_request::{OpRequest, WatchPush};
 pub use self::reply::Reply;

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::op_decoder::Decoder;
-use super::{AnnexListing, Consistency, EnvelopeError, Inquiry, RequestError};
+use super::{AnnexListing, Consistency, EnvelopeError, Inquiry, LogRequest, RequestError};
 use crate::encoding::encoded;
 use crate::model::{KeyChange, Keys, Read, Revision};
 
@@ -48,6 +48,9 @@ pub enum OpRequest {
     /// Returns a page of the keys in the annex, with their sizes.
     #[doc(hidden)]
     ListAnnex(AnnexListing, Consistency),
+    /// Returns applied entries of the log.
+    #[doc(hidden)]
+    CopyLog(LogRequest),
 }
 
 impl OpRequest {
@@ -92,6 +95,7 @@ impl Decoder<'_> {
             }
             4 => OpRequest::Inquiry(self.value()?),
             5 => OpRequest::ListAnnex(self.value()?, self.value()?),
+            6 => OpRequest::CopyLog(self.value()?),
             _ => return Err(postcard::Error::DeserializeBadEnum),
         })
     }

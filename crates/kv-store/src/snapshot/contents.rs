@@ -1,8 +1,9 @@
-//! Reading the present state from a snapshot without building a store, to write it in another format.
+//! Reading the keys from a snapshot without building a store, to write it in another format.
 
 use std::collections::BTreeMap;
 
 use super::SnapshotError;
+use super::checked_keys::CheckedKeys;
 use super::restore::RestoringStore;
 use crate::auth::Auth;
 use crate::model::{ImportedLease, KeyChange, LeaseId, Limits, Revision};
@@ -24,7 +25,13 @@ pub struct SnapshotRest {
 impl SnapshotReader {
     /// Expects a snapshot taken under these limits.
     pub fn new(limits: Limits) -> Self {
-        Self(RestoringStore::checking(limits, Some(Vec::new())))
+        Self::at(limits, None)
+    }
+
+    /// With `past`, it hands out the keys of that revision instead. They are right only if the history reaches back to it.
+    #[doc(hidden)]
+    pub fn at(limits: Limits, past: Option<Revision>) -> Self {
+        Self(RestoringStore::checking(limits, CheckedKeys::listing(past)))
     }
 
     /// Adds the next bytes. Returns the last change of each key that they complete, if the key exists or the latest revision has
@@ -52,8 +59,16 @@ impl SnapshotReader {
     /// # Errors
     /// As [`RestoringStore::finish`].
     pub fn finish(self) -> Result<SnapshotRest, SnapshotError> {
+        self.finish_with_oldest().map(|(rest, _)| rest)
+    }
+
+    /// Also returns the oldest revision in the history.
+    #[doc(hidden)]
+    pub fn finish_with_oldest(self) -> Result<(SnapshotRest, Revision), SnapshotError> {
         let machine = self.0.finish()?;
         let leases = machine.store().leases().iter().map(|(id, lease)| (id, lease.exported(machine.latest_stamp())));
-        Ok(SnapshotRest { revision: machine.revision(), leases: leases.collect(), auth: machine.auth().clone() })
+        let rest =
+            SnapshotRest { revision: machine.revision(), leases: leases.collect(), auth: machine.auth().clone() };
+        Ok((rest, machine.oldest_revision()))
     }
 }

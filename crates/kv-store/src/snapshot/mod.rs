@@ -30,6 +30,7 @@
 //! end the checksum must be that of the bytes, and the state hash of the restored keys (rule 10) that of the head.
 
 mod annex;
+mod checked_keys;
 mod contents;
 mod fields;
 mod layout;

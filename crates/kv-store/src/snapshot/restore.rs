@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use bytes::Bytes;
 use xxhash_rust::xxh3::Xxh3;
 
+use super::checked_keys::CheckedKeys;
 use super::fields::Stop;
 use super::layout::{Head, KeyItem, LeaseItem, ReplyItem, SessionItem, decode_checksum, decode_version};
 use super::{Damage, SnapshotError, annex, preface};
@@ -14,7 +14,7 @@ use crate::encoding::Reader;
 use crate::machine::{KvStore, Restored};
 use crate::model::{ClientId, EventOrder, KeyChange, Limits, MAX_LEASES, Revision, Stamp, StateHash};
 use crate::session::{Session, Sessions};
-use crate::store::{Leases, Notes, RestoredKeys, Store, Version, key_value};
+use crate::store::{Leases, Notes, RestoredKeys, Store, Version};
 
 /// The state in a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,7 +34,7 @@ pub struct SnapshotCheck(RestoringStore);
 impl SnapshotCheck {
     /// Expects a snapshot taken under these limits.
     pub fn new(limits: Limits) -> Self {
-        Self(RestoringStore::checking(limits, None))
+        Self(RestoringStore::checking(limits, CheckedKeys::default()))
     }
 
     /// Adds the next bytes of the stream, split anywhere.
@@ -86,26 +86,6 @@ pub struct RestoringStore {
     /// Those of the preface, until the keys are there.
     orders: Notes<EventOrder>,
     stage: Stage,
-}
-
-/// What is kept of keys that are not stored.
-struct CheckedKeys {
-    count: u64,
-    /// Those that the caller has not taken yet, if it wants them.
-    listed: Option<Vec<KeyChange>>,
-}
-
-impl CheckedKeys {
-    fn add(&mut self, key: &[u8], latest: Version<'_>, store_revision: Revision) {
-        self.count += u64::from(latest.became.is_some());
-        let is_wanted = latest.became.is_some() || latest.mod_revision == store_revision;
-        if let Some(listed) = self.listed.as_mut().filter(|_| is_wanted) {
-            let current = latest.present().map(|present| key_value(key, &present, false));
-            let revision = current.as_ref().map_or(store_revision, |current| current.mod_revision);
-            let key = Bytes::copy_from_slice(key);
-            listed.push(KeyChange { key, revision, current, previous: None, lease_end: None, last: true });
-        }
-    }
 }
 
 enum Stage {
@@ -189,9 +169,9 @@ impl RestoringStore {
         }
     }
 
-    /// The same without storing the keys. They are added to `listed`, if there is one.
-    pub(super) fn checking(limits: Limits, listed: Option<Vec<KeyChange>>) -> Self {
-        Self { checked_keys: Some(CheckedKeys { count: 0, listed }), ..Self::new(limits) }
+    /// The same without storing the keys.
+    pub(super) fn checking(limits: Limits, keys: CheckedKeys) -> Self {
+        Self { checked_keys: Some(keys), ..Self::new(limits) }
     }
 
     pub(super) fn take_listed(&mut self) -> Vec<KeyChange> {
@@ -365,6 +345,9 @@ impl Contents {
                 Some(_) if version.mod_revision >= self.store.oldest() => self.changed.insert(version.mod_revision),
                 Some(_) => {}
             }
+            if let Some(checked) = checked_keys {
+                checked.add_version(&self.last_key, version);
+            }
             if open.versions_left == 0 {
                 self.close_key(version, checked_keys)?;
             }
@@ -417,7 +400,7 @@ impl Contents {
         }
         self.store.check_key(&self.last_key, latest);
         match checked_keys {
-            Some(checked) => checked.add(&self.last_key, latest, self.store.revision()),
+            Some(checked) => checked.close_key(&self.last_key, latest, &self.store),
             None => self.store.restore_key(&self.last_key, latest),
         }
         Ok(())

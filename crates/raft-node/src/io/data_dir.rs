@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use raft_core::{Entry, HardState};
-use raft_storage::{Corruption, Disk, Options, RandomSource, Recovered, SnapshotError, Storage};
+use raft_storage::{Corruption, Disk, LoadLimits, Options, RandomSource, Recovered, SnapshotError, Storage};
 
 use crate::config::NodeConfig;
 use crate::error::{RestoreFailure, StartError};
@@ -29,7 +29,7 @@ pub(crate) fn open<D: Disk + Clone, M: StateMachine>(
     disk: &D,
     ids: RandomSource,
     machine: M,
-    max_log_bytes: Option<usize>,
+    limits: LoadLimits,
 ) -> Result<Opened<D, M>, StartError> {
     let ids = Arc::new(Mutex::new(ids));
     let options = || {
@@ -47,7 +47,7 @@ pub(crate) fn open<D: Disk + Clone, M: StateMachine>(
     }
     let (mut suspected, mut damage) = (None, None);
     loop {
-        let (storage, mut recovered, outline) = Storage::open_keeping(disk.clone(), options(), max_log_bytes)?;
+        let (storage, mut recovered, outline) = Storage::open_within(disk.clone(), options(), limits)?;
         damage = damage.or(recovered.damage.take());
         let mut snapshots = SnapshotWorker::new(disk.clone(), storage.identity());
         let restored = recovered.snapshot.as_ref().map(|snapshot| (snapshot.last, snapshots.restore(snapshot.last)));

@@ -10,7 +10,7 @@ use tokio::sync::mpsc;
 
 use crate::replica::{LogRead, LogReadDone};
 
-/// Never reached: a replica has at most two reads in progress for each peer, and one for its state machine.
+/// Never reached: a replica has at most two reads in progress for each peer, one for its state machine, and a few for copies.
 const MAX_WAITING_READS: usize = 256;
 
 /// The event loop's end of the thread.

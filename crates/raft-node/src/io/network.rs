@@ -34,6 +34,9 @@ pub struct Network {
     pub is_behind_proxy: bool,
     /// What the node announces to its peers as its [leader priority](crate::Replica::set_leader_priority).
     pub leader_priority: Option<u8>,
+    /// How much compacted log the node keeps on its disk, for clients that copy it.
+    #[doc(hidden)]
+    pub kept_log_bytes: u64,
 }
 
 /// Decides what becomes of accepted connections. It runs on the thread that accepts them, never on the event loop.

@@ -1,7 +1,7 @@
 //! The part of the log that is on disk only: when entries leave the memory, and how they are read back.
 //!
-//! Three kinds of readers need an evicted entry: a follower that is behind, the state machine after a restart, and a server that
-//! repairs its log. Each has one read in progress at most. The driver runs the reads ([`LogRead`]), in any order.
+//! Four kinds of readers need an evicted entry: a follower that is behind, the state machine after a restart, a server that repairs
+//! its log, and a client that copies it. Each has one read in progress at most. The driver runs the reads ([`LogRead`]), in any order.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -10,6 +10,7 @@ use raft_core::{Entry, Instant, Log, LogIndex, LogPosition, NodeId};
 use raft_storage::{Disk, LogReader, OpenError};
 
 use super::Replica;
+use super::log_copy::MAX_COPY_READS;
 use super::shared::{Formed, Shared};
 use crate::event::NodeEvent;
 use crate::machine::StateMachine;
@@ -43,6 +44,8 @@ enum Reader {
     Follower(NodeId),
     /// A server that has asked for the entries before this position.
     Repair(NodeId, LogPosition),
+    /// A copy of the entries from this index on.
+    Copy(LogIndex),
 }
 
 impl LogRead {
@@ -61,6 +64,8 @@ impl LogRead {
         let first = self.terms.first().map_or(LogIndex(0), |(first, _)| first.index);
         let entries = match (self.reader, self.terms.first()) {
             (Reader::Machine | Reader::Follower(_), Some(&(first, last))) => log.read(first, last, READ_BYTES),
+            // The first attempt may have met a compaction, or stale pages of the cache.
+            (Reader::Copy(_), _) => self.read_start(log, first).or_else(|_| self.read_start(log, first)),
             (Reader::Repair(..), _) | (_, None) => {
                 // Corruption among the earlier entries must not withhold the ones that are needed first.
                 let last = self.terms.last().map_or(first, |(_, last)| *last);
@@ -68,6 +73,22 @@ impl LogRead {
             }
         };
         LogReadDone { reader: self.reader, first, entries }
+    }
+
+    /// A copy needs at least two entries, since the first may only show where it continues. Returns none if they are removed.
+    fn read_start<D: Disk>(&self, log: &mut LogReader<D>, first: LogIndex) -> Result<Vec<Entry>, OpenError> {
+        let mut entries = Vec::new();
+        if log.is_removed(first)? {
+            return Ok(entries);
+        }
+        for &(mut next, last) in &self.terms {
+            while entries.len() < 2 && next.index <= last {
+                let read = log.read(next, last, READ_BYTES)?;
+                next.index.0 += read.len() as u64;
+                entries.extend(read);
+            }
+        }
+        Ok(entries)
     }
 
     /// A repair needs the last of the entries from `from` on: at least two, and more within the size of a read.
@@ -141,6 +162,15 @@ impl Evicted {
     ) {
         if !self.readers.keys().any(|reader| matches!(reader, Reader::Repair(other, _) if *other == to)) {
             self.begin(LogRead::of(Reader::Repair(to, position), log, first, last), false);
+        }
+    }
+
+    /// Reads the first of these entries for a copy, unless there are too many of those. Its client asks again in any case.
+    pub(super) fn read_for_copy(&mut self, first: LogIndex, terms: Vec<(LogPosition, LogIndex)>) {
+        let reader = Reader::Copy(first);
+        let copies = self.readers.keys().filter(|reader| matches!(reader, Reader::Copy(_))).count();
+        if copies < MAX_COPY_READS && !self.readers.contains_key(&reader) {
+            self.begin(LogRead { reader, terms }, false);
         }
     }
 
@@ -221,6 +251,11 @@ impl<M: StateMachine, W> Replica<M, W> {
             (Reader::Repair(to, position), Err(_)) => {
                 self.scrubbing.continue_now(now);
                 self.log_repair.send_with_evicted(&mut self.shared, to, position, None);
+            }
+            (Reader::Copy(_), Ok(entries)) => self.log_copies.handle_read(first, entries),
+            (Reader::Copy(_), Err(_)) => {
+                self.scrubbing.continue_now(now);
+                self.log_copies.handle_read(first, Vec::new());
             }
             (Reader::Machine | Reader::Follower(_), Err(error)) => {
                 self.evicted.readers.insert(reader, ReaderState::Failed { retry_at: now.after(RETRY_AFTER) });

@@ -17,6 +17,7 @@ mod evicted;
 mod formation;
 mod hold;
 mod leader_changes;
+mod log_copy;
 mod log_repair;
 mod membership;
 mod peers;
@@ -48,6 +49,8 @@ use self::formation::{Contest, Forming};
 pub use self::hold::LeadershipHold;
 pub use self::leader_changes::LeaderChange;
 use self::leader_changes::LeaderChanges;
+use self::log_copy::LogCopies;
+pub use self::log_copy::{EntryId, LogCopy};
 use self::log_repair::LogRepair;
 use self::membership::Membership;
 pub use self::membership::{Inquiry, LevelBlocked, LevelBlockedReason, MemberRequest};
@@ -149,6 +152,7 @@ pub struct Replica<M: StateMachine, W> {
     state_check: StateCheck,
     disk_full: DiskFull,
     evicted: Evicted,
+    log_copies: LogCopies,
     log_repair: LogRepair,
     scrubbing: Scrubbing,
     leader_changes: LeaderChanges,
@@ -238,6 +242,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             state_check: StateCheck::new(now, shared.config.state_check_interval),
             disk_full: DiskFull::default(),
             evicted: Evicted::default(),
+            log_copies: LogCopies::new(&shared),
             log_repair,
             scrubbing: Scrubbing::new(now, shared.config.scrub_interval),
             leader_changes: LeaderChanges::default(),

@@ -92,6 +92,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         let effort = if reply.is_some() { self.machine.last_effort().max(1) } else { 1 };
         (self.shared.applied, self.shared.applied_stamp) = (index, stamp);
         self.evicted.note_applied(index);
+        self.log_copies.note_applied(position);
         let reply_bytes = self.requests.commands.handle_applied(&mut self.shared, position, reply);
         self.apply_budget = self.apply_budget.saturating_sub(effort + reply_bytes / REPLY_BYTES_PER_EFFORT);
     }
@@ -225,6 +226,7 @@ impl<M: StateMachine, W> Replica<M, W> {
                 self.snapshots.handle_not_taken(shared);
                 shared.events.push(NodeEvent::SnapshotNotTaken { reason });
                 self.disk_full.handle_no_snapshot(shared);
+                self.log_copies.handle_no_snapshot(shared);
             }
             SnapshotDone::Stored { last, offset } => shared.step(Input::ChunkStored { last, offset }),
             SnapshotDone::Received(snapshot) => {
@@ -234,6 +236,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             SnapshotDone::NotReceived { last, reason } => {
                 shared.events.push(NodeEvent::SnapshotNotReceived { last, reason });
                 shared.step(Input::SnapshotRejected { last });
+                self.log_copies.handle_no_snapshot(shared);
             }
             SnapshotDone::Read { to, message } => {
                 shared.counters.messages_sent += 1;
@@ -260,6 +263,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     /// Handles a new and valid snapshot on disk.
     fn handle_new_snapshot(&mut self) {
         self.scrubbing.handle_snapshot();
+        self.log_copies.handle_snapshot();
         self.snapshots.remove_unused(&self.shared);
     }
 
@@ -295,6 +299,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         (self.shared.applied, self.shared.is_between_slices) = (last.index, false);
         self.shared.applied_stamp = snapshot.stamp;
         self.evicted.note_applied(last.index);
+        self.log_copies.handle_restored();
         self.shared.clock.observe(snapshot.stamp);
         self.requests.commands.fail_through(&mut self.shared, last.index);
         self.snapshots.handle_restored(self.shared.now);

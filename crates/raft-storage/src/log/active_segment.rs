@@ -118,52 +118,77 @@ pub(crate) fn create_segment<D: Disk>(
     segment_bytes: u64,
     entries: &[Entry],
 ) -> Result<(ActiveSegment<D::File>, LogEnd), WriteError> {
-    let name = segment::file_name(header.number);
-    let temporary = format!("{name}{TEMPORARY_SUFFIX}");
-    let made = write_segment(disk, &temporary, header, segment_bytes, entries)
-        .and_then(|written| give_name(disk, &temporary, &name).map(|()| written));
-    let (mut segment, end) = remove_if_no_room(disk, &temporary, made)?;
-    sync_names(disk)?;
-    segment.path = disk.describe(&name);
-    Ok((segment, end))
+    let made = NewSegment::begin(disk, header, segment_bytes).and_then(|mut new| {
+        entries.iter().try_for_each(|entry| new.push(entry))?;
+        new.finish(disk)
+    });
+    remove_if_no_room(disk, &temporary_name(header.number), made)
 }
 
-fn write_segment<D: Disk>(
-    disk: &mut D,
-    temporary: &str,
-    header: SegmentHeader,
+pub(crate) fn temporary_name(number: u64) -> String {
+    format!("{}{TEMPORARY_SUFFIX}", segment::file_name(number))
+}
+
+/// A segment that still has its temporary name, and takes its first entries.
+pub(crate) struct NewSegment<F> {
+    segment: ActiveSegment<F>,
     segment_bytes: u64,
-    entries: &[Entry],
-) -> Result<(ActiveSegment<D::File>, LogEnd), WriteError> {
-    let segment_bytes = header.unit.segment_bytes(segment_bytes);
-    let path = disk.describe(temporary);
-    let mut file = disk.create(temporary).map_err(cannot_make_room("create", path.clone()))?;
-    file.write_at(0, &header.encode()).map_err(cannot_make_room("write", path.clone()))?;
-    file.bypass_cache();
-    let end = header.unit.first_batch_at();
-    let mut segment = ActiveSegment { file, path, header, end, filled_to: SECTOR, buffer: Vec::new() };
-    segment.fill_to(FILL_STEP_BYTES.min(segment_bytes))?;
-    let mut end = LogEnd { chain: header.first_chain(), ..header.start };
-    let mut batch = BatchBuilder::default();
-    let mut rest = entries;
-    while let Some(first) = rest.first() {
-        batch.begin(first.position.index.previous());
-        while let Some((entry, after)) = rest.split_first()
-            && batch.takes(entry, MAX_BATCH_BYTES)
-        {
-            batch.push(entry)?;
-            end.last_index = entry.position.index;
-            rest = after;
+    end: LogEnd,
+    batch: BatchBuilder,
+}
+
+impl<F: DiskFile> NewSegment<F> {
+    pub(crate) fn begin<D: Disk<File = F>>(
+        disk: &mut D,
+        header: SegmentHeader,
+        segment_bytes: u64,
+    ) -> Result<Self, WriteError> {
+        let segment_bytes = header.unit.segment_bytes(segment_bytes);
+        let temporary = temporary_name(header.number);
+        let path = disk.describe(&temporary);
+        let mut file = disk.create(&temporary).map_err(cannot_make_room("create", path.clone()))?;
+        file.write_at(0, &header.encode()).map_err(cannot_make_room("write", path.clone()))?;
+        file.bypass_cache();
+        let end = header.unit.first_batch_at();
+        let mut segment = ActiveSegment { file, path, header, end, filled_to: SECTOR, buffer: Vec::new() };
+        segment.fill_to(FILL_STEP_BYTES.min(segment_bytes))?;
+
+        let mut batch = BatchBuilder::default();
+        batch.begin(header.start.last_index);
+        Ok(Self { segment, segment_bytes, end: LogEnd { chain: header.first_chain(), ..header.start }, batch })
+    }
+
+    pub(crate) fn push(&mut self, entry: &Entry) -> Result<(), WriteError> {
+        if !self.batch.takes(entry, MAX_BATCH_BYTES) {
+            self.write_batch()?;
         }
-        segment.make_filled(segment.needed_for(&batch), segment_bytes)?;
+        self.end.last_index = entry.position.index;
+        self.batch.push(entry)
+    }
+
+    fn write_batch(&mut self) -> Result<(), WriteError> {
+        let Self { segment, segment_bytes, end, batch } = self;
+        segment.make_filled(segment.needed_for(batch), *segment_bytes)?;
         end.batch += 1;
-        let (bytes, chain) = segment.seal(&mut batch, end.batch, end.chain);
+        let (bytes, chain) = segment.seal(batch, end.batch, end.chain);
         end.chain = chain;
         segment.file.write_at(segment.end, bytes).map_err(cannot_make_room("write", segment.path.clone()))?;
         segment.end += bytes.len() as u64;
+        batch.begin(end.last_index);
+        Ok(())
     }
-    if !entries.is_empty() {
-        segment.file.sync_data().map_err(cannot_make_room("sync", segment.path.clone()))?;
+
+    /// Makes it durable under its name.
+    pub(crate) fn finish<D: Disk<File = F>>(mut self, disk: &mut D) -> Result<(ActiveSegment<F>, LogEnd), WriteError> {
+        if self.batch.has_entries() {
+            self.write_batch()?;
+            self.segment.file.sync_data().map_err(cannot_make_room("sync", self.segment.path.clone()))?;
+        }
+        let number = self.segment.header.number;
+        let name = segment::file_name(number);
+        give_name(disk, &temporary_name(number), &name)?;
+        sync_names(disk)?;
+        self.segment.path = disk.describe(&name);
+        Ok((self.segment, self.end))
     }
-    Ok((segment, end))
 }

@@ -6,13 +6,14 @@
 //! | `writer`, `active_segment` | append batches, and begin new segments |
 //! | `reader`, `replay` | read valid batches, and apply them to a log in memory |
 //! | `recovery` | decides what an invalid batch is: torn or corrupt |
-//! | `salvage` | reads past corruption |
+//! | `salvage`, `fragment` | reads past corruption |
 //! | `lookup` | reads entries back while the server runs |
 //! | `scrub` | looks for corruption while the server runs |
 
 pub(crate) mod active_segment;
 pub(crate) mod batch;
 mod filler;
+pub(crate) mod fragment;
 pub(crate) mod lookup;
 mod reader;
 pub(crate) mod recovery;

@@ -67,14 +67,16 @@ pub(crate) fn read_segments<D: Disk>(
     max_bytes: Option<usize>,
 ) -> Result<(ReplayedLog, LastSegment), OpenError> {
     let (first, last) = find_segments(disk, names, last_known)?;
-    let mut log = ReplayedLog::keeping(max_bytes);
-    for number in first..last {
-        read_segment(disk, number, identity, &mut log)?;
-    }
-    let last_segment = read_last_segment(disk, last, identity, &mut log)?;
-    if log.is_last_evicted() {
-        // Cluster time continues from the stamp of the last entry.
-        return read_segments(disk, names, identity, last_known, None);
+    let mut read = |mut log: ReplayedLog| {
+        for number in first..last {
+            read_segment(disk, number, identity, &mut log)?;
+        }
+        read_last_segment(disk, last, identity, &mut log).map(|last_segment| (log, last_segment))
+    };
+    let (mut log, mut last_segment) = read(ReplayedLog::keeping(max_bytes, None))?;
+    // Cluster time continues from the stamp of the last entry.
+    while log.is_last_evicted() {
+        (log, last_segment) = read(ReplayedLog::keeping(max_bytes, Some(log.last().index)))?;
     }
     Ok((log, last_segment))
 }

@@ -17,6 +17,8 @@ pub(crate) struct ReplayedLog {
     /// The size of these, and its limit if there is one.
     size_bytes: usize,
     max_bytes: Option<usize>,
+    /// The entries from this index on are not evicted.
+    needed: Option<LogIndex>,
     /// The last entry that was evicted for that limit.
     evicted: Option<LogPosition>,
     /// The evicted entries that begin a term or are a configuration, and the first of all.
@@ -54,8 +56,8 @@ impl SegmentEntries {
 
 impl ReplayedLog {
     /// An empty log that keeps about `max_bytes` of entries in memory, or all of them.
-    pub(super) fn keeping(max_bytes: Option<usize>) -> Self {
-        Self { max_bytes, ..Self::default() }
+    pub(super) fn keeping(max_bytes: Option<usize>, needed: Option<LogIndex>) -> Self {
+        Self { max_bytes, needed, ..Self::default() }
     }
 
     pub(crate) fn last(&self) -> LogPosition {
@@ -158,7 +160,8 @@ impl ReplayedLog {
     fn evict(&mut self, kept_bytes: usize) {
         let mut count = 0;
         for entry in self.entries.split_last().map_or(&[][..], |(_, before)| before) {
-            if self.size_bytes <= kept_bytes {
+            let is_needed = self.needed.is_some_and(|needed| entry.position.index >= needed);
+            if self.size_bytes <= kept_bytes || is_needed {
                 break;
             }
             let before = self.evicted.replace(entry.position);

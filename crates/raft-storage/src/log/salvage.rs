@@ -14,35 +14,15 @@ use raft_core::{Entry, LogIndex, LogPosition, Term};
 
 use super::batch::{BATCH_HEADER_BYTES, BatchHeader, MAX_BATCH_BYTES, MIN_RECORD_BYTES, Records, Start};
 use super::filler::Filler;
+use super::fragment::Fragment;
 use super::segment::{self, SegmentHeader, Unit};
+use super::window::{UNREADABLE, Window};
+use crate::SECTOR;
 use crate::disk::{Disk, DiskFile};
-use crate::error::{OpenError, cannot_open, cannot_use};
-use crate::{SECTOR, SECTOR_BYTES};
+use crate::error::{OpenError, WriteError, cannot_open, cannot_use};
 
-/// What an unreadable sector is filled with: neither a batch, nor filler, nor zeros.
-const UNREADABLE: u8 = 0xbd;
-
-/// Entries that once followed each other in a log, without a gap.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct LogFragment {
-    /// The index before the first entry, if nothing is missing there.
-    pub after: Option<LogIndex>,
-    /// The entries; may be empty.
-    pub entries: Vec<Entry>,
-}
-
-impl LogFragment {
-    /// Returns the entries after `position`, which is committed, if the fragment contains it or continues it.
-    pub(crate) fn after_committed(&self, position: LogPosition) -> Option<&[Entry]> {
-        // A log with an entry of the same or a later term has all that was committed before (Leader Completeness).
-        let has_it = self.entries.first().is_none_or(|first| first.position.term >= position.term);
-        if self.after == Some(position.index) && has_it {
-            return Some(&self.entries);
-        }
-        let place = self.entries.iter().position(|entry| entry.position == position)?;
-        self.entries.get(place + 1..)
-    }
-}
+/// Receives each valid entry in the order in which they were written, truncated ones too.
+pub(crate) type Visitor<'a> = &'a mut dyn FnMut(&Entry) -> Result<(), WriteError>;
 
 /// Where the log may have ended.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -58,7 +38,10 @@ struct End {
 #[derive(Debug, Default)]
 pub(crate) struct SalvagedLog {
     /// The fragments, oldest first.
-    pub(crate) fragments: Vec<LogFragment>,
+    pub(crate) fragments: Vec<Fragment>,
+    /// The size of their loaded entries, and its limit if there is one.
+    loaded_bytes: usize,
+    max_bytes: Option<usize>,
     /// The highest segment number; 0 if there is no segment.
     pub(crate) last_segment: u64,
     /// The highest batch number.
@@ -99,22 +82,33 @@ impl SkippedSectors {
 }
 
 impl SalvagedLog {
-    /// Reads the segments with the `wanted` numbers.
+    /// Reads the segments with the `wanted` numbers, and loads the last `max_bytes` of their entries.
     ///
     /// # Errors
     /// Only if a file cannot be opened.
-    pub(crate) fn read<D: Disk>(disk: &mut D, wanted: impl RangeBounds<u64>) -> Result<Self, OpenError> {
+    pub(crate) fn read<D: Disk>(
+        disk: &mut D,
+        wanted: impl RangeBounds<u64>,
+        max_bytes: Option<usize>,
+    ) -> Result<Self, OpenError> {
+        Self::visit(disk, wanted, max_bytes, &mut |_| Ok(()))
+    }
+
+    /// The same with a visitor, whose error ends it.
+    pub(crate) fn visit<D: Disk>(
+        disk: &mut D,
+        wanted: impl RangeBounds<u64>,
+        max_bytes: Option<usize>,
+        visitor: Visitor<'_>,
+    ) -> Result<Self, OpenError> {
         let names = disk.list().map_err(cannot_use("list", disk.describe("")))?;
-        let mut salvaged = Self::default();
+        let mut salvaged = Self { max_bytes, ..Self::default() };
         for &number in segment::numbers_in(&names).range(wanted) {
             salvaged.last_segment = number;
             let name = segment::file_name(number);
             let path = disk.describe(&name);
             match disk.open(&name).map_err(cannot_open("open", path.clone()))? {
-                Some(file) => {
-                    let bytes = read_all(&file).map_err(cannot_open("read", path))?;
-                    salvaged.read_segment(number, &bytes);
-                }
+                Some(file) => salvaged.read_segment(number, Window::lenient(file, path)?, visitor)?,
                 None => salvaged.record_gap(ANY_NUMBER),
             }
         }
@@ -136,21 +130,25 @@ impl SalvagedLog {
 
     /// Returns the latest term of any entry.
     pub(crate) fn latest_term(&self) -> Term {
-        let last_terms = self.fragments.iter().filter_map(|fragment| fragment.entries.last());
-        last_terms.map(|entry| entry.position.term).max().unwrap_or_default()
+        self.fragments.iter().filter_map(Fragment::last).map(|last| last.term).max().unwrap_or_default()
     }
 
-    /// Returns the entries that were found. Other servers may miss them.
+    /// Returns the entries that are loaded. Other servers may miss them.
     pub(crate) fn into_entries(self) -> Vec<Vec<Entry>> {
-        let fragments = self.fragments.into_iter().map(|fragment| fragment.entries);
+        let fragments = self.fragments.into_iter().map(|fragment| fragment.into_loaded().entries);
         fragments.filter(|entries| !entries.is_empty()).collect()
     }
 
-    fn read_segment(&mut self, number: u64, bytes: &[u8]) {
-        let Some((segment_id, unit, start)) = find_segment_id(number, bytes) else {
+    fn read_segment<F: DiskFile>(
+        &mut self,
+        number: u64,
+        mut window: Window<F>,
+        visitor: Visitor<'_>,
+    ) -> Result<(), OpenError> {
+        let Some((segment_id, unit, start)) = find_segment_id(number, &mut window) else {
             // Without the ID filler cannot be recognised, and so not whether the file is complete.
             self.record_gap(ANY_NUMBER);
-            return;
+            return Ok(());
         };
         if let Some(start) = start {
             // The header says where the log stood, whatever is corrupt before it.
@@ -163,11 +161,13 @@ impl SalvagedLog {
             self.last_batch = self.last_batch.max(start.batch);
         }
         let mut at = unit.first_batch_at();
-        while let Some(sector) = sector_at(bytes, at) {
+        while let Some(sector) = window.sector(at)? {
             match BatchHeader::decode(sector, segment_id) {
                 Some((header, seed)) if header.offset == at && header.number > self.last_batch => {
-                    self.read_batch(&header, seed, bytes);
-                    at += unit.up(header.size_bytes().min(MAX_BATCH_BYTES as u64));
+                    let size_bytes = header.size_bytes().min(MAX_BATCH_BYTES as u64);
+                    let batch = window.slice(at, size_bytes.min(window.file_bytes - at))?;
+                    self.read_batch(&header, seed, batch.unwrap_or_default(), visitor)?;
+                    at += unit.up(size_bytes);
                 }
                 _ => {
                     let filler = Filler::new(segment_id);
@@ -183,9 +183,16 @@ impl SalvagedLog {
         }
         // The last batch of every segment is followed by filler.
         self.skipped.is_cut |= !self.skipped.has_filler;
+        Ok(())
     }
 
-    fn read_batch(&mut self, header: &BatchHeader, seed: u32, segment: &[u8]) {
+    fn read_batch(
+        &mut self,
+        header: &BatchHeader,
+        seed: u32,
+        batch: &[u8],
+        visitor: Visitor<'_>,
+    ) -> Result<(), WriteError> {
         let missing_batches = header.number - self.last_batch - 1;
         if missing_batches > self.skipped.sectors {
             // They were not here, but in a segment that is missing.
@@ -195,16 +202,19 @@ impl SalvagedLog {
         }
         self.skipped = SkippedSectors::default();
         self.last_batch = header.number;
-        let from = usize::try_from(header.offset).unwrap_or(usize::MAX).saturating_add(BATCH_HEADER_BYTES);
-        let rest = segment.get(from..).unwrap_or_default();
-        let records = rest.get(..usize::try_from(header.records_bytes).unwrap_or(usize::MAX)).unwrap_or(rest);
+        let records = batch.get(BATCH_HEADER_BYTES..).unwrap_or_default();
         self.apply_start(&header.start);
         for record in Records::new(header, seed, records) {
             match record {
-                Ok(entry) => self.add(entry),
+                Ok(entry) => {
+                    visitor(&entry)?;
+                    self.add(entry);
+                }
                 Err(bad) => self.record_gap(u64::from(bad.entries)),
             }
         }
+        self.evict();
+        Ok(())
     }
 
     /// Records that up to `entries` entries are missing here.
@@ -222,11 +232,11 @@ impl SalvagedLog {
     }
 
     fn begin_fragment(&mut self, after: Option<LogIndex>) {
-        self.fragments.push(LogFragment { after, entries: Vec::new() });
+        self.fragments.push(Fragment::new(after));
         self.is_open = true;
     }
 
-    fn open_fragment(&mut self) -> Option<&mut LogFragment> {
+    fn open_fragment(&mut self) -> Option<&mut Fragment> {
         self.fragments.last_mut().filter(|_| self.is_open)
     }
 
@@ -235,18 +245,20 @@ impl SalvagedLog {
         let after = start.after;
         if let Some(base) = start.restart_after() {
             self.fragments.clear();
+            self.loaded_bytes = 0;
             self.begin_fragment(Some(after));
             self.end = End { index: after, term: Some(base.term), more: 0 };
         } else if !self.is_open || self.end.index != after {
-            let kept = self.open_fragment().and_then(|fragment| {
-                let begins_after =
-                    fragment.after.or_else(|| fragment.entries.first().map(|first| first.position.index));
-                if begins_after.is_none_or(|begin| begin > after) {
-                    return None;
-                }
-                fragment.entries.retain(|entry| entry.position.index <= after);
-                Some(fragment.entries.last().map(|entry| entry.position.term))
-            });
+            let begins_before = |fragment: &&mut Fragment| {
+                let begins_after = fragment.after.or_else(|| fragment.first().map(|first| first.index));
+                begins_after.is_some_and(|begin| begin <= after)
+            };
+            let mut kept = None;
+            if let Some(fragment) = self.open_fragment().filter(begins_before) {
+                let freed_bytes = fragment.truncate_after(after);
+                kept = Some(fragment.last().map(|last| last.term));
+                self.loaded_bytes -= freed_bytes;
+            }
             // The truncation began before the fragment, so it is unknown what remains of the earlier ones.
             self.is_open &= kept.is_some();
             self.end = End { index: after, term: kept.flatten(), more: 0 };
@@ -256,55 +268,42 @@ impl SalvagedLog {
     fn add(&mut self, entry: Entry) {
         let LogPosition { term, index } = entry.position;
         self.end = End { index, term: Some(term), more: 0 };
-        let follows = |fragment: &&mut LogFragment| {
-            let last = fragment.entries.last().map(|entry| entry.position.index).or(fragment.after);
-            last.is_some_and(|last| last.next() == index)
-        };
-        if let Some(fragment) = self.open_fragment().filter(follows) {
-            fragment.entries.push(entry);
-        } else {
+        let last = self.open_fragment().and_then(|fragment| fragment.last().map(|last| last.index).or(fragment.after));
+        if last.is_none_or(|last| last.next() != index) {
             self.begin_fragment(None);
-            self.fragments.last_mut().expect("just begun").entries.push(entry);
+        }
+        self.loaded_bytes += entry.size_bytes();
+        self.fragments.last_mut().expect("one is open").push(entry);
+    }
+
+    /// Evicts the oldest entries. The newest matter most, since a repair works backwards from the end of the log.
+    fn evict(&mut self) {
+        let Some(max_bytes) = self.max_bytes else { return };
+        for fragment in &mut self.fragments {
+            while self.loaded_bytes > max_bytes
+                && let Some(size_bytes) = fragment.evict()
+            {
+                self.loaded_bytes -= size_bytes;
+            }
         }
     }
-}
-
-fn sector_at(bytes: &[u8], at: u64) -> Option<&[u8; SECTOR_BYTES]> {
-    bytes.get(usize::try_from(at).ok()?..)?.first_chunk()
 }
 
 /// Returns the segment's ID, the unit of its batches, and where the log stood when it was created, if that is known. If
 /// the header is corrupt, the first batch has the ID. No client can imitate that batch, as its checksum is seeded with
 /// the ID.
-fn find_segment_id(number: u64, bytes: &[u8]) -> Option<(u128, Unit, Option<segment::LogEnd>)> {
-    let header = sector_at(bytes, 0).and_then(|sector| SegmentHeader::decode(String::new(), sector).ok());
+fn find_segment_id<F: DiskFile>(number: u64, window: &mut Window<F>) -> Option<(u128, Unit, Option<segment::LogEnd>)> {
+    let header = window.sector(0).ok()?.and_then(|sector| SegmentHeader::decode(String::new(), sector).ok());
     if let Some(header) = header.filter(|header| header.number == number) {
         return Some((header.segment_id, header.unit, Some(header.start)));
     }
     let start = (number == 1).then(segment::LogEnd::default);
     [Unit::Sector, Unit::Block].into_iter().find_map(|unit| {
         let at = unit.first_batch_at();
-        let sector = sector_at(bytes, at)?;
+        let sector = window.sector(at).ok()??;
         let segment_id = u128::from_le_bytes(*sector.first_chunk()?);
         let (first, _) = BatchHeader::decode(sector, segment_id)?;
         let is_first = first.offset == at && first.chain == crc32c::crc32c(&segment_id.to_le_bytes());
         is_first.then_some((segment_id, unit, start))
     })
-}
-
-/// Reads the whole file. Unreadable sectors are treated as corrupt.
-fn read_all<F: DiskFile>(file: &F) -> std::io::Result<Vec<u8>> {
-    const STEP_BYTES: usize = 1 << 20;
-    let mut bytes = vec![0; usize::try_from(file.len()?).unwrap_or(usize::MAX)];
-    for (step, piece) in bytes.chunks_mut(STEP_BYTES).enumerate() {
-        let at = (step * STEP_BYTES) as u64;
-        if file.read_at(at, piece).is_err() {
-            for (number, sector) in piece.chunks_mut(SECTOR_BYTES).enumerate() {
-                if file.read_at(at + number as u64 * SECTOR, sector).is_err() {
-                    sector.fill(UNREADABLE);
-                }
-            }
-        }
-    }
-    Ok(bytes)
 }

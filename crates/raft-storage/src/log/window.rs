@@ -7,6 +7,9 @@ use crate::{SECTOR, SECTOR_BYTES};
 /// The smallest read in bytes.
 const WINDOW_BYTES: u64 = 1 << 20;
 
+/// What an unreadable sector is filled with: neither a batch, nor filler, nor zeros.
+pub(super) const UNREADABLE: u8 = 0xbd;
+
 /// A file that is read in large pieces.
 #[derive(Debug)]
 pub(crate) struct Window<F> {
@@ -16,12 +19,19 @@ pub(crate) struct Window<F> {
     /// The offset of `bytes` in the file.
     start: u64,
     bytes: Vec<u8>,
+    /// Whether sectors that cannot be read are filled with [`UNREADABLE`], instead of being an error.
+    is_lenient: bool,
 }
 
 impl<F: DiskFile> Window<F> {
     pub(crate) fn new(file: F, path: String) -> Result<Self, OpenError> {
         let file_bytes = file.len().map_err(cannot_open("read", path.clone()))?;
-        Ok(Self { file, path, file_bytes, start: 0, bytes: Vec::new() })
+        Ok(Self { file, path, file_bytes, start: 0, bytes: Vec::new(), is_lenient: false })
+    }
+
+    /// The same for a file that is known to be corrupt.
+    pub(super) fn lenient(file: F, path: String) -> Result<Self, OpenError> {
+        Self::new(file, path).map(|window| Self { is_lenient: true, ..window })
     }
 
     /// Drops what was read, as the file may have changed.
@@ -45,11 +55,22 @@ impl<F: DiskFile> Window<F> {
         if at < self.start || end > self.start + self.bytes.len() as u64 {
             let to = end.max(at + WINDOW_BYTES).min(self.file_bytes);
             self.bytes.resize(usize::try_from(to - at).expect("a window fits memory"), 0);
-            self.file.read_at(at, &mut self.bytes).map_err(cannot_open("read", self.path.clone()))?;
+            match self.file.read_at(at, &mut self.bytes) {
+                Err(_) if self.is_lenient => self.read_each_sector(at),
+                read => read.map_err(cannot_open("read", self.path.clone()))?,
+            }
             self.start = at;
         }
         let from = usize::try_from(at - self.start).expect("within the window");
         let to = usize::try_from(end - self.start).expect("within the window");
         Ok(self.bytes.get(from..to))
+    }
+
+    fn read_each_sector(&mut self, start: u64) {
+        for (at, sector) in (start..).step_by(SECTOR_BYTES).zip(self.bytes.chunks_mut(SECTOR_BYTES)) {
+            if self.file.read_at(at, sector).is_err() {
+                sector.fill(UNREADABLE);
+            }
+        }
     }
 }

@@ -65,6 +65,8 @@ pub(crate) struct LogWriter<F> {
     last_index: LogIndex,
     /// The segments of the log, the active one last.
     segments: VecDeque<SegmentEntries>,
+    /// How many of the first segments are compacted, and stay only for the [retention](crate::Retention).
+    compacted: usize,
     /// How many changes of the current call are durable. It stays above 0 only after a lack of space: the call is then
     /// retried, and continues there.
     changes_done: usize,
@@ -89,6 +91,7 @@ impl<F: DiskFile> LogWriter<F> {
             end: log.end,
             last_index: log.end.last_index,
             segments: log.segments.clone(),
+            compacted: 0,
             changes_done: 0,
             is_unmarked: log.is_unmarked,
             batch: BatchBuilder::default(),
@@ -220,20 +223,35 @@ impl<F: DiskFile> LogWriter<F> {
         let mut span = SegmentEntries::new(number);
         span.note(self.end.last_index);
         self.segments = VecDeque::from([span]);
+        self.compacted = 0;
         self.is_unmarked = !entries.is_empty();
         Ok(())
     }
 
-    /// Removes the segments without an entry after `through`, except the active one. The oldest is removed first, so
-    /// that a crash leaves a log without gaps.
-    pub(crate) fn compact<D: Disk<File = F>>(&mut self, disk: &mut D, through: LogIndex) -> Result<(), WriteError> {
+    /// Marks the segments without an entry after `through` as compacted, except the active one.
+    pub(crate) fn compact(&mut self, through: LogIndex) {
+        let complete = self.segments.iter().take(self.segments.len() - 1);
+        let covered = complete.take_while(|span| span.highest <= through).count();
+        self.compacted = self.compacted.max(covered);
+    }
+
+    pub(crate) const fn has_compacted(&self) -> bool {
+        self.compacted > 0
+    }
+
+    /// Removes the compacted segments but the last `kept_bytes`. The oldest is removed first, so that a crash leaves a log without gaps.
+    pub(crate) fn remove_compacted<D: Disk<File = F>>(
+        &mut self,
+        disk: &mut D,
+        kept_bytes: u64,
+    ) -> Result<(), WriteError> {
+        let kept = kept_bytes.div_ceil(self.segment_bytes());
         let mut has_removed = false;
-        while self.segments.len() > 1
-            && let Some(oldest) = self.segments.front().filter(|span| span.highest <= through)
-        {
-            let name = segment::file_name(oldest.number);
+        while self.compacted as u64 > kept {
+            let name = segment::file_name(self.first_segment());
             remove_file(disk, &name).map_err(cannot_write("remove", disk.describe(&name)))?;
             self.segments.pop_front();
+            self.compacted -= 1;
             has_removed = true;
         }
         if has_removed { sync_names(disk) } else { Ok(()) }

@@ -1,9 +1,9 @@
 //! Compaction: a snapshot replaces the beginning of the log, or all of it (§5.1).
 
 use raft_core::{Entry, HardState, LogIndex, LogPosition, Term, Write, WriteNumber};
-use raft_storage::{MemDisk, Snapshots, Storage};
+use raft_storage::{LoadLimits, LogReader, MemDisk, Snapshots, Storage};
 
-use crate::helpers::{SECTOR, append, command, recover, reopen, sized, small_segments};
+use crate::helpers::{SECTOR, append, command, recover, reopen, sized, small_segments, write};
 use crate::snapshot_helpers::{at, body, receive, snapshot, take};
 
 /// Returns a log of 12 entries in several segments of 4 KiB, and the files' names.
@@ -242,4 +242,42 @@ fn a_corrupt_snapshot_is_reported() {
     assert_eq!(repaired.damage.unwrap().path, format!("memory/{name}"));
     // The log is complete, so nothing is missing without the snapshot.
     assert_eq!((repaired.snapshot, repaired.entries.len(), repaired.hard_state.floor), (None, 12, None));
+}
+
+#[test]
+fn compacted_segments_are_kept_until_the_disk_is_full() {
+    let (disk, mut storage) = long_log();
+    take(&mut files(&disk, &storage), at(12, 1)).unwrap();
+    storage.retention().set(4096 + 1);
+    storage.compact(LogIndex(12)).unwrap();
+    assert_eq!(segments(&disk).len(), 3);
+    let mut reader = LogReader::new(disk.clone(), storage.identity());
+    assert_eq!([6, 7].map(|index| reader.is_removed(LogIndex(index)).unwrap()), [true, false]);
+    assert_eq!(reader.read(at(7, 1), LogIndex(7), 1).unwrap(), [sized(7, 1_200)]);
+
+    disk.set_capacity(Some(disk.used_bytes()));
+    append(&mut storage, &[sized(13, 1_200)]);
+    assert!(storage.has_space(), "they go before the ballast");
+    assert!(reader.is_removed(LogIndex(10)).unwrap());
+}
+
+#[test]
+fn a_repair_keeps_all_before_the_corruption_and_loads_only_the_last_entries() {
+    let (disk, storage) = long_log();
+    drop(storage);
+    disk.flip_bits(&segments(&disk)[3], 2 * SECTOR, 1);
+    let limits = LoadLimits { log_bytes: Some(0), salvaged_bytes: Some(2 * sized(1, 1_200).size_bytes()) };
+    let (_, recovered, _) = Storage::open_within(disk.clone(), small_segments(2, 4096), limits).unwrap();
+    assert_eq!(recovered.hard_state.floor, Some(at(12, 1)));
+    assert_eq!(recovered.entries, [sized(6, 1_200)]);
+    assert_eq!(recovered.remains, [[sized(11, 1_200), sized(12, 1_200)]]);
+    assert_eq!(recover(&disk).unwrap().entries, Vec::from_iter((1..=6).map(|index| sized(index, 1_200))));
+}
+
+#[test]
+fn a_log_that_ends_with_a_truncation_is_not_loaded_whole() {
+    let (disk, mut storage) = long_log();
+    storage.append(&[Write { truncate_from: Some(LogIndex(10)), ..write(1, &[]) }]).unwrap();
+    let (_, recovered, _) = Storage::open_keeping(disk, small_segments(2, 4096), Some(0)).unwrap();
+    assert_eq!(recovered.entries, [sized(9, 1_200)]);
 }

@@ -1,5 +1,7 @@
 //! The commands on many keys: `scan`, `count` and `del`. This file also defines how all commands spell a range.
 
+pub(crate) mod careful;
+
 use bytes::Bytes;
 use kv_client::{Expiry, Get, Item, Keys, Revision, ScanRequest};
 use kv_store::MAX_ANSWER_BYTES;

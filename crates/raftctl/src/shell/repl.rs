@@ -35,6 +35,7 @@ pub use self::line::Typed;
 use self::observer::Observer;
 use super::caution;
 use super::script::parse_line;
+use crate::commands::range::careful::CarefulDelete;
 use crate::commands::repl::{Clear, ShellCommand};
 use crate::error::{CommandError, Exit, FailureKind};
 use crate::flags::Flags;
@@ -248,7 +249,8 @@ impl<'a> Repl<'a> {
         output: &mut Output<Out, Notes>,
     ) -> io::Result<Outcome> {
         let ask = |repl: &mut Self, question: &str| repl.read_line(question).ok();
-        caution::run(invocation, self, ask, |repl, invocation| {
+        let careful = CarefulDelete::instead_of(invocation);
+        caution::run(careful.as_ref().unwrap_or(invocation), self, ask, |repl, invocation| {
             repl.runtime.block_on(async {
                 tokio::select! {
                     outcome = invocation.run(&repl.session, output) => outcome,

@@ -41,6 +41,8 @@ pub(super) fn read(variables: impl IntoIterator<Item = (OsString, OsString)>) ->
             // It may be meant for other programs.
             Some(row) if row.shared_variable.is_some() => {}
             Some(_) => return Err(ConfigError::VariableNotUnicode { name }),
+            // Those of `raftd archive` are still set in the shell that starts a restored node.
+            None if name.starts_with("RAFTD_ARCHIVE") => {}
             None if is_service_link(&name) => {}
             None => {
                 let suggestion = nearest_variable(&name);

@@ -101,6 +101,8 @@ settings! {
     max_feature_level: Option<u32> = "max-feature-level", FEATURE_LEVEL, Optional;
     /// Maximum age of the change history, 0 for unlimited; the leader's value applies
     history_age: Duration = "history-age", AGE, Default("24h");
+    /// Size of the compacted log that stays on the disk, so that `raftd archive run` can catch up
+    keep_log: u64 = "keep-log", SIZE in 0..=PIB, Default("0");
     /// Memory that the process may use, by default the limit of its cgroup or the machine's memory
     memory: Option<u64> = "memory", SIZE in 64 * MIB..=PIB, Optional;
 

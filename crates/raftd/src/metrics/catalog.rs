@@ -88,8 +88,12 @@ fn replication(all: &mut Families, node: &NodeSample) {
         .set(counters.quarantines);
 }
 
-fn requests(all: &mut Families, NodeSample { latencies, backups, .. }: &NodeSample) {
+fn requests(all: &mut Families, NodeSample { latencies, backups, archivers, .. }: &NodeSample) {
     all.counter("raftd_server_backups_total", "Backups that the node has sent to their end.").set(*backups);
+    all.counter("raftd_archive_requests_total", "Requests of archivers that the node has served.")
+        .set(archivers.requests);
+    all.gauge("raftd_archive_stored_index", "The latest index that an archiver has reported as restorable.")
+        .set(archivers.stored_index);
     all.histogram("raftd_server_request_duration_seconds", "Time from a client's request to its response.")
         .of_durations(latencies);
     all.counter("raftd_server_requests_total", "Requests of clients that have a response.").of_outcomes(latencies);

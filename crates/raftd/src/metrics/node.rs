@@ -1,5 +1,6 @@
 //! A sample of the node. The event loop only copies numbers; other threads do the rest.
 
+use kv_service::Archivers;
 use kv_service::latencies::Latencies;
 use kv_store::NodeMemory;
 use raft_node::metrics::{Limit, Metrics};
@@ -14,6 +15,7 @@ pub(crate) struct NodeSample {
     pub(crate) metrics: Metrics,
     pub(crate) latencies: Latencies,
     pub(crate) backups: u64,
+    pub(crate) archivers: Archivers,
     pub(crate) incarnation: u64,
     pub(crate) feature_level: u32,
     pub(crate) is_disk_full: bool,
@@ -49,6 +51,7 @@ impl NodeSample {
                 metrics,
                 latencies: service.latencies().clone(),
                 backups: service.backups(),
+                archivers: service.archivers(),
                 incarnation: replica.incarnation().0,
                 feature_level: replica.feature_level(),
                 is_disk_full: replica.is_disk_full(),

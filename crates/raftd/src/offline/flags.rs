@@ -17,7 +17,7 @@ pub(crate) enum Tool {
     ///
     /// The log does not record which of its last entries are committed; a leader may still replace them. For a
     /// committed state, pass --to an index that `raftctl status` shows as committed.
-    Replay(ReplayFlags),
+    Replay(AllReplayFlags),
     /// Check every file of a stopped node and report all corruption
     ///
     /// Changes nothing. Exit status 0 means that all files are sound, 4 that something is corrupt or missing. A node
@@ -131,6 +131,16 @@ pub struct ReplayFlags {
     /// What to print besides revision and hash
     #[command(subcommand)]
     pub show: Option<Show>,
+}
+
+/// The flags of `raftd replay`, including those that the released [`ReplayFlags`] has no field for.
+#[derive(Debug, Args)]
+pub(crate) struct AllReplayFlags {
+    #[command(flatten)]
+    pub(crate) flags: ReplayFlags,
+    /// Also write the state to this file, as `raftctl backup` would
+    #[arg(long, value_name = "FILE", conflicts_with = "diff")]
+    pub(crate) backup: Option<PathBuf>,
 }
 
 /// What `raftd replay` prints of the state.

@@ -61,7 +61,7 @@ pub(crate) fn print_entries<'a>(output: &mut dyn Write, entries: impl Iterator<I
 }
 
 /// One thing that an entry for Redis clients changes: `deleted="redis/0/a"`.
-struct SubjectField<'a>(Subject<'a>);
+pub(crate) struct SubjectField<'a>(pub(crate) Subject<'a>);
 
 impl fmt::Display for SubjectField<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

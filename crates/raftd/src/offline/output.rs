@@ -56,13 +56,17 @@ impl Progress {
             writeln!(stderr, "raftd: {text}")
         };
     }
-}
 
-/// Erases the line, so that the output begins on an empty one.
-impl Drop for Progress {
-    fn drop(&mut self) {
-        if self.has_line {
+    /// Erases the line, so that the output begins on an empty one.
+    pub(crate) fn clear(&mut self) {
+        if std::mem::take(&mut self.has_line) {
             let _ = write!(io::stderr().lock(), "\r\x1b[K");
         }
+    }
+}
+
+impl Drop for Progress {
+    fn drop(&mut self) {
+        self.clear();
     }
 }

@@ -26,14 +26,16 @@ use raft_core::{LogIndex, LogPosition};
 use raft_node::StateMachine;
 use raft_storage::Contents;
 
-use super::flags::{ReplayFlags, Show};
+use super::backup_file::BackupFile;
+use super::flags::{AllReplayFlags, Show};
 use super::new_cluster::summary;
 use super::output::{note, to_stdout};
 use super::{StoppedNode, apply_entry};
 use crate::exit::RunError;
 
 /// Runs `raftd replay`.
-pub(super) fn run(flags: &ReplayFlags) -> Result<(), RunError> {
+pub(super) fn run(AllReplayFlags { flags, backup }: &AllReplayFlags) -> Result<(), RunError> {
+    let backup = backup.as_deref().map(BackupFile::check).transpose()?;
     let stopped = StoppedNode::read(&flags.data_dir)?;
     match &flags.diff {
         Some(other) => {
@@ -51,7 +53,10 @@ pub(super) fn run(flags: &ReplayFlags) -> Result<(), RunError> {
         }
         None => {
             let to = chosen_index(flags.to, stopped.last_index());
-            let state = State::at(&flags.data_dir, stopped, to)?;
+            let mut state = State::at(&flags.data_dir, stopped, to)?;
+            if let Some(backup) = backup {
+                backup.write(&mut state.machine)?;
+            }
             let has_redis_keys = state.machine.redis().summary().is_some_and(|redis| redis.keys > 0);
             if flags.show.is_some() && has_redis_keys {
                 note(format_args!(

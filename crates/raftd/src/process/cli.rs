@@ -7,9 +7,10 @@ use std::path::{Path, PathBuf};
 use clap::error::ErrorKind;
 use clap::{Args, CommandFactory, Parser, Subcommand};
 
+use crate::archive::flags::ArchiveFlags;
 use crate::config::SettingFlags;
 use crate::exit::RunError;
-use crate::offline::flags::Tool;
+use crate::offline::flags::{AllReplayFlags, Tool};
 pub use crate::offline::flags::{LogFlags, RecoverFlags, ReplayFlags, RestoreFlags, Show, VerifyFlags};
 
 /// The server of an in-memory key-value database, replicated with Raft and persisted to disk.
@@ -26,6 +27,9 @@ struct Cli {
 enum Command {
     #[command(flatten)]
     Tool(Tool),
+    /// Copy the log continuously, and rebuild the state of any moment from it
+    #[command(arg_required_else_help = false)]
+    Archive(Box<ArchiveFlags>),
     /// Serve the etcd API with etcd's flags, variables and configuration file
     #[command(disable_help_flag = true)]
     Etcd {
@@ -65,6 +69,7 @@ pub(crate) enum Invocation {
     /// The server, with these arguments of etcd.
     Etcd(Vec<OsString>),
     Offline(Tool),
+    Archive(Box<ArchiveFlags>),
     /// `--help` or `--version`, with the text to print.
     Show(String),
 }
@@ -110,10 +115,13 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Inv
     };
     match cli.command {
         None => Ok(Invocation::Server(cli.server)),
-        Some(Command::Tool(Tool::Replay(flags))) if flags.diff.is_some() && flags.show.is_some() => {
+        Some(Command::Tool(Tool::Replay(AllReplayFlags { flags, .. })))
+            if flags.diff.is_some() && flags.show.is_some() =>
+        {
             Err(UsageError { message: "--diff compares whole states; omit get and scan".to_owned() })
         }
         Some(Command::Tool(tool)) => Ok(Invocation::Offline(tool)),
+        Some(Command::Archive(flags)) => Ok(Invocation::Archive(flags)),
         Some(Command::Etcd { arguments }) => Ok(Invocation::Etcd(arguments)),
     }
 }
@@ -181,7 +189,11 @@ mod tests {
     #[test]
     fn subcommands_are_read() {
         let replay = parse_words(&["replay", "--data-dir", "d", "--to", "7", "get", "k"]).unwrap();
-        let Invocation::Offline(Tool::Replay(ReplayFlags { to: Some(7), show, diff: None, .. })) = replay else {
+        let Invocation::Offline(Tool::Replay(AllReplayFlags {
+            flags: ReplayFlags { to: Some(7), show, diff: None, .. },
+            ..
+        })) = replay
+        else {
             panic!("{replay:?}");
         };
         let Some(Show::Get { key }) = show else { panic!("{show:?}") };

@@ -62,9 +62,11 @@ impl<'a> Startup<'a> {
         let node_config = node_config(config, budget);
         let machine = KvMachine::new().held_at(config.max_feature_level());
         let leader_priority = config.settings().leader_priority.and_then(|priority| priority.try_into().ok());
+        let kept_log_bytes = config.settings().keep_log;
         let recovery = on_a_thread("raftd-start", move || {
             let mut network = router.into_network()?;
             network.leader_priority = leader_priority;
+            network.kept_log_bytes = kept_log_bytes;
             let directory = node_config.data_dir.clone();
             let node = start_node(node_config, service, |config, service| {
                 Node::start_behind(network, config, machine, service)

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use rand_core::{Rng, SeedableRng};
 use rand_pcg::Pcg64Mcg;
 use redis_resp::Protocol;
+use redis_state::names::Signature;
 use redis_state::{Draft, Tree};
 
 use super::cursors::Cursors;
@@ -179,6 +180,18 @@ impl Db {
 
     pub(crate) const fn has_changed_since(&self, mark: Mark) -> bool {
         self.draft.bytes_since(mark.draft) > 0
+    }
+
+    /// Whether a database was flushed or swapped since `mark`, or many keys or elements were deleted.
+    pub(crate) fn has_deleted_much_since(&self, mark: Mark) -> bool {
+        const MANY_PAIRS: u64 = 1_000;
+        let deleted = self.draft.deleted_since(mark.draft);
+        let mut effects = self.effects.iter().skip(mark.effects);
+        deleted >= MANY_PAIRS || (deleted > 0 && effects.any(|effect| matches!(effect, Effect::Flushed(_))))
+    }
+
+    pub(crate) fn sign(&mut self, mark: Mark, signature: &Signature<'_>) {
+        self.draft.sign(mark.draft, signature);
     }
 
     /// Checks that the changes since `mark` may stay.

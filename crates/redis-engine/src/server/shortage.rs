@@ -56,6 +56,7 @@ impl Server {
         let obstacle = if must_keep_job { Some(Obstacle::Handover) } else { self.shortage_for(&response, mark) };
         let Some(obstacle) = obstacle.filter(|_| self.can_repeat(command)) else {
             self.activity.keep_trail();
+            self.sign_large_deletion(command, mark);
             return Some(response);
         };
         self.db.roll_back(mark);

@@ -2,7 +2,7 @@
 
 use super::begin;
 use crate::layout::{Head, Kind, Number, Region, deadline_key};
-use crate::names::{Action, PartReader, Subject};
+use crate::names::{Action, PartReader, Signature, Subject};
 use crate::usage::{Cursor, KeyCounts, MAX_LISTED_NAME_BYTES};
 use crate::{Draft, Entry, Progress};
 
@@ -129,5 +129,34 @@ fn replicas_keep_the_same_recent_hashes() {
         assert!(hashes[1_000..].iter().all(|(at, hash)| state.tree_hash_at(*at) == Some(*hash)));
         assert_eq!(state.tree_hash_at(hashes[0].0), None);
         assert_eq!(state.tree_hash_at(Progress { epoch: 1, parts: 5_001 }), None);
+    }
+}
+
+#[test]
+fn a_signed_request_begins_a_batch_after_the_writes_before_it() {
+    let signature = Signature { command: "del".into(), address: "10.0.0.7:1".into(), user: "two words".into() };
+    // The request begins within a part, at the end of one, and in a later one; it ends in the same or in another.
+    for count in [1_u32, 2_048, 5_000] {
+        let (mut leader, mut follower, mut draft) = begin();
+        (0..count).for_each(|number| set(&mut draft, 0, &number.to_be_bytes(), b""));
+        let before = draft.tree().hash();
+        let mark = draft.mark();
+        (0..count).for_each(|number| _ = draft.delete(&Region::Heads.key(0, &number.to_be_bytes())));
+        assert_eq!(draft.deleted_since(mark), count.into());
+        draft.sign(mark, &signature);
+        let later = draft.mark();
+        set(&mut draft, 0, b"undone", b"");
+        draft.roll_back(later);
+
+        let mut signed = Vec::new();
+        for entry in draft.seal() {
+            let Some(Entry::Part(part)) = Entry::decode(&entry) else { panic!("not a part") };
+            for state in [&mut leader, &mut follower] {
+                signed.extend(Signature::of(&part).map(|found| (found == signature, state.tree().hash())));
+                state.apply(&entry);
+            }
+        }
+        assert_eq!(signed, [(true, before); 2]);
+        assert_eq!([leader.tree().len(), follower.tree().len()], [0; 2]);
     }
 }

@@ -105,6 +105,7 @@ impl World {
         checkers.ledger.note_log_at_start(node, log);
         self.require(verdict);
         self.checkers.begin(node);
+        server.replica_mut().keep_log(storage.retention(), self.scenario.settings.kept_log_bytes);
         let identity = PeerIdentity { id, disk: storage.identity().disk, incarnation: storage.incarnation() };
         let address = address_of(self.home(node));
         server.handle_peer_met(id, address.clone());
@@ -135,6 +136,7 @@ impl World {
             is_busy_with_snapshots: false,
             log_reader: LogReader::new(disk, storage.identity()),
             log_reads: Vec::new(),
+            archived: LogIndex(1),
             restores: 0,
             late_comparisons: Vec::new(),
             held_clock: None,

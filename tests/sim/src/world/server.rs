@@ -256,6 +256,7 @@ impl World {
         self.hash_password(node, process);
         self.work_disk(node, process);
         self.work_on_snapshots(node, process);
+        self.copy_log(process);
         self.begin_log_reads(node, process);
     }
 

@@ -49,7 +49,7 @@ impl Client {
     }
 
     /// Returns the payload of the response.
-    async fn ask_node(&self, address: &str, (body, payload): (RequestBody, Bytes)) -> Result<Bytes, Error> {
+    pub(super) async fn ask_node(&self, address: &str, (body, payload): (RequestBody, Bytes)) -> Result<Bytes, Error> {
         let unavailable = |why: String| Error::new(ErrorKind::Unavailable, why);
         let until = Instant::from_std(self.deadline());
         let opened = self.shared.pool.connection(address, until - Instant::now()).await.map_err(unavailable)?;

@@ -79,7 +79,6 @@ impl Export {
         if let Some(flag) = redis_copy::FLAGS.into_iter().chain(["--replace"]).find(|flag| arguments.has(flag)) {
             return Err(format!("{flag} applies only to `export redis`"));
         }
-        arguments.at_most_one_of(&["--rev", "--from-backup"])?;
         Ok(Box::new(Self {
             prefix: Bytes::copy_from_slice(arguments.value(PREFIX.name).unwrap_or_default()),
             revision: arguments.revision()?,
@@ -117,19 +116,24 @@ impl Export {
             .map_err(|error| source.error(error))?;
         let (mut progress, mut checked) = (Progress::new(), 0);
         let mut redis = BackupCheck::new();
-        let rest = read_backup(&mut file, source, &mut |block| redis.push(block), |keys| {
+        let rest = read_backup(&mut file, source, None, &mut |block| redis.push(block), |keys| {
             checked += keys.len() as u64;
             progress.update(|| format!("checked {}", counted(checked, "key")));
             Ok(true)
         })?;
         drop(progress);
-        let SnapshotRest { revision, leases, .. } = rest.expect("it was read to its end");
-        let mut out = Writer::new(revision.0);
+        let (SnapshotRest { revision, leases, .. }, oldest) = rest.expect("it was read to its end");
+        let past = self.revision.map(Revision);
+        if let Some(past) = past.filter(|past| !(oldest..=revision).contains(past)) {
+            return Err(source
+                .error(format!("it has the revisions {oldest} to {revision}, and not {past}; use another backup")));
+        }
+        let mut out = Writer::new(past.unwrap_or(revision).0);
         let record = |KeyValue { key, value, lease, .. }| {
             Record::new(key, value, lease.map(|id| leases.get(&id).map_or(0, |lease| lease.left_ms)))
         };
         let end = Keys::Prefix(self.prefix.clone()).end();
-        read_backup(&mut file, source, &mut |_| {}, |keys| {
+        read_backup(&mut file, source, past, &mut |_| {}, |keys| {
             let is_past_the_end = keys.last().zip(end.as_ref()).is_some_and(|(last, end)| last.key >= end);
             out.write(keys.into_iter().filter(|item| item.key.starts_with(&self.prefix)).map(record))?;
             Ok(out.exported.is_read && !is_past_the_end)
@@ -194,19 +198,21 @@ async fn times_left(items: &[KeyValue], session: &Session) -> Result<BTreeMap<By
     Ok(keys.into_iter().zip(states).filter_map(|(key, state)| Some((key.clone(), state?.left_ms))).collect())
 }
 
-/// Passes the keys of a backup to `take` for as long as that returns true. Returns the rest if it has reached the end.
+/// Passes the keys of a backup to `take` for as long as that returns true. If it reaches the end, it returns the rest and the
+/// oldest revision.
 fn read_backup(
     file: &mut File,
     source: &Source,
+    past: Option<Revision>,
     take_annex: &mut dyn FnMut(&[u8]),
     mut take: impl FnMut(Vec<KeyValue>) -> Result<bool, CommandError>,
-) -> Result<Option<SnapshotRest>, CommandError> {
-    let (mut reader, mut chunk) = (SnapshotReader::new(Limits::default()), Vec::new());
+) -> Result<Option<(SnapshotRest, Revision)>, CommandError> {
+    let (mut reader, mut chunk) = (SnapshotReader::at(Limits::default(), past), Vec::new());
     file.rewind().map_err(|error| source.error(error))?;
     loop {
         chunk.clear();
         if (&mut *file).take(256 << 10).read_to_end(&mut chunk).map_err(|error| source.error(error))? == 0 {
-            return reader.finish().map(Some).map_err(|error| source.error(unusable(error)));
+            return reader.finish_with_oldest().map(Some).map_err(|error| source.error(unusable(error)));
         }
         let changes = reader.push_with_annex(&chunk, take_annex).map_err(|error| source.error(unusable(error)))?;
         if !take(changes.into_iter().filter_map(|change| change.current).collect())? {

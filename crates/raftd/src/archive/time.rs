@@ -1,0 +1,103 @@
+//! Times and periods as people write them. A time that could mean two moments is refused.
+
+use std::fmt;
+use std::str::FromStr;
+use std::time::{Duration, SystemTime};
+
+use jiff::civil::{DateTime, Time};
+use jiff::fmt::rfc2822;
+use jiff::tz::TimeZone;
+use jiff::{Span, SpanRelativeTo, Timestamp};
+use serde::{Deserialize, Serialize};
+
+/// Milliseconds since 1970.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(super) struct WallTime(pub(super) i64);
+
+impl WallTime {
+    pub(super) fn now() -> Self {
+        Self(Timestamp::now().as_millisecond())
+    }
+
+    pub(super) fn before(self, period: Duration) -> Self {
+        Self(self.0.saturating_sub(period.as_millis().try_into().unwrap_or(i64::MAX)))
+    }
+}
+
+impl From<SystemTime> for WallTime {
+    fn from(time: SystemTime) -> Self {
+        Self(Timestamp::try_from(time).unwrap_or_default().as_millisecond())
+    }
+}
+
+impl fmt::Display for WallTime {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:.3}", Timestamp::from_millisecond(self.0).unwrap_or_default())
+    }
+}
+
+impl FromStr for WallTime {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let text = text.trim();
+        let could_be_time_of_day = text.contains(':');
+        match parse_period(text.strip_suffix(" ago").unwrap_or(text)) {
+            Ok(period) if !could_be_time_of_day => Ok(Self::now().before(period)),
+            Ok(_) | Err(_) => parse_moment(text).map(|moment| Self(moment.as_millisecond())),
+        }
+    }
+}
+
+/// Parses a period such as `90s`, `1h30m` or `7 days`.
+pub(super) fn parse_period(text: &str) -> Result<Duration, &'static str> {
+    let span: Span = text.trim().parse().map_err(|_| "expected a period with its unit, such as 90s, 12h or 7d")?;
+    let period = span.to_duration(SpanRelativeTo::days_are_24_hours());
+    let period = period.map_err(|_| "months and years differ in length; write it in days, such as 30d")?;
+    period.is_positive().then(|| period.unsigned_abs()).ok_or("the period must be longer than zero")
+}
+
+fn parse_moment(text: &str) -> Result<Timestamp, String> {
+    let (local, zone) = text.rsplit_once(' ').unwrap_or((text, ""));
+    let unix = || Timestamp::from_second(text.strip_prefix('@')?.parse().ok()?).ok();
+    let of_date_command = || TimeZone::UTC.to_timestamp(DateTime::strptime("%a %b %e %T UTC %Y", text).ok()?).ok();
+    let with_offset = text.parse().or_else(|_| format!("{local}{zone}").parse());
+    // That format would take any word for a zone.
+    let of_mail =
+        || rfc2822::parse(text).ok().filter(|_| zone == "GMT" || zone.starts_with(['+', '-'])).map(Timestamp::from);
+    if let Some(moment) = with_offset.ok().or_else(unix).or_else(of_date_command).or_else(of_mail) {
+        return Ok(moment);
+    }
+
+    if text.bytes().all(|byte| byte.is_ascii_digit()) {
+        return Err("a number is ambiguous; write 10m for minutes ago, or @1772460391 for a Unix time".to_owned());
+    }
+    if text.parse::<DateTime>().is_ok() {
+        return Err(
+            "it has no time zone; add UTC, an offset such as +01:00, or a name such as Europe/Berlin".to_owned()
+        );
+    }
+    match local.parse() {
+        Ok(local) => in_zone(local, zone),
+        Err(_) if local.parse::<Time>().is_ok() => Err("it has no date; write it as 2026-03-02 14:06 UTC".to_owned()),
+        Err(_) => {
+            Err("expected a time with the year first, such as 2026-03-02 14:06 UTC, or such as 10m ago".to_owned())
+        }
+    }
+}
+
+fn in_zone(local: DateTime, name: &str) -> Result<Timestamp, String> {
+    let zone =
+        match &*name.to_ascii_uppercase() {
+            "UTC" | "GMT" | "Z" => TimeZone::UTC,
+            _ if name.contains('/') => {
+                TimeZone::get(name).map_err(|_| "this machine does not know that zone; use an offset such as +01:00")?
+            }
+            _ => return Err(
+                "abbreviations of zones are ambiguous; use an offset such as +01:00, or a name such as Europe/Berlin"
+                    .to_owned(),
+            ),
+        };
+    let moment = zone.to_ambiguous_timestamp(local).unambiguous();
+    moment.map_err(|_| format!("the clocks of {name} have repeated or skipped that time; use an offset such as +01:00"))
+}
