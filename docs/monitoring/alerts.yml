@@ -1,5 +1,5 @@
 # Alert rules for Prometheus. The latency thresholds suit the default election-timeout.
-# Each alert is explained in docs/operate/troubleshooting.md#an-alert-fires.
+# Each alert is explained in docs/reference/messages.md#an-alert-fires.
 groups:
   - name: raftd
     rules:

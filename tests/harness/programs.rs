@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::OnceLock;
 
-use raftd_local::cargo::build_programs;
+use raftd_local::cargo::{Profile, build_programs};
 use tempfile::TempDir;
 
 /// Where the programs of a release are.
@@ -41,7 +41,8 @@ pub fn xtask() -> &'static Path {
 }
 
 fn build<const N: usize>(names: [&str; N]) -> [PathBuf; N] {
-    let built = build_programs(&names, !cfg!(debug_assertions)).expect("the programs under test build");
+    let profile = if cfg!(debug_assertions) { Profile::Test } else { Profile::Release };
+    let built = build_programs(&names, profile).expect("the programs under test build");
     names.map(|name| built.find(name).expect("cargo was asked to build it"))
 }
 

@@ -10,7 +10,10 @@ use raftd_tests::programs::output_of;
 fn check(program: &str, arguments: &[&str]) {
     if has_or_skips(program) {
         let folder = workspace_root().join("tests/redis/programs");
-        assert_eq!(output_of(Command::new(program).current_dir(folder).args(arguments)), "");
+        assert_eq!(
+            output_of(Command::new(program).current_dir(folder).args(arguments).args([".", "../../deploy"])),
+            ""
+        );
     }
 }
 
@@ -22,5 +25,5 @@ fn python_programs_pass_ruff() {
 
 #[test]
 fn python_programs_pass_mypy() {
-    check("mypy", &["--no-error-summary", "--cache-dir", "/dev/null", "."]);
+    check("mypy", &["--no-error-summary", "--cache-dir", "/dev/null"]);
 }

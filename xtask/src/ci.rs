@@ -95,8 +95,8 @@ const STEPS: &[Step] = &[
         &["clippy", "-p", "raft-net", "--lib", "--features", "peer", "--", "-D", "warnings"],
     ),
     Step::cargo(
-        "lints of raftd without redis",
-        &["clippy", "-p", "raftd", "--lib", "--no-default-features", "--", "-D", "warnings"],
+        "lints without redis, of the portable forms",
+        &["clippy", "--no-default-features", "--features", "portable", "--", "-D", "warnings"],
     ),
     Step {
         name: "docs",

@@ -9,6 +9,7 @@ mod cluster;
 mod fuzz;
 mod mutants;
 mod package;
+mod platform;
 mod program;
 mod sim;
 mod upgrade;
@@ -56,9 +57,6 @@ enum Task {
     /// Internal: executes a line that was typed at the prompt of a cluster
     #[command(name = cluster::PROMPT, hide = true)]
     Prompt(cluster::PromptArguments),
-    /// Internal: becomes a server that ends with its parent
-    #[command(name = child::SERVE, hide = true)]
-    Serve(child::ServeArguments),
 }
 
 fn main() -> ExitCode {
@@ -75,7 +73,6 @@ fn main() -> ExitCode {
         Task::Package(arguments) => package::run(&arguments),
         Task::Supervise(arguments) => cluster::supervise(&arguments),
         Task::Prompt(arguments) => cluster::run_line(&arguments),
-        Task::Serve(arguments) => child::serve(&arguments),
     };
     match outcome {
         Ok(code) => code,

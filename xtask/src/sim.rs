@@ -76,5 +76,5 @@ pub(crate) fn run_differential(arguments: &Forwarded) -> Result<ExitCode> {
 /// # Errors
 /// If cargo cannot be run.
 pub(crate) fn run_disks(arguments: &Forwarded) -> Result<ExitCode> {
-    run_program("dev", "raftd-tests", "disks", &arguments.rest)
+    run_program("test", "raftd-tests", "disks", &arguments.rest)
 }

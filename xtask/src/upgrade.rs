@@ -44,7 +44,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     for from in releases {
         eprintln!("==> upgrade from {from}");
         let programs = if has_programs(&from) { std::path::absolute(from)? } else { build_release(&resolve(&from)?)? };
-        let code = run_program("dev", "raftd-tests", "upgrade", &["run".to_owned(), argument(&programs)?])?;
+        let code = run_program("test", "raftd-tests", "upgrade", &["run".to_owned(), argument(&programs)?])?;
         if code != ExitCode::SUCCESS {
             return Ok(code);
         }
@@ -59,7 +59,7 @@ fn record(from: &str) -> Result<ExitCode> {
     let name: String = commit.chars().take(NAME_DIGITS).collect();
     let (programs, documented) = (build_release(&commit)?, document(&commit)?);
     let arguments = ["record".to_owned(), argument(&programs)?, name.clone(), argument(&documented.join("build/doc"))?];
-    let code = run_program("dev", "raftd-tests", "upgrade", &arguments)?;
+    let code = run_program("test", "raftd-tests", "upgrade", &arguments)?;
     if code == ExitCode::SUCCESS {
         fs::remove_dir_all(&documented).with_context(|| format!("cannot remove {}", documented.display()))?;
         extract(&commit, &FORMATS, &workspace_root().join(RELEASES).join(name).join("formats"))?;

@@ -238,7 +238,7 @@ async fn dispatch(method: Method, call: Call, exchange: Exchange<'_>) -> Result<
 fn method_of(request: &Parts) -> Result<Method, Status> {
     let path = request.uri.path();
     let unknown =
-        |code| Status::new(code, format!("unknown method {path}; docs/guide/etcd.md lists what raftd serves"));
+        |code| Status::new(code, format!("unknown method {path}; docs/reference/etcd.md lists what raftd serves"));
     match Encoding::of(request) {
         Encoding::Grpc => Method::of_grpc(path).ok_or_else(|| unknown(Code::Unimplemented)),
         Encoding::Json => Method::of_json(path).ok_or_else(|| unknown(Code::NotFound)),

@@ -1,4 +1,4 @@
-//! The etcd v3 API in front of raftd. `docs/guide/etcd.md` says what is served, and what differs.
+//! The etcd v3 API in front of raftd. `docs/reference/etcd.md` says what is served, and what differs.
 //!
 //! ```
 //! use etcd_api::{Message, TxnRequest};

@@ -43,6 +43,7 @@ mod in_process;
 mod names;
 #[cfg(feature = "peer")]
 pub mod peer;
+mod platform;
 mod progress;
 mod resolver;
 mod socket;

@@ -11,6 +11,8 @@ use tokio::net::TcpStream;
 use tokio::net::tcp::OwnedWriteHalf;
 use tokio::time::{Instant, timeout};
 
+use crate::platform;
+
 /// Writes all of `bytes`. A slow network or reader may take any time, as long as there is progress within each `limit`.
 ///
 /// # Errors
@@ -56,47 +58,13 @@ async fn write_some(writer: &mut (impl AsyncWrite + Unpin), bytes: &mut &[u8]) -
 /// Returns how many bytes the other side has acknowledged since the connection was opened, if the system reports it.
 #[must_use]
 pub fn acknowledged_bytes(stream: &TcpStream) -> Option<u64> {
-    #[cfg(target_os = "linux")]
-    return tcp_info(stream).map(|info| info.tcpi_bytes_acked);
-    #[cfg(not(target_os = "linux"))]
-    None
-}
-
-/// Returns whether the other side has closed its half or is gone, if the system reports it.
-pub(crate) fn has_peer_closed(stream: &TcpStream) -> bool {
-    /// `TCP_ESTABLISHED`
-    const ESTABLISHED: u8 = 1;
-    #[cfg(target_os = "linux")]
-    return tcp_info(stream).is_some_and(|info| info.tcpi_state != ESTABLISHED);
-    #[cfg(not(target_os = "linux"))]
-    false
+    platform::acknowledged_bytes(stream)
 }
 
 /// Returns for how long the other side's host has acknowledged nothing, if there is unacknowledged data.
 #[must_use]
 pub fn unacknowledged_for(stream: &TcpStream) -> Option<Duration> {
-    #[cfg(target_os = "linux")]
-    return tcp_info(stream)
-        .filter(|info| info.tcpi_unacked > 0)
-        .map(|info| Duration::from_millis(info.tcpi_last_ack_recv.into()));
-    #[cfg(not(target_os = "linux"))]
-    None
-}
-
-#[cfg(target_os = "linux")]
-#[expect(unsafe_code, reason = "no safe wrapper reads TCP_INFO, and nothing else says what is acknowledged")]
-fn tcp_info(stream: &TcpStream) -> Option<libc::tcp_info> {
-    let mut info = std::mem::MaybeUninit::<libc::tcp_info>::zeroed();
-    let mut length = libc::socklen_t::try_from(size_of::<libc::tcp_info>()).ok()?;
-    let socket = std::os::fd::AsRawFd::as_raw_fd(stream);
-    // SAFETY: the kernel writes at most `length` bytes, which is the size of `info`, and the socket is open as long as
-    // the stream exists.
-    let status = unsafe {
-        libc::getsockopt(socket, libc::IPPROTO_TCP, libc::TCP_INFO, info.as_mut_ptr().cast(), &raw mut length)
-    };
-    // SAFETY: the structure consists of numbers, for which zeros are valid.
-    let info = unsafe { info.assume_init() };
-    (status == 0).then_some(info)
+    platform::unacknowledged_for(stream)
 }
 
 #[cfg(test)]

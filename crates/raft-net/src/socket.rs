@@ -7,13 +7,13 @@ use std::time::Duration;
 use socket2::{Domain, SockRef, Socket, TcpKeepalive, Type};
 use tokio::net::TcpStream;
 
+use crate::platform::limit_unacknowledged;
 use crate::resolver::ask_system;
 
 /// How long a connection may be idle before the kernel checks that the other side is reachable.
 const KEEPALIVE_IDLE: Duration = Duration::from_secs(10);
 /// How long sent data may stay unacknowledged. By default the kernel resends for a quarter of an hour, at growing
 /// intervals. So a link to a server that lost power would look open long after that server is back.
-#[cfg(target_os = "linux")]
 const UNACKNOWLEDGED_LIMIT: Duration = Duration::from_secs(10);
 
 /// Disables delays for small messages, and detects an unreachable host: on an idle connection within half a minute, on
@@ -21,15 +21,12 @@ const UNACKNOWLEDGED_LIMIT: Duration = Duration::from_secs(10);
 pub(crate) fn set_options(stream: &TcpStream) -> io::Result<()> {
     stream.set_nodelay(true)?;
     let keepalive = TcpKeepalive::new().with_time(KEEPALIVE_IDLE).with_interval(Duration::from_secs(5)).with_retries(4);
-    let socket = SockRef::from(stream);
-    #[cfg(target_os = "linux")]
-    socket.set_tcp_user_timeout(Some(UNACKNOWLEDGED_LIMIT))?;
-    socket.set_tcp_keepalive(&keepalive)
+    limit_unacknowledged(stream, UNACKNOWLEDGED_LIMIT)?;
+    SockRef::from(stream).set_tcp_keepalive(&keepalive)
 }
 
 /// How long a client may read nothing before the kernel closes the connection. Longer than the limit for writes, so
 /// that the log states the reason.
-#[cfg(target_os = "linux")]
 const SLOW_READER_LIMIT: Duration = Duration::from_secs(60);
 
 /// Allows the other side to read slowly, as a client may do.
@@ -37,9 +34,7 @@ const SLOW_READER_LIMIT: Duration = Duration::from_secs(60);
 /// # Errors
 /// If the connection is closed.
 pub fn allow_slow_reader(stream: &TcpStream) -> io::Result<()> {
-    #[cfg(target_os = "linux")]
-    SockRef::from(stream).set_tcp_user_timeout(Some(SLOW_READER_LIMIT))?;
-    Ok(())
+    limit_unacknowledged(stream, SLOW_READER_LIMIT)
 }
 
 /// The most connections that wait to be accepted. The system may have a lower limit (`net.core.somaxconn`, usually
@@ -95,7 +90,7 @@ mod tests {
         let socket = SockRef::from(&stream);
         assert!(socket.keepalive().unwrap());
         assert_eq!(socket.tcp_keepalive_time().unwrap(), KEEPALIVE_IDLE);
-        #[cfg(target_os = "linux")]
+        #[cfg(all(target_os = "linux", not(feature = "portable")))]
         assert_eq!(socket.tcp_user_timeout().unwrap(), Some(UNACKNOWLEDGED_LIMIT));
     }
 }

@@ -183,7 +183,7 @@ impl Socket {
     /// Returns whether the other side has closed its half of the connection or is gone, without reading from it.
     #[must_use]
     pub fn has_peer_closed(&self) -> bool {
-        self.tcp().is_some_and(|tcp| progress::has_peer_closed(&tcp))
+        self.tcp().is_some_and(|tcp| crate::platform::has_peer_closed(&tcp))
     }
 
     /// See [`allow_slow_reader`](crate::allow_slow_reader).

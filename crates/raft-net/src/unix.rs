@@ -1,15 +1,16 @@
 //! Unix sockets, for clients on the server's own machine.
 
-use std::fs::{self, File, Permissions};
+use std::fs::{self, Permissions};
 use std::io;
-use std::os::fd::{AsRawFd, OwnedFd};
+use std::os::fd::OwnedFd;
 use std::os::unix::fs::PermissionsExt;
 use std::os::unix::net::UnixListener;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use socket2::{Domain, SockAddr, Type};
 use tokio::net::UnixStream;
 
+use crate::platform::shorten;
 use crate::stream::{Socket, Stream};
 
 /// Returns the path of an address such as `unix:/var/lib/raftd/raftd.sock`. `unix:7001` is a host with its port.
@@ -38,17 +39,8 @@ pub(crate) async fn connect(path: &Path) -> io::Result<Stream> {
     Ok(Stream::new(UnixStream::connect(path).await?, Socket::default()))
 }
 
-/// The address of a socket has at most 107 bytes. A longer path is reached through its directory, while that is open.
-fn shorten(path: &Path) -> io::Result<(Option<File>, PathBuf)> {
-    let (Err(_), Some(directory), Some(name)) = (SockAddr::unix(path), path.parent(), path.file_name()) else {
-        return Ok((None, path.to_owned()));
-    };
-    let directory = File::open(directory)?;
-    let short = Path::new("/proc/self/fd").join(directory.as_raw_fd().to_string()).join(name);
-    Ok((Some(directory), short))
-}
-
 #[cfg(test)]
+#[cfg(all(target_os = "linux", not(feature = "portable")))]
 mod tests {
     use super::*;
 

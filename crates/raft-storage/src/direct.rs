@@ -4,15 +4,13 @@
 //! `fdatasync` scans its pages, and since it writes whole pages, the last one of a batch is written again with the next
 //! (`docs/internals/performance.md`).
 
-use std::fs::{File, OpenOptions};
+use std::fs::File;
 use std::io;
-use std::os::fd::AsRawFd;
-use std::os::unix::fs::{FileExt, OpenOptionsExt};
+use std::os::unix::fs::FileExt;
 
-use memmap2::{Advice, MmapMut};
-use rustix::fs::OFlags;
+use memmap2::MmapMut;
 
-use crate::{SECTOR, SECTOR_BYTES};
+use crate::{SECTOR, SECTOR_BYTES, platform};
 
 /// The size of a huge page. With hundreds of small pages, a write takes longer than through the cache.
 const BUFFER_BYTES: usize = 2 << 20;
@@ -32,13 +30,7 @@ impl DirectWriter {
     /// # Errors
     /// If its file system does not support such writes, or there is no `/proc`.
     pub(crate) fn new(file: &File) -> io::Result<Self> {
-        let direct = i32::try_from(OFlags::DIRECT.bits()).map_err(io::Error::other)?;
-        // Not by its name, as a segment is renamed later.
-        let path = format!("/proc/self/fd/{}", file.as_raw_fd());
-        let file = OpenOptions::new().write(true).custom_flags(direct).open(path)?;
-        let memory = MmapMut::map_anon(2 * BUFFER_BYTES)?;
-        // Optional: small pages work too.
-        let _ = memory.advise(Advice::HugePage);
+        let (file, memory) = platform::reopen_direct(file, 2 * BUFFER_BYTES)?;
         let start = memory.as_ptr().align_offset(BUFFER_BYTES);
         Ok(Self { file, memory, start })
     }

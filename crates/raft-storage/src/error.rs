@@ -266,8 +266,7 @@ pub(crate) fn cannot_use(action: &'static str, path: impl AsRef<Path>) -> impl F
 /// Whether the disk or the file system reports lost data: "Input/output error", or "Bad message" and "Structure needs
 /// cleaning" if the file system has checksums of its own.
 pub(crate) fn is_unreadable(error: &io::Error) -> bool {
-    let losses = [Errno::IO, Errno::BADMSG, Errno::UCLEAN];
-    losses.iter().any(|loss| error.raw_os_error() == Some(loss.raw_os_error()))
+    crate::platform::DATA_LOSSES.iter().any(|loss| error.raw_os_error() == Some(loss.raw_os_error()))
 }
 
 /// Maps a failed write.
@@ -324,7 +323,7 @@ mod tests {
 
     #[test]
     fn an_unreadable_file_is_corrupt_and_an_unreadable_lock_is_not() {
-        for loss in [Errno::IO, Errno::BADMSG, Errno::UCLEAN] {
+        for loss in crate::platform::DATA_LOSSES {
             let error = || io::Error::from(loss);
             assert!(matches!(cannot_open("read", "identity".to_owned())(error()), OpenError::Damaged { .. }), "{loss}");
             assert!(matches!(cannot_use("open", "LOCK")(error()), OpenError::Io { .. }), "{loss}");

@@ -2,17 +2,17 @@
 
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io;
-use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt};
+use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rustix::fs::{Advice, FallocateFlags, IFlags, ioctl_getflags, ioctl_setflags, major, minor};
 use rustix::io::Errno;
 
 use crate::direct::DirectWriter;
 use crate::disk::{Disk, DiskFile};
 use crate::error::{OpenError, cannot_use};
 use crate::lock::Lock;
+use crate::platform;
 
 /// How many zeros are written at once.
 const ZEROS_BYTES: usize = 1 << 20;
@@ -63,7 +63,7 @@ impl FsDisk {
 
     fn locked(directory: PathBuf, access: Access, lock: Lock) -> Result<Self, OpenError> {
         let handle = File::open(&directory).map_err(cannot_use("open", &directory))?;
-        let block_bytes = physical_block_bytes(&handle).unwrap_or(UNKNOWN_BLOCK_BYTES);
+        let block_bytes = platform::physical_block_bytes(&handle).unwrap_or(UNKNOWN_BLOCK_BYTES);
         Ok(Self { directory, handle: Arc::new(handle), access, block_bytes, _lock: Arc::new(lock) })
     }
 
@@ -101,16 +101,6 @@ fn sync_directory(directory: &File) -> io::Result<()> {
     }
 }
 
-/// Returns the atomic write size of the disk below a directory; `None` if it is unknown (btrfs, overlays, networks).
-fn physical_block_bytes(directory: &File) -> Option<u64> {
-    let device = directory.metadata().ok()?.dev();
-    let device = format!("/sys/dev/block/{}:{}", major(device), minor(device));
-    // The queue belongs to the disk, whose folder contains the partition's.
-    let places = [format!("{device}/queue"), format!("{device}/../queue")];
-    let stated = places.iter().find_map(|queue| fs::read_to_string(format!("{queue}/physical_block_size")).ok())?;
-    stated.trim().parse().ok()
-}
-
 fn create_durably_parent(parent: &Path) -> io::Result<()> {
     if parent == Path::new(".") { Ok(()) } else { create_durably(parent) }
 }
@@ -136,7 +126,7 @@ impl Disk for FsDisk {
         let mut options = OpenOptions::new();
         options.read(true).write(true).create(true).truncate(true).mode(0o600);
         let file = options.open(self.path(name))?;
-        overwrite_in_place(&file);
+        platform::overwrite_in_place(&file);
         Ok(FsFile::new(file))
     }
 
@@ -175,14 +165,6 @@ impl Disk for FsDisk {
     }
 }
 
-/// Disables copy-on-write, where the file system has it. With it, overwriting filler would need new space, and a full
-/// disk would stop the server.
-fn overwrite_in_place(empty: &File) {
-    if let Ok(flags) = ioctl_getflags(empty) {
-        let _ = ioctl_setflags(empty, flags | IFlags::NOCOW);
-    }
-}
-
 /// Allocates space on a file system without `fallocate`.
 fn write_zeros(file: &File, size_bytes: u64) -> io::Result<()> {
     let zeros = vec![0; ZEROS_BYTES];
@@ -215,8 +197,7 @@ impl DiskFile for FsFile {
     }
 
     fn forget_cached(&self) {
-        // Best effort.
-        let _ = rustix::fs::fadvise(&self.file, 0, None, Advice::DontNeed);
+        platform::forget_cached(&self.file);
     }
 
     fn bypass_cache(&mut self) {
@@ -239,7 +220,7 @@ impl DiskFile for FsFile {
 
     fn reserve(&mut self, size_bytes: u64) -> io::Result<()> {
         loop {
-            match rustix::fs::fallocate(&self.file, FallocateFlags::empty(), 0, size_bytes) {
+            match platform::allocate(&self.file, size_bytes) {
                 // Interrupted by a signal.
                 Err(Errno::INTR) => {}
                 Err(Errno::OPNOTSUPP) => return write_zeros(&self.file, size_bytes),

@@ -73,6 +73,7 @@ mod lock;
 mod log;
 pub mod mem_disk;
 mod options;
+mod platform;
 mod repair;
 mod retention;
 mod small_file;

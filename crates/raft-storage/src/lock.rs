@@ -3,12 +3,16 @@
 //! Both the file `LOCK` and the directory itself are locked. Release 0.1.0 locks only the file, which an operator may
 //! delete; the next server would then lock a new one. A directory with files in it cannot be deleted.
 
-use std::fs::{self, File, OpenOptions, TryLockError};
+use std::fs::{File, OpenOptions, TryLockError};
 use std::io::{ErrorKind, Read, Write};
-use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
+use rustix::io::Errno;
+use rustix::process::{Pid, test_kill_process};
+
 use crate::error::{OpenError, cannot_use};
+use crate::platform::is_open_here;
 
 /// Contains the process ID of the holder, for the error message.
 const FILE_NAME: &str = "LOCK";
@@ -97,19 +101,14 @@ fn locked(directory: &Path) -> OpenError {
 }
 
 fn is_running(pid: u32) -> bool {
-    Path::new(&format!("/proc/{pid}")).exists()
-}
-
-/// Whether this process has the file open.
-fn is_open_here(path: &Path) -> bool {
-    let identity = |path: &Path| fs::metadata(path).map(|file| (file.dev(), file.ino())).ok();
-    let wanted = identity(path);
-    let open_files = fs::read_dir("/proc/self/fd").into_iter().flatten().flatten();
-    wanted.is_some() && open_files.map(|file| identity(&file.path())).any(|found| found == wanted)
+    let pid = i32::try_from(pid).ok().and_then(Pid::from_raw);
+    pid.is_some_and(|pid| test_kill_process(pid) != Err(Errno::SRCH))
 }
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     fn is_locked(result: Result<Lock, OpenError>) -> bool {

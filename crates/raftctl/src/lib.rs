@@ -31,6 +31,7 @@ pub mod flags;
 pub mod output;
 mod part_file;
 mod password;
+mod platform;
 mod redis_data;
 mod run;
 mod session;

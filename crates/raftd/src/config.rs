@@ -9,7 +9,7 @@
 //! | `table` | every setting, as one row with its name, help, type, range and default; start here |
 //! | `row`, `names` | what a row means, and the lookup of a row by its name |
 //! | `syntax`, `address`, `lists`, `log` | how values are written |
-//! | `flags`, `environment`, `file`, `embedded` | the sources, which `source` merges and `reader` parses |
+//! | `flags`, `environment`, `file`, `dev`, `embedded` | the sources, which `source` merges and `reader` parses |
 //! | `etcd` | one more source: the translation of etcd's command line |
 //! | `rules`, `warning` | what is invalid, or suspicious, about several settings together |
 //! | `valid`, `network`, `passwords` | the result, a [`Config`] |
@@ -20,6 +20,7 @@
 mod address;
 mod budget;
 mod compat;
+mod dev;
 mod embedded;
 mod environment;
 mod error;
@@ -56,7 +57,7 @@ pub use compat::{Given, Setting};
 pub(crate) use embedded::EmbeddedInputs;
 pub use error::{ConfigError, FileError, Problem};
 pub(crate) use flags::SettingFlags;
-pub(crate) use lists::parse_members;
+pub(crate) use lists::{parse_destination, parse_members};
 pub(crate) use network::{NetworkConfig, Protocols, TlsMode};
 pub use source::Origin;
 pub use valid::{Config, Limits, Timers};
@@ -88,6 +89,14 @@ impl Loaded {
         let config = Config::read(&mut reader)?;
         let printed = reader.printed;
         Ok(Self { config, values, printed, translation: None })
+    }
+
+    fn for_dev(given: Values, temporary_dir: &Path) -> Result<Self, ConfigError> {
+        let defaults = dev::defaults(&given, temporary_dir);
+        let mut loaded = Self::from_sources([given, defaults])?;
+        loaded.config.is_alone_for_dev = loaded.config.cluster().is_none() && loaded.config.join().is_empty();
+        let config = loaded.config.or_cluster_of_one(&Reader::new(&loaded.values))?;
+        Ok(Self { config, ..loaded })
     }
 
     /// What there is to say about the flags of etcd.
@@ -124,6 +133,8 @@ pub(crate) struct Inputs {
     variables: Vec<(OsString, OsString)>,
     /// All other sources override it, so that an operator can reach the settings that etcd has no flag for.
     translation: Option<Translation>,
+    /// With `--dev`, the default of the data directory.
+    dev_dir: Option<PathBuf>,
 }
 
 impl Inputs {
@@ -132,12 +143,21 @@ impl Inputs {
         config_file: Option<PathBuf>,
         variables: impl IntoIterator<Item = (OsString, OsString)>,
     ) -> Self {
-        Self { flags, config_file, variables: variables.into_iter().collect(), translation: None }
+        Self { flags, config_file, variables: variables.into_iter().collect(), translation: None, dev_dir: None }
+    }
+
+    /// Adds the defaults of `--dev`.
+    pub(crate) fn for_dev(self, temporary_dir: &Path) -> Self {
+        Self { dev_dir: Some(temporary_dir.to_owned()), ..self }
+    }
+
+    pub(crate) fn dev_dir(&self) -> Option<&Path> {
+        self.dev_dir.as_deref()
     }
 
     /// The inputs of `raftd etcd`.
     pub(crate) fn translated(translation: Translation, variables: Vec<(OsString, OsString)>) -> Self {
-        Self { flags: Values::new(), config_file: None, variables, translation: Some(translation) }
+        Self { flags: Values::new(), config_file: None, variables, translation: Some(translation), dev_dir: None }
     }
 
     /// Reads and checks the configuration.
@@ -150,6 +170,10 @@ impl Inputs {
         let file = path.map(|path| file::read(path)).transpose()?.unwrap_or_default();
         let translation = self.translation.clone();
         let translated = translation.as_ref().map(|translation| translation.values.clone()).unwrap_or_default();
-        Ok(Loaded { translation, ..Loaded::from_sources([self.flags.clone(), environment.values, file, translated])? })
+        let given = source::merge([self.flags.clone(), environment.values, file, translated]);
+        match &self.dev_dir {
+            Some(temporary_dir) => Loaded::for_dev(given, temporary_dir),
+            None => Ok(Loaded { translation, ..Loaded::from_sources([given])? }),
+        }
     }
 }

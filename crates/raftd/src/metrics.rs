@@ -38,7 +38,6 @@ pub(crate) use self::node::NodeSample;
 pub(crate) use self::readiness::{Check, Effect, Failure};
 use self::sampler::{Missing, Sampler};
 use self::system::System;
-pub(crate) use self::system::resident_bytes;
 use crate::clients::{Clients, NodeHandle};
 use crate::config::{Budget, Config};
 use crate::net::Tls;

@@ -5,11 +5,13 @@
 //! | `cli` | the command line |
 //! | `daemon` | the life of the server process, from its first signal handler to its exit |
 //! | `signals`, `systemd` | the requests that the process receives, and what it reports to its service manager |
+//! | `dev` | what `--dev` adds |
 //! | `reload` | what SIGHUP changes |
 //! | `memory` | returning unused memory to the system |
 
 pub mod cli;
 pub(crate) mod daemon;
+mod dev;
 mod memory;
 mod reload;
 mod signals;
@@ -21,7 +23,7 @@ use self::cli::{Invocation, ServerFlags};
 use crate::config::{Inputs, Loaded, etcd};
 use crate::exit::{ExitStatus, RunError, report};
 use crate::net::Tls;
-use crate::{archive, data_dir, logging, offline, server};
+use crate::{archive, data_dir, init, logging, offline, server};
 
 /// Runs the command line `arguments`, which begins with the program's name, and returns how the process ends. An error
 /// is one line on standard error.
@@ -45,7 +47,11 @@ fn run(
     variables: impl IntoIterator<Item = (OsString, OsString)>,
 ) -> Result<(), RunError> {
     match cli::parse(arguments)? {
-        Invocation::Server(ServerFlags { settings, config, check_config }) => {
+        Invocation::Server(ServerFlags { settings, config, check_config, dev: true }) => {
+            let temporary_dir = dev::TemporaryDir::choose()?;
+            serve(Inputs::new(settings, config, variables).for_dev(temporary_dir.path()), check_config)
+        }
+        Invocation::Server(ServerFlags { settings, config, check_config, dev: false }) => {
             serve(Inputs::new(settings, config, variables), check_config)
         }
         Invocation::Etcd(arguments) => {
@@ -57,6 +63,7 @@ fn run(
                 etcd::Request::Show(text) => print(&text),
             }
         }
+        Invocation::Init(flags) => print(&init::run(&flags)?),
         Invocation::Offline(tool) => offline::run(&tool),
         Invocation::Archive(flags) => archive::run(&flags),
         Invocation::Show(text) => print(&text),

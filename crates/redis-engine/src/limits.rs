@@ -1,4 +1,4 @@
-//! The limits. docs/guide/redis.md states them for users.
+//! The limits. docs/reference/limits.md states them for users.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;

@@ -7,7 +7,7 @@ use std::fmt::Write;
 use raftctl::{completions, help};
 use raftd_local::cargo::workspace_root;
 
-const PAGE: &str = "docs/guide/commands.md";
+const PAGE: &str = "docs/reference/commands.md";
 
 /// The line after which the page is generated.
 const MARKER: &str = "<!-- The rest of this page is generated: \

@@ -25,8 +25,9 @@ const VARYING: &[&str] = &["client", "cluster", "hash", "stamp"];
 /// The command that starts and breaks a local cluster. Its output is not compared here; `local_cluster` compares that of a start.
 const LOCAL_CLUSTER: &str = "cargo xtask cluster";
 
-/// The page whose sessions share one cluster.
+/// The pages whose sessions share one cluster.
 const TUTORIAL: &str = "docs/guide/tutorial.md";
+const SECOND_PART: &str = "docs/guide/tutorial-failures.md";
 
 /// The REPL's response to `unwatch`, which is not a command outside the REPL.
 const UNWATCHED: &str = "1 watch ended";
@@ -52,15 +53,19 @@ fn pages() -> Vec<PathBuf> {
     let root = workspace_root();
     let mut pages = vec![root.join("README.md")];
     let files = |folder: &str| std::fs::read_dir(root.join(folder)).unwrap().map(|entry| entry.unwrap().path());
-    let manual = ["docs/guide", "docs/operate", "docs/internals"].into_iter().flat_map(files);
+    let manual = ["docs/guide", "docs/operate", "docs/reference", "docs/internals"].into_iter().flat_map(files);
     pages.extend(manual.filter(|path| path.extension().is_some_and(|extension| extension == "md")));
     pages.extend(files("crates").map(|folder| folder.join("README.md")));
+    pages.retain(|page| !page.ends_with(SECOND_PART));
     pages
 }
 
 /// The sessions of a page.
 fn sessions(page: &Path) -> Vec<Vec<Step>> {
-    let text = std::fs::read_to_string(page).unwrap();
+    let mut text = std::fs::read_to_string(page).unwrap();
+    if page.ends_with(TUTORIAL) {
+        text += &std::fs::read_to_string(workspace_root().join(SECOND_PART)).unwrap();
+    }
     let blocks = text.split("\n```shellsession\n").skip(1);
     let sessions: Vec<_> = blocks.map(|rest| steps(rest.split("\n```").next().unwrap_or_default())).collect();
     let shown = text.lines().filter(|line| line.starts_with("raftctl> ") || line.starts_with("$ raftctl ")).count();
@@ -236,7 +241,7 @@ fn example_sessions_show_the_real_output() {
             played.push(page.strip_prefix(workspace_root()).unwrap().to_owned());
         }
     }
-    let operators = ["docs/operate/storage.md", "docs/operate/backups.md"];
+    let operators = ["docs/operate/inspect.md", "docs/operate/undo.md", "docs/operate/backups.md"];
     for page in ["README.md", TUTORIAL, "docs/guide/keys.md", "crates/raftctl/README.md"].into_iter().chain(operators) {
         assert!(played.iter().any(|played| played == Path::new(page)), "{page} shows no session");
     }

@@ -11,7 +11,7 @@ use raftd_tests::programs::{folder, programs};
 
 /// The pages with such blocks.
 const PAGES: &[&str] =
-    &["tests/e2e/cli/help_texts/raftctl.md", "tests/e2e/cli/help_texts/raftd.md", "docs/operate/settings.md"];
+    &["tests/e2e/cli/help_texts/raftctl.md", "tests/e2e/cli/help_texts/raftd.md", "docs/reference/settings.md"];
 
 /// Runs a command in a shell. Returns what a terminal shows.
 fn run(command: &str) -> String {

@@ -95,14 +95,13 @@ fn a_configuration_file_may_be_empty_or_have_crlf_but_must_exist() {
 }
 
 #[test]
-fn the_settings_of_the_example_and_of_the_manifest_are_valid() {
+fn the_settings_of_the_example_are_valid() {
     let folder = folder();
     let here = folder.path().to_str().unwrap();
     let (of_clients, of_peers) = raftd_local::certificates::create(folder.path()).unwrap();
     for (authority, name) in [(of_clients, "server"), (of_peers, "peer")] {
         let of_example = SanType::IpAddress([10, 0, 0, 1].into());
-        let of_manifest = SanType::DnsName("*.raftd.db.svc".try_into().unwrap());
-        authority.issue_changed(name, |issued| issued.subject_alt_names = vec![of_example, of_manifest]).unwrap();
+        authority.issue_changed(name, |issued| issued.subject_alt_names = vec![of_example]).unwrap();
     }
     let read = |file: &str| fs::read_to_string(workspace_root().join(file)).unwrap().replace("/etc/raftd", here);
 
@@ -110,19 +109,5 @@ fn the_settings_of_the_example_and_of_the_manifest_are_valid() {
     let settings = example.lines().filter(|line| !line.starts_with("# ")).map(|line| line.trim_start_matches('#'));
     fs::write(folder.path().join("raftd.toml"), settings.collect::<Vec<_>>().join("\n")).unwrap();
     let checked = output_of(raftd().current_dir(here).args(["--check-config", "--config", "raftd.toml"]));
-    assert!(!checked.contains("warning"), "{checked}");
-
-    let names = [
-        ("$(ID)", "2"),
-        ("$(NAMESPACE)", "db"),
-        ("/tls.crt", ".pem"),
-        ("/tls.key", "-key.pem"),
-        ("server/ca.crt", "ca.pem"),
-        ("/ca.crt", "-ca.pem"),
-    ];
-    let manifest = names.iter().fold(read("docs/deploy/kubernetes.yaml"), |text, (from, to)| text.replace(from, to));
-    let flags =
-        manifest.lines().filter_map(|line| line.trim().strip_prefix("- ")).filter(|item| item.starts_with("--"));
-    let checked = output_of(raftd().arg("--check-config").args(flags));
     assert!(!checked.contains("warning"), "{checked}");
 }

@@ -3,14 +3,17 @@
 mod archive;
 mod backups;
 mod big_and_slow;
+mod chart;
 mod clocks;
 mod configuration_file;
+mod dev;
 mod embedded_server;
 mod etcd_flags;
 mod etcd_members;
 mod every_protocol;
 mod export;
 mod import_redis;
+mod init;
 mod live_view;
 mod log_output;
 mod memory;

@@ -26,11 +26,31 @@ fn all_metrics(address: &str) -> String {
     until(|| get(address, "/metrics").unwrap().1, |text| text.contains("raftd_disk_size_bytes"))
 }
 
+const METRICS_PAGE: &str = "reference/metrics.md";
+
+/// Replaces the page's table with the types and help texts of a scrape. It keeps the labels, which a family without series hides.
+fn with_table_of(scrape: &str, page: &str) -> String {
+    const HEAD: &str = "| metric | type | meaning |\n|---|---|---|\n";
+    let (before, rest) = page.split_once(HEAD).unwrap();
+    let (old_rows, after) = rest.split_once("\n\n").unwrap();
+    let comments = |prefix| scrape.lines().filter_map(move |line| line.strip_prefix(prefix)?.split_once(' '));
+    let rows = comments("# HELP ").zip(comments("# TYPE ")).map(|((name, help), (_, kind))| {
+        let labelled = old_rows.split('`').find(|cell| cell.starts_with(&format!("{name}{{")));
+        format!("| `{}` | {kind} | {help} |\n", labelled.unwrap_or(name))
+    });
+    [before, HEAD, &rows.collect::<String>(), "\n", after].concat()
+}
+
 #[test]
 fn the_manual_lists_every_metric_and_no_file_names_another() {
     let text = all_metrics(&Cluster::start(1).address(1));
     let exported = metrics_in(&text);
-    assert_eq!(metrics_in(&document("operate/monitoring.md")), exported);
+    let page = with_table_of(&text, &document(METRICS_PAGE));
+    if std::env::var_os("UPDATE_GOLDENFILES").is_some() {
+        fs::write(workspace_root().join("docs").join(METRICS_PAGE), &page).unwrap();
+    }
+    assert!(page == document(METRICS_PAGE), "run this test with UPDATE_GOLDENFILES=1");
+    assert_eq!(metrics_in(&page), exported);
     for file in ["monitoring/alerts.yml", "monitoring/dashboard.json"] {
         let text = document(file);
         let named = metrics_in(&text);
@@ -67,7 +87,7 @@ fn every_limit_of_the_manual_is_a_metric_with_the_same_bound() {
     // The leader proposes its quota.
     let metrics =
         until(|| scrape(&cluster.address(1)), |metrics| metrics["raftd_server_quota_backend_bytes"].is_finite());
-    let manual = document("operate/limits.md");
+    let manual = document("reference/limits.md");
     let of_servers = manual.split_once("\n## In the client\n").unwrap().0;
     let mut documented = BTreeSet::new();
     for row in of_servers.lines().filter(|line| line.starts_with("| ") && !line.starts_with("| what ")) {

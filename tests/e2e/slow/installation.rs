@@ -1,35 +1,81 @@
-//! The package, and the page of the manual that leads from it to a secured cluster.
+//! The package, and the pages of the manual that lead from it to a secured cluster.
 
 use std::fs;
 use std::path::Path;
 use std::process::Command;
 
 use raftd_local::Ports;
-use raftd_local::cargo::workspace_root;
-use raftd_local::skips::{has_or_skips, skip};
+use raftd_local::skips::has_or_skips;
 use raftd_tests::programs::{folder, output_of, xtask};
+use raftd_tests::workspace::{document, files_ending_in};
+
+/// A new user's first minute with the package.
+const TRY_IT: &str = "
+(unset ${!RAFTCTL_*}; cd /
+  raftd --dev --listen 127.0.0.1:7101 &
+  trap 'kill $!; wait' EXIT
+  until raftctl --endpoints 127.0.0.1:7101 set first key; do kill -0 $!; done
+  test $(raftctl --endpoints 127.0.0.1:7101 get first) = key)
+";
+
+const MISTAKE: &str = r#"
+tls=(--cacert "$RAFTCTL_CACERT" --cert "$RAFTCTL_CERT" --key "$RAFTCTL_KEY")
+redis() { redis-cli -u rediss://10.0.0.1:7001 "${tls[@]}" "$@"; }
+until raftd archive verify 2> /dev/null; do kill -0 $!; done
+redis FLUSHALL
+raftctl del --prefix app/
+test "$(redis DBSIZE)" = 0
+until flush=$(raftd archive log --deletions | grep 'op=flushall user="root"'); do kill -0 $!; done
+eval "${flush%% *}"
+"#;
+
+const CHECKS: &str = r#"
+echo "back: $(redis GET job) $(raftctl get app/color)"
+raftctl export --from-backup "$HOSTS"/10.0.0.4/var/lib/raftd-backup/*.raftd
+cd ~/prod/clients/prometheus
+curl -sS --cacert ca.pem --cert client.pem --key client-key.pem https://10.0.0.1:7001/metrics | grep ^raftd_server_has_leader
+"#;
+
+/// The commands in one section of a page.
+fn commands(page: &str, heading: &str) -> String {
+    let page = document(&format!("operate/{page}.md"));
+    let section = page.split("\n## ").find(|section| section.starts_with(heading)).unwrap();
+    section.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next()).collect()
+}
 
 #[test]
-fn the_manual_leads_to_a_secured_cluster_with_backups_and_metrics() {
-    if !(has_or_skips("openssl") && has_or_skips("curl")) {
+fn the_manual_leads_to_a_secured_cluster_and_back_from_a_flushall() {
+    if !["openssl", "curl", "redis-cli"].into_iter().all(has_or_skips) {
         return;
     }
-    if output_of(Command::new("openssl").arg("version")).starts_with("OpenSSL 1") {
-        return skip("openssl", "the manual needs OpenSSL 3");
-    }
     let (home, ports) = (folder(), Ports::reserve().unwrap());
-    let page = fs::read_to_string(workspace_root().join("docs/operate/deploy.md")).unwrap();
-    let commands: String = page.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();
-    let commands = commands.replace("10.0.0.", "127.0.0.").replace(":7001", &ports.address(1).replace("127.0.0.1", ""));
+    let wait_for_ready = "> started &\nuntil grep -qs ^ready started; do kill -0 $!; done\n";
+    let undo = commands("undo", "From the archive").replace("446", "$((index - 1))").replace("&\n", wait_for_ready);
+    let steps = [
+        &commands("deploy", "Start the cluster"),
+        "export RAFTCTL_TIMEOUT=60s\n",
+        TRY_IT,
+        &commands("deploy", "Add a client"),
+        &commands("backups", "Every night"),
+        &commands("monitoring", "Prometheus and Grafana"),
+        &commands("archive", "Start it"),
+        MISTAKE,
+        &undo,
+        CHECKS,
+    ];
+    let port = |id| ports.address(id).replace("127.0.0.1", "");
+    let commands = steps.concat().replace("10.0.0.", "127.0.0.").replace(":7001", &port(1)).replace(":7101", &port(2));
     let mut shell = Command::new("bash");
     shell.arg("-c").arg([include_str!("installation.sh"), &commands].concat()).current_dir(&home);
     shell.env("REAL_HOME", std::env::home_dir().unwrap()).env("HOME", home.path()).env("HOSTS", home.path());
     let output = output_of(shell.env("XTASK", xtask()).env("no_proxy", "*"));
-    for shown in ["denied, with exit status 5", "key=\"app/color\" value=\"green\"", "\nraftd_server_has_leader "] {
+    for shown in
+        ["denied, with exit status 5", "back: waiting green", r#""value":"green""#, "\nraftd_server_has_leader "]
+    {
         assert!(output.contains(shown), "{shown:?} is not in:\n{output}");
     }
-    assert!(!output.contains("anyone who can reach"), "{output}");
-    check_package(&home.path().join("raftd-admin/raftd.deb"), &home.path().join("workstation/usr"));
+    assert!(!output.contains(&format!("anyone who can reach {}", ports.address(1))), "{output}");
+    check_package(&files_ending_in(&home.path().join("127.0.0.1"), "deb")[0], &home.path().join("workstation/usr"));
 }
 
 fn check_package(deb: &Path, installed: &Path) {

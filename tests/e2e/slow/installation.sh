@@ -1,22 +1,22 @@
-# Lets the commands of docs/operate/deploy.md run on one machine, without root: each server is a folder in $HOSTS, and these
+# Lets the commands of the manual run on one machine, without root: each server is a folder in $HOSTS, and these
 # functions stand in for the tools that would leave it.
 # Each ssh has a ROOT of its own, scp expands remote patterns, and units name the files that are read:
 # shellcheck shell=bash disable=SC2030,SC2031,SC2206,SC1090
 set -euo pipefail
-trap 'cat "$HOSTS"/*/pid 2>/dev/null | xargs -r kill -9' EXIT
+trap 'kill -9 $(jobs -p) $(cat "$HOSTS"/*/pid) 2>/dev/null || true' EXIT
 export ROOT=$HOSTS/workstation
 mkdir -p "$ROOT"
 PATH=$ROOT/usr/bin:$PATH
 
-below_root() { sed -E "s#(/etc/|/var/lib/|/usr/share/)#$ROOT\1#g" "$@"; }
+below_root() { sed -Ee "s#(/etc/|/var/lib/|/usr/share/)#$ROOT\1#g" "$@"; }
 sudo() { "$@"; }
-chown() { shift; ls "$@" >/dev/null; }
+install() { shift 2; command install "$@"; }
 cargo() { shift; mkdir -p target/package; HOME=$REAL_HOME "$XTASK" "$@" --debug | xargs -d '\n' cp -t target/package; }
 
 ssh() (
     ROOT=$HOSTS/${1#root@}
     cd "$ROOT"
-    below_root | env -u RAFTCTL_ENDPOINTS -u RAFTCTL_CACERT -u RAFTCTL_CERT -u RAFTCTL_KEY bash -eo pipefail
+    if [ "$2" = sh ]; then cat; else echo "$2"; fi | below_root | env -u RAFTCTL_ENDPOINTS -u RAFTCTL_CACERT -u RAFTCTL_CERT -u RAFTCTL_KEY bash -eo pipefail
 )
 
 scp() {
@@ -44,6 +44,7 @@ setting() { sed -n "s/^$2=//p" "$ROOT/usr/lib/systemd/system/$1" | sed 's/%%/%/g
 systemctl() {
     case "$*" in
     "enable --now raftd")
+        below_root -i "$ROOT/etc/raftd/raftd.toml"
         mkfifo ready
         sh -c "exec $(setting raftd.service ExecStart)" </dev/null >ready &
         echo $! >pid
@@ -56,4 +57,4 @@ systemctl() {
     *) echo "no stand-in for systemctl $*" >&2; return 1 ;;
     esac
 }
-export -f below_root chown apt-get setting systemctl
+export -f below_root install apt-get setting systemctl

@@ -53,6 +53,9 @@ impl Local {
     fn command(&self, words: &[&str]) -> Command {
         let mut command = Command::new(xtask());
         command.current_dir(workspace_root()).args(["cluster", "--name", &self.name]).args(words).stdin(Stdio::null());
+        // A real build would take minutes, and replace the programs of the other tests. `tests/deploy/install.sh` has one.
+        command.env("CARGO", workspace_root().join("tests/e2e/slow/built_already.sh"));
+        command.env("RAFTD", &programs().raftd).env("RAFTCTL", &programs().raftctl);
         command
     }
 
@@ -222,7 +225,6 @@ fn no_server_outlives_the_front_and_the_data_stays() {
     }
 }
 
-/// The kernel kills them.
 #[test]
 fn no_server_outlives_the_supervisor() {
     let local = Local::new("orphans");

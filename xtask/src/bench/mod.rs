@@ -9,7 +9,7 @@
 //! | `loads`, `redis`, `recovery`, `memory` | compare the systems |
 //! | `curves` | measures raftd alone while one quantity grows |
 //! | `results`, `setting` | the stored results, with machine and versions |
-//! | `page`, `sections`, `table`, `plot` | `docs/operate/benchmarks.md`, its tables and its charts |
+//! | `page`, `sections`, `table`, `plot` | `docs/reference/benchmarks.md`, its tables and its charts |
 //!
 //! The load comes from separate programs, mostly from `tests/bench/load`: no client is linked here.
 
@@ -38,7 +38,7 @@ use anyhow::{Context, Result, ensure};
 use clap::ValueEnum;
 use measure::{Bench, Effort};
 use part::Part;
-use raftd_local::cargo::{Built, build_programs, target_directory, workspace_root};
+use raftd_local::cargo::{Built, Profile, build_programs, target_directory, workspace_root};
 use results::{Results, Section};
 use setting::Setting;
 use system::System;
@@ -90,7 +90,7 @@ impl Arguments {
 /// If a system does not build, start or respond.
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let folder = target_directory()?.join("bench");
-    let pages = if arguments.quick { folder.clone() } else { workspace_root().join("docs/operate") };
+    let pages = if arguments.quick { folder.clone() } else { workspace_root().join("docs/reference") };
     let kept = pages.join(page::FOLDER);
     std::fs::create_dir_all(&kept).with_context(|| format!("cannot create {}", kept.display()))?;
     let file = kept.join("results.json");
@@ -122,7 +122,7 @@ fn measure(arguments: &Arguments, folder: &Path, mut keep: impl FnMut(Part, Sect
     }
     let built = match &arguments.programs {
         Some(directory) => Built::in_directory(directory, &PROGRAMS)?,
-        None => build_programs(&PROGRAMS, true)?,
+        None => build_programs(&PROGRAMS, Profile::Release)?,
     };
     // raftd goes last, because it takes a snapshot some seconds after it was filled, which would disturb the next system.
     let systems = arguments.against.iter().copied().chain([System::Raftd]);

@@ -1,4 +1,4 @@
-//! Writes `docs/operate/benchmarks.md` and its charts from the results.
+//! Writes `docs/reference/benchmarks.md` and its charts from the results.
 
 use std::path::Path;
 

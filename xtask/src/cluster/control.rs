@@ -5,9 +5,8 @@
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Write};
-use std::os::fd::AsRawFd;
 use std::os::unix::net::{UnixListener, UnixStream};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
@@ -18,6 +17,7 @@ use super::faults::FaultEvent;
 use super::folder::Folder;
 use super::links::{Link, Selection};
 use super::sieve::MessageKind;
+use crate::platform::short_path;
 
 /// The socket's name in the cluster's folder.
 const SOCKET: &str = "control.sock";
@@ -162,19 +162,14 @@ pub(crate) struct Event {
     pub(crate) requested: bool,
 }
 
-/// The path of the socket through the open folder: a socket's path has at most 108 bytes, and that of a checkout may be longer.
-fn socket_in(folder: &File) -> PathBuf {
-    Path::new("/proc/self/fd").join(folder.as_raw_fd().to_string()).join(SOCKET)
-}
-
 /// Opens the control socket. The caller holds the cluster's lock, so an existing socket belongs to a supervisor that has ended.
 ///
 /// # Errors
 /// If it cannot be created.
 pub(crate) fn listen(folder: &Folder) -> Result<UnixListener> {
     remove_socket(folder);
-    let folder = File::open(folder.path()).context("cannot open the cluster's folder")?;
-    let listener = UnixListener::bind(socket_in(&folder)).context("cannot create the control socket")?;
+    let (_open, path) = short_path(folder.path()).context("cannot open the cluster's folder")?;
+    let listener = UnixListener::bind(path.join(SOCKET)).context("cannot create the control socket")?;
     listener.set_nonblocking(true).context("cannot set up the control socket")?;
     Ok(listener)
 }
@@ -190,8 +185,8 @@ pub(crate) fn remove_socket(folder: &Folder) {
 /// # Errors
 /// If there is a socket and the connection fails.
 fn connect(folder: &Folder) -> Result<Option<UnixStream>> {
-    let Ok(folder) = File::open(folder.path()) else { return Ok(None) };
-    match UnixStream::connect(socket_in(&folder)) {
+    let Ok((_open, path)) = short_path(folder.path()) else { return Ok(None) };
+    match UnixStream::connect(path.join(SOCKET)) {
         Ok(stream) => Ok(Some(stream)),
         Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::ConnectionRefused) => Ok(None),
         Err(error) => Err(error).context("cannot connect to the control socket"),

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
 use raftd_local::Process;
-use raftd_local::cargo::{Built, build_programs};
+use raftd_local::cargo::{Built, Profile, build_programs};
 use raftd_local::wait::wait_readable;
 
 use super::UpOptions;
@@ -34,7 +34,8 @@ const LOOK_INTERVAL: Duration = Duration::from_millis(100);
 pub(crate) fn up(folder: &Folder, options: &UpOptions) -> Result<ExitCode> {
     let programs = match &options.programs {
         Some(directory) => Built::in_directory(directory, &PROGRAMS)?,
-        None => build_programs(&PROGRAMS, options.release)?,
+        None if options.release => build_programs(&PROGRAMS, Profile::Release)?,
+        None => build_programs(&PROGRAMS, Profile::Dev)?,
     };
     let signals = Signals::catch().context("cannot catch signals")?;
     let supervisor = Supervisor::start(folder, options, &programs)?;

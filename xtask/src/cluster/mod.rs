@@ -6,7 +6,7 @@
 //!   [`command`]). Faults are commands in another terminal, or at the prompt of that REPL ([`action`], [`prompt`]);
 //! - the *supervisor*, in a session of its own, so that Ctrl-C does not reach it. It starts the servers and signals them
 //!   ([`supervisor`], [`nodes`], [`server`]), adds and removes members ([`members`]), and records what it did ([`faults`]);
-//! - the *servers*, which the kernel kills with the supervisor ([`crate::child`]).
+//! - the *servers*, which end with the supervisor ([`crate::child`]).
 //!
 //! The front holds the writing end of a pipe that the supervisor reads: the *lifeline*. However the front ends, the pipe closes and
 //! the supervisor stops the servers. Only `--detach` lets them outlive the front.

@@ -42,11 +42,9 @@ pub(crate) fn offer(folder: &Folder) -> (&'static str, String) {
         let (first, rest) = summary.split_at(1);
         json!({ "name": command.get_name(), "summary": first.to_lowercase() + rest })
     };
-    // This path stays valid while the front runs, even if a newer build replaces its file.
-    let program = format!("/proc/{}/exe", std::process::id());
     let offer = json!({
         "title": "In this local cluster",
-        "program": program,
+        "program": crate::platform::this_executable().to_string_lossy(),
         "arguments": [PROMPT, "--name", folder.name(), "--"],
         "commands": Line::command().get_subcommands().map(describe).collect::<Vec<_>>(),
     });

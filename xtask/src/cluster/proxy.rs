@@ -19,7 +19,6 @@
 
 use std::io::{self, Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
-use std::os::fd::AsFd;
 use std::os::unix::net::UnixStream;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -27,10 +26,10 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result};
 use raftd_local::wait::wait_ready;
 use rustix::event::{PollFd, PollFlags};
-use socket2::{SockFilter, SockRef};
 
 use super::lane::Lane;
 use super::sieve::{Sieve, Trap};
+use crate::platform::{drop_packets, heal};
 
 /// How much is read at once.
 const CHUNK_BYTES: usize = 64 * 1024;
@@ -161,7 +160,7 @@ impl Forwarder {
             let condition = Condition::from_command(command);
             match (is_cut, condition.is_cut) {
                 (false, true) => self.cut()?,
-                (true, false) => SockRef::from(&self.listener).detach_filter()?,
+                (true, false) => heal(&self.listener, &self.silenced)?,
                 (false, false) | (true, true) => {}
             }
             is_cut = condition.is_cut;
@@ -223,12 +222,6 @@ impl Forwarder {
         self.silenced = self.connections.drain(..).flat_map(|connection| [connection.near, connection.far]).collect();
         self.silenced.iter().try_for_each(drop_packets)
     }
-}
-
-/// Makes the kernel drop all packets for this socket without acknowledging them, also those of new connections.
-fn drop_packets(socket: &impl AsFd) -> io::Result<()> {
-    // BPF: return 0, which keeps no byte of the packet.
-    SockRef::from(socket).attach_filter(&[SockFilter::new(6, 0, 0, 0)])
 }
 
 /// A connection of the link. The end of one side ends both, as a link is either whole or closed (ADR 0006).

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context, Result};
-use raftd_local::cargo::{build, build_programs, cargo, target_directory, workspace_root};
+use raftd_local::cargo::{Profile, build, build_programs, cargo, target_directory, workspace_root};
 
 use crate::program::succeed;
 
@@ -69,7 +69,7 @@ pub(super) fn package(is_debug: bool) -> Result<()> {
 fn install(root: &Path, is_debug: bool) -> Result<()> {
     let names = [&PROGRAMS[..], &[MANUALS]].concat();
     let built = match is_debug {
-        true => build_programs(&names, false)?,
+        true => build_programs(&names, Profile::Test)?,
         false => build(
             cargo()
                 .args(["build", "--locked", "--profile", "dist", "--features", "raftd/s3"])

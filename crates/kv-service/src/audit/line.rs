@@ -17,7 +17,7 @@ pub trait AuditLog: fmt::Debug + Sync + RefUnwindSafe {
     fn keep(&self, log: &dyn Fn());
 }
 
-/// Who sent a request and how it ended, as `docs/operate/users.md` explains it.
+/// Who sent a request and how it ended, as `docs/operate/audit.md` explains it.
 #[doc(hidden)]
 #[derive(Debug, Default)]
 pub struct AuditLine<'a> {

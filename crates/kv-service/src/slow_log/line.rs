@@ -12,7 +12,7 @@ const MAX_LINES_PER_SECOND: u32 = 10;
 /// The most bytes of a request's description.
 pub(super) const MAX_WORDS_BYTES: usize = 512;
 
-/// The fields of a line, which `docs/operate/monitoring.md` explains.
+/// The fields of a line, which `docs/operate/slow.md` explains.
 #[doc(hidden)]
 #[derive(Debug, Default)]
 pub struct SlowLine<'a> {

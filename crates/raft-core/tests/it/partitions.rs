@@ -1,5 +1,5 @@
 //! Broken links (§4.2.3, §6.2, §9.6, rule 12): how often each kind changes the leader in a minute, and whether writes
-//! continue. The same table is in `docs/operate/troubleshooting.md`, and is compared with it here.
+//! continue. The same table is in `docs/reference/messages.md`, and is compared with it here.
 //!
 //! Time is virtual: all clocks run at the same rate, a message takes a millisecond, and a client proposes a command to
 //! the leader every 100 ms. The result of a scenario must not depend on the seed, which determines the election
@@ -389,13 +389,13 @@ fn one_more_link_ends_the_unsolvable_partitions() {
 
 #[test]
 fn the_troubleshooting_page_has_the_same_table() {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/operate/troubleshooting.md");
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/messages.md");
     let page = std::fs::read_to_string(page).unwrap();
     for scenario in &SCENARIOS {
         let Scenario { name, servers, changes, is_available, why, .. } = scenario;
         let servers = servers.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
         let available = if *is_available { "yes" } else { "**no**" };
         let row = format!("| {name} | {servers} | {changes} | {available} | {why} |");
-        assert!(page.lines().any(|line| line == row), "docs/operate/troubleshooting.md lacks this row:\n{row}");
+        assert!(page.lines().any(|line| line == row), "docs/reference/messages.md lacks this row:\n{row}");
     }
 }

@@ -1,5 +1,5 @@
-//! `docs/internals/protocol.md` and `docs/internals/ported-tests.md` name only scripts and tests that exist, and the election in the former
-//! is the recorded one. `docs/operate/troubleshooting.md` explains every reason for a change of leader.
+//! `docs/internals/protocol.md` and `tests/README.md` name only scripts and tests that exist, and the election in the former
+//! is the recorded one. `docs/reference/messages.md` explains every reason for a change of leader.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -17,13 +17,15 @@ fn scripts_folder() -> PathBuf {
     root().join("tests/scripts")
 }
 
+const PORTED_TESTS: &str = "../crates/raft-core/tests/README.md";
+
 fn page(name: &str) -> String {
     std::fs::read_to_string(root().join("../../docs").join(name)).unwrap()
 }
 
 #[test]
 fn every_named_script_exists() {
-    for names in [&["internals/protocol.md", "internals/deviations.md"][..], &["internals/ported-tests.md"]] {
+    for names in [&["internals/protocol.md", "internals/deviations.md"][..], &[PORTED_TESTS]] {
         let page: String = names.iter().map(|name| page(name)).collect();
         let named: BTreeSet<&str> = page
             .split('`')
@@ -38,12 +40,12 @@ fn every_named_script_exists() {
 
 #[test]
 fn every_named_test_exists() {
-    let page = page("internals/ported-tests.md");
+    let page = page(PORTED_TESTS);
     let named: BTreeSet<(&str, &str)> = page.split('`').filter_map(|word| word.split_once("::")).collect();
     assert!(named.len() > 5, "{named:?}");
     for (file, test) in named {
         let source = std::fs::read_to_string(root().join(format!("tests/it/{file}.rs"))).unwrap();
-        assert!(source.contains(&format!("#[test]\nfn {test}(")), "ported-tests.md names {file}::{test}");
+        assert!(source.contains(&format!("#[test]\nfn {test}(")), "{PORTED_TESTS} names {file}::{test}");
     }
 }
 
@@ -68,7 +70,7 @@ fn shown_election_is_the_recorded_one() {
 /// "Why the leader changed" explains each reason in the words of the log, with `N` for numbers.
 #[test]
 fn the_manual_explains_every_reason() {
-    let manual = page("operate/troubleshooting.md");
+    let manual = page("reference/messages.md");
     let (silence, waited) = (Duration::from_secs(1), Duration::from_secs(1));
     for reason in [
         Reason::NoLeader { silence },

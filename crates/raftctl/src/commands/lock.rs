@@ -84,7 +84,7 @@ impl Locked {
                 () = signals.interruption() => "interrupted while waiting for the lock".clone_into(&mut reason),
             }
         };
-        let host = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
+        let host = crate::platform::host_name();
         let holder = format!("process {} on {}", std::process::id(), host.trim());
         let lock = session.client().lock_unless(&self.name, holder.into(), self.ttl, give_up).await?;
         lock.ok_or_else(|| CommandError::new(FailureKind::Timeout, format!("{reason}; the command did not run")))

@@ -36,7 +36,7 @@ pub enum ConfigError {
         name: String,
     },
     /// Required settings are missing.
-    #[error("{} missing; use a flag, a RAFTD_* variable or the --config file (see raftd --help)", names(.settings))]
+    #[error("{} missing, and a new node needs --cluster or --join; see raftd --help, or try raftd --dev", names(.settings))]
     Missing {
         /// The settings.
         settings: Vec<Setting>,

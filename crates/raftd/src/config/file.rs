@@ -74,7 +74,8 @@ struct Source<'a> {
 
 impl Source<'_> {
     fn settings(&self) -> Result<Values, FileError> {
-        let table = DeTable::parse(self.text).map_err(|error| self.syntax(&error))?;
+        let mut table = DeTable::parse(self.text).map_err(|error| self.syntax(&error))?;
+        let base = self.take_base_of_paths(table.get_mut())?;
         // In the order of the file, so that the first error in it is reported.
         let mut items: Vec<_> = table.get_ref().iter().collect();
         items.sort_by_key(|(key, _)| key.span().start);
@@ -84,12 +85,27 @@ impl Source<'_> {
             let row = names::find(name.get_ref()).ok_or_else(|| self.unknown_key(name.get_ref(), line))?;
             let text = value_text(row.kind, value.get_ref())
                 .map_err(|wanted| self.wrong_type(row, line, wanted, value.get_ref()))?;
+            let is_path = row.kind == Kind::Path && !text.is_empty();
+            let text = if is_path { base.join(text).into() } else { text.into() };
             let origin = Origin::File { path: self.path.to_owned(), line };
-            if values.insert(row.name, Value { text: text.into(), origin }).is_some() {
+            if values.insert(row.name, Value { text, origin }).is_some() {
                 return Err(self.duplicate(row, line));
             }
         }
         Ok(values)
+    }
+
+    /// Returns where relative paths begin. The key that says so is no setting, as it concerns only this file.
+    fn take_base_of_paths(&self, table: &mut DeTable<'_>) -> Result<&Path, FileError> {
+        let working_directory = Path::new("");
+        let Some(value) = table.remove("relative-to-file").or_else(|| table.remove("relative_to_file")) else {
+            return Ok(working_directory);
+        };
+        match value.get_ref().as_bool() {
+            Some(true) => Ok(self.path.parent().unwrap_or(working_directory)),
+            Some(false) => Ok(working_directory),
+            None => Err(self.wrong(self.line_at(&value.span()), "expected true or false")),
+        }
     }
 
     fn unknown_key(&self, name: &str, line: usize) -> FileError {

@@ -30,7 +30,7 @@ pub(super) fn parse_id(text: &str) -> Result<NodeId, Problem> {
 }
 
 /// Parses an address that others connect to.
-pub(super) fn parse_destination(text: &str) -> Result<HostPort, Problem> {
+pub(crate) fn parse_destination(text: &str) -> Result<HostPort, Problem> {
     let address = text.parse::<HostPort>()?.dialable()?;
     if address.is_wildcard() { Err(Problem::Wildcard { address: address.to_string() }) } else { Ok(address) }
 }

@@ -23,7 +23,8 @@ pub(super) fn available_bytes(root: &Path) -> Option<u64> {
 
 /// The memory of the whole machine.
 pub(crate) fn machine_bytes(root: &Path) -> Option<u64> {
-    number_after("MemTotal:", &root.join("proc/meminfo"))?.checked_mul(1_024)
+    let reported_kib = number_after("MemTotal:", &root.join("proc/meminfo"));
+    reported_kib.map_or_else(crate::platform::memory_without_proc, |kib| kib.checked_mul(1_024))
 }
 
 /// The lowest limit in one hierarchy. A system may have both at once.

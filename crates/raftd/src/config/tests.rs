@@ -185,7 +185,7 @@ fn missing_settings_are_named() {
     let table = [("", "--id, --data-dir, --listen are missing"), ("--id 1 --listen a:1", "--data-dir is missing")];
     for (flags, message) in table {
         let expected =
-            format!("raftd: {message}; use a flag, a RAFTD_* variable or the --config file (see raftd --help)");
+            format!("raftd: {message}, and a new node needs --cluster or --join; see raftd --help, or try raftd --dev");
         assert_eq!(Start { flags, ..Start::default() }.error(), expected);
     }
     let table = [
@@ -545,7 +545,7 @@ fn every_setting_is_a_flag_whose_help_states_the_default() {
 
 #[test]
 fn the_manual_lists_exactly_the_settings_of_the_table_with_their_defaults() {
-    let manual = include_str!("../../../../docs/operate/settings.md");
+    let manual = include_str!("../../../../docs/reference/settings.md");
     let lines: Vec<&str> = manual.lines().filter(|line| line.starts_with("| `")).collect();
     for row in ROWS {
         let start = match row.presence {

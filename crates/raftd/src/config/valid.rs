@@ -23,6 +23,8 @@ pub struct Config {
     settings: Settings,
     network: NetworkConfig,
     warnings: Vec<Warning>,
+    /// Whether `--dev` has made it the only member.
+    pub(crate) is_alone_for_dev: bool,
 }
 
 /// The protocol's timers.
@@ -63,7 +65,7 @@ impl Config {
         let settings = Settings::read(reader)?;
         rules::check_values(&settings, reader)?;
         let network = NetworkConfig::of(&settings);
-        Ok(Self { warnings: warning::all(&settings, &network), settings, network })
+        Ok(Self { warnings: warning::all(&settings, &network), settings, network, is_alone_for_dev: false })
     }
 
     /// Makes this node the only member of a new cluster, unless `cluster` or `join` is set. In contrast to `--cluster`,

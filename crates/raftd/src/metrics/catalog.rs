@@ -1,4 +1,4 @@
-//! Every metric except those of one gateway, with its name and meaning. `docs/operate/monitoring.md` lists the same ones.
+//! Every metric except those of one gateway, with its name and meaning. `docs/reference/metrics.md` lists the same ones.
 //!
 //! Where etcd has the same metric, its name and labels are used, with `raftd_` for `etcd_` and `etcd_debugging_`.
 
@@ -13,6 +13,7 @@ use super::system::{self, System};
 use super::{VERSION, readiness};
 use crate::clients::{Protocol, Registry};
 use crate::net::{MAX_HANDSHAKES_PER_SECOND, Tls};
+use crate::platform;
 
 /// Without a sample of the node its metrics are absent: old values would hide the fault.
 pub(super) fn all(
@@ -190,12 +191,12 @@ fn process(all: &mut Families, limits: &mut Vec<Limit>, system: &System) {
     all.gauge("process_start_time_seconds", "Start of the process, as a Unix time.")
         .set(system.start_time.as_secs_f64());
     all.counter("process_cpu_seconds_total", "User and system CPU time.").set(system::cpu_time().as_secs_f64());
-    if let Some(resident_bytes) = system::resident_bytes() {
+    if let Some(resident_bytes) = platform::resident_bytes() {
         all.gauge("process_resident_memory_bytes", "Resident memory.").set(resident_bytes);
     }
     let max_open_files = system::max_open_files();
     all.gauge("process_max_fds", "Maximum number of open files.").set(max_open_files);
-    if let Some(open_files) = system::open_files() {
+    if let Some(open_files) = platform::open_files() {
         all.gauge("process_open_fds", "Open files.").set(open_files);
         limits.push(Limit::new("open_files", max_open_files).with_use(open_files));
     }

@@ -6,8 +6,8 @@ use raft_node::metrics::Limit;
 use tracing::{info, warn};
 
 use super::node::NodeSample;
-use super::system;
 use crate::config::{Budget, Config};
+use crate::platform;
 
 /// Compares the process with its budget, and logs each change of the verdict.
 pub(crate) struct MemoryWatch {
@@ -53,7 +53,7 @@ impl MemoryWatch {
     pub(super) fn complete(&self, node: &mut NodeSample) {
         let allowed_bytes = self.allowed_bytes(node);
         let memory = &mut node.memory;
-        memory.resident_bytes = system::resident_bytes().unwrap_or(0);
+        memory.resident_bytes = platform::resident_bytes().unwrap_or(0);
         let Some(budget) = self.budget else { return };
         (memory.limit_bytes, memory.is_short) = (Some(budget.memory_bytes), budget.is_short(memory.resident_bytes));
         let size = |size_bytes: u64| format!("{} MiB", size_bytes >> 20);

@@ -63,20 +63,6 @@ pub(super) fn cpu_time() -> Duration {
     clock_gettime(ClockId::ProcessCPUTime).try_into().unwrap_or_default()
 }
 
-pub(crate) fn resident_bytes() -> Option<u64> {
-    let status = fs::read_to_string("/proc/self/status").ok()?;
-    let size = status.lines().find_map(|line| line.strip_prefix("VmRSS:")?.strip_suffix("kB"))?;
-    size.trim().parse::<u64>().ok()?.checked_mul(1_024)
-}
-
-pub(super) fn open_files() -> Option<u64> {
-    // Since Linux 6.2 the size is the count. Listing thousands of connections takes milliseconds.
-    match fs::metadata("/proc/self/fd").ok()?.len() {
-        0 => Some(fs::read_dir("/proc/self/fd").ok()?.count() as u64),
-        count => Some(count),
-    }
-}
-
 pub(super) fn max_open_files() -> u64 {
     getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX)
 }

@@ -9,6 +9,7 @@ use raft_node::metrics::Histogram;
 use super::node::NodeSample;
 use super::readiness;
 use super::system::{self, System};
+use crate::platform;
 
 pub(super) fn statistics(node: &NodeSample, system: &System) -> NodeStatistics {
     let (succeeded, failed): (Vec<_>, Vec<_>) =
@@ -29,7 +30,7 @@ pub(super) fn statistics(node: &NodeSample, system: &System) -> NodeStatistics {
     statistics.clients = node.used("clients");
     statistics.watches = node.used("watches");
     statistics.cpu_ms = system::cpu_time().as_millis() as u64;
-    statistics.resident_bytes = system::resident_bytes();
+    statistics.resident_bytes = platform::resident_bytes();
     statistics.data_bytes = disk.map(|disk| disk.data_bytes);
     statistics.available_bytes = disk.map(|disk| disk.available_bytes);
     statistics.keys = node.keys as u64;

@@ -50,7 +50,7 @@ impl HttpThreads {
             let (runtime, ending) = (runtime::Builder::new_current_thread().enable_all().build()?, ending.clone());
             let handle = runtime.handle().clone();
             let run = move || {
-                give_up_preemption();
+                crate::platform::give_up_preemption();
                 runtime.block_on(ending.cancelled());
             };
             std::thread::Builder::new().name("raftd-gateway".to_owned()).spawn(run).map(|_| handle)
@@ -73,16 +73,6 @@ impl HttpThreads {
     }
 }
 
-/// Under `SCHED_BATCH` a thread that wakes does not preempt the running one, so the event loop finishes its iteration
-/// first. The thread keeps its fair share of the CPU. A higher nice value would cede that to every other program on the
-/// host, and starve probes on a busy one.
-#[expect(unsafe_code, reason = "calls of the C library without a safe wrapper")]
-fn give_up_preemption() {
-    // SAFETY: `sched_param` has only integers, and zero is the one priority of this policy. The thread is the caller.
-    // A sandbox may forbid the call; the threads work without it.
-    unsafe { libc::pthread_setschedparam(libc::pthread_self(), libc::SCHED_BATCH, &std::mem::zeroed()) };
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -95,6 +85,7 @@ mod tests {
     }
 
     /// The nice value and the scheduling policy of this thread: fields 19 and 41 in proc_pid_stat(5).
+    #[cfg(all(target_os = "linux", not(feature = "portable")))]
     fn scheduling() -> [i32; 2] {
         let stat = std::fs::read_to_string("/proc/thread-self/stat").unwrap();
         let after_name: Vec<&str> = stat.rsplit_once(") ").unwrap().1.split(' ').collect();
@@ -102,6 +93,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg(all(target_os = "linux", not(feature = "portable")))]
     fn the_threads_preempt_no_other_and_keep_their_share_of_the_cpu() {
         let [nice, policy] = scheduling();
         let ((_threads, http_threads), (sender, theirs)) =

@@ -10,6 +10,7 @@ use clap::{Args, CommandFactory, Parser, Subcommand};
 use crate::archive::flags::ArchiveFlags;
 use crate::config::SettingFlags;
 use crate::exit::RunError;
+use crate::init::InitFlags;
 use crate::offline::flags::{AllReplayFlags, Tool};
 pub use crate::offline::flags::{LogFlags, RecoverFlags, ReplayFlags, RestoreFlags, Show, VerifyFlags};
 
@@ -25,6 +26,8 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
+    /// Write the settings and certificates of a secured cluster
+    Init(InitFlags),
     #[command(flatten)]
     Tool(Tool),
     /// Copy the log continuously, and rebuild the state of any moment from it
@@ -47,11 +50,15 @@ selects the log events: RUST_LOG=debug.
 Exit status: 0 stopped on request, 1 failed at run time, 2 invalid flags or configuration, 3 the data directory is locked,
 belongs to another node, or has another version, 4 unrecoverable corruption in the data directory.
 
-A single-node cluster:  raftd --id 1 --data-dir data --listen 127.0.0.1:7001 --cluster 1=127.0.0.1:7001";
+To try it:          raftd --dev
+A secured cluster:  raftd init prod --nodes 10.0.0.1,10.0.0.2,10.0.0.3";
 
 /// The flags of the server.
 #[derive(Debug, Default, Args)]
 pub struct ServerFlags {
+    /// Start one node on 127.0.0.1:7001 with temporary data, to try it or to test against it
+    #[arg(long)]
+    pub(crate) dev: bool,
     #[command(flatten)]
     pub(crate) settings: SettingFlags,
     /// Configuration file
@@ -68,6 +75,7 @@ pub(crate) enum Invocation {
     Server(ServerFlags),
     /// The server, with these arguments of etcd.
     Etcd(Vec<OsString>),
+    Init(InitFlags),
     Offline(Tool),
     Archive(Box<ArchiveFlags>),
     /// `--help` or `--version`, with the text to print.
@@ -121,6 +129,7 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Inv
             Err(UsageError { message: "--diff compares whole states; omit get and scan".to_owned() })
         }
         Some(Command::Tool(tool)) => Ok(Invocation::Offline(tool)),
+        Some(Command::Init(flags)) => Ok(Invocation::Init(flags)),
         Some(Command::Archive(flags)) => Ok(Invocation::Archive(flags)),
         Some(Command::Etcd { arguments }) => Ok(Invocation::Etcd(arguments)),
     }

@@ -8,21 +8,13 @@ use std::time::Duration;
 use kv_service::{ClientService, KvMachine};
 use raft_node::Handle;
 
-use crate::metrics::resident_bytes;
+use crate::platform::{resident_bytes, trim_system_allocator};
 
 /// Writes pause if this time brings only a few: lease renewals and compactions never end.
 const PAUSE: Duration = Duration::from_secs(1);
 const FEW_ENTRIES: u64 = 100;
 /// Less than this is not worth stopping the event loop for.
 const WORTHWHILE_BYTES: u64 = 4 << 20;
-
-/// Keeps the system from backing this process with transparent huge pages, which it does unasked where they are set to `always`.
-/// The first use of each stalls the event loop, and one small block keeps 2 MiB from being returned.
-pub(crate) fn refuse_huge_pages() {
-    // An older kernel has no such setting, and the server works without it.
-    #[cfg(target_os = "linux")]
-    let _ = rustix::thread::disable_transparent_huge_pages(true);
-}
 
 /// Returns memory whenever the part of the process that holds no data has grown. Ends with the node.
 pub(crate) async fn trim_when_idle(handle: Handle<KvMachine, ClientService>) {
@@ -45,13 +37,10 @@ pub(crate) async fn trim_when_idle(handle: Handle<KvMachine, ClientService>) {
 }
 
 /// Takes some ten milliseconds for half a gigabyte. Other threads that allocate may have to wait.
-#[expect(unsafe_code, reason = "calls of C without a safe wrapper; they take no pointer and move nothing in use")]
+#[expect(unsafe_code, reason = "a call of C without a safe wrapper; it takes no pointer and moves nothing in use")]
 fn collect() {
-    // SAFETY: both may be called at any time, from any thread.
-    unsafe {
-        libmimalloc_sys::mi_collect(true);
-        // It has the large blocks, and all those of a program that embeds the server.
-        #[cfg(target_env = "gnu")]
-        libc::malloc_trim(0);
-    }
+    // SAFETY: it may be called at any time, from any thread.
+    unsafe { libmimalloc_sys::mi_collect(true) };
+    // That allocator has the large blocks, and all those of a program that embeds the server.
+    trim_system_allocator();
 }

@@ -2,7 +2,6 @@
 
 use std::ffi::OsStr;
 use std::io;
-use std::os::linux::net::SocketAddrExt;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::net::{SocketAddr, UnixDatagram};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
@@ -107,7 +106,7 @@ fn next_report(queued: &Receiver<Report>, interval: Duration, is_live: &impl Fn(
 
 fn send(socket: &OsStr, report: &Report) -> io::Result<()> {
     let address = match socket.as_bytes() {
-        [b'@', name @ ..] => SocketAddr::from_abstract_name(name)?,
+        [b'@', name @ ..] => crate::platform::abstract_socket(name)?,
         [b'v', b's', b'o', b'c', b'k', ..] => {
             return Err(io::Error::other("vsock is not supported; use a Unix socket"));
         }

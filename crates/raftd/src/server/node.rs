@@ -104,6 +104,10 @@ pub(super) fn node_config(config: &Config, budget: Option<Budget>) -> NodeConfig
     node.election_timeout_min = timers.election_timeout_min;
     node.election_timeout_max = timers.election_timeout_max;
     node.heartbeat_interval = timers.heartbeat_interval;
+    if config.is_alone_for_dev {
+        // The feature level rises only after a comparison of states, which a lone node finishes at once.
+        node.state_check_interval = timers.election_timeout_max;
+    }
     node.read_lease = config.read_lease();
     node.segment_size_bytes = config.segment_size_bytes();
     node.snapshot_threshold_bytes = config.snapshot_threshold_bytes();

@@ -40,23 +40,35 @@ pub fn cargo() -> Command {
     command
 }
 
+/// How programs are built.
+#[derive(Clone, Copy, Debug)]
+pub enum Profile {
+    /// As quickly as possible: unoptimised, and without optional features.
+    Dev,
+    /// As `cargo test --workspace` builds, so that neither recompiles what the other has built.
+    Test,
+    /// As users build a release.
+    Release,
+}
+
 /// Builds programs of the workspace.
-///
-/// A release is built as users build it. Otherwise the features are those of `cargo test --workspace`, so that neither of the two
-/// recompiles what the other has built: cargo resolves them for the whole workspace, and with those of the tests only if a test
-/// is among the targets.
 ///
 /// # Errors
 /// If the build fails; cargo has printed why.
-pub fn build_programs(names: &[&str], is_release: bool) -> Result<Built> {
+pub fn build_programs(names: &[&str], profile: Profile) -> Result<Built> {
+    let each_with = |flag| names.iter().flat_map(move |name| [flag, *name]);
     let mut command = cargo();
     command.arg("build");
-    if is_release {
-        command.arg("--release");
-        command.args(names.iter().flat_map(|name| ["-p", name]));
-    } else {
-        command.args(["--workspace", "--test", "process"]);
-        command.args(names.iter().flat_map(|name| ["--bin", name]));
+    match profile {
+        Profile::Dev => command.args(each_with("-p")),
+        // Cargo adds the features of the tests only if a test is among the targets.
+        Profile::Test => {
+            command.args(["--profile", "test", "--workspace", "--test", "process"]).args(each_with("--bin"))
+        }
+        Profile::Release => command.arg("--release").args(each_with("-p")),
+    };
+    if cfg!(feature = "portable") {
+        command.args(["--features", "portable"]);
     }
     build(&mut command)
 }

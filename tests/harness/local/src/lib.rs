@@ -15,6 +15,7 @@
 pub mod cargo;
 pub mod certificates;
 pub mod log;
+mod platform;
 pub mod ports;
 pub mod process;
 pub mod skips;

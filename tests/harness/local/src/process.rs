@@ -5,30 +5,34 @@ use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
 use std::process::{Child, ChildStdout, Command, ExitStatus};
 use std::time::Duration;
 
-use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal};
+use rustix::io::Errno;
+use rustix::process::{Pid, Signal, kill_process};
 
+use crate::platform::watch_end;
 use crate::wait::wait_readable;
 
 /// A running process. Dropping it kills it with SIGKILL and waits for its end.
 ///
-/// Its file descriptor is a pidfd: readable once the process has ended.
+/// Its file descriptor is readable once the process has ended.
 #[derive(Debug)]
 pub struct Process {
     child: Child,
-    pidfd: OwnedFd,
+    end: OwnedFd,
+    /// From then on, its ID may belong to another process.
+    is_reaped: bool,
 }
 
 impl Process {
     /// Starts `command`.
     ///
     /// # Errors
-    /// If the program cannot be executed, or the kernel has no pidfds (they need Linux 5.4).
+    /// If the program cannot be executed, or its end cannot be watched (Linux before 5.4).
     pub fn start(command: &mut Command) -> io::Result<Self> {
         let mut child = command.spawn()?;
-        let pidfd = pidfd_open(Pid::from_child(&child), PidfdFlags::empty()).inspect_err(|_| {
+        let end = watch_end(Pid::from_child(&child)).inspect_err(|_| {
             let _ = child.kill().and_then(|()| child.wait());
         })?;
-        Ok(Self { child, pidfd })
+        Ok(Self { child, end, is_reaped: false })
     }
 
     /// The process ID.
@@ -64,7 +68,10 @@ impl Process {
     /// # Errors
     /// If the process has ended and was waited for.
     pub fn signal(&self, signal: Signal) -> io::Result<()> {
-        Ok(pidfd_send_signal(&self.pidfd, signal)?)
+        if self.is_reaped {
+            return Err(Errno::SRCH.into());
+        }
+        Ok(kill_process(self.pid(), signal)?)
     }
 
     /// Waits for its end and returns how it ended, or `None` at the timeout.
@@ -73,7 +80,7 @@ impl Process {
     /// If the system cannot wait for it.
     pub fn wait(&mut self, timeout: Duration) -> io::Result<Option<ExitStatus>> {
         let has_ended = wait_readable(&[self.as_fd()], Some(timeout))?.contains(&true);
-        if has_ended { self.child.wait().map(Some) } else { Ok(None) }
+        if has_ended { self.reap().map(Some) } else { Ok(None) }
     }
 
     /// Kills it with SIGKILL, unless it has ended already, and returns how it ended.
@@ -82,13 +89,18 @@ impl Process {
     /// If the system cannot wait for it.
     pub fn kill(&mut self) -> io::Result<ExitStatus> {
         self.child.kill()?;
+        self.reap()
+    }
+
+    fn reap(&mut self) -> io::Result<ExitStatus> {
+        self.is_reaped = true;
         self.child.wait()
     }
 }
 
 impl AsFd for Process {
     fn as_fd(&self) -> BorrowedFd<'_> {
-        self.pidfd.as_fd()
+        self.end.as_fd()
     }
 }
 

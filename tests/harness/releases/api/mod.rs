@@ -33,7 +33,7 @@ const HEADER: &str = "\
 //
 // If it does not compile, programs of users do not compile either. Keep the old item beside the new one: a #[deprecated] alias or a
 // function that forwards. What is public and not #[non_exhaustive] gets no new fields, variants or required methods: give new information
-// a type or a function of its own. See \"Earlier releases\" in docs/internals/testing.md.
+// a type or a function of its own. See tests/compat/README.md.
 #![allow(warnings, clippy::all, clippy::pedantic, clippy::restriction)]
 ";
 

@@ -47,7 +47,7 @@ use crate::node::KvServer;
 /// A violated property.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Violation {
-    /// Its name, as in the table of `docs/internals/testing.md`.
+    /// Its name, as a failure prints it.
     pub(crate) property: &'static str,
     /// The evidence.
     pub(crate) what: String,

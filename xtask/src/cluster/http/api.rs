@@ -1,4 +1,4 @@
-//! The JSON of `POST /control` (`docs/operate/local-cluster.md`), translated to and from the messages of the control socket.
+//! The JSON of `POST /control` (`xtask/README.md`), translated to and from the messages of the control socket.
 
 use serde::Deserialize;
 use serde_json::{Value, json};

@@ -18,9 +18,10 @@ use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use rustix::process::{Pid, Signal, getppid, set_parent_process_death_signal};
+use rustix::process::{Pid, Signal, getppid};
 
 use super::program::{Program, Signals, cannot_run};
+use crate::platform;
 
 /// The name of the guard. It leaves out `raftctl`, so that `pkill -f raftctl` does not end both.
 const GUARD: &str = "lock-guard";
@@ -60,8 +61,7 @@ pub(super) fn guarded(program: &OsStr, arguments: &[OsString]) -> Command {
 }
 
 fn this_executable_as(name: &str, program: &OsStr, arguments: &[OsString]) -> Command {
-    // This path also works after an upgrade has replaced the file.
-    let mut command = Command::new("/proc/self/exe");
+    let mut command = Command::new(platform::this_executable());
     command.arg0(name).arg(std::process::id().to_string());
     command.arg(program).args(arguments);
     command
@@ -103,7 +103,7 @@ fn become_command(parent: Pid, program: &OsStr, arguments: &[OsString]) -> io::R
 
 /// Asks for `signal` at the death of `parent`. Fails if it has died already.
 fn follow(parent: Pid, signal: Signal) -> io::Result<()> {
-    set_parent_process_death_signal(Some(signal))?;
+    platform::signal_at_end_of_parent(signal)?;
     if getppid() != Some(parent) {
         return Err(io::Error::other("the holder of the lock has ended"));
     }

@@ -1,7 +1,7 @@
 //! The program that runs under a lock, with all processes that it starts.
 //!
 //! It stays in this process group, so the terminal and job control work as if the shell had started it. Its descendants are found
-//! through `/proc` instead. This process adopts those whose parents have ended, so none gets away.
+//! in the list of processes instead. On Linux this process adopts those whose parents have ended, so none gets away.
 
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
@@ -11,11 +11,12 @@ use std::process::Command;
 use std::time::Duration;
 
 use rustix::io::Errno;
-use rustix::process::{Pid, Signal, WaitOptions, WaitStatus, getpid, kill_process, set_child_subreaper, wait};
+use rustix::process::{Pid, Signal, WaitOptions, WaitStatus, getpid, kill_process, wait};
 use tokio::signal::unix::{self, SignalKind};
 use tokio::sync::{oneshot, watch};
 use tokio::time::timeout;
 
+use crate::platform;
 use crate::words::printable;
 
 /// The time between two rounds of SIGKILL: a process may have started another in between.
@@ -97,7 +98,7 @@ pub(super) struct Program {
 
 impl Program {
     pub(super) fn start(command: &mut Command) -> io::Result<Self> {
-        set_child_subreaper(Some(getpid()))?;
+        platform::adopt_orphans()?;
         let pid = Pid::from_child(&command.spawn()?);
         let (report, end) = watch::channel(None);
         let (running, all_ended) = oneshot::channel();
@@ -158,8 +159,7 @@ impl Program {
 
 fn signal_descendants(signal: Signal) {
     let mut children: BTreeMap<i32, Vec<i32>> = BTreeMap::new();
-    for (pid, parent) in std::fs::read_dir("/proc").into_iter().flatten().flatten().filter_map(|entry| process(&entry))
-    {
+    for (pid, parent) in platform::processes() {
         children.entry(parent).or_default().push(pid);
     }
     let mut left = children.remove(&getpid().as_raw_pid()).unwrap_or_default();
@@ -168,13 +168,4 @@ fn signal_descendants(signal: Signal) {
         // It may have ended meanwhile.
         let _ = Pid::from_raw(pid).map(|pid| kill_process(pid, signal));
     }
-}
-
-/// The ID of a process in `/proc`, and that of its parent.
-fn process(entry: &std::fs::DirEntry) -> Option<(i32, i32)> {
-    let pid = entry.file_name().to_str()?.parse().ok()?;
-    let stat = std::fs::read(entry.path().join("stat")).ok()?;
-    // The name before the state and the parent may contain anything (proc_pid_stat(5)).
-    let parent = String::from_utf8_lossy(&stat).rsplit_once(") ")?.1.split(' ').nth(1)?.parse().ok()?;
-    Some((pid, parent))
 }

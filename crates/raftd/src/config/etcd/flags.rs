@@ -61,7 +61,7 @@ pub(super) const RESTRICTING_SWITCHES: &[&str] = &["client-cert-auth", "peer-cli
 pub(super) const COMMANDS: &[&str] = &["check-config", "h", "help", "version"];
 
 pub(super) const REFUSED: &[(&[&str], &str)] = &[
-    (&["auto-tls", "peer-auto-tls"], "raftd makes no certificates; give it some, as docs/operate/tls.md describes"),
+    (&["auto-tls", "peer-auto-tls"], "a server makes no certificates; give it some, as docs/operate/tls.md describes"),
     (
         &["client-crl-file", "peer-crl-file"],
         "raftd reads no revocation lists; delete the certificate's user, or replace the CA (docs/operate/tls.md)",

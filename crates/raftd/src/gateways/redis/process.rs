@@ -1,12 +1,11 @@
 //! What `INFO` says about the process.
 
-use std::path::Path;
 use std::time::Duration;
 
 use redis_engine::Process;
 
 use crate::config::machine_bytes;
-use crate::metrics::resident_bytes;
+use crate::platform::resident_bytes;
 
 /// Returns `None` if the system does not report them.
 pub(super) fn figures() -> Option<Process> {
@@ -14,7 +13,7 @@ pub(super) fn figures() -> Option<Process> {
     Some(Process {
         id: std::process::id(),
         resident_bytes: resident_bytes()?,
-        system_memory_bytes: machine_bytes(Path::new("/"))?,
+        system_memory_bytes: machine_bytes("/".as_ref())?,
         user_time,
         system_time,
     })

@@ -1,0 +1,98 @@
+//! What only Linux has, and its portable form.
+
+pub(crate) use self::system::*;
+
+#[cfg(all(target_os = "linux", not(feature = "portable")))]
+mod system {
+    use std::fs::File;
+    use std::io;
+    use std::os::fd::AsRawFd;
+    use std::path::{Path, PathBuf};
+    use std::time::Duration;
+
+    use socket2::{SockAddr, SockRef};
+    use tokio::net::TcpStream;
+
+    /// Makes the kernel close the connection if sent data stays unacknowledged for so long.
+    pub(crate) fn limit_unacknowledged(stream: &TcpStream, limit: Duration) -> io::Result<()> {
+        SockRef::from(stream).set_tcp_user_timeout(Some(limit))
+    }
+
+    pub(crate) fn acknowledged_bytes(stream: &TcpStream) -> Option<u64> {
+        tcp_info(stream).map(|info| info.tcpi_bytes_acked)
+    }
+
+    pub(crate) fn unacknowledged_for(stream: &TcpStream) -> Option<Duration> {
+        let info = tcp_info(stream).filter(|info| info.tcpi_unacked > 0)?;
+        Some(Duration::from_millis(info.tcpi_last_ack_recv.into()))
+    }
+
+    /// Whether the other side has closed its half or is gone.
+    pub(crate) fn has_peer_closed(stream: &TcpStream) -> bool {
+        const TCP_ESTABLISHED: u8 = 1;
+        tcp_info(stream).is_some_and(|info| info.tcpi_state != TCP_ESTABLISHED)
+    }
+
+    #[expect(unsafe_code, reason = "no safe wrapper reads TCP_INFO, and nothing else says what is acknowledged")]
+    fn tcp_info(stream: &TcpStream) -> Option<libc::tcp_info> {
+        let mut info = std::mem::MaybeUninit::<libc::tcp_info>::zeroed();
+        let mut length = libc::socklen_t::try_from(size_of::<libc::tcp_info>()).ok()?;
+        let socket = std::os::fd::AsRawFd::as_raw_fd(stream);
+        // SAFETY: the kernel writes at most `length` bytes, which is the size of `info`, and the socket is open as long as
+        // the stream exists.
+        let status = unsafe {
+            libc::getsockopt(socket, libc::IPPROTO_TCP, libc::TCP_INFO, info.as_mut_ptr().cast(), &raw mut length)
+        };
+        // SAFETY: the structure consists of numbers, for which zeros are valid.
+        let info = unsafe { info.assume_init() };
+        (status == 0).then_some(info)
+    }
+
+    /// The address of a socket has at most 107 bytes. A longer path is reached through its directory, while that is open.
+    pub(crate) fn shorten(path: &Path) -> io::Result<(Option<File>, PathBuf)> {
+        let (Err(_), Some(directory), Some(name)) = (SockAddr::unix(path), path.parent(), path.file_name()) else {
+            return Ok((None, path.to_owned()));
+        };
+        let directory = File::open(directory)?;
+        let short = Path::new("/proc/self/fd").join(directory.as_raw_fd().to_string()).join(name);
+        Ok((Some(directory), short))
+    }
+}
+
+#[cfg(any(not(target_os = "linux"), feature = "portable"))]
+mod system {
+    //! Without the kernel's counters, keepalives and the limit for writes find a dead connection, only later.
+
+    use std::fs::File;
+    use std::io;
+    use std::mem::MaybeUninit;
+    use std::path::{Path, PathBuf};
+    use std::time::Duration;
+
+    use socket2::SockRef;
+    use tokio::net::TcpStream;
+
+    pub(crate) fn limit_unacknowledged(_: &TcpStream, _: Duration) -> io::Result<()> {
+        Ok(())
+    }
+
+    pub(crate) fn acknowledged_bytes(_: &TcpStream) -> Option<u64> {
+        None
+    }
+
+    pub(crate) fn unacknowledged_for(_: &TcpStream) -> Option<Duration> {
+        None
+    }
+
+    /// Unread data hides the end.
+    pub(crate) fn has_peer_closed(stream: &TcpStream) -> bool {
+        match SockRef::from(stream).peek(&mut [MaybeUninit::uninit()]) {
+            Ok(unread_bytes) => unread_bytes == 0,
+            Err(error) => error.kind() != io::ErrorKind::WouldBlock,
+        }
+    }
+
+    pub(crate) fn shorten(path: &Path) -> io::Result<(Option<File>, PathBuf)> {
+        Ok((None, path.to_owned()))
+    }
+}

@@ -1,0 +1,93 @@
+//! The files of `raftd init`. Only their owner may read them, and each appears complete.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
+use std::fs::{self, DirBuilder};
+use std::io::{self, Write};
+use std::os::unix::fs::DirBuilderExt;
+use std::path::{Path, PathBuf};
+
+use tempfile::NamedTempFile;
+
+use crate::exit::RunError;
+use crate::offline::backup_file::{folder_of, sync_folder};
+
+/// The content of new folders.
+#[derive(Default)]
+pub(super) struct Files(BTreeMap<PathBuf, String>);
+
+impl Files {
+    pub(super) fn add(&mut self, path: PathBuf, text: impl Into<String>) {
+        self.0.insert(path, text.into());
+    }
+
+    /// Writes all folders, or none. None of them may exist.
+    pub(super) fn create(&self) -> Result<(), RunError> {
+        let mut created = Vec::new();
+        let outcome = self.write(&mut created);
+        if outcome.is_err() {
+            for folder in created {
+                let _ = fs::remove_dir_all(folder);
+            }
+        }
+        outcome
+    }
+
+    fn write<'a>(&'a self, created: &mut Vec<&'a Path>) -> Result<(), RunError> {
+        let folders: BTreeSet<_> = self.0.keys().map(|path| folder_of(path)).collect();
+        for folder in folders {
+            create_folder(folder)?;
+            created.push(folder);
+        }
+        self.0.iter().try_for_each(|(path, text)| replace(path, text))
+    }
+}
+
+fn create_folder(folder: &Path) -> Result<(), RunError> {
+    let parent = folder_of(folder);
+    fs::create_dir_all(parent).map_err(|error| unwritable(parent, error))?;
+    match DirBuilder::new().mode(0o700).create(folder) {
+        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Err(RunError::Usage(format!(
+            "{} already exists, so nothing was written; choose another name, or use --add-node or --renew",
+            folder.display()
+        ))),
+        created => created.and_then(|()| sync_folder(parent)).map_err(|error| unwritable(folder, error)),
+    }
+}
+
+pub(super) fn replace(path: &Path, text: &str) -> Result<(), RunError> {
+    let write = || {
+        let mut file = NamedTempFile::new_in(folder_of(path))?;
+        file.write_all(text.as_bytes())?;
+        file.as_file().sync_all()?;
+        file.persist(path)?;
+        sync_folder(folder_of(path))
+    };
+    write().map_err(|error| unwritable(path, error))
+}
+
+fn unwritable(path: &Path, error: io::Error) -> RunError {
+    RunError::failed_at(format!("cannot write {}", path.display()), error)
+}
+
+pub(super) fn read(path: &Path) -> Result<String, RunError> {
+    fs::read_to_string(path).map_err(|error| unusable(path, error))
+}
+
+pub(super) fn parse<T, E: Display>(path: &Path, parse: impl Fn(&str) -> Result<T, E>) -> Result<T, RunError> {
+    parse(&read(path)?).map_err(|error| unusable(path, error))
+}
+
+/// Returns the names of the folders in `parent`, which need not exist.
+pub(super) fn folders_in(parent: &Path) -> Result<BTreeSet<String>, RunError> {
+    if !parent.exists() {
+        return Ok(BTreeSet::new());
+    }
+    let entries = parent.read_dir().map_err(|error| unusable(parent, error))?;
+    let folders = entries.flatten().filter(|entry| entry.path().is_dir());
+    Ok(folders.filter_map(|entry| entry.file_name().into_string().ok()).collect())
+}
+
+fn unusable(path: &Path, error: impl Display) -> RunError {
+    RunError::Usage(format!("cannot use {}: {error}; name a directory that `raftd init --nodes` wrote", path.display()))
+}
