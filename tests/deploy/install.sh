@@ -18,6 +18,8 @@ check() {
 git clone --quiet "$repository" clone
 (
     cd clone
+    # As in a shell of macOS.
+    ulimit -Sn 256
     time cargo xtask cluster up --detach | tee started
     trap 'cargo xtask cluster down' EXIT
     check "$CARGO_TARGET_DIR/debug/raftctl" "$(awk '/^  node 1 / { print $3 }' started)"

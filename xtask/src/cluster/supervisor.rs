@@ -16,6 +16,7 @@ use std::time::Instant;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use raftd_local::wait::wait_readable;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 use super::control::{self, Event, Reply, Report, Request};
 use super::folder::Folder;
@@ -49,6 +50,15 @@ pub(crate) struct SuperviseArguments {
     pub(crate) raftctl: PathBuf,
 }
 
+/// The proxies need more than the 256 files that a shell of macOS allows.
+fn raise_open_file_limit() {
+    const NEEDED: u64 = 4_096;
+    let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
+    let raised = current.map(|current| current.max(NEEDED).min(maximum.unwrap_or(u64::MAX)));
+    // A small cluster may do without.
+    let _ = setrlimit(Resource::Nofile, Rlimit { current: raised, maximum });
+}
+
 /// Runs the supervisor. It prints one line on standard output: whether the servers were started.
 ///
 /// # Errors
@@ -56,6 +66,7 @@ pub(crate) struct SuperviseArguments {
 pub(crate) fn supervise(arguments: &SuperviseArguments) -> Result<ExitCode> {
     // Ctrl-C on the terminal reaches the processes of its session only.
     rustix::process::setsid().context("cannot create a session")?;
+    raise_open_file_limit();
     match Supervisor::start(arguments) {
         Ok(supervisor) => {
             control::write_line(std::io::stdout(), &done("started"))?;
