@@ -157,8 +157,7 @@ impl Node {
         self.signal(Signal::STOP);
         // On a busy machine its threads continue until one of them has taken the signal.
         let stopped = WaitIdOptions::STOPPED | WaitIdOptions::EXITED | WaitIdOptions::NOWAIT;
-        waitid(WaitId::PidFd(self.process().as_fd()), stopped)
-            .unwrap_or_else(|error| panic!("node {}: {error}", self.id));
+        waitid(WaitId::Pid(self.process().pid()), stopped).unwrap_or_else(|error| panic!("node {}: {error}", self.id));
     }
 
     /// Resumes a paused server.

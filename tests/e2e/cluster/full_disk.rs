@@ -61,6 +61,8 @@ fn start(folder: &Path, ports: &Ports) -> Node {
     let list = format!("1={address}");
     let mut node = Node::new(folder, 1, &["--listen", &address, "--cluster", &list, "--segment-size", "64KiB"]);
     node.start();
+    // The first rise of the level begins a new segment. At a bad moment it would take the last space.
+    node.wait_for_log(&format!("feature level {}", kv_store::FEATURE_LEVEL));
     node
 }
 

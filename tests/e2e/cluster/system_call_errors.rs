@@ -25,6 +25,7 @@ fn harmless_errors_of_system_calls_do_not_stop_a_server() {
         cluster.node(1).run_under(&strace);
         cluster.start_all();
         cluster.ctl().with("--timeout", "60s").run(&["set", "a", "1"]).done();
-        assert!(fs::read_to_string(&trace).unwrap().contains("(INJECTED)"), "{call}");
+        let is_called = !(raftd_local::IS_PORTABLE && call == "fallocate");
+        assert_eq!(fs::read_to_string(&trace).unwrap().contains("(INJECTED)"), is_called, "{call}");
     }
 }

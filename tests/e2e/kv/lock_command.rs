@@ -3,6 +3,7 @@
 use std::io::{BufRead, BufReader, Read};
 use std::process::{Child, ChildStdout};
 
+use raftd_local::IS_PORTABLE;
 use raftd_tests::patience::until;
 use raftd_tests::shorthand::done;
 use raftd_tests::{Cluster, Ctl};
@@ -88,11 +89,13 @@ fn user_signals_reach_only_the_command_and_the_lock_is_kept() {
     assert_eq!(holder.end(), (Some(0), "worked\n".to_owned()));
 }
 
-/// `cat` has lost its parent, and keeps the output open for as long as it lives.
+/// Starts a `cat` that keeps the output open for as long as it lives. It loses its parent, if the system can follow orphans.
+const START_CAT: &str = if IS_PORTABLE { "exec 3<&0; cat <&3 &" } else { "exec 3<&0; (cat <&3 &);" };
+
 #[test]
 fn no_process_outlives_a_holder_that_is_killed() {
     let cluster = Cluster::start(1);
-    let prelude = "trap '' TERM HUP; exec 3<&0; (cat <&3 &);";
+    let prelude = &format!("trap '' TERM HUP; {START_CAT}");
     for signal in [Signal::KILL, Signal::ALARM] {
         let holder = Holder::start(&cluster.ctl(), "1h", prelude, "read line");
         kill_process(Pid::from_child(&holder.child), signal).unwrap();
@@ -101,6 +104,10 @@ fn no_process_outlives_a_holder_that_is_killed() {
         done(&cluster.ctl(), &format!("del {key}"));
     }
 
+    // A command whose guard has died is an orphan.
+    if IS_PORTABLE {
+        return;
+    }
     let without_guard = Holder::start(&cluster.ctl(), "1h", prelude, "kill -9 $PPID; read line");
     assert_eq!(without_guard.end(), (Some(137), String::new()));
     assert_eq!(done(&cluster.ctl(), "count")["count"], 0);
@@ -114,16 +121,11 @@ fn the_command_is_asked_to_stop_when_its_key_is_deleted() {
     assert_eq!(holder.end(), (Some(6), "cleaned up\n".to_owned()));
 }
 
-/// `cat` has lost its parent, ignores SIGTERM, and keeps the output open for as long as it lives.
 #[test]
 fn all_its_processes_are_killed_when_the_cluster_is_out_of_reach() {
     let mut cluster = Cluster::start(1);
-    let holder = Holder::start(
-        &cluster.ctl().with("--timeout", "3s"),
-        "5s",
-        "trap '' TERM; exec 3<&0; (cat <&3 &);",
-        "read line",
-    );
+    let holder =
+        Holder::start(&cluster.ctl().with("--timeout", "3s"), "5s", &format!("trap '' TERM; {START_CAT}"), "read line");
     cluster.node(1).kill();
     assert_eq!(holder.end(), (Some(6), String::new()));
 }

@@ -16,6 +16,9 @@ fn monotonic_us() -> i64 {
 
 #[test]
 fn a_socket_in_the_abstract_namespace_learns_of_the_start_a_reload_and_the_stop() {
+    if raftd_local::IS_PORTABLE {
+        return raftd_local::skips::skip("linux", "the portable form has no abstract sockets");
+    }
     let name = format!("raftd-test-{}", std::process::id());
     let manager = UnixDatagram::bind_addr(&SocketAddr::from_abstract_name(&name).unwrap()).unwrap();
     manager.set_read_timeout(Some(PATIENCE)).unwrap();

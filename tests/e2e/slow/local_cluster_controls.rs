@@ -158,7 +158,7 @@ fn a_page_kills_pauses_and_restarts_servers() {
     let third = &servers(&local.done(&["status"]))[2];
     kill_process(third.pid, Signal::KILL).unwrap();
     assert!(third.ends());
-    let state = page.state();
+    let state = raftd_tests::patience::until(|| page.state(), |state| state["nodes"][2]["process"] != "running");
     assert_eq!(column(&state, "process"), json!(["running", "running", "down"]));
     assert_eq!(faults(&state), ["Kill 1", "Pause 2", "Resume 2", "Restart 1", "Restart 2", "Kill 3"]);
 }

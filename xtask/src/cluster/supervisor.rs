@@ -1,6 +1,6 @@
 //! The parent of a cluster's servers. It stops them and ends when its lifeline closes, or on `down`.
 //!
-//! One event loop waits for file descriptors: the lifeline, the control socket, and a pidfd for each server and for the current
+//! One event loop waits for file descriptors: the lifeline, the control socket, and one for each server and for the current
 //! membership change. A request that takes time, a restart or a removal, is answered in a later iteration. The proxies of the links
 //! and the gateway of the live view have threads of their own. The servers are started by the thread of the loop, since the kernel
 //! kills them when the thread that started them ends.

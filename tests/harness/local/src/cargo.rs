@@ -67,7 +67,7 @@ pub fn build_programs(names: &[&str], profile: Profile) -> Result<Built> {
         }
         Profile::Release => command.arg("--release").args(each_with("-p")),
     };
-    if cfg!(feature = "portable") {
+    if crate::IS_PORTABLE {
         command.args(["--features", "portable"]);
     }
     build(&mut command)

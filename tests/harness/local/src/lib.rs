@@ -23,3 +23,6 @@ pub mod wait;
 
 pub use ports::Ports;
 pub use process::Process;
+
+/// Whether the programs are built with their portable forms, although the system may have more.
+pub const IS_PORTABLE: bool = cfg!(feature = "portable");
