@@ -300,7 +300,9 @@ impl<M: StateMachine, W> Replica<M, W> {
             self.snapshots.submit(SnapshotJob::Scrub);
         }
         self.membership.tick(&mut self.shared);
-        let is_sound = |id| !self.state_check.has_missed(id) && !self.disk_full.is_peer_full(now, id);
+        // Another leader would wait for the old disk all over again.
+        let may_move = !self.membership.is_about_to_replace_a_disk(now);
+        let is_sound = |id| may_move && !self.state_check.has_missed(id) && !self.disk_full.is_peer_full(now, id);
         self.priorities.tick(&mut self.shared, is_sound, |id, member| self.membership.leader_priority_of(id, member));
         self.sweep();
         if now >= self.expire_at {

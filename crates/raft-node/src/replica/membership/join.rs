@@ -22,6 +22,8 @@ use crate::replica::shared::{Formed, Shared};
 /// that is mounted late, or a start on the wrong directory, is noticed and corrected within seconds, and must not cost
 /// the member its place. Waiting loses nothing: the old disk's copy is missing in any case.
 const REPLACE_AFTER: Duration = Duration::from_secs(10);
+/// A disk that waits for that asks about once a second.
+const NEXT_REQUEST_WITHIN: Duration = Duration::from_secs(2);
 
 /// What other servers have told a disk that may not be a member.
 #[derive(Debug, Default)]
@@ -191,6 +193,8 @@ impl Membership {
     /// reason if not.
     fn replace(&mut self, shared: &mut Shared, from: PeerIdentity, member: &Member, address: String) -> Option<String> {
         let silence = shared.raft().and_then(|raft| raft.silence_of(from.id, shared.now)).unwrap_or_default();
+        let seems_lost = (shared.config.protocol.election_timeout_max..REPLACE_AFTER).contains(&silence);
+        self.replacing_until = if seems_lost { shared.now.after(NEXT_REQUEST_WITHIN) } else { shared.now };
         if silence < REPLACE_AFTER {
             let id = from.id.as_u64();
             return Some(format!(

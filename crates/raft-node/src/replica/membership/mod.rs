@@ -33,6 +33,8 @@ pub(super) struct Membership {
     joining: Joining,
     changes: MemberChanges,
     levels: Levels,
+    /// Until when this leader expects to replace a silent disk.
+    replacing_until: Instant,
 }
 
 impl Membership {
@@ -44,6 +46,11 @@ impl Membership {
             joining: Joining::default(),
             changes: MemberChanges::default(),
             levels: Levels::default(),
+            replacing_until: now,
         }
+    }
+
+    pub(super) fn is_about_to_replace_a_disk(&self, now: Instant) -> bool {
+        now < self.replacing_until
     }
 }
