@@ -24,6 +24,8 @@ const PROGRAMS: [&str; 2] = ["raftd", "raftctl"];
 
 /// A local cluster elects a leader within a second; a slow disk and a large log take longer to recover.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(60);
+/// How much longer the other nodes may take to hear of the leader. The cluster works without them, so it then shows them as they are.
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How often the status is requested until there is a leader.
 const LOOK_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -124,19 +126,28 @@ impl Drop for Supervisor {
     }
 }
 
-/// Waits until there is a leader. Fails with the log of a node that ends before.
+/// Waits until there is a leader that the nodes know. Fails with the log of a node that ends before.
 fn wait_for_leader(folder: &Folder, signals: &Signals) -> Result<(Report, View)> {
     let deadline = Instant::now() + LEADER_TIMEOUT;
-    let mut status;
+    let mut first_leader_at = None;
     loop {
         let report = control::report(folder)?;
         check_all_run(folder, &report)?;
-        match view::look(&report) {
-            Ok(view) if view.leader.is_some() => return Ok((report, view)),
-            Ok(_) => status = "no leader".to_owned(),
-            Err(error) => status = format!("{error:#}"),
-        }
-        if Instant::now() >= deadline {
+        let failure = match view::look(&report) {
+            Ok(view) if view.leader.is_some() => {
+                let waited = first_leader_at.get_or_insert_with(Instant::now).elapsed();
+                let have_settled = report.nodes.iter().all(|node| view.has_settled(node.id));
+                if have_settled || waited >= SETTLE_TIMEOUT {
+                    return Ok((report, view));
+                }
+                None
+            }
+            Ok(_) => Some("no leader".to_owned()),
+            Err(error) => Some(format!("{error:#}")),
+        };
+        if let Some(status) = failure
+            && Instant::now() >= deadline
+        {
             let seconds = LEADER_TIMEOUT.as_secs();
             let logs: String = report.nodes.iter().map(|node| last_lines(folder, node.id)).collect();
             bail!("no leader within {seconds} s; last status: {status}\n{logs}");

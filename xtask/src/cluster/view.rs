@@ -33,6 +33,14 @@ impl View {
     pub(crate) fn nodes(&self) -> BTreeMap<u64, NodeView> {
         self.nodes.iter().map(|node| (node.id, node.clone())).collect()
     }
+
+    /// Whether this node has heard of the leader: it has committed an entry, and takes part in no election.
+    pub(crate) fn has_settled(&self, id: u64) -> bool {
+        self.nodes.iter().filter(|node| node.id == id).all(|node| {
+            let is_candidate = matches!(node.role.as_deref(), Some("pre_candidate" | "candidate"));
+            node.term == self.term && node.commit_index > Some(0) && !is_candidate
+        })
+    }
 }
 
 /// A `raftctl` that connects to the cluster.
@@ -83,5 +91,18 @@ mod tests {
         assert_eq!(nodes[&3].term, None);
         let leaderless: View = serde_json::from_str(r#"{"ok":true,"leader":null,"term":3,"nodes":[]}"#).unwrap();
         assert_eq!(leaderless.leader, None);
+    }
+
+    #[test]
+    fn a_node_has_not_settled_before_it_hears_of_the_leader() {
+        let line = r#"{"leader":1,"term":2,"nodes":[
+            {"id":1,"role":"leader","term":2,"commit_index":3},
+            {"id":2,"role":"follower","term":2,"commit_index":3},
+            {"id":3,"role":"candidate","term":2,"commit_index":1},
+            {"id":4,"role":"follower","term":1,"commit_index":1},
+            {"id":5,"role":"follower","term":2,"commit_index":0},
+            {"id":6}]}"#;
+        let view: View = serde_json::from_str(line).unwrap();
+        assert_eq!(Vec::from_iter((1..=6).filter(|id| view.has_settled(*id))), [1, 2]);
     }
 }
