@@ -186,6 +186,23 @@ fn all_disks_can_be_replaced_one_after_the_other() {
     write(&mut cluster, 1);
 }
 
+/// The next leader would wait for the old disk all over again.
+#[test]
+fn a_transfer_for_priority_waits_until_a_lost_disk_is_replaced() {
+    let mut cluster = Cluster::formed(3, 11);
+    let (leader, wiped) = (cluster.leader(), cluster.follower());
+    cluster.crash(wiped);
+    cluster.wipe(wiped);
+    cluster.start(wiped);
+    let new = cluster.disk_id(wiped);
+    cluster.run_for(Duration::from_secs(3));
+    cluster.with(leader, |replica, _| replica.set_leader_priority(Some(0)));
+
+    assert!(cluster.run_until(|cluster| cluster.configuration(leader).has(wiped, new)));
+    assert_eq!(cluster.current_leader(), Some(leader));
+    cluster.wait_for_other_leader(leader);
+}
+
 #[test]
 fn disk_does_not_replace_a_member_that_is_alive() {
     let mut cluster = Cluster::formed(3, 7);
