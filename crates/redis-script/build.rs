@@ -18,5 +18,7 @@ fn main() {
 
     // With `debug`, Lua checks every use of its API. Tests are optimised too, because some exhaust the real budgets.
     let has_assertions = env::var_os("CARGO_CFG_DEBUG_ASSERTIONS").is_some();
-    lua_src::Build::new().debug(has_assertions).opt_level("2").build(lua_src::Lua51).print_cargo_metadata();
+    let is_quick_build = !has_assertions && env::var("OPT_LEVEL").is_ok_and(|level| level == "0");
+    let opt_level = if is_quick_build { "0" } else { "2" };
+    lua_src::Build::new().debug(has_assertions).opt_level(opt_level).build(lua_src::Lua51).print_cargo_metadata();
 }
