@@ -33,6 +33,7 @@ pub enum Unsynced {
 
 const SECTORS_PER_BLOCK: u64 = BLOCK / SECTOR;
 const BLOCK_BYTES: usize = 8 * SECTOR_BYTES;
+static ZEROS: [u8; BLOCK_BYTES] = [0; BLOCK_BYTES];
 
 /// A file: its current bytes, its durable bytes, and what was written since the last sync.
 #[derive(Clone, Debug, Default)]
@@ -83,7 +84,7 @@ impl FileState {
                 write_into(&mut after, sector * SECTOR, version);
             }
         }
-        after.resize(size, 0);
+        set_size(&mut after, size);
         self.now.clone_from(&after);
         self.durable = after;
     }
@@ -162,7 +163,7 @@ impl FileState {
     }
 
     pub(super) fn sync(&mut self) {
-        self.durable.resize(self.now.len(), 0);
+        set_size(&mut self.durable, self.now.len());
         let stuck = self.stuck;
         for sector in std::mem::take(&mut self.sectors).into_keys().filter(|sector| Some(*sector) != stuck) {
             let start = usize::try_from(sector * SECTOR).expect("a file in memory");
@@ -223,9 +224,18 @@ fn write_into(target: &mut Vec<u8>, offset: u64, bytes: &[u8]) {
     let start = usize::try_from(offset).expect("a file in memory");
     let end = start + bytes.len();
     if target.len() < end {
-        target.resize(end, 0);
+        set_size(target, end);
     }
     target.get_mut(start..end).expect("just resized").copy_from_slice(bytes);
+}
+
+/// As [`Vec::resize`], which in the profile of the tests writes one byte at a time.
+fn set_size(bytes: &mut Vec<u8>, size: usize) {
+    bytes.truncate(size);
+    while bytes.len() < size {
+        let missing = size - bytes.len();
+        bytes.extend_from_slice(ZEROS.get(..missing).unwrap_or(&ZEROS));
+    }
 }
 
 fn read_sector(bytes: &[u8], sector: u64) -> [u8; SECTOR_BYTES] {
