@@ -25,7 +25,7 @@ impl Archive {
         archive.with("RAFTD_ARCHIVE", "archive").with("RAFTCTL_ENDPOINTS", &cluster.endpoints().join(","))
     }
 
-    /// Sets a variable. The commands inherit none, so they never see the credentials of whoever runs the tests.
+    /// Sets a variable. The commands inherit none, so they never see the developer's credentials.
     #[must_use]
     pub fn with(mut self, name: &str, value: &str) -> Self {
         self.variables.push((name.to_owned(), value.to_owned()));

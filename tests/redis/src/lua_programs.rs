@@ -103,7 +103,7 @@ mod tests {
         let mut tally = Tally::new();
         for seed in 0..SEEDS {
             if let Err(error) = play(&mut Twins::new(&mut ours, &mut theirs).unwrap(), seed, &mut tally) {
-                panic!("{error:#}\nreplay: cargo run -p raftd-redis-tests -- --lua --seed {seed}");
+                panic!("{error:#}\nreplay: cargo run --profile test -p raftd-redis-tests -- --lua --seed {seed}");
             }
         }
         let programs = SEEDS * PROGRAMS_PER_SEED as u64;

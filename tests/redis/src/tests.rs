@@ -49,7 +49,9 @@ fn random_requests_get_the_replies_of_redis_and_use_every_command() {
     let (mut ours, mut tally) = (Ours::default(), Tally::new());
     for seed in 0..SEEDS {
         let outcome = play(&mut Twins::new(&mut ours, &mut theirs).unwrap(), seed, &mut tally);
-        outcome.unwrap_or_else(|error| panic!("{error:#}\nreplay: cargo run -p raftd-redis-tests -- --seed {seed}"));
+        outcome.unwrap_or_else(|error| {
+            panic!("{error:#}\nreplay: cargo run --profile test -p raftd-redis-tests -- --seed {seed}")
+        });
     }
     let mut unused = our_commands();
     unused.retain(|name| !ABOUT_THE_SERVER.contains(&name.split('|').next().unwrap()) && !name.ends_with("|help"));

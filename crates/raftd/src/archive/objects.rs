@@ -33,7 +33,7 @@ pub(super) struct DatedPage {
 }
 
 impl DatedPage {
-    /// When the entry with this stamp was written. Cluster time stands still without a leader, so the result may be late, but not early.
+    /// When the entry with this stamp was written. Cluster time stops without a leader, so the result may be late, but not early.
     pub(super) fn time_of(&self, stamp: u64) -> WallTime {
         self.received_at.before(Duration::from_nanos(self.cluster_time.saturating_sub(stamp)))
     }

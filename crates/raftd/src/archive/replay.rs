@@ -1,7 +1,7 @@
 //! The state at an index, from a base and the entries after it.
 //!
 //! Every index is a valid stop: a transaction is one entry, and an unfinished batch of Redis changes is invisible. No clock runs, so
-//! nothing expires that did not expire in the cluster. Each state hash that the cluster has reported is compared on the way.
+//! nothing expires that did not expire in the cluster. Each state hash that the cluster has reported is compared.
 
 use std::collections::VecDeque;
 

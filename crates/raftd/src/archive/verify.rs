@@ -31,7 +31,7 @@ pub(super) fn run(timeline: &Timeline, since: Option<WallTime>) -> Result<(), Ru
     if let Some(after) = catalog.gaps().into_iter().rfind(|after| *after >= start) {
         return Err(RunError::damaged(format!(
             "the archive has a gap after index {after}: an object is missing, or the archiver fell behind --keep-log; the periods \
-             that `raftd archive list` shows are sound"
+             that were replayed are sound"
         )));
     }
     to_stdout(|output| writeln!(output, "sound=true"))
