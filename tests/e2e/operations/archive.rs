@@ -57,6 +57,8 @@ fn deletions_are_found_with_their_author_and_both_keyspaces_come_back() {
     archive.wait_for(&cluster);
 
     done(&ctl, "set app/a precious");
+    // A slow archiver could otherwise date it after the deletion.
+    archive.wait_for(&cluster);
     // These arrive together, and so would share one entry.
     redis.send(&["EVAL", "for i = 1, 1e6 do end", "0"]).unwrap();
     redis.send(&["SET", "job", "last"]).unwrap();
@@ -74,6 +76,10 @@ fn deletions_are_found_with_their_author_and_both_keyspaces_come_back() {
     assert!(prefix.ends_with(r#" op=del prefix="app/" deleted=1 user="default""#), "{log}");
     assert_eq!(field(trim, "op"), "ltrim");
     assert!(!archive.done("log").contains("precious"));
+    archive.refuses("log --since 1m --until 1h", 2, "swap them");
+    for command in ["log --since 7d", "verify --since 7d"] {
+        assert!(archive.run(command).stderr.contains("the archive has nothing from before"), "{command}");
+    }
     let before = field(flush, "index").parse::<u64>().unwrap() - 1;
     archive.done(&format!("extract --index {before} good"));
     archive.refuses("extract --latest good", 2, "already exists");

@@ -140,6 +140,8 @@ fn outages_of_s3_cost_no_entry_and_old_objects_are_deleted() {
     let first = field(&archive.done("list"), "first").to_owned();
     let archiver = archive.start("--base-interval 100ms --keep 1ms");
     until(|| (archive.wait_for(&cluster), archive.log_text()), |(_, log)| log.contains("deleted what is older"));
+    // The first deletion may have covered only the log before the first base.
+    until(|| archive.run("list"), |list| list.code == 0 && field(&list.text(), "first") != first);
     drop(archiver);
     archive.refuses(&format!("extract --index {first} first"), 2, "before the first complete base");
     assert_eq!(field(&archive.done("extract --latest latest"), "revision"), revision);

@@ -9,6 +9,7 @@ use super::objects::Timeline;
 use super::storage::{Listed, UNFINISHED};
 use super::time::WallTime;
 use crate::exit::RunError;
+use crate::offline::output::note;
 
 /// The objects of one cluster. The times are those of the storage's clock.
 #[derive(Debug, Default)]
@@ -128,12 +129,18 @@ impl Catalog {
         Ok(None)
     }
 
-    /// The index of the base from which a replay covers all that has happened `since`.
+    /// The index of the base from which a replay covers all that has happened `since`. Prints a note if the archive begins later.
     pub(super) fn start_for(&self, timeline: &Timeline, since: Option<WallTime>) -> Result<u64, RunError> {
-        let base = since.map(|since| self.base_before(timeline, since)).transpose()?.flatten();
-        let base = base.or_else(|| self.base_names().next());
-        base.map(|base| base.index)
-            .ok_or_else(|| RunError::damaged("the archive has no complete base; see the log of `raftd archive run`"))
+        let Some(first) = self.base_names().next() else {
+            return Err(RunError::damaged("the archive has no complete base; see the log of `raftd archive run`"));
+        };
+        let Some(since) = since else { return Ok(first.index) };
+        if let Some(base) = self.base_before(timeline, since)? {
+            return Ok(base.index);
+        }
+        let begin = timeline.base(first)?.taken_at;
+        note(format_args!("the archive has nothing from before {begin}"));
+        Ok(first.index)
     }
 
     /// The moment at `index`, where an object ends.

@@ -31,6 +31,9 @@ const MAX_NAMES: usize = 1_000;
 const MAX_SIGNED_NAMES: usize = 16;
 
 pub(super) fn run(timeline: &Timeline, flags: &LogFlags) -> Result<(), RunError> {
+    if let Some((since, until)) = flags.since.zip(flags.until).filter(|(since, until)| since > until) {
+        return Err(RunError::Usage(format!("--since ({since}) is later than --until ({until}); swap them")));
+    }
     let catalog = Catalog::read(timeline)?;
     let stop = flags.until.map_or(Stop::After(u64::MAX), Stop::Before);
     let is_terminal = io::stdout().is_terminal();
