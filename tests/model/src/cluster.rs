@@ -1,34 +1,15 @@
 //! A state of the model: the servers, the messages on their way, what may still go wrong, and what has been promised.
 
-use std::fmt;
-use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::rc::Rc;
 
-use bytes::Bytes;
-use raft_core::{
-    Body, Configuration, Effect, Entry, Incarnation, Input, Instant, LogIndex, Message, NodeId, ProposalId, Raft,
-    RoleName, Term,
-};
+use raft_core::{Body, Configuration, Effect, Entry, Incarnation, LogIndex, NodeId, RoleName, Term};
 
+use crate::envelope::Envelope;
 use crate::hashed::Hashed;
-use crate::scopes::{Budget, Wish};
+use crate::reaction::{Event, Reaction, react};
+use crate::scopes::Budget;
 use crate::search::Plant;
-use crate::server::{Disk, Server, TIMEOUT, disk_of};
-
-/// A message on its way.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Envelope {
-    pub(crate) from: NodeId,
-    pub(crate) to: NodeId,
-    /// The sender's, as the handshake of the link proved.
-    incarnation: Incarnation,
-    pub(crate) message: Message,
-}
-
-impl fmt::Display for Envelope {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} ← {} {}", self.to, self.from, self.message)
-    }
-}
+use crate::server::{Disk, Server};
 
 /// Who led which term, or was to.
 pub(crate) type Leaders = Vec<(Term, NodeId)>;
@@ -92,8 +73,8 @@ impl Cluster {
         self.servers.iter().map(|server| &**server)
     }
 
-    pub(crate) fn server(&self, id: NodeId) -> &Server {
-        self.servers().find(|server| server.raft.id() == id).expect("one of the servers")
+    pub(crate) fn server(&self, id: NodeId) -> &Hashed<Server> {
+        self.servers.iter().find(|server| server.raft.id() == id).expect("one of the servers")
     }
 
     /// The messages on their way, each once.
@@ -106,9 +87,8 @@ impl Cluster {
 
     // --- what happens --------------------------------------------------------------------------------------------
 
-    pub(crate) fn deliver(&mut self, envelope: &Envelope, plant: Plant) {
-        let Envelope { from, to, incarnation, message } = envelope.clone();
-        self.step(to, None, Input::Message { from, disk: disk_of(from), incarnation, message }, plant);
+    pub(crate) fn deliver(&mut self, envelope: &Hashed<Envelope>, plant: Plant) {
+        self.step(envelope.to, Event::Receive(envelope), plant);
     }
 
     pub(crate) fn take_off_the_network(&mut self, envelope: &Hashed<Envelope>) {
@@ -116,110 +96,54 @@ impl Cluster {
         self.network.remove(place);
     }
 
-    /// Time passes at a server, to `now`.
-    pub(crate) fn tick(&mut self, id: NodeId, now: Instant, plant: Plant) {
-        self.step(id, Some(now), Input::Tick, plant);
-    }
-
-    pub(crate) fn propose(&mut self, id: NodeId, number: u8, plant: Plant) {
-        let commands = vec![Bytes::copy_from_slice(&[number])];
-        self.step(id, None, Input::Propose { id: ProposalId(u64::from(number)), commands }, plant);
-    }
-
-    pub(crate) fn change(&mut self, id: NodeId, wish: Wish, plant: Plant) {
-        self.step(id, None, Input::ChangeMembership { id: ProposalId(0), changes: wish.changes() }, plant);
-    }
-
-    pub(crate) fn transfer(&mut self, id: NodeId, plant: Plant) {
-        self.step(id, None, Input::Transfer { to: None }, plant);
-    }
-
     /// A leader's disk returns the evicted entries that `follower` waits for.
     pub(crate) fn read_for(&mut self, id: NodeId, follower: NodeId, plant: Plant) {
-        let entries = self.server(id).evicted().cloned().collect();
-        self.call(id, None, plant, |raft, now, effects| raft.send_evicted(now, follower, entries, effects));
-        let mut history = (*self.history).clone();
-        history.has_sent_evicted = true;
-        self.history = Hashed::new(history);
+        self.step(id, Event::ReadFor(follower), plant);
+        self.history.change(|history| history.has_sent_evicted = true);
     }
 
-    /// T passes at a server, and it has not noticed yet.
-    pub(crate) fn age(&mut self, id: NodeId) {
-        let mut server = self.server(id).clone();
-        server.now = server.now.after(TIMEOUT);
-        self.replace(server);
-    }
-
-    /// The disk finishes the first write under way.
-    pub(crate) fn persist(&mut self, id: NodeId, plant: Plant) {
-        let mut server = self.server(id).clone();
-        if server.under_way.is_empty() {
-            return;
-        }
-        let write = server.under_way.remove(0);
-        server.disk.take(&write);
-        self.replace(server);
-        self.step(id, None, Input::Persisted(write.number), plant);
-    }
-
-    /// The power goes and comes back; of the writes under way the first `kept` are on the disk, unconfirmed.
     pub(crate) fn crash(&mut self, id: NodeId, kept: usize, plant: Plant) {
-        let server = self.server(id);
-        let mut disk = server.disk.clone();
-        for write in server.under_way.iter().take(kept) {
-            disk.take(write);
-        }
-        plant.damage(&mut disk);
-        let restarted = server.restarted(disk, self.budget.evicts);
-        self.replace(restarted);
+        self.advance(id, Event::Crash { kept, evicts: self.budget.evicts, plant });
         // Its connections went with it.
         self.network.retain(|envelope| envelope.to != id);
     }
 
-    fn replace(&mut self, server: Server) {
-        let id = server.raft.id();
-        let place = self.servers.iter_mut().find(|other| other.raft.id() == id).expect("one of the servers");
-        *place = Hashed::new(server);
-    }
-
-    // --- effects -------------------------------------------------------------------------------------------------
-
-    fn step(&mut self, id: NodeId, now: Option<Instant>, input: Input, plant: Plant) {
-        self.call(id, now, plant, |raft, now, effects| raft.step(now, input, effects));
-    }
-
-    fn call(
-        &mut self,
-        id: NodeId,
-        now: Option<Instant>,
-        plant: Plant,
-        call: impl FnOnce(&mut Raft, Instant, &mut Vec<Effect>),
-    ) {
-        let mut server = self.server(id).clone();
-        server.now = now.unwrap_or(server.now);
-        let mut effects = Vec::new();
-        let mut configuration = server.raft.configuration().clone();
-        let outcome = catch_unwind(AssertUnwindSafe(|| call(&mut server.raft, server.now, &mut effects)));
-        let mut history = (*self.history).clone();
-        if outcome.is_err() {
-            history.panicked = Some(id);
-            self.history = Hashed::new(history);
-            return;
+    /// Replaces a server with what `event` makes of it, and leaves the effects to the caller.
+    pub(crate) fn advance(&mut self, id: NodeId, event: Event<'_>) -> Option<Rc<Reaction>> {
+        let server = self.servers.iter_mut().find(|server| server.raft.id() == id).expect("one of the servers");
+        let reaction = react(server, event);
+        match &reaction {
+            Some(reaction) => *server = reaction.server.clone(),
+            None => self.history.change(|history| history.panicked = Some(id)),
         }
-        let mut confirmed = None;
-        for effect in effects {
+        reaction
+    }
+
+    /// Lets `event` happen to a server, with all its effects.
+    pub(crate) fn step(&mut self, id: NodeId, event: Event<'_>, plant: Plant) {
+        let before = self.server(id).clone();
+        let Some(reaction) = self.advance(id, event) else { return };
+        let server = &reaction.server;
+        let mut configuration = before.raft.configuration();
+        let mut written = None;
+        for effect in &reaction.effects {
             match effect {
                 Effect::Send { to, message } => {
-                    history.note_wanted(id, &message);
-                    self.send(Envelope { from: id, to, incarnation: server.incarnation, message });
+                    self.send(Envelope {
+                        from: id,
+                        to: *to,
+                        incarnation: server.incarnation,
+                        message: message.clone(),
+                    });
                 }
-                Effect::Write(write) => {
-                    confirmed = Some(write.number);
-                    server.under_way.push(write);
+                Effect::Write(write) => written = Some(write.number),
+                Effect::Committed { index } => {
+                    self.history.change(|history| history.note_committed(server, *index, configuration));
                 }
-                Effect::Committed { index } => history.note_committed(&server, index, &configuration),
                 Effect::ConfigurationChanged { configuration: next, .. } => configuration = next,
-                Effect::RoleChanged { to: RoleName::Leader, .. } => history.note_leader(server.raft.term(), id),
+                Effect::RoleChanged { to: RoleName::Leader, .. } => {
+                    self.history.change(|history| note(&mut history.leaders, server.raft.term(), id));
+                }
                 Effect::SendSnapshot { .. }
                 | Effect::StoreChunk { .. }
                 | Effect::SnapshotInstalled { .. }
@@ -241,24 +165,24 @@ impl Cluster {
                 | Effect::Misbehaved { .. } => {}
             }
         }
-        if self.budget.evicts && server.raft.log().last_index() > LogIndex(0) {
-            server.raft.evict(server.raft.log().last_index().previous(), 0);
+        if self.budget.evicts {
+            self.advance(id, Event::Evict);
         }
+        let server = self.server(id).clone();
         self.network.retain(|envelope| envelope.to != id || !is_spent(envelope, &server));
-        self.replace(server);
-        if history != *self.history {
-            self.history = Hashed::new(history);
-        }
-        if let Some(number) = confirmed.filter(|_| plant == Plant::ConfirmsBeforeTheDisk) {
-            self.step(id, None, Input::Persisted(number), plant);
+        if let Some(number) = written.filter(|_| plant == Plant::ConfirmsBeforeTheDisk) {
+            self.step(id, Event::ConfirmEarly(number), plant);
         }
     }
 
     fn send(&mut self, envelope: Envelope) {
+        if matches!(envelope.message.body, Body::RequestVote { is_transfer: true, .. }) {
+            self.history.change(|history| note(&mut history.wanted, envelope.message.term, envelope.from));
+        }
+        let envelope = Hashed::new(envelope);
         if is_spent(&envelope, self.server(envelope.to)) {
             return;
         }
-        let envelope = Hashed::new(envelope);
         let place = self.network.partition_point(|other| other.key() < envelope.key());
         self.network.insert(place, envelope);
     }
@@ -266,7 +190,7 @@ impl Cluster {
 
 /// Whether a reply means nothing to its receiver any more: it changes nothing, and never will, as terms and polls only
 /// rise. What was already counted, or comes too late, is taken off the network, or every state would come up many times.
-fn is_spent(envelope: &Envelope, receiver: &Server) -> bool {
+fn is_spent(envelope: &Hashed<Envelope>, receiver: &Hashed<Server>) -> bool {
     let is_leader = receiver.raft.role() == RoleName::Leader;
     let is_reply = match envelope.message.body {
         Body::PreVoteReply { .. } | Body::RequestVoteReply { .. } => true,
@@ -283,34 +207,17 @@ fn is_spent(envelope: &Envelope, receiver: &Server) -> bool {
         | Body::ReadIndex { .. }
         | Body::ReadIndexReply { .. } => false,
     };
-    if !is_reply {
-        return false;
+    let changes_nothing = |reaction: Rc<Reaction>| reaction.effects.is_empty() && reaction.server == *receiver;
+    is_reply && react(receiver, Event::Receive(envelope)).is_some_and(changes_nothing)
+}
+
+fn note(leaders: &mut Leaders, term: Term, id: NodeId) {
+    if let Err(place) = leaders.binary_search(&(term, id)) {
+        leaders.insert(place, (term, id));
     }
-    let Envelope { from, incarnation, message, .. } = envelope.clone();
-    let mut raft = receiver.raft.clone();
-    let mut effects = Vec::new();
-    let outcome = catch_unwind(AssertUnwindSafe(|| {
-        raft.step(receiver.now, Input::Message { from, disk: disk_of(from), incarnation, message }, &mut effects);
-    }));
-    outcome.is_ok() && effects.is_empty() && raft == receiver.raft
 }
 
 impl History {
-    fn note_leader(&mut self, term: Term, id: NodeId) {
-        if !self.leaders.contains(&(term, id)) {
-            self.leaders.push((term, id));
-            self.leaders.sort_unstable();
-        }
-    }
-
-    fn note_wanted(&mut self, id: NodeId, message: &Message) {
-        let is_wanted = matches!(message.body, Body::RequestVote { is_transfer: true, .. });
-        if is_wanted && !self.wanted.contains(&(message.term, id)) {
-            self.wanted.push((message.term, id));
-            self.wanted.sort_unstable();
-        }
-    }
-
     fn note_committed(&mut self, server: &Server, index: LogIndex, configuration: &Configuration) {
         for entry in server.log().take_while(|entry| entry.position.index <= index) {
             let known = self.committed.iter().find(|known| known.entry.position.index == entry.position.index);
@@ -323,16 +230,6 @@ impl History {
                     configuration: configuration.clone(),
                 })),
             }
-        }
-    }
-}
-
-impl Plant {
-    fn damage(self, disk: &mut Disk) {
-        match self {
-            Self::Nothing | Self::ConfirmsBeforeTheDisk => {}
-            Self::ForgetsItsVote => disk.hard_state.voted_for = None,
-            Self::LosesItsLastEntry => drop(disk.entries.pop()),
         }
     }
 }

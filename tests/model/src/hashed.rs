@@ -5,7 +5,7 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 /// With fixed seeds, so that searches repeat. SipHash would take a quarter of their time.
-const HASHER: ahash::RandomState = ahash::RandomState::with_seeds(1, 2, 3, 4);
+pub(crate) const HASHER: ahash::RandomState = ahash::RandomState::with_seeds(1, 2, 3, 4);
 
 /// A shared value and its hash. Changing one makes another.
 #[derive(Debug)]
@@ -17,6 +17,16 @@ pub(crate) struct Hashed<T> {
 impl<T: Hash> Hashed<T> {
     pub(crate) fn new(value: T) -> Self {
         Self { hash: HASHER.hash_one(&value), value: Arc::new(value) }
+    }
+
+    /// Replaces the value with a changed copy.
+    pub(crate) fn change(&mut self, change: impl FnOnce(&mut T))
+    where
+        T: Clone,
+    {
+        let mut value = T::clone(self);
+        change(&mut value);
+        *self = Self::new(value);
     }
 
     /// The same for equal values, in every run.

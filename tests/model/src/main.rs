@@ -8,6 +8,8 @@
 //! |---|---|
 //! | `cluster` | a state, and how an input's effects make the next one |
 //! | `server` | a server: the protocol, a disk with writes under way, a clock |
+//! | `envelope` | a message between two servers |
+//! | `reaction` | what an event makes of a server |
 //! | `model` | what can happen in a state |
 //! | `properties` | what must hold, and what must come up |
 //! | `membership` | the same, of configurations |
@@ -17,10 +19,12 @@
 //! | `hashed` | parts of states, hashed once |
 
 mod cluster;
+mod envelope;
 mod hashed;
 mod membership;
 mod model;
 mod properties;
+mod reaction;
 mod scopes;
 mod search;
 mod server;

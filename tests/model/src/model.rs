@@ -5,8 +5,10 @@ use std::fmt;
 use raft_core::{NodeId, RoleName, WriteNumber};
 use stateright::{Model, Property};
 
-use crate::cluster::{Cluster, Envelope};
+use crate::cluster::Cluster;
+use crate::envelope::Envelope;
 use crate::hashed::Hashed;
+use crate::reaction::Event;
 use crate::scopes::{LAST_TERM, Wish};
 use crate::search::RaftModel;
 use crate::server::{Server, TIMEOUT};
@@ -124,19 +126,19 @@ impl Model for RaftModel {
                 } else {
                     state.budget.timeouts -= 1;
                 }
-                state.tick(id, raft.next_wakeup(), plant);
+                state.step(id, Event::Tick(raft.next_wakeup()), plant);
             }
             Action::Wait(id) => {
                 state.budget.waits -= 1;
-                state.tick(id, last.server(id).now.after(TIMEOUT), plant);
+                state.step(id, Event::Tick(last.server(id).now.after(TIMEOUT)), plant);
             }
             Action::Propose(id) => {
                 state.budget.proposals -= 1;
-                state.propose(id, last.budget.proposals, plant);
+                state.step(id, Event::Propose(last.budget.proposals), plant);
             }
             Action::Change(id, wish) => {
                 state.budget.wishes = last.budget.wishes.split_first().map_or(&[], |(_, rest)| rest);
-                state.change(id, wish, plant);
+                state.step(id, Event::Change(wish), plant);
                 if state.server(id) == last.server(id) {
                     // Refused.
                     return None;
@@ -144,12 +146,12 @@ impl Model for RaftModel {
             }
             Action::Transfer(id) => {
                 state.budget.transfers -= 1;
-                state.transfer(id, plant);
+                state.step(id, Event::Transfer, plant);
                 if state.server(id) == last.server(id) {
                     return None;
                 }
             }
-            Action::Persist { server, .. } => state.persist(server, plant),
+            Action::Persist { server, .. } => state.step(server, Event::Persist, plant),
             Action::Read { leader, follower } => state.read_for(leader, follower, plant),
             Action::Crash { server, kept } => {
                 state.budget.crashes -= 1;

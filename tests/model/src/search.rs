@@ -3,6 +3,7 @@
 use clap::ValueEnum;
 
 use crate::scopes::Scope;
+use crate::server::Disk;
 
 /// All that can happen in a scope.
 #[derive(Clone, Copy, Debug)]
@@ -14,7 +15,7 @@ pub(crate) struct RaftModel {
 }
 
 /// A bug of the driver, for the search to find.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, ValueEnum)]
 pub(crate) enum Plant {
     Nothing,
     /// Writes are confirmed before the disk has them.
@@ -23,4 +24,15 @@ pub(crate) enum Plant {
     ForgetsItsVote,
     /// A restarted server has lost an entry that was on its disk.
     LosesItsLastEntry,
+}
+
+impl Plant {
+    /// What the bug does to a disk in a crash.
+    pub(crate) fn damage(self, disk: &mut Disk) {
+        match self {
+            Self::Nothing | Self::ConfirmsBeforeTheDisk => {}
+            Self::ForgetsItsVote => disk.hard_state.voted_for = None,
+            Self::LosesItsLastEntry => drop(disk.entries.pop()),
+        }
+    }
 }

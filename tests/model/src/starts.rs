@@ -3,6 +3,7 @@
 use raft_core::{ClusterTime, Entry, HardState, LogIndex, LogPosition, NodeId, Payload, Term};
 
 use crate::cluster::{Cluster, Leaders};
+use crate::reaction::Event;
 use crate::scopes::{Budget, Start, Wish};
 use crate::search::Plant;
 use crate::server::{Disk, founders, newcomer};
@@ -26,7 +27,7 @@ pub(crate) fn begin(start: Start, budget: Budget) -> Cluster {
         Start::Learner => {
             let mut cluster = led(founders().chain([newcomer()]), budget);
             for leader in founders().take(1) {
-                cluster.change(leader, Wish::TakeIn, Plant::Nothing);
+                cluster.step(leader, Event::Change(Wish::TakeIn), Plant::Nothing);
             }
             settle(&mut cluster);
             rest(&mut cluster);
@@ -51,7 +52,7 @@ fn led(ids: impl Iterator<Item = NodeId>, budget: Budget) -> Cluster {
 /// The timer of n1 runs out.
 fn stand(cluster: &mut Cluster) {
     for first in founders().take(1) {
-        cluster.tick(first, cluster.server(first).raft.next_wakeup(), Plant::Nothing);
+        cluster.step(first, Event::Tick(cluster.server(first).raft.next_wakeup()), Plant::Nothing);
     }
 }
 
@@ -61,7 +62,7 @@ fn settle(cluster: &mut Cluster) {
         let busy = cluster.servers().find(|server| !server.under_way.is_empty()).map(|server| server.raft.id());
         let envelope = cluster.messages().next().cloned();
         if let Some(id) = busy {
-            cluster.persist(id, Plant::Nothing);
+            cluster.step(id, Event::Persist, Plant::Nothing);
         } else if let Some(envelope) = envelope {
             cluster.take_off_the_network(&envelope);
             cluster.deliver(&envelope, Plant::Nothing);
@@ -75,7 +76,7 @@ fn settle(cluster: &mut Cluster) {
 fn rest(cluster: &mut Cluster) {
     let others: Vec<NodeId> = cluster.servers().map(|server| server.raft.id()).skip(1).collect();
     for id in others {
-        cluster.age(id);
+        cluster.advance(id, Event::Age);
     }
 }
 
