@@ -108,14 +108,16 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Inv
     if arguments.next_if(|program| Path::new(program).ends_with("etcd")).is_some() {
         return Ok(Invocation::Etcd(arguments.collect()));
     }
-    let cli = match Cli::try_parse_from(arguments) {
+    let arguments: Vec<OsString> = arguments.collect();
+    let cli = match Cli::try_parse_from(&arguments) {
         Ok(cli) => cli,
         Err(error) if matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion) => {
             return Ok(Invocation::Show(error.render().to_string()));
         }
         Err(error) => {
-            let mut message = on_one_line(&error.render().to_string());
-            if error.kind() == ErrorKind::InvalidSubcommand {
+            let command = command_in(&arguments);
+            let mut message = format!("{}; see {command} --help", on_one_line(&error.render().to_string()));
+            if error.kind() == ErrorKind::InvalidSubcommand && command == "raftd" {
                 message.push_str(", or raftctl for commands to a running server");
             }
             return Err(UsageError { message });
@@ -135,6 +137,14 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Inv
     }
 }
 
+/// The program and the subcommands with which a command line begins, such as `raftd archive run`.
+fn command_in(arguments: &[OsString]) -> String {
+    let program = Cli::command();
+    let mut words = arguments.iter().skip(1);
+    let path = std::iter::successors(Some(&program), |command| command.find_subcommand(words.next()?));
+    path.map(clap::Command::get_name).collect::<Vec<_>>().join(" ")
+}
+
 /// Joins the paragraphs of clap's error to one line, with its tips and without the usage.
 fn on_one_line(rendered: &str) -> String {
     let lines = rendered.lines().map(str::trim).take_while(|line| !line.starts_with("Usage:"));
@@ -150,7 +160,6 @@ fn on_one_line(rendered: &str) -> String {
         }
         message.push_str(line);
     }
-    message.push_str("; see raftd --help");
     message
 }
 
@@ -165,7 +174,7 @@ mod tests {
 
     #[test]
     fn usage_errors_are_one_line_with_advice() {
-        let table: [(&[&str], &str); 8] = [
+        let table: [(&[&str], &str); 10] = [
             (
                 &["--heartbeat", "30ms"],
                 "unexpected argument '--heartbeat' found; a similar argument exists: '--heartbeat-interval'; see raftd --help",
@@ -176,10 +185,12 @@ mod tests {
                 &["status"],
                 "unrecognized subcommand 'status'; see raftd --help, or raftctl for commands to a running server",
             ),
-            (&["log"], "the following required arguments were not provided: --data-dir <DIR>; see raftd --help"),
+            (&["log"], "the following required arguments were not provided: --data-dir <DIR>; see raftd log --help"),
+            (&["archive", "xyz"], "unrecognized subcommand 'xyz'; see raftd archive --help"),
+            (&["archive", "run", "-Z"], "unexpected argument '-Z' found; see raftd archive run --help"),
             (
                 &["log", "--data-dir", "d", "--from", "x"],
-                "invalid value 'x' for '--from <I>': expected a number; see raftd --help",
+                "invalid value 'x' for '--from <I>': expected a number; see raftd log --help",
             ),
             (
                 &["--id", "1", "log", "--data-dir", "d"],
