@@ -29,6 +29,8 @@ mod file;
 mod flags;
 mod lists;
 pub(crate) mod log;
+#[cfg(test)]
+mod manual;
 mod names;
 mod network;
 mod passwords;

@@ -99,6 +99,14 @@ macro_rules! settings {
 
         /// The rows in order.
         pub(super) const ROWS: &[Row] = &[$(TABLE.$field),+];
+
+        /// For each row that has a range, its ends as a user would write them.
+        #[cfg(test)]
+        pub(super) fn ranges() -> BTreeMap<&'static str, [String; 2]> {
+            BTreeMap::from([$($(
+                ($name, [($range).start(), ($range).end()].map(syntax::$syntax.print)),
+            )?)+])
+        }
     };
     (@field Optional, $value:ident) => { $value.map(Into::into).unwrap_or_default() };
     (@field $presence:ident, $value:ident) => { $value.expect("a setting that is not optional has a value") };
