@@ -29,9 +29,18 @@ pub(super) fn parse_id(text: &str) -> Result<NodeId, Problem> {
     NodeId::new(parse_number(text)?).ok_or(Problem::IdZero)
 }
 
+/// Parses `HOST:PORT`.
+pub(super) fn parse_address(text: &str) -> Result<HostPort, Problem> {
+    // Users of etcd and Redis are used to URLs, whose colon would be mistaken for that of a port or of IPv6.
+    if text.contains("://") {
+        return Err(Problem::Expected("HOST:PORT without a scheme, such as 10.0.0.1:7001"));
+    }
+    Ok(text.parse()?)
+}
+
 /// Parses an address that others connect to.
 pub(crate) fn parse_destination(text: &str) -> Result<HostPort, Problem> {
-    let address = text.parse::<HostPort>()?.dialable()?;
+    let address = parse_address(text)?.dialable()?;
     if address.is_wildcard() { Err(Problem::Wildcard { address: address.to_string() }) } else { Ok(address) }
 }
 

@@ -14,7 +14,8 @@ use raft_core::NodeId;
 use super::address::HostPort;
 use super::error::Problem;
 use super::lists::{
-    parse_destination, parse_destinations, parse_id, parse_list, parse_members, parse_nodes, print_list, print_nodes,
+    parse_address, parse_destination, parse_destinations, parse_id, parse_list, parse_members, parse_nodes, print_list,
+    print_nodes,
 };
 use super::log::{LogFilter, LogFormat};
 use super::network::TlsMode;
@@ -183,7 +184,7 @@ fn parse_path(text: &OsStr) -> Option<PathBuf> {
 // --- addresses and names -----------------------------------------------------------------------------------------
 
 /// An address to listen on, which may be a wildcard and may have port 0.
-pub(super) const LISTEN_ADDRESS: Syntax<HostPort> = address(|text| Ok(text.parse()?));
+pub(super) const LISTEN_ADDRESS: Syntax<HostPort> = address(parse_address);
 
 /// An address to listen on whose port is reported nowhere, and therefore must not be 0.
 pub(super) const FIXED_LISTEN_ADDRESS: Syntax<HostPort> = address(parse_fixed_address);
@@ -238,7 +239,7 @@ const fn list<T: ToString>(placeholder: &'static str, parse: fn(&str) -> Result<
 }
 
 fn parse_fixed_address(text: &str) -> Result<HostPort, Problem> {
-    Ok(text.parse::<HostPort>()?.dialable()?)
+    Ok(parse_address(text)?.dialable()?)
 }
 
 fn parse_host_name(text: &str) -> Result<String, Problem> {

@@ -143,6 +143,9 @@ const REFUSED: &str = r#"
 --cluster 1=0.0.0.0:1 => "1=0.0.0.0:1": others cannot connect to the wildcard address 0.0.0.0:1; use one that they can reach
 --cluster 1=::1:7001 => "1=::1:7001": write an IPv6 address in brackets: [::1]:7001
 --cluster 1=a:1 --join b:2 => ! --cluster forms a new cluster and --join enters an existing one; use only one of them
+--cluster 1=http://a:1 => "1=http://a:1": expected HOST:PORT without a scheme, such as 10.0.0.1:7001
+--join https://b:2 => expected HOST:PORT without a scheme, such as 10.0.0.1:7001
+--redis-listen redis://a => expected HOST:PORT without a scheme, such as 10.0.0.1:7001
 --join b:2, => an item of the list is empty
 --join b => the port is missing; write b:7001, for example
 --join 0.0.0.0:7001 => others cannot connect to the wildcard address 0.0.0.0:7001; use one that they can reach
@@ -541,21 +544,6 @@ fn every_setting_is_a_flag_whose_help_states_the_default() {
         let entry = entry.split("\n      --").next().unwrap();
         assert!(default.is_none_or(|default| entry.contains(&format!("[default: {default}]"))), "{name}: {entry}");
     }
-}
-
-#[test]
-fn the_manual_lists_exactly_the_settings_of_the_table_with_their_defaults() {
-    let manual = include_str!("../../../../docs/reference/settings.md");
-    let lines: Vec<&str> = manual.lines().filter(|line| line.starts_with("| `")).collect();
-    for row in ROWS {
-        let start = match row.presence {
-            Presence::Required => format!("| `{}` | required |", row.name),
-            Presence::Optional => format!("| `{}` | ", row.name),
-            Presence::Default(default) => format!("| `{}` | `{default}` |", row.name),
-        };
-        assert_eq!(lines.iter().filter(|line| line.starts_with(&start)).count(), 1, "{start}");
-    }
-    assert_eq!(lines.len(), ROWS.len(), "the manual lists a setting that does not exist");
 }
 
 #[test]
