@@ -3,6 +3,7 @@
 
 use std::fmt::Write;
 
+use kv_store::Policy;
 use toml::Value;
 
 use super::Loaded;
@@ -22,6 +23,7 @@ impl Loaded {
             None => "flags, then RAFTD_* variables, then the file",
         };
         let mut text = format!("# The merged configuration: {order}, then defaults.\n");
+        let policy = self.default_policy();
         for row in ROWS {
             let (name, source) = (row.name, self.values.get(row.name).map(|value| self.source(row, &value.origin)));
             // Writing to a String cannot fail.
@@ -31,7 +33,7 @@ impl Loaded {
                 (Some(source), None) => {
                     writeln!(text, "# {name} is not valid UTF-8, so a file cannot contain it; pass it as {source}")
                 }
-                (None, _) => match self.sized_default(row) {
+                (None, _) => match sized_default(row, policy) {
                     Some(size_bytes) => {
                         writeln!(text, "{name} = \"{}\"  # default for this memory", ByteSize(size_bytes))
                     }
@@ -58,14 +60,18 @@ impl Loaded {
         }
     }
 
-    /// What a new cluster gets for a setting whose default follows from the memory.
-    fn sized_default(&self, row: &Row) -> Option<u64> {
+    /// The quota and the history that a new cluster gets with this memory.
+    fn default_policy(&self) -> Policy {
         let budget = Budget::of(&self.config).and_then(|budget| budget.for_defaults(&self.config));
-        let policy = budget.map_or_else(|| self.config.policy(), Budget::policy);
-        [(TABLE.quota_bytes.name, policy.quota_bytes), (TABLE.history_bytes.name, Some(policy.history_bytes))]
-            .into_iter()
-            .find_map(|(name, size_bytes)| size_bytes.filter(|_| name == row.name))
+        budget.map_or_else(|| self.config.policy(), Budget::policy)
     }
+}
+
+/// The value in `policy` of a setting whose default follows from the memory.
+fn sized_default(row: &Row, policy: Policy) -> Option<u64> {
+    [(TABLE.quota_bytes.name, policy.quota_bytes), (TABLE.history_bytes.name, Some(policy.history_bytes))]
+        .into_iter()
+        .find_map(|(name, size_bytes)| size_bytes.filter(|_| name == row.name))
 }
 
 fn toml_value(row: &Row, value: &str) -> String {
