@@ -11,7 +11,8 @@ const findOnPath = (program) =>
     .map((directory) => path.join(directory, program))
     .find(existsSync);
 
-const executablePath = process.env.CHROMIUM ?? findOnPath('chromium');
+// The headless shell is the same engine without the browser's own windows, which take much CPU time to open.
+const executablePath = process.env.CHROMIUM ?? findOnPath('chromium-headless-shell') ?? findOnPath('chromium');
 
 /** The options of a suite that is skipped without a program. */
 export function needs(program, suite, isFound = findOnPath(program)) {
@@ -21,7 +22,7 @@ export function needs(program, suite, isFound = findOnPath(program)) {
   return { skip };
 }
 
-export const NEEDS_BROWSER = needs('chromium', 'the page in a browser', executablePath);
+export const NEEDS_BROWSER = needs('chromium-headless-shell', 'the page in a browser', executablePath);
 
 /** Reached only if something is broken. */
 const PATIENCE_MS = 120_000;

@@ -92,7 +92,11 @@ impl Process {
         self.reap()
     }
 
-    fn reap(&mut self) -> io::Result<ExitStatus> {
+    /// Waits for its end, however long that takes, and returns how it ended.
+    ///
+    /// # Errors
+    /// If the system cannot wait for it.
+    pub fn reap(&mut self) -> io::Result<ExitStatus> {
         self.is_reaped = true;
         self.child.wait()
     }

@@ -1,0 +1,75 @@
+//! The steps of the gate.
+
+use std::process::Command;
+
+use anyhow::Result;
+use raftd_local::cargo::{cargo, target_directory, workspace_root};
+
+/// Cheap steps come first.
+pub(super) const STEPS: &[(&str, Step)] = &[
+    ("format", Step::Check("fmt --all --check")),
+    ("tools for the page", Step::Npm("ci --no-audit --no-fund")),
+    ("lints and types of the page", Step::Npm("run check")),
+    ("lints", Step::Check("check --workspace --all-targets")),
+    // In the workspace, raft-node enables the feature `peer` of raft-net for all crates. The library must also compile without it.
+    ("lints of raft-net without peer", Step::Check("check -p raft-net --lib")),
+    ("lints of raft-net with peer", Step::Check("check -p raft-net --lib --features peer")),
+    ("lints without redis, of the portable forms", Step::Check("check --no-default-features --features portable")),
+    // With the examples, dependencies have the same features as for the lints. Some programs are named after their libraries, so
+    // one command cannot document both.
+    ("docs of the programs", Step::Check("doc --workspace --no-deps --bins --examples")),
+    ("docs of the libraries", Step::Check("doc --workspace --no-deps --lib --examples")),
+    ("build", Step::Test("build --profile test --workspace --tests --bin sim --bin model --bin xtask")),
+    // Shares of `cargo xtask sim` and `cargo xtask model`.
+    ("simulator", Step::Background("sim", "--seeds 1500 --twice 50 --quiet")),
+    ("model checker", Step::Background("model", "--states 400000")),
+    ("tests", Step::Test("test --workspace")),
+    ("slow tests", Step::Test("test-slow")),
+    ("tests of the page", Step::Npm("test")),
+];
+
+/// The program of a step, with its arguments.
+pub(super) enum Step {
+    /// Cargo, with Clippy as its compiler. Every warning is an error.
+    Check(&'static str),
+    /// Cargo, with the simulator and its libraries optimised.
+    Test(&'static str),
+    /// A program that an earlier step has built. It runs beside the next steps at the lowest priority, and so takes the time in which
+    /// tests wait for their servers.
+    Background(&'static str, &'static str),
+    /// In the folder of the live view's tests. Skipped without npm, which nothing else needs.
+    Npm(&'static str),
+}
+
+impl Step {
+    pub(super) fn command(&self) -> Result<Command> {
+        let (mut command, arguments) = match self {
+            Self::Check(arguments) => {
+                let mut command = cargo_with_wrapper(".ci/lint");
+                command.env("RUSTDOCFLAGS", "-D warnings");
+                (command, arguments)
+            }
+            Self::Test(arguments) => (cargo_with_wrapper(".ci/optimise"), arguments),
+            Self::Background(program, arguments) => {
+                let program = target_directory()?.join("debug").join(program);
+                let mut command = Command::new("nice");
+                command.args(["-n", "19"]).arg(program);
+                (command, arguments)
+            }
+            Self::Npm(arguments) => {
+                let mut command = Command::new("npm");
+                command.current_dir(workspace_root().join("tests/view"));
+                (command, arguments)
+            }
+        };
+        command.args(arguments.split(' '));
+        Ok(command)
+    }
+}
+
+/// Tests that run cargo inherit the wrapper, and so find their programs built.
+fn cargo_with_wrapper(script: &str) -> Command {
+    let mut command = cargo();
+    command.env("RUSTC_WORKSPACE_WRAPPER", workspace_root().join(script));
+    command
+}
