@@ -15,10 +15,9 @@ pub(super) const STEPS: &[(&str, Step)] = &[
     ("lints of raft-net without peer", Step::Check("check -p raft-net --lib")),
     ("lints of raft-net with peer", Step::Check("check -p raft-net --lib --features peer")),
     ("lints without redis, of the portable forms", Step::Check("check --no-default-features --features portable")),
-    // With the examples, dependencies have the same features as for the lints. Some programs are named after their libraries, so
-    // one command cannot document both.
-    ("docs of the programs", Step::Check("doc --workspace --no-deps --bins --examples")),
-    ("docs of the libraries", Step::Check("doc --workspace --no-deps --lib --examples")),
+    // With an example, dependencies have the same features as for the lints. The pattern omits the programs whose pages would
+    // replace those of their libraries, such as raftd.
+    ("docs", Step::Check("doc --workspace --no-deps --lib --bin [!r]* --example three_servers")),
     ("build", Step::Test("build --profile test --workspace --tests --bin sim --bin model --bin xtask")),
     // Shares of `cargo xtask sim` and `cargo xtask model`.
     ("simulator", Step::Background("sim", "--seeds 1500 --twice 50 --quiet")),
