@@ -4,11 +4,20 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { launch, NEEDS_BROWSER, needs, Reader } from './support/browser.js';
 import { Cluster } from './support/cluster.js';
-import { PROXIES, startProxy } from './support/proxies.js';
+import { startProxy } from './support/proxies.js';
 import { redis } from './support/redis.js';
 
 /** Reached only if a proxy holds a stream back. */
 const PATIENCE_MS = 60_000;
+
+const SETUPS = [
+  { program: 'nginx', scheme: 'http' },
+  { program: 'apache2', scheme: 'http' },
+  { program: 'traefik', scheme: 'h2c' },
+  // Over HTTP/1, Traefik sometimes aborts the response to a request with a Content-Length, also in front of etcd:
+  // https://github.com/traefik/traefik/issues/11767
+  { program: 'traefik', scheme: 'http', isChunked: true },
+];
 
 /** Reads a stream until its text matches. */
 async function readUntil(stream, pattern) {
@@ -35,20 +44,23 @@ describe('behind a proxy', NEEDS_BROWSER, () => {
     await cluster.stop();
   });
 
-  for (const program of Object.keys(PROXIES)) {
-    describe(program, needs(program, `the pages behind ${program}`), () => {
+  for (const { program, scheme, isChunked } of SETUPS) {
+    const name = `${program}-${scheme}`;
+    describe(name, needs(program, `the pages behind ${program}`), () => {
       let proxy;
       before(async () => {
-        proxy = await startProxy(program, new URL(cluster.url).host);
+        proxy = await startProxy(program, new URL(cluster.url).host, scheme);
       });
       after(() => proxy?.stop());
 
       test('watches deliver each change at once', async () => {
-        const key = `${program}/watched`;
+        const key = `${name}/watched`;
         const signal = AbortSignal.timeout(PATIENCE_MS);
-        const body = JSON.stringify({ create_request: { key: btoa(key) } });
+        const create = JSON.stringify({ create_request: { key: btoa(key) } });
+        const body = isChunked ? new Blob([create]).stream() : create;
+        const post = { method: 'POST', body, duplex: 'half', signal };
         const ours = (await fetch(`${proxy.url}kv/${key}?watch`, { signal })).body.getReader();
-        const etcds = (await fetch(`${proxy.url}v3/watch`, { method: 'POST', body, signal })).body.getReader();
+        const etcds = (await fetch(`${proxy.url}v3/watch`, post)).body.getReader();
         await readUntil(ours, /^id: /);
         await readUntil(etcds, /"created":true/);
 
@@ -59,7 +71,7 @@ describe('behind a proxy', NEEDS_BROWSER, () => {
       });
 
       test('the tag of a response is a condition for one write', async () => {
-        const url = `${proxy.url}kv/${program}/tagged`;
+        const url = `${proxy.url}kv/${name}/tagged`;
         await fetch(url, { method: 'PUT', body: 'long enough to be compressed '.repeat(100) });
         const read = await fetch(url);
         await read.text();
@@ -75,19 +87,19 @@ describe('behind a proxy', NEEDS_BROWSER, () => {
         const elsewhere = [];
         reader.page.on('request', (request) => request.url().startsWith(proxy.url) || elsewhere.push(request.url()));
         await reader.sees('#sentence', /^n\d leads term \d+\. Its heartbeats/);
-        await reader.write(`${program}/written`, 'by the view', '1');
+        await reader.write(`${name}/written`, 'by the view', '1');
 
         const data = await reader.page.getByRole('link', { name: 'Data' }).evaluate((link) => link.href);
-        await reader.page.goto(`${data}#${encodeURIComponent(`${program}/written`)}`);
+        await reader.page.goto(`${data}#${encodeURIComponent(`${name}/written`)}`);
         await reader.sees('#value', /^by the view$/);
         await reader.click('Edit');
         await reader.page.getByLabel('Value', { exact: true }).fill('by the browser');
         await reader.click(/^Save$/);
         await reader.sees('#outcome', /was saved/);
 
-        await redis(cluster.url, `SADD ${program} member`);
+        await redis(cluster.url, `SADD ${name} member`);
         await reader.click('Redis 0');
-        await reader.page.getByRole('link', { name: `${program} set` }).click();
+        await reader.page.getByRole('link', { name: `${name} set` }).click();
         await reader.sees('#rows', /^member$/);
         await reader.answer('Delete key', 'accept');
         await reader.sees('#outcome', /was deleted/);

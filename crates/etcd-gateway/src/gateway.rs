@@ -150,8 +150,11 @@ impl Gateway {
     ) -> Result<Response<ResponseBody>, Status> {
         let (Connection { caller, account, .. }, encoding) = (connection, Encoding::of(request));
         let (method, needs_leader) = (method_of(request)?, needs_leader(request));
-        let exchange =
-            Exchange { encoding, requests: RequestStream::new(encoding, body, account)?, connection, needs_leader };
+        let mut requests = RequestStream::new(encoding, body, account)?;
+        if encoding == Encoding::Json && may_be_half_duplex(request) {
+            Box::pin(requests.read_ahead()).await?;
+        }
+        let exchange = Exchange { encoding, requests, connection, needs_leader };
         let call = Call {
             // A client that authenticates again still sends its old token.
             identity: if method == Method::Authenticate {
@@ -248,6 +251,13 @@ fn method_of(request: &Parts) -> Result<Method, Status> {
 /// A call has a handful of headers. Comparing their names is quicker than parsing and hashing the wanted one.
 fn header<'a>(request: &'a Parts, wanted: &str) -> Option<&'a HeaderValue> {
     request.headers.iter().find_map(|(name, value)| (name.as_str() == wanted).then_some(value))
+}
+
+/// A proxy such as Traefik discards the rest of a request once the response has begun, and then aborts the response too.
+fn may_be_half_duplex(request: &Parts) -> bool {
+    let is_forwarded = header(request, "x-forwarded-for").is_some();
+    let is_websocket = header(request, "sec-websocket-key").is_some();
+    is_forwarded && !is_websocket
 }
 
 /// Whether the client would rather fail than wait for a leader.

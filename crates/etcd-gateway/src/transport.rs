@@ -36,6 +36,8 @@ const CALL_BYTES: usize = 16 << 10;
 pub const STREAM_WINDOW_BYTES: u32 = 65_535;
 /// The time for the request of a call that is no stream.
 const REQUEST_LIMIT: Duration = Duration::from_secs(30);
+/// After this time, a body that has not ended is taken for that of a client that waits for a response before it sends more.
+const READ_AHEAD_LIMIT: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Encoding {
@@ -96,6 +98,12 @@ impl RequestStream {
         }
     }
 
+    /// Receives the body before it is needed, if it ends soon.
+    pub(crate) async fn read_ahead(&mut self) -> Result<(), Status> {
+        let received = timeout(READ_AHEAD_LIMIT, self.receive_all()).await;
+        received.unwrap_or(Ok(()))
+    }
+
     /// Receives until the body ends or is too long. Loses nothing when it is dropped.
     async fn receive_all(&mut self) -> Result<(), Status> {
         let max_bytes = match self.encoding {
@@ -137,7 +145,11 @@ impl RequestStream {
 
     /// Adds the next piece to the buffer. `false` at the end.
     async fn receive(&mut self) -> Result<bool, Status> {
-        let Some(frame) = self.body.frame().await else { return Ok(false) };
+        let Some(frame) = self.body.frame().await else {
+            // Not every body may be polled after its end.
+            self.body = RequestBody::default();
+            return Ok(false);
+        };
         let frame =
             frame.map_err(|error| Status::new(Code::Unavailable, format!("cannot read the request: {error}")))?;
         let data = frame.data_ref().map_or(&[][..], |data| data);

@@ -38,12 +38,12 @@ export const PROXIES = {
     words: ['-DFOREGROUND', '-d', folder, '-f', file],
   }),
   // The ingress of k3s.
-  traefik: ({ listen, node, file }) => ({
+  traefik: ({ listen, node, file, scheme }) => ({
     text: JSON.stringify({
       http: {
         routers: { raftd: { rule: 'PathPrefix(`/raftd`)', middlewares: ['strip'], service: 'raftd' } },
         middlewares: { strip: { stripPrefix: { prefixes: ['/raftd'] } } },
-        services: { raftd: { loadBalancer: { servers: [{ url: `http://${node}` }] } } },
+        services: { raftd: { loadBalancer: { servers: [{ url: `${scheme}://${node}` }] } } },
       },
     }),
     words: [
@@ -63,10 +63,10 @@ async function freeAddress() {
 }
 
 /** Starts a proxy before `node`. Returns the node's URL there, and a function that stops the proxy. */
-export async function startProxy(program, node) {
+export async function startProxy(program, node, scheme) {
   const folder = await mkdtemp(path.join(tmpdir(), 'raftd-proxy-'));
   const [listen, file] = [await freeAddress(), path.join(folder, 'proxy.yml')];
-  const { text, words } = PROXIES[program]({ listen, node, folder, file });
+  const { text, words } = PROXIES[program]({ listen, node, folder, file, scheme });
   await writeFile(file, text);
 
   const proxy = spawn(program, words, { stdio: ['ignore', 'ignore', 'inherit'] });

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use etcd_api::*;
 use raftd_tests::etcd::connect;
 use raftd_tests::etcd_calls::*;
-use raftd_tests::patience::until;
+use raftd_tests::patience::{PATIENCE, until};
 use raftd_tests::{Cluster, http};
 use serde_json::json;
 
@@ -113,6 +113,27 @@ async fn a_removed_node_sends_its_watchers_elsewhere() {
     let refusal = Watcher::open(&client, [of_key("k")]).await.responses.next().await.unwrap_err();
     for status in [end, refusal] {
         assert!(status.code == Code::Unavailable && !status.message.starts_with("etcdserver"), "{status:?}");
+    }
+}
+
+/// `100 Continue` shows that the node asks for the body before it responds. A client may also leave its body open.
+#[test]
+fn a_stream_behind_a_proxy_reads_its_request_before_it_responds() {
+    use std::io::{BufRead, BufReader, Write};
+
+    let cluster = Cluster::start(1);
+    let (address, create) = (cluster.address(1), r#"{"create_request":{"key":"aw=="}}"#);
+    let headers = "X-Forwarded-For: 127.0.0.1\r\nExpect: 100-continue\r\nTransfer-Encoding: chunked";
+    for end_of_body in ["0\r\n\r\n", ""] {
+        let stream = std::net::TcpStream::connect(&address).unwrap();
+        stream.set_read_timeout(Some(PATIENCE)).unwrap();
+        let mut lines = BufReader::new(&stream).lines().map(Result::unwrap);
+
+        write!(&stream, "POST /v3/watch HTTP/1.1\r\nHost: {address}\r\n{headers}\r\n\r\n").unwrap();
+        assert_eq!(lines.next().unwrap(), "HTTP/1.1 100 Continue");
+
+        write!(&stream, "{:x}\r\n{create}\r\n{end_of_body}", create.len()).unwrap();
+        assert!(lines.any(|line| line.contains(r#""created":true"#)));
     }
 }
 
