@@ -23,11 +23,12 @@ impl Filler {
 
     /// The filler of the sector at `offset`, a multiple of the sector size.
     pub(crate) fn sector(self, offset: u64) -> [u8; SECTOR_BYTES] {
-        debug_assert_eq!(offset % SECTOR, 0, "filler belongs to whole sectors");
+        assert_eq!(offset % SECTOR, 0, "filler belongs to whole sectors");
         let mut generator = Pcg64::new(self.segment_id, u128::from(offset / SECTOR));
         let mut sector = [0; SECTOR_BYTES];
-        for word in sector.chunks_exact_mut(8) {
-            word.copy_from_slice(&generator.next_u64().to_le_bytes());
+        let (words, _) = sector.as_chunks_mut();
+        for word in words {
+            *word = generator.next_u64().to_le_bytes();
         }
         sector
     }

@@ -54,7 +54,12 @@ impl<F: DiskFile> Window<F> {
         }
         if at < self.start || end > self.start + self.bytes.len() as u64 {
             let to = end.max(at + WINDOW_BYTES).min(self.file_bytes);
-            self.bytes.resize(usize::try_from(to - at).expect("a window fits memory"), 0);
+            let window_bytes = usize::try_from(to - at).expect("a window fits memory");
+            if self.bytes.len() < window_bytes {
+                // `resize` would copy the old contents, and an unoptimised build would write each zero alone.
+                self.bytes = vec![0; window_bytes];
+            }
+            self.bytes.truncate(window_bytes);
             match self.file.read_at(at, &mut self.bytes) {
                 Err(_) if self.is_lenient => self.read_each_sector(at),
                 read => read.map_err(cannot_open("read", self.path.clone()))?,

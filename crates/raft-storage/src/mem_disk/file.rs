@@ -222,16 +222,19 @@ impl FileState {
 
 fn write_into(target: &mut Vec<u8>, offset: u64, bytes: &[u8]) {
     let start = usize::try_from(offset).expect("a file in memory");
-    let end = start + bytes.len();
-    if target.len() < end {
-        set_size(target, end);
+    if target.len() < start {
+        set_size(target, start);
     }
-    target.get_mut(start..end).expect("just resized").copy_from_slice(bytes);
+    let overlap_bytes = bytes.len().min(target.len() - start);
+    let (within, beyond) = bytes.split_at(overlap_bytes);
+    target.get_mut(start..start + overlap_bytes).expect("the overlap is within it").copy_from_slice(within);
+    target.extend_from_slice(beyond);
 }
 
 /// As [`Vec::resize`], which in the profile of the tests writes one byte at a time.
 fn set_size(bytes: &mut Vec<u8>, size: usize) {
     bytes.truncate(size);
+    bytes.reserve(size - bytes.len());
     while bytes.len() < size {
         let missing = size - bytes.len();
         bytes.extend_from_slice(ZEROS.get(..missing).unwrap_or(&ZEROS));

@@ -293,7 +293,7 @@ impl Disk for MemDisk {
     }
 
     fn list(&self) -> io::Result<Vec<String>> {
-        Ok(self.lock().names.keys().map(ToString::to_string).collect())
+        Ok(self.lock().names.keys().map(|name| String::from(&**name)).collect())
     }
 
     fn sync_directory(&mut self) -> io::Result<()> {
