@@ -1,9 +1,10 @@
 //! The scripts through which the gate runs the compiler lose no check.
 
 use std::fs;
+use std::process::Command;
 
 use raftd_local::cargo::{cargo, workspace_root};
-use raftd_local::skips::has_or_skips;
+use raftd_local::skips::skip;
 
 /// Runs cargo on a program that is named as the simulator is. Returns the errors, which it must have.
 fn errors_of(wrapper: &str, action: &str, profile: &str, body: &str) -> String {
@@ -40,8 +41,10 @@ fn optimised_crates_keep_their_overflow_checks() {
 
 #[test]
 fn a_warning_of_clippy_is_an_error() {
-    if !has_or_skips("clippy-driver") {
-        return;
+    // Rustup puts the program on the path even without Clippy.
+    let version = Command::new("clippy-driver").arg("--version").output();
+    if !version.is_ok_and(|output| output.status.success()) {
+        return skip("clippy-driver", "Clippy is not installed");
     }
     let errors = errors_of(".ci/lint", "check", "", "return;");
     assert!(errors.contains("needless_return"), "{errors}");

@@ -1,6 +1,7 @@
 //! A cluster in more than one site: a preferred leader, and a learner as a read replica and a standby.
 
 use raftd_tests::Cluster;
+use raftd_tests::http::scrape;
 use raftd_tests::patience::until;
 use raftd_tests::shorthand::done;
 use serde_json::json;
@@ -17,7 +18,10 @@ fn the_voter_with_the_highest_priority_leads_and_one_with_0_does_not_stay_the_le
     }
     cluster.start_all();
     let ctl = cluster.ctl().with("--timeout", "30s");
-    let leads = |id: u64| until(|| ctl.run(&["status"]).json()["leader"].clone(), |leader| *leader == id);
+    let addresses = cluster.endpoints();
+    let leads = |id: usize| {
+        until(|| scrape(&addresses[id - 1]).remove("raftd_server_is_leader"), |is_leader| *is_leader == Some(1.0))
+    };
     leads(3);
     cluster.node(3).kill();
     leads(2);

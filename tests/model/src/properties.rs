@@ -65,8 +65,10 @@ fn elects_safely(state: &Cluster) -> bool {
 
 /// Two logs that agree at an index agree in all before it (§3.5); what was written to the disks is held to it as well.
 fn logs_match(state: &Cluster) -> bool {
-    let logs: Vec<Vec<&Entry>> =
+    let mut logs: Vec<Vec<&Entry>> =
         state.servers().flat_map(|server| [server.log().collect(), server.disk.entries.iter().collect()]).collect();
+    // Most of them are equal, and each of the rest is compared with every other.
+    logs.dedup();
     let agree = |one: &[&Entry], other: &[&Entry]| {
         let last = one.iter().zip(other).rposition(|(one, other)| one.position == other.position);
         last.is_none_or(|last| one.iter().zip(other).take(last + 1).all(|(one, other)| one == other))

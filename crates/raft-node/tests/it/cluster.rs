@@ -118,6 +118,8 @@ pub(crate) struct Cluster {
     /// Pending requests, and the servers that took them.
     pub(crate) waiting: BTreeMap<Request, NodeId>,
     pub(crate) outcomes: BTreeMap<Request, Outcome>,
+    /// The requests whose outcomes no client has taken from here yet.
+    pub(crate) newly_answered: BTreeSet<Request>,
     pub(crate) requests: u64,
     /// All messages that servers have sent.
     pub(crate) sent: Vec<(NodeId, NodeId, PeerMessage)>,
@@ -168,6 +170,7 @@ impl Cluster {
             stalled: BTreeSet::new(),
             waiting: BTreeMap::new(),
             outcomes: BTreeMap::new(),
+            newly_answered: BTreeSet::new(),
             requests: 0,
             sent: Vec::new(),
             moved: BTreeMap::new(),
@@ -281,6 +284,7 @@ impl Cluster {
         let seen = (answer == Answer::ReadReady).then(|| self.replica(at).machine().numbers.clone());
         let earlier = self.outcomes.insert(request, Outcome { at, answer, seen });
         assert_eq!(earlier, None, "request {request} is answered once");
+        self.newly_answered.insert(request);
     }
 
     // --- state ---------------------------------------------------------------------------------------------------

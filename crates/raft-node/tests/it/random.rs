@@ -24,8 +24,6 @@ struct Run {
     known_at: BTreeMap<Request, usize>,
     /// The length of the longest prefix that some client knows.
     known: usize,
-    /// The outcomes that the clients have processed.
-    processed: BTreeSet<Request>,
 }
 
 impl Run {
@@ -39,7 +37,7 @@ impl Run {
             cluster.settle();
         }
         let choices = Pcg64Mcg::new(u128::from(seed) << 1 | 1);
-        Self { cluster, choices, known_at: BTreeMap::new(), known: 0, processed: BTreeSet::new() }
+        Self { cluster, choices, known_at: BTreeMap::new(), known: 0 }
     }
 
     fn below(&mut self, limit: u64) -> u64 {
@@ -149,10 +147,8 @@ impl Run {
 
     /// Processes new answers as the clients do.
     fn process_answers(&mut self) {
-        for (&request, Outcome { answer, seen, .. }) in &self.cluster.outcomes {
-            if !self.processed.insert(request) {
-                continue;
-            }
+        for request in std::mem::take(&mut self.cluster.newly_answered) {
+            let Outcome { answer, seen, .. } = &self.cluster.outcomes[&request];
             match answer {
                 Answer::Applied(reply) => self.known = self.known.max(usize::try_from(length_in(reply)).unwrap()),
                 Answer::ReadReady => {
