@@ -14,7 +14,11 @@ pub(super) const STEPS: &[(&str, Step)] = &[
     // In the workspace, raft-node enables the feature `peer` of raft-net for all crates. The library must also compile without it.
     ("lints of raft-net without peer", Step::Check("check -p raft-net --lib")),
     ("lints of raft-net with peer", Step::Check("check -p raft-net --lib --features peer")),
-    ("lints without redis, of the portable forms", Step::Check("check --no-default-features --features portable")),
+    // These programs use every crate that has such a feature. With that of syn, the procedural macros are not built again.
+    (
+        "lints without redis, of the portable forms",
+        Step::Check("check -p raftd -p raftctl -p xtask --no-default-features --features portable,syn/visit-mut"),
+    ),
     // With an example, dependencies have the same features as for the lints. The pattern omits the programs whose pages would
     // replace those of their libraries, such as raftd.
     ("docs", Step::Check("doc --workspace --no-deps --lib --bin [!r]* --example three_servers")),
