@@ -4,6 +4,7 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::ops::Range;
+use std::sync::Arc;
 
 use rustix::io::Errno;
 
@@ -36,7 +37,7 @@ const BLOCK_BYTES: usize = 8 * SECTOR_BYTES;
 static ZEROS: [u8; BLOCK_BYTES] = [0; BLOCK_BYTES];
 
 /// A file: its current bytes, its durable bytes, and what was written since the last sync.
-#[derive(Clone, Debug, Default)]
+#[derive(Debug, Default)]
 pub(super) struct FileState {
     pub(super) last_name: String,
     pub(super) now: Vec<u8>,
@@ -52,12 +53,18 @@ pub(super) struct FileState {
     sizes: Vec<usize>,
     /// Allocated space in bytes.
     pub(super) reserved: u64,
+    /// Each open file has a clone.
+    pub(super) handle: Arc<()>,
 }
 
 impl FileState {
     /// Creates an empty file.
     pub(super) fn new(name: &str) -> Self {
         Self { last_name: name.to_owned(), ..Self::default() }
+    }
+
+    pub(super) fn is_open(&self) -> bool {
+        Arc::strong_count(&self.handle) > 1
     }
 
     /// The space that the file takes.

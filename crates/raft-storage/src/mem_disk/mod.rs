@@ -8,6 +8,8 @@
 //! Clones share one disk: a test keeps one to crash and corrupt what a [`crate::Storage`] uses.
 
 mod file;
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeMap;
 use std::io;
@@ -39,6 +41,8 @@ struct State {
     next_file: u64,
     names: BTreeMap<Arc<str>, u64>,
     durable_names: BTreeMap<Arc<str>, u64>,
+    /// Files that have lost a name. They stay in memory until that is durable, and while they are open.
+    unlinked: Vec<u64>,
     fault: Option<Fault>,
     /// The most bytes that all files may have; `None` for no limit.
     capacity: Option<u64>,
@@ -190,6 +194,11 @@ impl MemDisk {
         copy
     }
 
+    fn open_file(&self, state: &State, id: u64) -> MemFile {
+        let file = state.files.get(&id).expect("a name leads to a file");
+        MemFile { disk: self.clone(), id, _handle: Arc::clone(&file.handle) }
+    }
+
     fn empty_twin(&self) -> Self {
         if self.lock().has_blocks { Self::with_blocks() } else { Self::new() }
     }
@@ -208,8 +217,28 @@ impl State {
     fn new_file(&mut self, name: &str) -> u64 {
         self.next_file += 1;
         self.files.insert(self.next_file, FileState::new(name));
-        self.names.insert(name.into(), self.next_file);
+        self.link(name, self.next_file);
         self.next_file
+    }
+
+    fn link(&mut self, name: &str, id: u64) {
+        let replaced = self.names.insert(name.into(), id);
+        self.unlinked.extend(replaced);
+    }
+
+    /// Makes the names durable, and frees the files that can no longer be reached.
+    fn sync_names(&mut self) {
+        self.durable_names = self.names.clone();
+        for id in std::mem::take(&mut self.unlinked) {
+            let is_open = self.files.get(&id).is_some_and(FileState::is_open);
+            // A crash can bring a name back, or keep both names of a rename.
+            let has_name = self.names.values().any(|named| *named == id);
+            if is_open {
+                self.unlinked.push(id);
+            } else if !has_name {
+                self.files.remove(&id);
+            }
+        }
     }
 
     /// Counts a changing call. Returns an error if it must fail.
@@ -259,8 +288,8 @@ impl Disk for MemDisk {
     type File = MemFile;
 
     fn open(&mut self, name: &str) -> io::Result<Option<MemFile>> {
-        let id = self.lock().names.get(name).copied();
-        Ok(id.map(|id| MemFile { disk: self.clone(), id }))
+        let state = self.lock();
+        Ok(state.names.get(name).map(|id| self.open_file(&state, *id)))
     }
 
     fn create(&mut self, name: &str) -> io::Result<MemFile> {
@@ -270,15 +299,14 @@ impl Disk for MemDisk {
             return Err(io::ErrorKind::StorageFull.into());
         }
         let id = state.new_file(name);
-        drop(state);
-        Ok(MemFile { disk: self.clone(), id })
+        Ok(self.open_file(&state, id))
     }
 
     fn rename(&mut self, from: &str, to: &str) -> io::Result<()> {
         let mut state = self.lock();
         state.count_call()?;
         let id = state.names.remove(from).ok_or(io::ErrorKind::NotFound)?;
-        state.names.insert(to.into(), id);
+        state.link(to, id);
         if let Some(file) = state.files.get_mut(&id) {
             to.clone_into(&mut file.last_name);
         }
@@ -288,7 +316,8 @@ impl Disk for MemDisk {
     fn remove(&mut self, name: &str) -> io::Result<()> {
         let mut state = self.lock();
         state.count_call()?;
-        state.names.remove(name).ok_or(io::ErrorKind::NotFound)?;
+        let id = state.names.remove(name).ok_or(io::ErrorKind::NotFound)?;
+        state.unlinked.push(id);
         Ok(())
     }
 
@@ -299,7 +328,7 @@ impl Disk for MemDisk {
     fn sync_directory(&mut self) -> io::Result<()> {
         let mut state = self.lock();
         state.count_call()?;
-        state.durable_names = state.names.clone();
+        state.sync_names();
         Ok(())
     }
 
@@ -317,6 +346,7 @@ impl Disk for MemDisk {
 pub struct MemFile {
     disk: MemDisk,
     id: u64,
+    _handle: Arc<()>,
 }
 
 impl MemFile {
