@@ -18,7 +18,7 @@ mod twins;
 mod users;
 mod watcher;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
 use raft_net::{Frame, LinkKind};
 use raft_node::{Caller, ConnectionId};
@@ -107,9 +107,8 @@ pub(crate) struct World {
     pub(crate) now: Time,
     /// When the run began, by the type of time that libraries use.
     pub(crate) epoch: std::time::Instant,
-    /// What will happen, ordered by time, then by when it was scheduled.
-    queue: BTreeMap<(Time, u64), Event>,
-    order: u64,
+    /// What will happen, ordered by time, then by when it was scheduled. Most events are due soon, so an insertion moves few others.
+    queue: VecDeque<(Time, Event)>,
     pub(crate) scenario: Scenario,
     pub(crate) random: Random,
     pub(crate) nodes: Vec<Node>,
@@ -153,8 +152,7 @@ impl World {
         let mut world = Self {
             now: 0,
             epoch: std::time::Instant::now(),
-            queue: BTreeMap::new(),
-            order: 0,
+            queue: VecDeque::new(),
             random: Random::new(scenario.seed, 2),
             nodes: (0..count).map(|index| Node::new(index, &scenario)).collect(),
             network: Network::new(count),
@@ -205,8 +203,9 @@ impl World {
     }
 
     pub(crate) fn schedule(&mut self, at: Time, event: Event) {
-        self.order += 1;
-        self.queue.insert((at.max(self.now), self.order), event);
+        let at = at.max(self.now);
+        let place = self.queue.partition_point(|(due, _)| *due <= at);
+        self.queue.insert(place, (at, event));
     }
 
     pub(crate) fn node(&self, node: usize) -> &Node {
@@ -229,8 +228,7 @@ impl World {
     /// Dispatches all events up to `end`, or until there is a violation.
     pub(crate) fn run_until(&mut self, end: Time) {
         while self.violation.is_none() {
-            let Some(next) = self.queue.first_entry().filter(|next| next.key().0 <= end) else { break };
-            let ((at, _), event) = next.remove_entry();
+            let Some((at, event)) = self.queue.pop_front_if(|(due, _)| *due <= end) else { break };
             self.now = at;
             self.trace.events += 1;
             if self.trace.events > MAX_EVENTS {
