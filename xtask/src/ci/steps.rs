@@ -5,27 +5,28 @@ use std::process::Command;
 use anyhow::Result;
 use raftd_local::cargo::{cargo, target_directory, workspace_root};
 
-/// Cheap steps come first.
+/// The steps that fail most often come first. Those that leave a core idle run beside the simulator.
 pub(super) const STEPS: &[(&str, Step)] = &[
     ("format", Step::Check("fmt --all --check")),
-    ("tools for the page", Step::Npm("ci --no-audit --no-fund")),
-    ("lints and types of the page", Step::Npm("run check")),
     ("lints", Step::Check("check --workspace --all-targets")),
-    // In the workspace, raft-node enables the feature `peer` of raft-net for all crates. The library must also compile without it.
-    ("lints of raft-net without peer", Step::Check("check -p raft-net --lib")),
-    ("lints of raft-net with peer", Step::Check("check -p raft-net --lib --features peer")),
-    // These programs use every crate that has such a feature. With that of syn, the procedural macros are not built again.
-    (
-        "lints without redis, of the portable forms",
-        Step::Check("check -p raftd -p raftctl -p xtask --no-default-features --features portable,syn/visit-mut"),
-    ),
-    // With an example, dependencies have the same features as for the lints. The pattern omits the programs whose pages would
-    // replace those of their libraries, such as raftd.
-    ("docs", Step::Check("doc --workspace --no-deps --lib --bin [!r]* --example three_servers")),
     ("build", Step::Test("build --profile test --workspace --tests --bin sim --bin model --bin xtask")),
     // Shares of `cargo xtask sim` and `cargo xtask model`.
     ("simulator", Step::Background("sim", "--seeds 1500 --twice 50 --quiet")),
     ("model checker", Step::Background("model", "--states 400000")),
+    ("tools for the page", Step::Npm("ci --no-audit --no-fund")),
+    ("lints and types of the page", Step::Npm("run check")),
+    // With the features that syn and thiserror have in the whole workspace, what depends on them is not compiled again.
+    (
+        "lints without redis, of the portable forms",
+        Step::Check("check --no-default-features --features portable,syn/visit-mut,thiserror/default"),
+    ),
+    // In the workspace, raft-node enables the feature `peer` of raft-net for all crates. The library must also compile without it.
+    // xtask has no library, and only lets these steps name syn.
+    ("lints of raft-net without peer", Step::Check("check -p raft-net -p xtask --lib --features syn/visit-mut")),
+    ("lints of raft-net with peer", Step::Check("check -p raft-net -p xtask --lib --features syn/visit-mut,peer")),
+    // With an example, dependencies have the same features as for the lints. The pattern omits the programs whose pages would
+    // replace those of their libraries, such as raftd.
+    ("docs", Step::Check("doc --workspace --no-deps --lib --bin [!r]* --example three_servers")),
     ("tests", Step::Test("test --workspace")),
     ("slow tests", Step::Test("test-slow")),
     ("tests of the page", Step::Npm("test")),
@@ -57,6 +58,8 @@ impl Step {
                 let program = target_directory()?.join("debug").join(program);
                 let mut command = Command::new("nice");
                 command.args(["-n", "19"]).arg(program);
+                // Each run would otherwise get its memory from the kernel again.
+                command.env("MIMALLOC_PURGE_DELAY", "-1");
                 (command, arguments)
             }
             Self::Npm(arguments) => {
