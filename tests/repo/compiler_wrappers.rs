@@ -5,19 +5,24 @@ use std::process::Command;
 
 use raftd_local::cargo::{cargo, workspace_root};
 use raftd_local::skips::skip;
+use tempfile::TempDir;
 
-/// Runs cargo on a program that is named as the simulator is. Returns the errors, which it must have.
-fn errors_of(wrapper: &str, action: &str, profile: &str, body: &str) -> String {
+fn cargo_in(folder: &TempDir, wrapper: &str, action: &str) -> Command {
+    let mut command = cargo();
+    command.args([action, "--target-dir", "target"]).current_dir(folder);
+    command.env("RUSTC_WORKSPACE_WRAPPER", workspace_root().join(wrapper));
+    command
+}
+
+/// Optimises and runs a program that is named as the simulator is. Returns the errors, which it must have.
+fn errors_of(profile: &str, body: &str) -> String {
     let folder = tempfile::tempdir().unwrap();
     let manifest = format!("[package]\nname = 'sim'\nedition = '2024'\n[workspace]\n[profile.dev]\n{profile}");
     fs::write(folder.path().join("Cargo.toml"), manifest).unwrap();
     fs::create_dir(folder.path().join("src")).unwrap();
     fs::write(folder.path().join("src/main.rs"), format!("fn main() {{ {body} }}")).unwrap();
 
-    let mut command = cargo();
-    command.args([action, "--target-dir", "target"]).current_dir(&folder);
-    command.env("RUSTC_WORKSPACE_WRAPPER", workspace_root().join(wrapper));
-    let output = command.output().unwrap();
+    let output = cargo_in(&folder, ".ci/optimise", "run").output().unwrap();
     assert!(!output.status.success(), "{body} passes with {profile:?}");
     String::from_utf8_lossy(&output.stderr).into_owned()
 }
@@ -25,7 +30,7 @@ fn errors_of(wrapper: &str, action: &str, profile: &str, body: &str) -> String {
 #[test]
 fn optimised_crates_keep_their_debug_assertions() {
     for profile in ["opt-level = 0", "opt-level = 2"] {
-        let errors = errors_of(".ci/optimise", "run", profile, "debug_assert!(false)");
+        let errors = errors_of(profile, "debug_assert!(false)");
         assert!(errors.contains("assertion failed"), "{errors}");
     }
 }
@@ -34,18 +39,71 @@ fn optimised_crates_keep_their_debug_assertions() {
 fn optimised_crates_keep_their_overflow_checks() {
     for (level, assertions) in [(0, false), (0, true), (1, false), (2, true)] {
         let profile = format!("opt-level = {level}\ndebug-assertions = {assertions}");
-        let errors = errors_of(".ci/optimise", "run", &profile, "_ = std::hint::black_box(u8::MAX) + 1");
+        let errors = errors_of(&profile, "_ = std::hint::black_box(u8::MAX) + 1");
         assert!(errors.contains("attempt to add with overflow"), "{errors}");
     }
 }
 
-#[test]
-fn a_warning_of_clippy_is_an_error() {
+/// Creates a package whose other targets use its library, with `flaw` at the top of one file.
+fn package_with(flaw: &str, flawed_file: &str) -> TempDir {
+    let files = [
+        ("Cargo.toml", "[package]\nname = 'linted'\nedition = '2024'\n[workspace]"),
+        ("build.rs", "fn main() {}"),
+        ("src/lib.rs", "pub fn run() {}"),
+        ("src/main.rs", "fn main() { linted::run(); }"),
+        ("tests/it.rs", "#[test] fn it() { linted::run(); }"),
+    ];
+    let folder = tempfile::tempdir().unwrap();
+    for (file, text) in files {
+        let path = folder.path().join(file);
+        let top = if file == flawed_file { flaw } else { "" };
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, format!("{top}\n{text}")).unwrap();
+    }
+    folder
+}
+
+#[track_caller]
+fn assert_fails(command: &mut Command, error: &str) {
+    let output = command.output().unwrap();
+    let errors = String::from_utf8_lossy(&output.stderr);
+    assert!(!output.status.success(), "{errors}");
+    assert!(errors.contains(error), "{errors}");
+}
+
+fn has_clippy_or_skips() -> bool {
     // Rustup puts the program on the path even without Clippy.
     let version = Command::new("clippy-driver").arg("--version").output();
-    if !version.is_ok_and(|output| output.status.success()) {
-        return skip("clippy-driver", "Clippy is not installed");
+    let is_installed = version.is_ok_and(|output| output.status.success());
+    if !is_installed {
+        skip("clippy-driver", "Clippy is not installed");
     }
-    let errors = errors_of(".ci/lint", "check", "", "return;");
-    assert!(errors.contains("needless_return"), "{errors}");
+    is_installed
+}
+
+#[test]
+fn a_warning_of_clippy_is_an_error() {
+    if !has_clippy_or_skips() {
+        return;
+    }
+    for file in ["build.rs", "src/lib.rs", "src/main.rs", "tests/it.rs"] {
+        let package = package_with("fn _flawed() { return; }", file);
+        let mut lint = cargo_in(&package, ".ci/lint", "build");
+        assert_fails(lint.arg("--all-targets"), "needless_return");
+    }
+}
+
+#[test]
+fn a_warning_of_rustdoc_is_an_error() {
+    if !has_clippy_or_skips() {
+        return;
+    }
+    for file in ["src/lib.rs", "src/main.rs"] {
+        let package = package_with("/// [`Missing`]", file);
+        let mut lint = cargo_in(&package, ".ci/lint", "build");
+        lint.env("LINT_DOCS", "1");
+        assert_fails(&mut lint, "unresolved link");
+        // Clippy has passed, and what it has left behind must not count as a success.
+        assert_fails(&mut lint, "unresolved link");
+    }
 }

@@ -7,37 +7,36 @@ use raftd_local::cargo::{cargo, target_directory, workspace_root};
 
 /// The steps that fail most often come first. Those that leave a core idle run beside the simulator.
 pub(super) const STEPS: &[(&str, Step)] = &[
-    ("format", Step::Check("fmt --all --check")),
-    ("lints", Step::Check("check --workspace --all-targets")),
-    ("build", Step::Test("build --profile test --workspace --tests --bin sim --bin model --bin xtask")),
+    ("format", Step::Cargo("fmt --all --check")),
+    ("lints and docs", Step::LintWithDocs("--workspace --all-targets")),
+    ("build", Step::Cargo("build --profile test --workspace --tests --bin sim --bin model --bin xtask")),
     // Shares of `cargo xtask sim` and `cargo xtask model`.
     ("simulator", Step::Background("sim", "--seeds 1500 --twice 50 --quiet")),
     ("model checker", Step::Background("model", "--states 400000")),
     ("tools for the page", Step::Npm("ci --no-audit --no-fund")),
     ("lints and types of the page", Step::Npm("run check")),
-    // With the features that syn and thiserror have in the whole workspace, what depends on them is not compiled again.
+    // With the features that these dependencies have in the whole workspace, what depends on them is not compiled again.
     (
         "lints without redis, of the portable forms",
-        Step::Check("check --no-default-features --features portable,syn/visit-mut,thiserror/default"),
+        Step::LintVariant("--no-default-features --features portable,memchr/use_std,syn/visit-mut,thiserror/default"),
     ),
     // In the workspace, raft-node enables the feature `peer` of raft-net for all crates. The library must also compile without it.
     // xtask has no library, and only lets these steps name syn.
-    ("lints of raft-net without peer", Step::Check("check -p raft-net -p xtask --lib --features syn/visit-mut")),
-    ("lints of raft-net with peer", Step::Check("check -p raft-net -p xtask --lib --features syn/visit-mut,peer")),
-    // With an example, dependencies have the same features as for the lints. The pattern omits the programs whose pages would
-    // replace those of their libraries, such as raftd.
-    ("docs", Step::Check("doc --workspace --no-deps --lib --bin [!r]* --example three_servers")),
-    ("tests", Step::Test("test --workspace")),
-    ("slow tests", Step::Test("test-slow")),
+    ("lints of raft-net without peer", Step::LintVariant("-p raft-net -p xtask --lib --features syn/visit-mut")),
+    ("lints of raft-net with peer", Step::LintVariant("-p raft-net -p xtask --lib --features syn/visit-mut,peer")),
+    ("tests", Step::Cargo("test --workspace")),
+    ("slow tests", Step::Cargo("test-slow")),
     ("tests of the page", Step::Npm("test")),
 ];
 
 /// The program of a step, with its arguments.
 pub(super) enum Step {
-    /// Cargo, with Clippy as its compiler. Every warning is an error.
-    Check(&'static str),
     /// Cargo, with the simulator and its libraries optimised.
-    Test(&'static str),
+    Cargo(&'static str),
+    /// Clippy and rustdoc on the targets that the arguments select. Every warning is an error.
+    LintWithDocs(&'static str),
+    /// Clippy alone, with other features than those of the tests.
+    LintVariant(&'static str),
     /// A program that an earlier step has built. It runs beside the next steps at the lowest priority, and so takes the time in which
     /// tests wait for their servers.
     Background(&'static str, &'static str),
@@ -48,12 +47,18 @@ pub(super) enum Step {
 impl Step {
     pub(super) fn command(&self) -> Result<Command> {
         let (mut command, arguments) = match self {
-            Self::Check(arguments) => {
-                let mut command = cargo_with_wrapper(".ci/lint");
-                command.env("RUSTDOCFLAGS", "-D warnings");
+            Self::Cargo(arguments) => (cargo_with_wrapper(".ci/optimise"), arguments),
+            Self::LintWithDocs(arguments) => {
+                let mut command = lint();
+                command.env("LINT_DOCS", "1");
                 (command, arguments)
             }
-            Self::Test(arguments) => (cargo_with_wrapper(".ci/optimise"), arguments),
+            Self::LintVariant(arguments) => {
+                let mut command = lint();
+                // Without the features of the tests, tokio is compiled again, but never run.
+                command.args(["--config", "profile.test.package.tokio.opt-level=0"]);
+                (command, arguments)
+            }
             Self::Background(program, arguments) => {
                 let program = target_directory()?.join("debug").join(program);
                 let mut command = Command::new("nice");
@@ -71,6 +76,15 @@ impl Step {
         command.args(arguments.split(' '));
         Ok(command)
     }
+}
+
+/// Builds the dependencies as the tests need them, and lints the crates of the workspace against them.
+fn lint() -> Command {
+    let mut command = cargo_with_wrapper(".ci/lint");
+    command.args(["build", "--profile", "test"]);
+    // With debug assertions, its build script would spend time on optimising Lua.
+    command.args(["--config", "profile.test.package.redis-script.debug-assertions=false"]);
+    command
 }
 
 /// Tests that run cargo inherit the wrapper, and so find their programs built.
