@@ -14,24 +14,22 @@ fn cargo_in(folder: &TempDir, wrapper: &str, action: &str) -> Command {
     command
 }
 
-/// Optimises and runs a program that is named as the simulator is. Returns the errors, which it must have.
-fn errors_of(profile: &str, body: &str) -> String {
+/// Optimises and runs a program that is named as the simulator is. It must end with `error`.
+#[track_caller]
+fn assert_fails_optimised(profile: &str, body: &str, error: &str) {
     let folder = tempfile::tempdir().unwrap();
     let manifest = format!("[package]\nname = 'sim'\nedition = '2024'\n[workspace]\n[profile.dev]\n{profile}");
     fs::write(folder.path().join("Cargo.toml"), manifest).unwrap();
     fs::create_dir(folder.path().join("src")).unwrap();
     fs::write(folder.path().join("src/main.rs"), format!("fn main() {{ {body} }}")).unwrap();
 
-    let output = cargo_in(&folder, ".ci/optimise", "run").output().unwrap();
-    assert!(!output.status.success(), "{body} passes with {profile:?}");
-    String::from_utf8_lossy(&output.stderr).into_owned()
+    assert_fails(&mut cargo_in(&folder, ".ci/optimise", "run"), error);
 }
 
 #[test]
 fn optimised_crates_keep_their_debug_assertions() {
     for profile in ["opt-level = 0", "opt-level = 2"] {
-        let errors = errors_of(profile, "debug_assert!(false)");
-        assert!(errors.contains("assertion failed"), "{errors}");
+        assert_fails_optimised(profile, "debug_assert!(false)", "assertion failed");
     }
 }
 
@@ -39,8 +37,7 @@ fn optimised_crates_keep_their_debug_assertions() {
 fn optimised_crates_keep_their_overflow_checks() {
     for (level, assertions) in [(0, false), (0, true), (1, false), (2, true)] {
         let profile = format!("opt-level = {level}\ndebug-assertions = {assertions}");
-        let errors = errors_of(&profile, "_ = std::hint::black_box(u8::MAX) + 1");
-        assert!(errors.contains("attempt to add with overflow"), "{errors}");
+        assert_fails_optimised(&profile, "_ = std::hint::black_box(u8::MAX) + 1", "attempt to add with overflow");
     }
 }
 
@@ -52,6 +49,8 @@ fn package_with(flaw: &str, flawed_file: &str) -> TempDir {
         ("src/lib.rs", "pub fn run() {}"),
         ("src/main.rs", "fn main() { linted::run(); }"),
         ("tests/it.rs", "#[test] fn it() { linted::run(); }"),
+        ("examples/shown.rs", "fn main() { linted::run(); }"),
+        ("benches/timed.rs", "#[test] fn timed() { linted::run(); }"),
     ];
     let folder = tempfile::tempdir().unwrap();
     for (file, text) in files {
@@ -86,7 +85,7 @@ fn a_warning_of_clippy_is_an_error() {
     if !has_clippy_or_skips() {
         return;
     }
-    for file in ["build.rs", "src/lib.rs", "src/main.rs", "tests/it.rs"] {
+    for file in ["build.rs", "src/lib.rs", "src/main.rs", "tests/it.rs", "examples/shown.rs", "benches/timed.rs"] {
         let package = package_with("fn _flawed() { return; }", file);
         let mut lint = cargo_in(&package, ".ci/lint", "build");
         assert_fails(lint.arg("--all-targets"), "needless_return");
@@ -106,4 +105,17 @@ fn a_warning_of_rustdoc_is_an_error() {
         // Clippy has passed, and what it has left behind must not count as a success.
         assert_fails(&mut lint, "unresolved link");
     }
+}
+
+#[test]
+fn a_library_that_has_passed_without_rustdoc_is_documented_later() {
+    if !has_clippy_or_skips() {
+        return;
+    }
+    let package = package_with("/// [`Missing`]", "src/lib.rs");
+    let mut lint = cargo_in(&package, ".ci/lint", "build");
+    let without_docs = lint.env_remove("LINT_DOCS").output().unwrap();
+    assert!(without_docs.status.success(), "{without_docs:?}");
+
+    assert_fails(lint.env("LINT_DOCS", "1"), "unresolved link");
 }
