@@ -7,6 +7,8 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, anyhow, ensure};
 
+use crate::platform;
+
 /// The root of the workspace.
 ///
 /// # Panics
@@ -81,6 +83,7 @@ pub fn build_programs(names: &[&str], profile: Profile) -> Result<Built> {
 /// # Panics
 /// Never: the output of the command is piped.
 pub fn build(command: &mut Command) -> Result<Built> {
+    platform::compile_with_huge_pages(command);
     command.arg("--message-format=json-render-diagnostics").stdout(Stdio::piped());
     let mut build = command.spawn().context("cannot run cargo")?;
     let messages = BufReader::new(build.stdout.take().expect("standard output is piped"));

@@ -6,8 +6,16 @@ pub(crate) use self::system::*;
 mod system {
     use std::io;
     use std::os::fd::OwnedFd;
+    use std::process::Command;
 
     use rustix::process::{Pid, PidfdFlags, pidfd_open};
+
+    /// Huge pages save the compiler about a tenth of its time. Its allocator, jemalloc, asks for them only with this setting.
+    pub(crate) fn compile_with_huge_pages(build: &mut Command) {
+        if std::env::var_os("MALLOC_CONF").is_none() {
+            build.env("MALLOC_CONF", "thp:always");
+        }
+    }
 
     /// Returns a descriptor that is readable once the child has ended.
     pub(crate) fn watch_end(child: Pid) -> io::Result<OwnedFd> {
@@ -19,12 +27,16 @@ mod system {
 mod system {
     use std::io;
     use std::os::fd::OwnedFd;
+    use std::process::Command;
     use std::time::Duration;
 
     use rustix::io::Errno;
     use rustix::process::{Pid, WaitId, WaitIdOptions, waitid};
 
     const STOPPED_INTERVAL: Duration = Duration::from_millis(20);
+
+    /// Only Linux has transparent huge pages.
+    pub(crate) fn compile_with_huge_pages(_build: &mut Command) {}
 
     pub(crate) fn watch_end(child: Pid) -> io::Result<OwnedFd> {
         let (end, running) = io::pipe()?;
