@@ -31,6 +31,7 @@ async function readUntil(stream, pattern) {
 
 describe('behind a proxy', NEEDS_BROWSER, () => {
   const cluster = new Cluster();
+  const proxies = [];
   let browser;
 
   before(async () => {
@@ -41,7 +42,9 @@ describe('behind a proxy', NEEDS_BROWSER, () => {
 
   after(async () => {
     await browser?.close();
+    // The cluster stops first, because Apache waits ten seconds for streams that are still open.
     await cluster.stop();
+    await Promise.all(proxies.map((proxy) => proxy.stop()));
   });
 
   for (const { program, scheme, isChunked } of SETUPS) {
@@ -50,8 +53,8 @@ describe('behind a proxy', NEEDS_BROWSER, () => {
       let proxy;
       before(async () => {
         proxy = await startProxy(program, new URL(cluster.url).host, scheme);
+        proxies.push(proxy);
       });
-      after(() => proxy?.stop());
 
       test('watches deliver each change at once', async () => {
         const key = `${name}/watched`;
