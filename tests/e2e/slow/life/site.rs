@@ -153,8 +153,19 @@ impl Site {
             self.revision = revision;
             self.keys.insert(key);
         }
+        self.wait_until_all_vote();
+    }
+
+    /// A new voter is listed from the joint configuration on, in which the old voters still need their own majority. So the change
+    /// must also be complete before a disk can be lost.
+    fn wait_until_all_vote(&self) {
         let ids: BTreeSet<u64> = self.members.values().map(Member::id).collect();
-        until(|| self.voters(), |voters| voters.iter().filter_map(Value::as_u64).eq(ids.iter().copied()));
+        until(|| self.voters(), |voters| json!(voters) == json!(ids));
+
+        // Promoting a voter changes nothing, and is rejected during another change.
+        let voter = ids.first().unwrap().to_string();
+        let promote = || self.ctl().run(&["member", "promote", &voter]).json();
+        until(promote, |members| members["voters"] == json!(ids));
     }
 
     /// The first thing that the member serves must be all that was acknowledged.
