@@ -10,7 +10,7 @@ mod system {
 
     use rustix::process::{Pid, PidfdFlags, pidfd_open};
 
-    /// Huge pages save the compiler about a tenth of its time. Its allocator, jemalloc, asks for them only with this setting.
+    /// Huge pages save about 4% of a first build. The allocator of rustc, jemalloc, asks for them only with this setting.
     pub(crate) fn compile_with_huge_pages(build: &mut Command) {
         if std::env::var_os("MALLOC_CONF").is_none() {
             build.env("MALLOC_CONF", "thp:always");
