@@ -1,5 +1,5 @@
 # Not tested with a container engine. From the root of the repository:
-#   docker build -f docs/deploy/Dockerfile -t raftd:0.1.3 .
+#   docker build -f docs/deploy/Dockerfile -t raftd:0.1.4 .
 FROM rust:1.95-bookworm AS build
 WORKDIR /source
 COPY . .

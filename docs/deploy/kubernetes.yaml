@@ -63,7 +63,7 @@ spec:
             - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: raftd}}}
       containers:
         - name: raftd
-          image: "raftd:0.1.3"
+          image: "raftd:0.1.4"
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           env:
             - {name: NAME, value: "raftd"}
@@ -138,7 +138,7 @@ spec:
       restartPolicy: Never
       containers:
         - name: grow
-          image: "raftd:0.1.3"
+          image: "raftd:0.1.4"
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           env:
             - {name: NAME, value: "raftd"}

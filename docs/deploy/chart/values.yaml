@@ -1,7 +1,7 @@
 # docs/operate/containers.md explains how to install, scale and restore. NAME stands for the name of the release.
 
 # Build it from the Dockerfile beside this chart, and push it to your registry.
-image: raftd:0.1.3
+image: raftd:0.1.4
 imagePullSecrets: []
 
 # Change it with `helm upgrade`, which also changes the members. `kubectl scale` does not.
