@@ -1,6 +1,12 @@
 //! Commitment on the leader (§3.5, §3.6.2): once a majority has an entry of the leader's own term on disk, it is
 //! committed, and all earlier entries with it.
+//!
+//! Followers learn the commit index from the next AppendEntries or heartbeat. A leader that has nothing else to send
+//! announces it, so that their watches and reads do not wait for a heartbeat.
 
+use alloc::vec::Vec;
+
+use crate::config::BATCHING_DELAY;
 use crate::membership_change;
 use crate::reads;
 use crate::reason::ProtocolViolation;
@@ -8,7 +14,7 @@ use crate::replication;
 use crate::role::{Leader, Next};
 use crate::shared::Shared;
 use crate::transfer;
-use crate::types::{LogIndex, NodeId};
+use crate::types::{Instant, LogIndex, NodeId};
 
 /// Commits the entries that a majority has on disk (§3.5); the leader counts itself once its own disk has them. A
 /// committed configuration takes its next step (§4.2.2, §4.3).
@@ -24,10 +30,37 @@ pub(crate) fn advance_commit(shared: &mut Shared, leader: &mut Leader) -> Next {
         if held < leader.first_index_of_term {
             return Next::Stay;
         }
-        shared.advance_commit(held);
+        if held > shared.commit_index() {
+            shared.advance_commit(held);
+            note_uninformed(shared, leader);
+        }
         reads::answer_confirmed(shared, leader);
         if !membership_change::leave_joint(shared, leader) {
             return membership_change::step_down_if_removed(shared, leader);
+        }
+    }
+}
+
+/// The commit index has advanced. Followers that still wait for entries will get it with them.
+fn note_uninformed(shared: &Shared, leader: &mut Leader) {
+    for progress in leader.progress.values_mut().filter(|progress| progress.was_streamed(shared.commit_index())) {
+        progress.uninformed_since.get_or_insert(shared.now);
+    }
+}
+
+/// When the commit index is announced, unless another message carries it first.
+pub(crate) fn next_announcement(leader: &Leader) -> Option<Instant> {
+    let uninformed_since = leader.progress.values().filter_map(|progress| progress.uninformed_since).min();
+    uninformed_since.map(|since| since.after(BATCHING_DELAY))
+}
+
+/// Announces the commit index with an empty AppendEntries. Unlike a heartbeat, that follows the entries and is checked
+/// against them, so it also serves a follower whose acknowledgement is still in flight.
+pub(crate) fn announce_if_due(shared: &mut Shared, leader: &mut Leader) {
+    for (&peer, progress) in &mut leader.progress {
+        let is_due = progress.uninformed_since.take_if(|since| shared.now.since(*since) >= BATCHING_DELAY).is_some();
+        if is_due && progress.was_streamed(shared.commit_index()) {
+            replication::send_append(shared, peer, progress, Vec::new());
         }
     }
 }

@@ -8,6 +8,11 @@ use crate::entry::{Entry, Snapshot};
 use crate::membership::configuration::Configuration;
 use crate::types::{DiskId, HardState, Incarnation, LogIndex, LogPosition, NodeId, Term};
 
+/// How long a leader waits for a message that it would send anyway, before it sends one for a single purpose: to confirm a
+/// read, or to announce a commit. On a fast link under load such a message comes sooner, and elsewhere this is little
+/// beside a round trip.
+pub(crate) const BATCHING_DELAY: Duration = Duration::from_millis(1);
+
 /// The settings of one server, fixed while it runs.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Config {

@@ -6,6 +6,7 @@ use core::time::Duration;
 
 use crate::disk_health;
 use crate::entry::Payload;
+use crate::link_health;
 use crate::membership_change;
 use crate::message::{Body, ReadRound};
 use crate::reads;
@@ -20,14 +21,18 @@ use crate::types::{LogIndex, NodeId};
 /// last stamp, so by no more than this.
 const STAMP_INTERVAL: Duration = Duration::from_secs(60);
 
-/// The heartbeat timer: CheckQuorum (§6.2), the leader's own disk, heartbeats with a new read round (§3.4, rule 12),
-/// and messages without a reply.
+/// The heartbeat timer: CheckQuorum (§6.2), the leader's own disk and links, heartbeats with a new read round (§3.4,
+/// rule 12), and messages without a reply.
 pub(crate) fn handle_heartbeat_timeout(shared: &mut Shared, leader: &mut Leader) -> Next {
     let silence = shared.now.since(leader.last_quorum_contact(shared));
     if silence >= shared.config.election_timeout_max {
         return Next::Follower { leader: None, reason: Reason::QuorumLost { silence } };
     }
     let next = disk_health::relinquish_if_stalled(shared, leader);
+    if next != Next::Stay {
+        return next;
+    }
+    let next = link_health::step_down_if_blocked(shared, leader);
     if next != Next::Stay {
         return next;
     }
@@ -60,9 +65,7 @@ pub(crate) fn handle_heartbeat_reply(shared: &mut Shared, leader: &mut Leader, f
     let Some(progress) = leader.progress.get_mut(&from) else { return };
     progress.confirmed = progress.confirmed.max(round);
     reads::advance_confirmed(shared, leader);
-    if leader.reads.needs_round() {
-        reads::send_heartbeats(shared, leader);
-    }
+    reads::begin_round_if_due(shared, leader);
 }
 
 /// Handles a heartbeat: learns the commit index and confirms the read round.

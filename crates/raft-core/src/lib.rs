@@ -28,6 +28,7 @@
 //! - `SendSnapshot`, `StoreChunk`, `SnapshotInstalled`: read, store and restore a snapshot (§5). `Compacted`: the disk may
 //!   discard the log up to there. A driver that never sends `SnapshotTaken` does not get these. `SnapshotWanted`: take a
 //!   snapshot for a follower whose driver sent `StateLost`. `SnapshotRefused`: check the snapshot's file for corruption.
+//!   With [`Raft::note_chunk_sent`] a snapshot travels at the speed of the link, instead of one chunk per round trip.
 //! - Step with `Tick` when [`Raft::next_wakeup`] is reached.
 //! - Step with `Message`, `Propose` and `Read` as they arrive.
 //!
@@ -41,7 +42,7 @@
 //! | 3.5, 10.2.1 | AppendEntries on both sides, pipelining | `replication`, `progress`, `log` |
 //! | 3.6.2 | only entries of the leader's own term are committed by counting | `commit` |
 //! | 3.8 | persisted state before replies | `durability` |
-//! | 3.10 | leadership transfer | `transfer`, `disk_health` |
+//! | 3.10 | leadership transfer | `transfer`, `disk_health`, `link_health` |
 //! | 4.1 | the configuration is the latest in the log | `membership` |
 //! | 4.2, 4.3 | membership changes by joint consensus, learners, removed servers | `membership_change`, `membership::joint` |
 //! | 5 | snapshots, log compaction | `snapshot`, `chunks`, `log` |
@@ -94,6 +95,7 @@ mod election;
 mod flow;
 mod heartbeat;
 mod lease;
+mod link_health;
 mod membership_change;
 mod reads;
 mod recovery;

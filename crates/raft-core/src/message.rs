@@ -81,7 +81,7 @@ pub enum Body {
         last: LogPosition,
         /// The chunk's offset in the snapshot, in bytes.
         offset: u64,
-        /// The chunk.
+        /// The chunk. An empty one that is not the last asks which offset the follower needs.
         data: Bytes,
         /// Whether this is the last chunk.
         done: bool,
@@ -126,7 +126,7 @@ pub enum Body {
         /// The incarnation of the follower: `id` means nothing to a later one.
         incarnation: Incarnation,
     },
-    /// Reply to [`Body::ReadIndex`], sent once a round has confirmed it.
+    /// Reply to [`Body::ReadIndex`], sent once a majority has confirmed the leadership.
     ReadIndexReply {
         /// The read.
         id: ReadId,
@@ -163,7 +163,7 @@ impl Body {
 /// Why a leader transfers leadership (§3.10).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum TransferReason {
-    /// An operator requested it, the leader shuts down, or it is no longer a voter.
+    /// An operator requested it, the leader shuts down, it is no longer a voter, or its entries do not get out.
     Planned,
     /// The leader's disk is stalled.
     DiskStalled,

@@ -8,6 +8,7 @@
 //! entry says so at once, and one that has it acknowledges it when it is durable.
 
 use alloc::collections::VecDeque;
+use core::time::Duration;
 
 use crate::chunks::OutgoingSnapshot;
 use crate::config::Config;
@@ -30,6 +31,30 @@ pub(crate) struct Progress {
     pub(crate) confirmed: ReadRound,
     /// It has installed a snapshot or has needed evicted entries, and has not been sent all later entries yet.
     pub(crate) is_behind: bool,
+    /// Since when it has not been sent the commit index, although it was sent the committed entries (`commit`).
+    pub(crate) uninformed_since: Option<Instant>,
+    /// The losses of entries since it last acknowledged anything new (`link_health`).
+    pub(crate) losses: Losses,
+}
+
+/// When entries to a follower were lost for the first time and for the last, if they were.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Losses(Option<(Instant, Instant)>);
+
+impl Losses {
+    pub(crate) fn note(&mut self, now: Instant) {
+        let first = self.0.map_or(now, |(first, _)| first);
+        self.0 = Some((first, now));
+    }
+
+    pub(crate) const fn clear(&mut self) {
+        self.0 = None;
+    }
+
+    /// For how long they have gone on.
+    pub(crate) fn span(self) -> Duration {
+        self.0.map_or(Duration::ZERO, |(first, last)| last.since(first))
+    }
 }
 
 /// How the leader sends to a follower.
@@ -112,17 +137,13 @@ impl Progress {
             has_responded: false,
             confirmed: ReadRound(0),
             is_behind: false,
+            uninformed_since: None,
+            losses: Losses(None),
         }
     }
 
-    /// The follower replied. After a silence, the chunk in flight is probably lost, and need not wait for a doubled
-    /// timeout.
-    pub(crate) fn note_contact(&mut self, now: Instant, config: &Config) {
-        if let ProgressState::Snapshot(outgoing) = &mut self.state
-            && now.since(self.last_contact) >= config.election_timeout_min
-        {
-            outgoing.losses = 0;
-        }
+    /// The follower replied.
+    pub(crate) const fn note_contact(&mut self, now: Instant) {
         self.last_contact = now;
         self.has_responded = true;
     }
@@ -133,6 +154,18 @@ impl Progress {
             ProgressState::Snapshot(outgoing) => Some(outgoing),
             ProgressState::Probe { .. } | ProgressState::Replicate(_) => None,
         }
+    }
+
+    pub(crate) const fn outgoing_mut(&mut self) -> Option<&mut OutgoingSnapshot> {
+        match &mut self.state {
+            ProgressState::Snapshot(outgoing) => Some(outgoing),
+            ProgressState::Probe { .. } | ProgressState::Replicate(_) => None,
+        }
+    }
+
+    /// Whether entries are streamed to the follower, and those up to `index` have been sent.
+    pub(crate) fn was_streamed(&self, index: LogIndex) -> bool {
+        matches!(self.state, ProgressState::Replicate(_)) && self.next > index
     }
 
     /// Whether the snapshot that the follower requested can be sent now.
@@ -158,6 +191,9 @@ impl Progress {
             return false;
         }
         let moved = index > self.matched;
+        if moved {
+            self.losses.clear();
+        }
         self.matched = index;
         self.next = self.next.max(index.next());
         match &mut self.state {
@@ -215,12 +251,7 @@ impl Progress {
         match &mut self.state {
             ProgressState::Probe { .. } => {}
             ProgressState::Replicate(_) => self.next = self.matched.next(),
-            // The transfer resumes where it stopped, without the doubled timeout: the link failed, the follower is not
-            // slow.
-            ProgressState::Snapshot(outgoing) => {
-                outgoing.losses = 0;
-                return;
-            }
+            ProgressState::Snapshot(outgoing) => return outgoing.pause(),
         }
         self.state = ProgressState::Probe { waiting: true };
     }

@@ -5,6 +5,7 @@ mod messages;
 mod status;
 
 use alloc::vec::Vec;
+use core::ops::Range;
 
 use bytes::Bytes;
 
@@ -19,7 +20,7 @@ use crate::message::ReadId;
 use crate::reason::{ProposalRefusal, ReadFailure, Reason, RoleName, TransferFailure};
 use crate::role::{Candidate, Next, PreCandidate, Role};
 use crate::shared::Shared;
-use crate::types::{DiskId, Instant, NodeId};
+use crate::types::{DiskId, Instant, LogPosition, NodeId};
 use crate::{
     commit, election, heartbeat, invariants, lease, membership_change, reads, recovery, replication, snapshot, transfer,
 };
@@ -89,6 +90,25 @@ impl Raft {
         })
     }
 
+    /// Reports that the chunk of an [`Effect::SendSnapshot`] has the bytes in `sent`, and is not the last one. The leader
+    /// then sends the next chunk without waiting for the reply, up to sixteen. Without these reports one chunk travels
+    /// per round trip, which is all that a follower of version 0.1.3 or earlier accepts.
+    pub fn note_chunk_sent(
+        &mut self,
+        now: Instant,
+        to: NodeId,
+        last: LogPosition,
+        sent: Range<u64>,
+        effects: &mut Vec<Effect>,
+    ) {
+        self.step_with(now, effects, |Self { shared, role }| {
+            if let Role::Leader(leader) = role {
+                snapshot::handle_chunk_sent(shared, leader, to, last, sent);
+            }
+            ((), Next::Stay)
+        });
+    }
+
     fn step_with<T>(
         &mut self,
         now: Instant,
@@ -135,11 +155,14 @@ impl Raft {
             Role::PreCandidate(pre_candidate) => pre_candidate.election_deadline,
             Role::Candidate(candidate) => candidate.election_deadline,
             Role::Leader(leader) => {
-                let transfer = leader.transfer.map(|transfer| transfer.deadline);
-                let deferral = leader.lease.defers_until;
-                let deadlines =
-                    [Some(leader.heartbeat_deadline), transfer, snapshot::next_due(&self.shared, leader), deferral];
-                deadlines.into_iter().flatten().min().unwrap_or(leader.heartbeat_deadline)
+                let deadlines = [
+                    leader.transfer.map(|transfer| transfer.deadline),
+                    leader.lease.defers_until,
+                    leader.reads.next_round_at(),
+                    commit::next_announcement(leader),
+                    snapshot::next_due(&self.shared, leader),
+                ];
+                deadlines.into_iter().flatten().fold(leader.heartbeat_deadline, Instant::min)
             }
         }
     }
@@ -178,6 +201,7 @@ impl Raft {
                 self.shared.confirm(number);
                 self.shared.clear_floor();
                 self.shared.send_released();
+                snapshot::store_next_chunk(&mut self.shared);
                 self.handle_durable()
             }
             Input::SnapshotTaken(taken) => {
@@ -211,7 +235,7 @@ impl Raft {
             }
             Input::Unreachable { peer } => {
                 match &mut self.role {
-                    Role::Leader(leader) => replication::handle_unreachable(leader, peer),
+                    Role::Leader(leader) => replication::handle_unreachable(&self.shared, leader, peer),
                     Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => {}
                 }
                 Next::Stay
@@ -291,6 +315,8 @@ impl Raft {
                 if now >= leader.heartbeat_deadline {
                     return heartbeat::handle_heartbeat_timeout(&mut self.shared, leader);
                 }
+                reads::begin_round_if_due(&mut self.shared, leader);
+                commit::announce_if_due(&mut self.shared, leader);
                 snapshot::send_due(&mut self.shared, leader);
             }
         }

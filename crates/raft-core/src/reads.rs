@@ -5,10 +5,14 @@
 //! confirms all reads that started before r was sent. So many reads share a round, and the next round makes up for a
 //! lost one (rule 12).
 //!
+//! A follower's request is a confirmation too, of its own read alone: the follower was in the leader's term after that
+//! read had started. If the two are a majority, as in a cluster of three, the leader answers at once.
+//!
 //! A read index is never below the leader's first no-op: before that is committed, a leader does not know what is.
 
 use crate::effect::Effect;
 use crate::message::{Body, ReadId, ReadRound};
+use crate::quorum;
 use crate::reason::ReadFailure;
 use crate::role::{Follower, Leader, Requester, WaitingRead};
 use crate::shared::Shared;
@@ -44,24 +48,38 @@ fn begin_read(shared: &mut Shared, leader: &mut Leader, requester: Requester, id
     let index = shared.commit_index().max(leader.first_index_of_term);
     // Not the round in flight: followers may have confirmed it before this read started.
     let round = ReadRound(leader.reads.latest_round.0 + 1);
-    leader.reads.waiting.push_back(WaitingRead { requester, id, round, index });
-    if !leader.reads.is_round_open() {
-        send_heartbeats(shared, leader);
+    let read = WaitingRead { requester, id, round, index };
+    if is_ready(shared, leader, &read) {
+        answer(shared, &read);
+    } else {
+        leader.reads.waiting.push_back(read);
+        begin_round_if_due(shared, leader);
     }
     true
 }
 
+/// Starts the round that reads wait for, unless they can still share it with others.
+pub(crate) fn begin_round_if_due(shared: &mut Shared, leader: &mut Leader) {
+    if leader.reads.next_round_at().is_some_and(|due| due <= shared.now) {
+        send_heartbeats(shared, leader);
+    }
+}
+
 /// Sends a heartbeat with a new read round to every follower.
 pub(crate) fn send_heartbeats(shared: &mut Shared, leader: &mut Leader) {
-    let round = leader.reads.begin_round();
-    for (&peer, progress) in &leader.progress {
+    let round = leader.reads.begin_round(shared.now);
+    for (&peer, progress) in &mut leader.progress {
         // Without a consistency check, a heartbeat may only commit what this follower is known to have.
-        shared.send(peer, Body::Heartbeat { commit: shared.commit_index().min(progress.matched), round });
+        let commit = shared.commit_index().min(progress.matched);
+        shared.send(peer, Body::Heartbeat { commit, round });
+        if commit == shared.commit_index() {
+            progress.uninformed_since = None;
+        }
     }
     advance_confirmed(shared, leader);
 }
 
-/// Advances the confirmed round, and answers the reads that waited for it. The leader counts itself.
+/// Advances the confirmed round, and answers the reads that are ready. The leader counts itself.
 pub(crate) fn advance_confirmed(shared: &mut Shared, leader: &mut Leader) {
     // Replies after a majority's confirm nothing more.
     if !leader.reads.is_round_open() {
@@ -75,20 +93,37 @@ pub(crate) fn advance_confirmed(shared: &mut Shared, leader: &mut Leader) {
     }
 }
 
-/// Answers the reads whose round is confirmed and whose index is committed.
+/// Answers the waiting reads that are ready, in their order.
 pub(crate) fn answer_confirmed(shared: &mut Shared, leader: &mut Leader) {
-    while let Some(read) = leader.reads.waiting.front() {
-        if read.round > leader.reads.confirmed || read.index > shared.commit_index() {
-            return;
-        }
-        let WaitingRead { requester, id, index, .. } = read.clone();
+    while let Some(read) = leader.reads.waiting.front().filter(|read| is_ready(shared, leader, read)) {
+        answer(shared, read);
         leader.reads.waiting.pop_front();
-        match requester {
-            Requester::Own => shared.emit(Effect::ReadReady { id, index }),
-            Requester::Follower { id: to, incarnation } => {
-                shared.send(to, Body::ReadIndexReply { id, incarnation, index });
-            }
-        }
+    }
+}
+
+/// Whether the read's index is committed, and a majority has confirmed the leadership since the read started.
+fn is_ready(shared: &Shared, leader: &Leader, read: &WaitingRead) -> bool {
+    read.index <= shared.commit_index() && is_confirmed(shared, leader, read)
+}
+
+fn is_confirmed(shared: &Shared, leader: &Leader, read: &WaitingRead) -> bool {
+    if read.round <= leader.reads.confirmed {
+        return true;
+    }
+    let Requester::Follower { id: requester, .. } = read.requester else { return false };
+    let has_confirmed = |voter: NodeId| {
+        let has_replied = leader.progress.get(&voter).is_some_and(|progress| progress.confirmed >= read.round);
+        voter == shared.id() || voter == requester || has_replied
+    };
+    // Only voters count, and in both halves of a joint configuration.
+    quorum::reached_by_quorum(shared.membership.current(), has_confirmed) == Some(true)
+}
+
+fn answer(shared: &mut Shared, read: &WaitingRead) {
+    let WaitingRead { requester, id, index, .. } = *read;
+    match requester {
+        Requester::Own => shared.emit(Effect::ReadReady { id, index }),
+        Requester::Follower { id: to, incarnation } => shared.send(to, Body::ReadIndexReply { id, incarnation, index }),
     }
 }
 

@@ -70,7 +70,8 @@ pub enum Reason {
         /// The index of that configuration.
         index: LogIndex,
     },
-    /// This leader had no contact with a majority for the maximum election timeout (§6.2).
+    /// This leader had no contact with a majority for the maximum election timeout (§6.2), or only its heartbeats have
+    /// reached one ([`crate::Raft::blocked_followers`]).
     QuorumLost {
         /// The time without a majority.
         silence: Duration,

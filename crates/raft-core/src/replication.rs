@@ -18,7 +18,7 @@ use crate::reason::{ProposalRefusal, ProtocolViolation};
 use crate::role::Leader;
 use crate::shared::Shared;
 use crate::types::{LogIndex, LogPosition, NodeId};
-use crate::{flow, snapshot};
+use crate::{flow, link_health, snapshot};
 
 // --- the leader ------------------------------------------------------------------------------------------------------
 
@@ -91,18 +91,17 @@ pub(crate) fn send_append(shared: &mut Shared, peer: NodeId, progress: &mut Prog
     let size_bytes = entries.iter().map(Entry::size_bytes).sum();
     shared.send(peer, Body::AppendEntries { prev, entries, commit: shared.commit_index() });
     progress.sent(last, size_bytes, shared.now);
+    progress.uninformed_since = None;
 }
 
 /// With each heartbeat: resends what may be lost, and sends entries that had to wait.
 pub(crate) fn resend_unanswered(shared: &mut Shared, leader: &mut Leader) {
     for (&peer, progress) in &mut leader.progress {
-        let is_unanswered = match &mut progress.state {
+        snapshot::ask_if_overdue(shared, peer, progress, leader.reads.latest_round);
+        let is_unanswered = match &progress.state {
             ProgressState::Probe { waiting } => *waiting,
             ProgressState::Replicate(inflight) => inflight.is_overdue(shared.now, &shared.config),
-            ProgressState::Snapshot(outgoing) => {
-                snapshot::resend_if_lost(shared, &mut leader.rate_limiter, outgoing);
-                false
-            }
+            ProgressState::Snapshot(_) => false,
         };
         if is_unanswered && !snapshot::is_needed(shared, progress) {
             // Asks for the last entry that was sent. Without entries this costs next to nothing.
@@ -122,6 +121,10 @@ pub(crate) fn handle_mismatch(
 ) {
     let Some(progress) = leader.progress.get_mut(&from) else { return };
     let agreed = if hint.index < shared.log.base().index { hint } else { shared.log.last_not_beyond(hint) };
+    // In a stream of entries, a mismatch means that some were lost.
+    if progress.was_streamed(prev.index) && prev.index > progress.matched {
+        link_health::note_loss(shared, progress);
+    }
     progress.step_back(prev.index, agreed.index);
     send_entries(shared, &mut leader.rate_limiter, from, progress);
 }
@@ -137,8 +140,9 @@ pub(crate) fn handle_restart(shared: &mut Shared, leader: &mut Leader, peer: Nod
 }
 
 /// Messages to the follower were lost.
-pub(crate) fn handle_unreachable(leader: &mut Leader, peer: NodeId) {
+pub(crate) fn handle_unreachable(shared: &Shared, leader: &mut Leader, peer: NodeId) {
     if let Some(progress) = leader.progress.get_mut(&peer) {
+        link_health::note_loss(shared, progress);
         progress.probe_after_loss();
     }
 }

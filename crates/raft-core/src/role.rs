@@ -6,6 +6,7 @@ use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 
 use crate::chunks::RateLimiter;
+use crate::config::BATCHING_DELAY;
 use crate::message::{Poll, ReadId, ReadRound, TransferReason};
 use crate::progress::Progress;
 use crate::quorum;
@@ -146,6 +147,8 @@ impl Leader {
 pub(crate) struct LeaderReads {
     /// The latest round that was sent.
     pub(crate) latest_round: ReadRound,
+    /// When it was sent.
+    latest_sent: Instant,
     /// The latest round that a majority confirmed.
     pub(crate) confirmed: ReadRound,
     /// Ordered by round and index.
@@ -154,19 +157,23 @@ pub(crate) struct LeaderReads {
 
 impl LeaderReads {
     /// The number of a new round.
-    pub(crate) fn begin_round(&mut self) -> ReadRound {
+    pub(crate) fn begin_round(&mut self, now: Instant) -> ReadRound {
         self.latest_round = ReadRound(self.latest_round.0 + 1);
+        self.latest_sent = now;
         self.latest_round
     }
 
-    /// Whether a round is unconfirmed, so that new reads share the one after it.
+    /// Whether the latest round is unconfirmed.
     pub(crate) fn is_round_open(&self) -> bool {
         self.latest_round > self.confirmed
     }
 
-    /// Whether the latest round is confirmed and reads wait for the next one.
-    pub(crate) fn needs_round(&self) -> bool {
-        !self.is_round_open() && self.waiting.back().is_some_and(|read| read.round > self.latest_round)
+    /// When the next round starts, if reads wait for it: as soon as the latest one is confirmed, and on a slow link
+    /// without waiting for that.
+    pub(crate) fn next_round_at(&self) -> Option<Instant> {
+        let is_needed = self.waiting.back().is_some_and(|read| read.round > self.latest_round);
+        let due = if self.is_round_open() { self.latest_sent.after(BATCHING_DELAY) } else { self.latest_sent };
+        is_needed.then_some(due)
     }
 
     /// Drops the reads of a follower's earlier incarnation: a later one may reuse their IDs.

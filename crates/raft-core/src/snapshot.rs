@@ -4,22 +4,23 @@
 //! and how the follower installs it. The driver owns the data: it takes snapshots, keeps their files, and reads and
 //! stores the chunks that this module names.
 //!
-//! A snapshot is sent in chunks (Figure 5.3), one at a time. The follower replies to a stored chunk with the offset of
-//! the next byte it needs. So a snapshot never fills the link, a transfer resumes after a broken connection, and late,
-//! duplicate or reordered chunks have another offset and change nothing. A pause after each chunk limits the rate over
-//! all followers.
+//! A snapshot is sent in chunks (Figure 5.3), within a window (`chunks`). The follower stores them in order, and replies
+//! to each with the offset of the next byte it needs. So a transfer resumes after a broken connection, and late,
+//! duplicate or reordered chunks change nothing. A pause after each chunk limits the rate over all followers.
 //!
 //! The last included entry is committed. So a log without it can be replaced as a whole, and a log with it needs no
 //! snapshot (§5.1), unless the server has lost the state and its log no longer holds all entries. Then it requests a
 //! snapshot and keeps its log.
 
+use core::ops::Range;
+
 use bytes::Bytes;
 
-use crate::chunks::{Chunk, IncomingSnapshot, OutgoingSnapshot, RateLimiter};
+use crate::chunks::{Chunk, Doubt, IncomingSnapshot, OutgoingSnapshot, RateLimiter, WaitingChunk};
 use crate::effect::Effect;
 use crate::entry::Snapshot;
 use crate::log::Comparison;
-use crate::message::{AppendResult, Body};
+use crate::message::{AppendResult, Body, ReadRound};
 use crate::progress::{Progress, ProgressState};
 use crate::reason::ProtocolViolation;
 use crate::role::{Leader, Role};
@@ -86,72 +87,133 @@ pub(crate) fn is_needed(shared: &Shared, progress: &Progress) -> bool {
 /// Starts sending the latest snapshot, unless a transfer is in progress.
 pub(crate) fn begin(shared: &Shared, rate_limiter: &mut RateLimiter, progress: &mut Progress) {
     if progress.outgoing().is_none() {
-        begin_latest(shared, rate_limiter, progress);
+        progress.state = ProgressState::Snapshot(latest(shared, rate_limiter));
     }
 }
 
-/// Sends the latest snapshot from its first byte.
-fn begin_latest(shared: &Shared, rate_limiter: &mut RateLimiter, progress: &mut Progress) {
+/// A transfer of the latest snapshot, from its first byte.
+fn latest(shared: &Shared, rate_limiter: &mut RateLimiter) -> OutgoingSnapshot {
     let snapshot = shared.snapshot().expect("a compacted log has a snapshot");
-    let chunk = Chunk::Due(rate_limiter.take(shared.now, &shared.config));
-    progress.state = ProgressState::Snapshot(OutgoingSnapshot { last: snapshot.last, offset: 0, chunk, losses: 0 });
+    OutgoingSnapshot::new(snapshot.last, rate_limiter.take(shared.now, &shared.config))
 }
 
 /// Sends the chunk if it is due. A leader whose own state is lost has no valid snapshot.
 pub(crate) fn send_chunk(shared: &mut Shared, to: NodeId, outgoing: &mut OutgoingSnapshot) {
-    if matches!(outgoing.chunk, Chunk::Due(due) if due <= shared.now) && shared.wanted_snapshot.is_none() {
-        outgoing.chunk = Chunk::Sent(shared.now);
-        let OutgoingSnapshot { last, offset, .. } = *outgoing;
-        let (term, max_bytes) = (shared.current_term(), shared.config.snapshot_chunk_bytes);
-        // If the link reaches another disk the chunk is lost, like any other message.
-        if shared.links.reaches(shared.member(to)) {
-            shared.emit(Effect::SendSnapshot { to, term, last, offset, max_bytes });
-        }
+    let is_due = outgoing.due(&shared.config).is_some_and(|due| due <= shared.now);
+    if !is_due || shared.wanted_snapshot.is_some() {
+        return;
+    }
+    if !outgoing.is_in_flight() {
+        outgoing.doubt = Doubt::None(shared.now);
+    }
+    outgoing.chunk = Chunk::Sent;
+    let OutgoingSnapshot { last, offset, .. } = *outgoing;
+    let (term, max_bytes) = (shared.current_term(), shared.config.snapshot_chunk_bytes);
+    // If the link reaches another disk the chunk is lost, like any other message.
+    if shared.links.reaches(shared.member(to)) {
+        shared.emit(Effect::SendSnapshot { to, term, last, offset, max_bytes });
     }
 }
 
-/// The follower has stored the bytes before `offset` of the snapshot at `last`, or needs them again.
+/// Makes the chunk at `offset` the next one to send.
+fn continue_at(shared: &Shared, rate_limiter: &mut RateLimiter, outgoing: &mut OutgoingSnapshot, offset: u64) {
+    outgoing.offset = offset;
+    outgoing.chunk = Chunk::Due(rate_limiter.take(shared.now, &shared.config));
+}
+
+/// The driver has sent the bytes in `sent`, and more follow: the next chunk need not wait for the reply.
+pub(crate) fn handle_chunk_sent(
+    shared: &mut Shared,
+    leader: &mut Leader,
+    to: NodeId,
+    last: LogPosition,
+    sent: Range<u64>,
+) {
+    let Some(outgoing) = leader.progress.get_mut(&to).and_then(Progress::outgoing_mut) else { return };
+    let is_latest_chunk = outgoing.last == last && outgoing.offset == sent.start && outgoing.chunk == Chunk::Sent;
+    if is_latest_chunk && !sent.is_empty() {
+        continue_at(shared, &mut leader.rate_limiter, outgoing, sent.end);
+        send_chunk(shared, to, outgoing);
+    }
+}
+
+/// The follower has stored the bytes before `offset` of the snapshot at `last`, and needs the next ones.
 pub(crate) fn handle_reply(shared: &mut Shared, leader: &mut Leader, from: NodeId, last: LogPosition, offset: u64) {
-    let Some(progress) = leader.progress.get_mut(&from) else { return };
-    let ProgressState::Snapshot(outgoing) = &mut progress.state else { return };
+    let Some(Progress { state: ProgressState::Snapshot(outgoing), losses, .. }) = leader.progress.get_mut(&from) else {
+        return;
+    };
     if outgoing.last != last {
         return;
     }
-    if offset == 0 {
-        // The follower rejected the snapshot. Its file may be corrupt here, and there may be a later one.
-        shared.emit(Effect::SnapshotRefused { last });
-        outgoing.last = shared.snapshot().map_or(last, |latest| latest.last);
+    let rate_limiter = &mut leader.rate_limiter;
+    // While nothing is stored, offset 0 is also the reply to a question.
+    let has_asked = outgoing.doubt == Doubt::Asking || outgoing.losses > 0;
+    let is_rejection = offset == 0 && (outgoing.stored > 0 || !has_asked);
+    if is_rejection {
+        handle_rejection(shared, rate_limiter, outgoing);
+    } else if offset > outgoing.stored {
+        losses.clear();
+        handle_stored(shared, rate_limiter, outgoing, offset);
+    } else if outgoing.doubt == Doubt::Asking {
+        handle_loss(shared, rate_limiter, outgoing, offset);
     }
-    if outgoing.offset == offset {
-        // A duplicate reply: the timer resends a lost chunk.
-        return;
-    }
-    outgoing.offset = offset;
-    outgoing.losses = 0;
-    outgoing.chunk = Chunk::Due(leader.rate_limiter.take(shared.now, &shared.config));
     send_chunk(shared, from, outgoing);
 }
 
-/// Resends a chunk without a reply. If that happens repeatedly the snapshot's file may be corrupt or missing: then the
-/// latest snapshot is sent from its beginning.
-pub(crate) fn resend_if_lost(shared: &Shared, rate_limiter: &mut RateLimiter, outgoing: &mut OutgoingSnapshot) {
+/// The transfer has made progress.
+fn handle_stored(shared: &Shared, rate_limiter: &mut RateLimiter, outgoing: &mut OutgoingSnapshot, offset: u64) {
+    outgoing.stored = offset;
+    outgoing.doubt = Doubt::None(shared.now);
+    outgoing.losses = 0;
+    if offset > outgoing.offset {
+        continue_at(shared, rate_limiter, outgoing, offset);
+    }
+}
+
+/// The follower rejected the snapshot. Its file may be corrupt here, and there may be a later one.
+fn handle_rejection(shared: &mut Shared, rate_limiter: &mut RateLimiter, outgoing: &mut OutgoingSnapshot) {
+    shared.emit(Effect::SnapshotRefused { last: outgoing.last });
+    let has_later = shared.snapshot().is_some_and(|latest| latest.last != outgoing.last);
+    // The same first chunk would be rejected again at once, so it waits like a lost one.
+    if outgoing.stored > 0 || has_later {
+        *outgoing = latest(shared, rate_limiter);
+    }
+}
+
+/// The follower was asked, and still needs the bytes from `offset` on. If that happens repeatedly the snapshot's file may
+/// be corrupt or missing: then the latest snapshot is sent from its beginning.
+fn handle_loss(shared: &Shared, rate_limiter: &mut RateLimiter, outgoing: &mut OutgoingSnapshot, offset: u64) {
     const RESTART_AFTER_LOSSES: u32 = 8;
-    if !outgoing.is_lost(shared.now, &shared.config) {
+    outgoing.losses += 1;
+    if outgoing.losses == RESTART_AFTER_LOSSES {
+        *outgoing = latest(shared, rate_limiter);
         return;
     }
-    outgoing.losses += 1;
-    outgoing.chunk = Chunk::Due(rate_limiter.take(shared.now, &shared.config));
-    if outgoing.losses.is_multiple_of(RESTART_AFTER_LOSSES)
-        && let Some(latest) = shared.snapshot()
-    {
-        (outgoing.last, outgoing.offset) = (latest.last, 0);
+    outgoing.stored = offset;
+    outgoing.doubt = Doubt::None(shared.now);
+    continue_at(shared, rate_limiter, outgoing, offset);
+}
+
+/// With the heartbeat of `round`: asks a follower whose transfer makes no progress what it has.
+pub(crate) fn ask_if_overdue(shared: &mut Shared, to: NodeId, progress: &mut Progress, round: ReadRound) {
+    let is_silent = shared.now.since(progress.last_contact) >= shared.config.election_timeout_max;
+    let confirmed = progress.confirmed;
+    let Some(outgoing) = progress.outgoing_mut() else { return };
+    if let Some(latest) = shared.snapshot().filter(|_| is_silent && outgoing.last.index < shared.log.base().index) {
+        // The log was not kept for it, so it will need the latest snapshot in any case.
+        *outgoing = OutgoingSnapshot::new(latest.last, shared.now);
+        outgoing.pause();
+    }
+    if outgoing.should_ask(shared.now, &shared.config, round, confirmed) {
+        let OutgoingSnapshot { last, offset, .. } = *outgoing;
+        shared.send(to, Body::InstallSnapshot { last, offset, data: Bytes::new(), done: false });
     }
 }
 
 /// When the next chunk is due, if there is one.
 pub(crate) fn next_due(shared: &Shared, leader: &Leader) -> Option<Instant> {
     let outgoing = leader.progress.values().filter_map(Progress::outgoing).filter(|_| shared.wanted_snapshot.is_none());
-    outgoing.filter_map(|outgoing| if let Chunk::Due(due) = outgoing.chunk { Some(due) } else { None }).min()
+    outgoing.filter_map(|outgoing| outgoing.due(&shared.config)).min()
 }
 
 /// Sends all chunks that are due.
@@ -173,14 +235,14 @@ pub(crate) struct NewChunk {
     pub(crate) done: bool,
 }
 
-/// Handles a chunk of a leader's snapshot: stores it if it is the next one, otherwise replies with the offset that is
-/// needed.
+/// Handles a chunk of a leader's snapshot: stores it in its turn. Anything but a new chunk gets the offset that is
+/// needed as its reply.
 pub(crate) fn handle_install_snapshot(shared: &mut Shared, from: NodeId, chunk: NewChunk) {
     let NewChunk { last, offset, data, done } = chunk;
-    let Some(end) = offset.checked_add(data.len() as u64).filter(|_| is_plausible(shared, last)) else {
+    if offset.checked_add(data.len() as u64).is_none() || !is_plausible(shared, last) {
         shared.report(from, ProtocolViolation::MalformedSnapshot);
         return;
-    };
+    }
     if last.index <= shared.commit_index() && !restores_lost_state(shared, last.index) {
         // This server has what it includes: the leader can continue with entries.
         acknowledge(shared, from, last);
@@ -190,18 +252,26 @@ pub(crate) fn handle_install_snapshot(shared: &mut Shared, from: NodeId, chunk: 
         // A late chunk: within a term a leader only moves on to later snapshots.
         Some(incoming) if incoming.last.index > last.index => return,
         Some(incoming) if incoming.last == last => incoming,
-        older => older.insert(IncomingSnapshot { last, stored: 0, storing_to: None }),
+        older => older.insert(IncomingSnapshot::new(last)),
     };
-    // A snapshot on disk may name this term, which must be durable first. The leader resends the chunk.
-    if incoming.storing_to.is_some() || !shared.durability.is_hard_state_durable() {
-        return;
+    let is_new = incoming.add(offset, WaitingChunk { data, done });
+    // A chunk that is being stored, or waits for the term, has its own reply soon.
+    let is_idle = incoming.storing_to.is_none() && shared.durability.is_hard_state_durable();
+    let needed = incoming.stored;
+    if is_new {
+        store_next_chunk(shared);
+    } else if is_idle {
+        shared.send(from, Body::InstallSnapshotReply { last, offset: needed });
     }
-    if offset == incoming.stored {
-        incoming.storing_to = Some(end);
+}
+
+/// Hands the driver the next chunk, if it has arrived and the one before is stored.
+pub(crate) fn store_next_chunk(shared: &mut Shared) {
+    // A snapshot on disk may name this term, which must be durable first.
+    let Some(incoming) = shared.incoming.as_mut().filter(|_| shared.durability.is_hard_state_durable()) else { return };
+    let (last, offset) = (incoming.last, incoming.stored);
+    if let Some(WaitingChunk { data, done }) = incoming.take_next() {
         shared.emit(Effect::StoreChunk { last, offset, data, done });
-    } else {
-        let wanted = incoming.stored;
-        shared.send(from, Body::InstallSnapshotReply { last, offset: wanted });
     }
 }
 
@@ -234,6 +304,7 @@ pub(crate) fn handle_chunk_stored(shared: &mut Shared, role: &Role, last: LogPos
     if let Some(leader) = role.followed() {
         shared.send(leader, Body::InstallSnapshotReply { last, offset });
     }
+    store_next_chunk(shared);
 }
 
 /// The received snapshot is corrupt or could not be stored: requests it again from its first byte.

@@ -51,10 +51,16 @@ fn is_eligible_target(shared: &Shared, id: NodeId) -> bool {
 
 /// The most up-to-date voter that was active within the minimum election timeout.
 pub(crate) fn most_up_to_date(shared: &Shared, leader: &Leader) -> Option<NodeId> {
-    let able = leader
-        .progress
-        .iter()
-        .filter(|(id, progress)| is_recently_active(shared, progress) && is_eligible_target(shared, **id));
+    most_up_to_date_of(shared, leader, |progress| is_recently_active(shared, progress))
+}
+
+/// The most up-to-date voter of those that are `wanted`.
+pub(crate) fn most_up_to_date_of(
+    shared: &Shared,
+    leader: &Leader,
+    wanted: impl Fn(&Progress) -> bool,
+) -> Option<NodeId> {
+    let able = leader.progress.iter().filter(|(id, progress)| wanted(progress) && is_eligible_target(shared, **id));
     able.max_by_key(|(_, progress)| progress.matched).map(|(&peer, _)| peer)
 }
 

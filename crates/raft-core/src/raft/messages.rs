@@ -187,7 +187,7 @@ impl Raft {
         let Role::Leader(leader) = &mut self.role else { return Next::Stay };
         let shared = &mut self.shared;
         if let Some(progress) = leader.progress.get_mut(&from) {
-            progress.note_contact(shared.now, &shared.config);
+            progress.note_contact(shared.now);
         }
         match body {
             Body::AppendEntriesReply(AppendResult::Matched(index)) => {

@@ -11,7 +11,7 @@ use crate::membership::configuration::Configuration;
 use crate::reason::RoleName;
 use crate::role::Role;
 use crate::types::{ClusterTime, DiskId, HardState, Instant, LogIndex, LogPosition, NodeId, Term};
-use crate::{lease, snapshot, transfer};
+use crate::{lease, link_health, snapshot, transfer};
 
 impl Raft {
     /// This server's ID.
@@ -157,6 +157,23 @@ impl Raft {
             Role::Leader(leader) => leader.progress.get(&id).map(|progress| now.since(progress.last_contact)),
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => None,
         }
+    }
+
+    /// For a leader: the followers that get its heartbeats, while its entries are lost again and again. If they are a
+    /// majority, it steps down with its next heartbeat.
+    #[must_use]
+    pub fn blocked_followers(&self) -> Vec<NodeId> {
+        match &self.role {
+            Role::Leader(leader) => link_health::blocked(&self.shared, leader),
+            Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => Vec::new(),
+        }
+    }
+
+    /// For a leader that sends `follower` a snapshot: its last included entry, and how many bytes the follower has stored.
+    #[must_use]
+    pub fn snapshot_progress(&self, follower: NodeId) -> Option<(LogPosition, u64)> {
+        let Role::Leader(leader) = &self.role else { return None };
+        leader.progress.get(&follower)?.outgoing().map(|outgoing| (outgoing.last, outgoing.stored))
     }
 
     /// Whether this server is the leader and another one could take over at once: it is active, and has everything that

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
+use std::ops::Range;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -123,6 +124,10 @@ pub(crate) struct Cluster {
     cut: BTreeSet<(NodeId, NodeId)>,
     /// Whether writes wait for [`Cluster::persist`]; otherwise they are persisted at once.
     pub(crate) manual_disk: bool,
+    /// Whether leaders are told of each chunk that they have sent, so that the next one follows at once.
+    pub(crate) streams_chunks: bool,
+    /// The chunks of this step that its leader has not been told of.
+    sent_chunks: Vec<(NodeId, LogPosition, Range<u64>)>,
     /// The events since they were last taken.
     pub(crate) events: Vec<Event>,
     pub(crate) safety: Safety,
@@ -145,6 +150,8 @@ impl Cluster {
             queues: BTreeMap::new(),
             cut: BTreeSet::new(),
             manual_disk,
+            streams_chunks: false,
+            sent_chunks: Vec::new(),
             events: Vec::new(),
             safety: Safety::default(),
             proposals: 0,
@@ -237,6 +244,10 @@ impl Cluster {
         self.step_with(id, |raft, now, effects| raft.raise_feature_level(now, level, effects))
     }
 
+    fn note_chunk_sent(&mut self, id: NodeId, to: NodeId, last: LogPosition, sent: Range<u64>) {
+        self.step_with(id, |raft, now, effects| raft.note_chunk_sent(now, to, last, sent, effects));
+    }
+
     fn step_with<T>(&mut self, id: NodeId, step: impl FnOnce(&mut Raft, Instant, &mut Vec<Effect>) -> T) -> T {
         let mut effects = Vec::new();
         let node = self.node(id);
@@ -245,6 +256,9 @@ impl Cluster {
             self.execute(id, effect);
         }
         self.check_counts(id);
+        for (to, last, sent) in std::mem::take(&mut self.sent_chunks) {
+            self.note_chunk_sent(id, to, last, sent);
+        }
         if !self.manual_disk {
             self.persist(id, usize::MAX);
         }
@@ -282,7 +296,12 @@ impl Cluster {
             }
             Effect::SendSnapshot { to, term, last, offset, max_bytes } => {
                 event.term = *term;
-                event.lost = self.is_lost(id, *to) || !self.send_chunk(id, *to, (*term, *last, *offset, *max_bytes));
+                let is_lost = self.is_lost(id, *to);
+                let sent = if is_lost { None } else { self.send_chunk(id, *to, (*term, *last, *offset, *max_bytes)) };
+                event.lost = sent.is_none();
+                if let Some((end, false)) = sent.filter(|_| self.streams_chunks) {
+                    self.sent_chunks.push((*to, *last, *offset..end));
+                }
             }
             Effect::StoreChunk { last, offset, data, done } => {
                 let (last, offset, data, done) = (*last, *offset, data.clone(), *done);
@@ -324,22 +343,24 @@ impl Cluster {
         self.cut.contains(&(from, to)) || !self.nodes.contains_key(&to)
     }
 
-    /// Reads a chunk of a snapshot and sends it. Returns false if its file is missing.
+    /// Reads a chunk of a snapshot and sends it. Returns its end and whether it is the last one; `None` if its file
+    /// is missing.
     fn send_chunk(
         &mut self,
         from: NodeId,
         to: NodeId,
         (term, last, offset, max_bytes): (Term, LogPosition, u64, usize),
-    ) -> bool {
+    ) -> Option<(u64, bool)> {
         let sender = &self.nodes[&from];
-        let Some((_, data)) = sender.disk.snapshots.get(&last) else { return false };
-        let Some(start) = usize::try_from(offset).ok().filter(|start| *start <= data.len()) else { return false };
+        let (_, data) = sender.disk.snapshots.get(&last)?;
+        let start = usize::try_from(offset).ok().filter(|start| *start <= data.len())?;
         let end = start.saturating_add(max_bytes).min(data.len());
-        let body = Body::InstallSnapshot { last, offset, data: data.slice(start..end), done: end == data.len() };
+        let done = end == data.len();
+        let body = Body::InstallSnapshot { last, offset, data: data.slice(start..end), done };
         let Config { disk, incarnation, .. } = sender.config;
         let packet = Packet { disk, incarnation, message: Message { term, body } };
         self.queues.entry((to, from)).or_default().push_back(packet);
-        true
+        Some((end as u64, done))
     }
 
     /// Takes a snapshot of the entries that a server has applied and has on disk (§5.1).
@@ -423,6 +444,20 @@ impl Cluster {
         let node = self.node(id);
         node.now = node.now.max(node.raft.next_wakeup());
         self.step(id, Input::Tick);
+    }
+
+    /// The same for a leader, whose timer is too late for announcing a commit: the heartbeat carries that instead.
+    pub(crate) fn wake_for_heartbeat(&mut self, id: NodeId) {
+        let node = self.node(id);
+        let (mut ahead, mut effects) = (node.raft.clone(), Vec::new());
+        ahead.step(ahead.next_wakeup(), Input::Tick, &mut effects);
+        let is_announcement = |effect: &Effect| {
+            matches!(effect, Effect::Send { message: Message { body: Body::AppendEntries { .. }, .. }, .. })
+        };
+        if effects.iter().all(is_announcement) {
+            node.now = node.now.max(ahead.next_wakeup());
+        }
+        self.wake(id);
     }
 
     /// Advances a server's clock.

@@ -116,7 +116,7 @@ fn a_follower_that_needs_unreadable_entries_gets_the_snapshot() {
     let mut effects = Vec::new();
     raft.discard_snapshotted(Instant(0), &mut effects);
     assert_eq!((&effects[..], raft.evicted_wanted().count()), (&[Effect::Compacted { through: LogIndex(9) }][..], 0));
-    raft.step(raft.next_wakeup().after(Duration::from_millis(1)), Input::Tick, &mut effects);
+    raft.step(raft.next_wakeup().after(Duration::from_millis(30)), Input::Tick, &mut effects);
     assert!(
         effects.iter().any(|effect| matches!(effect, Effect::SendSnapshot { to, .. } if *to == n(3))),
         "{effects:?}"

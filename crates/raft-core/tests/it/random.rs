@@ -137,6 +137,7 @@ impl Run {
             config.log_tail_bytes = usize::try_from(tail).unwrap();
             config.snapshot_chunk_bytes = usize::try_from(chunk).unwrap();
         });
+        cluster.streams_chunks = seed.is_multiple_of(2);
         for id in nodes + 1..=nodes + strangers {
             cluster.start_new(n(id), DiskId(u128::from(id)));
         }

@@ -79,18 +79,21 @@ fn new_cluster(fields: &Fields<'_>) -> Result<Cluster, Box<dyn Error>> {
     let log = limit("max_log_bytes")?;
     let lease = fields.text("lease").map(str::parse::<Time>).transpose()?.map(|lease| lease.0);
     let (tail, chunk) = (limit("log_tail_bytes")?, limit("snapshot_chunk_bytes")?);
-    Ok(Cluster::new(fields.number("nodes")?, fields.text("disk") == Some("manual"), |config: &mut Config| {
-        config.max_append_bytes = append_bytes.unwrap_or(config.max_append_bytes);
-        config.max_inflight_messages = messages.unwrap_or(config.max_inflight_messages);
-        config.max_inflight_bytes = bytes.unwrap_or(config.max_inflight_bytes);
-        config.max_uncommitted_bytes = uncommitted.unwrap_or(config.max_uncommitted_bytes);
-        config.max_unsynced_bytes = unsynced.unwrap_or(config.max_unsynced_bytes);
-        config.max_unsynced_writes = writes.unwrap_or(config.max_unsynced_writes);
-        config.max_log_bytes = log.unwrap_or(config.max_log_bytes);
-        config.log_tail_bytes = tail.unwrap_or(0);
-        config.read_lease = lease;
-        config.snapshot_chunk_bytes = chunk.unwrap_or(config.snapshot_chunk_bytes);
-    }))
+    let mut cluster =
+        Cluster::new(fields.number("nodes")?, fields.text("disk") == Some("manual"), |config: &mut Config| {
+            config.max_append_bytes = append_bytes.unwrap_or(config.max_append_bytes);
+            config.max_inflight_messages = messages.unwrap_or(config.max_inflight_messages);
+            config.max_inflight_bytes = bytes.unwrap_or(config.max_inflight_bytes);
+            config.max_uncommitted_bytes = uncommitted.unwrap_or(config.max_uncommitted_bytes);
+            config.max_unsynced_bytes = unsynced.unwrap_or(config.max_unsynced_bytes);
+            config.max_unsynced_writes = writes.unwrap_or(config.max_unsynced_writes);
+            config.max_log_bytes = log.unwrap_or(config.max_log_bytes);
+            config.log_tail_bytes = tail.unwrap_or(0);
+            config.read_lease = lease;
+            config.snapshot_chunk_bytes = chunk.unwrap_or(config.snapshot_chunk_bytes);
+        });
+    cluster.streams_chunks = fields.text("chunks") == Some("streamed");
+    Ok(cluster)
 }
 
 impl Script {
@@ -136,7 +139,7 @@ impl Script {
                 if cluster.raft(id).role() != RoleName::Leader {
                     return Err(format!("{id} is not the leader").into());
                 }
-                cluster.wake(id);
+                cluster.wake_for_heartbeat(id);
             }
             "tick" => match words.0.as_slice() {
                 [time] => {

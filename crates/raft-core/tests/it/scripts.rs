@@ -37,6 +37,7 @@ folders!(
     flow,
     lease,
     level,
+    link_health,
     membership,
     misbehaviour,
     paper,

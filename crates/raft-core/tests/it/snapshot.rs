@@ -1,10 +1,11 @@
 //! Snapshot transfers (§5) that would be too long for a script.
 
+use std::collections::VecDeque;
 use std::time::Duration;
 
-use raft_core::{Config, Effect, LogIndex, LogPosition, RoleName, Term};
+use raft_core::{Body, Config, Effect, Input, LogIndex, LogPosition, RoleName, Term};
 
-use crate::cluster::{Cluster, n};
+use crate::cluster::{Cluster, Event, n};
 
 fn propose(cluster: &mut Cluster, count: u64) {
     for command in 0..count {
@@ -13,10 +14,8 @@ fn propose(cluster: &mut Cluster, count: u64) {
     }
 }
 
-/// If a snapshot never arrives whole, its file may be corrupt. After eight losses in a row the leader sends its latest
-/// one, from the first byte.
-#[test]
-fn after_many_losses_the_latest_snapshot_is_sent() {
+/// n1 leads, and has compacted entries that n3 misses. Chunks have 8 bytes.
+fn cluster_with_n3_behind(commands: u64) -> Cluster {
     let mut cluster = Cluster::new(3, false, |config: &mut Config| {
         config.log_tail_bytes = 0;
         config.snapshot_chunk_bytes = 8;
@@ -25,29 +24,97 @@ fn after_many_losses_the_latest_snapshot_is_sent() {
     cluster.stabilize();
     assert_eq!(cluster.raft(n(1)).role(), RoleName::Leader);
     cluster.cut(n(1), n(3));
-    propose(&mut cluster, 3);
+    propose(&mut cluster, commands);
     cluster.take_snapshot(n(1));
-    cluster.step(n(1), raft_core::Input::Unreachable { peer: n(3) });
+    cluster.step(n(1), Input::Unreachable { peer: n(3) });
     cluster.events.clear();
+    cluster
+}
+
+/// The chunks that were sent since the last call.
+fn take_sent_chunks(cluster: &mut Cluster) -> Vec<(LogPosition, u64)> {
+    let chunk = |event: Event| {
+        if let Effect::SendSnapshot { last, offset, .. } = event.effect { Some((last, offset)) } else { None }
+    };
+    std::mem::take(&mut cluster.events).into_iter().filter_map(chunk).collect()
+}
+
+/// If a snapshot never arrives whole, its file may be corrupt. After eight losses in a row the leader sends its latest
+/// one, from the first byte.
+#[test]
+fn after_many_losses_the_latest_snapshot_is_sent() {
+    let mut cluster = cluster_with_n3_behind(3);
+    cluster.heal();
+    let has_data = |body: &Body| matches!(body, Body::InstallSnapshot { data, .. } if !data.is_empty());
     let mut sent = Vec::new();
     for round in 0..400 {
-        cluster.pass_time(n(1), Duration::from_millis(60));
-        cluster.pass_time(n(2), Duration::from_millis(60));
-        cluster.stabilize();
+        cluster.wake_for_heartbeat(n(1));
+        while !cluster.busy_links().is_empty() {
+            cluster.queue(n(3), n(1)).retain(|packet| !has_data(&packet.message.body));
+            cluster.deliver_one(n(3), n(1));
+            [(1, 2), (1, 3), (2, 1)].into_iter().for_each(|(to, from)| _ = cluster.deliver_one(n(to), n(from)));
+        }
         if round == 10 {
             propose(&mut cluster, 2);
             cluster.take_snapshot(n(1));
         }
-        for event in std::mem::take(&mut cluster.events) {
-            if let Effect::SendSnapshot { last, offset, .. } = event.effect {
-                sent.push((last, offset));
-            }
-        }
+        sent.extend(take_sent_chunks(&mut cluster));
     }
     let (first, latest) = (LogPosition::new(Term(1), LogIndex(4)), LogPosition::new(Term(1), LogIndex(6)));
     assert!(sent.len() > 9, "{sent:?}");
     assert_eq!(sent[..8], [(first, 0); 8]);
     assert_eq!(sent[8], (latest, 0));
+}
+
+/// A follower that is down costs no chunks, and keeps no old snapshot in use.
+#[test]
+fn a_silent_follower_gets_the_latest_snapshot_when_it_returns() {
+    let mut cluster = cluster_with_n3_behind(3);
+    let pass_a_second = |cluster: &mut Cluster| {
+        for _ in 0..33 {
+            cluster.wake_for_heartbeat(n(1));
+            cluster.stabilize();
+        }
+    };
+    pass_a_second(&mut cluster);
+    propose(&mut cluster, 2);
+    cluster.take_snapshot(n(1));
+    pass_a_second(&mut cluster);
+    let (first, latest) = (LogPosition::new(Term(1), LogIndex(4)), LogPosition::new(Term(1), LogIndex(6)));
+    assert_eq!(take_sent_chunks(&mut cluster), [(first, 0)]);
+    assert_eq!(Vec::from_iter(cluster.raft(n(1)).snapshots_in_use()), [latest]);
+
+    cluster.heal();
+    pass_a_second(&mut cluster);
+    assert_eq!(take_sent_chunks(&mut cluster), [(latest, 0), (latest, 8), (latest, 16)]);
+    assert_eq!(cluster.raft(n(3)).commit_index(), latest.index);
+}
+
+/// With a round trip of many election timeouts, replies to the leader's questions are always in flight. None of them
+/// may look like a loss.
+#[test]
+fn a_distant_follower_gets_each_chunk_once_and_sixteen_per_round_trip() {
+    const ONE_WAY_HEARTBEATS: usize = 12;
+    let mut cluster = cluster_with_n3_behind(200);
+    cluster.heal();
+    cluster.streams_chunks = true;
+    let chunks = cluster.nodes[&n(1)].state.len().div_ceil(8);
+    let mut paths =
+        [(n(3), n(1)), (n(1), n(3))].map(|link| (link, VecDeque::from(vec![VecDeque::new(); ONE_WAY_HEARTBEATS])));
+    let mut heartbeats = 0;
+    while cluster.raft(n(3)).commit_index() < LogIndex(201) {
+        cluster.wake_for_heartbeat(n(1));
+        while cluster.deliver_one(n(2), n(1)) || cluster.deliver_one(n(1), n(2)) {}
+        for ((to, from), path) in &mut paths {
+            let arriving = path.pop_front().unwrap();
+            path.push_back(std::mem::replace(cluster.queue(*to, *from), arriving));
+            while cluster.deliver_one(*to, *from) {}
+        }
+        heartbeats += 1;
+        assert!(heartbeats <= (chunks / 16 + 2) * (2 * ONE_WAY_HEARTBEATS + 2), "{chunks} chunks take too long");
+    }
+    assert!(chunks > 100, "{chunks}");
+    assert_eq!(take_sent_chunks(&mut cluster).len(), chunks);
 }
 
 /// All followers together are sent snapshots at the maximum rate, and not much slower.
@@ -66,7 +133,7 @@ fn chunks_keep_to_their_rate() {
     propose(&mut cluster, 400);
     cluster.take_snapshot(n(1));
     cluster.heal();
-    apart.into_iter().for_each(|peer| cluster.step(n(1), raft_core::Input::Unreachable { peer }));
+    apart.into_iter().for_each(|peer| cluster.step(n(1), Input::Unreachable { peer }));
     let size = cluster.nodes[&n(1)].state.len() as u64;
     let mut time = Duration::ZERO;
     while apart.iter().any(|&id| cluster.raft(id).commit_index() < LogIndex(401)) {

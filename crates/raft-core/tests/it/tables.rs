@@ -54,7 +54,7 @@ fn mismatch_skips_whole_terms() {
         assert_eq!(cluster.leader(), Some(n(1)));
 
         cluster.heal();
-        cluster.wake(n(1));
+        cluster.wake_for_heartbeat(n(1));
         while cluster.deliver_one(n(2), n(1)) {}
         let hints: Vec<LogPosition> = cluster
             .queue(n(1), n(2))

@@ -229,7 +229,7 @@ struct RunResult {
 /// Runs one seed, and checks the run.
 fn play(seed: u64) -> Run {
     let mut run = Run::new(seed);
-    for _ in 0..1_500 {
+    for _ in 0..1_800 {
         run.step();
     }
     run.heal();

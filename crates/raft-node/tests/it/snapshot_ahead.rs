@@ -37,8 +37,8 @@ fn has_all(cluster: &Cluster, id: NodeId, count: usize) -> bool {
     cluster.replica(id).machine().numbers.len() == count
 }
 
-/// Rewrites the latest snapshot of a server with a later applied index and valid checksums.
-fn put_state_ahead(cluster: &mut Cluster, id: NodeId) {
+/// Rewrites the latest snapshot of a server with a later applied index and valid checksums. Returns its last included index.
+fn put_state_ahead(cluster: &mut Cluster, id: NodeId) -> u64 {
     assert!(cluster.run_until(|cluster| cluster.replica(id).status().counters.snapshots_taken > 0));
     cluster.run_for(Duration::from_secs(1));
     let identity = Identity { node: id, disk: cluster.disk_id(id) };
@@ -56,13 +56,14 @@ fn put_state_ahead(cluster: &mut Cluster, id: NodeId) {
         writer.append(&chunk).unwrap();
     }
     files.finish(writer).unwrap();
+    last.index.0
 }
 
 #[test]
 fn server_with_a_snapshot_behind_its_state_recovers_from_the_others() {
     let mut cluster = without_n3(60);
     let follower = if cluster.leader() == n(1) { n(2) } else { n(1) };
-    put_state_ahead(&mut cluster, follower);
+    let last = put_state_ahead(&mut cluster, follower);
     cluster.crash(follower);
     let config = NodeConfig::new(follower, "", "nowhere:1");
     let mut ids = 1_000;
@@ -74,7 +75,8 @@ fn server_with_a_snapshot_behind_its_state_recovers_from_the_others() {
     let damage =
         Server::recover(&config, disk, Randomness { seed: 1, ids }, List::default(), NoClients).unwrap().damage;
     let corruption = damage.expect("it is corrupt").to_string();
-    assert!(corruption.contains("the snapshot ends at index 60, and its state is that at index 67"), "{corruption}");
+    let expected = format!("the snapshot ends at index {last}, and its state is that at index {}", last + 7);
+    assert!(corruption.contains(&expected), "{corruption}");
     cluster.start(n(3));
     cluster.start(follower);
     assert!(cluster.run_until(|cluster| has_all(cluster, follower, 60)), "{}", cluster.logged(follower));
