@@ -28,6 +28,8 @@ use crate::{socket, unix};
 pub(crate) const ATTEMPT_DELAY: Duration = Duration::from_millis(250);
 /// How long an attempt may take in all: more than any round trip. So at most eight run at the same time.
 const ATTEMPT_LIMIT: Duration = Duration::from_secs(2);
+/// Two round trips for TLS 1.2, one for the greeting, and one for a lost packet.
+const HANDSHAKE_ROUND_TRIPS: u32 = 4;
 /// How long to wait for a lookup before the addresses of an earlier one are tried.
 const LOOKUP_DELAY: Duration = Duration::from_millis(50);
 
@@ -35,6 +37,8 @@ const LOOKUP_DELAY: Duration = Duration::from_millis(50);
 pub struct Dialer {
     name: Name,
     in_process: Option<InProcess>,
+    /// How many round trips a handshake may take beyond the caller's limit.
+    further_round_trips: u32,
 }
 
 impl Dialer {
@@ -47,13 +51,21 @@ impl Dialer {
     /// Creates a dialer with its own way to resolve names. An address such as `127.0.0.1:7001` is never looked up.
     #[must_use]
     pub fn with_lookup(address: impl Into<String>, lookup: Lookup) -> Self {
-        Self { name: Name::new(address.into(), lookup), in_process: None }
+        Self { name: Name::new(address.into(), lookup), in_process: None, further_round_trips: 0 }
     }
 
     /// Lets [`Self::open`] reach a server in this process. The address then only names it in errors.
     #[must_use]
     pub fn in_process(self, server: InProcess) -> Self {
         Self { in_process: Some(server), ..self }
+    }
+
+    /// Extends each limit by the round trips of a handshake, as measured while connecting. For a caller whose limit only
+    /// guards against silence.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn allowing_for_distance(self) -> Self {
+        Self { further_round_trips: HANDSHAKE_ROUND_TRIPS, ..self }
     }
 
     /// Whether [`Self::open`] reaches the server without TCP.
@@ -160,20 +172,22 @@ impl Dialer {
     ) -> Result<T, ConnectError> {
         let address = || self.address().to_owned();
         let known = self.name.look_up();
-        let dial = async {
-            let reached = self.reach(known.clone()).await;
-            let (stream, at) = reached.map_err(|source| ConnectError::Unreachable { address: address(), source })?;
-            let connected = handshake(stream).await?;
-            self.name.move_to_front(at);
-            Ok(connected)
-        };
-        timeout(limit, dial).await.unwrap_or_else(|_| {
-            Err(if known.borrow().addresses().is_empty() {
+        let timed_out = |_| {
+            if known.borrow().addresses().is_empty() {
                 ConnectError::Unresolved { address: address(), timeout: limit }
             } else {
                 ConnectError::Timeout { address: address(), timeout: limit }
-            })
-        })
+            }
+        };
+        let begun = Instant::now();
+        let reached = timeout(limit, self.reach(known.clone())).await.map_err(timed_out)?;
+        let (stream, at) = reached.map_err(|source| ConnectError::Unreachable { address: address(), source })?;
+        // Connecting took at least one round trip.
+        let connecting = begun.elapsed();
+        let left = limit.saturating_sub(connecting).saturating_add(self.further_round_trips * connecting);
+        let connected = timeout(left, handshake(stream)).await.map_err(timed_out)??;
+        self.name.move_to_front(at);
+        Ok(connected)
     }
 
     /// Tries the name's other addresses first from now on: another server than the expected one has answered.

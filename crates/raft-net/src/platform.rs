@@ -2,6 +2,18 @@
 
 pub(crate) use self::system::*;
 
+/// What the kernel knows of a connection that has unacknowledged data.
+#[cfg(feature = "peer")]
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct InFlight {
+    /// When it was asked.
+    pub(crate) at: std::time::Instant,
+    /// How many bytes were acknowledged since the connection was opened.
+    pub(crate) acknowledged_bytes: u64,
+    /// The longest round trip that it expects.
+    pub(crate) round_trip: std::time::Duration,
+}
+
 #[cfg(all(target_os = "linux", not(feature = "portable")))]
 mod system {
     use std::fs::File;
@@ -25,6 +37,14 @@ mod system {
     pub(crate) fn unacknowledged_for(stream: &TcpStream) -> Option<Duration> {
         let info = tcp_info(stream).filter(|info| info.tcpi_unacked > 0)?;
         Some(Duration::from_millis(info.tcpi_last_ack_recv.into()))
+    }
+
+    #[cfg(feature = "peer")]
+    pub(crate) fn in_flight(stream: &TcpStream) -> Option<super::InFlight> {
+        let info = tcp_info(stream).filter(|info| info.tcpi_unacked > 0)?;
+        // As in the retransmission timeout of RFC 6298.
+        let round_trip = Duration::from_micros(u64::from(info.tcpi_rtt) + 4 * u64::from(info.tcpi_rttvar));
+        Some(super::InFlight { at: std::time::Instant::now(), acknowledged_bytes: info.tcpi_bytes_acked, round_trip })
     }
 
     /// Whether the other side has closed its half or is gone.
@@ -81,6 +101,11 @@ mod system {
     }
 
     pub(crate) fn unacknowledged_for(_: &TcpStream) -> Option<Duration> {
+        None
+    }
+
+    #[cfg(feature = "peer")]
+    pub(crate) fn in_flight(_: &TcpStream) -> Option<super::InFlight> {
         None
     }
 

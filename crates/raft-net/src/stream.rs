@@ -180,6 +180,12 @@ impl Socket {
         progress::unacknowledged_for(&*self.tcp()?)
     }
 
+    /// Returns what the kernel knows of the unacknowledged data, if there is any.
+    #[cfg(feature = "peer")]
+    pub(crate) fn in_flight(&self) -> Option<crate::platform::InFlight> {
+        crate::platform::in_flight(&*self.tcp()?)
+    }
+
     /// Returns whether the other side has closed its half of the connection or is gone, without reading from it.
     #[must_use]
     pub fn has_peer_closed(&self) -> bool {

@@ -27,16 +27,21 @@ pub struct Announcement {
     /// Whether the dialling leader has been asked to add the server that it dials.
     #[doc(hidden)]
     pub is_invitation: bool,
+    /// What the server accepts on its links beside the messages of the first release: 1 if it keeps the chunks of a snapshot
+    /// that arrive while it stores an earlier one.
+    #[doc(hidden)]
+    pub link_version: u32,
 }
 
 /// The last fields are omitted while they have their defaults, so the bytes of earlier releases stay the same.
 impl Serialize for Announcement {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let first = (self.feature_level, self.to_disk, self.raise_to);
-        match (self.accepts_plaintext, self.leader_priority, self.is_invitation) {
-            (false, None, false) => first.serialize(serializer),
-            (true, None, false) => (first, true).serialize(serializer),
-            (accepts_plaintext, priority, false) => (first, accepts_plaintext, priority).serialize(serializer),
+        match (self.accepts_plaintext, self.leader_priority, self.is_invitation, self.link_version) {
+            (false, None, false, 0) => first.serialize(serializer),
+            (true, None, false, 0) => (first, true).serialize(serializer),
+            (accepts_plaintext, priority, false, 0) => (first, accepts_plaintext, priority).serialize(serializer),
+            (accepts_plaintext, priority, true, 0) => (first, accepts_plaintext, priority, true).serialize(serializer),
             all => (first, all).serialize(serializer),
         }
     }
@@ -53,6 +58,7 @@ impl Announcement {
             accepts_plaintext: false,
             leader_priority: None,
             is_invitation: false,
+            link_version: 0,
         }
     }
 
@@ -88,6 +94,7 @@ impl Announcement {
             accepts_plaintext: next_field(&mut bytes),
             leader_priority: next_field(&mut bytes),
             is_invitation: next_field(&mut bytes),
+            link_version: next_field(&mut bytes),
         }
     }
 }
@@ -120,6 +127,9 @@ mod tests {
         let inviting = Announcement { is_invitation: true, ..whole };
         assert_eq!(postcard::to_allocvec(&inviting).unwrap(), [0xAC, 0x02, 1, 7, 1, 2, 0, 0, 1]);
         assert_eq!(Announcement::read(&[0xAC, 0x02, 1, 7, 1, 2, 0, 0, 1]), inviting);
+        let versioned = Announcement { link_version: 1, ..whole };
+        assert_eq!(postcard::to_allocvec(&versioned).unwrap(), [0xAC, 0x02, 1, 7, 1, 2, 0, 0, 0, 1]);
+        assert_eq!(Announcement::read(&[0xAC, 0x02, 1, 7, 1, 2, 0, 0, 0, 1]), versioned);
     }
 
     #[test]

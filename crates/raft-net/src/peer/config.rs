@@ -51,8 +51,8 @@ impl Default for LinkAnnouncements {
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct LinkOptions {
-    /// The link reconnects if the peer's host acknowledges nothing for so long. An election timeout is right, if it is
-    /// several round trips. At least 300 ms.
+    /// The link reconnects if the peer's host acknowledges nothing for so long, and for three round trips more. An election
+    /// timeout is right. At least 300 ms.
     pub silence_limit: Duration,
 }
 

@@ -3,8 +3,8 @@
 //! The pauses between attempts grow and are jittered, so that a restarted server is not dialled by all peers at once.
 //!
 //! When the network is cut, no error shows it. The kernel resends at growing intervals, and would not use a healed
-//! network for seconds. So the link closes a connection on which nothing is acknowledged for about an election timeout,
-//! and from then on dials several times a second.
+//! network for seconds. So the link closes a connection on which nothing is acknowledged for about an election timeout
+//! (`silence`), and from then on dials several times a second.
 //!
 //! A peer may have several addresses, as it may have moved since others learned of it. The link first dials the one
 //! that answered last.
@@ -23,11 +23,12 @@ use tokio::time::Instant;
 use super::config::{LinkAnnouncements, LinkConfig, LinkEvent, LinkOptions};
 use super::pauses::Pauses;
 use super::queue::{LinkQueue, LinkSender, MAX_WRITE_BYTES, Recipient, queue};
+use super::silence::wait_for_silence;
 use crate::dial::{ATTEMPT_DELAY, Dialer};
 use crate::handshake::{ConnectError, HandshakeRefusal, StreamConnection, Welcome};
-use crate::stream::{Encryption, Socket, Stream, Writer};
+use crate::stream::{Encryption, Stream, Writer};
 
-/// The limit for a connection and its handshake.
+/// The limit for a connection. Its handshake gets more time if the peer is far away.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// The limit at all addresses but the one that answered last, as that may answer again at any time.
 const ALTERNATIVE_TIMEOUT: Duration = Duration::from_secs(1);
@@ -67,7 +68,7 @@ pub fn open_link_through(
 ) -> LinkSender {
     let (sender, queue) = queue();
     let link = Link {
-        dialers: config.address.split(',').map(Dialer::new).collect(),
+        dialers: config.address.split(',').map(|address| Dialer::new(address).allowing_for_distance()).collect(),
         config,
         encryption,
         announcements,
@@ -224,7 +225,9 @@ impl Link {
         tokio::select! {
             ended = self.write_frames(&mut writer, &written) => ended,
             reason = closed(reader) => Ended::Broken(reason),
-            reason = unacknowledged(&socket, &written, silence_limit) => Ended::Broken(reason),
+            () = wait_for_silence(&socket, &written, silence_limit) => {
+                Ended::Broken(format!("no data was acknowledged for {} ms; check the network", silence_limit.as_millis()))
+            }
         }
     }
 
@@ -259,22 +262,5 @@ async fn closed(mut reader: ReadHalf<Stream>) -> String {
         Ok(0) => "the peer closed the connection".to_owned(),
         Ok(_) => "the peer sent data on a one-way link".to_owned(),
         Err(error) => format!("the connection broke: {error}"),
-    }
-}
-
-/// Waits until the peer's host has acknowledged nothing for `limit`. A paused or slow process does not matter: its host
-/// acknowledges for it.
-async fn unacknowledged(socket: &Socket, written: &Notify, limit: Duration) -> String {
-    loop {
-        written.notified().await;
-        let begun = Instant::now();
-        loop {
-            // The pause comes first, so that a busy link does not ask the system after each write.
-            tokio::time::sleep(limit / 4).await;
-            let Some(silence) = socket.unacknowledged_for() else { break };
-            if silence >= limit && begun.elapsed() >= limit {
-                return format!("no data was acknowledged for {} ms; check the network", limit.as_millis());
-            }
-        }
     }
 }

@@ -6,6 +6,7 @@ mod encode;
 mod link;
 mod pauses;
 mod queue;
+mod silence;
 mod wire;
 
 #[allow(deprecated, reason = "it is for earlier programs")]
