@@ -1,13 +1,15 @@
 //! The members of the cluster, and the status of this node.
 
+use std::time::Duration;
+
 use bytes::Bytes;
 use kv_store::api::{
     LeaderChange, MemberAddress, MemberChange, Members, NodeStatus, RequestError, RequestErrorKind, ResponseBody,
 };
-use kv_store::protocol::ClusterNotes;
+use kv_store::protocol::{CatchingUp, ClusterNotes, SlowReplication};
 use kv_store::{Details, LevelBlocker, LevelStatus, MemberAddresses, NodeMemory, NodeStatistics, ReadOptions};
 use raft_core::{Configuration, NodeId, RoleName};
-use raft_node::{LevelBlocked, MemberRequest, MemberRole, Status};
+use raft_node::{CatchUp, LevelBlocked, MemberRequest, MemberRole, Status};
 
 use crate::context::{Context, Node};
 use crate::errors::rejection;
@@ -34,6 +36,7 @@ pub(crate) fn reply_status(
         details.memory = memory.map(Box::new);
         details.notes = Some(Box::new(notes(memory, context.node)));
         details.annex = Some(Box::new(redis_data::status(context.node.machine().redis())));
+        details.replication = slow_replication(context.node).map(Box::new);
         details.to_payload()
     });
     context.reply_with(id, Ok(ResponseBody::NodeStatus(node_status(context.node))), details.unwrap_or_default());
@@ -46,6 +49,21 @@ fn notes(memory: Option<NodeMemory>, node: &Node<'_>) -> ClusterNotes {
         learners: node.members().learners.into_iter().map(NodeId::as_u64).collect(),
         is_full: store.is_full() || node.replica.is_disk_full() || memory.is_some_and(|memory| memory.is_short),
     }
+}
+
+fn slow_replication(node: &Node<'_>) -> Option<SlowReplication> {
+    let milliseconds = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
+    let member = |CatchUp { id, missing_entries, snapshot_bytes, lasted, .. }| CatchingUp {
+        id: id.as_u64(),
+        missing_entries,
+        snapshot_bytes,
+        lasted_ms: milliseconds(lasted),
+    };
+    let found = SlowReplication {
+        commit_stall_ms: node.replica.commit_stall().map(milliseconds),
+        catching_up: node.replica.catching_up().into_iter().map(member).collect(),
+    };
+    (found != SlowReplication::default()).then_some(found)
 }
 
 fn details(node: &Node<'_>) -> Details {

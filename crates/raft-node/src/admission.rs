@@ -8,6 +8,7 @@ use raft_core::{ClusterId, ClusterTime, DiskId, Incarnation, LogIndex, NodeId};
 use raft_net::{Announcement, HandshakeRefusal, Hello, LinkKind, PROTOCOL_VERSIONS, PeerHello, Role, Welcome};
 
 use crate::machine::FeatureLevels;
+use crate::peer_message::STREAMED_CHUNKS_VERSION;
 use crate::replica::{Claim, PeerIdentity, Replica, Status};
 
 /// What a node shows in handshakes, and checks them against. Updated by the event loop.
@@ -207,6 +208,7 @@ impl HandshakeView {
         let mut announcement = Announcement::of_level(self.levels.supported).with_raise_to(self.levels.raise_to);
         announcement.accepts_plaintext = self.accepts_plaintext;
         announcement.leader_priority = self.leader_priority;
+        announcement.link_version = STREAMED_CHUNKS_VERSION;
         announcement
     }
 
@@ -273,7 +275,9 @@ mod tests {
         assert_eq!(view.announcement_to(id(2)).to_disk, Some(0xB));
         assert_eq!(view.announcement_to(id(3)).to_disk, None, "no member");
         assert_eq!([2, 3, 4].map(|to| view.announcement_to(id(to)).is_invitation), [false, false, true]);
-        assert_eq!(view.announcement(), Announcement::of_level(2).with_raise_to(Some(1)), "of an acceptor");
+        let mut of_acceptor = Announcement::of_level(2).with_raise_to(Some(1));
+        of_acceptor.link_version = 1;
+        assert_eq!(view.announcement(), of_acceptor);
         assert_eq!(view.check_announcement(2, &Announcement::of_level(1)), Ok(()));
         let refusal = HandshakeRefusal::BelowFeatureLevel { id: 2, supported: 0, level: 1 };
         assert_eq!(view.check_announcement(2, &Announcement::default()), Err(refusal));

@@ -1,5 +1,7 @@
 //! Events of a replica for its operator: one log line each.
 
+use std::time::Duration;
+
 use raft_core::{ClusterId, Effect, LogIndex, LogPosition, NodeId, Term};
 use raft_storage::Corruption;
 
@@ -186,6 +188,55 @@ pub enum NodeEvent {
         /// Its member at this address.
         id: NodeId,
     },
+    /// A member has been behind this leader for some seconds.
+    CatchingUp(CatchUp),
+    /// That member has caught up.
+    #[non_exhaustive]
+    CaughtUp {
+        /// The member.
+        peer: NodeId,
+        /// How long it took.
+        lasted: Duration,
+    },
+    /// This server has been receiving the leader's snapshot for some seconds.
+    #[non_exhaustive]
+    ReceivingSnapshot {
+        /// The last entry it covers.
+        last: LogPosition,
+        /// How much of it has arrived.
+        received_bytes: u64,
+    },
+    /// A follower gets this leader's heartbeats, but its entries are lost again and again.
+    #[non_exhaustive]
+    EntriesBlocked {
+        /// The follower.
+        peer: NodeId,
+    },
+}
+
+/// How far a member has come that is behind its leader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct CatchUp {
+    /// The member.
+    pub id: NodeId,
+    /// How many committed entries it lacks.
+    pub missing_entries: u64,
+    /// If it is being sent a snapshot: how many bytes it has stored, and the size of the snapshot.
+    pub snapshot_bytes: Option<(u64, u64)>,
+    /// For how long it has been behind, and reachable.
+    pub lasted: Duration,
+}
+
+impl std::fmt::Display for CatchUp {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self { id, missing_entries, snapshot_bytes, lasted } = self;
+        write!(f, "{id} has been catching up for {} s: ", lasted.as_secs())?;
+        match snapshot_bytes {
+            Some((stored, size)) => write!(f, "it has {stored} of the {size} bytes of a snapshot"),
+            None => write!(f, "it lacks {missing_entries} committed entries"),
+        }
+    }
 }
 
 impl std::fmt::Display for NodeEvent {
@@ -264,6 +315,15 @@ impl std::fmt::Display for NodeEvent {
                 f,
                 "cannot hold the cluster at feature level {held_at}: it is at {level}, and levels never fall; restart without \
                  --max-feature-level"
+            ),
+            Self::CatchingUp(catch_up) => catch_up.fmt(f),
+            Self::CaughtUp { peer, lasted } => write!(f, "{peer} has caught up after {} s", lasted.as_secs()),
+            Self::ReceivingSnapshot { last, received_bytes } => {
+                write!(f, "receiving the leader's snapshot at {last}: {received_bytes} bytes so far")
+            }
+            Self::EntriesBlocked { peer } => write!(
+                f,
+                "{peer} gets heartbeats, but entries to it are lost again and again; check the MTU and the firewalls in between"
             ),
             Self::ForeignDisk { peer } => {
                 write!(f, "ignored {peer}: its disk ID is not the one in the configuration")

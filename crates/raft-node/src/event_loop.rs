@@ -51,8 +51,8 @@ const MAX_EVENTS_PER_ITERATION: usize = 1_024;
 const MAX_CLIENT_EVENTS_PER_ITERATION: usize = 256;
 /// The minimum number per iteration of snapshot reports, requests of this program and events of clients.
 const MIN_EVENTS_PER_ITERATION: usize = 16;
-/// How long a stopping node waits for pending requests, and then for clients to read their last responses.
-const DRAIN_LIMIT: Duration = Duration::from_secs(1);
+/// How long a stopped node waits for clients to read their last responses.
+const LAST_RESPONSES_LIMIT: Duration = Duration::from_secs(1);
 
 /// The queues into the loop. All are bounded: a sender waits while its queue is full.
 pub(crate) struct Inbox<M: StateMachine, S: Service<M>> {
@@ -104,7 +104,7 @@ pub(crate) struct EventLoop<M: StateMachine, S: Service<M>> {
     pub(crate) serving: TaskTracker,
     /// Cancelled when the [`crate::Node`] is dropped.
     pub(crate) dropped: CancellationToken,
-    /// When the node began to stop.
+    /// While the node stops: until when it waits for pending requests.
     pub(crate) stopping: Option<Instant>,
 }
 
@@ -243,7 +243,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
         drop((std::mem::take(&mut self.clients), std::mem::take(&mut self.links), inbox));
         tokio::task::yield_now().await;
         self.serving.close();
-        if tokio::time::timeout(DRAIN_LIMIT, self.serving.wait()).await.is_err() {
+        if tokio::time::timeout(LAST_RESPONSES_LIMIT, self.serving.wait()).await.is_err() {
             info!("{} clients have not read their last responses", self.serving.len());
         }
     }
@@ -251,7 +251,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
     fn begin_stop(&mut self) {
         if self.stopping.is_none() {
             info!("stopping: answering {} pending requests", self.server.replica().pending_requests());
-            self.stopping = Some(self.now());
+            self.stopping = Some(self.now().after(self.server.replica().drain_limit()));
             self.server.stop(self.now());
             self.closing.cancel();
         }
@@ -259,7 +259,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
 
     fn next_wakeup(&self) -> Instant {
         let wakeup = self.server.next_wakeup();
-        self.stopping.map_or(wakeup, |since| wakeup.min(since.after(DRAIN_LIMIT)))
+        self.stopping.map_or(wakeup, |until| wakeup.min(until))
     }
 
     fn now(&self) -> Instant {
@@ -589,6 +589,6 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
     }
 
     fn is_drained(&self) -> bool {
-        self.stopping.is_some_and(|since| self.server.is_drained() || self.now() >= since.after(DRAIN_LIMIT))
+        self.stopping.is_some_and(|until| self.server.is_drained() || self.now() >= until)
     }
 }

@@ -101,7 +101,7 @@ pub use caller::Caller;
 pub use config::{Limits, NodeConfig};
 pub use counters::Counters;
 pub use error::{NodeError, RestoreFailure, StartError};
-pub use event::NodeEvent;
+pub use event::{CatchUp, NodeEvent};
 pub use handle::Handle;
 pub use io::client_handle::{ClientSlot, ClientSlots};
 pub use io::listeners::Listeners;
@@ -112,7 +112,7 @@ pub use raft_core::{ChangeRefusal, ClusterTime, LogIndex, MemberRole, NodeId, Te
 #[doc(hidden)]
 pub use replica::LeadershipHold;
 #[doc(hidden)]
-pub use replica::{CLAIM_WAIT, Claim, EntryId, LogCopy};
+pub use replica::{CLAIM_WAIT, Claim, EntryId, LogCopy, claim_wait};
 pub use replica::{
     IMMEDIATELY, LeaderChange, LevelBlocked, LevelBlockedReason, LogRead, LogReadDone, MemberRequest, MemberStatus,
     Replica, Status,

@@ -16,7 +16,7 @@ use raft_core::{Effect, Instant, NodeId, Term};
 use raft_net::LinkKind;
 use tracing::{field, info, warn};
 
-use crate::event::NodeEvent;
+use crate::event::{CatchUp, NodeEvent};
 use crate::monotonic_clock::MonotonicClock;
 
 /// The intervals between a condition's first lines ..
@@ -78,6 +78,8 @@ impl From<&NodeEvent> for Line {
             event
         {
             Subject::Leadership
+        } else if let NodeEvent::CatchingUp(CatchUp { id: peer, .. }) | NodeEvent::EntriesBlocked { peer } = event {
+            Subject::Peer(*peer)
         } else {
             Subject::Node
         };
@@ -102,6 +104,7 @@ const fn is_warning(event: &NodeEvent) -> bool {
         | NodeEvent::Diverged { .. }
         | NodeEvent::StatesDiffer { .. }
         | NodeEvent::DiskFull
+        | NodeEvent::EntriesBlocked { .. }
         | NodeEvent::LogNotRead { .. }
         | NodeEvent::EntryUnreadable { .. }
         | NodeEvent::DamageFound { .. }
@@ -116,6 +119,9 @@ const fn is_warning(event: &NodeEvent) -> bool {
         | NodeEvent::PrefersLeader { .. }
         | NodeEvent::SnapshotTaken { .. }
         | NodeEvent::Healed { .. }
+        | NodeEvent::CatchingUp(_)
+        | NodeEvent::CaughtUp { .. }
+        | NodeEvent::ReceivingSnapshot { .. }
         | NodeEvent::DiskHasSpace => false,
     }
 }

@@ -24,6 +24,8 @@ pub struct Metrics {
     pub late_heartbeats: u64,
     /// How long the disk has had writes without confirming one.
     pub disk_wait: Duration,
+    /// See [`Replica::commit_stall`](crate::Replica::commit_stall).
+    pub commit_stall: Option<Duration>,
     /// The entries that are known to be committed, and are not applied here.
     pub lag_entries: u64,
     /// Whether an entry of the current term is applied. Until then the node does not know its lag.

@@ -16,6 +16,9 @@ use crate::answer::{Failure, Leadership, MAX_COMMAND_BYTES};
 /// The maximum size of a node message's header: a formation record of 64 members with the longest host names.
 pub(crate) const MAX_HEADER_BYTES: usize = 32 << 10;
 
+/// From this version of the links on, a follower keeps the chunks of a snapshot that arrive while it stores an earlier one.
+pub(crate) const STREAMED_CHUNKS_VERSION: u32 = 1;
+
 /// The maximum size of a reason. Ours are far shorter.
 const MAX_REASON_BYTES: usize = 256;
 

@@ -64,6 +64,32 @@ pub struct Details {
     #[doc(hidden)]
     #[serde(skip)]
     pub annex: Option<Box<AnnexStatus>>,
+    /// For `raftctl`. Only with the node's status, while replication is slow, and not from releases up to 0.1.3.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub replication: Option<Box<SlowReplication>>,
+}
+
+/// Replication that is slow or stuck, as one node sees it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SlowReplication {
+    /// For how long entries have waited without any commit, if that is too long.
+    pub commit_stall_ms: Option<u64>,
+    /// If the node leads: the members that are behind.
+    pub catching_up: Vec<CatchingUp>,
+}
+
+/// A member that is behind its leader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CatchingUp {
+    /// The member.
+    pub id: u64,
+    /// How many committed entries it lacks.
+    pub missing_entries: u64,
+    /// If it is being sent a snapshot: how many bytes it has stored, and the size of the snapshot.
+    pub snapshot_bytes: Option<(u64, u64)>,
+    /// For how long it has been behind.
+    pub lasted_ms: u64,
 }
 
 /// What a node knows of its cluster without asking the leader.
@@ -171,10 +197,11 @@ impl Details {
     #[must_use]
     pub fn to_payload(&self) -> Bytes {
         // Only the last fields can be omitted.
-        let hidden = match (&self.notes, &self.annex) {
-            (None, None) => return encoded(self),
-            (notes, None) => encoded(notes),
-            (notes, annex) => encoded(&(notes, annex)),
+        let hidden = match (&self.notes, &self.annex, &self.replication) {
+            (None, None, None) => return encoded(self),
+            (notes, None, None) => encoded(notes),
+            (notes, annex, None) => encoded(&(notes, annex)),
+            all => encoded(&all),
         };
         let public = if self.memory.is_some() { encoded(self) } else { encoded(&(self, &self.memory)) };
         [public, hidden].concat().into()
@@ -189,8 +216,9 @@ impl Details {
         let (statistics, later) = postcard::take_from_bytes(later).unwrap_or_default();
         let (memory, later) = postcard::take_from_bytes(later).unwrap_or_default();
         let (notes, later) = postcard::take_from_bytes(later).unwrap_or_default();
-        let annex = postcard::from_bytes(later).unwrap_or_default();
-        Some(Self { expiries, lease_keys, members, feature_level, statistics, memory, notes, annex })
+        let (annex, later) = postcard::take_from_bytes(later).unwrap_or_default();
+        let replication = postcard::from_bytes(later).unwrap_or_default();
+        Some(Self { expiries, lease_keys, members, feature_level, statistics, memory, notes, annex, replication })
     }
 }
 
@@ -253,7 +281,11 @@ mod tests {
         let annex = Some(Box::new(AnnexStatus { keys: 8, size_bytes: 9, ..AnnexStatus::default() }));
         let with_annex = Details { annex, ..with_notes.clone() };
         assert_eq!(with_annex.to_payload()[..], *[&with_notes.to_payload()[..], &[1, 0, 0, 8, 9]].concat());
+        let replication = Some(Box::new(SlowReplication { commit_stall_ms: Some(6), catching_up: Vec::new() }));
+        let with_replication = Details { replication, ..with_annex.clone() };
+        assert_eq!(with_replication.to_payload()[..], *[&with_annex.to_payload()[..], &[1, 1, 6, 0]].concat());
         for details in [
+            with_replication,
             details,
             Details { notes: None, ..with_annex.clone() },
             with_annex,

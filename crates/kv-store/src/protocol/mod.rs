@@ -39,7 +39,9 @@ pub use self::any::{AnyRead, AnyWrite};
 pub use self::auth_request::{AuthRequest, AuthResponse, AuthStatus, Token};
 pub use self::call::{ApiCall, UserCall};
 pub use self::compat::{Action, Attributed, Entry, Envelope, OpEnvelope};
-pub use self::details::{ClusterNotes, Details, Expiry, LevelBlocker, LevelStatus, MemberAddresses, ReadOptions};
+pub use self::details::{
+    CatchingUp, ClusterNotes, Details, Expiry, LevelBlocker, LevelStatus, MemberAddresses, ReadOptions, SlowReplication,
+};
 pub use self::entry::LogEntry;
 pub use self::entry_text::EntryText;
 pub use self::envelope::{AnyEnvelope, ENVELOPE_VERSION, EnvelopeError, MAX_ENVELOPE_BYTES, Principal, SessionHeader};

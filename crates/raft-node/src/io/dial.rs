@@ -17,7 +17,7 @@ use crate::os_random::draw;
 
 /// How often a joining node asks the addresses it was given.
 const INQUIRE_INTERVAL: Duration = Duration::from_secs(1);
-/// How long a server has to respond.
+/// How long a server has to respond, beside the round trips of the handshake.
 const INQUIRE_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Clone)]
@@ -114,20 +114,20 @@ impl PeerDialer {
 
 /// Returns which server responds at `address`; `None` if none does that accepts peers.
 pub(crate) async fn inquire(address: String, peers: &PeerDialer, logger: &Logger) -> Option<Welcome> {
-    let dialer = Dialer::new(&address);
+    let dialer = Dialer::new(&address).allowing_for_distance();
     let (inquiry, clients_only_probe) = {
         let view = peers.view.lock().unwrap_or_else(PoisonError::into_inner);
         (view.inquiry(), view.clients_only_probe())
     };
     // An address for clients alone answers inquiries too. An address for peers rejects this hello because it names
     // another node.
-    let answer = peers.ask(&dialer, &clients_only_probe).await;
-    if let Err(ConnectError::Refused { refusal: HandshakeRefusal::PeersNotServedHere, .. }) = answer {
+    let (probed, answer) = tokio::join!(peers.ask(&dialer, &clients_only_probe), peers.ask(&dialer, &inquiry));
+    if let Err(ConnectError::Refused { refusal: HandshakeRefusal::PeersNotServedHere, .. }) = probed {
         let text = format!("{address} accepts only clients, not peers (see --peer-listen)");
         logger.info(Subject::Node, text);
         return None;
     }
-    match peers.ask(&dialer, &inquiry).await {
+    match answer {
         Ok(welcome) => Some(welcome),
         Err(error) => {
             logger.info(Subject::Node, format!("no member reachable: {error}"));
@@ -143,7 +143,8 @@ pub(crate) async fn find_members(
     logger: Logger,
     found: mpsc::Sender<PeerEvent>,
 ) {
-    let dialers: Vec<Dialer> = addresses.into_iter().map(Dialer::new).collect();
+    let dialers: Vec<Dialer> =
+        addresses.into_iter().map(|address| Dialer::new(address).allowing_for_distance()).collect();
     loop {
         for dialer in &dialers {
             let hello = peers.view.lock().unwrap_or_else(PoisonError::into_inner).inquiry();

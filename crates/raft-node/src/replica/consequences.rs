@@ -28,9 +28,11 @@ impl<M: StateMachine, W> Replica<M, W> {
             Effect::Send { to, message } => self.send(to, message),
             Effect::Write(write) => self.write(term, write),
             Effect::SendSnapshot { to, term, last, offset, max_bytes } => {
+                self.catch_ups.note_sending(to, last);
                 self.snapshots.submit(SnapshotJob::Read { to, term, last, offset, max_bytes });
             }
             Effect::StoreChunk { last, offset, data, done } => {
+                self.catch_ups.note_receiving(shared, last, offset + data.len() as u64, done);
                 self.snapshots.submit(SnapshotJob::Store { last, offset, data, done });
             }
             Effect::SnapshotInstalled { last } => {

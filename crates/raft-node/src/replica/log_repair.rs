@@ -30,6 +30,9 @@ use crate::peer_message::{MAX_HEADER_BYTES, PeerMessage};
 
 /// How often a server asks for preceding entries, or for the commit index.
 const ASK_INTERVAL: Duration = Duration::from_millis(200);
+/// Each response may take long on a narrow link, and another request would only queue a copy behind it. So the interval doubles
+/// while none arrives, this many times at most.
+const MAX_DOUBLINGS: u32 = 4;
 /// The maximum size of the entries in a response. One entry is sent whatever its size.
 const MAX_RESPONSE_BYTES: usize = 1 << 20;
 /// The maximum size of the entries' metadata in a response, which leaves some room for the rest of the header.
@@ -50,6 +53,8 @@ pub(super) struct LogRepair {
     /// downwards.
     fragment: Vec<Entry>,
     ask_at: Instant,
+    /// How often it has asked for the entries before the fragment since that last grew.
+    requests: u32,
 }
 
 impl LogRepair {
@@ -58,7 +63,7 @@ impl LogRepair {
         let mut fragment = salvaged.iter().find(ends_there).cloned().unwrap_or_default();
         let end = fragment.iter().position(|entry| Some(entry.position) == floor).map_or(0, |place| place + 1);
         fragment.truncate(end);
-        Self { salvaged, fragment, ask_at: Instant::default() }
+        Self { salvaged, fragment, ask_at: Instant::default(), requests: 0 }
     }
 
     /// The first entry of the fragment that ends at the floor.
@@ -89,6 +94,8 @@ impl LogRepair {
         }
         if let Some(first) = self.fragment.first().filter(|_| shared.leader().is_none()) {
             shared.send_to_other_members(&PeerMessage::WhatIsBefore { position: first.position });
+            self.ask_at = shared.now.after(ASK_INTERVAL * (1 << self.requests.min(MAX_DOUBLINGS)));
+            self.requests = self.requests.saturating_add(1);
         }
     }
 
@@ -191,6 +198,7 @@ impl LogRepair {
         self.fragment.splice(..0, before.iter().cloned());
         // Asks at once for the entries before these.
         self.ask_at = shared.now;
+        self.requests = 0;
         self.tick(shared);
     }
 }

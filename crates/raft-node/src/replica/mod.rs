@@ -9,6 +9,7 @@
 //! Requests and messages are taken one by one. [`Replica::flush`] makes one batch of those that arrived together: one
 //! AppendEntries per follower, one write, one read index.
 
+mod catch_up;
 mod clients;
 mod cluster_clock;
 mod consequences;
@@ -39,12 +40,13 @@ pub use raft_core::PeerIdentity;
 use raft_core::{ClusterTime, Config, DiskId, Entry, HardState, Input, Instant, LogIndex, NodeId, Raft, Restored};
 use raft_storage::{Formation, VotedDisks};
 
+use self::catch_up::CatchUps;
 use self::cluster_clock::ClusterClock;
 use self::disk_full::DiskFull;
 use self::evicted::Evicted;
 pub(crate) use self::evicted::UNAPPLIED_TAILS;
 pub use self::evicted::{LogRead, LogReadDone};
-pub use self::formation::{CLAIM_WAIT, Claim};
+pub use self::formation::{CLAIM_WAIT, Claim, claim_wait};
 use self::formation::{Contest, Forming};
 pub use self::hold::LeadershipHold;
 pub use self::leader_changes::LeaderChange;
@@ -149,6 +151,7 @@ pub struct Replica<M: StateMachine, W> {
     requests: Requests,
     membership: Membership,
     snapshots: Snapshots<M>,
+    catch_ups: CatchUps,
     state_check: StateCheck,
     disk_full: DiskFull,
     evicted: Evicted,
@@ -239,6 +242,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             requests: Requests::new(&shared.config.protocol),
             membership: Membership::new(now),
             snapshots: Snapshots::new(now),
+            catch_ups: CatchUps::default(),
             state_check: StateCheck::new(now, shared.config.state_check_interval),
             disk_full: DiskFull::default(),
             evicted: Evicted::default(),
@@ -286,6 +290,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         if let Some(forming) = &mut self.forming {
             forming.tick(&mut self.shared, draw);
         }
+        self.catch_ups.tick(&mut self.shared);
         if self.shared.raft().is_some_and(|raft| now >= raft.next_wakeup()) {
             self.shared.step(Input::Tick);
             self.settle();
@@ -405,6 +410,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     /// Notes the size of the snapshot that this server started from.
     pub fn note_snapshot_size(&mut self, size_bytes: u64) {
         self.snapshots.note_size(size_bytes);
+        self.catch_ups.note_snapshot_size(size_bytes);
     }
 
     /// Logs corruption that was repaired at the start.

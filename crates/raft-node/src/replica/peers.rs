@@ -37,6 +37,9 @@ impl<M: StateMachine, W> Replica<M, W> {
             | PeerMessage::Before { entries }
                 if self.membership.is_beyond_support(&entries) => {}
             PeerMessage::Raft(message) => {
+                if let Body::AppendEntries { commit, .. } = message.body {
+                    self.catch_ups.note_leader_log(message.term, commit);
+                }
                 let PeerIdentity { id, disk, incarnation } = from;
                 shared.step(Input::Message { from: id, disk, incarnation, message });
             }
@@ -65,6 +68,9 @@ impl<M: StateMachine, W> Replica<M, W> {
                 }
             }
             PeerMessage::CompareState { index } => {
+                if let Some(leadership) = shared.leadership().filter(|leadership| leadership.leader == from.id) {
+                    self.catch_ups.note_leader_log(leadership.term, index);
+                }
                 self.state_check.handle_compare_state(shared, from, index);
                 self.send_state_hash();
             }
@@ -196,7 +202,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.membership.awaited_servers()
     }
 
-    /// Delays the formation of a cluster of one by [`CLAIM_WAIT`](super::CLAIM_WAIT). For a driver that reports claims.
+    /// Delays the formation of a cluster of one by [`claim_wait`](super::claim_wait). For a driver that reports claims.
     #[doc(hidden)]
     pub fn wait_for_claims(&mut self, now: Instant) {
         self.shared.now = now;

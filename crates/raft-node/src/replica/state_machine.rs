@@ -1,7 +1,7 @@
 //! The state machine: applies committed commands (§3.5), serves lease reads (§6.4.1), and is quarantined or replaced by
 //! a leader's snapshot (§5) when its state is wrong.
 
-use raft_core::{Entry, Input, Instant, LogIndex, LogPosition, Payload, Raft, Snapshot, Term};
+use raft_core::{Body, Entry, Input, Instant, LogIndex, LogPosition, Message, NodeId, Payload, Raft, Snapshot, Term};
 
 use super::shared::Formed;
 use super::state_check::Finding;
@@ -10,7 +10,7 @@ use crate::answer::Failure;
 use crate::event::NodeEvent;
 use crate::jobs::{SnapshotDone, SnapshotJob};
 use crate::machine::StateMachine;
-use crate::peer_message::PeerMessage;
+use crate::peer_message::{PeerMessage, STREAMED_CHUNKS_VERSION};
 use crate::recorder::Observation;
 
 /// More than the cache misses that a processor waits for at once; few enough for their memory to stay in its nearest cache.
@@ -217,6 +217,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             SnapshotDone::Taken { .. } if shared.is_quarantined => {}
             SnapshotDone::Taken { snapshot, size_bytes } => {
                 self.snapshots.handle_taken(size_bytes);
+                self.catch_ups.note_snapshot_size(size_bytes);
                 shared.counters.snapshots_taken += 1;
                 shared.events.push(NodeEvent::SnapshotTaken { last: snapshot.last, size_bytes });
                 shared.step(Input::SnapshotTaken(snapshot));
@@ -238,10 +239,7 @@ impl<M: StateMachine, W> Replica<M, W> {
                 shared.step(Input::SnapshotRejected { last });
                 self.log_copies.handle_no_snapshot(shared);
             }
-            SnapshotDone::Read { to, message } => {
-                shared.counters.messages_sent += 1;
-                shared.send(to, PeerMessage::Raft(message));
-            }
+            SnapshotDone::Read { to, message } => self.send_chunk(to, message),
             SnapshotDone::NotRead { last, reason } => {
                 shared.events.push(NodeEvent::SnapshotNotRead { last, reason });
             }
@@ -258,6 +256,23 @@ impl<M: StateMachine, W> Replica<M, W> {
             SnapshotDone::Restored { last, machine } => self.handle_restored(last, machine),
         }
         self.settle();
+    }
+
+    /// Sends a chunk that was read, and lets the next one follow at once if the follower keeps it.
+    fn send_chunk(&mut self, to: NodeId, message: Message) {
+        let shared = &mut self.shared;
+        let now = shared.now;
+        let is_streamed = self.membership.link_version_of(shared, to) >= STREAMED_CHUNKS_VERSION;
+        let is_current = shared.raft().is_some_and(|raft| raft.term() == message.term);
+        if is_streamed
+            && is_current
+            && let Body::InstallSnapshot { last, offset, ref data, done: false } = message.body
+        {
+            let sent = offset..offset + data.len() as u64;
+            shared.step_with(|raft, effects| raft.note_chunk_sent(now, to, last, sent, effects));
+        }
+        shared.counters.messages_sent += 1;
+        shared.send(to, PeerMessage::Raft(message));
     }
 
     /// Handles a new and valid snapshot on disk.

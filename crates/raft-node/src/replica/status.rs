@@ -1,5 +1,7 @@
 //! The status of a replica and its cluster.
 
+use std::time::Duration;
+
 use raft_core::{
     ClusterId, ClusterTime, Configuration, LogIndex, LogPosition, MAX_LEARNERS, MAX_VOTERS, Member, MemberRole, NodeId,
     Raft, RoleName, Term,
@@ -11,6 +13,7 @@ use super::shared::Formed;
 use super::{LeaderChange, LevelBlocked, MAX_PENDING_READS, Replica, log_repair};
 use crate::answer::Members;
 use crate::counters::Counters;
+use crate::event::CatchUp;
 use crate::machine::{FeatureLevels, StateMachine};
 use crate::metrics::Limit;
 
@@ -124,10 +127,28 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.shared.wants_transfer()
     }
 
+    /// How long it waits for pending requests and a leadership transfer when it stops. They take a few round trips, so at least a
+    /// second and the minimum election timeout; but only so long that a process can end within five seconds.
+    #[doc(hidden)]
+    pub fn drain_limit(&self) -> Duration {
+        self.shared.config.protocol.election_timeout_min.clamp(Duration::from_secs(1), Duration::from_secs(3))
+    }
+
     /// Whether its own disk is full, or those of too many others to commit a command.
     #[doc(hidden)]
     pub fn is_out_of_space(&self) -> bool {
         self.disk_full.is_out_of_space(&self.shared)
+    }
+
+    /// If this server leads: the reachable members that have lacked committed entries for a second or more.
+    pub fn catching_up(&self) -> Vec<CatchUp> {
+        self.catch_ups.list(&self.shared)
+    }
+
+    /// For how long this server has known of uncommitted entries without seeing a commit, once that exceeds five seconds and the
+    /// maximum election timeout. Writes through it most likely time out.
+    pub fn commit_stall(&self) -> Option<Duration> {
+        self.catch_ups.commit_stall(&self.shared)
     }
 
     /// The last applied entry.

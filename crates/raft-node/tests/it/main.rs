@@ -10,6 +10,7 @@
 //! - `lost_entries`, `snapshot_ahead`: corrupt logs and snapshots are repaired.
 //! - `state_check`: a server whose state diverges is quarantined and restored (rule 10).
 //! - `disk_full`, `disk_stalls`: disks without space (F8), and disks that do not respond (F9, H2).
+//! - `slow_links`: links that are slow, or lose only entries (rule 17).
 //! - `long_commands`, `replay`, `snapshot_times`: long work delays neither heartbeats nor clients.
 //! - `recording`: what viewers get, and what they cost.
 //! - `messages`: the encoding of messages between nodes (rule 11), and the rejection of invalid ones.
@@ -40,6 +41,7 @@ mod reads;
 mod recording;
 mod replay;
 mod router;
+mod slow_links;
 mod snapshot_ahead;
 mod snapshot_times;
 mod state_check;

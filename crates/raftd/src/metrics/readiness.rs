@@ -57,6 +57,7 @@ pub(super) fn checks(node: Result<&NodeSample, &Missing>) -> Vec<Check> {
             check("leader", node.status.leader.is_none().then(|| Effect::NoConsensus.because("no leader is known"))),
             check("caught_up", caught_up(node).map(|reason| Effect::NoConsensus.because(reason))),
             check("disk", disk(node)),
+            check("commits", commits(node).map(|reason| Effect::NoConsensus.because(reason))),
         ],
         Err(missing @ Missing::Recovering) => vec![check("recovered", Some(Effect::Down.because(missing)))],
         // Not `Down`: a liveness probe would restart the node, which does not help a disk.
@@ -108,6 +109,10 @@ fn caught_up(NodeSample { metrics, .. }: &NodeSample) -> Option<String> {
     }
 }
 
+fn commits(NodeSample { metrics, .. }: &NodeSample) -> Option<String> {
+    metrics.commit_stall.map(|stall| format!("entries are waiting, and none has committed for {} s", stall.as_secs()))
+}
+
 fn disk(node: &NodeSample) -> Option<Failure> {
     let wait = node.metrics.disk_wait;
     if node.is_disk_full {
@@ -148,6 +153,7 @@ mod tests {
         assert_eq!(failed(|node| node.status.floor = Some(Default::default())), "recovered: NoConsensus");
         assert_eq!(failed(|node| node.is_contested = true), "member: NoState");
         assert_eq!(failed(|node| node.is_store_full = true), "");
+        assert_eq!(failed(|node| node.metrics.commit_stall = Some(Duration::from_secs(5))), "commits: NoConsensus");
         assert_eq!(failed(|node| node.status.is_removed = true), "member: NoState");
         assert_eq!(failed(|node| node.status.is_newcomer = true), "member: NoState");
         assert_eq!(failed(|node| node.status.leader = None), "leader: NoConsensus");

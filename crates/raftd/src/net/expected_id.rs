@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use raft_core::NodeId;
 use raft_net::{AcceptLimits, Announcement, HandshakeRefusal, Hello, Role, Stream};
-use raft_node::CLAIM_WAIT;
+use raft_node::claim_wait;
 use raft_tls::{ClientHello, Purpose};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
@@ -33,7 +33,8 @@ pub(crate) async fn expected_id(config: &Config, tls: &Tls) -> Option<NodeId> {
         return None;
     }
     let listening = Listening { network: network.clone(), tls: tls.clone(), is_joining: !config.join().is_empty() };
-    let patience = if listening.is_joining { JOINING_WAIT } else { CLAIM_WAIT };
+    let to_be_dialled = claim_wait(settings.election_timeout.min);
+    let patience = if listening.is_joining { JOINING_WAIT.max(to_be_dialled) } else { to_be_dialled };
     tokio::time::timeout(patience, listening.until_dialled(&sockets)).await.ok()
 }
 

@@ -121,6 +121,8 @@ pub(super) fn node_config(config: &Config, budget: Option<Budget>) -> NodeConfig
     };
     if let Some(budget) = budget {
         node.log_tail_bytes = node.log_tail_bytes.min(to_usize(budget.memory_bytes / 128));
+        // Sixteen chunks may be in flight to each follower.
+        node.snapshot_chunk_bytes = node.snapshot_chunk_bytes.min(to_usize(budget.memory_bytes / 64 / 16));
     }
     node.max_uncommitted_bytes = Buffer::UncommittedEntries.limit(budget, node.max_uncommitted_bytes);
     node.max_unsynced_bytes = Buffer::UnsyncedEntries.limit(budget, node.max_unsynced_bytes);

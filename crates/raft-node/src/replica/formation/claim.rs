@@ -14,13 +14,21 @@ use raft_core::{ClusterId, Instant, NodeId};
 use crate::event::NodeEvent;
 use crate::replica::shared::{Formed, Shared};
 
-/// How long a server listens before it forms a cluster alone. Its former peers dial it several times in this period.
+/// The least of [`claim_wait`]. Former peers that are near dial a server several times in this period.
 #[doc(hidden)]
 pub const CLAIM_WAIT: Duration = Duration::from_millis(400);
 /// How long a claim counts. A peer repeats it at least every second and a half.
 const VALID_FOR: Duration = Duration::from_secs(5);
 /// A cluster that has been written to for longer is no accident: its address has merely belonged to another one before.
 const MAX_CONTESTED_AGE: Duration = Duration::from_secs(600);
+
+/// How long a server listens before it forms a cluster alone. An election timeout is ten round trips between voters, which leaves
+/// time for a refused attempt and a handshake.
+#[doc(hidden)]
+#[must_use]
+pub fn claim_wait(election_timeout_min: Duration) -> Duration {
+    CLAIM_WAIT.max(election_timeout_min)
+}
 
 /// A cluster that this server does not belong to has a member at its address, with another disk.
 #[doc(hidden)]

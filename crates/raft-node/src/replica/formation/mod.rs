@@ -14,7 +14,7 @@ use raft_storage::Formation;
 
 use self::agreement::{Agreement, Obstacle, Step};
 pub(super) use self::claim::Contest;
-pub use self::claim::{CLAIM_WAIT, Claim};
+pub use self::claim::{CLAIM_WAIT, Claim, claim_wait};
 use super::shared::{Formed, Shared};
 use crate::event::NodeEvent;
 use crate::jobs::DiskJob;
@@ -57,7 +57,7 @@ impl Forming {
     /// Delays a cluster of one, so that an existing cluster can claim this server first.
     pub(super) fn wait_for_claims(&mut self, shared: &Shared) {
         if shared.config.listed.len() == 1 {
-            self.announce_at = shared.now.after(CLAIM_WAIT);
+            self.announce_at = shared.now.after(claim_wait(shared.config.protocol.election_timeout_min));
         }
     }
 

@@ -125,6 +125,13 @@ impl Membership {
         self.levels.announced_by(id, member.disk).and_then(|announced| announced.leader_priority)
     }
 
+    /// The version of the links that member `id` has announced.
+    pub(in crate::replica) fn link_version_of(&self, shared: &Shared, id: NodeId) -> u32 {
+        let member = shared.configuration().and_then(|configuration| configuration.member(id));
+        let announced = member.and_then(|member| self.levels.announced_by(id, member.disk));
+        announced.map_or(0, |announced| announced.link_version)
+    }
+
     pub(in crate::replica) fn members_accepting_plaintext(&self, shared: &Shared) -> Vec<NodeId> {
         let may_accept = |(id, member): &(NodeId, &Member)| match *id == shared.id() {
             true => self.levels.accepts_plaintext,

@@ -96,7 +96,9 @@ impl Cluster {
             return;
         }
         let (identity, levels) = (self.running(from).identity, self.servers[&from].levels);
-        let announced = Announcement::of_level(levels.supported).with_raise_to(levels.raise_to);
+        let mut announced = Announcement::of_level(levels.supported).with_raise_to(levels.raise_to);
+        // n2 gets the chunks of a snapshot one at a time, as an earlier release does.
+        announced.link_version = u32::from(from.as_u64() != 2);
         self.running_mut(to).replica.note_announced(identity, announced);
     }
 
