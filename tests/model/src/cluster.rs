@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use raft_core::{Body, Configuration, Effect, Entry, Incarnation, LogIndex, NodeId, RoleName, Term};
+use raft_core::{Body, Configuration, Effect, Entry, Incarnation, LogIndex, NodeId, ReadId, RoleName, Term};
 
 use crate::envelope::Envelope;
 use crate::hashed::Hashed;
@@ -35,6 +35,12 @@ pub(crate) struct History {
     pub(crate) wanted: Leaders,
     /// Two servers took different entries for committed at this index.
     pub(crate) conflict: Option<LogIndex>,
+    /// The reads without an answer, each with what was committed when it started.
+    pub(crate) reads: Vec<(ReadId, LogIndex)>,
+    /// A read got an index below that.
+    pub(crate) has_stale_read: bool,
+    /// A follower's read got its index.
+    pub(crate) has_follower_read: bool,
     /// A leader has served a follower from its disk.
     pub(crate) has_sent_evicted: bool,
     /// An assertion of the protocol's own failed at this server.
@@ -102,6 +108,11 @@ impl Cluster {
         self.history.change(|history| history.has_sent_evicted = true);
     }
 
+    pub(crate) fn begin_read(&mut self, id: NodeId, read: ReadId, plant: Plant) {
+        self.history.change(|history| history.reads.push((read, LogIndex(history.committed.len() as u64))));
+        self.step(id, Event::Read(read), plant);
+    }
+
     pub(crate) fn crash(&mut self, id: NodeId, kept: usize, plant: Plant) {
         self.advance(id, Event::Crash { kept, evicts: self.budget.evicts, plant });
         // Its connections went with it.
@@ -144,6 +155,12 @@ impl Cluster {
                 Effect::RoleChanged { to: RoleName::Leader, .. } => {
                     self.history.change(|history| note(&mut history.leaders, server.raft.term(), id));
                 }
+                Effect::ReadReady { id, index } => {
+                    self.history.change(|history| history.note_read(server, *id, *index))
+                }
+                Effect::ReadFailed { id, .. } => {
+                    self.history.change(|history| history.reads.retain(|(read, _)| read != id))
+                }
                 Effect::SendSnapshot { .. }
                 | Effect::StoreChunk { .. }
                 | Effect::SnapshotInstalled { .. }
@@ -151,14 +168,12 @@ impl Cluster {
                 | Effect::SnapshotRefused { .. }
                 | Effect::Recovered { .. }
                 | Effect::Compacted { .. } => unreachable!("nobody takes a snapshot or loses entries in the model"),
-                // The model asks nothing and reads nothing; the rest is for the log.
+                // These are for clients and for the log.
                 Effect::RoleChanged { .. }
                 | Effect::ProposalAccepted { .. }
                 | Effect::ChangeAccepted { .. }
                 | Effect::ChangeRefused { .. }
                 | Effect::ProposalRefused { .. }
-                | Effect::ReadReady { .. }
-                | Effect::ReadFailed { .. }
                 | Effect::LeaderKnown { .. }
                 | Effect::HandsOver { .. }
                 | Effect::TransferFailed { .. }
@@ -218,6 +233,13 @@ fn note(leaders: &mut Leaders, term: Term, id: NodeId) {
 }
 
 impl History {
+    fn note_read(&mut self, server: &Server, id: ReadId, index: LogIndex) {
+        for (_, committed) in self.reads.extract_if(.., |(read, _)| *read == id) {
+            self.has_stale_read |= index < committed;
+        }
+        self.has_follower_read |= server.raft.role() == RoleName::Follower;
+    }
+
     fn note_committed(&mut self, server: &Server, index: LogIndex, configuration: &Configuration) {
         for entry in server.log().take_while(|entry| entry.position.index <= index) {
             let known = self.committed.iter().find(|known| known.entry.position.index == entry.position.index);

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use raft_core::{NodeId, RoleName, WriteNumber};
+use raft_core::{NodeId, ReadId, RoleName, WriteNumber};
 use stateright::{Model, Property};
 
 use crate::cluster::Cluster;
@@ -27,6 +27,8 @@ pub(crate) enum Action {
     /// T passes at a server.
     Wait(NodeId),
     Propose(NodeId),
+    /// A client reads at a server.
+    Query(NodeId),
     /// A leader is asked for another membership.
     Change(NodeId, Wish),
     /// A leader is asked to hand over, to whoever lacks least.
@@ -72,6 +74,9 @@ impl Model for RaftModel {
             }
             if is_leader && budget.proposals > 0 {
                 actions.push(Action::Propose(id));
+            }
+            if budget.reads > 0 && server.raft.leader().is_some() {
+                actions.push(Action::Query(id));
             }
             if is_leader && let Some(wish) = budget.wishes.first() {
                 actions.push(Action::Change(id, *wish));
@@ -136,6 +141,10 @@ impl Model for RaftModel {
                 state.budget.proposals -= 1;
                 state.step(id, Event::Propose(last.budget.proposals), plant);
             }
+            Action::Query(id) => {
+                state.budget.reads -= 1;
+                state.begin_read(id, ReadId(last.budget.reads.into()), plant);
+            }
             Action::Change(id, wish) => {
                 state.budget.wishes = last.budget.wishes.split_first().map_or(&[], |(_, rest)| rest);
                 state.step(id, Event::Change(wish), plant);
@@ -183,6 +192,7 @@ impl fmt::Debug for Action {
             Self::Timeout(id) => write!(f, "{id}: its timer runs out"),
             Self::Wait(id) => write!(f, "{id}: T passes"),
             Self::Propose(id) => write!(f, "{id}: a client proposes a command"),
+            Self::Query(id) => write!(f, "{id}: a client reads"),
             Self::Change(id, wish) => write!(f, "{id}: asked for a change: {wish:?}"),
             Self::Transfer(id) => write!(f, "{id}: asked to hand over"),
             Self::Persist { server, write } => write!(f, "{server}: write #{} is on its disk", write.0),

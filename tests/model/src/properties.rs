@@ -18,6 +18,7 @@ pub(crate) const HOLD: &[(&str, Condition)] = &[
     ("Leader Completeness", |_, state| leaders_are_complete(state)),
     ("State Machine Safety", |_, state| state.history.conflict.is_none()),
     ("Committed is on the disks of a majority", |_, state| is_on_disks(state)),
+    ("A read index includes what was committed before the read", |_, state| !state.history.has_stale_read),
     ("The latest configuration in the log is in effect", |_, state| membership::follows_the_log(state)),
     ("Leaders are voters", |_, state| membership::voters_lead(state)),
     ("One change at a time", |_, state| membership::changes_come_one_by_one(state)),
@@ -39,6 +40,8 @@ pub(crate) const COME_UP: &[(&str, Condition)] = &[
         state.servers().any(|server| server.under_way.iter().any(|write| write.truncate_from.is_some()))
     }),
     ("a follower is served from a disk", |_, state| state.history.has_sent_evicted),
+    ("a follower's read gets its index", |_, state| state.history.has_follower_read),
+    ("a read starts while a leader is behind", |_, state| may_read_stale(state)),
     ("two terms have leaders", |_, state| state.history.leaders.len() > 1),
     ("three terms have leaders", |_, state| state.history.leaders.len() > 2),
     ("a transfer succeeds", |_, state| {
@@ -91,6 +94,13 @@ fn is_on_disks(state: &Cluster) -> bool {
         membership::is_quorum(&known.configuration, |id| state.server(id).disk.entries.contains(&known.entry))
     };
     state.history.committed.iter().all(|known| is_held(known))
+}
+
+/// Whether a leader could give a waiting read a stale index.
+fn may_read_stale(state: &Cluster) -> bool {
+    let is_behind =
+        |leader: &Server| state.history.reads.iter().any(|(_, committed)| leader.raft.commit_index() < *committed);
+    leading(state).any(is_behind)
 }
 
 fn leading(state: &Cluster) -> impl Iterator<Item = &Server> {

@@ -9,7 +9,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
 
 use bytes::Bytes;
-use raft_core::{Effect, Input, Instant, LogIndex, NodeId, ProposalId, WriteNumber};
+use raft_core::{Effect, Input, Instant, LogIndex, NodeId, ProposalId, ReadId, WriteNumber};
 
 use crate::envelope::Envelope;
 use crate::hashed::{HASHER, Hashed};
@@ -37,6 +37,8 @@ pub(crate) enum Event<'a> {
     Age,
     /// A client proposes the command with this number.
     Propose(u8),
+    /// A client reads.
+    Read(ReadId),
     Change(Wish),
     Transfer,
     /// Its disk returns the evicted entries that this follower waits for.
@@ -97,6 +99,7 @@ fn handle(server: &mut Server, event: Event<'_>, effects: &mut Vec<Effect>) {
             let commands = vec![Bytes::copy_from_slice(&[number])];
             step(server, Input::Propose { id: ProposalId(u64::from(number)), commands });
         }
+        Event::Read(id) => step(server, Input::Read { id }),
         Event::Change(wish) => step(server, Input::ChangeMembership { id: ProposalId(0), changes: wish.changes() }),
         Event::Transfer => step(server, Input::Transfer { to: None }),
         Event::ReadFor(follower) => {

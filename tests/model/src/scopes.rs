@@ -11,6 +11,7 @@ pub(crate) struct Budget {
     pub(crate) heartbeats: u8,
     pub(crate) waits: u8,
     pub(crate) proposals: u8,
+    pub(crate) reads: u8,
     /// What is asked of leaders about the membership, in this order.
     pub(crate) wishes: &'static [Wish],
     pub(crate) transfers: u8,
@@ -76,6 +77,8 @@ pub(crate) enum Start {
     Newcomer,
     /// And it is a learner, and has caught up.
     Learner,
+    /// And n1 has begun to promote it. Only these two have the joint configuration.
+    Promoting,
 }
 
 /// How much of a scope is searched.
@@ -95,6 +98,7 @@ const NOTHING: Budget = Budget {
     heartbeats: 0,
     waits: 0,
     proposals: 0,
+    reads: 0,
     wishes: &[],
     transfers: 0,
     crashes: 0,
@@ -186,6 +190,38 @@ pub(crate) const SCOPES: &[Scope] = &[
         longest_log: 4,
         extent: Extent::Regions { count: 4, states: 1_500_000 },
     },
+    // A read at any server, while another leader is elected and commits.
+    Scope {
+        name: "read",
+        start: Start::Led,
+        budget: Budget { timeouts: 1, reads: 1, ..NOTHING },
+        longest_log: 3,
+        extent: Extent::Whole,
+    },
+    // The same with a learner, whose request confirms nothing.
+    Scope {
+        name: "learner",
+        start: Start::Learner,
+        budget: Budget { timeouts: 1, reads: 1, ..NOTHING },
+        longest_log: 3,
+        extent: Extent::Regions { count: 4, states: 1_000_000 },
+    },
+    // The same in a joint configuration that two voters do not know.
+    Scope {
+        name: "promotion",
+        start: Start::Promoting,
+        budget: Budget { timeouts: 1, reads: 1, ..NOTHING },
+        longest_log: 3,
+        extent: Extent::Regions { count: 4, states: 1_000_000 },
+    },
+    // Two reads and a command: requests and replies are late, repeated, or from before a crash.
+    Scope {
+        name: "reads",
+        start: Start::Led,
+        budget: Budget { timeouts: 1, proposals: 1, reads: 2, crashes: 1, duplicates: 1, ..NOTHING },
+        longest_log: 4,
+        extent: Extent::Regions { count: 4, states: 1_500_000 },
+    },
     // The leader of three leaves itself out, and another stands meanwhile: the change is lost, or goes on in the next term.
     Scope {
         name: "removal",
@@ -227,6 +263,7 @@ pub(crate) const SCOPES: &[Scope] = &[
             heartbeats: 1,
             waits: 1,
             proposals: 1,
+            reads: 1,
             wishes: &[Wish::TakeIn, Wish::Promote, Wish::Remove],
             transfers: 1,
             crashes: 1,

@@ -24,16 +24,29 @@ pub(crate) fn begin(start: Start, budget: Budget) -> Cluster {
         }
         Start::Led => led(founders(), budget),
         Start::Newcomer => led(founders().chain([newcomer()]), budget),
-        Start::Learner => {
-            let mut cluster = led(founders().chain([newcomer()]), budget);
+        Start::Learner => with_learner(budget),
+        Start::Promoting => {
+            let mut cluster = with_learner(budget);
             for leader in founders().take(1) {
-                cluster.step(leader, Event::Change(Wish::TakeIn), Plant::Nothing);
+                cluster.step(leader, Event::Change(Wish::Promote), Plant::Nothing);
             }
+            let lost: Vec<_> = cluster.messages().filter(|envelope| envelope.to != newcomer()).cloned().collect();
+            lost.iter().for_each(|envelope| cluster.take_off_the_network(envelope));
             settle(&mut cluster);
-            rest(&mut cluster);
             cluster
         }
     }
+}
+
+/// What [`Start::Learner`] is about.
+fn with_learner(budget: Budget) -> Cluster {
+    let mut cluster = led(founders().chain([newcomer()]), budget);
+    for leader in founders().take(1) {
+        cluster.step(leader, Event::Change(Wish::TakeIn), Plant::Nothing);
+    }
+    settle(&mut cluster);
+    rest(&mut cluster);
+    cluster
 }
 
 fn empty(id: NodeId) -> (NodeId, Disk) {

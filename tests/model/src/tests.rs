@@ -64,6 +64,27 @@ fn a_change_of_members_is_safe_in_every_order_of_events() {
     }
 }
 
+/// What a search for stale reads must come across.
+const ABOUT_READS: &[&str] = &["a follower's read gets its index", "a read starts while a leader is behind"];
+
+/// §6.4, with a follower's request as a confirmation.
+#[test]
+fn a_read_is_fresh_in_every_order_of_events() {
+    let (broken, came_up) = search(scope("read", Plant::Nothing), usize::MAX);
+    assert_eq!(broken, []);
+    assert!(ABOUT_READS.iter().all(|sought| came_up.contains(sought)), "{came_up:?}");
+}
+
+#[test]
+fn a_read_beside_a_learner_is_fresh_as_far_as_it_is_looked_at() {
+    is_safe_as_far_as_it_is_looked_at("learner", ABOUT_READS);
+}
+
+#[test]
+fn a_read_in_a_joint_configuration_is_fresh_as_far_as_it_is_looked_at() {
+    is_safe_as_far_as_it_is_looked_at("promotion", ABOUT_READS);
+}
+
 /// Searches some of a scope, in two regions, and asks for what must come up there.
 fn is_safe_as_far_as_it_is_looked_at(name: &str, sought: &[&str]) {
     let mut seen = BTreeSet::new();

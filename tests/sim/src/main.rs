@@ -9,12 +9,13 @@
 //! | `node`, `disk`, `network` | machines and links |
 //! | `world` | the queue of events |
 //! | `world/server`, `world/disk_work` | an iteration of a server, and the work of its disk |
-//! | `world/connections` | what lies between the servers |
+//! | `world/connections`, `world/paths` | what lies between the servers |
 //! | `world/power`, `world/rot`, `world/twins`, `world/faults`, `world/interruptions` | all that can go wrong |
 //! | `world/client`, `world/watcher`, `world/operator`, `workload`, `operations`, `table`, `table_requests` | programs that use the cluster |
 //! | `world/redis` | Redis clients, and the executors that serve them |
 //! | `world/recording` | a run for the live view |
 //! | `checkers/` | what must hold, one property per file |
+//! | `progress` | what must get done on a narrow, long or faulty path |
 //! | `coverage` | what was exercised; without it a pass is UNKNOWN |
 //! | `run`, `shrink`, `runner`, `trace` | one run; a failing one made smaller; many; in words |
 //!
@@ -30,6 +31,7 @@ mod envelope;
 mod network;
 mod node;
 mod operations;
+mod progress;
 mod random;
 #[cfg(test)]
 mod recording_tests;

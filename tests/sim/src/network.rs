@@ -4,7 +4,10 @@
 //! relies on holds: nothing reaches another incarnation than that of the handshake, and a forwarded command arrives once
 //! at most.
 
-use raft_net::LinkKind;
+use std::collections::VecDeque;
+
+use raft_net::{Frame, LinkKind};
+use raft_node::{PeerIdentity, PeerMessage};
 
 use crate::time::Time;
 
@@ -18,6 +21,46 @@ pub(crate) struct Link {
     pub(crate) up: Option<(u64, u64)>,
     /// Until when the last message is in flight.
     pub(crate) busy_until: Time,
+    /// A message was too large for the path, and nothing gets past it.
+    pub(crate) is_stuck: bool,
+}
+
+/// A message that a link has taken.
+#[derive(Debug)]
+pub(crate) struct Packet {
+    pub(crate) sender: PeerIdentity,
+    /// The process that the link reaches.
+    pub(crate) receiver: u64,
+    pub(crate) message: PeerMessage,
+    pub(crate) frame: Frame,
+}
+
+impl Packet {
+    pub(crate) fn size_bytes(&self) -> usize {
+        self.frame.size_bytes()
+    }
+}
+
+/// How a path differs from the fast one that a run's settings describe.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Conditions {
+    /// The additional delay.
+    pub(crate) delay: Time,
+    pub(crate) bytes_per_second: Option<u64>,
+    /// Larger messages are dropped.
+    pub(crate) largest_bytes: Option<usize>,
+}
+
+/// One direction between two machines.
+#[derive(Debug, Default)]
+pub(crate) struct Path {
+    pub(crate) conditions: Conditions,
+    /// What the bulk link has taken and the path has not carried yet.
+    pub(crate) queue: VecDeque<Packet>,
+    /// The number of the planned departure; earlier plans are void.
+    pub(crate) serial: u64,
+    /// The size of all that has left the queue.
+    pub(crate) carried_bytes: u64,
 }
 
 /// All connections between servers.
@@ -27,8 +70,7 @@ pub(crate) struct Network {
     links: Vec<Link>,
     /// How many partitions cut each directed pair.
     cuts: Vec<u32>,
-    /// The additional delay of each directed pair.
-    slow: Vec<Time>,
+    paths: Vec<Path>,
     /// How many storms there are.
     pub(crate) storms: u32,
 }
@@ -36,7 +78,8 @@ pub(crate) struct Network {
 impl Network {
     pub(crate) fn new(nodes: usize) -> Self {
         let pairs = nodes * nodes;
-        Self { nodes, links: vec![Link::default(); pairs * 2], cuts: vec![0; pairs], slow: vec![0; pairs], storms: 0 }
+        let paths = (0..pairs).map(|_| Path::default()).collect();
+        Self { nodes, links: vec![Link::default(); pairs * 2], cuts: vec![0; pairs], paths, storms: 0 }
     }
 
     const fn pair(&self, from: usize, to: usize) -> usize {
@@ -66,31 +109,29 @@ impl Network {
         }
     }
 
-    pub(crate) fn slowness(&self, from: usize, to: usize) -> Time {
-        self.slow.get(self.pair(from, to)).copied().unwrap_or_default()
+    pub(crate) fn path(&self, from: usize, to: usize) -> &Path {
+        self.paths.get(self.pair(from, to)).expect("both ends are servers")
     }
 
-    pub(crate) fn set_slowness(&mut self, from: usize, to: usize, extra: Time) {
+    pub(crate) fn path_mut(&mut self, from: usize, to: usize) -> &mut Path {
         let pair = self.pair(from, to);
-        if let Some(slow) = self.slow.get_mut(pair) {
-            *slow = extra;
-        }
+        self.paths.get_mut(pair).expect("both ends are servers")
     }
 
     /// Whether everything between two servers passes without delay, both ways.
     pub(crate) fn is_open(&self, one: usize, other: usize) -> bool {
         [(one, other), (other, one)].into_iter().all(|(from, to)| {
             let first = self.pair(from, to) * 2;
-            let are_up =
-                self.links.get(first..first + 2).is_some_and(|links| links.iter().all(|link| link.up.is_some()));
-            are_up && !self.is_cut(from, to) && self.slowness(from, to) == 0
+            let are_up = self
+                .links
+                .get(first..first + 2)
+                .is_some_and(|links| links.iter().all(|link| link.up.is_some() && !link.is_stuck));
+            are_up && !self.is_cut(from, to) && self.path(from, to).conditions == Conditions::default()
         })
     }
 
-    /// Ends all faults.
-    pub(crate) fn heal(&mut self) {
+    pub(crate) fn end_cuts_and_storms(&mut self) {
         self.cuts.fill(0);
-        self.slow.fill(0);
         self.storms = 0;
     }
 }

@@ -148,7 +148,7 @@ pub(crate) struct Process {
     pub(crate) held_clock: Option<Instant>,
     /// It shuts down gracefully, and starts again after so long.
     pub(crate) restart_after: Option<Time>,
-    /// Since when it has been shutting down, by its clock.
+    /// While it shuts down: until when it waits for pending requests, by its clock.
     pub(crate) stopping: Option<Instant>,
 }
 

@@ -10,6 +10,7 @@ use crate::checkers::convergence::check_agreed;
 use crate::checkers::{Verdict, Violation};
 use crate::coverage::{Count, Coverage};
 use crate::node::{Node, index_of};
+use crate::progress;
 use crate::scenario::{LATEST_LEVEL, Scenario};
 use crate::time::{MILLIS, SECONDS, Time};
 use crate::trace::Keep;
@@ -34,7 +35,7 @@ pub(crate) struct Ended {
 
 /// How long an election or an operation may take once all faults have ended: ten maximum election timeouts, and the
 /// time for connections and restarts.
-fn patience(scenario: &Scenario) -> Time {
+pub(crate) fn patience(scenario: &Scenario) -> Time {
     20 * scenario.settings.election_timeout_ms * MILLIS + 5 * SECONDS
 }
 
@@ -100,15 +101,22 @@ fn play_phases(world: &mut World) {
     if world.scenario.seed.is_multiple_of(8) {
         deafen_leader(world);
     }
+    if world.scenario.seed % 8 == 4 {
+        progress::block_entries(world);
+    }
     finish(world);
     world.audit_redis(patience(&world.scenario));
+    // Last, as its large values would slow down all that follows.
+    if world.scenario.seed % 4 == 3 {
+        progress::catch_up_from_afar(world);
+    }
     if world.violation.is_none() {
         check_whole_run(world);
     }
 }
 
 /// All faults have ended, and clients request nothing: the servers must agree.
-fn converge(world: &mut World) {
+pub(crate) fn converge(world: &mut World) {
     let begin = world.now;
     let limit = begin + patience_to_agree(world);
     let step = (world.scenario.settings.election_timeout_ms * MILLIS / 2).max(50 * MILLIS);
@@ -135,7 +143,7 @@ fn converge(world: &mut World) {
 }
 
 /// The members by index: voters and learners.
-fn members(world: &World) -> Vec<usize> {
+pub(crate) fn members(world: &World) -> Vec<usize> {
     let configuration = world.checkers.membership.last_committed();
     let is_member = |node: &Node| configuration.is_some_and(|configuration| configuration.member(node.id).is_some());
     let machines = (0..world.nodes.len()).filter(|&index| index == world.machine_at(index));
@@ -143,7 +151,7 @@ fn members(world: &World) -> Vec<usize> {
 }
 
 /// The voters by index.
-fn voters(world: &World) -> Vec<usize> {
+pub(crate) fn voters(world: &World) -> Vec<usize> {
     let configuration = world.checkers.membership.last_committed();
     let index = |id| world.machine_at(index_of(id));
     configuration.map(|configuration| configuration.voters().map(index).collect()).unwrap_or_default()
@@ -192,7 +200,7 @@ fn prefer_leader(world: &mut World) {
 
 /// Every member serves a write and a read. If the operator had requested its removal before the faults ended, it may be
 /// removed only now, and need not serve.
-fn serve(world: &mut World) {
+pub(crate) fn serve(world: &mut World) {
     for node in members(world) {
         let key = Bytes::from_static(b"served");
         let write = Command::Increment { key: key.clone(), by: 1 };
@@ -211,7 +219,7 @@ fn serve(world: &mut World) {
 }
 
 /// Whether a server does what is requested in time. A client of an overloaded one retries.
-fn serve_one(world: &mut World, node: usize, request: &Request) -> bool {
+pub(crate) fn serve_one(world: &mut World, node: usize, request: &Request) -> bool {
     let end = world.now + patience(&world.scenario);
     while world.now < end && world.violation.is_none() {
         world.begin_at(node, request.clone(), Bytes::from_static(b"served"), end - world.now);
@@ -294,7 +302,7 @@ fn deafen_leader(world: &mut World) {
         }
         world.run_until(world.now + 50 * MILLIS);
     }
-    world.network.heal();
+    world.heal_network();
     world.release_held_back();
     converge(world);
     serve(world);

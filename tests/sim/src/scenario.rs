@@ -166,6 +166,12 @@ pub(crate) enum FaultKind {
     Flap,
     /// One link is slow.
     SlowLink,
+    /// A server is up to 700 ms away from all others, there and back.
+    Distance,
+    /// The paths of a server carry few bytes per second.
+    NarrowLink,
+    /// The paths of a server drop large messages, as with a wrong MTU.
+    DropsLarge,
     /// Connections break and are opened again.
     Reset,
     /// Many messages are lost and duplicated.
@@ -218,6 +224,9 @@ const KINDS: &[(FaultKind, u64)] = &[
     (FaultKind::Ring, 3),
     (FaultKind::Flap, 4),
     (FaultKind::SlowLink, 4),
+    (FaultKind::Distance, 4),
+    (FaultKind::NarrowLink, 4),
+    (FaultKind::DropsLarge, 4),
     (FaultKind::Reset, 6),
     (FaultKind::Storm, 5),
     (FaultKind::Stall, 6),

@@ -23,6 +23,7 @@ pub(crate) mod membership;
 pub(crate) mod monotone;
 pub(crate) mod one_vote;
 pub(crate) mod pins;
+pub(crate) mod read_index;
 mod read_lease;
 pub(crate) mod real_time;
 pub(crate) mod redis_jobs;
@@ -109,6 +110,7 @@ pub(crate) struct Checkers {
     stalled_leader: stalled_leader::StalledLeader,
     pub(crate) answers: answers::Answers,
     pub(crate) identity: identity::Identity,
+    pub(crate) read_indexes: read_index::ReadIndexes,
     pub(crate) real_time: real_time::RealTime,
     pub(crate) linearizable: linearizable::Linearizable,
     pub(crate) exactly_once: exactly_once::ExactlyOnce,
@@ -139,6 +141,7 @@ impl Checkers {
             stalled_leader: stalled_leader::StalledLeader::new(nodes),
             answers: answers::Answers::default(),
             identity: identity::Identity,
+            read_indexes: read_index::ReadIndexes::default(),
             real_time: real_time::RealTime::default(),
             linearizable: linearizable::Linearizable::default(),
             exactly_once: exactly_once::ExactlyOnce::default(),
@@ -210,6 +213,7 @@ impl Checkers {
         let stalled = self.stalled_leader.observe(step, surroundings);
         stalled.map_err(named("A leader with a stalled disk is replaced"))?;
         self.answers.observe(step).map_err(named("Every request gets one response"))?;
+        self.read_indexes.observe(step, &self.ledger);
         count_rare(step, coverage);
         Ok(())
     }

@@ -6,11 +6,11 @@ use std::collections::BTreeMap;
 use raft_core::{Body, Instant, Message, NodeId};
 use raft_net::LinkKind;
 use raft_net::peer::SendError;
-use raft_node::{PeerIdentity, PeerMessage, Serves};
+use raft_node::{PeerMessage, Serves};
 
 use super::{Event, World};
 use crate::coverage::Count;
-use crate::network::KINDS;
+use crate::network::{KINDS, Packet};
 use crate::node::{Process, ProcessEvent, address_of, index_of, peer_address_of};
 use crate::time::{MILLIS, SECONDS, Time};
 
@@ -33,7 +33,14 @@ impl World {
         if kind == LinkKind::Control && reached.is_some_and(|reached| process.reached.get(&to) != Some(&reached)) {
             return Ok(());
         }
-        let id = process.identity.id;
+        let frame = message.to_frame();
+        let packet = Packet { sender: process.identity, receiver: to_process, message: message.clone(), frame };
+        self.enter_path(from, index, packet)
+    }
+
+    /// Takes a packet to its receiver: once, twice or never.
+    pub(super) fn carry(&mut self, from: usize, index: usize, packet: &Packet) {
+        let (id, to, message) = (packet.sender.id, self.node(index).id, &packet.message);
         let settings = &self.scenario.settings;
         let (mut loss, mut duplicate) = (settings.loss_per_mille, settings.duplicate_per_mille);
         if self.network.storms > 0 {
@@ -45,11 +52,11 @@ impl World {
         if self.random.chance(loss) {
             self.coverage.count(Count::Loss);
             self.trace.line(self.now, || format!("{id} → {to} {message} (lost)"));
-            return Ok(());
+            return;
         }
         self.trace.line(self.now, || format!("{id} → {to} {message}"));
-        let at = self.arrival(from, index, kind);
-        self.transmit(from, index, to_process, process.identity, message, at);
+        let at = self.arrival(from, index, message.link());
+        self.transmit(from, index, packet, at);
         // A connection delivers a command once at most, and the node relies on that.
         let may_repeat = matches!(message, PeerMessage::Raft(_) | PeerMessage::Formation(_));
         if may_repeat && self.random.chance(duplicate) {
@@ -62,15 +69,16 @@ impl World {
             }
             let later = at + self.random.pick(&[MILLIS, 100 * MILLIS, SECONDS, 5 * SECONDS]);
             let late = later + self.random.below(SECONDS);
-            self.transmit(from, index, to_process, process.identity, message, late);
+            self.transmit(from, index, packet, late);
         }
-        Ok(())
     }
 
     fn arrival(&mut self, from: usize, to: usize, kind: LinkKind) -> Time {
         let settings = &self.scenario.settings;
-        let is_ordered = settings.is_ordered;
-        let latency = settings.latency + self.random.below(settings.jitter + 1) + self.network.slowness(from, to);
+        let conditions = self.network.path(from, to).conditions;
+        // What leaves a queue in order arrives in order.
+        let is_ordered = settings.is_ordered || conditions.bytes_per_second.is_some();
+        let latency = settings.latency + self.random.below(settings.jitter + 1) + conditions.delay;
         let link = self.network.link(from, to, kind);
         let mut at = self.now + latency;
         if is_ordered {
@@ -82,17 +90,9 @@ impl World {
         at
     }
 
-    fn transmit(
-        &mut self,
-        from: usize,
-        to: usize,
-        process: u64,
-        sender: PeerIdentity,
-        message: &PeerMessage,
-        at: Time,
-    ) {
-        let what = Box::new(ProcessEvent::Peer { from: sender, frame: message.to_frame() });
-        let event = Event::Arrive { node: to, process, what };
+    fn transmit(&mut self, from: usize, to: usize, packet: &Packet, at: Time) {
+        let what = Box::new(ProcessEvent::Peer { from: packet.sender, frame: packet.frame.clone() });
+        let event = Event::Arrive { node: to, process: packet.receiver, what };
         if !self.network.is_cut(from, to) {
             self.schedule(at, event);
         } else if self.scenario.settings.holds_back {
@@ -183,9 +183,20 @@ impl World {
         }
     }
 
+    /// Ends a connection. Returns the processes at its ends, if it was up.
+    fn close_link(&mut self, from: usize, to: usize, kind: LinkKind) -> Option<(u64, u64)> {
+        let link = self.network.link(from, to, kind);
+        let ends = link.up.take()?;
+        link.is_stuck = false;
+        if kind == LinkKind::Bulk {
+            self.drop_queue(from, to);
+        }
+        Some(ends)
+    }
+
     /// A connection breaks, and both ends notice, each at its own time.
     pub(crate) fn break_link(&mut self, from: usize, to: usize, kind: LinkKind) {
-        let Some((from_process, to_process)) = self.network.link(from, to, kind).up.take() else { return };
+        let Some((from_process, to_process)) = self.close_link(from, to, kind) else { return };
         let (from_id, to_id) = (self.node(from).id, self.node(to).id);
         let what = Box::new(ProcessEvent::LinkLost { peer: to_id, link: kind });
         let at = self.now + self.random.below(20 * MILLIS);
@@ -231,7 +242,7 @@ impl World {
             for kind in KINDS {
                 process.server.handle_link_lost(clock, peer, kind);
                 let index = self.linked_machine(node, peer, kind).unwrap_or(index_of(peer));
-                if let Some((_, to_process)) = self.network.link(node, index, kind).up.take() {
+                if let Some((_, to_process)) = self.close_link(node, index, kind) {
                     let what = Box::new(ProcessEvent::PeerLinkLost { peer: process.identity.id, link: kind });
                     let at = self.now + self.random.below(100 * MILLIS);
                     self.schedule(at, Event::Arrive { node: index, process: to_process, what });

@@ -1,11 +1,11 @@
 //! Faults: each begins at its time, and is reversed when it ends.
 
-use raft_core::RoleName;
+use raft_core::{MemberRole, RoleName};
 
 use super::{Event, World};
 use crate::coverage::Count;
 use crate::disk::empty_disk;
-use crate::network::KINDS;
+use crate::network::{Conditions, KINDS};
 use crate::node::{Ambush, DiskState};
 use crate::random::Random;
 use crate::scenario::{FaultKind, LATEST_LEVEL, PlannedFault};
@@ -16,8 +16,8 @@ use crate::time::{MILLIS, SECONDS, Time};
 pub(crate) struct FaultReversal {
     /// Directed pairs that it cuts.
     cuts: Vec<(usize, usize)>,
-    /// Directed pairs that it slows.
-    slowed: Vec<(usize, usize)>,
+    /// Directed pairs whose conditions it changes.
+    impaired: Vec<(usize, usize)>,
     is_storm: bool,
     /// Disks that it filled.
     filled: Vec<usize>,
@@ -55,6 +55,9 @@ impl World {
             | FaultKind::Ring => self.inject_partition(index, node, &mut choice, &fault),
             FaultKind::Flap => self.inject_flapping(index, &mut choice, &fault),
             FaultKind::SlowLink => self.inject_slow_link(index, node, &mut choice, &fault),
+            FaultKind::Distance | FaultKind::NarrowLink | FaultKind::DropsLarge => {
+                self.inject_bad_site(index, node, &mut choice, &fault);
+            }
             FaultKind::Reset => self.inject_reset(node, &mut choice),
             FaultKind::Storm => {
                 self.network.storms += 1;
@@ -148,8 +151,8 @@ impl World {
         for (from, to) in reversals.cuts {
             self.network.restore(from, to);
         }
-        for (from, to) in reversals.slowed {
-            self.network.set_slowness(from, to, 0);
+        for (from, to) in reversals.impaired {
+            self.set_conditions(from, to, Conditions::default());
         }
         if reversals.is_storm {
             self.network.storms = self.network.storms.saturating_sub(1);
@@ -287,8 +290,8 @@ impl World {
         }
     }
 
-    /// The followers on a frozen leader's side of the cut: a minority, and the last to start an election. They still request
-    /// read indexes from it when there is another leader.
+    /// The followers on a frozen leader's side of the cut: the learners, and a minority of those that are the last to start an
+    /// election. They still request read indexes from it when there is another leader.
     fn choose_loyal(&self, leader: usize, choice: &mut Random) -> Vec<usize> {
         let stands = |index: usize| {
             let machine = self.node(index);
@@ -298,6 +301,10 @@ impl World {
         let mut others: Vec<usize> = (0..self.nodes.len()).filter(|&index| index != leader).collect();
         others.sort_by_key(|&index| std::cmp::Reverse(stands(index)));
         others.truncate(choice.index(self.scenario.tolerated()));
+        let configuration = self.checkers.membership.last_committed();
+        let role_of = |index: usize| configuration?.member_role(self.node(index).id);
+        others
+            .extend((0..self.nodes.len()).filter(|&index| matches!(role_of(index), Some(MemberRole::Learner { .. }))));
         others
     }
 
@@ -348,12 +355,31 @@ impl World {
     fn inject_slow_link(&mut self, index: usize, node: usize, choice: &mut Random, fault: &PlannedFault) {
         self.coverage.count(Count::SlowLink);
         let other = (node + 1 + choice.index(self.nodes.len() - 1)) % self.nodes.len();
-        let extra = choice.between(20 * MILLIS, SECONDS);
+        let delay = choice.between(20 * MILLIS, SECONDS);
         let slowed = if choice.chance(500) { vec![(node, other)] } else { vec![(node, other), (other, node)] };
-        for &(from, to) in &slowed {
-            self.network.set_slowness(from, to, extra);
+        self.impair(index, slowed, Conditions { delay, ..Conditions::default() }, fault);
+    }
+
+    /// All paths to and from one server are long or narrow, or drop large messages.
+    fn inject_bad_site(&mut self, index: usize, node: usize, choice: &mut Random, fault: &PlannedFault) {
+        let node = self.leader().filter(|_| choice.chance(400)).unwrap_or(node);
+        let mut conditions = Conditions::default();
+        match fault.kind {
+            FaultKind::Distance => conditions.delay = choice.between(20 * MILLIS, 350 * MILLIS),
+            FaultKind::NarrowLink => conditions.bytes_per_second = Some(choice.pick(&[500, 4 << 10, 32 << 10])),
+            _ => conditions.largest_bytes = Some(choice.pick(&[80, 200, 1_000])),
         }
-        self.reverse_later(index, FaultReversal { slowed, ..FaultReversal::default() }, fault);
+        self.coverage.count(Count::BadSite);
+        let others = (0..self.nodes.len()).filter(|&other| other != node);
+        let paths = others.flat_map(|other| [(node, other), (other, node)]).collect();
+        self.impair(index, paths, conditions, fault);
+    }
+
+    fn impair(&mut self, index: usize, impaired: Vec<(usize, usize)>, conditions: Conditions, fault: &PlannedFault) {
+        for &(from, to) in &impaired {
+            self.set_conditions(from, to, conditions);
+        }
+        self.reverse_later(index, FaultReversal { impaired, ..FaultReversal::default() }, fault);
     }
 
     fn inject_reset(&mut self, node: usize, choice: &mut Random) {
@@ -384,7 +410,7 @@ impl World {
         self.trace.line(self.now, || "all faults end".to_owned());
         self.is_healed = true;
         self.reversals.clear();
-        self.network.heal();
+        self.heal_network();
         self.keep_one_twin();
         self.release_held_back();
         for node in 0..self.nodes.len() {

@@ -9,6 +9,7 @@ mod disk_work;
 mod faults;
 mod interruptions;
 mod operator;
+mod paths;
 mod power;
 mod recording;
 mod redis;
@@ -78,6 +79,10 @@ pub(crate) enum Event {
     Dial { from: usize, to: usize, kind: LinkKind, process: u64 },
     /// A connection is closed if it is still cut.
     GiveUp { from: usize, to: usize },
+    /// The first packet in the queue of a path has left.
+    Departure { from: usize, to: usize, serial: u64 },
+    /// A connection is closed if it is still stuck.
+    Unacknowledged { from: usize, to: usize, kind: LinkKind },
     /// A joining node looks for members at the addresses it was given.
     Inquire { node: usize, process: u64 },
     /// A server starts.
@@ -270,6 +275,8 @@ impl World {
             Event::Arrive { node, process, what } => self.arrive(node, process, *what),
             Event::Dial { from, to, kind, process } => self.dial(from, to, kind, process),
             Event::GiveUp { from, to } => self.give_up(from, to),
+            Event::Departure { from, to, serial } => self.depart(from, to, serial),
+            Event::Unacknowledged { from, to, kind } => self.break_if_stuck(from, to, kind),
             Event::Inquire { node, process } => self.inquire(node, process),
             Event::Start { node } => self.start(node),
             Event::Client { client, serial } => self.client_acts(client, serial),
@@ -304,6 +311,8 @@ const fn event_number(event: &Event) -> u64 {
         Event::Arrive { node, .. } => 0x60 + *node as u64,
         Event::Dial { from, .. } => 0x70 + *from as u64,
         Event::GiveUp { from, .. } => 0x80 + *from as u64,
+        Event::Departure { from, .. } => 0x78 + *from as u64,
+        Event::Unacknowledged { from, .. } => 0x88 + *from as u64,
         Event::Inquire { node, .. } => 0x98 + *node as u64,
         Event::Start { node } => 0x90 + *node as u64,
         Event::Client { client, .. } => 0xa0 + *client as u64,

@@ -15,9 +15,6 @@ use crate::node::{DiskState, Node, Process, ProcessEvent, peer_address_of};
 use crate::random::Random;
 use crate::time::{MILLIS, SECONDS, Time};
 
-/// How long a server that shuts down waits for pending requests, as the node's event loop does.
-const DRAIN_LIMIT: std::time::Duration = std::time::Duration::from_secs(1);
-
 /// What the operator has requested.
 #[derive(Debug, Default)]
 pub(crate) struct Operator {
@@ -173,13 +170,13 @@ impl World {
 
     /// Whether a server that shuts down has finished its pending requests.
     pub(crate) fn is_drained(process: &Process, clock: Instant) -> bool {
-        process.stopping.is_some_and(|since| process.server.replica().is_drained() || clock >= since.after(DRAIN_LIMIT))
+        process.stopping.is_some_and(|until| process.server.replica().is_drained() || clock >= until)
     }
 
     /// When a server's process wants to be woken.
     pub(crate) fn wakeup_of(process: &Process) -> Instant {
         let wakeup = process.server.next_wakeup();
-        process.stopping.map_or(wakeup, |since| wakeup.min(since.after(DRAIN_LIMIT)))
+        process.stopping.map_or(wakeup, |until| wakeup.min(until))
     }
 
     /// A graceful shutdown ends: all requests have responses, and the disk has written its jobs.

@@ -107,7 +107,7 @@ impl World {
         }
         for (from, sender) in &recording.servers {
             for (to, receiver) in recording.servers.iter().filter(|(to, _)| *to != from) {
-                let (fault, ms) = match network.slowness(sender.machine, receiver.machine) {
+                let (fault, ms) = match network.path(sender.machine, receiver.machine).conditions.delay {
                     _ if network.is_cut(sender.machine, receiver.machine) => (Fault::Cut, None),
                     0 => (Fault::Heal, None),
                     delay => (Fault::Delay, Some(delay / MILLIS)),

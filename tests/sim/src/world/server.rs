@@ -12,7 +12,7 @@ use tokio::sync::oneshot;
 use super::{Event, World};
 use crate::checkers::stalled_leader::Surroundings;
 use crate::checkers::state_hash::HashDue;
-use crate::checkers::{Step, Violation};
+use crate::checkers::{Step, Violation, read_index};
 use crate::coverage::Count;
 use crate::node::{Ambush, DiskState, KvServer, Process, ProcessEvent};
 use crate::time::{MILLIS, Time};
@@ -150,6 +150,10 @@ impl World {
                     Ok(message) => {
                         let id = process.identity.id;
                         self.trace.line(self.now, || format!("{id} ← {} {message}", from.id));
+                        let receiver = (process.number, process.identity.incarnation);
+                        if let Err(what) = self.checkers.read_indexes.check_received(node, receiver, &message) {
+                            self.violation.get_or_insert(Violation::new(read_index::PROPERTY, what));
+                        }
                         let due = HashDue::of(server.replica(), process.restores, from, &message, &mut self.coverage);
                         server.handle_peer(now, from, message, &mut draw);
                         if let Some(Err(what)) = due.map(|due| due.check_sent(server.replica())) {
@@ -193,7 +197,7 @@ impl World {
                 ProcessEvent::Redis { entry, answer } => ask_for_gateway(server, now, entry, answer),
                 ProcessEvent::Stop => {
                     server.stop(now);
-                    process.stopping = Some(now);
+                    process.stopping = Some(now.after(server.replica().drain_limit()));
                     if server.replica().is_transferring() {
                         self.coverage.count(Count::LeaderShutDown);
                     }
