@@ -9,6 +9,7 @@ use bytes::Bytes;
 use redis_state::{Draft, Progress};
 
 use crate::dependency::{Horizon, Watermark};
+use crate::proofs::{Proof, Proofs};
 
 /// The entries of a large batch are proposed a few at a time, so that those of other clients of the log get between them.
 const MAX_PROPOSALS: usize = 4;
@@ -21,8 +22,6 @@ const MAX_SMALL_BATCHES: usize = 2;
 const RETRY_AFTER: Duration = Duration::from_millis(10);
 /// Clients should not wait forever for a log that takes nothing. Their connections end, which leaves the outcome open.
 const MAX_STALL: Duration = Duration::from_secs(10);
-/// For so long after a proof, replies that depend on no data need none. It is less than the default election timeout.
-const RECENT: Duration = Duration::from_millis(100);
 
 /// What the executor asks of its node. The answer to each is the state's [`Progress`], or that it has failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,12 +40,11 @@ pub enum Request {
     },
 }
 
-/// A batch or a read that is under way.
+/// A batch that is not committed yet.
 #[derive(Clone, Copy, Debug)]
-struct Step {
-    /// What is reached when it succeeds.
-    mark: Watermark,
-    began_at: Duration,
+struct Batch {
+    last_part: u64,
+    proof: Proof,
 }
 
 #[derive(Debug)]
@@ -57,18 +55,13 @@ pub(crate) struct Batches {
     /// Of the entries.
     size_bytes: usize,
     /// The batches that they belong to.
-    uncommitted: VecDeque<Step>,
+    uncommitted: VecDeque<Batch>,
+    /// The last part of the last batch that is committed.
+    committed_part: u64,
     /// The number of the last part that was proposed.
     proposed: u64,
     unanswered_proposals: usize,
-    read: Option<Step>,
-    reads: u64,
-    /// The numbers of the last proof that has begun, and of the last that a reply waits for.
-    last_proof: u64,
-    wanted_proof: u64,
-    reached: Watermark,
-    /// When the latest proof that has succeeded began.
-    proven_at: Option<Duration>,
+    pub(crate) proofs: Proofs,
     /// Set after a failure. Then all that is not applied is requested again.
     retry_at: Option<Duration>,
     /// When the oldest batch or reply began to wait, or the last answer brought progress.
@@ -83,14 +76,10 @@ impl Batches {
             entries: VecDeque::new(),
             size_bytes: 0,
             uncommitted: VecDeque::new(),
+            committed_part: applied.parts,
             proposed: applied.parts,
             unanswered_proposals: 0,
-            read: None,
-            reads: 0,
-            last_proof: 0,
-            wanted_proof: 0,
-            reached: Watermark { part: applied.parts, proof: 0 },
-            proven_at: None,
+            proofs: Proofs::new(),
             retry_at: None,
             waiting_since: Duration::ZERO,
             is_fenced: false,
@@ -99,24 +88,20 @@ impl Batches {
 
     /// Whether nothing waits for the node.
     pub(crate) fn is_empty(&self) -> bool {
-        self.entries.is_empty() && !self.needs_proof()
-    }
-
-    const fn needs_proof(&self) -> bool {
-        self.wanted_proof > self.reached.proof
+        self.entries.is_empty() && !self.proofs.is_awaited()
     }
 
     pub(crate) const fn reached(&self) -> Watermark {
-        self.reached
+        Watermark { part: self.committed_part, proof: self.proofs.reached() }
     }
 
     pub(crate) fn horizon(&self, draft: &Draft, now: Duration) -> Horizon {
         Horizon {
-            reached: self.reached,
+            reached: self.reached(),
             sealed_part: self.sealed_parts(),
             has_open_changes: draft.open_bytes() > 0,
-            next_proof: self.last_proof + 1,
-            has_recent_proof: !self.is_fenced && self.proven_at.is_some_and(|proven_at| now < proven_at + RECENT),
+            next_proof: self.proofs.next_number(),
+            has_recent_proof: !self.is_fenced && self.proofs.has_recent(now),
         }
     }
 
@@ -151,7 +136,13 @@ impl Batches {
 
     pub(crate) fn next_wakeup(&self) -> Option<Duration> {
         let retry_at = self.retry_at.filter(|_| self.unanswered_proposals == 0);
-        retry_at.or_else(|| (!self.is_empty()).then(|| self.waiting_since + MAX_STALL))
+        let read_at = self.proofs.next_read_at().filter(|_| self.may_ask());
+        let stall_at = (!self.is_empty()).then(|| self.waiting_since + MAX_STALL);
+        retry_at.or_else(|| read_at.into_iter().chain(stall_at).min())
+    }
+
+    const fn may_ask(&self) -> bool {
+        self.retry_at.is_none() && !self.is_fenced
     }
 
     /// Adds the entries of a batch, which has at least one.
@@ -159,14 +150,14 @@ impl Batches {
         self.begin_waiting(now);
         self.size_bytes += entries.iter().map(Bytes::len).sum::<usize>();
         self.entries.extend(entries);
-        let batch = self.begin_step(self.sealed_parts(), now);
+        let batch = Batch { last_part: self.sealed_parts(), proof: self.proofs.begin(now) };
         self.uncommitted.push_back(batch);
     }
 
     /// Has the state read until the proof with this number is reached. That is quicker than a commit, which needs the disks.
     pub(crate) fn want_proof(&mut self, proof: u64, now: Duration) {
         self.begin_waiting(now);
-        self.wanted_proof = self.wanted_proof.max(proof);
+        self.proofs.want(proof);
     }
 
     fn begin_waiting(&mut self, now: Duration) {
@@ -175,22 +166,12 @@ impl Batches {
         }
     }
 
-    const fn begin_step(&mut self, part: u64, now: Duration) -> Step {
-        self.last_proof += 1;
-        Step { mark: Watermark { part, proof: self.last_proof }, began_at: now }
-    }
-
-    fn complete(&mut self, step: Step) {
-        self.reached = self.reached.join(step.mark);
-        self.proven_at = self.proven_at.max(Some(step.began_at));
-    }
-
     /// Takes what must be asked of the node now.
     pub(crate) fn take_requests(&mut self, now: Duration) -> Vec<Request> {
         if self.retry_at.take_if(|retry_at| now >= *retry_at && self.unanswered_proposals == 0).is_some() {
             self.proposed = self.applied.parts;
         }
-        if self.retry_at.is_some() || self.is_fenced {
+        if !self.may_ask() {
             return Vec::new();
         }
         self.proposed = self.proposed.max(self.applied.parts);
@@ -200,11 +181,7 @@ impl Batches {
         let mut requests: Vec<_> = next.map(|(entry, part)| Request::Propose { part, entry: entry.clone() }).collect();
         self.proposed += requests.len() as u64;
         self.unanswered_proposals += requests.len();
-        if self.read.is_none() && self.needs_proof() {
-            self.read = Some(self.begin_step(0, now));
-            self.reads += 1;
-            requests.push(Request::Read { number: self.reads });
-        }
+        requests.extend(self.proofs.begin_read(now).map(|number| Request::Read { number }));
         requests
     }
 
@@ -219,9 +196,9 @@ impl Batches {
                 self.unanswered_proposals -= 1;
                 parts >= Some(part)
             }
-            Request::Read { .. } => {
-                if let Some(read) = self.read.take().filter(|_| parts.is_some()) {
-                    self.complete(read);
+            Request::Read { number } => {
+                if let Some(proof) = self.proofs.end_read(number).filter(|_| parts.is_some()) {
+                    self.proofs.complete(proof, now);
                 }
                 parts.is_some()
             }
@@ -240,8 +217,9 @@ impl Batches {
             self.applied.parts += 1;
             self.size_bytes -= entry.len();
         }
-        while let Some(batch) = self.uncommitted.pop_front_if(|batch| batch.mark.part <= self.applied.parts) {
-            self.complete(batch);
+        while let Some(batch) = self.uncommitted.pop_front_if(|batch| batch.last_part <= self.applied.parts) {
+            self.committed_part = batch.last_part;
+            self.proofs.complete(batch.proof, now);
         }
     }
 }

@@ -126,6 +126,20 @@ impl Executor {
         self.server.db.is_disk_full = is_disk_full || self.is_read_only;
     }
 
+    /// Notes the minimum election timeout, from which follows how old a proof may be for a reply without data.
+    #[doc(hidden)]
+    pub fn set_election_timeout(&mut self, minimum: Duration) {
+        self.batches.proofs.set_election_timeout(minimum);
+    }
+
+    /// Notes how many bytes the way to a client's socket holds. While memory is plentiful, so many may be delivered ahead of its reports.
+    #[doc(hidden)]
+    pub fn set_reply_window(&mut self, id: ClientId, window_bytes: usize) {
+        if let Some(client) = self.server.clients.all.get_mut(&id) {
+            client.outgoing.window_bytes = window_bytes;
+        }
+    }
+
     /// Handles a new connection.
     pub fn handle_connected(&mut self, id: ClientId, peer: Peer) {
         self.server.begin_own_work();
@@ -163,7 +177,7 @@ impl Executor {
         }
     }
 
-    /// Handles the report that so many bytes in all were written to the socket of a client that was still there.
+    /// Handles the report that so many bytes in all have reached the host of a client that was still there.
     pub fn handle_written(&mut self, id: ClientId, written_bytes: u64) {
         let server = &mut self.server;
         server.receipts.note_written(id, written_bytes, server.clock.monotonic());
@@ -174,7 +188,7 @@ impl Executor {
         self.handle_written_in_doubt(id, written_bytes);
     }
 
-    /// The same for a client that had closed its half of the connection, and so may be gone. Its receipts stay.
+    /// The same for bytes that are only written to the socket. The client may be gone, so its receipts stay.
     pub fn handle_written_in_doubt(&mut self, id: ClientId, written_bytes: u64) {
         self.server.clients.note_written(id, written_bytes);
         self.wake(id);
@@ -336,6 +350,13 @@ impl Executor {
 
     fn may_write_in_background(&self) -> bool {
         !self.is_log_behind() && !self.server.db.is_disk_full
+    }
+
+    /// How long a majority took to confirm the latest commit or read.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn round_trip(&self) -> Duration {
+        self.batches.proofs.round_trip()
     }
 
     /// When [`Self::flush`] is due even without an event, on the monotonic clock.

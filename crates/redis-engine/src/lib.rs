@@ -13,7 +13,7 @@
 //! | module | content |
 //! |---|---|
 //! | `executor` | the events and actions of an epoch; start here |
-//! | `dependency`, `held`, `batches` | what a reply waits for; the replies that wait; when entries are proposed |
+//! | `dependency`, `held`, `batches`, `proofs` | what a reply waits for; the replies that wait; when entries are proposed; when the state is read |
 //! | `requests`, `effects`, `server` | the way of one request, what it means for other clients, and all that it works on |
 //! | `commands` | one file for each family; a command is one row (`command`) and one function |
 //! | `db`, `types` | keys, expiry and rights; the layouts of lists, sorted sets, streams and HyperLogLogs |
@@ -48,6 +48,7 @@ pub mod inspect;
 mod limits;
 mod long_double;
 mod memory;
+mod proofs;
 mod receipts;
 mod reports;
 mod requests;

@@ -1,7 +1,7 @@
 //! Receipts, so that a popped element is not lost with its reply.
 //!
 //! A blocking pop stores what it has taken in a receipt, in the same batch. RESP has no acknowledgement, so a later batch deletes
-//! the receipt when the reply is written to the client's socket, and the client has then sent more or left, or a moment has
+//! the receipt when the client's host has acknowledged the reply, and the client has then sent more or left, or a moment has
 //! passed. If the epoch or the way to the client ends first, the elements are pushed back. A client may then receive one twice,
 //! but a job that runs twice is better than one that never does.
 
@@ -16,7 +16,7 @@ use crate::environment::ClientId;
 use crate::error::Result;
 use crate::types::list::List;
 
-/// How long a receipt outlasts the writing of its reply, if the client is silent. A worker of Celery records the task that it has
+/// How long a receipt outlasts the arrival of its reply, if the client is silent. A worker of Celery records the task that it has
 /// popped with a command on another connection, and drops the task if that fails.
 const GRACE: Duration = Duration::from_millis(200);
 

@@ -253,7 +253,14 @@ impl Clients {
         {
             let Some(client) = self.all.get_mut(&id) else { continue };
             let outgoing = &mut client.outgoing;
-            let pace = if self.unwritten_bytes < max_unwritten_bytes { Pace::FULL } else { Pace::FRUGAL };
+            // Wide windows get only half of the memory, so that a few distant clients cannot make all pages small.
+            let pace = if self.unwritten_bytes < max_unwritten_bytes / 2 {
+                Pace::FULL.widened_to(outgoing.window_bytes)
+            } else if self.unwritten_bytes < max_unwritten_bytes {
+                Pace::FULL
+            } else {
+                Pace::FRUGAL
+            };
             if outgoing.can_deliver(pace) {
                 self.undelivered_bytes -= outgoing.parcel.output.held_bytes();
                 self.unwritten_bytes -= outgoing.unwritten_bytes();

@@ -15,14 +15,20 @@ const REPORT_EVERY_BYTES: u64 = 8 << 10;
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Pace {
     pub(super) page_bytes: usize,
-    pages: usize,
+    window_bytes: usize,
 }
 
 impl Pace {
     /// Enough for 1 GB/s to a follower that is a millisecond away.
-    pub(super) const FULL: Self = Self { page_bytes: 128 << 10, pages: 8 };
+    pub(super) const FULL: Self = Self { page_bytes: 128 << 10, window_bytes: 1 << 20 };
     /// For times in which thousands of clients have pages under way.
-    pub(super) const FRUGAL: Self = Self { page_bytes: REPORT_EVERY_BYTES as usize, pages: 1 };
+    pub(super) const FRUGAL: Self =
+        Self { page_bytes: REPORT_EVERY_BYTES as usize, window_bytes: REPORT_EVERY_BYTES as usize };
+
+    /// The same pages, and a window of at least this size.
+    pub(super) fn widened_to(self, window_bytes: usize) -> Self {
+        Self { window_bytes: self.window_bytes.max(window_bytes), ..self }
+    }
 }
 
 #[derive(Debug, Default)]
@@ -31,6 +37,8 @@ pub(crate) struct Outgoing {
     pub(super) mark: Watermark,
     /// What is committed and not delivered.
     pub(super) parcel: Parcel,
+    /// What the link to a distant follower holds; 0 for any other client.
+    pub(crate) window_bytes: usize,
     /// Whether the client is in the queue of those that get a page.
     pub(super) is_queued: bool,
     /// Whether a request of the client has waited for it to read.
@@ -79,7 +87,7 @@ impl Outgoing {
         if self.parcel.output.is_empty() {
             return self.parcel.close.is_some();
         }
-        let has_room = self.unwritten_bytes() < pace.pages * pace.page_bytes;
+        let has_room = self.unwritten_bytes() < pace.window_bytes;
         has_room || self.parcel.close == Some(Close::Now)
     }
 

@@ -17,13 +17,16 @@ use crate::server::{Server, Stage};
 
 /// Several times the grace of a receipt. Only a worker that does not read its job takes longer.
 const MAX_SETTLING: Duration = Duration::from_secs(1);
+/// The round trips on top of that: the commit of a job, its way through a follower, and its way to the worker, with one to spare.
+const SETTLING_ROUND_TRIPS: u32 = 4;
 
 impl Executor {
     /// Prepares for a planned end of the epoch. See [`Self::is_ready_to_hand_over`].
     #[doc(hidden)]
     pub fn prepare_handover(&mut self) {
         if self.server.stage == Stage::Serving {
-            self.server.stage = Stage::Settling { until: self.server.clock.monotonic() + MAX_SETTLING };
+            let limit = MAX_SETTLING + self.round_trip() * SETTLING_ROUND_TRIPS;
+            self.server.stage = Stage::Settling { until: self.server.clock.monotonic() + limit };
         }
     }
 

@@ -10,6 +10,7 @@ mod costs;
 mod declined;
 mod delivery;
 mod dependencies;
+mod distance;
 mod flow;
 mod formats;
 mod full;
