@@ -63,6 +63,8 @@ pub use names::Lookup;
 pub use progress::{acknowledged_bytes, unacknowledged_for, write_out};
 pub use resolver::{resolve, start_resolver};
 pub use socket::{BACKLOG, allow_slow_reader, listen, listen_on_ipv6_only};
+#[doc(hidden)]
+pub use stream::WeakSocket;
 pub use stream::{Encrypting, Encryption, Socket, Stream, Writer};
 pub use unix::{listen_privately, socket_path};
 

@@ -47,6 +47,23 @@ mod system {
         Some(super::InFlight { at: std::time::Instant::now(), acknowledged_bytes: info.tcpi_bytes_acked, round_trip })
     }
 
+    pub(crate) fn received_bytes(stream: &TcpStream) -> Option<u64> {
+        tcp_info(stream).map(|info| info.tcpi_bytes_received)
+    }
+
+    pub(crate) fn shortest_round_trip(stream: &TcpStream) -> Option<Duration> {
+        tcp_info(stream).map(|info| Duration::from_micros(info.tcpi_min_rtt.into()))
+    }
+
+    pub(crate) fn unanswered_for(stream: &TcpStream) -> Option<Duration> {
+        let info = tcp_info(stream)?;
+        let heard_ms_ago = info.tcpi_last_ack_recv.min(info.tcpi_last_data_recv);
+        let owes_acknowledgement = info.tcpi_unacked > 0 && info.tcpi_last_data_sent <= heard_ms_ago;
+        // A closed window is probed at long intervals, and the latest probe may still be in flight.
+        let has_ignored_probe = info.tcpi_probes >= 2;
+        (owes_acknowledgement || has_ignored_probe).then(|| Duration::from_millis(heard_ms_ago.into()))
+    }
+
     /// Whether the other side has closed its half or is gone.
     pub(crate) fn has_peer_closed(stream: &TcpStream) -> bool {
         const TCP_ESTABLISHED: u8 = 1;
@@ -106,6 +123,18 @@ mod system {
 
     #[cfg(feature = "peer")]
     pub(crate) fn in_flight(_: &TcpStream) -> Option<super::InFlight> {
+        None
+    }
+
+    pub(crate) fn received_bytes(_: &TcpStream) -> Option<u64> {
+        None
+    }
+
+    pub(crate) fn shortest_round_trip(_: &TcpStream) -> Option<Duration> {
+        None
+    }
+
+    pub(crate) fn unanswered_for(_: &TcpStream) -> Option<Duration> {
         None
     }
 

@@ -4,13 +4,13 @@ use std::net::{Shutdown, SocketAddr};
 use std::os::fd::AsFd;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::task::{Context, Poll};
 use std::time::Duration;
 use std::{fmt, io};
 
 use bytes::{Buf, BytesMut};
-use socket2::SockRef;
+use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, ReadBuf, ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
 
@@ -186,6 +186,57 @@ impl Socket {
         crate::platform::in_flight(&*self.tcp()?)
     }
 
+    /// Returns how many bytes have arrived, whether they were read or not, if the system reports it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn received_bytes(&self) -> Option<u64> {
+        crate::platform::received_bytes(&*self.tcp()?)
+    }
+
+    /// Returns the shortest round trip to the other side's host, if the system reports it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn shortest_round_trip(&self) -> Option<Duration> {
+        crate::platform::shortest_round_trip(&*self.tcp()?)
+    }
+
+    /// Returns for how long nothing has come from the other side's host, if it owes an answer to data or to probes. The
+    /// host of a slow or paused reader answers.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn unanswered_for(&self) -> Option<Duration> {
+        crate::platform::unanswered_for(&*self.tcp()?)
+    }
+
+    /// Makes the kernel probe the other side each second, once the connection has been idle for `idle`. Where there is no
+    /// limit for unacknowledged data, ten lost probes end it.
+    ///
+    /// # Errors
+    /// If the connection is closed.
+    #[doc(hidden)]
+    pub fn probe_after(&self, idle: Duration) -> io::Result<()> {
+        let keepalive = TcpKeepalive::new().with_time(idle).with_interval(Duration::from_secs(1)).with_retries(10);
+        self.tcp().map_or(Ok(()), |tcp| SockRef::from(&*tcp).set_tcp_keepalive(&keepalive))
+    }
+
+    /// Ends the connection like [`Self::close`], and discards what is unsent once the socket is dropped.
+    #[doc(hidden)]
+    pub fn abort(&self) {
+        if let Some(tcp) = self.tcp() {
+            // It may have ended already.
+            let _ = SockRef::from(&*tcp).set_linger(Some(Duration::ZERO));
+        }
+        self.close();
+    }
+
+    /// Returns a handle that does not keep the socket open.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn downgrade(&self) -> WeakSocket {
+        let Some(SharedTcp { tcp, written_bytes }) = &self.0 else { return WeakSocket::default() };
+        WeakSocket { tcp: Arc::downgrade(tcp), written_bytes: Arc::downgrade(written_bytes) }
+    }
+
     /// Returns whether the other side has closed its half of the connection or is gone, without reading from it.
     #[must_use]
     pub fn has_peer_closed(&self) -> bool {
@@ -218,6 +269,21 @@ impl Socket {
             // It may have ended already.
             let _ = SockRef::from(&*tcp).shutdown(Shutdown::Both);
         }
+    }
+}
+
+/// A [`Socket`] that may have been closed.
+#[derive(Clone, Debug, Default)]
+pub struct WeakSocket {
+    tcp: Weak<Mutex<TcpStream>>,
+    written_bytes: Weak<AtomicU64>,
+}
+
+impl WeakSocket {
+    /// Returns the socket, if it is still open.
+    #[must_use]
+    pub fn upgrade(&self) -> Option<Socket> {
+        Some(Socket(Some(SharedTcp { tcp: self.tcp.upgrade()?, written_bytes: self.written_bytes.upgrade()? })))
     }
 }
 
