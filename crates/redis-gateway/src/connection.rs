@@ -13,6 +13,7 @@ use redis_engine::{ClientId, Reason};
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, ReadBuf};
 use tokio::time::{sleep, timeout};
 
+use crate::acknowledgements::Acknowledgements;
 use crate::closed::{Closed, RELAY_LOST};
 use crate::node::{Caller, ClientGuard};
 use crate::upstream::{Event, Mailbox, Upstream};
@@ -50,11 +51,13 @@ pub(crate) async fn serve(
     let _ = socket.allow_slow_reader();
     let (mut reader, mut writer) = tokio::io::split(stream);
     let _ = upstream.send((id, Event::Opened(caller, guard.entrance(), Rc::clone(&mailbox)))).await;
+    let acknowledgements = Acknowledgements::new(&socket, id, &upstream);
     let result = tokio::select! {
         biased;
         () = mailbox.killed.notified() => Err(None),
-        written = write(&mut writer, &socket, id, &mailbox, &upstream) => written.map_err(reason_of),
-        error = read(&mut reader, id, &mailbox.window, &upstream) => Err(reason_of(error)),
+        written = write(&mut writer, &socket, id, &mailbox, &acknowledgements, &upstream) => written.map_err(reason_of),
+        error = read(&mut reader, id, &mailbox.window, &acknowledgements, &upstream) => Err(reason_of(error)),
+        never = acknowledgements.keep_reporting() => match never {},
         () = async { upstream.closed().await; sleep(LINGER).await } => Err(Some(RELAY_LOST)),
     };
     // The executor counts the connections that it ends.
@@ -75,16 +78,24 @@ fn reason_of(error: io::Error) -> Option<Reason> {
 }
 
 /// Returns only if the connection fails.
-async fn read(reader: &mut (impl AsyncRead + Unpin), id: ClientId, window: &Window, upstream: &Upstream) -> io::Error {
+async fn read(
+    reader: &mut (impl AsyncRead + Unpin),
+    id: ClientId,
+    window: &Window,
+    acknowledgements: &Acknowledgements<'_>,
+    upstream: &Upstream,
+) -> io::Error {
     loop {
         window.room().await;
         match read_some(reader, upstream).await {
             Ok(input) if !input.is_empty() => {
                 window.spend(input.len());
+                acknowledgements.handle_input().await;
                 let _ = upstream.send((id, Event::Input(input))).await;
             }
             // Some libraries close a connection by resetting it. To the executor, the client has then ended it like any other.
             ended => {
+                acknowledgements.handle_end(ended.as_ref().err()).await;
                 let _ = upstream.send((id, Event::InputEnded)).await;
                 let Err(error) = ended else { return std::future::pending().await };
                 return error;
@@ -111,6 +122,7 @@ async fn write(
     socket: &Socket,
     id: ClientId,
     mailbox: &Mailbox,
+    acknowledgements: &Acknowledgements<'_>,
     upstream: &Upstream,
 ) -> io::Result<Ending> {
     let mut bytes = 0;
@@ -121,14 +133,19 @@ async fn write(
         }
         for delivery in deliveries {
             // A write to a client that has left succeeds once, so that must be asked before.
-            let report = delivery.wants_report.then(|| !socket.has_peer_closed());
+            let may_arrive = delivery.wants_report && !socket.has_peer_closed();
             writer.write_all(&delivery.bytes).await?;
             writer.flush().await?;
             bytes += delivery.bytes.len() as u64;
-            if let Some(was_present) = report {
-                let _ = upstream.send((id, Event::Written { bytes, was_present })).await;
+            if may_arrive {
+                acknowledgements.expect(bytes);
+            }
+            if delivery.wants_report {
+                let _ = upstream.send((id, Event::Written { bytes, has_arrived: false })).await;
             }
             if delivery.close.is_some() {
+                // The end of the connection returns the jobs that have not arrived.
+                acknowledgements.report_all().await;
                 return Ok(Ending::Executor);
             }
         }

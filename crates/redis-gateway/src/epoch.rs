@@ -23,6 +23,10 @@ use crate::upstream::{Event, Events, MAX_EVENTS, Mailbox};
 const DRAIN_LIMIT: Duration = Duration::from_millis(500);
 /// How long a node that stops waits for its workers to keep their jobs.
 const HANDOVER_LIMIT: Duration = Duration::from_millis(1_500);
+/// The round trips on top of those: for the entries in flight and for those that wait, with some to spare.
+const DRAIN_ROUND_TRIPS: u32 = 4;
+/// The same, after those in which the last jobs reach their workers.
+const HANDOVER_ROUND_TRIPS: u32 = 4 + DRAIN_ROUND_TRIPS;
 /// How often the usage of connections is passed on while it may change.
 const USAGE_INTERVAL: Duration = Duration::from_millis(250);
 /// How long it sleeps when nothing is due.
@@ -80,6 +84,7 @@ impl<N: Node> Epoch<N> {
             Executor::new(draft, settings.clone(), Box::new(clock), seed ^ epoch)
         };
         executor.set_mode(node.mode());
+        executor.set_election_timeout(*node.election_timeout().start());
         executor.set_host(Box::new(NodeHost { node: Rc::clone(node), closed: Arc::clone(closed) }));
         let statistics = (Arc::clone(statistics), *statistics.lock().unwrap_or_else(PoisonError::into_inner));
         Some(Self {
@@ -108,13 +113,15 @@ impl<N: Node> Epoch<N> {
     /// Serves them until the node can stop without a job being repeated.
     pub(crate) async fn prepare_to_stop(&mut self, events: &mut Events) {
         self.is_stopping = true;
-        let _ = timeout(HANDOVER_LIMIT, self.run_until(events, |epoch| epoch.executor.is_ready_to_hand_over())).await;
+        let limit = HANDOVER_LIMIT + self.executor.round_trip() * HANDOVER_ROUND_TRIPS;
+        let _ = timeout(limit, self.run_until(events, |epoch| epoch.executor.is_ready_to_hand_over())).await;
     }
 
     /// Executes nothing more, and ends the epoch when what has run is committed, or cannot be soon.
     pub(crate) async fn drain(&mut self, events: &mut Events, reason: Reason) {
         self.executor.drain();
-        let _ = timeout(DRAIN_LIMIT, self.run_until(events, |_| false)).await;
+        let limit = DRAIN_LIMIT + self.executor.round_trip() * DRAIN_ROUND_TRIPS;
+        let _ = timeout(limit, self.run_until(events, |_| false)).await;
         self.report_statistics(Statistics { clients: 0, blocked_clients: 0, ..self.executor.statistics() });
         self.statistics = None;
         self.answers = JoinSet::new();
@@ -241,8 +248,9 @@ impl<N: Node> Epoch<N> {
             }
             Event::Input(bytes) => self.executor.handle_input(id, bytes),
             Event::InputEnded => self.executor.handle_input_ended(id),
-            Event::Written { bytes, was_present: true } => self.executor.handle_written(id, bytes),
-            Event::Written { bytes, was_present: false } => self.executor.handle_written_in_doubt(id, bytes),
+            Event::Written { bytes, has_arrived: true } => self.executor.handle_written(id, bytes),
+            Event::Written { bytes, has_arrived: false } => self.executor.handle_written_in_doubt(id, bytes),
+            Event::ReplyWindow(bytes) => self.executor.set_reply_window(id, bytes),
             Event::Leaving(all) => all.into_iter().for_each(|id| self.executor.handle_leaving(id)),
             Event::Closed => {
                 self.connections.remove(&id);

@@ -1,5 +1,6 @@
 //! The gateway's thread. It has one upstream at a time, which follows the leadership.
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::io;
 use std::rc::Rc;
@@ -18,18 +19,22 @@ use tracing::{debug, warn};
 use crate::closed::{Closed, LEADER_CHANGED, OUT_OF_FILES, refused};
 use crate::connection;
 use crate::epoch::Epoch;
-use crate::node::{Caller, ClientGuard, Node, Route};
-use crate::relay::{follower, leader};
+use crate::node::{self, Caller, ClientGuard, Node, Route};
+use crate::relay::follower::{Leader, Link};
+use crate::relay::leader;
 use crate::upstream::Switch;
 
 /// The pause before an upstream is tried again while the leader is the same.
 const RETRY_AFTER: Duration = Duration::from_millis(10);
-/// The time to connect to the leader, which may have to begin its epoch first.
-const LINK_LIMIT: Duration = Duration::from_secs(3);
+/// The first attempt to reach a leader, which may have to begin its epoch, gets twice the node's patience. Each that has timed out
+/// doubles that, so many times at most.
+const MAX_LINK_DOUBLINGS: u32 = 3;
 /// A link whose leader is replaced stays open for this time. If that node is alive, it announces the end of its epoch by then.
 const NOTICE_LIMIT: Duration = Duration::from_millis(500);
 /// How long a follower that stops keeps its node running, while the leader closes its connections.
 const LEAVE_LIMIT: Duration = Duration::from_secs(1);
+/// The round trips of the link on top of those two: for the notice, a job's way to its worker, and the commits before and after that.
+const LAST_ROUND_TRIPS: u32 = 4;
 /// How long clients may take to read long replies when the gateway stops.
 const DELIVERY_LIMIT: Duration = Duration::from_secs(3);
 /// How long connections may take to write their last replies when the gateway stops.
@@ -90,6 +95,7 @@ impl Gateway {
                 node: Rc::new(node),
                 settings,
                 switch: Rc::default(),
+                timed_out_attempts: Cell::new(0),
                 statistics,
                 closed,
                 stopping,
@@ -172,6 +178,8 @@ struct Thread<N> {
     node: Rc<N>,
     settings: Settings,
     switch: Rc<Switch>,
+    /// How many attempts to reach the present leader were too short.
+    timed_out_attempts: Cell<u32>,
     statistics: Arc<Mutex<Statistics>>,
     closed: Arc<Closed>,
     stopping: CancellationToken,
@@ -216,9 +224,10 @@ impl<N: Node> Thread<N> {
         }
         let (switch, view) = (Rc::clone(&self.switch), self.node.view());
         let closed = Arc::clone(&self.closed);
+        let patience = node::patience(&*self.node);
         self.connections.spawn_local(async move {
             match arrival {
-                Arrival::Client(stream, caller, guard) => match switch.upstream().await {
+                Arrival::Client(stream, caller, guard) => match switch.upstream(patience).await {
                     Some(upstream) => {
                         connection::serve(stream, switch.next_client(), caller, guard.into(), upstream, &closed).await
                     }
@@ -228,8 +237,8 @@ impl<N: Node> Thread<N> {
                         Gateway::refuse(stream, error).await;
                     }
                 },
-                Arrival::Relay(stream, _guard) => match leader::serve(stream, &switch, view).await {
-                    Err(error) if error.kind() == io::ErrorKind::InvalidData => {
+                Arrival::Relay(stream, _guard) => match leader::serve(stream, &switch, view, patience).await {
+                    Err(error) if matches!(error.kind(), io::ErrorKind::InvalidData | io::ErrorKind::TimedOut) => {
                         warn!("closed a relay of Redis clients: {error}")
                     }
                     Ok(()) | Err(_) => {}
@@ -245,13 +254,21 @@ impl<N: Node> Thread<N> {
             Route::Unknown | Route::BelowLevel => _ = self.during(&route, std::future::pending::<()>()).await,
             Route::Own { .. } => _ = self.execute(&route).await,
             Route::Leader { id, address, .. } => {
-                if let Err(error) = self.relay(&route, *id, address).await {
-                    debug!(leader = id, "the relay of Redis clients has ended: {error}");
+                let leader = Leader { node: Rc::clone(&self.node), id: *id, address: address.clone() };
+                match self.relay(&route, leader).await {
+                    Ok(()) => {}
+                    Err(error) if error.kind() == io::ErrorKind::TimedOut => {
+                        warn!(leader = id, "gave up a link that relays Redis clients to the leader: {error}");
+                    }
+                    Err(error) => debug!(leader = id, "the relay of Redis clients has ended: {error}"),
                 }
             }
         }
         self.switch.close();
-        self.during(&route, sleep(RETRY_AFTER)).await;
+        let has_same_route = self.during(&route, sleep(RETRY_AFTER)).await.is_some();
+        if !has_same_route {
+            self.timed_out_attempts.set(0);
+        }
     }
 
     /// Runs `work`; `None` if the route changes or the gateway stops first.
@@ -286,21 +303,27 @@ impl<N: Node> Thread<N> {
         Some(())
     }
 
-    async fn relay(&self, route: &Route, leader: u64, address: &str) -> io::Result<()> {
-        let Some(link) = self.during(route, self.open_link(leader, address)).await.transpose()? else { return Ok(()) };
+    async fn relay(&self, route: &Route, leader: Leader<N>) -> io::Result<()> {
+        let Some(()) = self.during(route, self.switch.demanded()).await else { return Ok(()) };
+        let opened = self.switch.while_dialling(self.during(route, self.open_link(&leader))).await;
+        let Some(link) = opened.transpose()? else { return Ok(()) };
+        let gauge = Rc::clone(&link.gauge);
         let ending = CancellationToken::new();
-        let mut serving = Box::pin(link.serve(self.switch.open(), self.stopping.clone(), ending.clone()));
+        let events = self.switch.open();
+        let mut serving =
+            Box::pin(link.serve(leader, self.settings.buffer_bytes, events, self.stopping.clone(), ending.clone()));
         if let Some(Some(ended)) = self.during(route, ending.run_until_cancelled(&mut serving)).await {
             return ended;
         }
         self.switch.close();
         let is_stopping = self.stopping.is_cancelled();
-        if is_stopping && let Ok(ended) = timeout(LEAVE_LIMIT, &mut serving).await {
+        let distance = gauge.round_trip() * LAST_ROUND_TRIPS;
+        if is_stopping && let Ok(ended) = timeout(LEAVE_LIMIT + distance, &mut serving).await {
             return ended;
         }
         // The former leader may still deliver what is committed. If it hangs, its clients must not wait for it.
         self.former_upstreams.spawn_local(async move {
-            let is_open = timeout(NOTICE_LIMIT, &mut serving).await.is_err();
+            let is_open = timeout(NOTICE_LIMIT + distance, &mut serving).await.is_err();
             if is_open && (ending.is_cancelled() || is_stopping) {
                 let _ = serving.await;
             }
@@ -308,10 +331,13 @@ impl<N: Node> Thread<N> {
         Ok(())
     }
 
-    async fn open_link(&self, leader: u64, address: &str) -> io::Result<follower::Link> {
-        self.switch.demanded().await;
-        let cluster_id = self.node.view().borrow().cluster_id;
-        let opening = async { follower::Link::open(self.node.dial(leader, address).await?, cluster_id).await };
-        timeout(LINK_LIMIT, opening).await?
+    async fn open_link(&self, leader: &Leader<N>) -> io::Result<Link> {
+        let doublings = self.timed_out_attempts.get();
+        let limit = node::patience(&*self.node) * (2 << doublings);
+        let opened = timeout(limit, Link::open(leader)).await;
+        if opened.is_err() {
+            self.timed_out_attempts.set(MAX_LINK_DOUBLINGS.min(doublings + 1));
+        }
+        opened?
     }
 }

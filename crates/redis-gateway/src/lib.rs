@@ -12,12 +12,13 @@
 //! | module | content |
 //! |---|---|
 //! | `gateway` | the thread, and which upstream it has; start here |
-//! | `connection`, `window` | one client's socket, and how far it is read ahead |
+//! | `connection`, `window`, `acknowledgements` | one client's socket; how far it is read ahead; which replies have reached its host |
 //! | `epoch` | the executor as an upstream |
 //! | `relay` | the link as an upstream, and the leader's end of it |
 //! | `closed` | the log and the counts of connections that the server ends |
 //! | `upstream`, `node`, `host`, `clock` | what these exchange, what they need from the node and report to it, and the time |
 
+mod acknowledgements;
 mod clock;
 mod closed;
 mod connection;

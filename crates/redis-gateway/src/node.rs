@@ -2,7 +2,9 @@
 
 use std::io;
 use std::net::SocketAddr;
+use std::ops::RangeInclusive;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use raft_net::Stream;
@@ -11,6 +13,14 @@ use redis_engine::{Cluster, Login, Mode, Process, Report, Reporting, Usage, User
 use redis_state::{Draft, Progress};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
+
+/// TCP waits 200 ms at least before it resends a packet, however near the other side is. This outlasts three losses in a row.
+const MIN_PATIENCE: Duration = Duration::from_secs(2);
+
+/// How long the gateway waits for a leader, and for a silent link beyond its round trips.
+pub(crate) fn patience(node: &impl Node) -> Duration {
+    MIN_PATIENCE.max(*node.election_timeout().end())
+}
 
 /// The node of a gateway. Its futures run on the gateway's thread.
 pub trait Node: Send + 'static {
@@ -28,6 +38,12 @@ pub trait Node: Send + 'static {
 
     /// Connects to the member `id` at its address for peers, as a peer.
     fn dial(&self, id: u64, address: &str) -> impl Future<Output = io::Result<Stream>>;
+
+    /// The range of its election timeouts, from which the gateway's own limits follow.
+    #[doc(hidden)]
+    fn election_timeout(&self) -> RangeInclusive<Duration> {
+        Duration::from_millis(150)..=Duration::from_millis(300)
+    }
 
     /// The current quota of the data, if it replaces that of the settings. It is read before each round of commands.
     #[doc(hidden)]

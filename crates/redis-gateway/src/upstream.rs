@@ -15,8 +15,6 @@ use crate::window::Window;
 
 /// With so many events that the upstream has not taken, connections stop reading their sockets.
 pub(crate) const MAX_EVENTS: usize = 256;
-/// How long a new connection waits for an upstream. An election takes a fraction of that.
-const MAX_WAIT: Duration = Duration::from_secs(2);
 
 /// What happens on a connection.
 #[derive(Debug)]
@@ -25,11 +23,13 @@ pub(crate) enum Event {
     Input(BytesMut),
     /// The client has closed its half.
     InputEnded,
-    /// So many bytes in all are written to the socket. If the client had closed its half by then, it may be gone.
+    /// So many bytes in all are written to the socket. They have arrived if the client was still there, and its host has acknowledged them.
     Written {
         bytes: u64,
-        was_present: bool,
+        has_arrived: bool,
     },
+    /// The link that relays this connection holds so many bytes of replies.
+    ReplyWindow(usize),
     /// The follower that relays these is about to stop. It is one event, since a worker's connections must end together.
     Leaving(Vec<ClientId>),
     Closed,
@@ -113,6 +113,8 @@ pub(crate) struct Switch {
     present: watch::Sender<Option<Upstream>>,
     /// Each connection that waits holds a receiver of `present`, and notifies this.
     demand: Notify,
+    /// Whether a link to the leader is being opened.
+    is_dialling: watch::Sender<bool>,
     last_client: Cell<u64>,
 }
 
@@ -134,12 +136,28 @@ impl Switch {
         self.present.send_replace(None);
     }
 
-    /// Waits for an upstream; `None` if there is none in time.
-    pub(crate) async fn upstream(&self) -> Option<Upstream> {
+    /// Runs an attempt to reach the leader. New connections wait for its end, however distant the leader is.
+    pub(crate) async fn while_dialling<T>(&self, attempt: impl Future<Output = T>) -> T {
+        self.is_dialling.send_replace(true);
+        let result = attempt.await;
+        self.is_dialling.send_replace(false);
+        result
+    }
+
+    /// Waits for an upstream; `None` if there is none after `patience`, and the attempt to reach the leader fails.
+    pub(crate) async fn upstream(&self, patience: Duration) -> Option<Upstream> {
         let mut present = self.present.subscribe();
         self.demand.notify_waiters();
         let found = present.wait_for(|upstream| upstream.as_ref().is_some_and(|upstream| !upstream.is_closed()));
-        tokio::time::timeout(MAX_WAIT, found).await.ok()?.ok()?.clone()
+        let given_up = async {
+            tokio::time::sleep(patience).await;
+            let _ = self.is_dialling.subscribe().wait_for(|is_dialling| !is_dialling).await;
+        };
+        tokio::select! {
+            biased;
+            found = found => found.ok()?.clone(),
+            () = given_up => None,
+        }
     }
 
     /// Returns when `upstream` takes no more new connections.
@@ -160,6 +178,20 @@ impl Switch {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_connection_waits_for_a_distant_leader_until_the_attempt_ends() {
+        let patience = Duration::from_secs(2);
+        for is_reached in [true, false] {
+            let switch = Switch::default();
+            let dialling = async {
+                switch.while_dialling(tokio::time::sleep(3 * patience)).await;
+                is_reached.then(|| switch.open())
+            };
+            let (_events, found) = tokio::join!(dialling, switch.upstream(patience));
+            assert_eq!(found.is_some(), is_reached);
+        }
+    }
 
     #[test]
     fn credits_add_up_for_each_client() {

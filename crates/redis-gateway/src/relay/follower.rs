@@ -6,38 +6,62 @@ use std::io;
 use std::rc::Rc;
 use std::time::Duration;
 
-use raft_net::Stream;
-use redis_engine::{ClientId, Close, Delivery};
+use raft_net::{Socket, Stream};
+use redis_engine::{ClientId, Close, Delivery, WINDOW_BYTES};
 use tokio::io::{ReadHalf, WriteHalf};
-use tokio::time::{interval, timeout};
+use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::frames::{self, Down, ENDING, MAX_PAYLOAD_BYTES, RELAY_MAGIC, Reader, Up, invalid};
+use super::gauge::{self, Gauge};
+use super::silence;
 use crate::clock::since_1970;
+use crate::node::{self, Node};
 use crate::upstream::{Event, Events, MAX_EVENTS, Mailbox};
+use crate::window::Advance;
 
-const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
 /// A leader whose epoch has ended closes even a client that does not read within a third of this time.
 const MAX_SILENCE_AT_END: Duration = Duration::from_secs(30);
+/// A link's advance is at most one of so many shares of the buffers. That is a quarter of what the executor lets wait for its turn.
+const ADVANCE_SHARES: usize = 32;
 
-type Mailboxes = RefCell<BTreeMap<ClientId, Rc<Mailbox>>>;
+/// The node that a link leads to.
+pub(crate) struct Leader<N> {
+    /// This node.
+    pub(crate) node: Rc<N>,
+    pub(crate) id: u64,
+    pub(crate) address: String,
+}
 
 pub(crate) struct Link {
     reader: Reader<ReadHalf<Stream>>,
     writer: WriteHalf<Stream>,
+    socket: Socket,
+    pub(crate) gauge: Rc<Gauge>,
+}
+
+/// What the two directions of a link share.
+struct Shared {
+    mailboxes: RefCell<BTreeMap<ClientId, Rc<Mailbox>>>,
+    gauge: Rc<Gauge>,
+    advance: Rc<Advance>,
+    max_advance_bytes: usize,
 }
 
 impl Link {
-    /// Greets the leader, and waits until it has an executor.
-    pub(crate) async fn open(stream: Stream, cluster_id: u128) -> io::Result<Self> {
+    /// Connects to the leader, and waits until it has an executor.
+    pub(crate) async fn open(leader: &Leader<impl Node>) -> io::Result<Self> {
+        let cluster_id = leader.node.view().borrow().cluster_id;
+        let stream = leader.node.dial(leader.id, &leader.address).await?;
+        let socket = stream.socket().clone();
         // The leader reads nothing while a script runs or its log is congested.
-        stream.socket().allow_slow_reader()?;
+        socket.allow_slow_reader()?;
         let ((reader, mut writer), mut out) = (tokio::io::split(stream), RELAY_MAGIC.to_vec());
         frames::put(&Up::Hello { cluster_id, unix_ms: since_1970().as_millis() as u64 }, &[], &mut out);
         frames::send(&mut writer, &mut out).await?;
         let mut reader = Reader::new(reader);
         match reader.next().await? {
-            (Down::Ready, _) => Ok(Self { reader, writer }),
+            (Down::Ready, _) => Ok(Self { reader, writer, socket, gauge: Rc::new(Gauge::new()) }),
             (Down::Delivery { .. }, _) => Err(invalid("the leader's first frame is a delivery")),
         }
     }
@@ -45,34 +69,64 @@ impl Link {
     /// Relays until the link fails, or has no connections and can get none. It passes `stopping` on to the leader, and cancels `ending`
     /// when the leader announces the end of its epoch.
     pub(crate) async fn serve(
-        mut self,
+        self,
+        leader: Leader<impl Node>,
+        buffer_bytes: usize,
         mut events: Events,
         stopping: CancellationToken,
         ending: CancellationToken,
     ) -> io::Result<()> {
-        let mailboxes = Mailboxes::default();
+        let Self { mut reader, mut writer, socket, gauge } = self;
+        let max_advance_bytes = buffer_bytes / ADVANCE_SHARES;
+        let shared = Shared { mailboxes: RefCell::default(), gauge, advance: Rc::default(), max_advance_bytes };
+        let silence = || wait_for_loss(&leader, &socket, &shared.gauge, &ending);
         tokio::select! {
             biased;
-            failed = receive(&mut self.reader, &mailboxes, &ending) => failed,
-            ended = send(&mut self.writer, &mut events, &mailboxes, &stopping) => ended,
+            failed = receive(&mut reader, silence, &shared, &ending) => failed,
+            ended = send(&mut writer, &mut events, &shared, &stopping) => ended,
         }
     }
 }
 
-async fn receive(
+/// Runs while nothing arrives on a link, and returns when that cannot be explained by a busy leader.
+async fn wait_for_loss(
+    leader: &Leader<impl Node>,
+    socket: &Socket,
+    gauge: &Gauge,
+    ending: &CancellationToken,
+) -> io::Error {
+    let limit = silence::limit(node::patience(&*leader.node), gauge);
+    // A proxy acknowledges what it cannot deliver. But a leader that can greet a second link could have sent a heartbeat on this one.
+    let is_bypassed = async {
+        sleep(limit).await;
+        while !matches!(timeout(2 * limit, Box::pin(Link::open(leader))).await, Ok(Ok(_))) {
+            sleep(limit / 2).await;
+        }
+        sleep(limit / 2).await;
+    };
+    tokio::select! {
+        error = silence::of_host(socket, limit) => error,
+        () = is_bypassed, if gauge.has_echo() => silence::error("it answers another connection, and has sent nothing on this one", limit),
+        () = sleep(MAX_SILENCE_AT_END), if ending.is_cancelled() => silence::error("it has sent nothing", MAX_SILENCE_AT_END),
+    }
+}
+
+async fn receive<F: Future<Output = io::Error>>(
     reader: &mut Reader<ReadHalf<Stream>>,
-    mailboxes: &Mailboxes,
+    silence: impl Fn() -> F,
+    shared: &Shared,
     ending: &CancellationToken,
 ) -> io::Result<()> {
+    let Shared { mailboxes, gauge, advance, max_advance_bytes } = shared;
     loop {
-        let (header, bytes) = if ending.is_cancelled() {
-            timeout(MAX_SILENCE_AT_END, reader.next()).await??
-        } else {
-            reader.next().await?
-        };
+        let (header, bytes) = reader.next_unless(&silence).await?;
         let Down::Delivery { client, wants_report, closes, is_killed, credit_bytes } = header else {
             if bytes == ENDING {
                 ending.cancel();
+            } else if let Some(signal) = frames::signal_in(&bytes) {
+                gauge.handle(signal);
+                let wanted_bytes = gauge.window_bytes().saturating_sub(WINDOW_BYTES);
+                advance.max_bytes.set(wanted_bytes.min(*max_advance_bytes));
             } else if let Some((client, usage)) = frames::usage_in(&bytes)
                 && let Some(mailbox) = mailboxes.borrow().get(&ClientId(client))
             {
@@ -91,10 +145,11 @@ async fn receive(
 async fn send(
     writer: &mut WriteHalf<Stream>,
     events: &mut Events,
-    mailboxes: &Mailboxes,
+    shared: &Shared,
     stopping: &CancellationToken,
 ) -> io::Result<()> {
-    let (mut arrived, mut out, mut heartbeats) = (Vec::new(), Vec::new(), interval(HEARTBEAT_INTERVAL));
+    let Shared { mailboxes, gauge, advance, .. } = shared;
+    let (mut arrived, mut out, mut heartbeats) = (Vec::new(), Vec::new(), gauge::heartbeats());
     let mut stopped = std::pin::pin!(stopping.cancelled());
     let mut is_stopping = false;
     let mut has_unannounced = false;
@@ -104,23 +159,25 @@ async fn send(
                 return Ok(());
             },
             () = &mut stopped, if !is_stopping => is_stopping = true,
-            _ = heartbeats.tick() => frames::put(&Up::Heartbeat, &[], &mut out),
+            signal = gauge.next_signal(&mut heartbeats) => frames::put_signal(&Up::Heartbeat, signal, &mut out),
         }
         for (id @ ClientId(client), event) in arrived.drain(..) {
             let header = match event {
                 Event::Input(bytes) => {
                     bytes.chunks(MAX_PAYLOAD_BYTES).for_each(|chunk| frames::put(&Up::Input(client), chunk, &mut out));
+                    gauge.note_sent(bytes.len(), &Up::Heartbeat, &mut out);
                     continue;
                 }
                 Event::Opened(caller, entrance, mailbox) => {
+                    mailbox.window.share(advance);
                     mailboxes.borrow_mut().insert(id, mailbox);
                     has_unannounced = true;
                     frames::put(&Up::Opened(client, caller), &frames::payload_of(entrance), &mut out);
                     continue;
                 }
                 Event::InputEnded => Up::InputEnded(client),
-                Event::Written { bytes, was_present } => Up::Written { client, bytes, was_present },
-                Event::Leaving(_) => unreachable!("only the leader's end of a link sends it"),
+                Event::Written { bytes, has_arrived } => Up::Written { client, bytes, has_arrived },
+                Event::Leaving(_) | Event::ReplyWindow(_) => unreachable!("only the leader's end of a link sends it"),
                 Event::Closed => {
                     mailboxes.borrow_mut().remove(&id);
                     Up::Closed(client)

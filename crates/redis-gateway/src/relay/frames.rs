@@ -26,6 +26,28 @@ pub(super) const ENDING: &[u8] = b"ending";
 /// Begins the payload of a further [`Down::Ready`] that has the usage of a connection. Release 0.1.2 ignores that too.
 const USAGE: &[u8] = b"usage";
 
+/// Begin the payloads of an [`Up::Heartbeat`] or a further [`Down::Ready`] with a [`Signal`]. Releases up to 0.1.3 ignore them.
+const PROBE: &[u8] = b"probe";
+const ECHO: &[u8] = b"echo";
+
+/// What the two ends exchange to measure their link.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Signal {
+    Probe(Probe),
+    /// Returns the latest probe of the other end.
+    Echo(Probe),
+}
+
+/// Only its sender gives the fields a meaning.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Probe {
+    /// Since the link was opened.
+    pub(super) sent_at_us: u64,
+    /// The bytes of clients before it, and how many of them were known to have arrived.
+    pub(super) sent_bytes: u64,
+    pub(super) arrived_bytes: u64,
+}
+
 /// From the follower. Its own numbers name the connections.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Up {
@@ -44,7 +66,7 @@ pub(super) enum Up {
     Written {
         client: u64,
         bytes: u64,
-        was_present: bool,
+        has_arrived: bool,
     },
     Closed(u64),
 }
@@ -87,6 +109,22 @@ pub(super) fn usage_in(payload: &[u8]) -> Option<(u64, Usage)> {
     Some((client, Usage { user, requests, written_bytes, subscriptions, idle: Duration::from_millis(idle_ms) }))
 }
 
+/// Appends the frame for a signal.
+pub(super) fn put_signal(header: &impl Serialize, signal: Signal, out: &mut Vec<u8>) {
+    let (name, probe) = match signal {
+        Signal::Probe(probe) => (PROBE, probe),
+        Signal::Echo(probe) => (ECHO, probe),
+    };
+    let payload = postcard::to_extend(&probe, name.to_vec()).expect("a vector takes any fields");
+    put(header, &payload, out);
+}
+
+/// Reads the payload of such a frame; `None` for any other.
+pub(super) fn signal_in(payload: &[u8]) -> Option<Signal> {
+    let probe_after = |name| postcard::from_bytes(payload.strip_prefix(name)?).ok();
+    probe_after(PROBE).map(Signal::Probe).or_else(|| probe_after(ECHO).map(Signal::Echo))
+}
+
 /// The payload of an [`Up::Opened`]. The clients of a sentinel are never relayed.
 pub(super) fn payload_of(entrance: Option<Entrance>) -> Vec<u8> {
     let Some(Entrance { node, port }) = entrance else { return Vec::new() };
@@ -118,6 +156,14 @@ impl<R: AsyncRead + Unpin> Reader<R> {
 
     /// Reads the header and the payload of the next frame.
     pub(super) async fn next<H: DeserializeOwned>(&mut self) -> io::Result<(H, BytesMut)> {
+        self.next_unless(std::future::pending).await
+    }
+
+    /// The same, unless `silence` returns first. That starts again whenever bytes arrive, so a frame may take any time.
+    pub(super) async fn next_unless<H: DeserializeOwned, F: Future<Output = io::Error>>(
+        &mut self,
+        silence: impl Fn() -> F,
+    ) -> io::Result<(H, BytesMut)> {
         loop {
             if let Some((length, rest)) = self.buffer.split_first_chunk() {
                 let length = u32::from_le_bytes(*length) as usize;
@@ -134,7 +180,12 @@ impl<R: AsyncRead + Unpin> Reader<R> {
                 }
             }
             self.buffer.reserve(READ_BYTES);
-            if self.stream.read_buf(&mut self.buffer).await? == 0 {
+            let read_bytes = tokio::select! {
+                biased;
+                read = self.stream.read_buf(&mut self.buffer) => read?,
+                error = silence() => return Err(error),
+            };
+            if read_bytes == 0 {
                 return Err(io::ErrorKind::UnexpectedEof.into());
             }
         }
@@ -149,7 +200,7 @@ mod tests {
     #[tokio::test]
     async fn frames_are_frozen_and_read_back() {
         let caller = Caller { user: Some("u".to_owned()), ..Caller::at(([127, 0, 0, 1], 9).into()) };
-        let written = Up::Written { client: 7, bytes: 3, was_present: true };
+        let written = Up::Written { client: 7, bytes: 3, has_arrived: true };
         let frames =
             [Up::Hello { cluster_id: 1, unix_ms: 2 }, Up::Opened(7, caller), Up::Input(7), written, Up::Closed(7)];
         let mut bytes = Vec::new();
@@ -185,6 +236,21 @@ mod tests {
         bytes.extend(b"later fields");
         assert_eq!(usage_in(&bytes[5..]), Some((7, usage)));
         assert_eq!(usage_in(&bytes[5..12]), None);
+    }
+
+    #[test]
+    fn signals_are_frozen_and_have_a_header_that_every_release_reads() {
+        let probe = Probe { sent_at_us: 1, sent_bytes: 3, arrived_bytes: 2 };
+        for (signal, expected) in [
+            (Signal::Probe(probe), &b"\x09\0\0\0\x01probe\x01\x03\x02"[..]),
+            (Signal::Echo(probe), b"\x08\0\0\0\x01echo\x01\x03\x02"),
+        ] {
+            let mut bytes = Vec::new();
+            put_signal(&Up::Heartbeat, signal, &mut bytes);
+            assert_eq!(bytes, expected);
+            assert_eq!(signal_in(&bytes[5..]), Some(signal));
+        }
+        assert_eq!(signal_in(ENDING), None);
     }
 
     #[test]

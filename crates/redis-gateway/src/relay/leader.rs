@@ -6,17 +6,20 @@ use std::io;
 use std::rc::Rc;
 use std::time::Duration;
 
-use raft_net::Stream;
+use bytes::BytesMut;
+use raft_net::{Socket, Stream};
 use redis_engine::{ClientId, Close, Delivery};
 use tokio::io::{AsyncReadExt, ReadHalf, WriteHalf};
 use tokio::sync::watch;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 use super::frames::{self, Down, ENDING, MAX_PAYLOAD_BYTES, RELAY_MAGIC, Reader, Up, invalid};
+use super::gauge::{self, Gauge};
+use super::silence;
 use crate::node::{Route, View};
 use crate::upstream::{Event, Mailbox, Switch, Upstream};
 
-/// A follower that is silent for so long has stalled. Its clients are disconnected, so that they are handed no more jobs.
+/// A follower that is silent for so long has stalled, although its host answers. Its clients are disconnected, so that they are handed no more jobs.
 const MAX_SILENCE: Duration = Duration::from_secs(10);
 
 /// The connections of one link, by the follower's numbers and by ours.
@@ -27,7 +30,13 @@ struct Relayed {
 }
 
 /// Serves a link until it or the epoch ends.
-pub(crate) async fn serve(mut stream: Stream, switch: &Switch, view: watch::Receiver<View>) -> io::Result<()> {
+pub(crate) async fn serve(
+    mut stream: Stream,
+    switch: &Switch,
+    view: watch::Receiver<View>,
+    patience: Duration,
+) -> io::Result<()> {
+    let socket = stream.socket().clone();
     stream.read_exact(&mut [0; RELAY_MAGIC.len()]).await?;
     let (reader, mut writer) = tokio::io::split(stream);
     let mut reader = Reader::new(reader);
@@ -39,14 +48,16 @@ pub(crate) async fn serve(mut stream: Stream, switch: &Switch, view: watch::Rece
     }
     // A node that does not lead would only relay further.
     let leads = || matches!(view.borrow().route, Route::Own { .. });
-    let upstream = if leads() { switch.upstream().await } else { None };
+    let upstream = if leads() { switch.upstream(patience).await } else { None };
     let Some(upstream) = upstream.filter(|_| leads()) else { return Ok(()) };
 
     let (mailbox, relayed) = (Rc::new(Mailbox::default()), RefCell::default());
+    let gauge = Gauge::new();
+    let silence = || wait_for_loss(&socket, silence::limit(patience, &gauge));
     let ended = tokio::select! {
         biased;
-        ended = send(&mut writer, switch, &mailbox, &upstream, &relayed) => ended,
-        failed = receive(&mut reader, switch, &mailbox, &upstream, &relayed) => failed,
+        ended = send(&mut writer, switch, &mailbox, &upstream, &relayed, &gauge) => ended,
+        failed = receive(&mut reader, silence, switch, &mailbox, &upstream, &relayed, &gauge) => failed,
     };
     for id in relayed.into_inner().theirs.into_keys() {
         let _ = upstream.send((id, Event::Closed)).await;
@@ -54,31 +65,76 @@ pub(crate) async fn serve(mut stream: Stream, switch: &Switch, view: watch::Rece
     ended
 }
 
-async fn receive(
+/// Runs while nothing arrives on a link, and returns when the follower counts as gone.
+async fn wait_for_loss(socket: &Socket, limit: Duration) -> io::Error {
+    let stall_limit = MAX_SILENCE.max(limit);
+    tokio::select! {
+        error = silence::of_host(socket, limit) => error,
+        () = sleep(stall_limit) => silence::error("it has sent nothing", stall_limit),
+    }
+}
+
+async fn receive<F: Future<Output = io::Error>>(
     reader: &mut Reader<ReadHalf<Stream>>,
+    silence: impl Fn() -> F,
     switch: &Switch,
     mailbox: &Rc<Mailbox>,
     upstream: &Upstream,
     relayed: &RefCell<Relayed>,
+    gauge: &Gauge,
 ) -> io::Result<()> {
+    let all = || Vec::from_iter(relayed.borrow().theirs.keys().copied());
     loop {
-        let (header, payload) = timeout(MAX_SILENCE, reader.next()).await??;
-        if header == Up::Heartbeat && payload == ENDING {
-            let all = Vec::from_iter(relayed.borrow().theirs.keys().copied());
-            let _ = upstream.send((ClientId::default(), Event::Leaving(all))).await;
+        let (header, payload) = reader.next_unless(&silence).await?;
+        if header == Up::Heartbeat {
+            if payload == ENDING {
+                let _ = upstream.send((ClientId::default(), Event::Leaving(all()))).await;
+            } else if let Some(signal) = frames::signal_in(&payload) {
+                let window_before = gauge.window_bytes();
+                gauge.handle(signal);
+                if gauge.window_bytes() > window_before {
+                    announce_window(all(), gauge, upstream).await;
+                }
+            }
+            continue;
         }
         // The room is taken first, so that no connection is forgotten between here and the executor.
         let Ok(room) = upstream.reserve().await else { continue };
-        let Relayed { ours, theirs } = &mut *relayed.borrow_mut();
+        let Some((id, event)) = relayed.borrow_mut().translate(header, payload, switch, mailbox)? else { continue };
+        let is_new = matches!(event, Event::Opened(..));
+        room.send((id, event));
+        if is_new {
+            announce_window([id], gauge, upstream).await;
+        }
+    }
+}
+
+/// Tells the executor how far its replies to these connections may be ahead.
+async fn announce_window(connections: impl IntoIterator<Item = ClientId>, gauge: &Gauge, upstream: &Upstream) {
+    for id in connections {
+        let _ = upstream.send((id, Event::ReplyWindow(gauge.window_bytes()))).await;
+    }
+}
+
+impl Relayed {
+    /// Returns the event that a frame stands for, if any, and notes the connection that it opens or closes.
+    fn translate(
+        &mut self,
+        header: Up,
+        payload: BytesMut,
+        switch: &Switch,
+        mailbox: &Rc<Mailbox>,
+    ) -> io::Result<Option<(ClientId, Event)>> {
+        let Self { ours, theirs } = self;
         let (client, event) = match header {
-            Up::Hello { .. } | Up::Heartbeat => continue,
+            Up::Hello { .. } | Up::Heartbeat => return Ok(None),
             Up::Opened(client, caller) => {
                 theirs.insert(*ours.entry(client).or_insert_with(|| switch.next_client()), client);
                 (client, Event::Opened(caller, frames::entrance_in(&payload), Rc::clone(mailbox)))
             }
             Up::Input(client) => (client, Event::Input(payload)),
             Up::InputEnded(client) => (client, Event::InputEnded),
-            Up::Written { client, bytes, was_present } => (client, Event::Written { bytes, was_present }),
+            Up::Written { client, bytes, has_arrived } => (client, Event::Written { bytes, has_arrived }),
             Up::Closed(client) => (client, Event::Closed),
         };
         let id = *ours.get(&client).ok_or_else(|| invalid("a frame names no open connection"))?;
@@ -86,7 +142,7 @@ async fn receive(
             ours.remove(&client);
             theirs.remove(&id);
         }
-        room.send((id, event));
+        Ok(Some((id, event)))
     }
 }
 
@@ -97,7 +153,9 @@ async fn send(
     mailbox: &Mailbox,
     upstream: &Upstream,
     relayed: &RefCell<Relayed>,
+    gauge: &Gauge,
 ) -> io::Result<()> {
+    let mut heartbeats = gauge::heartbeats();
     let mut out = Vec::new();
     frames::put(&Down::Ready, &[], &mut out);
     let mut replaced = std::pin::pin!(switch.replaced(upstream));
@@ -109,6 +167,10 @@ async fn send(
             () = &mut replaced, if !is_ending => {
                 is_ending = true;
                 frames::put(&Down::Ready, ENDING, &mut out);
+                continue;
+            }
+            signal = gauge.next_signal(&mut heartbeats) => {
+                frames::put_signal(&Down::Ready, signal, &mut out);
                 continue;
             }
             usages = mailbox.take_usages() => {
@@ -128,6 +190,7 @@ async fn send(
             let Some(client) = relayed.borrow().theirs.get(&client).copied() else { continue };
             let (closes, is_killed) = (close.is_some(), close == Some(Close::Now));
             frames::put(&Down::Delivery { client, wants_report, closes, is_killed, credit_bytes }, &bytes, &mut out);
+            gauge.note_sent(bytes.len(), &Down::Ready, &mut out);
             if out.len() >= MAX_PAYLOAD_BYTES {
                 frames::send(writer, &mut out).await?;
             }

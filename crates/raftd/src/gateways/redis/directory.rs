@@ -10,7 +10,7 @@ use raft_core::NodeId;
 use redis_engine::topology::Addresses;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use crate::net::{Livez, PeerDialer};
 
@@ -21,7 +21,9 @@ const ABSENT: &str = "-";
 const INTERVAL: Duration = Duration::from_secs(1);
 /// A member that does not answer may be starting, and its addresses are needed as soon as it leads.
 const RETRY_INTERVAL: Duration = Duration::from_millis(200);
-const TIMEOUT: Duration = Duration::from_secs(2);
+/// A question takes three round trips with TLS. It gets twice the time of the one before, within these bounds.
+const MIN_TIMEOUT: Duration = Duration::from_secs(2);
+const MAX_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// What a node says about itself. The IDs show that the process at an address is the member that was meant.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -105,8 +107,11 @@ impl Directory {
     }
 
     async fn keep_asking_one(self: Arc<Self>, peers: Arc<PeerDialer>, id: NodeId, address: String) {
+        let mut limit = MIN_TIMEOUT;
         loop {
-            let fresh = timeout(TIMEOUT, self.ask(&peers, id, address.clone())).await.ok().flatten();
+            let asked_at = Instant::now();
+            let fresh = timeout(limit, self.ask(&peers, id, address.clone())).await.ok().flatten();
+            limit = (2 * asked_at.elapsed()).clamp(MIN_TIMEOUT, MAX_TIMEOUT);
             let pause = if fresh.is_some() { INTERVAL } else { RETRY_INTERVAL };
             let outdated = || self.answer_of(id).map(|last| Answer { is_outdated: true, ..last });
             if let Some(answer) = fresh.or_else(outdated) {
@@ -118,7 +123,7 @@ impl Directory {
     }
 
     async fn ask(&self, peers: &PeerDialer, id: NodeId, address: String) -> Option<Answer> {
-        let response = Livez::ask(peers.connect(id, address, TIMEOUT).await.ok()?).await?;
+        let response = Livez::ask(peers.connect(id, address, MAX_TIMEOUT).await.ok()?).await?;
         let Some(header) = response.header(HEADER) else { return Some(Answer { addresses: None, is_outdated: false }) };
         let listing = Listing::parse(header)?;
         let is_member = listing.id == id.as_u64() && listing.cluster_id == lock(&self.own).as_ref()?.cluster_id;

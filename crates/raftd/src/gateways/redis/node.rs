@@ -2,6 +2,7 @@
 
 use std::cell::{OnceCell, RefCell};
 use std::io;
+use std::ops::RangeInclusive;
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
@@ -24,12 +25,15 @@ use super::users::Account;
 use super::{password, process, reports};
 use crate::clients::requests::RequestLog;
 use crate::clients::{Clients, NodeHandle};
-use crate::config::Config;
+use crate::config::{Config, Timers};
 use crate::net::PeerDialer;
 
-/// The time for one attempt. The gateway repeats what fails.
-const TIMEOUT: Duration = Duration::from_secs(2);
-/// It does so a hundred times per second, so a cause is logged again only after this time.
+/// The time for one attempt. Repeating a slow one would only add to a narrow link's load, so the gateway decides when to give up:
+/// when nothing makes progress, or the leader changes.
+const TIMEOUT: Duration = Duration::from_secs(30);
+/// The pause after a password could not be applied. Each attempt may cost a hash.
+const PASSWORD_PAUSE: Duration = Duration::from_secs(2);
+/// The gateway repeats what fails a hundred times per second, so a cause is logged again only after this time.
 const LOG_INTERVAL: Duration = Duration::from_secs(10);
 
 pub(super) struct RedisNode {
@@ -39,6 +43,7 @@ pub(super) struct RedisNode {
     peers: PeerDialer,
     password: Option<Password>,
     mode: Mode,
+    timers: Timers,
     has_lease_reads: bool,
     /// From the first lease read on.
     lease: OnceCell<Arc<RedisLease>>,
@@ -64,6 +69,7 @@ impl RedisNode {
             peers,
             password,
             mode: if answers_sentinel { Mode::Combined } else { Mode::Standalone },
+            timers: config.timers(),
             has_lease_reads,
             lease: OnceCell::new(),
             logged: RefCell::default(),
@@ -141,8 +147,7 @@ impl Node for RedisNode {
         let Some(password) = &self.password else { return Some(()) };
         let Err(error) = password::enforce(password, &self.clients).await else { return Some(()) };
         warn!("cannot apply the Redis password; serving no Redis clients until then: {error}");
-        // Each attempt may cost a hash.
-        sleep(TIMEOUT).await;
+        sleep(PASSWORD_PAUSE).await;
         None
     }
 
@@ -157,6 +162,10 @@ impl Node for RedisNode {
     async fn dial(&self, id: u64, address: &str) -> io::Result<Stream> {
         let id = NodeId::new(id).ok_or(io::ErrorKind::InvalidInput)?;
         self.peers.connect(id, address.to_owned(), TIMEOUT).await
+    }
+
+    fn election_timeout(&self) -> RangeInclusive<Duration> {
+        self.timers.election_timeout_min..=self.timers.election_timeout_max
     }
 
     fn quota_bytes(&self) -> Option<u64> {

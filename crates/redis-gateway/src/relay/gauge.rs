@@ -1,0 +1,143 @@
+//! Measures one direction of a link: its round trip, and how many bytes it holds.
+//!
+//! Each end puts *probes* between its frames, and the other end echoes them. An echo shows that all before its probe has arrived.
+//! A release that knows no probes ignores them, and then the windows keep their smallest size.
+
+use std::cell::Cell;
+use std::time::Duration;
+
+use serde::Serialize;
+use tokio::sync::Notify;
+use tokio::time::{Instant, Interval, MissedTickBehavior, interval};
+
+use super::frames::{self, Probe, Signal};
+
+/// An idle link sends a probe this often, so that there is something whose loss can be noticed.
+const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(500);
+/// A busy link sends one after so many bytes.
+const PROBE_BYTES: u64 = 64 << 10;
+/// Below this round trip the smallest windows are enough, and a busy link saves its probes.
+const NEAR: Duration = Duration::from_millis(1);
+/// A route can change, so after this time a longer round trip replaces the shortest.
+const ROUND_TRIP_LIFETIME: Duration = Duration::from_secs(2);
+/// A window is so many times what the link was seen to hold. That lets it grow quickly, and bounds the queue on a narrow link.
+const GAIN: u64 = 4;
+/// Enough for the largest value in one round trip.
+const MAX_WINDOW_BYTES: u64 = 16 << 20;
+
+#[derive(Debug)]
+pub(crate) struct Gauge {
+    started: Instant,
+    /// The bytes of clients in all: now, at the last probe, and at the last probe that was echoed.
+    sent_bytes: Cell<u64>,
+    probed_bytes: Cell<u64>,
+    arrived_bytes: Cell<u64>,
+    /// The shortest of late, and when it was measured.
+    round_trip: Cell<Option<(Duration, Instant)>>,
+    /// The most that has arrived within one round trip.
+    capacity_bytes: Cell<u64>,
+    /// The latest probe of the other end, until it is echoed.
+    unanswered: Cell<Option<Probe>>,
+    probe_arrived: Notify,
+}
+
+pub(super) fn heartbeats() -> Interval {
+    let mut heartbeats = interval(HEARTBEAT_INTERVAL);
+    heartbeats.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    heartbeats
+}
+
+impl Gauge {
+    pub(super) fn new() -> Self {
+        Self {
+            started: Instant::now(),
+            sent_bytes: Cell::new(0),
+            probed_bytes: Cell::new(0),
+            arrived_bytes: Cell::new(0),
+            round_trip: Cell::new(None),
+            capacity_bytes: Cell::new(0),
+            unanswered: Cell::new(None),
+            probe_arrived: Notify::new(),
+        }
+    }
+
+    /// Whether the other end has answered a probe, and so sends heartbeats itself.
+    pub(super) const fn has_echo(&self) -> bool {
+        self.round_trip.get().is_some()
+    }
+
+    /// Zero before the first echo.
+    pub(crate) fn round_trip(&self) -> Duration {
+        self.round_trip.get().map_or(Duration::ZERO, |(round_trip, _)| round_trip)
+    }
+
+    /// How many bytes may be in flight, so that the link is busy. It never shrinks, and grows in a few steps.
+    pub(super) fn window_bytes(&self) -> usize {
+        self.capacity_bytes.get().saturating_mul(GAIN).min(MAX_WINDOW_BYTES).next_power_of_two() as usize
+    }
+
+    /// Counts a payload that was appended to `out`, and appends a probe if one is due.
+    pub(super) fn note_sent(&self, bytes: usize, header: &impl Serialize, out: &mut Vec<u8>) {
+        self.sent_bytes.update(|sent_bytes| sent_bytes + bytes as u64);
+        let is_due = self.sent_bytes.get() - self.probed_bytes.get() >= PROBE_BYTES;
+        let is_near = self.has_echo() && self.round_trip() < NEAR;
+        if is_due && !is_near {
+            self.put_probe(header, out);
+        }
+    }
+
+    /// Waits until a heartbeat or an echo is due, and returns it.
+    pub(super) async fn next_signal(&self, heartbeats: &mut Interval) -> Signal {
+        loop {
+            if let Some(probe) = self.unanswered.take() {
+                return Signal::Echo(probe);
+            }
+            tokio::select! {
+                biased;
+                _ = heartbeats.tick() => return Signal::Probe(self.next_probe()),
+                () = self.probe_arrived.notified() => {}
+            }
+        }
+    }
+
+    fn put_probe(&self, header: &impl Serialize, out: &mut Vec<u8>) {
+        frames::put_signal(header, Signal::Probe(self.next_probe()), out);
+    }
+
+    fn next_probe(&self) -> Probe {
+        let sent_bytes = self.sent_bytes.get();
+        self.probed_bytes.set(sent_bytes);
+        let sent_at_us = self.started.elapsed().as_micros() as u64;
+        Probe { sent_at_us, sent_bytes, arrived_bytes: self.arrived_bytes.get() }
+    }
+
+    pub(super) fn handle(&self, signal: Signal) {
+        match signal {
+            Signal::Probe(probe) => {
+                self.unanswered.set(Some(probe));
+                self.probe_arrived.notify_one();
+            }
+            Signal::Echo(probe) => self.handle_echo(probe),
+        }
+    }
+
+    fn handle_echo(&self, probe: Probe) {
+        let elapsed = self.started.elapsed().saturating_sub(Duration::from_micros(probe.sent_at_us));
+        let in_flight_bytes = probe.sent_bytes.saturating_sub(probe.arrived_bytes);
+        self.arrived_bytes.set(probe.sent_bytes);
+
+        // A probe behind much data has measured the queue, and a window that followed that would lengthen the queue.
+        let had_free_way = in_flight_bytes < PROBE_BYTES;
+        let replaces = |(shortest, at): (Duration, Instant)| {
+            let is_outdated = at.elapsed() >= ROUND_TRIP_LIFETIME;
+            elapsed <= shortest || (is_outdated && had_free_way)
+        };
+        if self.round_trip.get().is_none_or(replaces) {
+            self.round_trip.set(Some((elapsed, Instant::now())));
+        }
+        if self.round_trip() >= NEAR {
+            let carried_bytes = in_flight_bytes as f64 * self.round_trip().div_duration_f64(elapsed);
+            self.capacity_bytes.update(|capacity_bytes| capacity_bytes.max(carried_bytes as u64));
+        }
+    }
+}
