@@ -84,6 +84,14 @@ impl Gateway {
         self
     }
 
+    /// The same gateway, for a node with this minimum election timeout. For `raftd` too.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_election_timeout(self, minimum: Duration) -> Self {
+        self.node.election_timeout.get_or_init(|| minimum);
+        self
+    }
+
     /// The same gateway, which accepts passwords and tokens without TLS. For `raftd` too.
     #[doc(hidden)]
     #[must_use]

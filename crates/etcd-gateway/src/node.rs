@@ -24,8 +24,10 @@ const IDLE_LIMIT: Duration = Duration::from_secs(60);
 /// How many streams connect to the node at a time. After a failover thousands arrive at once, and their handshakes would
 /// time out behind each other.
 const MAX_OPENING: usize = 64;
-/// How often a stream that needs a leader checks that there is one, and how many checks in a row may find none.
-const LEADER_CHECKS: (Duration, u32) = (Duration::from_secs(1), 3);
+/// etcd's default, on which the limits that its clients know are based.
+const ETCD_ELECTION_TIMEOUT: Duration = Duration::from_secs(1);
+/// A stream that needs a leader checks once per election timeout that there is one. As in etcd, so many checks in a row may find none.
+const LEADER_CHECKS: u32 = 3;
 /// How many leases all streams together renew at a time. It leaves most of a shared client's writes to other calls.
 const MAX_RENEWING: usize = 1_024;
 /// How many bytes of large revisions all watches in JSON together join into single chunks at a time.
@@ -86,6 +88,8 @@ pub(crate) struct LocalNode {
     pub(crate) spool: OnceLock<PathBuf>,
     /// The most operations in one list of a transaction, if not etcd's default.
     pub(crate) max_txn_operations: OnceLock<usize>,
+    /// The node's minimum election timeout.
+    pub(crate) election_timeout: OnceLock<Duration>,
     /// Set if the operator trusts the network with passwords.
     pub(crate) allows_plaintext: OnceLock<()>,
     /// Called when a snapshot has been sent.
@@ -108,10 +112,16 @@ impl LocalNode {
             remainders: Mutex::default(),
             spool: OnceLock::new(),
             max_txn_operations: OnceLock::new(),
+            election_timeout: OnceLock::new(),
             allows_plaintext: OnceLock::new(),
             on_snapshot: OnceLock::new(),
             exporting: tokio::sync::Mutex::default(),
         })
+    }
+
+    /// What the limits for waiting on other nodes follow from: the node's election timeout, or etcd's if that is longer.
+    pub(crate) fn patience(&self) -> Duration {
+        ETCD_ELECTION_TIMEOUT.max(self.election_timeout.get().copied().unwrap_or_default())
     }
 
     /// Whether a caller may send a password or a token.
@@ -218,9 +228,9 @@ impl LocalNode {
 
     /// Returns once the node has had no leader for longer than an election takes.
     pub(crate) async fn leader_lost(&self) {
-        let ((pause, limit), mut misses) = (LEADER_CHECKS, 0);
-        while misses < limit {
-            tokio::time::sleep(pause).await;
+        let mut misses = 0;
+        while misses < LEADER_CHECKS {
+            tokio::time::sleep(self.patience()).await;
             let has_leader = self.view_within(STATUS_AGE).await.is_ok_and(|view| view.has_leader);
             misses = if has_leader { 0 } else { misses + 1 };
         }

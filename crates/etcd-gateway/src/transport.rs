@@ -32,10 +32,10 @@ pub const MAX_REQUEST_BYTES: usize = 2 << 20;
 pub(crate) const MAX_JSON_BYTES: usize = MAX_REQUEST_BYTES / 3 * 4;
 /// What a call costs beside its messages: its headers at their largest.
 const CALL_BYTES: usize = 16 << 10;
-/// How much a client may send ahead on one stream of HTTP/2, and how much is buffered for it. The server must set both.
+/// How much a client may at first send ahead on one stream of HTTP/2, and how much is buffered for it. The server must set both.
 pub const STREAM_WINDOW_BYTES: u32 = 65_535;
-/// The time for the request of a call that is no stream.
-const REQUEST_LIMIT: Duration = Duration::from_secs(30);
+/// How long the request of a call that is no stream may pause.
+const MAX_REQUEST_PAUSE: Duration = Duration::from_secs(30);
 /// After this time, a body that has not ended is taken for that of a client that waits for a response before it sends more.
 const READ_AHEAD_LIMIT: Duration = Duration::from_secs(1);
 
@@ -86,9 +86,7 @@ impl RequestStream {
         let at_once = poll_fn(|context| Poll::Ready(pin!(self.receive_all()).poll(context))).await;
         match at_once {
             Poll::Ready(received) => received?,
-            Poll::Pending => {
-                Box::pin(timeout(REQUEST_LIMIT, self.receive_all())).await.map_err(|_| errors::TIMEOUT)??
-            }
+            Poll::Pending => Box::pin(self.receive_until_silence()).await?,
         }
         let incomplete = || Status::new(Code::Internal, "grpc: the request has no whole message");
         match self.encoding {
@@ -106,13 +104,23 @@ impl RequestStream {
 
     /// Receives until the body ends or is too long. Loses nothing when it is dropped.
     async fn receive_all(&mut self) -> Result<(), Status> {
+        // To the end: a stream that is dropped before it is reset, and HTTP/1 would close the connection.
+        while self.has_room() && self.receive().await? {}
+        Ok(())
+    }
+
+    /// The same, however long it takes, unless it pauses for too long.
+    async fn receive_until_silence(&mut self) -> Result<(), Status> {
+        while self.has_room() && timeout(MAX_REQUEST_PAUSE, self.receive()).await.map_err(|_| errors::TIMEOUT)?? {}
+        Ok(())
+    }
+
+    fn has_room(&self) -> bool {
         let max_bytes = match self.encoding {
             Encoding::Grpc => MAX_REQUEST_BYTES + 5,
             Encoding::Json => MAX_JSON_BYTES,
         };
-        // To the end: a stream that is dropped before it is reset, and HTTP/1 would close the connection.
-        while self.buffer.len() <= max_bytes && self.receive().await? {}
-        Ok(())
+        self.buffer.len() <= max_bytes
     }
 
     /// The next request of a stream; `None` after the last. Loses nothing when it is dropped.
@@ -156,5 +164,28 @@ impl RequestStream {
         self.charge.add(data.len())?;
         self.buffer.extend_from_slice(data);
         Ok(true)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::stream::{self, StreamExt};
+    use http_body_util::StreamBody;
+    use hyper::body::Frame;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_request_may_take_any_time_but_not_pause_for_long() {
+        let request = etcd_api::Name { name: "slow".to_owned() };
+        for (pause, is_received) in [(MAX_REQUEST_PAUSE / 2, true), (MAX_REQUEST_PAUSE * 2, false)] {
+            let bytes = stream::iter(grpc::encode(&request)).then(move |byte| async move {
+                tokio::time::sleep(pause).await;
+                Ok(Frame::data(Bytes::from(vec![byte])))
+            });
+            let body = BodyExt::boxed(StreamBody::new(bytes));
+            let mut requests = RequestStream::new(Encoding::Grpc, body, &Account::new(&Arc::default())).unwrap();
+            assert_eq!(requests.only().await.ok(), is_received.then(|| request.clone()));
+        }
     }
 }

@@ -50,7 +50,7 @@ impl Clients {
         // A client rejects port 0, so port 1 stands in for it until the node has bound a real one.
         let address = config.client_address(config.listen().port().max(1));
         let max_connections = usize::try_from(config.limits().connections).unwrap_or(usize::MAX);
-        let (local, arrivals) = LocalClients::new(address.to_string(), max_connections);
+        let (local, arrivals) = LocalClients::new(address.to_string(), max_connections, config.timers());
         let cluster = Arc::<Cluster>::default();
         let logged = Logged::of(config);
         let passwords = Arc::new(Passwords::new(config, Arc::clone(&cluster), local.clone()));

@@ -34,7 +34,7 @@ use crate::clients::requests::Requests;
 use crate::clients::{Clients, Protocol};
 use crate::config::{Budget, Config};
 use crate::exit::RunError;
-use crate::http::{self, Guards};
+use crate::http::{self, BodyRoom, Guards};
 use crate::metrics::{Families, Measured, Monitor, NodeSample};
 use crate::net::{Handlers, Tls};
 
@@ -45,6 +45,7 @@ pub(crate) struct Gateways {
     redis: Arc<Redis>,
     kv: Arc<Kv>,
     view: Arc<View>,
+    body_room: BodyRoom,
 }
 
 impl Gateways {
@@ -61,6 +62,7 @@ impl Gateways {
             kv: Arc::new(Kv::new(budget, clients, Arc::downgrade(&redis))),
             redis,
             view: Arc::new(View::new(config, tls, clients)),
+            body_room: BodyRoom::new(budget),
         }))
     }
 
@@ -93,6 +95,7 @@ impl Gateways {
             redis: Arc::downgrade(&self.redis),
             kv: Arc::clone(&self.kv),
             view: Arc::clone(&self.view),
+            body_room: self.body_room.clone(),
         });
         Handlers {
             http: Box::new(move |connection| Box::pin(http::serve(Arc::clone(&routes), connection))),

@@ -20,7 +20,8 @@ pub(crate) mod response;
 mod tests;
 mod visit;
 
-pub(crate) use self::connection::{STREAM_WINDOW_BYTES, Site, limits, serve};
+pub(crate) use self::connection::{Site, limits, serve};
 pub(crate) use self::guards::Guards;
+pub(crate) use self::http2::{BodyRoom, STREAM_WINDOW_BYTES};
 pub(crate) use self::request::RequestBody;
 pub(crate) use self::visit::Visit;

@@ -6,6 +6,7 @@
 //! | `router` | passes each connection on the port to the node, to HTTP or to Redis; start here |
 //! | `detection` | recognizes a protocol by its first bytes |
 //! | `tls`, `pace` | the certificates, and the rate of handshakes |
+//! | `silence` | ends the connections of clients whose host has vanished |
 //! | `http_threads` | the threads that serve HTTP connections |
 //! | `expected_id` | the ID by which a cluster dials a node that has none yet |
 //! | `peer_dialer`, `livez` | connections to other members beside the node's links, and what is asked there |
@@ -19,6 +20,7 @@ mod pace;
 mod peer_dialer;
 mod root_socket;
 mod router;
+mod silence;
 mod tls;
 
 pub(crate) use self::detection::{Detected, read_proxy_header};

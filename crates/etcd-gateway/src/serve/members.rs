@@ -11,16 +11,14 @@ use crate::node::Identity;
 use crate::translate::errors;
 use crate::translate::members::{self, check_urls, unused_id};
 
-/// How long a list of members waits to be up to date. Clients need it also without a quorum.
-const CONFIRMATION_LIMIT: Duration = Duration::from_millis(500);
-/// How long a call waits for the leader to carry out its order, as in etcd.
-const ORDER_LIMIT: Duration = Duration::from_secs(7);
+/// How long a call waits for the leader to carry out its order, beyond two election timeouts, as in etcd.
+const ORDER_LIMIT: Duration = Duration::from_secs(5);
 const POLL_PAUSE: Duration = Duration::from_millis(20);
 /// How many voters a cluster may have, and how many learners. An order to add another one would wait for good.
 const MAX_OF_A_KIND: usize = 9;
 
 pub(crate) async fn list(call: Call, _: Empty) -> Result<MemberListResponse, Status> {
-    let _ = timeout(CONFIRMATION_LIMIT, catch_up(&call)).await;
+    try_to_catch_up(&call).await;
     listed(&call).await
 }
 
@@ -72,13 +70,18 @@ pub(crate) async fn remove(call: Call, MemberRequest { id, .. }: MemberRequest) 
         return Err(errors::NO_SPACE);
     }
     // This node may be the one that is removed, and then nobody confirms its state.
-    let _ = timeout(CONFIRMATION_LIMIT, catch_up(&call)).await;
+    try_to_catch_up(&call).await;
     outcome(&call, id, &Order::Leave).await
 }
 
 /// Returns once this node has applied everything that was acknowledged before.
 async fn catch_up(call: &Call) -> Result<(), Status> {
     call.node.shared_client(&Identity::Owner)?.members().await.map(drop).map_err(errors::of)
+}
+
+/// The same within several round trips. Clients need the list of members also without a quorum.
+async fn try_to_catch_up(call: &Call) {
+    let _ = timeout(call.node.patience() / 2, catch_up(call)).await;
 }
 
 /// The members now, if the caller may change them.
@@ -136,5 +139,5 @@ async fn outcome(call: &Call, id: u64, order: &Order) -> Result<MemberListRespon
             sleep(POLL_PAUSE).await;
         }
     };
-    timeout(ORDER_LIMIT, wait).await.unwrap_or(Err(errors::TIMEOUT))
+    timeout(ORDER_LIMIT + 2 * call.node.patience(), wait).await.unwrap_or(Err(errors::TIMEOUT))
 }

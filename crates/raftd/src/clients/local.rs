@@ -12,9 +12,12 @@ use raft_node::metrics::Limit;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 use super::registry::max_foreign_connections;
+use crate::config::Timers;
 
 /// The most clients of viewers at a time. Further requests are rejected.
 const MAX_VIEWERS: usize = 64;
+/// The time for a request, unless an election takes longer.
+const MIN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The connections that the node has to serve.
 pub(crate) type Arrivals = mpsc::Receiver<(Stream, Caller)>;
@@ -24,6 +27,8 @@ pub(crate) type Arrivals = mpsc::Receiver<(Stream, Caller)>;
 pub(crate) struct LocalClients {
     address: Arc<RwLock<String>>,
     node: mpsc::Sender<(Stream, Caller)>,
+    /// The time for a request of a gateway. It outlasts the loss of a leader and the election of the next.
+    pub(crate) timeout: Duration,
     max_connections: usize,
     slots: Arc<Semaphore>,
     stream_slots: Arc<Semaphore>,
@@ -42,14 +47,15 @@ pub(crate) enum LocalClientError {
 impl LocalClients {
     /// `address` names the node in errors. There may be as many clients as connections, and a stream for each connection
     /// that other protocols may have.
-    pub(crate) fn new(address: String, max_connections: usize) -> (Self, Arrivals) {
+    pub(crate) fn new(address: String, max_connections: usize, timers: Timers) -> (Self, Arrivals) {
         let max_connections = max_connections.min(Semaphore::MAX_PERMITS / 3);
         let (node, arrivals) = mpsc::channel(max_connections);
         let [slots, stream_slots, viewer_slots] =
             [max_connections, max_foreign_connections(max_connections), max_viewers(max_connections)]
                 .map(|slots| Arc::new(Semaphore::new(slots)));
         let address = Arc::new(RwLock::new(address));
-        (Self { address, node, max_connections, slots, stream_slots, viewer_slots }, arrivals)
+        let timeout = MIN_TIMEOUT.max(2 * timers.election_timeout_max);
+        (Self { address, node, timeout, max_connections, slots, stream_slots, viewer_slots }, arrivals)
     }
 
     /// Changes how later clients name the node.
@@ -96,7 +102,7 @@ impl LocalClients {
         caller: &Caller,
         credentials: Option<Credentials>,
     ) -> Result<ClientBuilder, LocalClientError> {
-        self.relaying(caller.clone(), credentials, None)
+        Ok(self.relaying(caller.clone(), credentials, None)?.timeout(self.timeout))
     }
 
     /// The room for requests that wait for events.

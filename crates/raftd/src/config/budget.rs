@@ -59,6 +59,7 @@ pub(crate) enum Buffer {
     #[cfg(feature = "redis")]
     RedisConnections,
     KvBodies,
+    WaitingBodies,
 }
 
 impl Buffer {
@@ -70,7 +71,9 @@ impl Buffer {
             Self::EtcdCalls => memory_bytes / 8,
             #[cfg(feature = "redis")]
             Self::RedisConnections => memory_bytes / 8,
-            Self::UncommittedEntries | Self::UnsyncedEntries | Self::NativeReplies => memory_bytes / 16,
+            Self::UncommittedEntries | Self::UnsyncedEntries | Self::NativeReplies | Self::WaitingBodies => {
+                memory_bytes / 16
+            }
             Self::KvBodies => memory_bytes / 32,
         };
         usize::try_from(share_bytes.max(8 * MIB)).map_or(usual_bytes, |share_bytes| share_bytes.min(usual_bytes))

@@ -26,8 +26,8 @@ use crate::config::{Budget, Buffer, Config};
 use crate::http::{self, Guards, RequestBody, Visit};
 use crate::metrics::{Families, NodeSample};
 
-/// The time for a request, as in etcd.
-const TIMEOUT: Duration = Duration::from_secs(7);
+/// The least time for a request, as in etcd.
+const MIN_TIMEOUT: Duration = Duration::from_secs(7);
 
 // The gateway accounts for the memory of a stream's window.
 const _: () = assert!(etcd_gateway::STREAM_WINDOW_BYTES == http::STREAM_WINDOW_BYTES);
@@ -72,6 +72,7 @@ impl Etcd {
         let cluster = Arc::clone(&clients.cluster);
         let mut gateway = etcd_gateway::Gateway::with_stream_slots(connect, clients.local.stream_slots())
             .with_max_bytes(max_bytes)
+            .with_election_timeout(config.timers().election_timeout_min)
             .serving(config.data_dir().to_owned(), calls.clone().map(|calls| calls as _))
             .with_snapshot_hook(move || drop(tokio::spawn(warn_of_redis(Arc::clone(&cluster)))));
         if settings.allow_plaintext_passwords {
@@ -174,7 +175,7 @@ fn connect(
     let mut caller = theirs.address.map(Caller::at).unwrap_or_default();
     caller.is_encrypted = theirs.is_encrypted;
     caller.user.clone_from(&theirs.user);
-    let builder = local.for_caller(&caller, credentials)?.timeout(TIMEOUT);
+    let builder = local.for_caller(&caller, credentials)?.timeout(local.timeout.max(MIN_TIMEOUT));
     let is_shared = theirs.address.is_none();
     Ok(if is_shared { builder } else { builder.one_shot() }.build()?)
 }

@@ -55,8 +55,8 @@ use crate::metrics::{Families, NodeSample};
 const PATH: &str = "/kv/";
 /// The path below which the data browser reaches the Redis databases.
 const REDIS_PATH: &str = "/data/redis/";
-/// The time for the body of a request.
-const BODY_LIMIT: Duration = Duration::from_secs(30);
+/// How long the body of a request may pause.
+const MAX_BODY_PAUSE: Duration = Duration::from_secs(30);
 /// The memory for values and responses, unless the budget is smaller.
 const MAX_BYTES: usize = 256 << 20;
 /// The requests after which a connection gets a session of its own. The store keeps such a session for ten minutes, and a loop
@@ -144,9 +144,7 @@ impl Kv {
         let read = match call {
             Call::Put { key, lease } => {
                 let preconditions = preconditions()?;
-                let received = tokio::time::timeout(BODY_LIMIT, self.receive(body)).await;
-                let late = || Failure::new(StatusCode::REQUEST_TIMEOUT, "timeout", "the value has not arrived in time");
-                let (value, _room) = received.map_err(|_| late())??;
+                let (value, _room) = self.receive(body).await?;
                 return Ok(key::put(client, key, value, lease, preconditions).await?.map(Content::Whole));
             }
             Call::Delete { key } => return Ok(key::delete(client, key, preconditions()?).await?.map(Content::Whole)),
@@ -190,7 +188,8 @@ impl Kv {
             (size_bytes <= MAX_PUT_BYTES as u64).then_some(()).ok_or_else(|| Failure::too_large(message))
         };
         check_size(body.size_hint().lower())?;
-        while let Some(frame) = body.frame().await {
+        let late = |_| Failure::new(StatusCode::REQUEST_TIMEOUT, "timeout", "the value has not arrived in time");
+        while let Some(frame) = tokio::time::timeout(MAX_BODY_PAUSE, body.frame()).await.map_err(late)? {
             let frame = frame.map_err(|error| Failure::usage(format!("cannot read the value: {error}")))?;
             let data = frame.data_ref().map_or(&[][..], |data| data);
             check_size((value.len() + data.len()) as u64)?;

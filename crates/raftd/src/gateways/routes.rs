@@ -17,7 +17,7 @@ use crate::clients::login::LastLogin;
 use crate::clients::{Clients, Protocol};
 use crate::http::probes::{self, Query};
 use crate::http::response::{Content, PlainBody, add_common_headers, json, response, text};
-use crate::http::{Guards, RequestBody, Site, Visit};
+use crate::http::{BodyRoom, Guards, RequestBody, Site, Visit};
 use crate::metrics::{Check, Effect, Format, Monitor, VERSION, with_time};
 
 const INDEX: &str = "\
@@ -40,6 +40,7 @@ pub(super) struct Routes {
     pub(super) redis: Weak<Redis>,
     pub(super) kv: Arc<Kv>,
     pub(super) view: Arc<View>,
+    pub(super) body_room: BodyRoom,
 }
 
 /// What each gateway keeps for one connection.
@@ -110,6 +111,10 @@ impl Site for Routes {
             add_common_headers(response.headers_mut());
         }
         response
+    }
+
+    fn body_room(&self) -> &BodyRoom {
+        &self.body_room
     }
 
     async fn serve_upgrade(&self, session: &Session) {

@@ -19,9 +19,10 @@ use raft_net::{Socket, Stream};
 use raft_node::metrics::Limit;
 use tokio::sync::Notify;
 use tokio::time::{sleep, timeout};
+use tokio_util::sync::CancellationToken;
 use tracing::debug;
 
-use super::http2;
+use super::http2::{self, BodyRoom, STREAM_WINDOW_BYTES};
 use super::request::RequestBody;
 use super::visit::{MAX_RESPONSES, Visit};
 use crate::net::HttpConnection;
@@ -33,8 +34,6 @@ const MAX_HEADER_BYTES: u32 = 16 << 10;
 const MAX_STREAMS: u32 = 10_000;
 /// How many requests a client may have cancelled before the server has seen them. Beyond it the connection is closed.
 const MAX_CANCELLED_STREAMS: usize = 1_024;
-/// How much of a request's body an HTTP/2 client may send ahead: the default of the protocol.
-pub(crate) const STREAM_WINDOW_BYTES: u32 = 65_535;
 /// How much of request bodies an HTTP/2 client may send ahead on all streams. It is many windows of a stream,
 /// so that streams whose readers wait do not hold up the others.
 const CONNECTION_WINDOW_BYTES: u32 = 128 * STREAM_WINDOW_BYTES;
@@ -52,6 +51,8 @@ pub(super) const AGE_LIMIT: Duration = Duration::from_secs(300);
 const CLOSE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// The time for pending requests once a connection is shut down.
 pub(super) const DRAIN_LIMIT: Duration = Duration::from_secs(3);
+/// A connection that has moved so many bytes in that time gets it once more, unless the server stops. So a transfer is not cut off.
+const MIN_PROGRESS_BYTES: u64 = 8 << 10;
 
 /// What responds to requests.
 pub(crate) trait Site: Send + Sync + 'static {
@@ -66,6 +67,9 @@ pub(crate) trait Site: Send + Sync + 'static {
         visit: &Visit,
         session: &Self::Session,
     ) -> impl Future<Output = Response<Self::Body>> + Send;
+
+    /// The memory that the requests of all its connections share while they wait to be read.
+    fn body_room(&self) -> &BodyRoom;
 
     /// Serves the protocol that a response has switched the connection to, if any.
     fn serve_upgrade(&self, session: &Self::Session) -> impl Future<Output = ()> + Send;
@@ -98,10 +102,13 @@ pub(crate) async fn serve<S: Site>(site: Arc<S>, http: HttpConnection) {
         }
     };
     let end = wait_for_end(&requested, visit, (!is_http2).then(|| stream.socket().clone()));
+    let socket = stream.socket().clone();
+    let moved_bytes = move || socket.acknowledged_bytes().unwrap_or(0) + socket.received_bytes().unwrap_or(0);
+    let drained = wait_for_drain(moved_bytes, &visit.stopping);
     let served: Result<(), Box<dyn Error + Send + Sync>> = if is_http2 {
-        serve_http2::<S, _>(stream, respond, end).await.map_err(Box::from)
+        serve_http2::<S, _>(stream, site.body_room(), respond, end, drained).await.map_err(Box::from)
     } else {
-        serve_http1::<S, _>(stream, visit.restriction().is_none(), respond, end).await.map_err(Box::from)
+        serve_http1::<S, _>(stream, visit.restriction().is_none(), respond, end, drained).await.map_err(Box::from)
     };
     match served {
         // Here, and not in a task of its own, so that it keeps the connection's slot and a shutdown waits for it.
@@ -110,12 +117,13 @@ pub(crate) async fn serve<S: Site>(site: Arc<S>, http: HttpConnection) {
     }
 }
 
-/// Serves requests, and shuts the connection down gracefully at `end`.
+/// Serves requests, shuts the connection down gracefully at `end`, and then closes it at `drained`.
 async fn serve_http1<S: Site, F: Future<Output = Response<S::Body>>>(
     stream: Stream,
     keeps_alive: bool,
     respond: impl Fn(Parts, RequestBody) -> F,
     end: impl Future<Output = ()>,
+    drained: impl Future<Output = ()>,
 ) -> hyper::Result<()> {
     let service = service_fn(|request: Request<Incoming>| {
         let (request, body) = request.into_parts();
@@ -136,25 +144,33 @@ async fn serve_http1<S: Site, F: Future<Output = Response<S::Body>>>(
         served = &mut connection => return served,
         () = end => connection.as_mut().graceful_shutdown(),
     }
-    timeout(DRAIN_LIMIT, connection).await.unwrap_or(Ok(()))
+    tokio::select! {
+        served = connection => served,
+        () = drained => Ok(()),
+    }
 }
 
 /// As [`serve_http1`].
 async fn serve_http2<S: Site, F: Future<Output = Response<S::Body>> + Send + 'static>(
     stream: Stream,
+    room: &BodyRoom,
     respond: impl Fn(Parts, RequestBody) -> F,
     end: impl Future<Output = ()>,
+    drained: impl Future<Output = ()>,
 ) -> Result<(), h2::Error> {
     let (mut end, respond) = (pin!(end), |request, body| respond(request, Either::Right(body)));
     let mut server = tokio::select! {
-        server = http2::Server::handshake(http2_settings(), stream) => server?,
+        server = http2::Server::handshake(http2_settings(), stream, room.clone()) => server?,
         () = &mut end => return Ok(()),
     };
     tokio::select! {
         served = server.serve(&respond) => return served,
         () = end => server.shut_down(),
     }
-    timeout(DRAIN_LIMIT, server.serve(&respond)).await.unwrap_or(Ok(()))
+    tokio::select! {
+        served = server.serve(&respond) => served,
+        () = drained => Ok(()),
+    }
 }
 
 pub(super) fn http2_settings() -> h2::server::Builder {
@@ -202,5 +218,17 @@ async fn wait_for_end(requested: &Notify, visit: &Visit, half_closable: Option<S
         () = limited => {}
         () = abandoned => {}
         () = visit.stopping.cancelled() => {}
+    }
+}
+
+/// Returns when a connection that is shut down has had enough time for its pending requests.
+pub(super) async fn wait_for_drain(moved_bytes: impl Fn() -> u64, stopping: &CancellationToken) {
+    loop {
+        let moved_before = moved_bytes();
+        sleep(DRAIN_LIMIT).await;
+        let makes_progress = moved_bytes() >= moved_before + MIN_PROGRESS_BYTES;
+        if !makes_progress || stopping.is_cancelled() {
+            return;
+        }
     }
 }

@@ -5,35 +5,64 @@
 //! | `frames` | which frames reach the library unchanged, and how many at a time |
 //! | `authority` | what replaces an `:authority` that the library would reject |
 //! | `body` | how the small frames of a request wait for their reader |
+//! | `windows` | how much a client may send ahead |
 
 mod authority;
 mod body;
 mod frames;
 #[cfg(test)]
 mod tests;
+mod windows;
 
 use std::convert::Infallible;
 use std::future::poll_fn;
+use std::pin::pin;
+use std::sync::Arc;
 
 use bytes::Bytes;
-use h2::SendStream;
+use futures_util::future::{Either, select};
 use h2::server::{Builder, Connection, SendResponse};
+use h2::{RecvStream, SendStream};
 use http_body_util::BodyExt;
-use hyper::Response;
 use hyper::body::Body;
 use hyper::header::CONTENT_LENGTH;
 use hyper::http::request::Parts;
+use hyper::{Request, Response};
 use raft_net::Stream;
 
 pub(super) use self::body::Gathered;
 use self::frames::Frames;
+pub(crate) use self::windows::{BodyRoom, STREAM_WINDOW_BYTES};
+use self::windows::{WIDE_WINDOW_BYTES, Windows};
 
 /// A connection after its handshake.
-pub(super) struct Server(Connection<Frames<Stream>, Bytes>);
+pub(super) struct Server {
+    connection: Connection<Frames<Stream>, Bytes>,
+    windows: Arc<Windows>,
+    has_wide_windows: bool,
+}
 
 impl Server {
-    pub(super) async fn handshake(settings: Builder, stream: Stream) -> Result<Self, h2::Error> {
-        settings.handshake(Frames::new(stream)).await.map(Self)
+    pub(super) async fn handshake(settings: Builder, stream: Stream, room: BodyRoom) -> Result<Self, h2::Error> {
+        let connection = settings.handshake(Frames::new(stream)).await?;
+        Ok(Self { connection, windows: Arc::new(Windows::new(room)), has_wide_windows: false })
+    }
+
+    /// Drives the connection until the next request; `None` at its end.
+    async fn accept(&mut self) -> Option<Result<(Request<RecvStream>, SendResponse<Bytes>), h2::Error>> {
+        loop {
+            if self.has_wide_windows {
+                return self.connection.accept().await;
+            }
+            // `tokio::select!` would yield once the task's budget is spent, and leave requests waiting while their frames pile up.
+            if let Either::Left((accepted, _)) =
+                select(pin!(self.connection.accept()), pin!(self.windows.large_body_arrived.notified())).await
+            {
+                return accepted;
+            }
+            // This fails until the client has acknowledged the first settings. The next large frame tries again.
+            self.has_wide_windows = self.connection.set_initial_window_size(WIDE_WINDOW_BYTES).is_ok();
+        }
     }
 
     /// Serves each request in a task of its own, until the connection ends. May be dropped and called again.
@@ -42,9 +71,9 @@ impl Server {
         F: Future<Output = Response<B>> + Send + 'static,
         B: Body<Data = Bytes> + Send + Unpin + 'static,
     {
-        while let Some((request, responder)) = self.0.accept().await.transpose()? {
+        while let Some((request, responder)) = self.accept().await.transpose()? {
             let (head, frames) = request.into_parts();
-            let (body, gathering) = body::gather(frames);
+            let (body, gathering) = body::gather(frames, &self.windows);
             // Boxed, since each future that it is passed to would have room for a copy of its kilobytes.
             let response = Box::pin(respond(head, body));
             let Some(gathering) = gathering else {
@@ -64,7 +93,7 @@ impl Server {
 
     /// Sends GOAWAY. The connection ends after its pending requests.
     pub(super) fn shut_down(&mut self) {
-        self.0.graceful_shutdown();
+        self.connection.graceful_shutdown();
     }
 }
 

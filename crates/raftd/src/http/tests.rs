@@ -9,7 +9,7 @@ use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
-use super::connection::{AGE_LIMIT, DRAIN_LIMIT, FIRST_REQUEST_LIMIT, IDLE_LIMIT};
+use super::connection::{AGE_LIMIT, DRAIN_LIMIT, FIRST_REQUEST_LIMIT, IDLE_LIMIT, wait_for_drain};
 use crate::clients::Protocol;
 use crate::clients::admission::{Arrival, Listener, Restriction};
 use crate::fuzzing::server_without_node;
@@ -166,4 +166,16 @@ async fn a_stopping_server_is_not_ready_and_sends_goaway() {
     let frames = stopped(HTTP2_REQUEST).await;
     let (max_streams, goaway) = ("\0\x03\0\0\x27\x10", "\0\0\x08\x07\0\0\0\0\0");
     assert!([max_streams, goaway, "/readyz?verbose"].iter().all(|part| frames.contains(part)), "{frames:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_transfer_outlasts_the_limits_of_its_connection_but_not_the_server() {
+    let stopping = CancellationToken::new();
+    for drains in [21, 1] {
+        let began = Instant::now();
+        let moves_for_a_while = || 10_000 * began.elapsed().min(20 * DRAIN_LIMIT).as_secs();
+        wait_for_drain(moves_for_a_while, &stopping).await;
+        assert_eq!(began.elapsed(), drains * DRAIN_LIMIT);
+        stopping.cancel();
+    }
 }

@@ -14,7 +14,7 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 
 use futures_util::future::BoxFuture;
-use raft_net::{Encryption, Role, Stream};
+use raft_net::{Encryption, Role, Stream, WeakSocket};
 use raft_node::{Caller, Gate, Incoming, Network, Routed, Router, StartError};
 use raft_tls::{Accepted, ClientHello, Purpose};
 use tokio_util::task::AbortOnDropHandle;
@@ -23,6 +23,7 @@ use tracing::debug;
 use super::detection::{Detected, read_proxy_header};
 use super::http_threads::{HttpConnection, HttpThreads};
 use super::pace::Pacer;
+use super::silence::Watched;
 use super::tls::Tls;
 use crate::clients::admission::{self, Arrival, Listener, Proof};
 use crate::clients::{Connection, Protocol, Registry};
@@ -53,6 +54,7 @@ pub(crate) struct ProtocolRouter {
     /// Paced separately, so that peers never wait for the handshakes of clients.
     peer_handshakes: Pacer,
     registry: Arc<Registry>,
+    watched: Arc<Watched>,
     http_threads: HttpThreads,
     handlers: Handlers,
     /// What `--redis-listen` and `--sentinel-listen` are bound to.
@@ -73,6 +75,7 @@ impl ProtocolRouter {
             client_handshakes: Pacer::new(),
             peer_handshakes: Pacer::new(),
             registry: Arc::clone(registry),
+            watched: Watched::start(),
             http_threads: http_threads.clone(),
             handlers,
             redis_ports: Vec::new(),
@@ -131,14 +134,19 @@ impl ProtocolRouter {
         let mut arrival = Arrival::new(&self.config, serves, proof);
         arrival.listener = redis_port.unwrap_or(arrival.listener);
         match if is_redis_port { Detected::Redis } else { Detected::in_stream(&mut stream).await? } {
-            Detected::Native | Detected::Tls => return Ok(Routed::Native(stream, self.gate(caller, arrival, proof))),
+            Detected::Native | Detected::Tls => {
+                let gate = self.gate(stream.socket().downgrade(), caller, arrival, proof);
+                return Ok(Routed::Native(stream, gate));
+            }
             version @ (Detected::Http1 | Detected::Http2) => {
+                self.watched.add(stream.socket())?;
                 let connection = self.registry.open_foreign(Protocol::Http, caller, arrival, &slots);
                 let is_http2 = version == Detected::Http2;
                 let stopping = self.http_threads.stopping.clone();
                 self.pass_to_http_thread(HttpConnection { stream, is_http2, connection, stopping }).await;
             }
             Detected::Redis => {
+                self.watched.add(stream.socket())?;
                 let connection = self.registry.open_foreign(Protocol::Redis, caller, arrival, &slots);
                 self.redis()?.serve_client(stream, connection).await;
             }
@@ -193,12 +201,17 @@ impl ProtocolRouter {
         Ok((accepted, proof))
     }
 
-    fn gate(self: Arc<Self>, caller: Caller, arrival: Arrival, proof: Proof) -> Gate {
+    fn gate(self: Arc<Self>, socket: WeakSocket, caller: Caller, arrival: Arrival, proof: Proof) -> Gate {
         // Lives as long as the gate, and so as the connection.
         let mut connection = None;
         Box::new(move |role| {
             admission::check_role(&self.config, proof, role)?;
             let protocol = if *role == Role::Client { Protocol::Native } else { Protocol::Peer };
+            // Peers have shorter limits of their own.
+            if let Some(socket) = socket.upgrade().filter(|_| protocol == Protocol::Native) {
+                // If the connection has ended, its next read says so.
+                let _ = self.watched.add(&socket);
+            }
             connection.replace(self.registry.open(protocol, caller.clone(), arrival.unrestricted()));
             Ok(caller.clone())
         })

@@ -11,8 +11,6 @@ use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, DuplexStream};
 
 use super::Redis;
 
-/// The time for each command, as for any request of the HTTP API.
-const TIMEOUT: Duration = Duration::from_secs(5);
 /// The gateway reads this much at a time.
 const PIPE_BYTES: usize = 64 << 10;
 
@@ -43,22 +41,23 @@ impl Redis {
         let (ours, theirs) = tokio::io::duplex(PIPE_BYTES);
         self.gateway.serve_client(Stream::new(theirs, Socket::default()), caller, ()).await;
         let mut connection = BufReader::new(ours);
+        let limit = self.clients.local.timeout;
         let refused = |reply: &str| DeletionError::Refused(reply.trim_start_matches('-').to_owned());
 
         // The commands are not pipelined: if the first failed, the second would delete from database 0.
         let select = ["SELECT".into(), database.to_string().into()];
-        let reply = ask(&mut connection, &select).await.map_err(DeletionError::NotSent)?;
+        let reply = ask(&mut connection, &select, limit).await.map_err(DeletionError::NotSent)?;
         if reply != "+OK" {
             return Err(refused(&reply));
         }
         let delete: Vec<Bytes> = std::iter::once("DEL".into()).chain(keys).collect();
-        let reply = ask(&mut connection, &delete).await.map_err(DeletionError::InDoubt)?;
+        let reply = ask(&mut connection, &delete, limit).await.map_err(DeletionError::InDoubt)?;
         reply.strip_prefix(':').and_then(|count| count.parse().ok()).ok_or_else(|| refused(&reply))
     }
 }
 
 /// Sends a command whose reply is one line.
-async fn ask(connection: &mut BufReader<DuplexStream>, words: &[Bytes]) -> io::Result<String> {
+async fn ask(connection: &mut BufReader<DuplexStream>, words: &[Bytes], limit: Duration) -> io::Result<String> {
     let mut request = format!("*{}\r\n", words.len()).into_bytes();
     for word in words {
         request.extend_from_slice(format!("${}\r\n", word.len()).as_bytes());
@@ -70,6 +69,6 @@ async fn ask(connection: &mut BufReader<DuplexStream>, words: &[Bytes]) -> io::R
         connection.write_all(&request).await?;
         connection.read_line(&mut line).await
     };
-    tokio::time::timeout(TIMEOUT, exchange).await??;
+    tokio::time::timeout(limit, exchange).await??;
     line.strip_suffix("\r\n").map(str::to_owned).ok_or_else(|| io::Error::other("the connection was closed"))
 }

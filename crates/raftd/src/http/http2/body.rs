@@ -5,13 +5,17 @@
 //! library as they arrive, and the client may send more only once the reader has taken their bytes.
 
 use std::pin::Pin;
+use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
 use futures_util::FutureExt;
 use h2::{FlowControl, RecvStream};
 use hyper::body::{Body, Frame};
-use tokio::sync::mpsc;
+use tokio::sync::{OwnedSemaphorePermit, mpsc};
+
+use super::windows::Windows;
+use crate::http::response::holding;
 
 type Piece = Result<Bytes, h2::Error>;
 
@@ -25,32 +29,64 @@ pub(crate) struct Gathered {
 }
 
 /// Returns the body, and a future that must run for it to proceed, unless it has arrived whole.
-pub(super) fn gather(mut frames: RecvStream) -> (Gathered, Option<impl Future<Output = ()>>) {
+pub(super) fn gather(
+    mut frames: RecvStream,
+    windows: &Arc<Windows>,
+) -> (Gathered, Option<impl Future<Output = ()> + use<>>) {
     let mut arrived = || frames.data().now_or_never().flatten();
     // Some clients end a request with an empty frame.
     let (first, second) = (arrived(), arrived().filter(|piece| !piece.as_ref().is_ok_and(Bytes::is_empty)));
     let (pieces, rest) = (!frames.is_end_stream()).then(|| mpsc::channel(1)).unzip();
     let window = frames.flow_control().clone();
-    let gathering = pieces.map(|pieces| forward(frames, pieces));
+    let gathering = pieces.map(|pieces| forward(frames, pieces, Arc::clone(windows)));
     (Gathered { first, second, rest, window }, gathering)
 }
 
-async fn forward(mut frames: RecvStream, pieces: mpsc::Sender<Piece>) {
-    let mut waiting = Vec::new();
+/// The frames that have arrived since the last piece.
+#[derive(Default)]
+struct Waiting {
+    bytes: Vec<u8>,
+    room: Option<OwnedSemaphorePermit>,
+}
+
+impl Waiting {
+    fn add(&mut self, frame: &[u8], windows: &Windows) -> Result<(), h2::Error> {
+        match (windows.admit(frame.len(), self.bytes.len())?, &mut self.room) {
+            (Some(more), Some(room)) => room.merge(more),
+            (Some(first), None) => self.room = Some(first),
+            (None, _) => {}
+        }
+        self.bytes.extend_from_slice(frame);
+        Ok(())
+    }
+
+    /// The piece keeps the room until its reader drops it.
+    fn take(&mut self) -> Bytes {
+        let Self { bytes, room } = std::mem::take(self);
+        room.into_iter().fold(bytes.into(), holding)
+    }
+}
+
+async fn forward(mut frames: RecvStream, pieces: mpsc::Sender<Piece>, windows: Arc<Windows>) {
+    let mut waiting = Waiting::default();
     let last = loop {
         tokio::select! {
             biased;
             frame = frames.data() => match frame {
-                Some(Ok(data)) => waiting.extend_from_slice(&data),
+                Some(Ok(data)) => if let Err(error) = waiting.add(&data, &windows) {
+                    break Err(error);
+                },
                 Some(Err(error)) => break Err(error),
-                None => break Ok(waiting.into()),
+                None => break Ok(waiting.take()),
             },
-            permit = pieces.reserve(), if !waiting.is_empty() => match permit {
-                Ok(permit) => permit.send(Ok(std::mem::take(&mut waiting).into())),
+            permit = pieces.reserve(), if !waiting.bytes.is_empty() => match permit {
+                Ok(permit) => permit.send(Ok(waiting.take())),
                 Err(_) => return,
             },
         }
     };
+    // After an error, neither may hold memory until the reader comes.
+    drop((waiting, frames));
     // The reader may have left.
     let _ = pieces.send(last).await;
 }

@@ -3,6 +3,7 @@
 use http_body_util::Full;
 use raft_net::Socket;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream};
+use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
 use super::*;
@@ -16,6 +17,7 @@ const PING: u8 = 6;
 const GOAWAY: u8 = 7;
 const WINDOW_UPDATE: u8 = 8;
 const END_STREAM: u8 = 1;
+const ACK: u8 = 1;
 const END_HEADERS: u8 = 4;
 /// `POST /` with the scheme `http`.
 const POST: &[u8] = b"\x83\x86\x84";
@@ -29,9 +31,21 @@ impl Client {
         F: Future<Output = Response<B>> + Send + 'static,
         B: Body<Data = Bytes> + Send + Unpin + 'static,
     {
+        Self::with_room(BodyRoom::new(None), settings, respond).await
+    }
+
+    async fn with_room<F, B>(
+        room: BodyRoom,
+        settings: Builder,
+        respond: impl Fn(Parts, Gathered) -> F + Send + 'static,
+    ) -> Self
+    where
+        F: Future<Output = Response<B>> + Send + 'static,
+        B: Body<Data = Bytes> + Send + Unpin + 'static,
+    {
         let (mut near, far) = tokio::io::duplex(4 << 20);
         let far = Stream::new(far, Socket::default());
-        tokio::spawn(async move { Server::handshake(settings, far).await?.serve(respond).await });
+        tokio::spawn(async move { Server::handshake(settings, far, room).await?.serve(respond).await });
         near.write_all(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n").await.unwrap();
         let mut client = Self(near);
         client.send(SETTINGS, 0, 0, b"").await;
@@ -151,4 +165,47 @@ async fn a_reset_cancels_its_request() {
     assert!(!cancelled.is_cancelled());
     client.send(RST_STREAM, 0, 1, &[0, 0, 0, 8]).await;
     cancelled.cancelled().await;
+}
+
+#[tokio::test]
+async fn a_large_body_widens_the_windows_and_what_waits_in_them_has_one_bound() {
+    let room = BodyRoom(Arc::new(Semaphore::new(WIDE_WINDOW_BYTES as usize)));
+    let reading = CancellationToken::new();
+    let mut clients = Vec::new();
+    for _ in 0..2 {
+        let allowed = reading.clone();
+        let mut client = Client::with_room(room.clone(), http2_settings(), move |_, body| {
+            let allowed = allowed.clone();
+            async move {
+                allowed.cancelled().await;
+                whole(body.collect().await.map_or("no room".to_owned(), |body| body.to_bytes().len().to_string()))
+            }
+        })
+        .await;
+        // The server's settings, and its acknowledgement of ours.
+        client.next(SETTINGS, false).await;
+        client.next(SETTINGS, false).await;
+        client.send(SETTINGS, ACK, 0, b"").await;
+        client.send(HEADERS, END_HEADERS, 1, POST).await;
+        for _ in 0..3 {
+            client.send(DATA, 0, 1, &[0; 16_000]).await;
+        }
+        assert_eq!(client.next(SETTINGS, false).await, "\0\x04\0\x10\0\0", "a window of 1 MiB");
+        client.send(SETTINGS, ACK, 0, b"").await;
+        for _ in 3..60 {
+            client.send(DATA, 0, 1, &[0; 16_000]).await;
+        }
+        client.send(DATA, END_STREAM, 1, b"").await;
+        // The second answer comes after the stream has had its turn.
+        for _ in 0..2 {
+            client.send(PING, 0, 0, b"all read").await;
+            client.next(PING, false).await;
+        }
+        clients.push(client);
+    }
+    reading.cancel();
+    for (client, expected) in clients.iter_mut().zip(["960000", "no room"]) {
+        assert_eq!(client.next(DATA, true).await, expected);
+    }
+    assert_eq!(room.0.available_permits(), WIDE_WINDOW_BYTES as usize);
 }

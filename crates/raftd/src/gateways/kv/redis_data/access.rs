@@ -14,9 +14,6 @@ use crate::clients::login::LoginError;
 use crate::clients::{Clients, Cluster, basic_auth};
 use crate::gateways::kv::failure::Failure;
 
-/// The time for a read, as for any request of the HTTP API.
-const TIMEOUT: Duration = Duration::from_secs(5);
-
 /// What one request may see and do.
 pub(super) struct Access<'a> {
     cluster: &'a Cluster,
@@ -36,7 +33,7 @@ impl<'a> Access<'a> {
         let node =
             cluster.node().ok_or_else(|| Failure::unavailable("this node is starting; retry, or use another node"))?;
         let (user, identity) = log_in(headers, caller, clients).await?;
-        let reading = node.read(TIMEOUT, move |machine| {
+        let reading = node.read(clients.local.timeout, move |machine| {
             let auth = machine.store().auth();
             auth.check(identity, Right::User)?;
             Ok((auth.readable(identity), machine.redis().read_only_draft()))
