@@ -2,15 +2,25 @@
 
 use std::cell::{Cell, OnceCell};
 use std::rc::Rc;
+use std::time::Duration;
 
 use redis_engine::WINDOW_BYTES;
 use tokio::sync::Notify;
+use tokio::time::Instant;
 
 /// What the connections of a link may together read beyond their own windows, because their credits take long to return.
 #[derive(Debug, Default)]
 pub(crate) struct Advance {
-    pub(crate) max_bytes: Cell<usize>,
+    max_bytes: Cell<usize>,
     used_bytes: Cell<usize>,
+    round_trip: Cell<Duration>,
+}
+
+impl Advance {
+    pub(crate) fn resize(&self, max_bytes: usize, round_trip: Duration) {
+        self.max_bytes.set(max_bytes);
+        self.round_trip.set(round_trip);
+    }
 }
 
 #[derive(Debug, Default)]
@@ -18,6 +28,10 @@ pub(crate) struct Window {
     used_bytes: Cell<usize>,
     /// Present if the connection is relayed.
     advance: OnceCell<Rc<Advance>>,
+    /// Since when the executor has had enough input for a credit.
+    awaits_credit_since: Cell<Option<Instant>>,
+    /// Whether the last credit has waited for little else than the link. Otherwise more input would only pile up at the executor.
+    is_limited_by_link: Cell<bool>,
     credited: Notify,
 }
 
@@ -34,6 +48,12 @@ impl Window {
     }
 
     pub(crate) fn credit(&self, bytes: usize) {
+        if bytes == 0 {
+            return;
+        }
+        if let Some((since, advance)) = self.awaits_credit_since.take().zip(self.advance.get()) {
+            self.is_limited_by_link.set(since.elapsed() <= 2 * advance.round_trip.get());
+        }
         let may_be_waiting = self.used_bytes.get() >= WINDOW_BYTES;
         self.set_used_bytes(self.used_bytes.get().saturating_sub(bytes));
         if may_be_waiting {
@@ -51,6 +71,9 @@ impl Window {
     fn set_used_bytes(&self, used_bytes: usize) {
         let excess_before = self.excess_bytes();
         self.used_bytes.set(used_bytes);
+        if used_bytes >= WINDOW_BYTES / 2 && self.awaits_credit_since.get().is_none() {
+            self.awaits_credit_since.set(Some(Instant::now()));
+        }
         if let Some(advance) = self.advance.get() {
             advance.used_bytes.update(|used_bytes| used_bytes - excess_before + self.excess_bytes());
         }
@@ -62,7 +85,8 @@ impl Window {
 
     fn is_full(&self) -> bool {
         let has_room = |advance: &Rc<Advance>| advance.used_bytes.get() < advance.max_bytes.get();
-        self.used_bytes.get() >= WINDOW_BYTES && !self.advance.get().is_some_and(has_room)
+        let may_go_beyond = self.is_limited_by_link.get() && self.advance.get().is_some_and(has_room);
+        self.used_bytes.get() >= WINDOW_BYTES && !may_go_beyond
     }
 }
 
@@ -76,12 +100,29 @@ impl Drop for Window {
 mod tests {
     use super::*;
 
-    #[test]
-    fn connections_share_the_advance_and_keep_their_own_windows() {
-        let advance = Rc::new(Advance { max_bytes: Cell::new(WINDOW_BYTES), ..Advance::default() });
-        let [first, second] = [(); 2].map(|()| Window::default());
-        first.share(&advance);
-        second.share(&advance);
+    const ROUND_TRIP: Duration = Duration::from_millis(100);
+
+    fn advance() -> Rc<Advance> {
+        let advance = Rc::<Advance>::default();
+        advance.resize(WINDOW_BYTES, ROUND_TRIP);
+        advance
+    }
+
+    /// Returns an empty window whose last credit has taken this time.
+    async fn credited_after(time: Duration, advance: &Rc<Advance>) -> Window {
+        let window = Window::default();
+        window.share(advance);
+        window.spend(WINDOW_BYTES);
+        tokio::time::advance(time).await;
+        window.credit(WINDOW_BYTES);
+        window
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn connections_share_the_advance_and_keep_their_own_windows() {
+        let advance = advance();
+        let first = credited_after(ROUND_TRIP, &advance).await;
+        let second = credited_after(ROUND_TRIP, &advance).await;
         first.spend(WINDOW_BYTES);
         assert!(!first.is_full());
         first.spend(WINDOW_BYTES);
@@ -90,5 +131,12 @@ mod tests {
         assert!(second.is_full());
         drop(first);
         assert!(!second.is_full());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_pipeline_that_waits_for_the_executor_gets_no_advance() {
+        let window = credited_after(3 * ROUND_TRIP, &advance()).await;
+        window.spend(WINDOW_BYTES);
+        assert!(window.is_full());
     }
 }

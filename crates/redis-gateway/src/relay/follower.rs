@@ -9,7 +9,7 @@ use std::time::Duration;
 use raft_net::{Socket, Stream};
 use redis_engine::{ClientId, Close, Delivery, WINDOW_BYTES};
 use tokio::io::{ReadHalf, WriteHalf};
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::frames::{self, Down, ENDING, MAX_PAYLOAD_BYTES, RELAY_MAGIC, Reader, Up, invalid};
@@ -58,10 +58,14 @@ impl Link {
         socket.allow_slow_reader()?;
         let ((reader, mut writer), mut out) = (tokio::io::split(stream), RELAY_MAGIC.to_vec());
         frames::put(&Up::Hello { cluster_id, unix_ms: since_1970().as_millis() as u64 }, &[], &mut out);
+        let greeted_at = Instant::now();
         frames::send(&mut writer, &mut out).await?;
         let mut reader = Reader::new(reader);
         match reader.next().await? {
-            (Down::Ready, _) => Ok(Self { reader, writer, socket, gauge: Rc::new(Gauge::new()) }),
+            (Down::Ready, _) => {
+                let gauge = Rc::new(Gauge::new(&socket, Some(greeted_at.elapsed())));
+                Ok(Self { reader, writer, socket, gauge })
+            }
             (Down::Delivery { .. }, _) => Err(invalid("the leader's first frame is a delivery")),
         }
     }
@@ -126,7 +130,7 @@ async fn receive<F: Future<Output = io::Error>>(
             } else if let Some(signal) = frames::signal_in(&bytes) {
                 gauge.handle(signal);
                 let wanted_bytes = gauge.window_bytes().saturating_sub(WINDOW_BYTES);
-                advance.max_bytes.set(wanted_bytes.min(*max_advance_bytes));
+                advance.resize(wanted_bytes.min(*max_advance_bytes), gauge.round_trip());
             } else if let Some((client, usage)) = frames::usage_in(&bytes)
                 && let Some(mailbox) = mailboxes.borrow().get(&ClientId(client))
             {

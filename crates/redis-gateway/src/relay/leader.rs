@@ -52,7 +52,7 @@ pub(crate) async fn serve(
     let Some(upstream) = upstream.filter(|_| leads()) else { return Ok(()) };
 
     let (mailbox, relayed) = (Rc::new(Mailbox::default()), RefCell::default());
-    let gauge = Gauge::new();
+    let gauge = Gauge::new(&socket, None);
     let silence = || wait_for_loss(&socket, silence::limit(patience, &gauge));
     let ended = tokio::select! {
         biased;
