@@ -68,6 +68,6 @@ pub(crate) fn relinquish_if_stalled(shared: &mut Shared, leader: &mut Leader) ->
 
 /// Whether a majority (of both halves) without this server is active and has the log on disk up to `index`.
 fn has_quorum_without_self(shared: &Shared, leader: &Leader, index: LogIndex) -> bool {
-    let has = |progress: &Progress| progress.matched >= index && transfer::is_recently_active(shared, progress);
+    let has = |progress: &Progress| progress.matched >= index && progress.is_recently_active(shared);
     leader.reached_by_quorum(shared, false, has) == Some(true)
 }

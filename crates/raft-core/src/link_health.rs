@@ -21,19 +21,9 @@ use crate::shared::Shared;
 use crate::transfer;
 use crate::types::NodeId;
 
-/// Entries to a follower were lost. That says nothing about large messages if the follower is silent altogether.
-pub(crate) fn note_loss(shared: &Shared, progress: &mut Progress) {
-    let lacks_entries = progress.matched < shared.log.last_index();
-    if lacks_entries && transfer::is_recently_active(shared, progress) {
-        progress.losses.note(shared.now);
-    } else {
-        progress.losses.clear();
-    }
-}
-
 /// Whether a follower gets this leader's heartbeats, but not its entries.
 pub(crate) fn is_blocked(shared: &Shared, progress: &Progress) -> bool {
-    progress.losses.span() >= shared.config.election_timeout_max && transfer::is_recently_active(shared, progress)
+    progress.losses.span() >= shared.config.election_timeout_max && progress.is_recently_active(shared)
 }
 
 /// The blocked followers.

@@ -68,8 +68,7 @@ fn check_quorum_reachable(
     leader: &Leader,
     configuration: &Configuration,
 ) -> Result<(), ChangeRefusal> {
-    let is_recently_active =
-        |id| leader.progress.get(&id).is_none_or(|progress| transfer::is_recently_active(shared, progress));
+    let is_recently_active = |id| leader.progress.get(&id).is_none_or(|progress| progress.is_recently_active(shared));
     let is_quorum_reachable = quorum::reached_by_quorum(configuration, is_recently_active).unwrap_or(false);
     if configuration.is_joint() && !is_quorum_reachable { Err(ChangeRefusal::MajoritySilent) } else { Ok(()) }
 }
@@ -105,7 +104,7 @@ fn check_caught_up(shared: &Shared, leader: &Leader, id: NodeId) -> Result<(), C
     let target = leader.catch_up.target;
     if progress.matched < target {
         Err(ChangeRefusal::NotCaughtUp { id, behind: target.0 - progress.matched.0 })
-    } else if !transfer::is_recently_active(shared, progress) {
+    } else if !progress.is_recently_active(shared) {
         Err(ChangeRefusal::Silent { id })
     } else {
         Ok(())

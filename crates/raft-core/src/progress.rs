@@ -13,6 +13,7 @@ use core::time::Duration;
 use crate::chunks::OutgoingSnapshot;
 use crate::config::Config;
 use crate::message::ReadRound;
+use crate::shared::Shared;
 use crate::types::{Instant, LogIndex};
 
 /// The leader's view of one follower.
@@ -146,6 +147,21 @@ impl Progress {
     pub(crate) const fn note_contact(&mut self, now: Instant) {
         self.last_contact = now;
         self.has_responded = true;
+    }
+
+    /// Whether the follower replied to this leader within the minimum election timeout.
+    pub(crate) fn is_recently_active(&self, shared: &Shared) -> bool {
+        self.has_responded && shared.now.since(self.last_contact) < shared.config.election_timeout_min
+    }
+
+    /// Entries to the follower were lost. That says nothing about large messages if it is silent altogether.
+    pub(crate) fn note_loss(&mut self, shared: &Shared) {
+        let lacks_entries = self.matched < shared.log.last_index();
+        if lacks_entries && self.is_recently_active(shared) {
+            self.losses.note(shared.now);
+        } else {
+            self.losses.clear();
+        }
     }
 
     /// The snapshot in transfer, if there is one.

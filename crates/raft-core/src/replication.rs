@@ -18,7 +18,7 @@ use crate::reason::{ProposalRefusal, ProtocolViolation};
 use crate::role::Leader;
 use crate::shared::Shared;
 use crate::types::{LogIndex, LogPosition, NodeId};
-use crate::{flow, link_health, snapshot};
+use crate::{flow, snapshot};
 
 // --- the leader ------------------------------------------------------------------------------------------------------
 
@@ -123,7 +123,7 @@ pub(crate) fn handle_mismatch(
     let agreed = if hint.index < shared.log.base().index { hint } else { shared.log.last_not_beyond(hint) };
     // In a stream of entries, a mismatch means that some were lost.
     if progress.was_streamed(prev.index) && prev.index > progress.matched {
-        link_health::note_loss(shared, progress);
+        progress.note_loss(shared);
     }
     progress.step_back(prev.index, agreed.index);
     send_entries(shared, &mut leader.rate_limiter, from, progress);
@@ -142,7 +142,7 @@ pub(crate) fn handle_restart(shared: &mut Shared, leader: &mut Leader, peer: Nod
 /// Messages to the follower were lost.
 pub(crate) fn handle_unreachable(shared: &Shared, leader: &mut Leader, peer: NodeId) {
     if let Some(progress) = leader.progress.get_mut(&peer) {
-        link_health::note_loss(shared, progress);
+        progress.note_loss(shared);
         progress.probe_after_loss();
     }
 }

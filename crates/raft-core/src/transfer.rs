@@ -51,7 +51,7 @@ fn is_eligible_target(shared: &Shared, id: NodeId) -> bool {
 
 /// The most up-to-date voter that was active within the minimum election timeout.
 pub(crate) fn most_up_to_date(shared: &Shared, leader: &Leader) -> Option<NodeId> {
-    most_up_to_date_of(shared, leader, |progress| is_recently_active(shared, progress))
+    most_up_to_date_of(shared, leader, |progress| progress.is_recently_active(shared))
 }
 
 /// The most up-to-date voter of those that are `wanted`.
@@ -68,13 +68,8 @@ pub(crate) fn most_up_to_date_of(
 pub(crate) fn has_eligible_target(shared: &Shared, leader: &Leader) -> bool {
     let has_all = |progress: &Progress| progress.matched >= shared.commit_index();
     leader.progress.iter().any(|(&id, progress)| {
-        is_recently_active(shared, progress) && is_eligible_target(shared, id) && has_all(progress)
+        progress.is_recently_active(shared) && is_eligible_target(shared, id) && has_all(progress)
     })
-}
-
-/// Whether a follower replied to this leader within the minimum election timeout.
-pub(crate) fn is_recently_active(shared: &Shared, progress: &Progress) -> bool {
-    progress.has_responded && shared.now.since(progress.last_contact) < shared.config.election_timeout_min
 }
 
 /// Sends `TimeoutNow` to the transfer target once its log is caught up. Resent with every heartbeat in case it was
