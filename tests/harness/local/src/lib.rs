@@ -4,6 +4,7 @@
 //! |---|---|
 //! | [`cargo`] | builds the programs |
 //! | [`certificates`] | creates CAs and certificates |
+//! | [`hosts`] | creates hosts with a slow or faulty network between them |
 //! | [`log`] | reads the end of a log |
 //! | [`ports`] | reserves ports that no other cluster takes |
 //! | [`process`] | starts a process, waits for its `ready` line, signals it, and kills it when dropped |
@@ -14,6 +15,7 @@
 
 pub mod cargo;
 pub mod certificates;
+pub mod hosts;
 pub mod log;
 mod platform;
 pub mod ports;
@@ -21,6 +23,7 @@ pub mod process;
 pub mod skips;
 pub mod wait;
 
+pub use hosts::Hosts;
 pub use ports::Ports;
 pub use process::Process;
 

@@ -4,11 +4,15 @@ pub(crate) use self::system::*;
 
 #[cfg(all(target_os = "linux", not(feature = "portable")))]
 mod system {
+    use std::fs::File;
     use std::io;
-    use std::os::fd::OwnedFd;
+    use std::os::fd::{AsFd as _, BorrowedFd, OwnedFd};
     use std::process::Command;
 
     use rustix::process::{Pid, PidfdFlags, pidfd_open};
+    use rustix::thread::{LinkNameSpaceType, UnshareFlags, move_into_link_name_space};
+    use tappers::Interface;
+    use tappers::linux::Tun;
 
     /// Huge pages save about 4% of a first build. The allocator of rustc, jemalloc, asks for them only with this setting.
     pub(crate) fn compile_with_huge_pages(build: &mut Command) {
@@ -21,12 +25,35 @@ mod system {
     pub(crate) fn watch_end(child: Pid) -> io::Result<OwnedFd> {
         Ok(pidfd_open(child, PidfdFlags::empty())?)
     }
+
+    /// Moves this thread into a new network namespace.
+    #[expect(deprecated, reason = "it is unsound only for the table of file descriptors, which stays shared")]
+    pub(crate) fn enter_new_namespace() -> io::Result<()> {
+        Ok(rustix::thread::unshare(UnshareFlags::NEWNET)?)
+    }
+
+    /// Returns the network namespace of this thread, which lasts at least as long as the descriptor.
+    pub(crate) fn current_namespace() -> io::Result<OwnedFd> {
+        File::open("/proc/thread-self/ns/net").map(OwnedFd::from)
+    }
+
+    /// Moves this thread into a network namespace.
+    pub(crate) fn enter_namespace(namespace: BorrowedFd<'_>) -> io::Result<()> {
+        Ok(move_into_link_name_space(namespace, Some(LinkNameSpaceType::Network))?)
+    }
+
+    /// Creates a TUN device in this thread's namespace. Each read or write of the descriptor is one IP packet, and never blocks.
+    pub(crate) fn create_device(name: &str) -> io::Result<OwnedFd> {
+        let device = Tun::create_named(Interface::new(name)?)?;
+        device.set_nonblocking(true)?;
+        device.as_fd().try_clone_to_owned()
+    }
 }
 
 #[cfg(any(not(target_os = "linux"), feature = "portable"))]
 mod system {
     use std::io;
-    use std::os::fd::OwnedFd;
+    use std::os::fd::{BorrowedFd, OwnedFd};
     use std::process::Command;
     use std::time::Duration;
 
@@ -45,6 +72,26 @@ mod system {
             drop(running);
         })?;
         Ok(end.into())
+    }
+
+    pub(crate) fn enter_new_namespace() -> io::Result<()> {
+        Err(no_namespaces())
+    }
+
+    pub(crate) fn current_namespace() -> io::Result<OwnedFd> {
+        Err(no_namespaces())
+    }
+
+    pub(crate) fn enter_namespace(_namespace: BorrowedFd<'_>) -> io::Result<()> {
+        Err(no_namespaces())
+    }
+
+    pub(crate) fn create_device(_name: &str) -> io::Result<OwnedFd> {
+        Err(no_namespaces())
+    }
+
+    fn no_namespaces() -> io::Error {
+        io::Error::new(io::ErrorKind::Unsupported, "only Linux has network namespaces")
     }
 
     fn wait_without_reaping(child: Pid) {

@@ -17,6 +17,8 @@ pub const PTRACE: &str = "ptrace";
 pub const USER_MOUNTS: &str = "user-mounts";
 /// The need of tests that mount a disk image.
 pub const LOOP_MOUNTS: &str = "loop-mounts";
+/// The need of tests that create network namespaces with TUN devices.
+pub const NETWORK_NAMESPACES: &str = "network-namespaces";
 
 /// A test that did not run.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
