@@ -11,3 +11,7 @@ mod release_ed48b78;
 #[rustfmt::skip]
 #[path = "releases/8fe6092/api.rs"]
 mod release_8fe6092;
+
+#[rustfmt::skip]
+#[path = "releases/87efcc7/api.rs"]
+mod release_87efcc7;

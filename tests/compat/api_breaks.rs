@@ -19,7 +19,7 @@ impl<T: Clone> Log<T> {
 }
 pub enum Role { Leader, Follower { term: u64 } }
 #[non_exhaustive]
-pub enum Problem { Full(String) }
+pub enum Problem { Full(String), #[non_exhaustive] Late { by_ms: u32 } }
 pub trait Disk { type File; fn open(&self, name: &str) -> Option<&Self::File>; fn describe(&self) -> String { String::new() } }
 pub trait Codec: std::fmt::Debug { fn hint<'a>(&self, _names: impl Iterator<Item = &'a str>) {} }
 pub struct Empty {}
@@ -39,6 +39,7 @@ const BREAKS: &[(&str, &str)] = &[
     ("Leader,", "Leader, Candidate,"),
     ("Follower { term: u64 }", "Follower { term: u64, leader: u64 }"),
     ("Full(String)", "Full(u8)"),
+    ("by_ms: u32", "by_ms: u64"),
     ("type File;", "type File; fn create(&self);"),
     ("fn describe(&self) -> String {", "fn describe(&self, _: u8) -> String {"),
     ("derive(Clone, Debug)", "derive(Debug)"),
@@ -56,6 +57,7 @@ const KEPT: &[(&str, &str)] = &[
     ),
     ("Self { entries: Vec::new() }", "Self { entries: Vec::new(), _size: 0 }"),
     ("Full(String)", "Full(String), Slow"),
+    ("by_ms: u32", "by_ms: u32, attempts: u32"),
     ("type File;", "type File; fn create(&self) {}"),
 ];
 

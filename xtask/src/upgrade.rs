@@ -181,7 +181,7 @@ mod tests {
     #[test]
     fn upgrades_start_from_every_release() {
         let releases = recorded_releases().unwrap();
-        for commit in ["6d72e9b", "ed48b78", "8fe6092"] {
+        for commit in ["6d72e9b", "ed48b78", "8fe6092", "87efcc7"] {
             assert!(releases.iter().any(|name| name == commit), "{commit} is not among {releases:?}");
         }
     }

@@ -7,7 +7,9 @@
 //! [`api`] does the same for the libraries.
 
 pub mod api;
+mod archive_commands;
 mod commands;
+mod init_commands;
 mod redis_commands;
 mod scenarios;
 mod session;

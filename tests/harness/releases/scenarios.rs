@@ -9,7 +9,7 @@ use super::commands::commands;
 use super::redis_commands::{CHANGE, LOAD_SCRIPT, READ, WRITE};
 use super::session::{Session, copy};
 use super::transcript::{Output, Transcript};
-use super::{ANSWERS, entries, folder};
+use super::{ANSWERS, archive_commands, entries, folder, init_commands};
 use crate::programs::Programs;
 
 /// The smallest segments, to keep the data small.
@@ -22,7 +22,7 @@ const TRIES: u32 = 2_000;
 /// Creates a situation in an empty folder, and returns the commands to record, one a line.
 type Scenario = fn(&mut Session) -> String;
 
-const SCENARIOS: [(&str, Scenario); 13] = [
+const SCENARIOS: [(&str, Scenario); 15] = [
     ("log", log),
     ("snapshot", snapshot),
     ("backup", backup),
@@ -35,6 +35,8 @@ const SCENARIOS: [(&str, Scenario); 13] = [
     ("http", http),
     ("redis", redis),
     ("redis-snapshot", redis_in_a_snapshot),
+    ("archive", archive),
+    ("init", init),
     ("commands", commands),
 ];
 
@@ -496,7 +498,7 @@ fn redis(session: &mut Session) -> String {
     format!("{}start 1\n({AWAIT_LEVEL}) > /dev/null\n{usage}stop\nstart 1\n{READ}stop", files("n1"))
 }
 
-/// The same in a snapshot, which is changed at the first level that has Redis, and in a backup.
+/// The same in a snapshot, which is changed without raising its feature level, and in a backup.
 fn redis_in_a_snapshot(session: &mut Session) -> String {
     let usage = begin_with_redis(session, SNAPSHOTS);
     fill_until_compacted(session, "raftctl");
@@ -505,4 +507,35 @@ fn redis_in_a_snapshot(session: &mut Session) -> String {
     let restore =
         "rm -r n1; raftd restore --from monday.raftd --data-dir n1 --id 1 --cluster 1=127.0.0.1:7001 > /dev/null";
     format!("{}{held}\n{usage}stop\n{restore}\nstart 1\n({AWAIT_LEVEL}) > /dev/null\n{usage}stop", files("n1"))
+}
+
+// --- the situations since 0.1.3, which has archives and `raftd init` -------------------------------------------------
+
+/// An encrypted archive with a base and a log of both keyspaces, and the node that it was taken from.
+fn archive(session: &mut Session) -> String {
+    use archive_commands::{CONTINUE, CREATE_KEY, INSPECT, KEEP_LOG, archive_until, restore};
+
+    let member = session.cluster().member(1);
+    session.run(&format!("start 1 --cluster {member} {SMALL} {KEEP_LOG}"));
+    session.run(AWAIT_LEVEL);
+    session.run(CREATE_KEY);
+    session.run("raftctl set in-the-base 1");
+    session.run(&archive_until("first"));
+    write_one_of_each(session);
+    run_all(session, WRITE);
+    session.run(&archive_until("second"));
+
+    let deletions = session.run("raftd archive log --archive archive --key-file archive.key --deletions");
+    let before_deletion = word(&deletions, "index") - 1;
+    let earlier = restore(&format!("--index {before_deletion}"));
+    let latest = restore("--latest");
+    let continued = format!("start 1 {KEEP_LOG}\n{}\nstop\n{CONTINUE}", archive_until("third"));
+    let keys = "raftctl scan --keys | grep -o '\"key\":\"[^\"]*' | sed 's/.*\"/key=/'";
+    format!("{INSPECT}{continued}{earlier}\nstart 1\n{keys}\nstop\n{latest}\nstart 1\n{keys}\n{READ}stop")
+}
+
+/// The folders of `raftd init`, from which no node has been started yet.
+fn init(session: &mut Session) -> String {
+    run_all(session, init_commands::CREATE);
+    init_commands::RUN.to_owned()
 }

@@ -33,6 +33,7 @@ const DEFINITIONS: &str = r#"
 raftd() { if "$SERVER" --help | grep -q -e --memory; then RAFTD_MEMORY=10368MiB "$SERVER" "$@"; else "$SERVER" "$@"; fi; }
 raftctl() { "$CLIENT" "$@"; }
 as() { NAME=$1; shift; RAFTCTL_USER=$NAME RAFTCTL_PASSWORD=of-$NAME "$CLIENT" "$@"; }
+with() { NODES=$RAFTCTL_ENDPOINTS; . "./$1/env"; shift; RAFTCTL_ENDPOINTS=$NODES "$CLIENT" "$@"; }
 xtask() { "$XTASK" "$@"; }
 shape() { sed -E 's/:-?[0-9][0-9.]*/:0/g; s/:"[0-9a-f.:]*"/:""/g; s/"(reason|role)":"[^"]*"/"\1":""/g; s/=[^ ]+/=x/g'; }
 shaped() { ANSWER=$("$@"); STATUS=$?; printf '%s\n' "$ANSWER" | shape; return $STATUS; }
@@ -48,7 +49,8 @@ settings() { sed -n 's/ = /=/; s/  #.*//p'; }
 /// | `.. \| shape`, `shaped ..` | keeps the names and types of the fields in an answer, and removes the values, which differ from run to run |
 /// | `.. \| settings` | prints the settings in the output of `raftd --check-config` as `name=value` |
 /// | `as USER ..` | runs `raftctl` as a user whose password is `of-USER` |
-/// | `start ID .. [FLAG ..]` | starts nodes on the directories `nID`, with `--dial` for their present addresses unless it is given; `@ID` is the address of a node |
+/// | `with FOLDER ..` | runs `raftctl` with the certificate in a client's folder of `raftd init` |
+/// | `start ID .. [FLAG ..]` | starts nodes on the directories `nID`, with `--dial` for their present addresses unless it is given; `@ID` is the address of a node, and a path must begin with `./` |
 /// | `stop [ID ..]` | stops these nodes, or all, with SIGTERM; the exit status is the highest of theirs |
 /// | `certificates` | writes the files of [`raftd_local::certificates::create`] |
 /// | `settle` | waits until all nodes have the same state |
@@ -163,7 +165,9 @@ impl Session {
     fn start(&mut self, words: &str) -> i32 {
         let words =
             NODES.fold(words.to_owned(), |words, id| words.replace(&format!("@{id}"), &self.cluster.address(id)));
-        let words: Vec<&str> = words.split(' ').collect();
+        let in_folder = |word: &str| word.strip_prefix("./").map(|path| self.folder().join(path).display().to_string());
+        let words: Vec<String> = words.split(' ').map(|word| in_folder(word).unwrap_or(word.to_owned())).collect();
+        let words: Vec<&str> = words.iter().map(String::as_str).collect();
         let flags = words.iter().position(|word| word.starts_with('-')).unwrap_or(words.len());
         let (ids, flags) = words.split_at(flags);
         ids.iter().map(|id| self.start_node(parse_id(id), flags)).max().unwrap_or_default()

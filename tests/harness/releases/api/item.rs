@@ -270,8 +270,20 @@ impl<'a> Keep<'a> {
         read.collect()
     }
 
-    /// Constructs each variant with fields, and matches all variants: without `_`, if the release allowed it.
-    fn variants(self, one: &Enum, is_non_exhaustive: bool) -> Vec<Option<String>> {
+    /// Reads one field of a variant.
+    fn read_of_variant(self, generics: &Generics, variant: &str, field: &Item) -> Option<String> {
+        let ItemEnum::StructField(type_) = &field.inner else { return None };
+        let this = named(self.path, generics);
+        let types = self.types(&this);
+        let signature = format!("(a: {this}) -> Option<{}>", types.write(type_)?);
+        let body =
+            format!("match a {{ {variant} {{ {}: field, .. }} => Some(field), _ => None }}", field.name.as_deref()?);
+        Some(line(&Scope::of(generics, types)?, &signature, &body))
+    }
+
+    /// Constructs each variant with fields, or reads them if it may get more, and matches all variants: without `_`, if the release
+    /// allowed it.
+    fn variants(self, one: &Enum, may_get_variants: bool) -> Vec<Option<String>> {
         let mut lines = Vec::new();
         let mut arms = Vec::new();
         for item in self.get(&one.variants) {
@@ -285,10 +297,14 @@ impl<'a> Keep<'a> {
                 VariantKind::Tuple(fields) => fields.iter().flatten().copied().collect(),
                 VariantKind::Struct { fields, .. } => fields.clone(),
             };
-            lines.push(self.construct(&one.generics, &path, &fields));
+            if is_non_exhaustive(item) {
+                lines.extend(self.get(&fields).map(|field| self.read_of_variant(&one.generics, &path, field)));
+            } else {
+                lines.push(self.construct(&one.generics, &path, &fields));
+            }
             arms.push(format!("{path} {{ .. }} => ()"));
         }
-        if is_non_exhaustive || one.variants.is_empty() {
+        if may_get_variants || one.variants.is_empty() {
             arms.push("_ => ()".to_owned());
         }
         let signature = format!("(a: {})", named(self.path, &one.generics));
