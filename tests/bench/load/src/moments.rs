@@ -78,6 +78,11 @@ pub(crate) async fn mark<T: Target>(endpoints: &[String], value: String) -> Resu
 /// Retries until the first endpoint has the marker, or until a write is acknowledged.
 pub(crate) async fn until_served<T: Target>(endpoints: &[String], served: Served, value: String) -> Result<()> {
     let value = Bytes::from(value);
+    // While the first node starts, raftd's client would read the marker at another.
+    let endpoints = match served {
+        Served::Marker => endpoints.get(..1).context("no endpoints given")?,
+        Served::Write => endpoints,
+    };
     let attempt = async || -> Result<()> {
         let target = T::connect(endpoints).await?;
         match served {
