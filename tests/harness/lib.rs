@@ -23,6 +23,7 @@ pub mod programs;
 pub mod redis;
 pub mod releases;
 pub mod shorthand;
+pub mod sites;
 pub mod stalled;
 pub mod upgrade;
 pub mod workspace;
@@ -33,6 +34,7 @@ pub use ctl::{Answer, Ctl, Script};
 pub use load::Load;
 pub use node::{Node, Started, raftd};
 pub use redis::Redis;
+pub use sites::Sites;
 pub use stalled::Stalled;
 
 /// Compiles the examples in the README of `raftd`, which may not depend on `kv-client` itself.

@@ -11,6 +11,7 @@ const SLOW: &[(&str, &str)] = &[
     ("starts etcd", "Etcd::start"),
     ("starts etcd", r#"Command::new("etcd")"#),
     ("starts Prometheus", r#"Command::new("prometheus")"#),
+    ("waits for slow links", "Sites::run"),
     ("makes real disks fail", "raftd_tests::disks"),
 ];
 

@@ -18,6 +18,7 @@ mod installation;
 mod life;
 mod local_cluster;
 mod local_cluster_controls;
+mod network;
 mod prometheus;
 mod redis_exporter;
 mod snapshots;

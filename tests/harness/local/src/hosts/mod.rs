@@ -32,6 +32,7 @@ mod tests;
 
 use std::os::fd::{AsFd as _, OwnedFd};
 use std::process::Command;
+use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
 
@@ -45,12 +46,13 @@ use relay::Relay;
 /// The name of each host's TUN device.
 const DEVICE: &str = "wan";
 
-/// Hosts that are numbered from 0. At first their links are [`Link::PERFECT`]. Dropping this disconnects them.
-#[derive(Debug)]
+/// Hosts that are numbered from 0. At first their links are [`Link::PERFECT`]. Clones share them, and dropping the last one
+/// disconnects them.
+#[derive(Clone, Debug)]
 pub struct Hosts {
     /// By host.
-    namespaces: Vec<OwnedFd>,
-    relay: Relay,
+    namespaces: Arc<Vec<OwnedFd>>,
+    relay: Arc<Relay>,
 }
 
 impl Hosts {
@@ -63,7 +65,7 @@ impl Hosts {
         let (namespaces, devices) =
             created.context("test hosts need Linux, root and /dev/net/tun")?.into_iter().unzip();
         let relay = Relay::start(devices).context("cannot start the relay between the hosts")?;
-        Ok(Self { namespaces, relay })
+        Ok(Self { namespaces: Arc::new(namespaces), relay: Arc::new(relay) })
     }
 
     /// As [`Hosts::new`]. If that fails, the running test is reported as skipped and should return.
