@@ -24,7 +24,7 @@ pub(crate) struct Window {
 }
 
 impl Window {
-    const fn new(warm_up_ms: u64, length_ms: u64) -> Self {
+    pub(crate) const fn new(warm_up_ms: u64, length_ms: u64) -> Self {
         Self { warm_up_ms, length_ms, after_snapshots: None }
     }
 
@@ -130,6 +130,7 @@ impl Bench {
             Part::FailoverEqual => self.failover(Tuning::EqualTimers),
             Part::Million => self.million(),
             Part::Memory => self.memory(),
+            Part::RoundTrips => self.round_trips(),
             Part::Nodes => self.curve(&curves::MEMBERS),
             Part::Connections => self.curve(&curves::CONNECTIONS),
             Part::Keys => self.curve(&curves::KEYS),

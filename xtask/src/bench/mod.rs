@@ -7,6 +7,7 @@
 //! | `nodes` | starts a cluster for a measurement |
 //! | `measure` | what all measurements share: their length, and taking turns |
 //! | `loads`, `redis`, `recovery`, `memory` | compare the systems |
+//! | `round_trips` | compares them on hosts that are far apart |
 //! | `curves` | measures raftd alone while one quantity grows |
 //! | `results`, `setting` | the stored results, with machine and versions |
 //! | `page`, `sections`, `table`, `plot` | `docs/reference/benchmarks.md`, its tables and its charts |
@@ -24,6 +25,7 @@ mod plot;
 mod recovery;
 mod redis;
 mod results;
+mod round_trips;
 mod sections;
 mod setting;
 mod system;
@@ -45,7 +47,7 @@ use system::System;
 
 /// The exit status if a program is not installed.
 const MISSING_PROGRAM: u8 = 3;
-const PROGRAMS: [&str; 2] = ["raftd", "raftd-load"];
+const PROGRAMS: [&str; 3] = ["raftd", "raftctl", "raftd-load"];
 
 /// The arguments of `cargo xtask bench`.
 #[derive(clap::Args)]
@@ -62,7 +64,7 @@ pub(crate) struct Arguments {
     /// Measure one short round with little data, as a check; the page goes to target/bench
     #[arg(long)]
     quick: bool,
-    /// Build nothing: measure the raftd and raftd-load in this directory, which must be of the present commit
+    /// Build nothing: measure the raftd, raftctl and raftd-load in this directory, which must be of the present commit
     #[arg(long, value_name = "DIR")]
     programs: Option<PathBuf>,
     /// Write the page from the stored results
@@ -77,8 +79,9 @@ impl Arguments {
             if !self.only.is_empty() {
                 return self.only.contains(part);
             }
-            // A run without Valkey must not need its programs.
-            tools::of_part(*part).is_empty() || self.against.contains(&System::Valkey)
+            // A run without etcd or Valkey must not need their programs.
+            let rival = if *part == Part::RoundTrips { System::Etcd } else { System::Valkey };
+            tools::of_part(*part).is_empty() || self.against.contains(&rival)
         };
         Part::value_variants().iter().copied().filter(is_chosen).collect()
     }

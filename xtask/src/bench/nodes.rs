@@ -6,7 +6,9 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
-use raftd_local::{Ports, Process};
+use raftd_local::certificates::Authority;
+use raftd_local::hosts::{Host, address};
+use raftd_local::{Hosts, Ports, Process};
 use rustix::process::Signal;
 use serde_json::Value;
 
@@ -18,6 +20,10 @@ use crate::child::bound_to_us;
 /// A server that was killed while it wrote a snapshot may leave its file for good.
 const SNAPSHOT_PATIENCE: Duration = Duration::from_secs(10);
 
+/// The ports of a node that has a host of its own.
+const CLIENT_PORT: u16 = 7001;
+const PEER_PORT: u16 = 7002;
+
 /// A cluster of one system.
 pub(crate) struct Nodes<'a> {
     programs: &'a Programs,
@@ -28,7 +34,10 @@ pub(crate) struct Nodes<'a> {
     pub(crate) protocol: &'static str,
     /// By node; `None` if it was killed.
     processes: Vec<Option<Process>>,
-    _ports: Ports,
+    /// If set, node N runs on host N, and not on loopback.
+    hosts: Option<Hosts>,
+    /// Those of a cluster on loopback, which stay reserved while it runs.
+    ports: Option<Ports>,
 }
 
 impl<'a> Nodes<'a> {
@@ -39,14 +48,50 @@ impl<'a> Nodes<'a> {
         let folder = folder.join(format!("{}-{}", programs.system.name(), ports.address(0)));
         let address = |id: u64| Address { client: ports.address(2 * id), peer: ports.address(2 * id + 1) };
         let addresses = (0..).take(count).map(address).collect();
-        let processes = (0..count).map(|_| None).collect();
-        let protocol = programs.system.protocol();
-        let mut nodes = Self { programs, folder, addresses, tuning, protocol, processes, _ports: ports };
-        for id in 1..=count {
-            nodes.start_node(id)?;
-        }
+        let mut nodes = Self::new(programs, folder, addresses, tuning);
+        nodes.ports = Some(ports);
+        (1..=count).try_for_each(|id| nodes.start_node(id))?;
         nodes.leader()?;
         Ok(nodes)
+    }
+
+    /// Starts a node without data on each of `members`, which are the hosts from 1 on. Clients must run on one of the `hosts`.
+    pub(crate) fn start_on(
+        programs: &'a Programs,
+        folder: &Path,
+        hosts: &Hosts,
+        members: &[Host],
+        tuning: Tuning,
+    ) -> Result<Self> {
+        let folder = folder.join(format!("{}-on-hosts", programs.system.name()));
+        if tuning == Tuning::WorldWithTls {
+            let ips = members.iter().map(|host| (*address(*host, CLIENT_PORT).ip()).into());
+            Authority::new(&folder, "ca")?.issue_for("server", ips)?;
+        }
+        let addresses_of = |host: &Host| Address {
+            client: address(*host, CLIENT_PORT).to_string(),
+            peer: address(*host, PEER_PORT).to_string(),
+        };
+        let mut nodes = Self::new(programs, folder, members.iter().map(addresses_of).collect(), tuning);
+        nodes.hosts = Some(hosts.clone());
+        (1..=members.len()).try_for_each(|id| nodes.start_node(id))?;
+        Ok(nodes)
+    }
+
+    fn new(programs: &'a Programs, folder: PathBuf, addresses: Vec<Address>, tuning: Tuning) -> Self {
+        let processes = addresses.iter().map(|_| None).collect();
+        let protocol = programs.system.protocol();
+        Self { programs, folder, addresses, tuning, protocol, processes, hosts: None, ports: None }
+    }
+
+    /// The folder with the nodes' data and logs.
+    pub(crate) fn folder(&self) -> &Path {
+        &self.folder
+    }
+
+    /// What node `id` has logged, over all its starts.
+    pub(crate) fn log_text(&self, id: usize) -> Result<String> {
+        fs::read_to_string(self.log(id)).with_context(|| format!("cannot read the log of node {id}"))
     }
 
     pub(crate) const fn system(&self) -> System {
@@ -89,10 +134,14 @@ impl<'a> Nodes<'a> {
     pub(crate) fn start_node(&mut self, id: usize) -> Result<()> {
         let data = self.data(id);
         fs::create_dir_all(&data).with_context(|| format!("cannot create {}", data.display()))?;
-        let log = File::options().create(true).append(true).open(self.folder.join(format!("n{id}.log")))?;
+        let log = File::options().create(true).append(true).open(self.log(id))?;
         let mut command = self.programs.serve(id, &data, &self.addresses, self.tuning)?;
-        let process = Process::start(command.stdout(log.try_clone()?).stderr(log)).context("cannot start a server")?;
-        *self.process(id)? = Some(process);
+        command.stdout(log.try_clone()?).stderr(log);
+        let started = match &self.hosts {
+            Some(hosts) => hosts.on(Host::try_from(id)?, || Process::start(&mut command)),
+            None => Process::start(&mut command),
+        };
+        *self.process(id)? = Some(started.context("cannot start a server")?);
         Ok(())
     }
 
@@ -152,6 +201,10 @@ impl<'a> Nodes<'a> {
 
     fn data(&self, id: usize) -> PathBuf {
         self.folder.join(format!("n{id}"))
+    }
+
+    fn log(&self, id: usize) -> PathBuf {
+        self.folder.join(format!("n{id}.log"))
     }
 
     fn process(&mut self, id: usize) -> Result<&mut Option<Process>> {

@@ -33,6 +33,8 @@ pub(crate) enum Part {
     Million,
     /// Memory at rest, after a deletion, and at its peak under load
     Memory,
+    /// Round trips of requests and transfers on hosts that are far apart; needs root
+    RoundTrips,
     /// Writes by number of members; this and the following parts measure raftd alone
     Nodes,
     /// Writes by number of connections, each with one request in flight
@@ -66,6 +68,7 @@ impl Part {
             Self::FailoverEqual => "The leader is killed, equal timers",
             Self::Memory => "Memory",
             Self::Million => "One million keys",
+            Self::RoundTrips => "Round trips between distant sites",
             Self::Nodes => "Writes by cluster size",
             Self::Connections => "Writes by number of connections",
             Self::Keys => "Writes by number of keys",

@@ -25,11 +25,26 @@ const fn colour(system: System) -> &'static str {
     }
 }
 
-/// The bars of one load, which have a scale of their own.
+/// The bars of one load.
 pub(crate) struct Bars {
     pub(crate) label: String,
     pub(crate) decimals: usize,
     pub(crate) values: Vec<(System, f64)>,
+}
+
+impl Bars {
+    fn longest(&self) -> f64 {
+        self.values.iter().map(|(_, value)| *value).fold(f64::MIN_POSITIVE, f64::max)
+    }
+}
+
+/// Which bar spans the chart.
+#[derive(Clone, Copy)]
+pub(crate) enum Scale {
+    /// The longest of each group.
+    PerGroup,
+    /// The longest of all.
+    Shared,
 }
 
 /// The line of one system.
@@ -110,14 +125,18 @@ pub(crate) fn draw(title: &str, across: &str, lines: &[Line]) -> String {
     svg + "</svg>\n"
 }
 
-/// Draws each group below its label. The longest bar of each spans the chart.
-pub(crate) fn draw_bars(title: &str, groups: &[Bars]) -> String {
+/// Draws each group below its label.
+pub(crate) fn draw_bars(title: &str, groups: &[Bars], scale: Scale) -> String {
+    let longest_of_all = groups.iter().map(Bars::longest).fold(f64::MIN_POSITIVE, f64::max);
     let mut body = String::new();
     let mut add = |text: String| writeln!(body, "{text}").expect("a string can be written");
     let mut y = TOP + LEADING;
     for group in groups {
         add(format!("<text x=\"{LEFT}\" y=\"{}\">{}</text>", y - 2.0, group.label));
-        let longest = group.values.iter().map(|(_, value)| *value).fold(f64::MIN_POSITIVE, f64::max);
+        let longest = match scale {
+            Scale::PerGroup => group.longest(),
+            Scale::Shared => longest_of_all,
+        };
         for &(system, value) in &group.values {
             y += LEADING;
             let length = value / longest * (WIDTH - LEFT - RIGHT);
@@ -166,9 +185,14 @@ mod tests {
 
     #[test]
     fn bars_are_proportional_to_their_values() {
-        let values = vec![(System::Raftd, 1.0), (System::Valkey, 2.0)];
-        let svg = draw_bars("title", &[Bars { label: "load".to_owned(), decimals: 0, values }]);
-        assert!(svg.contains("width=\"283.0\"") && svg.contains("width=\"566.0\""), "{svg}");
+        let group = |values: &[(System, f64)]| Bars { label: "load".to_owned(), decimals: 0, values: values.to_vec() };
+        let groups = [group(&[(System::Raftd, 1.0), (System::Valkey, 2.0)]), group(&[(System::Raftd, 4.0)])];
+        let widths = |scale| {
+            let svg = draw_bars("title", &groups, scale);
+            svg.split(" width=\"").skip(2).map(|rest| rest.split('"').next().unwrap().to_owned()).collect::<Vec<_>>()
+        };
+        assert_eq!(widths(Scale::PerGroup), ["283.0", "566.0", "566.0"]);
+        assert_eq!(widths(Scale::Shared), ["141.5", "283.0", "566.0"]);
     }
 
     #[test]

@@ -98,7 +98,7 @@ fn restart_cluster(nodes: &mut Nodes<'_>) -> Result<f64> {
 }
 
 /// Runs `work`, and returns how many ms it took.
-fn timed<T>(work: impl FnOnce() -> Result<T>) -> Result<f64> {
+pub(crate) fn timed<T>(work: impl FnOnce() -> Result<T>) -> Result<f64> {
     let begun = Instant::now();
     work()?;
     Ok((begun.elapsed().as_secs_f64() * 1_000.0).round())

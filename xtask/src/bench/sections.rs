@@ -3,7 +3,7 @@
 use super::curves::{self, Curve};
 use super::loads::{FLOOR, SATURATED, SINGLE};
 use super::part::Part;
-use super::plot::{Bars, Line, draw, draw_bars};
+use super::plot::{Bars, Line, Scale, draw, draw_bars};
 use super::results::{ONLY_STEP, Section, median};
 use super::system::System;
 use super::table::{Row, Unit, comparison, markdown, number, whole_number};
@@ -30,6 +30,7 @@ pub(crate) fn blocks(part: Part, section: &Section) -> Vec<Block> {
         Part::Failover | Part::FailoverEqual => vec![gaps(section)],
         Part::Million => vec![million(section)],
         Part::Memory => vec![memory(section)],
+        Part::RoundTrips => round_trips(section),
         Part::Nodes => curve(part, section, &curves::MEMBERS),
         Part::Connections => curve(part, section, &curves::CONNECTIONS),
         Part::Keys => curve(part, section, &curves::KEYS),
@@ -82,6 +83,11 @@ const fn method(part: Part) -> &'static str {
         Part::Memory => {
             "These figures are from one round. Under load, raftd's include up to 256 MiB of history. Valkey's leave out the process that it forks\n\
              to rewrite its file. The peak under small writes is [above](#writes)."
+        }
+        Part::RoundTrips => {
+            "Each node runs in a [network namespace](../internals/testing.md#slow-and-faulty-networks) of its own, and packets between them are delayed.\n\
+             A figure is a median time divided by the round trip, from one round, so it includes the CPU and the disk. Unless a row says otherwise,\n\
+             the round trip is 120 ms, the client runs beside its node, and both systems have the [timers](../operate/sites.md#timers) for that distance."
         }
         Part::Nodes => {
             "From here on raftd runs alone, for one round and by default with 256 writes in flight. All members share the cores and the disk."
@@ -175,7 +181,7 @@ fn etcd_api(section: &Section) -> Vec<Block> {
         Row::new("an event", "watch.servers.cpu_us_per_op", Unit { divisor: 1_000.0, decimals: 1 }),
     ];
     vec![
-        bar_chart("The etcd API: per second (longer is better)", section, &rates),
+        bar_chart("The etcd API: per second (longer is better)", section, &rates, Scale::PerGroup),
         table("per second", section, &rates),
         table("CPU time, µs", section, &costs),
     ]
@@ -202,7 +208,7 @@ fn redis(section: &Section) -> Vec<Block> {
         Row::new("peak memory, MiB", "bulk.peak_resident_bytes", Unit::MIB),
     ];
     vec![
-        bar_chart("One Redis client: median latency in µs (shorter is better)", section, &latencies),
+        bar_chart("One Redis client: median latency in µs (shorter is better)", section, &latencies, Scale::PerGroup),
         table("one client, median µs", section, &latencies),
         table("per second", section, &rates),
         table("a bulk load", section, &bulk),
@@ -314,6 +320,47 @@ const fn curve_rate_name(curve: &Curve) -> &'static str {
     if curve.usual.is_some() { "relative rate, %" } else { "per second" }
 }
 
+fn round_trips(section: &Section) -> Vec<Block> {
+    let row = |label, figure| Row::new(label, figure, Unit::TENTHS);
+    let requests = [
+        row("write at the leader", "write_at_leader"),
+        row("write at a follower", "write_at_follower"),
+        row("linearizable read at the leader, 100 ms", "read_at_leader"),
+        row("eight such readers, 120 ms", "eight_readers"),
+        row("linearizable read at a follower", "read_at_follower"),
+        row("write until its event at a follower, etcd API", "event_at_follower"),
+        row("write of 1 MB by a distant client, etcd API", "large_put"),
+        row("one command with TLS by a distant client, 230 ms", "one_command"),
+    ];
+    let transfers = [
+        row("snapshot of 30 MB to a follower, round trips", "snapshot"),
+        row("backup of 30 MB to a distant client, round trips", "backup"),
+        Row::new(
+            "snapshot of 12 MB at 8 Mbit/s and 10 ms, default timers, s",
+            "narrow_snapshot_ms",
+            Unit { divisor: 1_000.0, decimals: 1 },
+        ),
+    ];
+    let redis = [
+        ("`PING` at the leader", "ping"),
+        ("`MULTI`, eight commands and `EXEC`, each sent after the last reply", "multi"),
+        ("`SET` of 8 MB at the leader", "large_set_at_leader"),
+        ("`SET` of 8 MB at a follower", "large_set_at_follower"),
+    ];
+    let of_raftd = |(label, figure): (&str, &str)| {
+        vec![label.to_owned(), Unit::TENTHS.print(section.median(System::Raftd.name(), ONLY_STEP, figure))]
+    };
+    let method = "For a distant client, the nodes are close together. Commands and backups use `raftctl` and `etcdctl`, and include their start. A snapshot\n\
+                  lasts from the follower's start until it serves the last write.";
+    vec![
+        bar_chart("Round trips per request (shorter is better)", section, &requests, Scale::Shared),
+        table("round trips", section, &requests),
+        Block::Text(method.to_owned()),
+        table("transfers", section, &transfers),
+        Block::Text(markdown(&["round trips of a Redis client", "raftd"], redis.into_iter().map(of_raftd))),
+    ]
+}
+
 fn table(corner: &str, section: &Section, rows: &[Row]) -> Block {
     Block::Text(comparison(corner, section, rows))
 }
@@ -332,7 +379,7 @@ fn rate_chart(part: Part, section: &Section) -> Block {
     Block::Chart(draw(&format!("{}: operations per second", part.title()), "requests in flight", &lines))
 }
 
-fn bar_chart(title: &str, section: &Section, rows: &[Row]) -> Block {
+fn bar_chart(title: &str, section: &Section, rows: &[Row], scale: Scale) -> Block {
     let groups: Vec<Bars> = rows.iter().map(|row| row.bars(section)).collect();
-    Block::Chart(draw_bars(title, &groups))
+    Block::Chart(draw_bars(title, &groups, scale))
 }

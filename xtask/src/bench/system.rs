@@ -29,6 +29,33 @@ pub(crate) enum Tuning {
     EqualTimers,
     /// raftd serves the reads of Redis clients under its lease.
     RedisLeaseReads,
+    /// The timers of `docs/operate/sites.md` for round trips of up to 100 ms, for all systems.
+    Continent,
+    /// Those for up to 300 ms.
+    World,
+    /// The same, and clients need TLS. The certificate is `server.pem`, beside the folders of the nodes.
+    WorldWithTls,
+    /// The same timers, and snapshots are taken early, so that a node that has missed some megabytes needs one.
+    WorldWithSnapshots,
+    /// Early snapshots with the default timers.
+    Snapshots,
+}
+
+impl Tuning {
+    /// The minimum election timeout and the heartbeat interval in ms, unless they are each system's default. Both systems wait for up
+    /// to twice that timeout.
+    const fn timers_ms(self) -> Option<(u64, u64)> {
+        match self {
+            Self::Default | Self::RedisLeaseReads | Self::Snapshots => None,
+            Self::EqualTimers => Some((200, 20)),
+            Self::Continent => Some((1_000, 100)),
+            Self::World | Self::WorldWithTls | Self::WorldWithSnapshots => Some((3_000, 300)),
+        }
+    }
+
+    const fn has_early_snapshots(self) -> bool {
+        matches!(self, Self::WorldWithSnapshots | Self::Snapshots)
+    }
 }
 
 /// The programs of one system.
@@ -36,6 +63,8 @@ pub(crate) enum Tuning {
 pub(crate) struct Programs {
     pub(crate) system: System,
     pub(crate) server: PathBuf,
+    /// Its own command-line client.
+    pub(crate) client: PathBuf,
     pub(crate) loader: PathBuf,
     pub(crate) version: String,
 }
@@ -81,7 +110,7 @@ impl System {
     pub(crate) const fn has(self, part: Part) -> bool {
         match part {
             Part::Put | Part::Local | Part::Million => true,
-            Part::Get | Part::Mix | Part::EtcdApi | Part::Failover | Part::FailoverEqual => {
+            Part::Get | Part::Mix | Part::EtcdApi | Part::Failover | Part::FailoverEqual | Part::RoundTrips => {
                 !matches!(self, Self::Valkey)
             }
             Part::Redis | Part::RedisReplicated | Part::RedisMemory | Part::Lua | Part::Memory => {
@@ -95,12 +124,12 @@ impl System {
 
     /// Its programs: ours are among `built`, and the others on the `PATH`.
     pub(crate) fn programs(self, built: &Built) -> Result<Programs> {
-        let server = match self {
-            Self::Raftd => built.find("raftd")?,
-            Self::Etcd => PathBuf::from("etcd"),
-            Self::Valkey => PathBuf::from("valkey-server"),
+        let (server, client) = match self {
+            Self::Raftd => (built.find("raftd")?, built.find("raftctl")?),
+            Self::Etcd => ("etcd".into(), "etcdctl".into()),
+            Self::Valkey => ("valkey-server".into(), "valkey-cli".into()),
         };
-        Ok(Programs { system: self, version: version_of(&server)?, server, loader: built.find("raftd-load")? })
+        Ok(Programs { system: self, version: version_of(&server)?, server, client, loader: built.find("raftd-load")? })
     }
 }
 
@@ -116,23 +145,36 @@ impl Programs {
             System::Raftd => {
                 command.args(["--id", &id.to_string(), "--listen", &own.client, "--peer-listen", &own.peer]);
                 command.args(["--cluster", &list(&|id, address| format!("{id}={}", address.peer))]);
-                if tuning == Tuning::EqualTimers {
-                    command.args(["--election-timeout", "200ms..400ms", "--heartbeat-interval", "20ms"]);
+                // Without users, these are the default only on loopback.
+                command.args(["--protocols", "view,etcd,kv,redis"]);
+                if let Some((election, heartbeat)) = tuning.timers_ms() {
+                    command.arg(format!("--election-timeout={election}ms..{}ms", 2 * election));
+                    command.arg(format!("--heartbeat-interval={heartbeat}ms"));
+                }
+                if tuning.has_early_snapshots() {
+                    command.args(["--snapshot-threshold", "2MiB"]);
                 }
                 if tuning == Tuning::RedisLeaseReads {
                     command.args(["--read-lease", "100ms", "--redis-lease-reads"]);
                 }
             }
             System::Etcd => {
-                let (client, peer) = (format!("http://{}", own.client), format!("http://{}", own.peer));
-                command.args(["--name", &format!("n{id}"), "--log-level", "error", "--logger", "zap"]);
+                let scheme = if tuning == Tuning::WorldWithTls { "https" } else { "http" };
+                let (client, peer) = (format!("{scheme}://{}", own.client), format!("http://{}", own.peer));
+                // Only its log shows that it has received a snapshot.
+                let log_level = if tuning.has_early_snapshots() { "info" } else { "error" };
+                command.args(["--name", &format!("n{id}"), "--log-level", log_level, "--logger", "zap"]);
                 command.args(["--listen-client-urls", &client, "--advertise-client-urls", &client]);
                 command.args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer]);
                 command.args(["--initial-cluster", &list(&|id, address| format!("n{id}=http://{}", address.peer))]);
                 // A long run exceeds the default of 2 GiB.
                 command.args(["--quota-backend-bytes", "8589934592"]);
-                if tuning == Tuning::EqualTimers {
-                    command.args(["--election-timeout", "200", "--heartbeat-interval", "20"]);
+                if let Some((election, heartbeat)) = tuning.timers_ms() {
+                    command
+                        .args([format!("--election-timeout={election}"), format!("--heartbeat-interval={heartbeat}")]);
+                }
+                if tuning.has_early_snapshots() {
+                    command.args(["--snapshot-count", "1000"]);
                 }
             }
             System::Valkey => {
@@ -154,6 +196,10 @@ impl Programs {
                 let primary = nodes.first().filter(|_| id > 1).and_then(|primary| primary.client.rsplit_once(':'));
                 command.args(primary.into_iter().flat_map(|(host, port)| ["--replicaof", host, port]));
             }
+        }
+        if tuning == Tuning::WorldWithTls {
+            command.arg("--cert-file").arg(folder.with_file_name("server.pem"));
+            command.arg("--key-file").arg(folder.with_file_name("server-key.pem"));
         }
         command
             .arg(if self.system == System::Valkey { "--dir" } else { "--data-dir" })

@@ -23,6 +23,8 @@ pub(crate) struct Tool {
 }
 
 const ETCD: Tool = Tool { program: "etcd", option: None, source: "on Debian: apt install etcd-server" };
+const ETCDCTL: Tool = Tool { program: "etcdctl", option: None, source: "on Debian: apt install etcd-client" };
+const IP: Tool = Tool { program: "ip", option: None, source: "on Debian: apt install iproute2" };
 const VALKEY: Tool = Tool { program: "valkey-server", option: None, source: "conda-forge has valkey-server" };
 const CLI: Tool = Tool { program: "valkey-cli", ..VALKEY };
 const BENCHMARK: Tool =
@@ -44,6 +46,7 @@ pub(crate) const fn of_part(part: Part) -> &'static [Tool] {
         Part::Redis => &[BENCHMARK, CLI, NODE, NPM],
         Part::RedisReplicated | Part::RedisMemory => &[BENCHMARK],
         Part::Lua => &[PYTHON],
+        Part::RoundTrips => &[ETCDCTL, IP],
         Part::Put | Part::Get | Part::Local | Part::Mix | Part::EtcdApi => &[],
         Part::Failover | Part::FailoverEqual | Part::Million | Part::Memory => &[],
         Part::Nodes | Part::Connections | Part::Keys | Part::Values | Part::Followers => &[],

@@ -41,6 +41,12 @@ pub(crate) enum Kind {
     Txn,
     /// Writes of a key with 1,000 watches, each until all have the event; etcd API only, one in flight
     Watch,
+    /// Writes of a key, each until a watch at the second endpoint has the event; etcd API only, one in flight
+    Event,
+    /// `PING`; Redis only
+    Ping,
+    /// `MULTI`, eight writes and `EXEC`, each sent after the last reply; Redis only, one in flight
+    Multi,
 }
 
 /// The keys and their values.
@@ -90,6 +96,9 @@ pub(crate) struct Plan {
     #[command(flatten)]
     #[serde(flatten)]
     pub(crate) data: Data,
+    /// Pause for a random time of up to this many ms before each request, so that requests do not fall into step with heartbeats
+    #[arg(long, default_value_t = 0)]
+    pub(crate) pause_ms: u64,
     /// Warm-up before the measurement, in ms
     #[arg(long, default_value_t = 500)]
     pub(crate) warm_up_ms: u64,
@@ -174,7 +183,8 @@ impl Samples {
 
 /// Measures `plan`, and what the `servers` spend during the window.
 pub(crate) async fn run<T: Target>(endpoints: &[String], plan: Plan, servers: &[Server]) -> Result<Measured> {
-    ensure!(plan.kind != Kind::Watch || plan.in_flight == 1, "--kind watch needs --in-flight 1");
+    let is_sequential = matches!(plan.kind, Kind::Watch | Kind::Event | Kind::Multi);
+    ensure!(!is_sequential || plan.in_flight == 1, "this --kind needs --in-flight 1");
     let mut connections = Vec::new();
     for _ in 0..plan.connections.min(plan.in_flight).max(1) {
         let target = T::connect(endpoints).await?;
@@ -253,6 +263,9 @@ async fn repeat<T: Target>(target: T, plan: Plan, number: u64, samples: Arc<Mute
     let mut random = Pcg64Mcg::seed_from_u64(number);
     let value = plan.data.value();
     while lock(&samples).phase != Phase::Over {
+        if plan.pause_ms > 0 {
+            tokio::time::sleep(Duration::from_millis(random.next_u64() % plan.pause_ms)).await;
+        }
         let key = plan.data.key(random.next_u64() % plan.data.keys);
         let begun = Instant::now();
         let result = match plan.kind {
@@ -262,6 +275,9 @@ async fn repeat<T: Target>(target: T, plan: Plan, number: u64, samples: Arc<Mute
             Kind::Local => target.get(key, Read::Local).await.map(drop),
             Kind::Txn => target.compare_and_put(key, value.clone()).await,
             Kind::Watch => target.put_watched(value.clone()).await,
+            Kind::Event => target.put_watched_elsewhere(value.clone()).await,
+            Kind::Ping => target.ping().await,
+            Kind::Multi => target.put_in_multi(key, value.clone()).await,
         };
         let has_failed = result.is_err();
         lock(&samples).add(result, begun.elapsed());

@@ -35,8 +35,30 @@ pub(crate) struct Etcd {
     first: Client,
     /// The node that has acknowledged the last write of [`Target::put_with_retries`].
     last_good: Arc<Mutex<Client>>,
-    /// Empty until [`Target::put_watched`] is called.
+    /// Empty until a watched key is written.
     watches: Arc<Mutex<Vec<Watches>>>,
+}
+
+impl Etcd {
+    /// Writes [`WATCHED_KEY`], and waits until each of its watches at `endpoint` has the event. The first call creates them.
+    async fn put_until_events(
+        &self,
+        value: Bytes,
+        endpoint: &str,
+        stream_count: usize,
+        per_stream: usize,
+    ) -> Result<()> {
+        let mut streams = self.watches.lock().await;
+        while streams.len() < stream_count {
+            streams.push(Watches::open(endpoint, per_stream).await?);
+        }
+        self.put(WATCHED_KEY, value).await?;
+        for stream in streams.iter_mut() {
+            let events = stream.receive_for_each().await?;
+            ensure!(events == per_stream, "{per_stream} watches have received {events} events");
+        }
+        Ok(())
+    }
 }
 
 impl Target for Etcd {
@@ -74,16 +96,12 @@ impl Target for Etcd {
 
     async fn put_watched(&self, value: Bytes) -> Result<()> {
         let endpoint = self.endpoints.first().context("no endpoints given")?;
-        let mut streams = self.watches.lock().await;
-        while streams.len() < WATCH_STREAMS {
-            streams.push(Watches::open(endpoint).await?);
-        }
-        self.put(WATCHED_KEY, value).await?;
-        for stream in streams.iter_mut() {
-            let events = stream.receive_for_each().await?;
-            ensure!(events == WATCHES_PER_STREAM, "{WATCHES_PER_STREAM} watches have received {events} events");
-        }
-        Ok(())
+        self.put_until_events(value, endpoint, WATCH_STREAMS, WATCHES_PER_STREAM).await
+    }
+
+    async fn put_watched_elsewhere(&self, value: Bytes) -> Result<()> {
+        let endpoint = self.endpoints.get(1).context("this load needs two endpoints")?;
+        self.put_until_events(value, endpoint, 1, 1).await
     }
 
     async fn get(&self, key: Bytes, read: Read) -> Result<Option<Bytes>> {
@@ -148,6 +166,7 @@ impl Target for Etcd {
 
 /// One stream of watches of [`WATCHED_KEY`].
 struct Watches {
+    count: usize,
     /// Dropping it would end the stream.
     _requests: mpsc::Sender<WatchRequest>,
     responses: Responses<WatchResponse>,
@@ -155,14 +174,14 @@ struct Watches {
 
 impl Watches {
     /// Returns when the server has created all of them.
-    async fn open(endpoint: &str) -> Result<Self> {
-        let (requests, receiver) = mpsc::channel(WATCHES_PER_STREAM);
-        for _ in 0..WATCHES_PER_STREAM {
+    async fn open(endpoint: &str, count: usize) -> Result<Self> {
+        let (requests, receiver) = mpsc::channel(count);
+        for _ in 0..count {
             let create = WatchCreateRequest { key: WATCHED_KEY, ..WatchCreateRequest::default() };
             requests.try_send(WatchRequest { create_request: Some(create), ..WatchRequest::default() })?;
         }
         let responses = connect(endpoint).await?.stream(Method::Watch, receiver).await?;
-        let mut watches = Self { _requests: requests, responses };
+        let mut watches = Self { count, _requests: requests, responses };
         watches.receive_for_each().await?;
         Ok(watches)
     }
@@ -170,7 +189,7 @@ impl Watches {
     /// Waits for as many responses as there are watches, and counts their events.
     async fn receive_for_each(&mut self) -> Result<usize> {
         let mut events = 0;
-        for _ in 0..WATCHES_PER_STREAM {
+        for _ in 0..self.count {
             let response = self.responses.next().await?.context("the stream has ended")?;
             events += response.events.len();
         }

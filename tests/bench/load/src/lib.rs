@@ -66,6 +66,21 @@ pub trait Target: Clone + Send + Sync + 'static {
         async { bail!("this load needs --protocol etcd") }
     }
 
+    /// Writes a key that is watched at the second endpoint, and waits for its event.
+    fn put_watched_elsewhere(&self, _value: Bytes) -> impl Future<Output = Result<()>> + Send {
+        async { bail!("this load needs --protocol etcd") }
+    }
+
+    /// Sends a request that reads and writes nothing.
+    fn ping(&self) -> impl Future<Output = Result<()>> + Send {
+        async { bail!("this load needs --protocol redis") }
+    }
+
+    /// Writes a key eight times in a transaction, and waits for the reply to each command.
+    fn put_in_multi(&self, _key: Bytes, _value: Bytes) -> impl Future<Output = Result<()>> + Send {
+        async { bail!("this load needs --protocol redis") }
+    }
+
     /// Reads a key.
     fn get(&self, key: Bytes, read: Read) -> impl Future<Output = Result<Option<Bytes>>> + Send;
 

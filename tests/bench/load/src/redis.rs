@@ -22,6 +22,9 @@ use crate::{Read, Target};
 /// More than the requests in flight on one connection.
 const MAX_WAITING: usize = 1 << 14;
 
+/// The writes of [`Target::put_in_multi`].
+const MULTI_WRITES: usize = 8;
+
 /// How many connections are waiting for their writes.
 static WRITING: AtomicUsize = AtomicUsize::new(0);
 
@@ -69,6 +72,19 @@ impl<const WAITAOF: bool> Target for Redis<WAITAOF> {
         self.call("MSET", pairs.into_iter().flat_map(<[Bytes; 2]>::from)).await.map(drop)
     }
 
+    async fn ping(&self) -> Result<()> {
+        self.call("PING", []).await.map(drop)
+    }
+
+    async fn put_in_multi(&self, key: Bytes, value: Bytes) -> Result<()> {
+        ensure!(!WAITAOF, "this load needs --protocol redis");
+        self.call("MULTI", []).await?;
+        for _ in 0..MULTI_WRITES {
+            self.put(key.clone(), value.clone()).await?;
+        }
+        self.call("EXEC", []).await.map(drop)
+    }
+
     async fn get(&self, key: Bytes, _: Read) -> Result<Option<Bytes>> {
         self.call("GET", [key]).await
     }
@@ -109,9 +125,8 @@ async fn serve(mut stream: BufReader<TcpStream>, mut waiting: mpsc::Receiver<Req
                 encode(&["WAIT", "1", "0"].map(Bytes::from), &mut out);
                 reply_count += 1;
             }
-            // Its reply is a list of two numbers.
             encode(&["WAITAOF", "1", "1", "0"].map(Bytes::from), &mut out);
-            reply_count += 3;
+            reply_count += 1;
         }
         stream.write_all(&out).await?;
         out.clear();
@@ -135,15 +150,23 @@ fn encode(words: &[Bytes], out: &mut Vec<u8>) {
     }
 }
 
-/// Reads one item of a reply, and returns it if it is a string of any length.
+/// Reads a reply, and returns it if it is a string of any length. The items of a list must be numbers or statuses, and are skipped.
 async fn read_reply(stream: &mut BufReader<TcpStream>) -> Result<Option<Bytes>> {
-    let mut line = String::new();
-    ensure!(stream.read_line(&mut line).await? > 0 && !line.starts_with('-'), "the server says {line:?}");
-    let Some(Ok(length)) = line.strip_prefix('$').map(|length| length.trim_end().parse::<usize>()) else {
-        return Ok(None);
-    };
+    let line = read_line(stream).await?;
+    let length_after = |kind| line.strip_prefix(kind)?.trim_end().parse::<usize>().ok();
+    for _ in 0..length_after('*').unwrap_or(0) {
+        read_line(stream).await?;
+    }
+    let Some(length) = length_after('$') else { return Ok(None) };
     let mut value = vec![0; length + 2];
     stream.read_exact(&mut value).await?;
     value.truncate(length);
     Ok(Some(value.into()))
+}
+
+/// Reads a line that is not an error.
+async fn read_line(stream: &mut BufReader<TcpStream>) -> Result<String> {
+    let mut line = String::new();
+    ensure!(stream.read_line(&mut line).await? > 0 && !line.starts_with('-'), "the server says {line:?}");
+    Ok(line)
 }

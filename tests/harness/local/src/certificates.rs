@@ -2,12 +2,13 @@
 
 use std::fs::{self, File};
 use std::io::Write;
+use std::net::IpAddr;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use rcgen::ExtendedKeyUsagePurpose::{ClientAuth, ServerAuth};
-use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair, KeyUsagePurpose};
+use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair, KeyUsagePurpose, SanType};
 
 /// A CA. Its key is never written, so that trusting it trusts nothing but what it has issued here.
 pub struct Authority {
@@ -46,6 +47,16 @@ impl Authority {
     /// If a file cannot be written.
     pub fn issue(&self, name: &str) -> Result<()> {
         self.issue_changed(name, |_| {})
+    }
+
+    /// As [`Authority::issue`], for a server at any of these addresses.
+    ///
+    /// # Errors
+    /// As [`Authority::issue`].
+    pub fn issue_for(&self, name: &str, addresses: impl Iterator<Item = IpAddr>) -> Result<()> {
+        self.issue_changed(name, |parameters| {
+            parameters.subject_alt_names = addresses.map(SanType::IpAddress).collect()
+        })
     }
 
     /// As [`Authority::issue`], with a change to the certificate.
