@@ -64,8 +64,10 @@ fn a_watch_leaves_a_node_that_has_vanished() {
 
         sites.hosts().set_links(&[3], &[CLIENTS, 1, 2], Link::CUT);
         sites.hosts().set_links(&[CLIENTS], &[1, 2], Link::PERFECT);
-        done(&ctl(&[1, 2]).with("--timeout", "30s"), "set key news");
+        let writer = ctl(&[1, 2]).with("--timeout", "30s");
+        done(&writer, "set key news --ttl 24s");
         assert_eq!(next_line()["value"], "news");
+        assert_eq!(writer.run(&["get", "key"]).json()["found"], true, "the event is of use only until its key expires");
     });
 }
 
