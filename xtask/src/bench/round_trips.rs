@@ -110,8 +110,9 @@ impl<'a> Trial<'a> {
         self.count("eight_readers", self.beside(&nodes, leader, &EIGHT_READERS)?, REGIONS);
         self.count("read_at_follower", self.beside(&nodes, follower, &READ)?, REGIONS);
 
-        // The clients' host is beside every node, as the writer and the watcher must be.
         nodes.protocol = System::Etcd.protocol();
+        self.count("etcd_read_at_follower", self.beside(&nodes, follower, &READ)?, REGIONS);
+        // The clients' host is beside every node, as the writer and the watcher must be.
         self.count("event_at_follower", median_ms(&nodes, leader, &EVENT)?, REGIONS);
 
         if self.programs.system == System::Raftd {

@@ -328,6 +328,7 @@ fn round_trips(section: &Section) -> Vec<Block> {
         row("linearizable read at the leader, 100 ms", "read_at_leader"),
         row("eight such readers, 120 ms", "eight_readers"),
         row("linearizable read at a follower", "read_at_follower"),
+        row("the same, etcd API", "etcd_read_at_follower"),
         row("write until its event at a follower, etcd API", "event_at_follower"),
         row("write of 1 MB by a distant client, etcd API", "large_put"),
         row("one command with TLS by a distant client, 230 ms", "one_command"),
