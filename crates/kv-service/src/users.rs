@@ -95,8 +95,7 @@ impl Users {
         if is_login || matches!(&wanted, UserCall::Change(_, change) if change.password().is_some()) {
             self.callers.check_confidential(request.id.connection)?;
         }
-        let deadline =
-            if is_login { login::confirmation_deadline(&request, context.now) } else { request.early_deadline };
+        let deadline = if is_login { login::confirmation_deadline(&request, context) } else { request.early_deadline };
         request.read = Some(PendingRead::Users(Box::new(wanted)));
         context.node.read(Waiting::Client(request), deadline);
         Ok(())

@@ -13,11 +13,15 @@ use crate::errors::rejection;
 use crate::passwords::{self, DerivedKey};
 use crate::request::ClientRequest;
 
-/// How long a login waits for a read index. Then it goes by this node's own state.
-const CONFIRMATION_LIMIT: Duration = Duration::from_millis(500);
+/// How long a login waits for a node without a leader to find one.
+const LEADERLESS_LIMIT: Duration = Duration::from_millis(500);
 
-pub(super) fn confirmation_deadline(request: &ClientRequest, now: Instant) -> Instant {
-    now.after(CONFIRMATION_LIMIT.min(request.deadline.since(now) / 2))
+/// Until when a login waits for a read index. Then it goes by this node's own state, in the other half of its time.
+pub(super) fn confirmation_deadline(request: &ClientRequest, context: &Context<'_, '_>) -> Instant {
+    let half = request.deadline.since(context.now) / 2;
+    // A leader may be at any distance.
+    let limit = if context.node.has_leader() { half } else { half.min(LEADERLESS_LIMIT) };
+    context.now.after(limit)
 }
 
 impl Users {
