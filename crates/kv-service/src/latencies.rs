@@ -33,9 +33,11 @@ impl CallKind {
             ApiCall::Read(_, consistency) | ApiCall::ListAnnex(_, consistency) => Self::of_read(*consistency),
             ApiCall::ReadAt(..) => Self::LocalRead,
             ApiCall::Backup(_) | ApiCall::CopyLog(_) => Self::Backup,
+            ApiCall::Transfer { first, .. } => Self::of(first),
             ApiCall::Users(_) => Self::Auth,
             ApiCall::Watch { .. }
             | ApiCall::Unwatch(_)
+            | ApiCall::EndTransfer(_)
             | ApiCall::Progress
             | ApiCall::Inquiry(_)
             | ApiCall::Status(_)

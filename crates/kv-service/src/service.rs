@@ -1,7 +1,7 @@
 //! The client service: turns the frames of clients into requests to the node, and the node's answers into frames.
 //!
 //! A request is decoded here, begins in `serve` and ends in `complete`. In between, the service keeps nothing but what travels
-//! with the request, the watches, the pins, and the user of each connection.
+//! with the request, the watches, the pins, the transfers, and the user of each connection.
 
 mod complete;
 mod metrics;
@@ -12,9 +12,9 @@ use std::sync::Arc;
 use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
-use kv_store::api::Request;
+use kv_store::api::{Request, ResponseBody};
 use kv_store::auth::PasswordHash;
-use kv_store::protocol::{ApiCall, Profile};
+use kv_store::protocol::{ApiCall, Profile, disguise};
 use kv_store::{NodeMemory, NodeStatistics, Policy};
 use raft_core::Instant;
 use raft_net::{Frame, FrameKind};
@@ -38,6 +38,7 @@ use crate::redis_lease::RedisLease;
 use crate::request::{ClientRequest, PendingRead, RequestId, Waiting};
 use crate::settings::ServiceLimits;
 use crate::slow_log::SlowLog;
+use crate::transfers::Transfers;
 use crate::users::Users;
 use crate::watch_requests::WatchRequests;
 
@@ -55,6 +56,7 @@ pub struct ClientService {
     audit_log: Option<&'static dyn AuditLog>,
     watches: WatchRequests,
     pins: Pins,
+    transfers: Transfers,
     lease_reads: LeaseReads,
     own_state: OwnState,
     maintenance: Maintenance,
@@ -85,6 +87,7 @@ impl ClientService {
             audit_log: None,
             watches: WatchRequests::new(limits.unwritten_bytes),
             pins: Pins::new(limits.policy.history_bytes.max(LEAST_PINNED_BYTES)),
+            transfers: Transfers::default(),
             lease_reads: LeaseReads::default(),
             own_state: OwnState::default(),
             maintenance: Maintenance::default(),
@@ -235,6 +238,10 @@ impl Service<KvMachine> for ClientService {
             }
         };
         let id = RequestId { connection, number: id };
+        if body == disguise::PROBE {
+            // It is not counted, so that an idle client shows as idle.
+            return Context::new(now, node, replies).reply(id, Ok(ResponseBody::Unwatched));
+        }
         let timeout = Duration::from_millis(timeout_ms.into()).min(MAX_TIMEOUT);
         let payload_bytes = frame.payload.len();
         let call = ApiCall::decode(body, frame.payload);
@@ -292,6 +299,7 @@ impl Service<KvMachine> for ClientService {
         let slow = is_slow.then(|| Some((request.arrival(), complete::subject(&request, &answer)?))).flatten();
         if let Err(error) = self.complete(request, answer, &mut context) {
             audit.log(Err(&error));
+            self.transfers.handle_failed(id);
             context.reply(id, Err(error));
         }
         if let (Some((arrival, subject)), Some(outcome)) = (slow, context.outcome()) {
@@ -315,6 +323,7 @@ impl Service<KvMachine> for ClientService {
         }
         self.slow_log.write(&self.users.callers);
         self.clients.remove(connection);
+        self.transfers.end_connection(connection);
         self.watches.end_connection(connection, replies);
     }
 
@@ -342,6 +351,7 @@ impl Service<KvMachine> for ClientService {
         // A new context, which has no outcome of a watch.
         let mut context = Context::new(now, node, replies);
         has_requested |= self.users.advance(&mut self.latencies, &mut context);
+        has_requested |= self.advance_transfers(&mut context);
         let (entries, has_ordered) = self.orders.advance(now, context.node);
         has_requested |= has_ordered;
         for entry in entries.into_iter().chain(self.users.due_initialization(&mut context)) {
@@ -357,6 +367,7 @@ impl Service<KvMachine> for ClientService {
             .into_iter()
             .chain(self.maintenance.next_wakeup())
             .chain(self.users.next_wakeup())
+            .chain(self.transfers.next_wakeup())
             .min()
     }
 }

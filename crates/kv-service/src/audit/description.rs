@@ -40,8 +40,10 @@ impl Description {
             ApiCall::Backup(BackupPart::Begin { .. } | BackupPart::First { .. }) => Self::other("op=backup"),
             // An archiver asks for the end of the log when it starts.
             ApiCall::CopyLog(LogRequest { after: None, .. }) => Self::other("op=archive"),
+            ApiCall::Transfer { first, .. } => Self::of(first),
             ApiCall::Backup(BackupPart::Next(_))
             | ApiCall::CopyLog(_)
+            | ApiCall::EndTransfer(_)
             | ApiCall::Read(..)
             | ApiCall::ReadAt(..)
             | ApiCall::ListAnnex(..)

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use kv_store::api::{Leadership, RequestError, RequestErrorKind, ResponseBody};
 use kv_store::auth::Right;
-use kv_store::protocol::{Outline, disguise};
+use kv_store::protocol::{FoundLog, LogRequest, Outline, disguise};
 use kv_store::{Refusal, Reply};
 use raft_node::{Answer, Failure, StateCopy};
 
@@ -72,8 +72,24 @@ impl ClientService {
         let payload = backup::payload(&request, &copy);
         let body = ResponseBody::Backup(backup::body(copy));
         request.audit.log(Ok(&body));
+        self.transfers.handle_served(request.id, &body, &payload, context.now);
         context.reply_with(request.id, Ok(body), payload);
         Ok(())
+    }
+
+    fn complete_log(&mut self, request: ClientRequest, wanted: LogRequest, context: &mut Context<'_, '_>) {
+        let reply = self.archivers.serve(wanted, context);
+        // The later requests of a transfer would all get the same response before the disk has delivered.
+        let can_wait = self.transfers.is_serving(request.id) && context.now < request.early_deadline;
+        if reply.found == FoundLog::Pending && can_wait {
+            return self.transfers.postpone(request, context.now);
+        }
+        let payload = reply.to_payload();
+        self.last_effort += payload.len() / COPIED_BYTES_PER_EFFORT;
+        let body = disguise::acknowledgement(context.store().revision());
+        request.audit.log(Ok(&body));
+        self.transfers.handle_served(request.id, &body, &payload, context.now);
+        context.reply_with(request.id, Ok(body), payload);
     }
 
     fn handle_failure(
@@ -130,6 +146,10 @@ impl ClientService {
                 let Self { pins, clients, slow_log, .. } = self;
                 let response = StoreReader { pins, clients, slow_log }.read(&request, &read, context);
                 self.last_effort = response.visited;
+                match &response.body {
+                    Ok(body) => self.transfers.handle_served(id, body, &response.payload, context.now),
+                    Err(_) => self.transfers.handle_failed(id),
+                }
                 context.reply_with(id, response.body, response.payload);
             }
             PendingRead::RedisKeys(listing) => {
@@ -138,13 +158,7 @@ impl ClientService {
                 self.clients.note_read(id.connection, page.keys.len());
                 context.reply_with(id, Ok(disguise::acknowledgement(context.store().revision())), page.to_payload());
             }
-            PendingRead::Log(wanted) => {
-                let payload = self.archivers.serve(wanted, context).to_payload();
-                self.last_effort += payload.len() / COPIED_BYTES_PER_EFFORT;
-                let body = disguise::acknowledgement(context.store().revision());
-                request.audit.log(Ok(&body));
-                context.reply_with(id, Ok(body), payload);
-            }
+            PendingRead::Log(wanted) => self.complete_log(request, wanted, context),
             PendingRead::Rights(call) => self.serve(request, *call, Rights::Current, context)?,
             PendingRead::Users(call) => self.users.handle_confirmed(request, *call, Ok(()), context)?,
             PendingRead::Members => {

@@ -106,7 +106,15 @@ impl ClientService {
             }
             ApiCall::CopyLog(wanted) => {
                 request.read = Some(PendingRead::Log(wanted));
-                context.node.read(Waiting::Client(request), deadline);
+                // A read index only shows where the log ends, which the client of a transfer asks afterwards.
+                let consistency =
+                    if self.transfers.is_serving(id) { Consistency::Local } else { Consistency::Linearizable };
+                request_read(request, consistency, context.node);
+            }
+            ApiCall::Transfer { request: wanted, .. } => self.transfers.add(request, *wanted, now),
+            ApiCall::EndTransfer(number) => {
+                self.transfers.end(id.connection, number);
+                context.reply(id, Ok(ResponseBody::Unwatched));
             }
             ApiCall::Backup(part) => {
                 if let BackupPart::Begin { consistency } = part {
@@ -116,6 +124,23 @@ impl ClientService {
             }
         }
         Ok(())
+    }
+
+    /// Serves the next part of each transfer. Returns whether it made requests to the node.
+    pub(super) fn advance_transfers(&mut self, context: &mut Context<'_, '_>) -> bool {
+        let mut has_requested = false;
+        while let Some((request, call)) = self.transfers.take_due(context.now) {
+            let id = request.id;
+            has_requested = true;
+            if let Err(error) = self.serve(request, call, Rights::Current, context) {
+                self.transfers.handle_failed(id);
+                context.reply(id, Err(error));
+            }
+        }
+        for id in self.transfers.take_declined() {
+            context.reply(id, Ok(ResponseBody::Unwatched));
+        }
+        has_requested
     }
 
     fn propose(

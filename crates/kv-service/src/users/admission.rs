@@ -60,10 +60,15 @@ impl Route {
             | ApiCall::Inquiry(_) => Self::Local,
             ApiCall::ReadAt(..) | ApiCall::Watch { .. } => Self::History,
             ApiCall::Backup(_) => Self::Snapshot,
+            ApiCall::Transfer { first, .. } => match Self::of(first) {
+                // The parts of a transfer wait for no read index of their own.
+                Some(Self::Linearizable) => Self::History,
+                route => return route,
+            },
             ApiCall::ChangeMembers(..) => Self::Leader,
             ApiCall::TransferLeadership(_) => Self::Forwarded,
             // They need no right.
-            ApiCall::Unwatch(_) | ApiCall::Progress | ApiCall::Status(_) => return None,
+            ApiCall::Unwatch(_) | ApiCall::EndTransfer(_) | ApiCall::Progress | ApiCall::Status(_) => return None,
             // They are checked when they are read.
             ApiCall::Users(_) | ApiCall::Events(_) => return None,
         })

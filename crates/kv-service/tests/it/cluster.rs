@@ -167,14 +167,18 @@ impl Cluster {
 
     /// Increments the key `k` so many times, each in a revision of its own.
     pub(crate) fn write(&mut self, count: u64) {
-        let leader = self.leader().unwrap();
         for _ in 0..count {
-            let (session, before) =
-                (SessionHeader::only(ClientId(self.requests), Stamp(0), Stamp(u64::MAX)), self.revision(leader));
-            let envelope = session.seal(&Principal::nobody(), &Command::Increment { key: "k".into(), by: 1 });
-            self.send(leader, ConnectionId(0), RequestBody::Write, envelope);
-            self.run_until(|cluster| cluster.revision(leader) > before);
+            self.apply(&Command::Increment { key: "k".into(), by: 1 });
         }
+    }
+
+    /// Writes a command that changes a key.
+    pub(crate) fn apply(&mut self, command: &Command) {
+        let leader = self.leader().unwrap();
+        let before = self.revision(leader);
+        let session = SessionHeader::only(ClientId(self.requests), Stamp(0), Stamp(u64::MAX));
+        self.send(leader, ConnectionId(0), RequestBody::Write, session.seal(&Principal::nobody(), command));
+        self.run_until(|cluster| cluster.revision(leader) > before);
     }
 
     pub(crate) fn revision(&self, node: usize) -> u64 {

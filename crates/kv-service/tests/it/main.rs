@@ -5,3 +5,4 @@ mod cluster;
 mod corrupt_log;
 mod lease_reads;
 mod restoring;
+mod transfers;

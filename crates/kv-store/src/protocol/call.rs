@@ -6,7 +6,7 @@ use super::envelope::decode_whole;
 use super::{
     AnnexListing, AnyEnvelope, AnyRead, AuthRequest, BackupPart, Consistency, EnvelopeError, Inquiry, LogRequest,
     MemberChange, OpRequest, ReadOptions, RequestBody, RequestError, RequestErrorKind, SessionHeader, Token,
-    WatchFormat, auth_request, read_request,
+    TransferRequest, WatchFormat, auth_request, read_request,
 };
 use crate::model::{Change, Keys, MAX_KEY_BYTES, Password, Revision, Right, SizeError, SizeLimits};
 
@@ -69,6 +69,15 @@ pub enum ApiCall {
     Backup(BackupPart),
     /// Returns applied entries of the log.
     CopyLog(LogRequest),
+    /// Returns a part of a transfer.
+    Transfer {
+        /// Which part.
+        request: Box<TransferRequest>,
+        /// The ordinary call for the first part. It covers all later ones, so its right and its limits apply.
+        first: Box<Self>,
+    },
+    /// Ends the transfer with this ID.
+    EndTransfer(u64),
 }
 
 /// A decoded [`AuthRequest`]. Unlike that, it can be matched without a catch-all arm.
@@ -141,6 +150,11 @@ impl ApiCall {
                 }
                 OpRequest::ListAnnex(listing, consistency) => Self::ListAnnex(listing, consistency),
                 OpRequest::CopyLog(request) => Self::CopyLog(request),
+                OpRequest::Transfer(request) => {
+                    let first = Box::new(request.first.to_call());
+                    Self::Transfer { request, first }
+                }
+                OpRequest::EndTransfer(id) => Self::EndTransfer(id),
                 OpRequest::Progress => Self::Progress,
                 OpRequest::Inquiry(inquiry) => Self::Inquiry(inquiry),
             },
@@ -155,8 +169,9 @@ impl ApiCall {
             Self::Watch { keys, .. } => Right::ReadKeys(keys),
             Self::ListAnnex(listing, _) => listing.right(),
             Self::Users(call) => call.right(),
+            Self::Transfer { first, .. } => first.right(),
             // They reveal no more than the revision.
-            Self::Unwatch(_) | Self::Progress | Self::Status(_) => Right::None,
+            Self::Unwatch(_) | Self::EndTransfer(_) | Self::Progress | Self::Status(_) => Right::None,
             Self::Write { .. } | Self::Events(_) | Self::Inquiry(Inquiry::Readable) => Right::User,
             Self::StateHash(_)
             | Self::Inquiry(Inquiry::Clients | Inquiry::AnnexHash(_))
@@ -188,7 +203,9 @@ impl ApiCall {
                     .and_then(|()| SizeError::check_bytes("the request", payload_bytes, MAX_ANNEX_LISTING_BYTES))
             }
             Self::Users(_) => SizeError::check_bytes("the request", payload_bytes, MAX_USER_CALL_BYTES),
+            Self::Transfer { first, .. } => return first.check_sizes(payload_bytes, limits),
             Self::Unwatch(_)
+            | Self::EndTransfer(_)
             | Self::Progress
             | Self::Inquiry(_)
             | Self::Status(_)

@@ -17,6 +17,9 @@ use super::{AuthRequest, OpRequest, RequestBody, ResponseBody};
 use crate::model::Revision;
 use crate::v1::{Effect, Outcome};
 
+/// Asks whether the node is still there. Nodes of every release respond to it at once and to anybody, as no watch has this ID.
+pub const PROBE: RequestBody = RequestBody::Unwatch { id: u64::MAX };
+
 /// The header and the payload of a read or a watch of the model.
 pub fn op_request(request: &OpRequest) -> (RequestBody, Bytes) {
     (RequestBody::Write, request.to_payload())

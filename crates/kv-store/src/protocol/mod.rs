@@ -10,7 +10,7 @@
 //! | `any` | [`AnyWrite`] and [`AnyRead`], which are in those |
 //! | [`disguise`] | the requests that travel under the name of another one |
 //! | `response`, `reply` | responses and watch messages in each version; the store's reply to an entry |
-//! | `wire`, `envelope`, `read_request`, `auth_request`, `details`, `statistics`, `inquiry`, `annex`, `log_copy` | the formats (rule 11) |
+//! | `wire`, `envelope`, `read_request`, `auth_request`, `details`, `statistics`, `inquiry`, `annex`, `log_copy`, `transfer` | the formats (rule 11) |
 //! | `op_decoder` | reading nested operations within limits |
 //! | `compat` | the released types for decoded entries |
 
@@ -32,6 +32,7 @@ mod read_request;
 mod reply;
 mod response;
 mod statistics;
+mod transfer;
 mod wire;
 
 pub use self::annex::{AnnexCursor, AnnexHash, AnnexListing, AnnexPage, AnnexPosition, AnnexStatus};
@@ -52,6 +53,7 @@ pub use self::read_request::{OpRequest, WatchPush};
 pub use self::reply::Reply;
 pub use self::response::{ReadResponse, WatchFormat, WatchMessage};
 pub use self::statistics::{NodeMemory, NodeStatistics};
+pub use self::transfer::{KeysPart, MAX_TRANSFER_KEY_BYTES, TransferPart, TransferRequest};
 pub use self::wire::{
     Backup, BackupPart, BackupPlace, Consistency, LeaderChange, Leadership, MemberAddress, MemberChange, Members,
     NodeAddress, NodeStatus, Push, PushBody, Request, RequestBody, RequestError, RequestErrorKind, Response,

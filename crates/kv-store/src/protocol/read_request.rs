@@ -4,7 +4,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::op_decoder::Decoder;
-use super::{AnnexListing, Consistency, EnvelopeError, Inquiry, LogRequest, RequestError};
+use super::{AnnexListing, Consistency, EnvelopeError, Inquiry, LogRequest, RequestError, TransferRequest};
 use crate::encoding::encoded;
 use crate::model::{KeyChange, Keys, Read, Revision};
 
@@ -51,6 +51,12 @@ pub enum OpRequest {
     /// Returns applied entries of the log.
     #[doc(hidden)]
     CopyLog(LogRequest),
+    /// Returns a part of a transfer.
+    #[doc(hidden)]
+    Transfer(Box<TransferRequest>),
+    /// Ends the transfer with this ID.
+    #[doc(hidden)]
+    EndTransfer(u64),
 }
 
 impl OpRequest {
@@ -96,6 +102,8 @@ impl Decoder<'_> {
             4 => OpRequest::Inquiry(self.value()?),
             5 => OpRequest::ListAnnex(self.value()?, self.value()?),
             6 => OpRequest::CopyLog(self.value()?),
+            7 => OpRequest::Transfer(self.value()?),
+            8 => OpRequest::EndTransfer(self.value()?),
             _ => return Err(postcard::Error::DeserializeBadEnum),
         })
     }
