@@ -8,7 +8,7 @@ use crate::client::{Client, Shared};
 use crate::config::ClientConfig;
 use crate::error::{Error, ErrorKind};
 use crate::net::credentials::Credentials;
-use crate::net::pool::Pool;
+use crate::net::pool::{Opener, Pool};
 use crate::net::tls::Tls;
 
 /// The settings of a [`Client`]. Start with [`Client::builder`], and finish with [`ClientBuilder::build`].
@@ -113,14 +113,13 @@ impl ClientBuilder {
         getrandom::fill(&mut seed).map_err(|error| {
             Error::new(ErrorKind::Server, format!("cannot get random numbers from the operating system: {error}"))
         })?;
-        let state = ClientState::new(config, is_one_shot, u128::from_ne_bytes(seed))?;
-        let mut pool = Pool::new(Arc::clone(state.cluster()), tls);
-        pool.trusts_network = allows_plaintext_passwords;
+        let state = Arc::new(ClientState::new(config, is_one_shot, u128::from_ne_bytes(seed))?);
+        let mut pool = Pool::new(Opener { state: Arc::clone(&state), tls, trusts_network: allows_plaintext_passwords });
         if let Some(server) = in_process {
             let mut routing = state.routing();
             routing.is_pinned = true;
             pool.in_process = Some((routing.first(), server));
         }
-        Ok(Client { shared: Arc::new(Shared { state, pool, credentials }), origin: None })
+        Ok(Client { shared: Arc::new(Shared { state, pool, credentials }), origin: None, outlasts_transfers: false })
     }
 }

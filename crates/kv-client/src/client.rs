@@ -9,13 +9,16 @@ use bytes::Bytes;
 use kv_store::api::{RequestBody, Response, ResponseBody};
 use tokio::time::sleep_until;
 
+use crate::call::handshake::Greeting;
 use crate::call::request::CallRequest;
 use crate::call::state::ClientState;
 use crate::call::{Action, Call};
 use crate::error::{ConnectionError, Error, ErrorKind};
-use crate::net::connection::Connection;
+use crate::net::connection::{Connection, LARGE_BYTES};
 use crate::net::credentials::{Credentials, NOT_CONFIDENTIAL};
-use crate::net::pool::Pool;
+use crate::net::pool::{Pool, PooledConnection};
+use crate::net::race::Race;
+use crate::net::wait::Limits;
 
 /// A client of one cluster, created with [`Client::builder`]. It is cheap to clone, and clones share their connections and
 /// their session.
@@ -27,12 +30,14 @@ pub struct Client {
     pub(crate) shared: Arc<Shared>,
     /// The address of the client of another protocol for which this one acts.
     pub(crate) origin: Option<SocketAddr>,
+    /// Whether a request or a response that still moves may take longer than the timeout.
+    pub(crate) outlasts_transfers: bool,
 }
 
 /// What the clones of a client share.
 #[derive(Debug)]
 pub(crate) struct Shared {
-    pub(crate) state: ClientState,
+    pub(crate) state: Arc<ClientState>,
     pub(crate) pool: Pool,
     pub(crate) credentials: Option<Credentials>,
 }
@@ -51,6 +56,21 @@ impl Client {
         Self { origin, ..self }
     }
 
+    /// The same client, whose timeout measures silence: it does not give up a large request or response that still moves over a
+    /// slow network. For `raftctl` and the archiver, which have no deadline of their own.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn outlasting_transfers(self) -> Self {
+        Self { outlasts_transfers: true, ..self }
+    }
+
+    /// Returns the round trip to the nearest node that this runtime has a connection to. For `raftctl`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn round_trip(&self) -> Option<Duration> {
+        self.shared.pool.connected().iter().map(|(_, connection)| connection.round_trip).min()
+    }
+
     /// Returns the deadline of an operation that starts now.
     pub(crate) fn deadline(&self) -> Instant {
         // A timeout beyond the clock's range is as good as one of a year.
@@ -67,9 +87,12 @@ impl Client {
         deadline: Instant,
     ) -> Pin<Box<impl Future<Output = Result<(ResponseBody, Bytes), Error>>>> {
         let Shared { state, pool, .. } = &*self.shared;
-        let (has_password, mut call) = (request.has_password(), Call::new(request, deadline));
+        let has_password = request.has_password();
+        let is_lengthy = request.is_lengthy();
+        let mut call = Call::new(request, deadline);
         Box::pin(async move {
             let mut connection: Option<Arc<Connection>> = None;
+            let mut race = Race::new();
             let mut at = now();
             let mut action = call.attempt(state, at);
             loop {
@@ -77,22 +100,32 @@ impl Client {
                     Action::Connect { ref address, until } => {
                         // One that the pool does not keep would occupy a slot of the server, perhaps its last.
                         connection = None;
-                        let pooled = pool.connection(address, until.saturating_duration_since(at)).await;
+                        let pooled = match pool.open_connection(address).filter(|_| race.is_empty()) {
+                            Some(connection) => Ok((
+                                Arc::clone(address),
+                                PooledConnection { connection, greeting: Greeting::default() },
+                            )),
+                            // Boxed, so that the future of every request stays small.
+                            None => Box::pin(pool.race_for_connection(&mut race, address, until.into())).await,
+                        };
                         at = now();
                         match pooled {
-                            Ok(pooled) if has_password && !pooled.connection.is_confidential => {
+                            Ok((_, pooled)) if has_password && !pooled.connection.is_confidential => {
                                 call.fail(Error::denied(NOT_CONFIDENTIAL))
                             }
-                            Ok(pooled) => {
+                            Ok((address, pooled)) => {
                                 connection = Some(pooled.connection);
-                                call.handle_connected(state, &pooled.greeting, at)
+                                call.handle_connected_to(state, address, &pooled.greeting, at)
                             }
                             Err(reason) => call.handle_unreachable(state, reason, at),
                         }
                     }
                     Action::Send { ref body, ref payload, until, deadline } => {
                         let connection = connection.as_ref().expect("a call connects before it sends");
-                        let sent = self.send(connection, body, payload, until.into(), deadline.into()).await;
+                        // The nodes may need longer than an attempt to replicate a large write, and a retry would double that.
+                        let is_lengthy = is_lengthy || payload.len() > LARGE_BYTES;
+                        let limits = Limits { is_lengthy, ..Limits::new(until.into(), deadline.into()) };
+                        let sent = self.send(connection, body, payload, limits).await;
                         at = now();
                         match sent {
                             Ok((response, payload)) => call.handle_response(state, response, payload, at),
@@ -106,6 +139,7 @@ impl Client {
                     }
                     Action::Reconnect => {
                         pool.renew();
+                        race = Race::new();
                         call.attempt(state, at)
                     }
                     Action::Finish(result) => return result,
@@ -120,15 +154,18 @@ impl Client {
         connection: &Connection,
         body: &RequestBody,
         payload: &Bytes,
-        until: tokio::time::Instant,
-        deadline: tokio::time::Instant,
+        limits: Limits,
     ) -> Result<(Response, Bytes), ConnectionError> {
+        let limits = self.adapt(limits, connection);
         match &self.shared.credentials {
-            Some(credentials) => {
-                credentials.request(connection, body, payload, self.origin.as_ref(), until, deadline).await
-            }
-            None => connection.request_with_payload(body, payload, self.origin.as_ref(), until, deadline).await,
+            Some(credentials) => credentials.request(connection, body, payload, self.origin.as_ref(), limits).await,
+            None => connection.request_with_payload(body, payload, self.origin.as_ref(), limits).await,
         }
+    }
+
+    /// Returns the limits for a request of this client over the distance of `connection`.
+    pub(crate) fn adapt(&self, limits: Limits, connection: &Connection) -> Limits {
+        Limits { outlasts_transfers: self.outlasts_transfers, ..limits.extended(connection.travel_time()) }
     }
 }
 

@@ -57,14 +57,14 @@ impl ClientConfig {
         Ok(())
     }
 
-    /// How long an attempt waits for a connection, after `attempts` others: short at first, so that one dead endpoint does not
-    /// use up the operation's time, then longer, for slow networks.
+    /// How long an attempt to connect runs alone, after `attempts` others. Then the next endpoint is tried beside it, so this
+    /// limits the cost of a dead endpoint and not the distance of a live one.
     pub(crate) fn connect_limit(&self, attempts: u32) -> Duration {
-        doubled((self.timeout / 8).min(Duration::from_secs(1)), attempts / self.endpoint_count())
+        doubled((self.timeout / 20).min(Duration::from_secs(1)), attempts / self.endpoint_count())
     }
 
-    /// How long an attempt waits for its response, after `attempts` others: a paused leader must not use up the time in
-    /// which the next leader could respond.
+    /// How long an attempt waits for its response, after `attempts` others were sent: a paused leader must not use up the time
+    /// in which the next leader could respond. A connection adds the time for its distance.
     pub(crate) fn response_limit(&self, attempts: u32) -> Duration {
         doubled((self.timeout / 4).min(Duration::from_secs(2)), attempts)
     }

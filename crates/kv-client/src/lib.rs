@@ -25,6 +25,8 @@
 //! - **Any node will do.** The client learns the leader's address from responses and sends its requests there first.
 //! - **Every operation has a deadline.** It ends within the [timeout](ClientBuilder::timeout), even if the servers accept
 //!   connections and never respond.
+//! - **A silent node is noticed.** A connection that is quiet for three seconds sends a probe, and is closed if nothing comes for
+//!   four more. Its watches resume at another node.
 //! - **Writes are applied exactly once.** A retry sends the same bytes within the same session, and the store deduplicates
 //!   it (rules 7 and 8). If an error leaves open whether a write was applied, [`Error::maybe_applied`] says so.
 //! - **Memory is bounded.** At most [`MAX_IN_FLIGHT`] requests are in flight on a connection. Further requests wait, until
@@ -58,7 +60,7 @@ mod watch;
 pub use api::backup::{Backup, BackupPiece};
 pub use api::cluster::status::{ClusterStatus, HashReport, NodeReport};
 #[doc(hidden)]
-pub use api::cluster::{redis_data::RedisHashes, status::Overview};
+pub use api::cluster::{log_copy::LogReader, redis_data::RedisHashes, status::Overview};
 pub use api::kv::{GetResponse, SetOptions};
 pub use api::lease::{Lease, LeaseDetails, Leases};
 pub use api::lock::Lock;

@@ -1,19 +1,21 @@
 //! Backups: the whole state of one node at one moment, in pieces.
 //!
-//! Any node can serve one, and a follower has the least to do. The pieces belong together, so all come from the same node. It
-//! keeps no state about the client: each request names its offset, and can be retried.
+//! Any node can serve one, and a follower has the least to do. The pieces belong together, so all come from the same node. An
+//! ordinary request names its offset, and can be retried. Many pieces are read ahead, for as long as that works.
 
 use std::time::Duration;
 
 use bytes::Bytes;
 use kv_store::api::{self, BackupPart, Consistency, RequestBody, RequestErrorKind, Response, ResponseBody};
-use kv_store::protocol::BackupLabel;
+use kv_store::protocol::{BackupLabel, TransferPart};
 use tokio::time::{Instant, sleep};
 
 use crate::api::cluster::status::NodeReport;
+use crate::api::read_ahead::ReadAhead;
 use crate::call::handshake::outside;
 use crate::client::{Client, unexpected};
 use crate::error::{Error, ErrorKind};
+use crate::net::wait::Limits;
 
 /// How long a node may take for its snapshot: half a minute is normal, more if the disk is busy.
 const SNAPSHOT_LIMIT: Duration = Duration::from_secs(300);
@@ -30,6 +32,7 @@ pub struct Backup {
     /// What follows it.
     next: Option<BackupPart>,
     label: Option<BackupLabel>,
+    ahead: ReadAhead,
 }
 
 /// Some of a backup.
@@ -62,7 +65,9 @@ impl Client {
             "no node that can make a backup is reachable; check the endpoints and `status`",
         );
         for address in addresses {
-            let mut backup = Backup { client: self.clone(), address, ready: None, next: None, label: None };
+            let client = self.clone().outlasting_transfers();
+            let mut backup =
+                Backup { client, address, ready: None, next: None, label: None, ahead: ReadAhead::default() };
             match backup.advance(BackupPart::Begin { consistency }).await {
                 Ok(()) => return Ok(backup),
                 Err(error) if error.is_denied() => return Err(error),
@@ -99,7 +104,7 @@ impl Backup {
     /// The next piece; `None` after the last. After an error, or if the future is dropped, the same piece is next.
     ///
     /// # Errors
-    /// If the node does not respond within the client's timeout, or has lost its snapshot. Then start the backup again.
+    /// If the node is silent for the client's timeout, or has lost its snapshot. Then start the backup again.
     pub async fn next(&mut self) -> Result<Option<BackupPiece>, Error> {
         if self.ready.is_none()
             && let Some(part) = self.next
@@ -113,7 +118,10 @@ impl Backup {
     async fn advance(&mut self, mut part: BackupPart) -> Result<(), Error> {
         let begun = Instant::now();
         loop {
-            let (answer, payload) = self.request(part).await?;
+            let (answer, payload) = match self.read_ahead(part).await {
+                Some(response) => response,
+                None => self.request(part).await?,
+            };
             match answer {
                 api::Backup::Piece { data, total_bytes, next } => {
                     self.ready = Some(BackupPiece { data, total_bytes });
@@ -129,6 +137,14 @@ impl Backup {
             }
             sleep(RETRY_PAUSE).await;
         }
+    }
+
+    async fn read_ahead(&mut self, part: BackupPart) -> Option<(api::Backup, Bytes)> {
+        let BackupPart::Next(place) = part else { return None };
+        let deadline = self.client.deadline().into();
+        let (body, payload) =
+            self.ahead.next(&self.client, &self.address, TransferPart::Backup(place), deadline).await?;
+        if let ResponseBody::Backup(piece) = body { Some((piece, payload)) } else { None }
     }
 
     /// One request, with retries if the connection breaks.
@@ -170,13 +186,14 @@ impl Backup {
     }
 
     async fn try_request(&self, part: BackupPart, until: Instant) -> Result<(Response, Bytes), String> {
-        let left = until.saturating_duration_since(Instant::now());
-        let opened = self.client.shared.pool.connection(&self.address, left).await?;
+        let opened = self.client.shared.pool.connection_by(&self.address, until).await?;
         if opened.greeting.is_outside {
             return Err(outside(&self.address));
         }
-        let response =
-            self.client.send(&opened.connection, &RequestBody::Backup { part }, &Bytes::new(), until, until).await;
+        let response = self
+            .client
+            .send(&opened.connection, &RequestBody::Backup { part }, &Bytes::new(), Limits::until(until))
+            .await;
         response.map_err(|why| format!("{}: {why}", self.address))
     }
 }

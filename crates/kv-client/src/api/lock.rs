@@ -264,18 +264,23 @@ async fn keep_alive(
     requested: Instant,
     expires: watch::Sender<Option<Instant>>,
 ) {
-    let (mut renewed, mut requested) = (requested, requested);
+    let mut renewed = requested;
+    let mut due = renewed + ttl / 3;
     loop {
-        // An attempt may take as long as the pause. When the lease expires the lock is lost, whatever is in progress.
-        sleep_until((requested + ttl / 3).min(renewed + ttl)).await;
-        requested = Instant::now();
+        sleep_until(due.min(renewed + ttl)).await;
+        let requested = Instant::now();
+        // When the lease expires the lock is lost, whatever is in progress.
         let left = (renewed + ttl).saturating_duration_since(requested);
         match tokio::time::timeout(left, client.keep_alive(id)).await {
             Ok(Ok(_)) => {
                 renewed = requested;
+                due = renewed + ttl / 3;
                 expires.send_replace(Some(renewed + ttl));
             }
-            Ok(Err(error)) if is_temporary(&error) && requested < renewed + ttl => {}
+            Ok(Err(error)) if is_temporary(&error) && requested < renewed + ttl => {
+                // An election may outlast the client's timeout, and the lease has no time to lose.
+                due = Instant::now() + RETRY_PAUSE;
+            }
             Ok(Err(_)) | Err(_) => break,
         }
     }

@@ -21,6 +21,7 @@ pub(crate) mod lease;
 pub(crate) mod lock;
 pub(crate) mod pages;
 pub(crate) mod range;
+mod read_ahead;
 pub(crate) mod run;
 mod send;
 mod survey;

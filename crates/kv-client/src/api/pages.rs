@@ -4,15 +4,18 @@ use std::collections::VecDeque;
 use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Instant;
 
 use bytes::Bytes;
 use kv_store::api::Consistency;
 use kv_store::ops::{Get, Op, OpResult, Page, Read};
 use kv_store::protocol::{
-    At, Direction, LISTED_BYTES, Listed, ListedItem, Listing, MAX_LISTED_SPANS, PinId, Span, Trail, Wanted, disguise,
+    At, Direction, KeysPart, LISTED_BYTES, Listed, ListedItem, Listing, MAX_LISTED_SPANS, PinId, Span, Trail,
+    TransferPart, Wanted, disguise,
 };
 use kv_store::{Keys, Revision};
 
+use super::read_ahead::ReadAhead;
 use super::txn::OpResponse;
 use crate::call::request::CallRequest;
 use crate::client::{Client, unexpected};
@@ -39,6 +42,8 @@ pub(super) enum View {
 /// One pass over some keys. For the other crates of this workspace; programs use [`crate::Range`].
 #[derive(Debug)]
 pub struct Pages {
+    /// Present if pages may be read before they are wanted. It is dropped before the pin, which those would renew.
+    ahead: Option<Box<ReadAhead>>,
     pin: Arc<Pin>,
     view: View,
     /// Whether the caller has chosen the revision.
@@ -87,7 +92,19 @@ impl Client {
 impl Pages {
     pub(super) fn new(pin: Arc<Pin>, view: View, keys: Keys, wanted: Wanted) -> Self {
         let (is_named, keys, spans) = (matches!(view, View::At(At::Named(_))), [keys].into(), VecDeque::new());
-        Self { pin, view, is_named, keys, spans, wanted, received: None, count: 0, beyond: None, current: Revision(0) }
+        Self {
+            ahead: None,
+            pin,
+            view,
+            is_named,
+            keys,
+            spans,
+            wanted,
+            received: None,
+            count: 0,
+            beyond: None,
+            current: Revision(0),
+        }
     }
 
     /// Marks its revision as one that the caller has chosen.
@@ -95,12 +112,20 @@ impl Pages {
         Self { is_named: true, ..self }
     }
 
+    /// Lets [`Self::next`] request many pages at once. That takes memory, and a later change of what is wanted ends it.
+    #[must_use]
+    pub fn reading_ahead(self) -> Self {
+        // Through memory there is no round trip to save.
+        let is_worthwhile = self.pin.client.shared.pool.in_process.is_none();
+        Self { ahead: is_worthwhile.then(Box::default), ..self }
+    }
+
     /// Another pass in the same state, over these keys in the given order. A first page must have been read.
     #[must_use]
     pub fn again(&self, keys: impl IntoIterator<Item = Keys>, wanted: Wanted) -> Self {
         let (pin, view, keys, spans) =
             (Arc::clone(&self.pin), self.view.clone(), keys.into_iter().collect(), [].into());
-        Self { pin, view, keys, spans, wanted, received: None, count: 0, beyond: None, ..*self }
+        Self { ahead: None, pin, view, keys, spans, wanted, received: None, count: 0, beyond: None, ..*self }
     }
 
     /// The store's revision when the first page was read.
@@ -124,42 +149,81 @@ impl Pages {
     }
 
     /// Returns no further keys, and only counts them.
-    pub const fn count_the_rest(&mut self) {
+    pub fn count_the_rest(&mut self) {
+        self.ahead = None;
         (self.wanted.limit, self.wanted.count) = (0, true);
     }
 
     /// Returns only this part of the values from the next page on.
-    pub const fn set_value_part(&mut self, part: Range<u32>) {
+    pub fn set_value_part(&mut self, part: Range<u32>) {
+        self.ahead = None;
         self.wanted.value_part = part;
     }
 
     /// Reads the first pages of `all`, which are of one transaction, in one request as far as they fit. If that completes them, the
     /// node drops their pin at once.
     pub async fn begin(all: &mut [Self]) -> Result<(), Error> {
-        Self::fetch(all, false).await
+        let Some(deadline) = all.first().map(Self::deadline) else { return Ok(()) };
+        Self::fetch(all, false, deadline).await
     }
 
     /// Returns the next page, which may be empty, or `None` after the last.
     pub async fn next(&mut self) -> Result<Option<Vec<ListedItem>>, Error> {
-        Self::next_of_first(std::slice::from_mut(self)).await
+        if self.needs_page() {
+            let deadline = self.deadline();
+            match self.read_ahead(deadline).await {
+                Some((listed, current)) => {
+                    self.pin.set_held(true);
+                    self.receive(listed, current);
+                }
+                None => Self::fetch(std::slice::from_mut(self), true, deadline).await?,
+            }
+        }
+        Ok(self.received.take())
+    }
+
+    fn needs_page(&self) -> bool {
+        self.received.is_none() && !self.has_ended()
+    }
+
+    fn deadline(&self) -> Instant {
+        self.pin.client.deadline()
+    }
+
+    /// Returns the next page with the store's revision, if it can be read ahead.
+    async fn read_ahead(&mut self, deadline: Instant) -> Option<(Listed, Revision)> {
+        let ahead = self.ahead.as_mut().filter(|_| self.keys.is_empty() && self.spans.len() == 1)?;
+        let Span::Stored(keys, At::Pinned(revision)) = self.spans.front()?.clone() else { return None };
+        let client = &self.pin.client;
+        let is_local = matches!(self.pin.consistency, Consistency::Local | Consistency::LocalFrom { .. });
+        let address =
+            if is_local { client.shared.state.routing().first() } else { client.shared.state.routing().choose() };
+        let part = KeysPart { keys, revision, wanted: self.wanted.clone(), pin: self.pin.id, is_local };
+        let (body, payload) = ahead.next(client, &address, TransferPart::Keys(part), deadline.into()).await?;
+        let page =
+            Listed::from_payload(&payload).and_then(|mut pages| pages.pop()).zip(disguise::acknowledged_at(&body));
+        if page.is_none() {
+            ahead.stop();
+        }
+        page
     }
 
     /// The same for the first of some reads of one transaction. If there is room, the request also gets the first pages of the others.
     pub async fn next_of_first(all: &mut [Self]) -> Result<Option<Vec<ListedItem>>, Error> {
-        if all.first().is_some_and(|first| first.received.is_none() && !first.has_ended()) {
-            Self::fetch(all, true).await?;
+        if let Some(deadline) = all.first().filter(|first| first.needs_page()).map(Self::deadline) {
+            Self::fetch(all, true, deadline).await?;
         }
         Ok(all.first_mut().and_then(|first| first.received.take()))
     }
 
-    async fn fetch(all: &mut [Self], keeps_pin: bool) -> Result<(), Error> {
+    async fn fetch(all: &mut [Self], keeps_pin: bool, deadline: Instant) -> Result<(), Error> {
         let Some(pin) = all.first().map(|first| Arc::clone(&first.pin)) else { return Ok(()) };
         let mut room = (MAX_LISTED_SPANS, LISTED_BYTES as usize);
         let listings: Vec<_> = all.iter_mut().map_while(|pages| pages.listing(&mut room)).collect();
         let is_all = listings.len() == all.len() && room.0 > 0 && room.1 > 0;
         let read = Read::List { listings, pin: pin.id, keeps_pin: keeps_pin || !is_all };
         let request = CallRequest::ReadOp(read, pin.consistency);
-        let (body, payload) = match (pin.client.call(request, pin.client.deadline()).await, &mut *all) {
+        let (body, payload) = match (pin.client.call(request, deadline).await, &mut *all) {
             (Ok(response), _) => response,
             (Err(error), [only]) if error.is_unknown_request() => return only.fetch_from_old_server(error).await,
             (Err(error), [first, ..]) => return Err(first.explained(error)),

@@ -139,14 +139,14 @@ impl Client {
     /// Starts to read a range of keys, at the revision `at` or else in the current state. All pages show the same revision,
     /// which the node keeps for this read even if it is compacted meanwhile.
     pub async fn range(&self, get: Get, at: Option<Revision>, consistency: Consistency) -> Result<Range, Error> {
-        let mut pages = self.pages(get.keys.clone(), at, Wanted::of(&get), consistency);
+        let mut pages = self.pages(get.keys.clone(), at, Wanted::of(&get), consistency).reading_ahead();
         Pages::begin(std::slice::from_mut(&mut pages)).await?;
         Ok(Range { revision: pages.revision(), pages, count: 0 })
     }
 
     /// Continues a read whose `first` page was the result of [`Client::query`] and shows the revision `at`.
     pub fn resume_range(&self, get: Get, first: OpPage, at: Revision) -> Range {
-        let mut pages = self.pages(get.keys.clone(), Some(at), Wanted::of(&get), Consistency::Lease);
+        let mut pages = self.pages(get.keys.clone(), Some(at), Wanted::of(&get), Consistency::Lease).reading_ahead();
         pages.receive_page(first, at);
         Range { pages, revision: at, count: 0 }
     }

@@ -25,6 +25,8 @@ pub(crate) struct Attempts {
     is_local: bool,
     /// How many have ended.
     pub(crate) ended: u32,
+    /// How many had a connection, and sent the request.
+    pub(crate) sent: u32,
     /// Whether the write may have been applied.
     pub(crate) in_doubt: bool,
     /// The same before the attempt in progress.
@@ -103,6 +105,7 @@ impl Attempts {
 
     /// A request is about to be sent. `is_last`: it has all the time that is left.
     pub(crate) const fn begin(&mut self, is_change: bool, is_last: bool) {
+        self.sent += 1;
         self.was_in_doubt = self.in_doubt;
         self.in_doubt = is_change;
         self.is_last = is_last;

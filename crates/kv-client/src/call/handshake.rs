@@ -27,7 +27,7 @@ struct Known {
 }
 
 /// The server's part of a handshake, beside the time. Empty for a connection that was open already.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Greeting {
     /// The leader's address, if the server knows one.
     pub leader: Option<String>,

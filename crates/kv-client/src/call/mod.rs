@@ -53,12 +53,12 @@ pub struct Call {
 /// What the driver of a [`Call`] does next.
 #[derive(Debug)]
 pub enum Action {
-    /// Connects to `address`, unless there is a connection, and gives up at `until`. Reports [`Call::handle_connected`] or
-    /// [`Call::handle_unreachable`].
+    /// Connects to `address`, unless there is a connection, and waits until `until`. Reports [`Call::handle_connected`] or
+    /// [`Call::handle_unreachable`]. A driver may let a slower attempt go on beside the later ones, and report its success instead.
     Connect {
         /// `HOST:PORT`.
         address: Arc<str>,
-        /// When the attempt has failed.
+        /// When the next server is due.
         until: Instant,
     },
     /// Sends a request on that connection. Reports [`Call::handle_response`] or [`Call::handle_no_response`].
@@ -121,12 +121,24 @@ impl Call {
         match self.request.encode(client, self.deadline, now) {
             Ok((body, payload)) => {
                 let (until, deadline) =
-                    (self.until(client.config.response_limit(self.attempts.ended), now), self.deadline);
+                    (self.until(client.config.response_limit(self.attempts.sent), now), self.deadline);
                 self.attempts.begin(self.request.is_change(), until == deadline);
                 Action::Send { body, payload, until, deadline }
             }
             Err(error) => Action::Finish(Err(error)),
         }
+    }
+
+    /// The same for the server at `address`, which may be that of an earlier attempt.
+    pub(crate) fn handle_connected_to(
+        &mut self,
+        client: &ClientState,
+        address: Arc<str>,
+        greeting: &Greeting,
+        now: Instant,
+    ) -> Action {
+        self.address = address;
+        self.handle_connected(client, greeting, now)
     }
 
     /// The request has a response.

@@ -96,6 +96,11 @@ impl CallRequest {
         matches!(self, Self::ChangeAuth(auth) if auth.change.password().is_some())
     }
 
+    /// Whether the nodes need many round trips for it, and a retry would only find it in progress.
+    pub(crate) const fn is_lengthy(&self) -> bool {
+        matches!(self, Self::TransferLeadership { .. } | Self::ChangeMembers { .. })
+    }
+
     /// A write of `command`.
     pub const fn write(command: Command) -> Self {
         Self::Write(SessionWrite { content: WriteForm::Command(command), sealed: None })

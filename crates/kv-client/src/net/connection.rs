@@ -1,8 +1,8 @@
 //! One connection to one server: many requests in flight, with responses in any order; or many watches.
 //!
 //! Two small tasks own the two halves of the socket. Callers queue their bytes, and the writing task sends all that is queued
-//! together. The reading task delivers each response to its caller, and waits for none of them. Both end with the connection, and
-//! then every request still in flight fails, and every watch.
+//! together. The reading task delivers each response to its caller, and waits for none of them. It also notices a silent
+//! server. Both end with the connection, and then every request still in flight fails, and every watch.
 
 use std::net::SocketAddr;
 use std::panic::AssertUnwindSafe;
@@ -12,22 +12,26 @@ use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use kv_store::api::{RequestBody, RequestError, Response};
-use raft_net::{Announcement, Dialer, Encryption, Frame, FrameCodec, Hello, Socket, Stream, Welcome};
+use raft_net::{Frame, FrameCodec, Socket, Stream, StreamConnection};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::sync::{Mutex, Semaphore, mpsc, oneshot};
-use tokio::time::{Instant, timeout, timeout_at};
+use tokio::time::{Instant, MissedTickBehavior, interval_at, timeout_at};
 use tokio_util::codec::Decoder;
 
 use crate::config::{MAX_FRAME_BYTES, MAX_IN_FLIGHT};
 use crate::error::ConnectionError;
 use crate::net::feed::{FeedReceiver, WatchMessage, feed};
+pub(crate) use crate::net::in_flight::Awaited;
 use crate::net::in_flight::{InFlight, MAX_UNSENT_BYTES, Waiter, request_frame};
-
-/// How long a server may be silent towards watches, to which it sends something at least every 10 s. Then it counts as gone.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
+use crate::net::silence::{CHECK_INTERVAL, Silence, Traffic, Verdict};
+use crate::net::wait::{Limits, Wait};
 
 /// A request of more bytes than this may be in flight for longer than a response takes.
-const LARGE_BYTES: usize = 16 << 10;
+pub(crate) const LARGE_BYTES: usize = 16 << 10;
+
+/// The round trips that a request may need if the nodes are as far from each other as from the client: to a follower, from there
+/// to the leader, and from there to a majority.
+const REQUEST_ROUND_TRIPS: u32 = 3;
 
 /// What a connection is for. Requests do not share one with watches: their responses would wait behind the events.
 #[derive(Debug)]
@@ -42,6 +46,8 @@ pub(crate) enum Purpose {
 #[derive(Debug)]
 pub(crate) struct Connection {
     socket: Socket,
+    /// As measured by the handshake; zero without TCP.
+    pub(crate) round_trip: Duration,
     /// How many of the bytes written to the socket are not those of requests: the handshake, and what TLS adds.
     overhead_bytes: Arc<AtomicU64>,
     /// One permit per request in flight.
@@ -58,16 +64,8 @@ pub(crate) struct Connection {
 }
 
 impl Connection {
-    /// Connects and shakes hands, within `limit`.
-    pub(crate) async fn open(
-        dialer: &Dialer,
-        encryption: Option<&dyn Encryption>,
-        hello: &Hello,
-        purpose: Purpose,
-        limit: Duration,
-    ) -> Result<(Self, Welcome), raft_net::ConnectError> {
-        let (framed, welcome, _) =
-            dialer.open(encryption, hello, &Announcement::default(), limit, MAX_FRAME_BYTES).await?;
+    /// Starts the tasks of a connection whose handshake is done.
+    pub(crate) fn start(framed: StreamConnection, purpose: Purpose, round_trip: Duration) -> Self {
         let parts = framed.into_parts();
         let socket = parts.io.socket().clone();
         // A server may be slow to read, and respond all the same.
@@ -76,16 +74,19 @@ impl Connection {
         let (reading, writing) = tokio::io::split(parts.io);
         let in_flight = Arc::new(InFlight::default());
         let closer = CloseOnDrop(Arc::clone(&in_flight));
-        let reader = tokio::spawn(read_frames(reading, parts.read_buf, purpose, closer));
+        let reader = tokio::spawn(read_frames(reading, parts.read_buf, purpose, socket.clone(), round_trip, closer));
         let writer =
             tokio::spawn(write_requests(writing, socket.clone(), Arc::clone(&overhead_bytes), Arc::clone(&in_flight)));
         let tasks = [reader.abort_handle(), writer.abort_handle()];
         let slots = Semaphore::new(MAX_IN_FLIGHT);
-        let is_local = socket.peer_address().is_some_and(|address| address.ip().to_canonical().is_loopback());
-        let is_confidential = encryption.is_some() || is_local || dialer.is_direct();
+        let is_confidential = socket.peer_address().is_some_and(|address| address.ip().to_canonical().is_loopback());
         let (logins, last_denial) = Default::default();
-        let connection = Self { socket, overhead_bytes, slots, in_flight, tasks, is_confidential, logins, last_denial };
-        Ok((connection, welcome))
+        Self { socket, round_trip, overhead_bytes, slots, in_flight, tasks, is_confidential, logins, last_denial }
+    }
+
+    /// The time that a request needs for this distance alone.
+    pub(crate) fn travel_time(&self) -> Duration {
+        REQUEST_ROUND_TRIPS * self.round_trip
     }
 
     /// Whether the connection still carries requests.
@@ -93,17 +94,16 @@ impl Connection {
         !self.in_flight.is_closed()
     }
 
-    /// Sends a request and waits for its response with its payload: until `until`, which the server knows, too; and longer,
-    /// though not beyond `deadline`, while request or response still make progress over a slow network. Mostly only the last of
-    /// the three waits takes any time, and needs a timer.
+    /// Sends a request and waits for its response with its payload. Mostly only the last of the three waits takes any time, and
+    /// needs a timer.
     pub(crate) async fn request_with_payload(
         &self,
         body: &RequestBody,
         payload: &Bytes,
         origin: Option<&SocketAddr>,
-        until: Instant,
-        deadline: Instant,
+        limits: Limits,
     ) -> Result<(Response, Bytes), ConnectionError> {
+        let until = limits.until;
         let _slot = match self.slots.try_acquire() {
             Ok(slot) => slot,
             Err(_) => match Box::pin(timeout_at(until, self.slots.acquire())).await {
@@ -113,35 +113,50 @@ impl Connection {
         };
         let (sender, mut receiver) = oneshot::channel();
         let request = self.in_flight.enter_request(sender)?;
-        let patience = until.saturating_duration_since(Instant::now());
-        let (sent, is_large) = {
-            let frame = request_frame(request.id, body.clone(), payload.clone(), patience, origin);
-            (self.in_flight.send(&frame, until).await?, frame.size_bytes() > LARGE_BYTES)
+        let now = Instant::now();
+        let upload_end = {
+            let frame = request_frame(request.id, body.clone(), payload.clone(), limits.of_server(now), origin);
+            let end = self.in_flight.send(&frame, until).await?;
+            (frame.size_bytes() > LARGE_BYTES).then_some(end)
         };
+        self.wait_for(&mut receiver, upload_end, limits).await
+    }
+
+    /// Sends a small request at once, behind those that were sent before; `None` if the connection has no room for it.
+    pub(crate) fn begin_request(&self, body: RequestBody, payload: Bytes, timeout: Duration) -> Option<Awaited> {
+        self.in_flight.begin_request(body, payload, timeout)
+    }
+
+    /// Waits for a response. A large request ends at the byte `upload_end`. Loses nothing when it is dropped.
+    pub(crate) async fn wait_for(
+        &self,
+        response: &mut Awaited,
+        upload_end: Option<u64>,
+        limits: Limits,
+    ) -> Result<(Response, Bytes), ConnectionError> {
         let mut now = Instant::now();
-        let mut wait = Wait { patience, deadline, moved_at: now, progress: self.progress(sent, is_large) };
+        let mut wait = Wait::new(limits, now, self.traffic(upload_end));
         loop {
-            if let Ok(response) = timeout_at(wait.next_check(now), &mut receiver).await {
+            if let Ok(response) = timeout_at(wait.next_check(now), &mut *response).await {
                 return response.map_err(|_| ConnectionError::Lost(self.close_reason()));
             }
             now = Instant::now();
-            if wait.is_over(now, self.progress(sent, is_large)) {
-                self.close_if_cut(patience);
+            if wait.is_over(now, self.traffic(upload_end)) {
+                self.close_if_cut(wait.patience);
                 return Err(ConnectionError::Silent);
+            }
+            if limits.is_lengthy {
+                self.in_flight.probe();
             }
         }
     }
 
-    /// How many bytes have arrived of a request that ends at byte `sent`, and how many were received. That a small request has
-    /// arrived is no progress: the host of a paused process acknowledges it.
-    fn progress(&self, sent: u64, is_large: bool) -> (u64, u64) {
+    /// How many bytes have arrived of a large request, and how many were received. That a small request has arrived is no progress:
+    /// the host of a paused process acknowledges it.
+    fn traffic(&self, upload_end: Option<u64>) -> Traffic {
         let acknowledged = || self.socket.acknowledged_bytes().unwrap_or(0);
-        let arrived = if is_large {
-            acknowledged().saturating_sub(self.overhead_bytes.load(Ordering::Relaxed)).min(sent)
-        } else {
-            0
-        };
-        (arrived, self.in_flight.received_bytes())
+        let arrived_until = |end| acknowledged().saturating_sub(self.overhead_bytes.load(Ordering::Relaxed)).min(end);
+        Traffic { arrived: upload_end.map_or(0, arrived_until), received: self.in_flight.received_bytes() }
     }
 
     /// Closes a connection whose other host is silent: once the network has healed, TCP would still be silent for seconds.
@@ -225,28 +240,6 @@ impl Drop for Subscription {
     }
 }
 
-/// How long a request waits for its response: `patience` after the last progress, and never beyond the deadline.
-struct Wait {
-    patience: Duration,
-    deadline: Instant,
-    moved_at: Instant,
-    /// How many bytes have arrived, there and here.
-    progress: (u64, u64),
-}
-
-impl Wait {
-    fn next_check(&self, now: Instant) -> Instant {
-        (now + self.patience / 4).min(self.moved_at + self.patience).min(self.deadline)
-    }
-
-    fn is_over(&mut self, now: Instant, progress: (u64, u64)) -> bool {
-        if progress != self.progress {
-            (self.moved_at, self.progress) = (now, progress);
-        }
-        now >= self.deadline || now >= self.moved_at + self.patience
-    }
-}
-
 /// Closes a connection whose task ends without a reason: with its runtime.
 struct CloseOnDrop(Arc<InFlight>);
 
@@ -257,8 +250,20 @@ impl Drop for CloseOnDrop {
     }
 }
 
-async fn read_frames(mut socket: ReadHalf<Stream>, mut buffer: BytesMut, purpose: Purpose, closer: CloseOnDrop) {
+async fn read_frames(
+    mut reading: ReadHalf<Stream>,
+    mut buffer: BytesMut,
+    purpose: Purpose,
+    socket: Socket,
+    round_trip: Duration,
+    closer: CloseOnDrop,
+) {
     let in_flight = &closer.0;
+    // A server that is reached without TCP is on this machine, and its client has no other.
+    let is_checked = socket.peer_address().is_some();
+    let mut silence = Silence::new(round_trip);
+    let mut checks = interval_at(Instant::now() + CHECK_INTERVAL, CHECK_INTERVAL);
+    checks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut codec = FrameCodec::new(MAX_FRAME_BYTES);
     let reason = loop {
         match codec.decode(&mut buffer) {
@@ -270,15 +275,21 @@ async fn read_frames(mut socket: ReadHalf<Stream>, mut buffer: BytesMut, purpose
             Ok(None) => {}
             Err(error) => break format!("the server sent an invalid frame: {error}"),
         }
-        let read = match purpose {
-            Purpose::Requests | Purpose::Stream(_) => socket.read_buf(&mut buffer).await,
-            Purpose::Watches => {
-                // Watches take what they have before there is more, so that only slow ones are ended.
-                tokio::task::yield_now().await;
-                match timeout(IDLE_TIMEOUT, socket.read_buf(&mut buffer)).await {
-                    Ok(read) => read,
-                    Err(_) => break format!("the server has been silent for {} s", IDLE_TIMEOUT.as_secs()),
+        if matches!(purpose, Purpose::Watches) {
+            // Watches take what they have before there is more, so that only slow ones are ended.
+            tokio::task::yield_now().await;
+        }
+        let read = tokio::select! {
+            biased;
+            read = reading.read_buf(&mut buffer) => read,
+            _ = checks.tick(), if is_checked => {
+                let arrived = socket.acknowledged_bytes().unwrap_or(0);
+                match silence.check(Traffic { arrived, received: in_flight.received_bytes() }) {
+                    Verdict::Wait => {}
+                    Verdict::Probe => in_flight.probe(),
+                    Verdict::Dead(silence) => break format!("the server has been silent for {} s", silence.as_secs()),
                 }
+                continue;
             }
         };
         match read {
@@ -335,29 +346,10 @@ mod tests {
             Arc::clone(&overhead_bytes),
             Arc::clone(&in_flight),
         ));
-        let frame = request_frame(1, RequestBody::NodeStatus, Bytes::new(), IDLE_TIMEOUT, None);
-        in_flight.send(&frame, Instant::now() + IDLE_TIMEOUT).await.unwrap();
+        let patience = Duration::from_secs(30);
+        let frame = request_frame(1, RequestBody::NodeStatus, Bytes::new(), patience, None);
+        in_flight.send(&frame, Instant::now() + patience).await.unwrap();
         listener.accept().await.unwrap().0.read_exact(&mut vec![0; 22 + frame.size_bytes()]).await.unwrap();
         assert_eq!(overhead_bytes.load(Ordering::Relaxed), 22);
-    }
-
-    /// A megabyte at 4 Mbit/s takes 2 s, more than an attempt has for its response. To send it again would take as long.
-    #[test]
-    fn progress_extends_the_wait_and_silence_does_not() {
-        let (begun, second) = (Instant::now(), Duration::from_secs(1));
-        let wait = || Wait { patience: second, deadline: begun + 5 * second, moved_at: begun, progress: (0, 0) };
-        let gives_up_after = |moves_for: Duration| {
-            let (mut wait, mut now) = (wait(), begun);
-            loop {
-                now = wait.next_check(now);
-                let moved = (now - begun).min(moves_for).as_millis() as u64;
-                if wait.is_over(now, (moved, 0)) {
-                    return now - begun;
-                }
-            }
-        };
-        assert_eq!(gives_up_after(Duration::ZERO), second);
-        assert_eq!(gives_up_after(2 * second), 3 * second);
-        assert_eq!(gives_up_after(60 * second), 5 * second, "the caller waits no longer");
     }
 }

@@ -13,6 +13,7 @@ use tokio::time::{Instant, timeout_at};
 
 use crate::error::ConnectionError;
 use crate::net::connection::Connection;
+use crate::net::wait::Limits;
 
 /// Why a password is not sent.
 pub(crate) const NOT_CONFIDENTIAL: &str = "the password was not sent, as the connection is neither encrypted nor local; connect with TLS, or allow \
@@ -69,22 +70,21 @@ impl Credentials {
         body: &RequestBody,
         payload: &Bytes,
         origin: Option<&SocketAddr>,
-        until: Instant,
-        deadline: Instant,
+        limits: Limits,
     ) -> Result<(Response, Bytes), ConnectionError> {
         let logins = connection.logins.load(Ordering::Acquire);
         if logins > 0 {
-            let (response, details) = connection.request_with_payload(body, payload, origin, until, deadline).await?;
+            let (response, details) = connection.request_with_payload(body, payload, origin, limits).await?;
             if !response.body.as_ref().is_err_and(|error| error.kind == RequestErrorKind::Unauthenticated) {
                 return Ok((response, details));
             }
         }
         let begun = Instant::now();
         // Boxed, so that the future of every request stays small.
-        if let Err(error) = Box::pin(self.log_in(connection, logins, until)).await {
+        if let Err(error) = Box::pin(self.log_in(connection, logins, limits.until)).await {
             return Ok((Response { id: 0, leader: None, body: Err(error) }, Bytes::new()));
         }
-        connection.request_with_payload(body, payload, origin, (until + begun.elapsed()).min(deadline), deadline).await
+        connection.request_with_payload(body, payload, origin, limits.extended(begun.elapsed())).await
     }
 
     /// Authenticates a connection, unless that was done more than `logins` times by now. Concurrent callers share one
@@ -134,7 +134,7 @@ impl Credentials {
 
     async fn send(&self, connection: &Connection, request: AuthRequest, until: Instant) -> Result<(), RequestError> {
         let (body, payload) = disguise::auth_request(&request);
-        let sent = connection.request_with_payload(&body, &payload, None, until, until).await;
+        let sent = connection.request_with_payload(&body, &payload, None, Limits::until(until)).await;
         let (response, payload) = sent.map_err(not_in_time)?;
         match response.body {
             Ok(_) => {
@@ -193,9 +193,9 @@ mod tests {
             leader: None,
         };
         let accepting = async { accept(listener.accept().await.unwrap().0, &limits, |_| Ok(welcome)).await };
-        let (opened, _server) =
-            tokio::join!(Connection::open(&dialer, None, &hello, Purpose::Requests, patience), accepting);
-        let mut connection = opened.unwrap().0;
+        let nothing = raft_net::Announcement::default();
+        let (opened, _server) = tokio::join!(dialer.open(None, &hello, &nothing, patience, 1 << 20), accepting);
+        let mut connection = Connection::start(opened.unwrap().0, Purpose::Requests, Duration::ZERO);
         assert!(std::mem::take(&mut connection.is_confidential), "it is on loopback, and now counts as remote");
         let credentials = Credentials::new("app", Password::new("pw").unwrap());
         let verdict = credentials.log_in(&connection, 0, Instant::now() + patience).await;

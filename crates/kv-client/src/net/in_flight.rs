@@ -27,6 +27,12 @@ const WATCHES_PER_CONNECTION: usize = 256;
 /// How long a server may take to end a watch. Nobody waits for that.
 const UNWATCH_TIMEOUT: Duration = Duration::from_secs(30);
 
+/// The request ID of all probes. Their responses count only as received bytes.
+const PROBE_ID: u64 = u64::MAX;
+
+/// The response to a request in flight.
+pub(crate) type Awaited = oneshot::Receiver<(Response, Bytes)>;
+
 /// The requests and watches of one connection.
 #[derive(Debug, Default)]
 pub(crate) struct InFlight {
@@ -203,7 +209,7 @@ impl InFlight {
     /// Drops a response whose caller has left.
     fn deliver_response(&self, response: Response, payload: Bytes) -> bool {
         let mut state = self.lock();
-        let Entry::Occupied(entry) = state.waiters.entry(response.id) else { return false };
+        let Entry::Occupied(entry) = state.waiters.entry(response.id) else { return response.id == PROBE_ID };
         // In the general form a response starts a watch, whereas in the first release's form it only ever ends one.
         if let Waiter::Watch(sender) = entry.get()
             && let Some(revision) = response.body.as_ref().ok().and_then(disguise::acknowledged_at)
@@ -255,6 +261,22 @@ impl InFlight {
             self.close("the server has stopped reading requests".to_owned());
         }
         id
+    }
+
+    /// Sends a small request at once; `None` if there is no room for it.
+    pub(crate) fn begin_request(&self, body: RequestBody, payload: Bytes, timeout: Duration) -> Option<Awaited> {
+        let (sender, response) = oneshot::channel();
+        let id = self.enter(Waiter::Response(sender))?;
+        if matches!(self.try_send(&request_frame(id, body, payload, timeout, None)), Ok(Some(_))) {
+            return Some(response);
+        }
+        self.lock().waiters.remove(&id);
+        None
+    }
+
+    /// Asks the server for a sign of life. If there is no room, the requests that take it do the same.
+    pub(crate) fn probe(&self) {
+        let _ = self.try_send(&request_frame(PROBE_ID, disguise::PROBE, Bytes::new(), UNWATCH_TIMEOUT, None));
     }
 
     // --- the end -------------------------------------------------------------------------------------------------

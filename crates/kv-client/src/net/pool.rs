@@ -1,30 +1,35 @@
 //! One connection per server for requests, opened when it is needed; and as many more as its watches fill. A connection makes
 //! progress only in the runtime that opened it, so each runtime in which a client is used has its own connections.
+//!
+//! A task of its own opens each connection. So all callers share one attempt, and it goes on when they stop waiting: a distant
+//! server is reached even if no caller has the time for its handshake.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
-use raft_net::{Dialer, Encryption, Frame, InProcess, Welcome};
+use raft_net::{ConnectError, Dialer, Frame, InProcess};
 use tokio::runtime::{self, Handle};
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, timeout_at};
 
-use crate::call::handshake::{Greeting, KnownCluster, outside};
+use crate::call::handshake::{Greeting, outside};
 use crate::net::connection::{Connection, Purpose, Subscription};
-use crate::net::tls::Tls;
+use crate::net::opening::Milestones;
+pub(crate) use crate::net::opening::{Opener, PooledConnection};
+use crate::net::race::Race;
 
 /// The most servers a client keeps connections to; the endpoints, the leader and all members fit.
 const MAX_SERVERS: usize = 256;
+
+/// Those of TCP, TLS and the greeting.
+const HANDSHAKE_ROUND_TRIPS: u32 = 3;
 
 /// All connections of a client.
 #[derive(Debug)]
 pub(crate) struct Pool {
     runtimes: Mutex<HashMap<runtime::Id, Servers>>,
-    cluster: Arc<KnownCluster>,
-    tls: Option<Tls>,
-    /// Whether every connection may carry a password.
-    pub(crate) trusts_network: bool,
+    opener: Arc<Opener>,
     /// Used for its address in place of TCP.
     pub(crate) in_process: Option<(Arc<str>, InProcess)>,
 }
@@ -32,142 +37,254 @@ pub(crate) struct Pool {
 /// The servers of one runtime, by address.
 type Servers = BTreeMap<String, Arc<ServerConnections>>;
 
-/// The connections to one server. The locks are held while connecting, so that many requests, or watches, share one attempt.
+/// The connections to one server.
 #[derive(Debug)]
 struct ServerConnections {
     dialer: Arc<Dialer>,
-    requests: tokio::sync::Mutex<Option<Arc<Connection>>>,
+    opener: Arc<Opener>,
+    slots: Mutex<Slots>,
+}
+
+#[derive(Debug, Default)]
+struct Slots {
+    requests: Option<Arc<Connection>>,
     /// The one that takes further watches. It belongs to them: the last one closes it.
-    watches: tokio::sync::Mutex<Weak<Connection>>,
+    watches: Weak<Connection>,
+    opening_for_requests: Option<Opening>,
+    opening_for_watches: Option<Opening>,
+}
+
+/// An attempt to connect. Its task ends once the pool and all callers have dropped this.
+#[derive(Clone, Debug)]
+struct Opening {
+    milestones: Arc<Milestones>,
+    result: watch::Receiver<Option<Result<PooledConnection, String>>>,
+}
+
+impl Opening {
+    /// Whether its task is alive. It is not once its runtime has ended.
+    fn is_running(&self) -> bool {
+        self.result.has_changed().is_ok()
+    }
+
+    async fn finish(mut self) -> Result<PooledConnection, String> {
+        let ended = self.result.wait_for(Option::is_some).await.ok().and_then(|result| result.clone());
+        ended.unwrap_or_else(|| Err("the async runtime of the connection was shut down".to_owned()))
+    }
+}
+
+impl Slots {
+    /// The connection for requests, if it still carries them.
+    fn open(&self) -> Option<Arc<Connection>> {
+        self.requests.as_ref().filter(|connection| connection.is_open()).map(Arc::clone)
+    }
+
+    fn openings(&self) -> impl Iterator<Item = &Opening> {
+        self.opening_for_requests.iter().chain(&self.opening_for_watches).filter(|opening| opening.is_running())
+    }
 }
 
 impl ServerConnections {
-    fn new(dialer: Arc<Dialer>) -> Self {
-        Self { dialer, requests: tokio::sync::Mutex::default(), watches: tokio::sync::Mutex::default() }
+    fn new(dialer: Arc<Dialer>, opener: &Arc<Opener>) -> Arc<Self> {
+        Arc::new(Self { dialer, opener: Arc::clone(opener), slots: Mutex::default() })
+    }
+
+    fn slots(&self) -> MutexGuard<'_, Slots> {
+        self.slots.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Whether it has a connection, or is getting one.
     fn is_in_use(&self) -> bool {
-        let is_free = self.requests.try_lock().is_ok_and(|slot| open(&slot).is_none())
-            && self.watches.try_lock().is_ok_and(|slot| slot.strong_count() == 0);
-        !is_free
+        let slots = self.slots();
+        slots.open().is_some() || slots.watches.strong_count() > 0 || slots.openings().next().is_some()
+    }
+
+    async fn connection(self: Arc<Self>) -> Result<PooledConnection, String> {
+        let keep: Keep = |slots, connection| {
+            slots.opening_for_requests = None;
+            slots.requests = connection.cloned();
+        };
+        let opening = {
+            let mut slots = self.slots();
+            if let Some(connection) = slots.open() {
+                return Ok(PooledConnection { connection, greeting: Greeting::default() });
+            }
+            slots.opening_for_requests.get_or_insert_with(|| self.begin_opening(Purpose::Requests, keep)).clone()
+        };
+        opening.finish().await
+    }
+
+    async fn subscription(self: Arc<Self>) -> Result<Subscription, String> {
+        let keep: Keep = |slots, connection| {
+            slots.opening_for_watches = None;
+            slots.watches = connection.map(Arc::downgrade).unwrap_or_default();
+        };
+        loop {
+            let opening = {
+                let mut slots = self.slots();
+                if let Some(subscription) = slots.watches.upgrade().and_then(|connection| connection.subscribe()) {
+                    return Ok(subscription);
+                }
+                slots.opening_for_watches.get_or_insert_with(|| self.begin_opening(Purpose::Watches, keep)).clone()
+            };
+            let PooledConnection { connection, greeting } = opening.finish().await?;
+            if greeting.is_outside {
+                return Err(outside(self.dialer.address()));
+            }
+            match connection.subscribe() {
+                Some(subscription) => return Ok(subscription),
+                // Other watches have filled it.
+                None if connection.is_open() => {}
+                None => return Err(format!("{} closed the connection at once", self.dialer.address())),
+            }
+        }
+    }
+
+    fn begin_opening(self: &Arc<Self>, purpose: Purpose, keep: Keep) -> Opening {
+        let (report, result) = watch::channel(None);
+        let opening = Opening { milestones: Arc::new(Milestones::new()), result };
+        let milestones = Arc::clone(&opening.milestones);
+        let (server, dialer, opener) = (Arc::downgrade(self), Arc::clone(&self.dialer), Arc::clone(&self.opener));
+        tokio::spawn(async move {
+            let opened = tokio::select! {
+                opened = opener.open(&dialer, purpose, &milestones) => opened,
+                () = report.closed() => return,
+            };
+            // A server without a cluster may soon be in another one: it gets a new handshake whenever it is needed.
+            let to_keep = opened.as_ref().ok().filter(|(_, has_cluster)| *has_cluster);
+            if let Some(server) = server.upgrade() {
+                keep(&mut server.slots(), to_keep.map(|(pooled, _)| &pooled.connection));
+            }
+            report.send_replace(Some(opened.map(|(pooled, _)| pooled)));
+        });
+        opening
     }
 }
 
-/// A connection, with its greeting if it was opened just now.
-pub(crate) struct PooledConnection {
-    pub(crate) connection: Arc<Connection>,
-    pub(crate) greeting: Greeting,
-}
-
-impl PooledConnection {
-    fn open_before(connection: Arc<Connection>) -> Self {
-        Self { connection, greeting: Greeting::default() }
-    }
-}
+/// Ends an opening in the slots, and puts its connection there if it has one for further callers.
+type Keep = fn(&mut Slots, Option<&Arc<Connection>>);
 
 impl Pool {
-    /// A pool without connections. `cluster` learns from their handshakes.
-    pub(crate) fn new(cluster: Arc<KnownCluster>, tls: Option<Tls>) -> Self {
-        Self { runtimes: Mutex::default(), cluster, tls, trusts_network: false, in_process: None }
+    /// A pool without connections.
+    pub(crate) fn new(opener: Opener) -> Self {
+        Self { runtimes: Mutex::default(), opener: Arc::new(opener), in_process: None }
     }
 
-    /// Returns the connection to `address`, opened within `limit` if there is none.
+    /// The connection for requests to `address`, if it is open.
+    pub(crate) fn open_connection(&self, address: &str) -> Option<Arc<Connection>> {
+        self.server(address).ok()?.slots().open()
+    }
+
+    /// Returns the connection to `address`, opened by `deadline` if there is none.
     ///
     /// # Errors
     /// The reason why there is none.
-    pub(crate) async fn connection(&self, address: &str, limit: Duration) -> Result<PooledConnection, String> {
+    pub(crate) async fn connection_by(&self, address: &str, deadline: Instant) -> Result<PooledConnection, String> {
+        Ok(self.race_for_connection(&mut Race::new(), address, deadline).await?.1)
+    }
+
+    /// Returns the connection to `address`. If there is none, its host has `patience` to accept one, and the handshake has the
+    /// same beside the round trips that it needs.
+    ///
+    /// # Errors
+    /// The reason why there is none.
+    pub(crate) async fn connection(&self, address: &str, patience: Duration) -> Result<PooledConnection, String> {
         let server = self.server(address)?;
-        if let Some(connection) = server.requests.try_lock().ok().and_then(|slot| open(&slot)) {
-            return Ok(PooledConnection::open_before(connection));
+        let mut connecting = std::pin::pin!(Arc::clone(&server).connection());
+        let begun = Instant::now();
+        if let Ok(connected) = timeout_at(begun + patience, &mut connecting).await {
+            return connected;
         }
-        let until = Instant::now() + limit;
-        let opening = async {
-            let mut slot = server.requests.lock().await;
-            if let Some(connection) = open(&slot) {
-                return Ok(PooledConnection::open_before(connection));
-            }
-            let left = until.saturating_duration_since(Instant::now());
-            let (connection, welcome) = self.open(&server.dialer, Purpose::Requests, left).await?;
-            let greeting = self.learn(address, &welcome)?;
-            // A server without a cluster may soon be in another one: it gets a new handshake whenever it is needed.
-            if welcome.cluster.is_some() {
-                *slot = Some(Arc::clone(&connection));
-            }
-            Ok(PooledConnection { connection, greeting })
-        };
-        // Boxed, so that the future of every request stays small.
-        let opened = Box::pin(timeout_at(until, opening)).await;
-        opened.unwrap_or_else(|_| Err(format!("{address} did not respond within {limit:?}")))
+        let round_trip = server.slots().opening_for_requests.as_ref().map(|opening| opening.milestones.round_trip());
+        let limit = patience + HANDSHAKE_ROUND_TRIPS * round_trip.unwrap_or_default();
+        timeout_at(begun + limit, connecting).await.unwrap_or_else(|_| Err(self.why_unreachable(address, patience)))
     }
 
-    /// The addresses to which this runtime has an open connection for requests.
-    pub(crate) fn connected(&self) -> Vec<String> {
-        let runtimes = self.runtimes.lock().unwrap_or_else(PoisonError::into_inner);
-        let servers = runtimes.get(&runtime::Handle::current().id()).into_iter().flatten();
-        let is_open = |server: &ServerConnections| server.requests.try_lock().is_ok_and(|slot| open(&slot).is_some());
-        servers.filter(|(_, server)| is_open(server)).map(|(address, _)| address.clone()).collect()
-    }
-
-    /// Adds a watch to a connection to `address`, opened within `limit` if the others are full.
+    /// Returns the connection to `address`, or that of an earlier attempt in `race` if it is open sooner.
     ///
     /// # Errors
-    /// The reason why there is none.
-    pub(crate) async fn subscription(&self, address: &str, limit: Duration) -> Result<Subscription, String> {
-        let until = Instant::now() + limit;
-        let server = self.server(address)?;
-        let opening = async {
-            let mut slot = server.watches.lock().await;
-            if let Some(subscription) = slot.upgrade().and_then(|connection| connection.subscribe()) {
-                return Ok(subscription);
-            }
-            let left = until.saturating_duration_since(Instant::now());
-            let (connection, welcome) = self.open(&server.dialer, Purpose::Watches, left).await?;
-            if self.learn(address, &welcome)?.is_outside {
-                return Err(outside(address));
-            }
-            *slot = Arc::downgrade(&connection);
-            connection.subscribe().ok_or_else(|| format!("{address} closed the connection at once"))
-        };
-        timeout_at(until, opening).await.unwrap_or_else(|_| Err(format!("{address} did not respond within {limit:?}")))
-    }
-
-    /// Opens a connection to `address` within `limit`, for one reader of all its frames. The pool does not keep it.
-    ///
-    /// # Errors
-    /// The reason why there is none.
-    pub(crate) async fn stream(
+    /// The reason why there is none by `until`.
+    pub(crate) async fn race_for_connection(
         &self,
+        race: &mut Race<PooledConnection>,
         address: &str,
-        frames: mpsc::Sender<Frame>,
-        limit: Duration,
-    ) -> Result<Arc<Connection>, String> {
-        let (connection, welcome) = self.open(&self.server(address)?.dialer, Purpose::Stream(frames), limit).await?;
-        if self.learn(address, &welcome)?.is_outside { Err(outside(address)) } else { Ok(connection) }
+        until: Instant,
+    ) -> Result<(Arc<str>, PooledConnection), String> {
+        race.enter(address, self.server(address)?.connection());
+        self.run(race, address, until).await
     }
 
-    async fn open(
+    /// The same for a place among the watches of a connection.
+    ///
+    /// # Errors
+    /// The reason why there is none by `until`.
+    pub(crate) async fn race_for_subscription(
         &self,
-        dialer: &Dialer,
-        purpose: Purpose,
-        limit: Duration,
-    ) -> Result<(Arc<Connection>, Welcome), String> {
-        let encryption = self.tls.as_ref().map(|tls| &tls.0 as &dyn Encryption);
-        let opened = Connection::open(dialer, encryption, &self.cluster.hello(), purpose, limit).await;
-        let (mut connection, welcome) = opened.map_err(|error| error.to_string())?;
-        connection.is_confidential |= self.trusts_network;
-        Ok((Arc::new(connection), welcome))
+        race: &mut Race<Subscription>,
+        address: &str,
+        until: Instant,
+    ) -> Result<Subscription, String> {
+        race.enter(address, self.server(address)?.subscription());
+        Ok(self.run(race, address, until).await?.1)
     }
 
-    fn learn(&self, address: &str, welcome: &Welcome) -> Result<Greeting, String> {
-        self.cluster.handle_welcome(address, welcome, Instant::now().into_std())
+    /// The same for a new connection whose frames all go to one reader, through a queue for `max_frames`. The pool does not keep it.
+    ///
+    /// # Errors
+    /// The reason why there is none by `until`.
+    pub(crate) async fn race_for_stream(
+        &self,
+        race: &mut Race<(Arc<Connection>, mpsc::Receiver<Frame>)>,
+        address: &str,
+        max_frames: usize,
+        until: Instant,
+    ) -> Result<(Arc<Connection>, mpsc::Receiver<Frame>), String> {
+        let server = self.server(address)?;
+        race.enter(address, async move {
+            let (sender, frames) = mpsc::channel(max_frames);
+            let (opened, _) = server.opener.open(&server.dialer, Purpose::Stream(sender), &Milestones::new()).await?;
+            if opened.greeting.is_outside {
+                Err(outside(server.dialer.address()))
+            } else {
+                Ok((opened.connection, frames))
+            }
+        });
+        Ok(self.run(race, address, until).await?.1)
+    }
+
+    async fn run<T>(&self, race: &mut Race<T>, address: &str, until: Instant) -> Result<(Arc<str>, T), String> {
+        let limit = until.saturating_duration_since(Instant::now());
+        race.run(address, until).await.unwrap_or_else(|| Err(self.why_unreachable(address, limit)))
+    }
+
+    /// The message about a server that a caller has waited for in vain, for at least `waited`.
+    fn why_unreachable(&self, address: &str, waited: Duration) -> String {
+        let server = self.server(address).ok();
+        let age_of_opening = |server: &Arc<ServerConnections>| {
+            server.slots().openings().map(|opening| opening.milestones.began.elapsed()).max()
+        };
+        let waited = server.as_ref().and_then(age_of_opening).map_or(waited, |age| age.max(waited));
+        let timeout = Duration::from_millis(u64::try_from(waited.as_millis()).unwrap_or(u64::MAX));
+        let address = address.to_owned();
+        if server.is_some_and(|server| !server.dialer.is_resolved()) {
+            ConnectError::Unresolved { address, timeout }.to_string()
+        } else {
+            ConnectError::Timeout { address, timeout }.to_string()
+        }
+    }
+
+    /// The open connections for requests in this runtime, with their addresses.
+    pub(crate) fn connected(&self) -> Vec<(String, Arc<Connection>)> {
+        let runtimes = self.runtimes();
+        let servers = runtimes.get(&Handle::current().id()).into_iter().flatten();
+        servers.filter_map(|(address, server)| Some((address.clone(), server.slots().open()?))).collect()
     }
 
     /// Uses no open connection for further requests: the next ones shake hands again. Requests in flight keep theirs.
     pub(crate) fn renew(&self) {
         for server in self.runtimes().values_mut().flat_map(BTreeMap::values_mut) {
             // The addresses of its name are still known.
-            *server = Arc::new(ServerConnections::new(Arc::clone(&server.dialer)));
+            *server = ServerConnections::new(Arc::clone(&server.dialer), &self.opener);
         }
     }
 
@@ -200,7 +317,7 @@ impl Pool {
             Some((name, server)) if **name == *address => Dialer::new(address).in_process(server.clone()),
             Some(_) | None => Dialer::new(address),
         };
-        let server = Arc::new(ServerConnections::new(Arc::new(dialer)));
+        let server = ServerConnections::new(Arc::new(dialer), &self.opener);
         servers.insert(address.to_owned(), Arc::clone(&server));
         Ok(server)
     }
@@ -210,21 +327,24 @@ impl Pool {
     }
 }
 
-/// The connection in `slot`, if it still carries requests.
-fn open(slot: &Option<Arc<Connection>>) -> Option<Arc<Connection>> {
-    slot.as_ref().filter(|connection| connection.is_open()).map(Arc::clone)
-}
-
 #[cfg(test)]
 mod tests {
-    use raft_net::{AcceptLimits, Lookup, PROTOCOL_VERSIONS, accept};
+    use raft_net::{AcceptLimits, Lookup, PROTOCOL_VERSIONS, Welcome, accept};
     use tokio::net::TcpListener;
     use tokio::sync::oneshot;
 
     use super::*;
+    use crate::call::state::ClientState;
+    use crate::config::ClientConfig;
 
     const ADDRESS: &str = "db.test:7001";
     const PATIENCE: Duration = Duration::from_secs(30);
+
+    fn pool() -> Pool {
+        let config = ClientConfig { timeout: PATIENCE, ..ClientConfig::new([ADDRESS]) };
+        let state = Arc::new(ClientState::new(config, false, 7).unwrap());
+        Pool::new(Opener { state, tls: None, trusts_network: false })
+    }
 
     async fn accept_one(listener: &TcpListener) {
         let limits = AcceptLimits { handshake_timeout: PATIENCE, max_frame_bytes: 1 << 20 };
@@ -252,9 +372,9 @@ mod tests {
             let given = given.lock().unwrap().take().expect("one lookup is enough");
             Box::pin(async { given.await.map_err(std::io::Error::other) })
         });
-        let pool = Pool::new(Arc::default(), None);
-        let server = ServerConnections::new(Arc::new(Dialer::with_lookup(ADDRESS, lookup)));
-        let servers = BTreeMap::from([(ADDRESS.to_owned(), Arc::new(server))]);
+        let pool = pool();
+        let server = ServerConnections::new(Arc::new(Dialer::with_lookup(ADDRESS, lookup)), &pool.opener);
+        let servers = BTreeMap::from([(ADDRESS.to_owned(), server)]);
         pool.runtimes().insert(Handle::current().id(), servers);
 
         // A paused clock moves only once the lookup has begun.
@@ -271,7 +391,7 @@ mod tests {
 
     #[tokio::test]
     async fn closed_connections_make_room_for_others() {
-        let pool = Pool::new(Arc::default(), None);
+        let pool = pool();
         for port in 0..2 * MAX_SERVERS {
             pool.server(&format!("127.0.0.1:{port}")).unwrap();
         }

@@ -22,6 +22,8 @@ use crate::client::{Client, unexpected};
 use crate::error::Error;
 use crate::net::connection::Subscription;
 use crate::net::feed::WatchMessage;
+use crate::net::race::Race;
+use crate::net::wait::Limits;
 
 /// The pause after every endpoint has failed once. It doubles with each round.
 const FIRST_PAUSE: Duration = Duration::from_millis(20);
@@ -135,13 +137,17 @@ async fn start_at_any_node(
     let (state, pool) = (&client.shared.state, &client.shared.pool);
     let deadline = Instant::from_std(client.deadline());
     let (mut pause, mut attempts) = (FIRST_PAUSE, 0);
+    let mut race = Race::new();
+    let mut requests = 0;
     for address in state.endpoints_in_any_order() {
-        let limit = deadline.saturating_duration_since(Instant::now()).min(state.config.connect_limit(attempts));
-        let started = match pool.subscription(address, limit).await {
+        let until = deadline.min(Instant::now() + state.config.connect_limit(attempts));
+        let started = match pool.race_for_subscription(&mut race, address, until).await {
             Ok(subscription) => {
                 subscription.set_extra_room(extra_room_bytes);
-                let until = deadline.min(Instant::now() + state.config.response_limit(attempts));
-                start_on(subscription, client, request.clone(), until).await
+                let limit = state.config.response_limit(requests) + subscription.connection().travel_time();
+                requests += 1;
+                let until = deadline.min(Instant::now() + limit);
+                start_on(subscription, client, request.clone(), Limits::new(until, deadline)).await
             }
             Err(reason) => Err(StartFailure::Unreachable(reason)),
         };
@@ -167,14 +173,16 @@ async fn start_on(
     mut subscription: Subscription,
     client: &Client,
     (body, payload): (RequestBody, Bytes),
-    until: Instant,
+    limits: Limits,
 ) -> Result<(Subscription, Revision), StartFailure> {
     let needs_user = |reason: &RequestError| reason.kind == RequestErrorKind::Unauthenticated;
+    let begun = Instant::now();
     if let Some(credentials) = &client.shared.credentials
-        && let Err(reason) = credentials.log_in(subscription.connection(), 0, until).await
+        && let Err(reason) = credentials.log_in(subscription.connection(), 0, limits.until).await
     {
         return Err(if needs_user(&reason) { StartFailure::NoUser(reason) } else { StartFailure::Rejected(reason) });
     }
+    let until = limits.extended(begun.elapsed()).until;
     let starting = async {
         subscription.request(body, payload, until).await.map_err(|_| StartFailure::Silent)?;
         match subscription.next().await {

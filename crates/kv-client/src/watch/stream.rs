@@ -22,6 +22,7 @@ use super::transport::{General, Transport};
 use crate::client::{Client, unexpected};
 use crate::error::{Error, ErrorKind};
 use crate::net::connection::Connection;
+use crate::net::race::Race;
 
 /// How many frames wait for the reader. One has some 64 KiB, or one large change.
 const MAX_FRAMES: usize = 16;
@@ -79,28 +80,33 @@ impl Client {
     /// # Errors
     /// [`ErrorKind::Unavailable`] if none is reachable, or why the client cannot authenticate.
     pub async fn watch_stream(&self) -> Result<WatchStream, Error> {
-        let (state, mut reason) = (&self.shared.state, String::new());
-        for address in state.endpoints_in_any_order().take(state.config.endpoints.len()) {
-            let (sender, frames) = mpsc::channel(MAX_FRAMES);
-            match self.shared.pool.stream(address, sender, state.config.connect_limit(0)).await {
-                Ok(connection) => {
-                    if let Some(credentials) = &self.shared.credentials {
-                        credentials
-                            .log_in(&connection, 0, Instant::from_std(self.deadline()))
-                            .await
-                            .map_err(watch_error)?;
-                    }
-                    return Ok(WatchStream {
-                        connection,
-                        frames,
-                        timeout: state.config.timeout,
-                        expected: BTreeMap::new(),
-                    });
-                }
+        let deadline = Instant::from_std(self.deadline());
+        let connected = self.connect_stream(deadline).await;
+        let (connection, frames) = connected.map_err(|reason| StartFailure::Unreachable(reason).into_error())?;
+        if let Some(credentials) = &self.shared.credentials {
+            credentials.log_in(&connection, 0, deadline).await.map_err(watch_error)?;
+        }
+        Ok(WatchStream { connection, frames, timeout: self.shared.state.config.timeout, expected: BTreeMap::new() })
+    }
+
+    /// Dials one endpoint after the other, and then waits for those that are slow.
+    async fn connect_stream(&self, deadline: Instant) -> Result<(Arc<Connection>, mpsc::Receiver<Frame>), String> {
+        let (state, pool) = (&self.shared.state, &self.shared.pool);
+        let mut untried = state.endpoints_in_any_order().take(state.config.endpoints.len());
+        let mut race = Race::new();
+        let mut reason = String::new();
+        while Instant::now() < deadline {
+            let (address, until) = match (untried.next(), race.oldest()) {
+                (Some(next), _) => (next.as_str().into(), deadline.min(Instant::now() + state.config.connect_limit(0))),
+                (None, Some(slow)) => (slow, deadline),
+                (None, None) => break,
+            };
+            match pool.race_for_stream(&mut race, &address, MAX_FRAMES, until).await {
+                Ok(connected) => return Ok(connected),
                 Err(failure) => reason = failure,
             }
         }
-        Err(StartFailure::Unreachable(reason).into_error())
+        Err(reason)
     }
 }
 

@@ -38,6 +38,8 @@ pub(crate) enum Reaction {
     Fail(RequestErrorKind),
     /// Lets cluster time pass, then does what it should.
     AfterTime(Duration),
+    /// Does what it should, if it has this long for it. Otherwise it times out.
+    Needs(Duration),
     /// Answers only together with the next request, and after it.
     AnswerAfterNext,
     /// Sends bytes that are no frame.
@@ -233,6 +235,13 @@ async fn serve(stream: TcpStream, shared: Arc<Shared>) {
             None => continue,
         };
         let request: Request = postcard::from_bytes(&frame.header).unwrap();
+        if request.body == kv_store::protocol::disguise::PROBE {
+            let mut out = BytesMut::new();
+            let response = Response { id: request.id, leader: None, body: Ok(ResponseBody::Unwatched) };
+            codec.encode(frame_of(&response), &mut out).unwrap();
+            let _ = socket.write_all_buf(&mut out).await;
+            continue;
+        }
         let reaction = shared.script.lock().unwrap().pop_front().unwrap_or(Reaction::Answer);
         let mut out = BytesMut::new();
         match reaction {
@@ -253,6 +262,11 @@ async fn serve(stream: TcpStream, shared: Arc<Shared>) {
                 shared.cluster.state().stamp_ns += u64::try_from(time.as_nanos()).unwrap();
                 codec.encode(shared.respond(request, &frame.payload), &mut out).unwrap();
             }
+            Reaction::Needs(time) if u128::from(request.timeout_ms) < time.as_millis() => {
+                let error = RequestError { kind: RequestErrorKind::Timeout, message: "..".into(), maybe_applied: true };
+                codec.encode(frame_of(&Response { id: request.id, leader: None, body: Err(error) }), &mut out).unwrap();
+            }
+            Reaction::Needs(_) => codec.encode(shared.respond(request, &frame.payload), &mut out).unwrap(),
             Reaction::CancelWatch(kind) => {
                 let reason = RequestError { kind, message: "as the script says".into(), maybe_applied: false };
                 let frames = shared.start_watch(request.id, &frame.payload).expect("the script expects a watch");

@@ -9,6 +9,7 @@ use tokio::time::Instant;
 
 use crate::client::{Client, unexpected};
 use crate::error::{Error, ErrorKind};
+use crate::net::wait::Limits;
 
 impl Client {
     /// Returns events of the node at `address`, as JSON lines for [`raft_view::from_lines`]. The node records for three
@@ -52,8 +53,8 @@ impl Client {
     pub(super) async fn ask_node(&self, address: &str, (body, payload): (RequestBody, Bytes)) -> Result<Bytes, Error> {
         let unavailable = |why: String| Error::new(ErrorKind::Unavailable, why);
         let until = Instant::from_std(self.deadline());
-        let opened = self.shared.pool.connection(address, until - Instant::now()).await.map_err(unavailable)?;
-        let sent = self.send(&opened.connection, &body, &payload, until, until).await;
+        let opened = self.shared.pool.connection_by(address, until).await.map_err(unavailable)?;
+        let sent = self.send(&opened.connection, &body, &payload, Limits::until(until)).await;
         let (response, payload) = sent.map_err(|why| unavailable(format!("{address}: {why}")))?;
         match response.body {
             Ok(_) => Ok(payload),

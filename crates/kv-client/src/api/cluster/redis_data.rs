@@ -31,7 +31,8 @@ impl Client {
         // The leader knows best, but this client may be unable to reach it, and must not wait to find that out.
         let preferred = self.address();
         let connected = self.shared.pool.connected();
-        let address = connected.iter().max_by_key(|address| **address == preferred).unwrap_or(&preferred);
+        let addresses = connected.iter().map(|(address, _)| address);
+        let address = addresses.max_by_key(|address| **address == preferred).unwrap_or(&preferred);
         self.request_with_details(address, RequestBody::NodeStatus, self.shared.state.config.timeout).await.ok()?.1
     }
 
@@ -46,7 +47,6 @@ impl Client {
 
     /// Returns the hashes of these nodes at the latest position that one of them has reached. Needs the role `root`, but no leader.
     pub async fn redis_hashes(&self, nodes: BTreeSet<u64>) -> Result<RedisHashes, Error> {
-        let deadline = Instant::from_std(self.deadline());
         let mut report = RedisHashes::default();
         let mut addresses = BTreeMap::new();
         for (id, view) in self.survey().await?.into_iter().filter(|(id, _)| nodes.contains(id)) {
@@ -61,6 +61,7 @@ impl Client {
             return Ok(report);
         }
 
+        let deadline = Instant::from_std(self.deadline());
         loop {
             let answers = self.redis_hashes_at(&addresses, report.position, deadline).await?;
             // A node keeps only recent hashes, and none from before a snapshot that it has restored.

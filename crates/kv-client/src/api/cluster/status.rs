@@ -13,8 +13,9 @@ use crate::api::Detailed;
 use crate::call::request::{CallRequest, When};
 use crate::client::{Client, unexpected};
 use crate::error::{Error, ErrorKind};
+use crate::net::wait::Limits;
 
-/// The longest wait for a node; half the timeout, if that is shorter.
+/// How long a node may be silent, beside the round trips that its distance takes; half the timeout, if that is shorter.
 const NODE_LIMIT: Duration = Duration::from_secs(1);
 
 /// The pause before the next request to a node that has not reached a revision yet.
@@ -188,12 +189,12 @@ impl Client {
     /// # Errors
     /// Those of the linearizable read, and of [`Client::status`], which names the members.
     pub async fn state_hash(&self, revision: Option<Revision>) -> Result<HashReport, Error> {
-        let deadline = Instant::from_std(self.deadline());
         let revision = match revision {
             Some(revision) => revision,
             None => self.current_revision().await?,
         };
         let found = self.survey().await?;
+        let deadline = Instant::from_std(self.deadline());
         let members = members(&found);
         let mut hashes: BTreeMap<u64, Option<StateHash>> = members.keys().map(|id| (*id, None)).collect();
         let mut requests = JoinSet::new();
@@ -237,9 +238,11 @@ impl Client {
 
     /// Unlike the status, the hash needs a user.
     async fn request_hash(&self, address: &str, revision: Revision, limit: Duration) -> Option<Response> {
-        let (body, until) = (RequestBody::StateHash { revision: Some(revision) }, Instant::now() + limit);
+        let deadline = self.deadline().into();
+        let body = RequestBody::StateHash { revision: Some(revision) };
         let opened = self.shared.pool.connection(address, limit).await.ok()?;
-        Some(self.send(&opened.connection, &body, &bytes::Bytes::new(), until, until).await.ok()?.0)
+        let limits = Limits::new(Instant::now() + limit, deadline);
+        Some(self.send(&opened.connection, &body, &bytes::Bytes::new(), limits).await.ok()?.0)
     }
 
     /// Whether a node is beyond `revision`.
@@ -314,11 +317,12 @@ impl Client {
         body: RequestBody,
         limit: Duration,
     ) -> Result<(ResponseBody, Option<Details>), String> {
-        let until = Instant::now() + limit.min(NODE_LIMIT);
-        let left = until.saturating_duration_since(Instant::now());
-        let opened = self.shared.pool.connection(address, left).await?;
+        let deadline = self.deadline().into();
+        let patience = limit.min(NODE_LIMIT);
+        let opened = self.shared.pool.connection(address, patience).await?;
+        let limits = Limits::new(Instant::now() + patience, deadline).extended(opened.connection.round_trip);
         let options = ReadOptions::with_details().to_payload();
-        let response = opened.connection.request_with_payload(&body, &options, None, until, until).await;
+        let response = opened.connection.request_with_payload(&body, &options, None, limits).await;
         let (Response { body, .. }, payload) = response.map_err(|why| format!("{address}: {why}"))?;
         Ok((body.map_err(|error| format!("{address}: {error}"))?, Details::from_payload(&payload)))
     }
