@@ -5,9 +5,9 @@ use kv_client::{Client, Error, ErrorKind, Op, OpResponse, OpResult, Txn};
 use kv_store::ops::MAX_OP_PARTS;
 
 /// The most operations in one transaction.
-const MAX_OPS: usize = 10_000;
+pub(crate) const MAX_OPS: usize = 10_000;
 /// The most bytes of keys and values in one transaction, unless one operation has more.
-const MAX_BYTES: usize = 1 << 20;
+pub(crate) const MAX_BYTES: usize = 1 << 20;
 
 /// The operations that wait for their transaction, and what the earlier ones have done.
 pub(crate) struct Batches<'a> {
@@ -15,7 +15,7 @@ pub(crate) struct Batches<'a> {
     waiting: Vec<Op>,
     waiting_bytes: usize,
     /// It is halved whenever a transaction is too large, as only the servers know their limits.
-    max_ops: usize,
+    pub(crate) max_ops: usize,
     pub(crate) done: Done,
 }
 

@@ -26,7 +26,7 @@ impl Session {
         let mut own = options.clone();
         own.is_one_shot = is_one_shot;
         Ok(Self {
-            client: Client::with_options(config.clone(), own)?,
+            client: Client::with_options(config.clone(), own)?.outlasting_transfers(),
             config,
             options,
             reads,

@@ -5,7 +5,6 @@ use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
-use kv_client::{Client, Consistency};
 use kv_store::protocol::AnnexStatus;
 use kv_store::{Limits, SnapshotCheck};
 
@@ -14,7 +13,7 @@ use crate::error::{CommandError, FailureKind};
 use crate::output::json::{Json, joined, json, optional};
 use crate::output::progress::Progress;
 use crate::output::text::Text;
-use crate::output::{Report, Sink};
+use crate::output::{Form, Report, Sink};
 use crate::part_file::{PartFile, unwritable};
 use crate::redis_data::{self, BackupCheck};
 use crate::session::Session;
@@ -52,10 +51,10 @@ impl Backup {
 impl Command for Backup {
     type Report = BackedUp;
 
-    async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<BackedUp, CommandError> {
+    async fn run(&self, session: &Session, sink: &mut dyn Sink) -> Result<BackedUp, CommandError> {
         match &self.file {
-            Some(file) => to_file(session.client(), session.reads(), file).await,
-            None => to_output(session.client(), session.reads()).await,
+            Some(file) => to_file(session, sink.form(), file).await,
+            None => to_output(session, sink.form()).await,
         }
     }
 
@@ -96,20 +95,20 @@ impl Report for BackedUp {
 }
 
 /// Writes a backup to `file`.
-async fn to_file(client: &Client, reads: Consistency, file: &Path) -> Result<BackedUp, CommandError> {
+async fn to_file(session: &Session, form: Form, file: &Path) -> Result<BackedUp, CommandError> {
     let mut part = PartFile::create(file, "backup")?;
-    let copied = copy_unless_interrupted(client, reads, Target::File(&mut part)).await?;
+    let copied = copy_unless_interrupted(session, form, Target::File(&mut part)).await?;
     part.finish()?;
     Ok(BackedUp { file: file.to_string_lossy().into_owned(), ..copied })
 }
 
 /// Writes a backup to standard output.
-async fn to_output(client: &Client, reads: Consistency) -> Result<BackedUp, CommandError> {
+async fn to_output(session: &Session, form: Form) -> Result<BackedUp, CommandError> {
     if io::stdout().is_terminal() {
         let message = "a terminal cannot show a backup; name a file, or pipe it: raftctl backup - | gzip > monday.gz";
         return Err(CommandError::usage(message));
     }
-    copy_unless_interrupted(client, reads, Target::StandardOutput).await
+    copy_unless_interrupted(session, form, Target::StandardOutput).await
 }
 
 /// The destination of a backup.
@@ -133,13 +132,9 @@ impl Target<'_> {
     }
 }
 
-async fn copy_unless_interrupted(
-    client: &Client,
-    reads: Consistency,
-    target: Target<'_>,
-) -> Result<BackedUp, CommandError> {
+async fn copy_unless_interrupted(session: &Session, form: Form, target: Target<'_>) -> Result<BackedUp, CommandError> {
     tokio::select! {
-        copied = copy(client, reads, target) => copied,
+        copied = copy(session, form, target) => copied,
         // Returning removes the partial file. If signals cannot be received, this branch is disabled.
         Ok(()) = tokio::signal::ctrl_c() => {
             Err(CommandError::new(FailureKind::Timeout, "interrupted; no backup was created".to_owned()))
@@ -148,10 +143,10 @@ async fn copy_unless_interrupted(
 }
 
 /// Copies all chunks, and verifies the checksum and the hashes of the whole. The result names `-` as its file.
-async fn copy(client: &Client, reads: Consistency, mut target: Target<'_>) -> Result<BackedUp, CommandError> {
+async fn copy(session: &Session, form: Form, mut target: Target<'_>) -> Result<BackedUp, CommandError> {
     let mut progress = Progress::new();
     progress.show("waiting for a snapshot ..");
-    let mut backup = client.backup(reads).await?;
+    let mut backup = session.client().backup(session.reads()).await?;
     let mut check = SnapshotCheck::new(Limits::default());
     let mut redis = BackupCheck::new();
     let mut bytes = 0;
@@ -165,7 +160,9 @@ async fn copy(client: &Client, reads: Consistency, mut target: Target<'_>) -> Re
         check.push_with_annex(&chunk.data, &mut |block| redis.push(block)).map_err(|error| corrupt(&error))?;
         bytes += chunk.data.len() as u64;
         target.write(chunk.data).await?;
-        progress.show(&format!("{} of {} MiB from {address}", bytes >> 20, chunk.total_bytes >> 20));
+        let line = format!("{} of {} MiB from {address}", bytes >> 20, chunk.total_bytes >> 20);
+        // A program may read the JSON result from standard error.
+        if form == Form::Text { progress.show_or_log(&line) } else { progress.show(&line) }
     }
 
     let index = check.applied_index();

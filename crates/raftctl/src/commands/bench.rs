@@ -198,13 +198,9 @@ pub(crate) async fn measure(
     options: &Options,
     reads: Consistency,
 ) -> Result<Measured, Error> {
-    let mut connections = Vec::new();
-    for _ in 0..plan.connections {
-        let client = Client::with_options(config.clone(), options.clone())?;
-        // Connects before the measurement starts, and fails early if no node is reachable.
-        client.get(PREFIX, Consistency::Linearizable).await?;
-        connections.push(client);
-    }
+    let new_client = |_| Client::with_options(config.clone(), options.clone()).map(Client::outlasting_transfers);
+    let connections: Vec<Client> = (0..plan.connections).map(new_client).collect::<Result<_, _>>()?;
+    connect(&connections).await?;
     let latency_us = latencies();
     let tally = Arc::new(Mutex::new(Tally { latency_us, errors: 0, first_error: None }));
 
@@ -219,6 +215,20 @@ pub(crate) async fn measure(
 
     let tally = tally.lock().unwrap_or_else(PoisonError::into_inner);
     Ok(measured(&tally, elapsed))
+}
+
+/// Connects before the measurement starts, and fails early if no node is reachable.
+async fn connect(clients: &[Client]) -> Result<(), Error> {
+    /// Few enough for a node's queue of handshakes.
+    const AT_ONCE: usize = 16;
+    // The first goes alone, as its login gets the token for the others.
+    let (first, others) = clients.split_at(clients.len().min(1));
+    for group in std::iter::once(first).chain(others.chunks(AT_ONCE)) {
+        let read = |client: Client| async move { client.get(PREFIX, Consistency::Linearizable).await.map(drop) };
+        let reads: JoinSet<_> = group.iter().cloned().map(read).collect();
+        reads.join_all().await.into_iter().collect::<Result<(), _>>()?;
+    }
+    Ok(())
 }
 
 /// Latencies in µs with three significant digits, up to the longest timeout, a day.

@@ -60,12 +60,9 @@ impl Usage {
     async fn of_store(&self, session: &Session) -> Result<(Sizes, u64), CommandError> {
         let wanted =
             Wanted { limit: u64::MAX, count: false, direction: Direction::Ascending, value_part: Wanted::NO_VALUES };
-        let mut pages = session.client().pages(
-            Keys::Prefix(self.prefix.clone()),
-            self.revision.map(Revision),
-            wanted,
-            session.reads(),
-        );
+        let keys = Keys::Prefix(self.prefix.clone());
+        let mut pages =
+            session.client().pages(keys, self.revision.map(Revision), wanted, session.reads()).reading_ahead();
         let separator = self.separator.as_deref().unwrap_or(b"/");
         let mut tally = Tally { limit: self.limit, ..Tally::default() };
         let mut progress = Progress::new();

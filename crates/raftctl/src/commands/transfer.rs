@@ -12,3 +12,4 @@ pub(super) mod import;
 mod input;
 mod reader;
 mod record;
+mod writer;

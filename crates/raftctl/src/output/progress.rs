@@ -6,6 +6,9 @@ use std::time::{Duration, Instant};
 /// The time between two updates. A command that takes less shows none.
 const UPDATE_INTERVAL: Duration = Duration::from_millis(200);
 
+/// The time between two lines in a log.
+const LOG_INTERVAL: Duration = Duration::from_secs(10);
+
 /// A progress line on the terminal, removed on drop.
 pub(crate) struct Progress {
     is_terminal: bool,
@@ -32,6 +35,16 @@ impl Progress {
         if self.is_terminal && self.updated.elapsed() >= UPDATE_INTERVAL {
             self.updated = Instant::now();
             self.show(&text());
+        }
+    }
+
+    /// Shows a text on a terminal. Elsewhere it writes it as a line now and then, so that a log shows a slow command at work.
+    pub(crate) fn show_or_log(&mut self, text: &str) {
+        self.show(text);
+        if !self.is_terminal && self.updated.elapsed() >= LOG_INTERVAL {
+            self.updated = Instant::now();
+            // No command depends on its progress line.
+            let _ = writeln!(io::stderr(), "{text}");
         }
     }
 

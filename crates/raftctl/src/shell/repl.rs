@@ -126,7 +126,8 @@ impl<'a> Repl<'a> {
     fn open(runtime: &'a Runtime, session: Session, flags: &Flags) -> io::Result<Self> {
         let interrupts = runtime.block_on(async { Interrupts::listen() })?;
         let history = history_file();
-        let keys = LiveKeys::new(runtime.handle().clone(), session.config(), session.options());
+        let status_client = observer::client(session.config(), session.options());
+        let keys = LiveKeys::new(runtime.handle().clone(), session.config(), session.options(), status_client.clone());
         let observer = Observer::new(session.client().clone());
         let mut editor = Editor::with_config(editor_config()?).map_err(io::Error::other)?;
         editor.set_helper(Some(EditorHooks::new(keys, observer.clone(), output::wants_colour())));
@@ -139,8 +140,8 @@ impl<'a> Repl<'a> {
             let _ = editor.load_history(history);
         }
         let above = editor.create_external_printer().ok().map(Above::new);
-        if let Some(client) = observer::client(session.config(), session.options()) {
-            // Without an answer the prompt shows that no node is reachable.
+        if let Some(client) = status_client {
+            // Until there is an answer, the prompt shows that it is connecting.
             let _ = runtime.block_on(async { tokio::time::timeout(FIRST_STATUS, observer.update(&client)).await });
             runtime.spawn(observer.clone().watch(client, above.clone()));
         }

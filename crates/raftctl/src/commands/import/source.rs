@@ -27,8 +27,8 @@ const RETRY_PAUSE: Duration = Duration::from_millis(250);
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
 /// How long the revisions that have arrived are collected for one transaction, at most.
 const COLLECTING: Duration = Duration::from_millis(2);
-/// The size of a page that the number of its keys aims at. etcd limits only that number.
-const PAGE_BYTES: usize = 8 << 20;
+/// The size of a page that the number of its keys aims at, on a narrow link and on a wide one. etcd limits only that number.
+const PAGE_BYTES: (usize, usize) = (1 << 20, 8 << 20);
 /// The fewest and most keys of a page. etcd walks all further keys for each page, so small pages are slow.
 const PAGE_KEYS: (usize, usize) = (16, 10_000);
 
@@ -87,6 +87,7 @@ impl Pager {
     /// Returns the next range, and the keys in it. The ranges leave no gaps.
     pub(super) async fn next(&mut self, source: &mut Source<'_>) -> Result<Option<(Keys, Vec<KeyValue>)>, ImportError> {
         let Some(from) = self.from.take() else { return Ok(None) };
+        let began = Instant::now();
         let RangeResponse { kvs, more, .. } = loop {
             let request = RangeRequest { revision: self.revision, limit: self.limit as i64, ..source.keys_from(&from) };
             match source.range(request).await {
@@ -101,12 +102,20 @@ impl Pager {
         if let Some(last) = kvs.last().filter(|_| more) {
             self.from = Some([&last.key[..], &[0]].concat().into());
             let size_bytes: usize = kvs.iter().map(|item| item.key.len() + item.value.len()).sum();
+            let page_bytes = next_page_bytes(size_bytes, began.elapsed(), source.timeout);
             self.limit =
-                (PAGE_BYTES / (1 + size_bytes / kvs.len())).min(4 * self.limit).clamp(PAGE_KEYS.0, PAGE_KEYS.1);
+                (page_bytes / (1 + size_bytes / kvs.len())).min(4 * self.limit).clamp(PAGE_KEYS.0, PAGE_KEYS.1);
         }
         let to = self.from.clone().or_else(|| Keys::Prefix(source.plan.prefix.clone()).end());
         Ok(Some((Keys::Range { from, to }, kvs)))
     }
+}
+
+/// The size of a page that arrives in half the timeout, if the last one had `size_bytes` and `took` so long. A page that times
+/// out is requested again.
+fn next_page_bytes(size_bytes: usize, took: Duration, timeout: Duration) -> usize {
+    let in_time = size_bytes as u128 * (timeout / 2).as_micros() / took.as_micros().max(1);
+    usize::try_from(in_time).unwrap_or(usize::MAX).clamp(PAGE_BYTES.0, PAGE_BYTES.1)
 }
 
 impl<'a> Source<'a> {
@@ -371,5 +380,11 @@ mod tests {
         assert!(!goal.is_reached(12, 4), "a deletion is missing");
         assert!(goal.is_reached(13, 3));
         assert!(goal.is_reached(21, 9), "etcd has changed since");
+    }
+
+    #[test]
+    fn a_page_arrives_within_the_timeout_on_a_narrow_link() {
+        let after = |took_ms| next_page_bytes(2_000_000, Duration::from_millis(took_ms), Duration::from_secs(5));
+        assert_eq!([10, 2_000, 60_000].map(after), [PAGE_BYTES.1, 2_500_000, PAGE_BYTES.0]);
     }
 }

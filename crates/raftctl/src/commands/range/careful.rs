@@ -32,7 +32,7 @@ impl CarefulDelete {
 
         let wanted =
             Wanted { limit: u64::MAX, count: false, direction: Direction::Ascending, value_part: Wanted::NO_VALUES };
-        let mut pages = session.client().pages(self.0.keys.clone(), None, wanted, session.reads());
+        let mut pages = session.client().pages(self.0.keys.clone(), None, wanted, session.reads()).reading_ahead();
         let mut size_bytes = 0;
         while size_bytes <= room_bytes
             && let Some(page) = pages.next().await?

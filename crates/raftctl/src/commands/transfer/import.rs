@@ -10,8 +10,8 @@ use tokio::sync::mpsc;
 use super::input::{Source, in_utf8, off_thread};
 use super::reader::{EXPECTED, Reader, is_filler};
 use super::record::{Lease, Record};
+use super::writer::Writer;
 use crate::arguments::Arguments;
-use crate::batches::Batches;
 use crate::error::CommandError;
 use crate::output::json::{Json, json};
 use crate::output::progress::Progress;
@@ -103,17 +103,17 @@ impl ImportFile {
         Ok(())
     }
 
-    async fn write(&self, file: File, total: u64, batches: &mut Batches<'_>) -> Result<(), CommandError> {
+    async fn write(&self, file: File, total: u64, writer: &mut Writer) -> Result<(), CommandError> {
         let ((sender, mut chunks), this, mut progress) =
             (mpsc::channel::<Vec<Record>>(8), self.clone(), Progress::new());
         let write = async {
             while let Some(chunk) = chunks.recv().await {
                 for record in chunk {
-                    batches.push(record.put(), record.size_bytes()).await?;
+                    writer.push(record).await?;
                 }
-                progress.update(|| format!("imported {} of {}", batches.done.set, counted(total, "key")));
+                progress.update(|| format!("imported {} of {}", writer.keys, counted(total, "key")));
             }
-            Ok(batches.flush().await?)
+            Ok(writer.flush().await?)
         };
         tokio::try_join!(off_thread(move || this.read(file, &sender)), write).map(drop)
     }
@@ -145,17 +145,18 @@ impl Command for ImportFile {
             return Ok(found);
         }
         let deleted = self.delete_old(session.client()).await?;
-        let mut batches = Batches::new(session.client());
-        match self.write(file, found.keys, &mut batches).await {
-            Ok(()) => Ok(Imported { keys: batches.done.set, deleted, revision: batches.done.revision, ..found }),
+        let mut writer = Writer::new(session.client());
+        match self.write(file, found.keys, &mut writer).await {
+            Ok(()) => Ok(Imported { keys: writer.keys, deleted, revision: writer.revision, ..found }),
             Err(error) => {
+                let is_in_doubt = writer.wait_for_all().await.is_err_and(|later| later.maybe_applied());
                 let message = format!(
                     "{}; {} of {} imported before that",
                     error.message,
-                    batches.done.set,
+                    writer.keys,
                     counted(found.keys, "key")
                 );
-                let maybe_applied = error.maybe_applied || batches.done.set > 0 || deleted.is_some();
+                let maybe_applied = error.maybe_applied || is_in_doubt || writer.keys > 0 || deleted.is_some();
                 Err(CommandError { message, maybe_applied, ..error })
             }
         }

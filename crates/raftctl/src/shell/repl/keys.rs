@@ -6,8 +6,10 @@ use kv_client::{Client, ClientConfig, Consistency, Options, ScanRequest};
 use tokio::runtime::Handle;
 use tokio::task::JoinSet;
 
-/// The time limit of a completion.
+/// The time limit of a completion, beside its round trips.
 const TIMEOUT: Duration = Duration::from_millis(140);
+/// Enough for the first one, which connects and logs in.
+const ROUND_TRIPS: u32 = 8;
 /// The maximum number of keys offered.
 const MAX_KEYS: u32 = 200;
 
@@ -16,19 +18,20 @@ const MAX_KEYS: u32 = 200;
 pub(super) struct LiveKeys {
     runtime: Handle,
     clients: Vec<Client>,
+    /// Stays connected to the nodes, and so knows how far away they are.
+    observer: Option<Client>,
 }
 
 impl LiveKeys {
-    pub(super) fn new(runtime: Handle, config: &ClientConfig, options: &Options) -> Self {
-        let alone =
-            |endpoint: &String| ClientConfig { endpoints: vec![endpoint.clone()], timeout: TIMEOUT, ..config.clone() };
+    pub(super) fn new(runtime: Handle, config: &ClientConfig, options: &Options, observer: Option<Client>) -> Self {
+        let alone = |endpoint: &String| ClientConfig { endpoints: vec![endpoint.clone()], ..config.clone() };
         // The session has rejected invalid endpoints already.
         let clients = config
             .endpoints
             .iter()
             .filter_map(|endpoint| Client::with_options(alone(endpoint), options.clone()).ok())
             .collect();
-        Self { runtime, clients }
+        Self { runtime, clients, observer }
     }
 
     /// Returns the first keys that begin with `prefix`; none if no endpoint answers in time.
@@ -55,7 +58,8 @@ impl LiveKeys {
                 }
                 Vec::new()
             };
-            tokio::time::timeout(TIMEOUT, first).await.unwrap_or_default()
+            let round_trip = self.observer.as_ref().and_then(Client::round_trip).unwrap_or_default();
+            tokio::time::timeout(TIMEOUT + ROUND_TRIPS * round_trip, first).await.unwrap_or_default()
         })
     }
 }

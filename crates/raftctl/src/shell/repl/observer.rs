@@ -11,8 +11,6 @@ use crate::output::escape::harmless;
 
 /// The interval between status requests.
 const INTERVAL: Duration = Duration::from_secs(1);
-/// The time limit of a status request.
-const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The end of every prompt.
 pub(super) const PROMPT_END: &str = "raftctl> ";
@@ -67,7 +65,8 @@ impl View {
 /// Shared by the REPL, its line editor and the task that requests the status.
 #[derive(Clone, Debug)]
 pub(super) struct Observer {
-    view: Arc<Mutex<View>>,
+    /// `None` until the first status request has ended.
+    view: Arc<Mutex<Option<View>>>,
     /// The client that executes the commands.
     session: Client,
 }
@@ -77,13 +76,16 @@ impl Observer {
         Self { view: Arc::default(), session }
     }
 
-    fn view(&self) -> MutexGuard<'_, View> {
+    fn view(&self) -> MutexGuard<'_, Option<View>> {
         self.view.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns the current prompt.
     pub(super) fn prompt(&self) -> String {
-        self.view().prompt(&self.session.address())
+        match &*self.view() {
+            Some(view) => view.prompt(&self.session.address()),
+            None => format!("(connecting to a node) {PROMPT_END}"),
+        }
     }
 
     /// Returns the current prompt in the width of an earlier one, which the editor has measured.
@@ -93,16 +95,14 @@ impl Observer {
 
     /// Updates the leader from the answer to a command.
     pub(super) fn note_leader(&self, leader: u64, term: u64) {
-        *self.view() = View { is_reachable: true, leader: Some(leader), term, ..View::default() };
+        *self.view() = Some(View { is_reachable: true, leader: Some(leader), term, ..View::default() });
     }
 
     /// Updates the status, and returns the message for a change.
     pub(super) async fn update(&self, client: &Client) -> Option<String> {
         let next = client.status().await.map_or_else(|_| View { is_reachable: false, ..View::default() }, View::of);
-        let mut view = self.view();
-        let news = view.news(&next);
-        *view = next;
-        news
+        let previous = self.view().replace(next.clone());
+        previous.unwrap_or_default().news(&next)
     }
 
     /// Updates the status at regular intervals, and prints changes.
@@ -126,7 +126,7 @@ fn fitted(text: &str, width: usize) -> String {
 
 /// Creates a client of its own, so that status requests do not affect the routing of commands.
 pub(super) fn client(config: &ClientConfig, options: &Options) -> Option<Client> {
-    Client::with_options(ClientConfig { timeout: TIMEOUT.min(config.timeout), ..config.clone() }, options.clone()).ok()
+    Client::with_options(config.clone(), options.clone()).ok()
 }
 
 #[cfg(test)]
