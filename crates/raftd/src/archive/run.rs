@@ -46,7 +46,7 @@ const STOP_LIMIT: Duration = Duration::from_secs(15);
 pub(super) fn run(archive: &Archive, flags: &RunFlags) -> Result<(), RunError> {
     logging::start(LogFormat::Pretty)?;
     let builder = flags.connection.builder().map_err(RunError::Usage)?;
-    let client = builder.clone().build().map_err(|error| RunError::Usage(error.to_string()))?;
+    let client = builder.clone().build().map_err(|error| RunError::Usage(error.to_string()))?.outlasting_transfers();
     let first = archive.runtime.block_on(client.copy_log(LogRequest::default()));
     let first = first.map_err(|error| RunError::failed_at("cannot read the cluster's log", error))?;
 
@@ -70,7 +70,7 @@ pub(super) fn run(archive: &Archive, flags: &RunFlags) -> Result<(), RunError> {
         interval: flags.base_interval,
         keep: flags.keep,
     };
-    let poller = Poller { timeline, client, builder, buffer, coverage, last };
+    let poller = Poller { timeline, reader: client.log_reader(), client, builder, buffer, coverage, last };
     archive.runtime.block_on(supervise(poller, uploader, bases))
 }
 

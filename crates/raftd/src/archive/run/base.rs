@@ -1,7 +1,7 @@
 //! Takes bases. One counts only once it was read back and checked.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use kv_client::{Backup, Client, Consistency};
 use kv_service::MachineCheck;
@@ -17,6 +17,8 @@ use crate::exit::RunError;
 
 /// Each attempt costs a node a snapshot.
 const LONGEST_PAUSE: Duration = Duration::from_secs(600);
+/// The time between two log lines about a base that is slow.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
 pub(super) struct Bases {
     pub(super) timeline: Timeline,
@@ -67,12 +69,18 @@ impl Bases {
     }
 
     fn copy(&self, mut backup: Backup, name: BaseName, base: &mut Base) -> Result<(), RunError> {
+        let mut logged = Instant::now();
         loop {
             let mut content = Vec::new();
             while content.len() < FULL_OBJECT_BYTES
                 && let Some(piece) = self.timeline.archive.runtime.block_on(backup.next()).map_err(RunError::failed)?
             {
                 content.extend_from_slice(&piece.data);
+                if logged.elapsed() >= PROGRESS_INTERVAL {
+                    logged = Instant::now();
+                    let bytes = base.size_bytes + content.len() as u64;
+                    info!(bytes, total_bytes = piece.total_bytes, from = backup.address(), "taking a base");
+                }
             }
             if content.is_empty() {
                 return Ok(());

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use kv_client::{Client, ClientBuilder};
+use kv_client::{Client, ClientBuilder, LogReader};
 use kv_store::protocol::{EntryMark, FoundLog, LogPage, LogReply, LogRequest};
 use raft_core::ClusterId;
 use tokio_util::sync::CancellationToken;
@@ -23,10 +23,13 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const DISK_PAUSE: Duration = Duration::from_millis(2);
 /// A node that takes longer to read its disk, or to restart, is passed over.
 const NODE_LIMIT: Duration = Duration::from_secs(10);
+/// Entries are dated by the arrival of their page, so one that was read ahead must not wait longer than this.
+const LONGEST_WAIT_OF_A_PAGE: Duration = Duration::from_secs(1);
 
 pub(super) struct Poller {
     pub(super) timeline: Timeline,
     pub(super) client: Client,
+    pub(super) reader: LogReader,
     pub(super) builder: ClientBuilder,
     pub(super) buffer: Buffer,
     pub(super) coverage: Arc<SharedCoverage>,
@@ -44,7 +47,11 @@ impl Poller {
                 Ok(reply) => {
                     outage.end();
                     let applied = reply.applied;
+                    let received = Instant::now();
                     self.handle_reply(reply)?;
+                    if received.elapsed() > LONGEST_WAIT_OF_A_PAGE {
+                        self.reader.stop_reading_ahead();
+                    }
                     match self.last.is_some_and(|last| last.index >= applied) {
                         true if is_stopping => return Ok(()),
                         true => sleep(POLL_INTERVAL),
@@ -61,18 +68,21 @@ impl Poller {
     }
 
     /// Asks the leader. If that has caught up by a snapshot, or has given up its old segments, another node may still have the entries.
-    fn ask_cluster(&self) -> Result<LogReply, kv_client::Error> {
+    fn ask_cluster(&mut self) -> Result<LogReply, kv_client::Error> {
         let request = LogRequest { after: self.last.map(|last| last.index), stored: self.coverage.get().restorable };
+        let runtime = &self.timeline.archive.runtime;
         let began = Instant::now();
         loop {
-            let reply = self.ask(|| self.client.copy_log(request))?;
+            let reply = until_read(|| runtime.block_on(self.reader.read(request)))?;
             if matches!(reply.found, FoundLog::Page(_)) {
                 return Ok(reply);
             }
             let mut have_all_answered = true;
-            for node in self.timeline.archive.runtime.block_on(self.client.status())?.nodes {
+            for node in runtime.block_on(self.client.status())?.nodes {
                 let address = node.status.and(node.address);
-                let other = address.and_then(|address| self.ask(|| self.client.copy_log_of(&address, request)).ok());
+                let other = address.and_then(|address| {
+                    until_read(|| runtime.block_on(self.client.copy_log_of(&address, request))).ok()
+                });
                 match other.map(|other| other.found) {
                     Some(found @ FoundLog::Page(_)) => return Ok(LogReply { found, ..reply }),
                     Some(FoundLog::Gone) => {}
@@ -83,17 +93,6 @@ impl Poller {
                 return Ok(reply);
             }
             sleep(POLL_INTERVAL);
-        }
-    }
-
-    fn ask<F: Future<Output = Result<LogReply, kv_client::Error>>>(&self, request: impl Fn() -> F) -> F::Output {
-        let began = Instant::now();
-        loop {
-            let reply = self.timeline.archive.runtime.block_on(request())?;
-            if reply.found != FoundLog::Pending || began.elapsed() > NODE_LIMIT {
-                return Ok(reply);
-            }
-            sleep(DISK_PAUSE);
         }
     }
 
@@ -127,7 +126,7 @@ impl Poller {
 
     /// A client stays with its first cluster, so only a new one finds out that a restore has replaced it.
     fn check_cluster(&self) -> Result<(), RunError> {
-        let client = self.builder.clone().timeout(Duration::from_secs(1)).build().map_err(RunError::failed)?;
+        let client = self.builder.clone().build().map_err(RunError::failed)?;
         let reply = self.timeline.archive.runtime.block_on(client.copy_log(LogRequest::default()));
         match reply.map(|reply| ClusterId(reply.cluster)) {
             Ok(cluster) if cluster != self.timeline.cluster => Err(RunError::failed(format!(
@@ -135,6 +134,18 @@ impl Poller {
             ))),
             Ok(_) | Err(_) => Ok(()),
         }
+    }
+}
+
+/// Repeats a request while the node reads the entries from its disk.
+fn until_read(mut ask: impl FnMut() -> Result<LogReply, kv_client::Error>) -> Result<LogReply, kv_client::Error> {
+    let began = Instant::now();
+    loop {
+        let reply = ask()?;
+        if reply.found != FoundLog::Pending || began.elapsed() > NODE_LIMIT {
+            return Ok(reply);
+        }
+        sleep(DISK_PAUSE);
     }
 }
 
