@@ -120,6 +120,11 @@ impl ClientBuilder {
             routing.is_pinned = true;
             pool.in_process = Some((routing.first(), server));
         }
-        Ok(Client { shared: Arc::new(Shared { state, pool, credentials }), origin: None, outlasts_transfers: false })
+        Ok(Client {
+            shared: Arc::new(Shared { state, pool, credentials }),
+            origin: None,
+            outlasts_transfers: false,
+            first_attempt_limit: None,
+        })
     }
 }

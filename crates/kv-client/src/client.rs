@@ -20,6 +20,10 @@ use crate::net::pool::{Pool, PooledConnection};
 use crate::net::race::Race;
 use crate::net::wait::Limits;
 
+/// The slowest pace of a large write that [`Client::outlasting_transfers`] waits for. That is enough for links of 8 Mbit/s, which
+/// it crosses to a follower, to the leader, and once for each follower.
+const REPLICATED_BYTES_PER_SECOND: usize = 128 << 10;
+
 /// A client of one cluster, created with [`Client::builder`]. It is cheap to clone, and clones share their connections and
 /// their session.
 ///
@@ -32,6 +36,8 @@ pub struct Client {
     pub(crate) origin: Option<SocketAddr>,
     /// Whether a request or a response that still moves may take longer than the timeout.
     pub(crate) outlasts_transfers: bool,
+    /// How long the first server of a call may be silent, if the caller has less time than the timeout.
+    pub(crate) first_attempt_limit: Option<Duration>,
 }
 
 /// What the clones of a client share.
@@ -78,6 +84,12 @@ impl Client {
         now.checked_add(self.shared.state.config.timeout).unwrap_or(now + Duration::from_secs(31_536_000))
     }
 
+    /// The time that a write gets beside the timeout. No client sees it move between the nodes, so that cannot be measured.
+    fn replication_time(&self, request: &CallRequest) -> Duration {
+        let size_bytes = if self.outlasts_transfers { request.write_bytes() } else { 0 };
+        Duration::from_secs((size_bytes / REPLICATED_BYTES_PER_SECOND) as u64)
+    }
+
     /// Carries out an operation. Returns the response with its payload.
     ///
     /// Boxed, since each `async fn` that awaits it would copy the whole future.
@@ -87,12 +99,14 @@ impl Client {
         deadline: Instant,
     ) -> Pin<Box<impl Future<Output = Result<(ResponseBody, Bytes), Error>>>> {
         let Shared { state, pool, .. } = &*self.shared;
+        let deadline = deadline + self.replication_time(&request);
         let has_password = request.has_password();
         let is_lengthy = request.is_lengthy();
         let mut call = Call::new(request, deadline);
         Box::pin(async move {
             let mut connection: Option<Arc<Connection>> = None;
             let mut race = Race::new();
+            let mut first_attempt_limit = self.first_attempt_limit;
             let mut at = now();
             let mut action = call.attempt(state, at);
             loop {
@@ -124,6 +138,7 @@ impl Client {
                         let connection = connection.as_ref().expect("a call connects before it sends");
                         // The nodes may need longer than an attempt to replicate a large write, and a retry would double that.
                         let is_lengthy = is_lengthy || payload.len() > LARGE_BYTES;
+                        let until = first_attempt_limit.take().map_or(until, |limit| until.min(at + limit));
                         let limits = Limits { is_lengthy, ..Limits::new(until.into(), deadline.into()) };
                         let sent = self.send(connection, body, payload, limits).await;
                         at = now();

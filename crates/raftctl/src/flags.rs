@@ -26,7 +26,7 @@ pub struct Flags {
     /// Any nodes of the cluster; `--read local` reads from the first one.
     #[arg(long, env = "RAFTCTL_ENDPOINTS", default_value = DEFAULT_ENDPOINTS, value_name = "HOST:PORT,..")]
     pub endpoints: String,
-    /// Time limit of a command, such as 500ms, 5s or 1m.
+    /// Time limit of a request, such as 500ms, 5s or 1m; extended while large data is moving.
     #[arg(long, env = "RAFTCTL_TIMEOUT", default_value = "5s", value_name = "TIME")]
     pub timeout: String,
     /// Output format.

@@ -251,7 +251,9 @@ impl KeptLease {
         let requested = Instant::now();
         let id = client.grant_lease(ttl).await?.result.id;
         let (report, expires) = watch::channel(Some(requested + ttl));
-        let keeper = tokio::spawn(keep_alive(client.clone(), id, ttl, requested, report));
+        // A leader that has vanished must not use up the time in which its successor could renew the lease.
+        let client = Client { first_attempt_limit: Some(ttl / 8), ..client.clone() };
+        let keeper = tokio::spawn(keep_alive(client, id, ttl, requested, report));
         Ok(Self { id, expires, keeper })
     }
 }

@@ -8,6 +8,7 @@ use kv_store::auth::{AuthRequest, Change};
 use kv_store::ops::{self, OpRequest};
 use kv_store::protocol::{AnnexListing, LogRequest, disguise};
 use kv_store::{Command, MAX_ENVELOPE_BYTES, Query, ReadOptions, Revision};
+use postcard::ser_flavors::Size;
 
 use crate::call::handshake::later;
 use crate::call::session::Ticket;
@@ -99,6 +100,16 @@ impl CallRequest {
     /// Whether the nodes need many round trips for it, and a retry would only find it in progress.
     pub(crate) const fn is_lengthy(&self) -> bool {
         matches!(self, Self::TransferLeadership { .. } | Self::ChangeMembers { .. })
+    }
+
+    /// About how many bytes a write has; 0 for other requests.
+    pub(crate) fn write_bytes(&self) -> usize {
+        let Self::Write(write) = self else { return 0 };
+        let size_bytes = match &write.content {
+            WriteForm::Command(command) => postcard::serialize_with_flavor(command, Size::default()),
+            WriteForm::Op(write) => postcard::serialize_with_flavor(write, Size::default()),
+        };
+        size_bytes.unwrap_or(0)
     }
 
     /// A write of `command`.

@@ -73,8 +73,9 @@ async fn a_handshake_goes_on_after_its_call_has_ended() {
         () = gate.wait_for_connections(1) => {}
     }
     gate.is_open.send_replace(true);
+    let mut polls = tokio::time::interval(Duration::from_millis(5));
     while client.round_trip().is_none() {
-        tokio::task::yield_now().await;
+        polls.tick().await;
     }
     assert_eq!(server.requests(), 0);
 }
@@ -119,4 +120,35 @@ async fn a_watch_leaves_a_node_that_has_fallen_silent() {
     patient([servers[0].address.as_str()]).set("k", "v").await.unwrap();
     let KeysNotice::Change(change) = watch.next().await.unwrap() else { panic!("no change") };
     assert_eq!(change.key, "k");
+}
+
+/// Returns once the server has received the first renewal of a lock that was just taken.
+async fn first_renewal(server: &Server) {
+    let before = server.requests();
+    let mut polls = tokio::time::interval(Duration::from_millis(5));
+    while server.requests() == before {
+        polls.tick().await;
+    }
+}
+
+#[tokio::test]
+async fn a_renewal_leaves_a_silent_leader_while_the_lease_has_time() {
+    let server = Cluster::new(1).server(1).await;
+    let client = patient([server.address.as_str()]);
+    let ttl = Duration::from_secs(4);
+    let _lock = client.lock("l", "", ttl).await.unwrap();
+    first_renewal(&server).await;
+    let allowed = server.latest_timeout().saturating_sub(3 * client.round_trip().unwrap());
+    assert!(allowed <= ttl / 8, "{allowed:?}");
+}
+
+#[tokio::test]
+async fn a_tool_gives_a_large_write_the_time_to_cross_narrow_links() {
+    let server = Cluster::new(1).server(1).await;
+    let client = patient([server.address.as_str()]);
+    let (timeout, value) = (Duration::from_secs(30), vec![b'v'; 1 << 20]);
+    client.set("k", value.clone()).await.unwrap();
+    assert!(server.latest_timeout() <= timeout, "a program's timeout is a promise");
+    client.outlasting_transfers().set("k", value).await.unwrap();
+    assert!(server.latest_timeout() > timeout);
 }

@@ -81,6 +81,8 @@ struct Shared {
     members: Mutex<Vec<MemberAddress>>,
     requests: Mutex<Vec<RequestBody>>,
     handshakes: Mutex<u32>,
+    /// The time that the latest request has allowed.
+    latest_timeout: Mutex<Duration>,
 }
 
 impl Cluster {
@@ -119,6 +121,7 @@ impl Cluster {
             members: Mutex::default(),
             requests: Mutex::default(),
             handshakes: Mutex::default(),
+            latest_timeout: Mutex::default(),
         });
         let task = tokio::spawn(accept_all(listener, Arc::clone(&shared))).abort_handle();
         Server { address, shared, task }
@@ -156,6 +159,10 @@ impl Server {
     /// What was asked, in order.
     pub(crate) fn bodies(&self) -> Vec<RequestBody> {
         self.shared.requests.lock().unwrap().clone()
+    }
+
+    pub(crate) fn latest_timeout(&self) -> Duration {
+        *self.shared.latest_timeout.lock().unwrap()
     }
 
     pub(crate) fn handshakes(&self) -> u32 {
@@ -242,6 +249,7 @@ async fn serve(stream: TcpStream, shared: Arc<Shared>) {
             let _ = socket.write_all_buf(&mut out).await;
             continue;
         }
+        *shared.latest_timeout.lock().unwrap() = Duration::from_millis(request.timeout_ms.into());
         let reaction = shared.script.lock().unwrap().pop_front().unwrap_or(Reaction::Answer);
         let mut out = BytesMut::new();
         match reaction {

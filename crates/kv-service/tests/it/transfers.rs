@@ -66,10 +66,11 @@ fn the_pieces_of_a_backup_are_a_whole_snapshot() {
     let mut cluster = filled();
     let mut part = BackupPart::Begin { consistency: Consistency::Linearizable };
     let (first, place) = loop {
-        match ask(&mut cluster, vec![(RequestBody::Backup { part }, Bytes::new())]).remove(0).0 {
-            ResponseBody::Backup(Backup::Pending { covers }) => part = BackupPart::First { covers },
-            ResponseBody::Backup(Backup::Piece { data, next, .. }) => break (data, next.unwrap()),
-            other => panic!("{other:?}"),
+        let (body, _) = ask(&mut cluster, vec![(RequestBody::Backup { part }, Bytes::new())]).remove(0);
+        let ResponseBody::Backup(backup) = body else { panic!("{body:?}") };
+        match backup {
+            Backup::Pending { covers } => part = BackupPart::First { covers },
+            Backup::Piece { data, next, .. } => break (data, next.unwrap()),
         }
     };
     let mut check = SnapshotCheck::new(Limits::default());

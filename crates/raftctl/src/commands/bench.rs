@@ -198,7 +198,7 @@ pub(crate) async fn measure(
     options: &Options,
     reads: Consistency,
 ) -> Result<Measured, Error> {
-    let new_client = |_| Client::with_options(config.clone(), options.clone()).map(Client::outlasting_transfers);
+    let new_client = |_| Client::with_options(config.clone(), options.clone());
     let connections: Vec<Client> = (0..plan.connections).map(new_client).collect::<Result<_, _>>()?;
     connect(&connections).await?;
     let latency_us = latencies();
