@@ -25,7 +25,7 @@ const MAX_PARTS: usize = 256;
 const MAX_BYTES: usize = 16 << 20;
 /// How many round trips' worth of parts are in flight. One would fill the link; the others let TCP grow its window. Still more
 /// would only delay the other requests of the connection.
-const ROUND_TRIPS_IN_FLIGHT: u128 = 3;
+const ROUND_TRIPS_IN_FLIGHT: u32 = 3;
 /// After so many transfers in a row without a part, the ordinary requests are left alone.
 const MAX_FAILURES: u32 = 3;
 
@@ -126,18 +126,21 @@ fn size_bytes(body: &ResponseBody, payload: &Bytes) -> usize {
 struct Window {
     parts: usize,
     largest_bytes: usize,
+    shortest_latency: Duration,
 }
 
 impl Window {
     const fn new() -> Self {
-        Self { parts: MIN_PARTS, largest_bytes: 1 }
+        Self { parts: MIN_PARTS, largest_bytes: 1, shortest_latency: Duration::MAX }
     }
 
     /// Notes a part that the reader has taken `latency` after its request, as the last of so many `parts`.
     fn adjust(&mut self, size_bytes: usize, parts: usize, latency: Duration, round_trip: Duration) {
         self.largest_bytes = self.largest_bytes.max(size_bytes);
-        let at_this_pace = parts as u128 * ROUND_TRIPS_IN_FLIGHT * round_trip.as_micros();
-        let at_this_pace = at_this_pace.div_ceil(latency.as_micros().max(1));
+        self.shortest_latency = self.shortest_latency.min(latency);
+        // A node that confirms the rights of each request adds its own round trips to the others.
+        let covered = (ROUND_TRIPS_IN_FLIGHT * round_trip).max(2 * self.shortest_latency);
+        let at_this_pace = (parts as u128 * covered.as_micros()).div_ceil(latency.as_micros().max(1));
         let wanted = usize::try_from(at_this_pace).unwrap_or(usize::MAX).min(self.parts + 1);
         self.parts = wanted.min(MAX_BYTES / self.largest_bytes).clamp(MIN_PARTS, MAX_PARTS);
     }
@@ -149,7 +152,7 @@ mod tests {
 
     /// Reads 2,000 parts over a link with a round trip of 120 ms. Returns the share of its rate that is used, and the most bytes
     /// in flight.
-    fn read(part_bytes: usize, bytes_per_second: f64) -> (f64, usize) {
+    fn read(part_bytes: usize, bytes_per_second: f64, round_trips_per_part: u32) -> (f64, usize) {
         let round_trip = Duration::from_millis(120);
         let on_the_wire = Duration::from_secs_f64(part_bytes as f64 / bytes_per_second);
         let (mut window, mut in_flight) = (Window::new(), VecDeque::new());
@@ -160,7 +163,7 @@ mod tests {
             }
             most_parts = most_parts.max(in_flight.len());
             let (sent_at, parts) = in_flight.pop_front().unwrap();
-            now = now.max(sent_at + round_trip) + on_the_wire;
+            now = now.max(sent_at + round_trips_per_part * round_trip) + on_the_wire;
             window.adjust(part_bytes, parts, now - sent_at, round_trip);
         }
         ((2_000 * on_the_wire).div_duration_f64(now), most_parts * part_bytes)
@@ -169,16 +172,22 @@ mod tests {
     #[test]
     fn the_window_fills_a_long_link_within_its_memory() {
         for part_bytes in [96 << 10, 512 << 10, 2 << 20] {
-            let (used, most_bytes) = read(part_bytes, 25e6);
+            let (used, most_bytes) = read(part_bytes, 25e6, 1);
             assert!(used > 0.9 && most_bytes <= MAX_BYTES, "parts of {part_bytes}: {used}, {most_bytes}");
-            assert!(read(part_bytes, 1e10).1 <= MAX_BYTES);
+            assert!(read(part_bytes, 1e10, 1).1 <= MAX_BYTES);
         }
     }
 
     /// Other requests share the connection, and wait behind what is in flight.
     #[test]
     fn the_window_stays_small_on_a_narrow_link() {
-        let (used, most_bytes) = read(96 << 10, 1e6);
+        let (used, most_bytes) = read(96 << 10, 1e6, 1);
         assert!(used > 0.99 && most_bytes < 1_000_000, "{used}, {most_bytes}");
+    }
+
+    #[test]
+    fn the_window_covers_the_round_trips_of_the_node_too() {
+        let (used, _) = read(96 << 10, 1e6, 4);
+        assert!(used > 0.95, "{used}");
     }
 }
