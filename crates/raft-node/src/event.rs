@@ -298,14 +298,7 @@ impl std::fmt::Display for NodeEvent {
                     "ALARM: the state of {servers:?} at {index} diverges from the majority; test the RAM of these machines"
                 )
             }
-            Self::StatesDiffer { index, hashes } => {
-                write!(f, "ALARM: the states at {index} differ and no majority agrees on one:")?;
-                hashes.iter().try_for_each(|(id, hash)| write!(f, " {id}={hash:032x}"))?;
-                f.write_str(
-                    "; start the stopped nodes, so that a majority can decide, or find the wrong state with `raftd replay \
-                     --diff`",
-                )
-            }
+            Self::StatesDiffer { index, hashes } => write_differing_states(f, *index, hashes),
             Self::BelowFeatureLevel { peer, supported, level } => write!(
                 f,
                 "not connecting to {peer}: it supports feature levels up to {supported}, the cluster is at {level}; \
@@ -325,11 +318,21 @@ impl std::fmt::Display for NodeEvent {
                 f,
                 "{peer} gets heartbeats, but entries to it are lost again and again; check the MTU and the firewalls in between"
             ),
-            Self::ForeignDisk { peer } => {
-                write!(f, "ignored {peer}: its disk ID is not the one in the configuration")
-            }
+            Self::ForeignDisk { peer } => write!(f, "ignored {peer}: its disk ID is not the one in the configuration"),
         }
     }
+}
+
+fn write_differing_states(
+    f: &mut std::fmt::Formatter<'_>,
+    index: LogIndex,
+    hashes: &[(NodeId, u128)],
+) -> std::fmt::Result {
+    write!(f, "ALARM: the states at {index} differ and no majority agrees on one:")?;
+    hashes.iter().try_for_each(|(id, hash)| write!(f, " {id}={hash:032x}"))?;
+    f.write_str(
+        "; start the stopped nodes, so that a majority can decide, or find the wrong state with `raftd replay --diff`",
+    )
 }
 
 fn write_displaced(f: &mut std::fmt::Formatter<'_>, by: Option<&str>) -> std::fmt::Result {

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use raft_core::{Instant, NodeId, Term};
 
-/// A transfer begins after this time even if the leadership is still held. It is well within a client's usual timeout.
+/// A transfer begins after this time even if the leadership is still held, or after the minimum election timeout if that
+/// is longer: the holder may need several round trips. Both are within the time that a client allows for a request.
 const MAX_DELAY: Duration = Duration::from_millis(1_500);
 /// A hold may be dropped on any thread, which wakes nobody.
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
@@ -46,9 +47,10 @@ impl Holds {
     }
 
     /// Takes the transfer that has waited, if it may begin.
-    pub(super) fn take_due(&mut self, now: Instant) -> Option<Delayed> {
+    pub(super) fn take_due(&mut self, now: Instant, election_timeout: Duration) -> Option<Delayed> {
         let is_held = self.is_held();
+        let max_delay = MAX_DELAY.max(election_timeout);
         self.poll_at = now.after(POLL_INTERVAL);
-        self.delayed.take_if(|delayed| !is_held || now.since(delayed.since) >= MAX_DELAY)
+        self.delayed.take_if(|delayed| !is_held || now.since(delayed.since) >= max_delay)
     }
 }

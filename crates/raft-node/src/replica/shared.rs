@@ -190,7 +190,8 @@ impl Shared {
     }
 
     pub(super) fn begin_delayed_transfer(&mut self) {
-        let Some(Delayed { to, term, .. }) = self.holds.take_due(self.now) else { return };
+        let due = self.holds.take_due(self.now, self.config.protocol.election_timeout_min);
+        let Some(Delayed { to, term, .. }) = due else { return };
         if self.raft().map(Raft::term) == Some(term) {
             self.step(Input::Transfer { to });
         }
