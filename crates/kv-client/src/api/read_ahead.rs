@@ -4,6 +4,7 @@
 //! caller sends the ordinary request for the part, with its retries and its errors.
 
 use std::collections::VecDeque;
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -35,6 +36,10 @@ pub(crate) struct ReadAhead {
     transfer: Option<Transfer>,
     failures: u32,
 }
+
+// Released types contain it, and must keep these traits. Its channels run no code of a user, so no panic leaves them torn.
+impl UnwindSafe for ReadAhead {}
+impl RefUnwindSafe for ReadAhead {}
 
 #[derive(Debug)]
 struct Transfer {
