@@ -23,6 +23,7 @@
 //!
 //! # What a caller can rely on
 //! - **Any node will do.** The client learns the leader's address from responses and sends its requests there first.
+//!   Linearizable reads go to a node that is much nearer, if it knows one.
 //! - **Every operation has a deadline.** It ends within the [timeout](ClientBuilder::timeout), even if the servers accept
 //!   connections and never respond.
 //! - **A silent node is noticed.** A connection that is quiet for three seconds sends a probe, and is closed if nothing comes for

@@ -196,8 +196,7 @@ impl Pages {
         let Span::Stored(keys, At::Pinned(revision)) = self.spans.front()?.clone() else { return None };
         let client = &self.pin.client;
         let is_local = matches!(self.pin.consistency, Consistency::Local | Consistency::LocalFrom { .. });
-        let address =
-            if is_local { client.shared.state.routing().first() } else { client.shared.state.routing().choose() };
+        let address = client.shared.state.routing().for_read(self.pin.consistency, 0, Instant::now());
         let part = KeysPart { keys, revision, wanted: self.wanted.clone(), pin: self.pin.id, is_local };
         let (body, payload) = ahead.next(client, &address, TransferPart::Keys(part), deadline.into()).await?;
         let page =

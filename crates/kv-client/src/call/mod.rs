@@ -11,11 +11,13 @@
 //! | `request` | the message that an attempt sends |
 //! | `session` | the sequence number of a write, and when a session is replaced |
 //! | `routing` | which server gets the next request |
+//! | `distances` | whether a server is much nearer than the leader |
 //! | `handshake` | which cluster this is, and what its time is |
 //! | `random` | how long to pause |
 //! | `state` | nothing: it holds what all calls of a client share |
 
 mod attempts;
+mod distances;
 pub(crate) mod handshake;
 mod random;
 pub(crate) mod request;
@@ -95,10 +97,10 @@ impl Call {
         if now >= self.deadline || self.is_too_late_for_another(client, now) {
             return Action::Finish(Err(self.attempts.timed_out()));
         }
-        // A local read is about one node; everything else may go to any.
-        let routing = client.routing();
-        self.address = if self.request.is_local() { routing.local(self.skipped) } else { routing.choose() };
-        drop(routing);
+        self.address = match self.request.consistency() {
+            Some(consistency) => client.routing().for_read(consistency, self.skipped, now),
+            None => client.routing().choose(),
+        };
         let until = self.until(client.config.connect_limit(self.attempts.ended), now);
         Action::Connect { address: Arc::clone(&self.address), until }
     }
@@ -196,7 +198,7 @@ impl Call {
         match target {
             RetryTarget::Elsewhere => client.routing().failed(&self.address, now),
             RetryTarget::Later => {
-                client.routing().move_on(&self.address);
+                client.routing().move_on(&self.address, now);
                 self.skipped += usize::from(!matches!(self.request, CallRequest::StateHash { .. }));
             }
         }

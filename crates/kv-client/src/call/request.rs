@@ -157,14 +157,16 @@ impl CallRequest {
 
     /// Whether it is about one node, and not about the cluster.
     pub(crate) const fn is_local(&self) -> bool {
+        matches!(self.consistency(), Some(Consistency::Local | Consistency::LocalFrom { .. }))
+    }
+
+    /// If it reads the present state: how recent that must be.
+    pub(crate) const fn consistency(&self) -> Option<Consistency> {
         match self {
             Self::Read { when: When::Now(consistency), .. }
             | Self::ListAnnex(_, consistency)
-            | Self::ReadOp(_, consistency) => match consistency {
-                Consistency::Local | Consistency::LocalFrom { .. } => true,
-                Consistency::Linearizable | Consistency::Lease => false,
-            },
-            Self::StateHash { .. } => true,
+            | Self::ReadOp(_, consistency) => Some(*consistency),
+            Self::StateHash { .. } => Some(Consistency::Local),
             Self::Read { when: When::At(_), .. }
             | Self::CopyLog(_)
             | Self::Write(_)
@@ -172,7 +174,7 @@ impl CallRequest {
             | Self::Members
             | Self::ChangeMembers { .. }
             | Self::ReadAuth(_)
-            | Self::ChangeAuth(_) => false,
+            | Self::ChangeAuth(_) => None,
         }
     }
 

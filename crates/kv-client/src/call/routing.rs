@@ -2,13 +2,17 @@
 //!
 //! The leader if it is known; else the endpoints in turn, from the one that last responded. A leader that could not be reached
 //! is ignored for a while, even if other servers name it: it may have an address that this client cannot reach, and
-//! then any follower forwards.
+//! then any follower forwards. A linearizable read goes to a server that is much nearer than the leader, if there is one.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// How long a leader that could not be reached is ignored.
+use kv_store::api::Consistency;
+
+use crate::call::distances::Distances;
+
+/// How long a leader that could not be reached is ignored, and a near server that has failed.
 const IGNORED_FOR: Duration = Duration::from_secs(5);
 
 /// The most addresses remembered as unreachable.
@@ -22,6 +26,7 @@ pub(crate) struct Routing {
     next: usize,
     leader: Option<Arc<str>>,
     ignored_until: BTreeMap<Arc<str>, Instant>,
+    pub(crate) distances: Distances,
     /// The client stays with its first endpoint, which grants rights that other addresses do not.
     pub(crate) is_pinned: bool,
 }
@@ -30,7 +35,8 @@ impl Routing {
     pub(crate) fn new(endpoints: &[String]) -> Self {
         let is_pinned = endpoints.first().is_some_and(|first| raft_net::socket_path(first).is_some());
         let endpoints = endpoints.iter().map(|endpoint| endpoint.as_str().into()).collect();
-        Self { endpoints, next: 0, leader: None, ignored_until: BTreeMap::new(), is_pinned }
+        let (ignored_until, distances) = Default::default();
+        Self { endpoints, next: 0, leader: None, ignored_until, distances, is_pinned }
     }
 
     /// The server for the next request: the leader if one is known, else the next endpoint.
@@ -38,13 +44,22 @@ impl Routing {
         self.leader.clone().unwrap_or_else(|| self.endpoint(self.next))
     }
 
-    pub(crate) fn first(&self) -> Arc<str> {
-        self.endpoint(0)
+    /// The server for a read. A local one is about one node: the first endpoint, after `skipped` that have no state to read.
+    pub(crate) fn for_read(&self, consistency: Consistency, skipped: usize, now: Instant) -> Arc<str> {
+        match consistency {
+            Consistency::Local | Consistency::LocalFrom { .. } => {
+                self.endpoint(if self.is_pinned { 0 } else { skipped % self.endpoints.len().max(1) })
+            }
+            Consistency::Linearizable => {
+                let nearer = self.leader.as_ref().and_then(|leader| self.distances.nearer_than(leader, now));
+                nearer.unwrap_or_else(|| self.choose())
+            }
+            Consistency::Lease => self.choose(),
+        }
     }
 
-    /// The endpoint for a request about one node: the first, after `skipped` that have no state to read.
-    pub(crate) fn local(&self, skipped: usize) -> Arc<str> {
-        self.endpoint(if self.is_pinned { 0 } else { skipped % self.endpoints.len().max(1) })
+    pub(crate) fn first(&self) -> Arc<str> {
+        self.endpoint(0)
     }
 
     /// A server named the leader's address.
@@ -56,7 +71,8 @@ impl Routing {
     }
 
     /// The server at `address` knows no leader: the next attempt uses another one.
-    pub(crate) fn move_on(&mut self, address: &str) {
+    pub(crate) fn move_on(&mut self, address: &str, now: Instant) {
+        self.distances.avoid(address, now + IGNORED_FOR);
         if self.leader.as_deref() == Some(address) {
             self.leader = None;
         }
@@ -67,7 +83,7 @@ impl Routing {
 
     /// The server at `address` could not be reached, or did not respond in time.
     pub(crate) fn failed(&mut self, address: &Arc<str>, now: Instant) {
-        self.move_on(address);
+        self.move_on(address, now);
         self.ignored_until.retain(|_, until| now < *until);
         if self.ignored_until.len() < MAX_IGNORED {
             self.ignored_until.insert(Arc::clone(address), now + IGNORED_FOR);
@@ -126,7 +142,7 @@ mod tests {
     fn server_without_a_leader_is_skipped_but_not_ignored() {
         let (mut routing, now) = (routing(), Instant::now());
         routing.learn_leader("a", now);
-        routing.move_on("a");
+        routing.move_on("a", now);
         assert_eq!(&*routing.choose(), "b");
         routing.learn_leader("a", now);
         assert_eq!(&*routing.choose(), "a");
@@ -139,6 +155,39 @@ mod tests {
         routing.worked("a");
         routing.learn_leader("a", now);
         assert_eq!(&*routing.choose(), "a");
+    }
+
+    /// The leader is `c`.
+    fn with_round_trips(round_trips_ms: [u64; 3]) -> Routing {
+        let mut routing = routing();
+        routing.learn_leader("c", Instant::now());
+        for (address, round_trip_ms) in ["a", "b", "c"].into_iter().zip(round_trips_ms) {
+            routing.distances.note(address, Duration::from_millis(round_trip_ms));
+        }
+        routing
+    }
+
+    #[test]
+    fn only_linearizable_reads_leave_a_distant_leader() {
+        let read_at = |round_trips_ms, consistency| {
+            with_round_trips(round_trips_ms).for_read(consistency, 0, Instant::now()).to_string()
+        };
+        assert_eq!(read_at([30, 1, 120], Consistency::Linearizable), "b");
+        assert_eq!(read_at([30, 1, 120], Consistency::Lease), "c");
+        assert_eq!(read_at([30, 1, 120], Consistency::Local), "a");
+        assert_eq!(&*with_round_trips([30, 1, 120]).choose(), "c");
+        assert_eq!(read_at([0, 0, 1], Consistency::Linearizable), "c", "all are in one site");
+        assert_eq!(read_at([100, 110, 120], Consistency::Linearizable), "c", "all are far away");
+    }
+
+    #[test]
+    fn near_server_that_has_failed_is_avoided_for_a_while() {
+        let (mut routing, now) = (with_round_trips([1, 100, 120]), Instant::now());
+        routing.move_on("a", now);
+        // Its responses prove nothing: it may have lost its leader.
+        routing.worked("a");
+        assert_eq!(&*routing.for_read(Consistency::Linearizable, 0, now), "c");
+        assert_eq!(&*routing.for_read(Consistency::Linearizable, 0, now + IGNORED_FOR), "a");
     }
 
     #[test]

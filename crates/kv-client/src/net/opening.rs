@@ -102,11 +102,14 @@ impl Opener {
         // TCP's handshake may include a slow name server or an outage, and the rest a busy node. Each takes a round trip.
         let rest = milestones.began.elapsed().saturating_sub(milestones.round_trip());
         let round_trip = milestones.round_trip().min(rest);
+        // The kernel's figure does not depend on how busy this process is.
+        let distance = framed.get_ref().socket().shortest_round_trip().unwrap_or(round_trip);
         let mut connection = Connection::start(framed, purpose, round_trip);
         connection.is_confidential |= self.tls.is_some() || self.trusts_network || dialer.is_direct();
         let greeting = self.state.cluster().handle_welcome(dialer.address(), &welcome, Instant::now().into_std())?;
         // A call that could not wait for this has reported the server as unreachable.
         self.state.routing().worked(dialer.address());
+        self.state.routing().distances.note(dialer.address(), distance);
         Ok((PooledConnection { connection: Arc::new(connection), greeting }, welcome.cluster.is_some()))
     }
 }

@@ -7,7 +7,7 @@ use raftd_tests::http::{get, scrape};
 use raftd_tests::patience::until;
 use raftd_tests::programs::output_of;
 use raftd_tests::shorthand::done;
-use raftd_tests::sites::{CLIENTS, WORLD_TIMERS, ctl, endpoint, endpoints, member};
+use raftd_tests::sites::{CLIENTS, CONTINENT_TIMERS, WORLD_TIMERS, ctl, endpoint, endpoints, member};
 use raftd_tests::{Ctl, Sites, raftd};
 use serde_json::json;
 
@@ -30,6 +30,26 @@ fn a_learner_follows_from_further_away_than_the_election_timeout() {
         }
         done(&leader, "set key last");
         assert_eq!(get(&endpoint(2), "/kv/key").unwrap(), (200, "last".to_owned()), "it serves linearizable reads");
+    });
+}
+
+#[test]
+fn a_client_reads_at_its_own_site() {
+    Sites::run(3, |sites| {
+        sites.start_voters(&VOTERS, &CONTINENT_TIMERS);
+        sites.hosts().set_links(&[CLIENTS, 2], &[1, 3], Link::with_round_trip(Duration::from_millis(50)));
+        let mut client = ctl(&[2]).script();
+        // A write goes to the leader, so the client knows both distances.
+        for value in ["first", "second"] {
+            assert_eq!(client.ask(&format!("set key {value}"))["ok"], true);
+        }
+        let value = "x".repeat(100_000);
+        done(&ctl(&[1]), &format!("set key {value}"));
+
+        let before = sites.hosts().carried_bytes(1, CLIENTS);
+        assert_eq!(client.ask("get key")["value"], value);
+        let from_leader = sites.hosts().carried_bytes(1, CLIENTS) - before;
+        assert!(from_leader < 50_000, "{from_leader} bytes came from the distant leader");
     });
 }
 
