@@ -33,6 +33,7 @@ mod part_file;
 mod password;
 mod platform;
 mod redis_data;
+mod replication;
 mod run;
 mod session;
 mod shell;

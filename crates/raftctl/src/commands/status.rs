@@ -6,13 +6,14 @@ use std::fmt::Write as _;
 use kv_client::{ClusterStatus, LevelBlocker, LevelStatus, NodeMemory, NodeReport, Overview, ScanRequest};
 use kv_store::protocol::AnnexStatus;
 
-use crate::error::CommandError;
+use crate::error::{CommandError, FailureKind};
 use crate::output::escape::harmless;
 use crate::output::json::{Json, joined, json, optional};
 use crate::output::text::{Text, table};
 use crate::output::units::size;
 use crate::output::{Note, Report, Sink};
 use crate::redis_data;
+use crate::replication::{self, Replication};
 use crate::session::Session;
 use crate::spec::{Command, Spec};
 
@@ -26,9 +27,10 @@ pub(super) const COMMANDS: &[Spec] = &[
     },
     Spec {
         name: "health",
-        summary: "check that the cluster serves linearizable reads",
-        notes: "Exit code 0 if a linearizable read succeeds within --timeout, whatever --read is;\n\
-                else the code of the failure. For health probes: `status` also succeeds without a leader.",
+        summary: "check that the cluster serves linearizable reads and commits writes",
+        notes: "Exit code 0 if a linearizable read succeeds within --timeout, whatever --read is, and no write\n\
+                has waited for five seconds without a commit; else the code of the failure. It writes nothing.\n\
+                For health probes: `status` also succeeds without a leader.",
         examples: &["health"],
         parse: |_| Ok(Box::new(CheckHealth)),
         ..Spec::DEFAULT
@@ -48,11 +50,12 @@ impl Command for ShowStatus {
         if let Some(note) = redis_data::too_old(&redis_data::silent_nodes(&overview)) {
             sink.send(&Note(note));
         }
-        let Overview { cluster, level, memory, mut redis, .. } = overview;
+        let Overview { cluster, level, memory, mut redis, replication, .. } = overview;
         if !redis.values().any(AnnexStatus::is_used) {
             redis.clear();
         }
-        Ok(StatusReport { status: Status::of(cluster), level, memory, redis })
+        let replication = Replication::of(replication, cluster.leader);
+        Ok(StatusReport { status: Status::of(cluster), level, memory, redis, replication })
     }
 }
 
@@ -130,6 +133,14 @@ pub(crate) struct StatusReport {
     pub(crate) memory: BTreeMap<u64, NodeMemory>,
     /// Likewise. Empty if the cluster has never had a Redis client.
     pub(crate) redis: BTreeMap<u64, AnnexStatus>,
+    replication: Replication,
+}
+
+impl From<Status> for StatusReport {
+    fn from(status: Status) -> Self {
+        let (level, memory, redis, replication) = Default::default();
+        Self { status, level, memory, redis, replication }
+    }
 }
 
 impl Report for StatusReport {
@@ -150,6 +161,7 @@ impl Report for StatusReport {
         for (id, redis) in &self.redis {
             let _ = writeln!(out, "redis    node {id}: {}", redis_data::text(redis));
         }
+        out += &self.replication.text();
         let mut rows = vec![["node", "address", "role", "term", "commit", "applied", "revision"].map(str::to_owned)];
         rows.extend(nodes.iter().map(status_row));
         Text::out(out + &table(&rows))
@@ -165,6 +177,7 @@ impl Report for StatusReport {
             optional("feature_level", self.level.as_ref()),
             optional("memory", Some(&self.memory).filter(|memory| !memory.is_empty())),
             optional("redis", Some(redis).filter(|redis| !redis.is_empty())),
+            self.replication.json(),
         ])
     }
 }
@@ -228,10 +241,17 @@ pub(crate) struct CheckHealth;
 impl Command for CheckHealth {
     type Report = Healthy;
 
-    /// Makes a linearizable read of an empty range, which needs no user.
+    /// Makes a linearizable read of an empty range, which needs no user. Reads can succeed while no write does.
     async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Healthy, CommandError> {
         let no_key = ScanRequest { from: Some("b".into()), ..ScanRequest::new("a").limit(1) };
-        Ok(Healthy { revision: session.client().scan(no_key).await?.revision.0 })
+        let revision = session.client().scan(no_key).await?.revision.0;
+
+        let details = session.client().node_details().await.unwrap_or_default();
+        if let Some(stall_ms) = details.replication.and_then(|slow| slow.commit_stall_ms) {
+            let cure = "see `status`, and check the disks and the links between the nodes";
+            return Err(CommandError::new(FailureKind::Timeout, format!("{}; {cure}", replication::stall(stall_ms))));
+        }
+        Ok(Healthy { revision })
     }
 }
 
@@ -267,7 +287,7 @@ mod tests {
         let status = Status { cluster: None, leader: None, term: 0, last_change: None, nodes: vec![] };
         let level = Some(LevelStatus::new(0, 1, vec![LevelBlocker::new(3, "held")]));
         assert_eq!(
-            StatusReport { status, level, memory: BTreeMap::new(), redis: BTreeMap::new() }.json().to_string(),
+            StatusReport { level, ..status.into() }.json().to_string(),
             concat!(
                 r#"{"ok":true,"op":"status","cluster":null,"leader":null,"term":0,"last_change":null,"nodes":[],"#,
                 r#""feature_level":{"level":0,"supported":1,"blocked_by":[{"id":3,"reason":"held"}]}}"#

@@ -205,9 +205,7 @@ impl Answer {
             Self::Leased { id, ttl_ms, revision } => Box::new(LeaseReport::Alive { id, ttl_ms, revision }),
             Self::Revoked { id, deleted, revision } => Box::new(LeaseReport::Revoked { id, deleted, revision }),
             Self::Leases { leases, revision } => Box::new(LeaseReport::Listed { leases, keys: Vec::new(), revision }),
-            Self::Status(status) => {
-                Box::new(StatusReport { status, level: None, memory: Default::default(), redis: Default::default() })
-            }
+            Self::Status(status) => Box::new(StatusReport::from(status)),
             Self::Leader { leader, term } => Box::new(Leadership { leader, term }),
             Self::Members(members) => Box::new(Membership { members, addresses: Vec::new() }),
             Self::Hashes(all) => Box::new(Compared { all, redis: None, not_covered: Vec::new() }),

@@ -34,6 +34,9 @@ fn a_snapshot_crosses_a_narrow_link_once() {
         sites.hosts().set_links(&[1], &[2], BRANCH_OFFICE);
         sites.start_joining(2, &[]);
         done(&ctl(&[1]).with("--timeout", "60s"), &format!("member add {}", member(2)));
+        let of_snapshot = || done(&ctl(&[1]), "status")["catching_up"]["2"]["snapshot"].take();
+        let progress = until(of_snapshot, |snapshot| snapshot["stored_bytes"].as_u64() > Some(0));
+        assert!(progress["size_bytes"].as_u64() > progress["stored_bytes"].as_u64(), "{progress}");
         let read_last = || {
             let installed = scrape(&endpoint(2)).remove("raftd_server_snapshots_installed_total");
             let last = request(&endpoint(2), "GET", &format!("/kv/{}?read=local", VALUES - 1), &[], b"").unwrap();

@@ -2,7 +2,7 @@
 
 use raftd_local::Process;
 use raftd_local::hosts::Link;
-use raftd_tests::http::scrape;
+use raftd_tests::http::{get, scrape};
 use raftd_tests::patience::{PATIENCE, until};
 use raftd_tests::shorthand::done;
 use raftd_tests::sites::{CLIENTS, CONTINENT_TIMERS, ctl, endpoint};
@@ -25,6 +25,27 @@ fn a_leader_whose_large_packets_are_dropped_is_replaced() {
         let others = ctl(&[2, 3]).with("--timeout", "60s");
         done(&others, &format!("set key {large}"));
         assert_eq!(done(&others, "get key")["value"], large);
+    });
+}
+
+/// One follower is no majority of two voters, so this leader stays, and serves reads.
+#[test]
+fn health_checks_fail_while_writes_cannot_commit() {
+    Sites::run(2, |sites| {
+        sites.start_voters(&[1, 2], &CONTINENT_TIMERS);
+        let leader = ctl(&[1]);
+        done(&leader, "health");
+        sites.hosts().set_links(&[1], &[2], Link { largest_packet_bytes: Some(1_400), ..Link::PERFECT });
+        let large = "x".repeat(2_000);
+        let _stuck = Process::start(&mut leader.command(&["set", "stuck", &large])).unwrap();
+
+        let status = until(|| done(&leader, "status"), |status| status["stalled_ms"]["1"].is_u64());
+        assert_eq!(status["leader"], 1);
+        assert_eq!(leader.run(&["health"]).code, 4);
+        assert_eq!(get(&endpoint(1), "/readyz").unwrap().0, 503);
+
+        sites.hosts().set_links(&[1], &[2], Link::PERFECT);
+        until(|| leader.run(&["health"]).code, |code| *code == 0);
     });
 }
 

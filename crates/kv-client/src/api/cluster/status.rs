@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use kv_store::api::{Consistency, LeaderChange, NodeStatus, RequestBody, RequestErrorKind, Response, ResponseBody};
-use kv_store::protocol::AnnexStatus;
+use kv_store::protocol::{AnnexStatus, SlowReplication};
 use kv_store::{Details, LevelStatus, NodeMemory, NodeStatistics, Query, ReadOptions, Revision, StateHash};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
@@ -81,6 +81,8 @@ pub struct Overview {
     pub statistics: BTreeMap<u64, NodeStatistics>,
     /// The data of Redis clients.
     pub redis: BTreeMap<u64, AnnexStatus>,
+    /// Replication that is slow or stuck.
+    pub replication: BTreeMap<u64, SlowReplication>,
 }
 
 /// # Status
@@ -130,6 +132,7 @@ impl Client {
             memory: found.iter().filter_map(|(id, view)| Some((*id, *view.memory.as_deref()?))).collect(),
             statistics: found.iter_mut().filter_map(|(id, view)| Some((*id, *view.statistics.take()?))).collect(),
             redis: found.iter().filter_map(|(id, view)| Some((*id, *view.redis.as_deref()?))).collect(),
+            replication: found.iter_mut().filter_map(|(id, view)| Some((*id, *view.replication.take()?))).collect(),
             cluster: summary(found),
         })
     }
@@ -276,12 +279,12 @@ impl Client {
         while let Some(response) = requests.join_next().await {
             match response {
                 Ok((address, Ok((ResponseBody::NodeStatus(status), details)))) => {
-                    let Details { members, feature_level, statistics, memory, annex: redis, .. } =
+                    let Details { members, feature_level, statistics, memory, annex: redis, replication, .. } =
                         details.unwrap_or_default();
                     let peers = members.into_iter().map(|member| (member.id, member.peers)).collect();
                     statuses.found.insert(
                         status.id,
-                        NodeView { address, status, peers, feature_level, statistics, memory, redis },
+                        NodeView { address, status, peers, feature_level, statistics, memory, redis, replication },
                     );
                 }
                 Ok((
@@ -343,6 +346,7 @@ pub(super) struct NodeView {
     statistics: Option<Box<NodeStatistics>>,
     memory: Option<Box<NodeMemory>>,
     pub(super) redis: Option<Box<AnnexStatus>>,
+    replication: Option<Box<SlowReplication>>,
 }
 
 /// The responses to a round of requests.

@@ -28,6 +28,7 @@ fn status(id: u64, term: u64, leader: Option<u64>, members: &[(u64, Option<&str>
         statistics: None,
         memory: None,
         redis: None,
+        replication: None,
     }
 }
 

@@ -91,6 +91,7 @@ impl Figures {
             memory: BTreeMap::new(),
             statistics: BTreeMap::new(),
             redis: BTreeMap::new(),
+            replication: BTreeMap::new(),
         });
         self.outage = Some(reason);
     }

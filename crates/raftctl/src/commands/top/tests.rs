@@ -35,7 +35,14 @@ fn survey_at(seconds: u64, change: impl Fn(&mut NodeStatistics)) -> Overview {
     change(&mut leader);
     let nodes = vec![node(1, Some("leader")), node(2, Some("follower")), node(3, None)];
     let cluster = ClusterStatus { cluster: None, leader: Some(1), term: 7, last_change: None, nodes };
-    Overview { cluster, level: None, memory: [].into(), statistics: [(1, leader)].into(), redis: [].into() }
+    Overview {
+        cluster,
+        level: None,
+        memory: [].into(),
+        statistics: [(1, leader)].into(),
+        redis: [].into(),
+        replication: [].into(),
+    }
 }
 
 fn figures(change: impl Fn(&mut NodeStatistics)) -> Figures {
