@@ -15,6 +15,7 @@
 //! | `world/redis` | Redis clients, and the executors that serve them |
 //! | `world/recording` | a run for the live view |
 //! | `checkers/` | what must hold, one property per file |
+//! | `healthy` | what must get done once all faults have ended |
 //! | `progress` | what must get done on a narrow, long or faulty path |
 //! | `coverage` | what was exercised; without it a pass is UNKNOWN |
 //! | `run`, `shrink`, `runner`, `trace` | one run; a failing one made smaller; many; in words |
@@ -28,6 +29,7 @@ mod checkers;
 mod coverage;
 mod disk;
 mod envelope;
+mod healthy;
 mod network;
 mod node;
 mod operations;

@@ -7,9 +7,9 @@ use raft_core::{LogIndex, Raft};
 
 use crate::checkers::Violation;
 use crate::coverage::Count;
+use crate::healthy::{converge, members, patience, serve, serve_one, voters};
 use crate::network::Conditions;
 use crate::random::Random;
-use crate::run::{converge, members, patience, serve, serve_one, voters};
 use crate::time::{MILLIS, SECONDS, Time};
 use crate::workload::Request;
 use crate::world::World;
