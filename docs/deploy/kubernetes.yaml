@@ -124,7 +124,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: raftd-grow-5ae2890e
+  name: raftd-grow-735854c9
 spec:
   template:
     spec:

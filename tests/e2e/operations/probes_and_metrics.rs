@@ -108,7 +108,8 @@ fn a_node_without_a_majority_is_live_but_not_ready() {
     cluster.node(1).start();
     wait_for_readyz(&address, 503, "[-]member failed: the node is waiting for the other members");
     cluster.node(2).start();
-    let checks = "[+]recovered ok\n[+]member ok\n[+]leader ok\n[+]caught_up ok\n[+]disk ok\n[+]shutdown ok\n";
+    let checks =
+        "[+]recovered ok\n[+]member ok\n[+]leader ok\n[+]caught_up ok\n[+]disk ok\n[+]commits ok\n[+]shutdown ok\n";
     wait_for_readyz(&address, 200, &format!("{checks}readyz check passed\n"));
     until(|| peer(&scrape(&address)), |peer| *peer == Some(1.0));
     cluster.node(2).kill();
