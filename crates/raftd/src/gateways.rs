@@ -126,7 +126,7 @@ impl Measured for Gateways {
     }
 
     fn limits(&self, node: Option<&NodeSample>) -> Vec<Limit> {
-        let shared = http::limits().into_iter().chain(self.clients.local.limits());
+        let shared = http::limits().into_iter().chain(self.body_room.limits()).chain(self.clients.local.limits());
         shared.chain(self.all().flat_map(|gateway| gateway.limits(node))).collect()
     }
 

@@ -31,4 +31,5 @@ pub(crate) use self::pace::MAX_HANDSHAKES_PER_SECOND;
 pub(crate) use self::peer_dialer::PeerDialer;
 pub(crate) use self::root_socket::RootSocket;
 pub(crate) use self::router::{Handlers, ProtocolRouter, ServeRedis};
+pub(crate) use self::silence::MAX_SILENCE;
 pub(crate) use self::tls::Tls;

@@ -276,6 +276,7 @@ impl<M: StateMachine, W> Replica<M, W> {
                 .with_use(raft.map_or(0, Raft::uncommitted_bytes)),
             Limit::new("unsynced_log_bytes", config.max_unsynced_bytes).with_use(raft.map_or(0, Raft::unsynced_bytes)),
             Limit::new("unsynced_writes", config.max_unsynced_writes).with_use(unsynced_writes),
+            Limit::new("snapshot_chunk_bytes", config.snapshot_chunk_bytes),
             Limit::new("log_bytes", config.max_log_bytes).with_use(raft.map_or(0, |raft| raft.log().size_bytes())),
         ];
         limits.extend(self.requests.commands.limits());

@@ -63,9 +63,10 @@ impl LocalClients {
         *self.address.write().unwrap_or_else(PoisonError::into_inner) = address;
     }
 
-    pub(crate) fn limits(&self) -> [Limit; 3] {
+    pub(crate) fn limits(&self) -> [Limit; 4] {
         let max_streams = max_foreign_connections(self.max_connections);
         [
+            Limit::of_time("http_request_seconds", self.timeout),
             Limit::new("viewer_connections", max_viewers(self.max_connections)),
             // Idle clients stay until their room is needed, so their number says nothing.
             Limit::new("gateway_clients", self.max_connections),

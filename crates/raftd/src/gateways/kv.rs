@@ -213,7 +213,7 @@ impl Gateway for Kv {
     }
 
     fn limits(&self, _: Option<&NodeSample>) -> Vec<Limit> {
-        vec![Limit::new("kv_http_bytes", self.max_bytes)]
+        vec![Limit::new("kv_http_bytes", self.max_bytes), Limit::of_time("http_body_pause_seconds", MAX_BODY_PAUSE)]
     }
 
     fn add_metrics(&self, _: &mut Families, _: Option<&NodeSample>) {}

@@ -12,7 +12,7 @@ use super::sampler::Missing;
 use super::system::{self, System};
 use super::{VERSION, readiness};
 use crate::clients::{Protocol, Registry};
-use crate::net::{MAX_HANDSHAKES_PER_SECOND, Tls};
+use crate::net::{MAX_HANDSHAKES_PER_SECOND, MAX_SILENCE, Tls};
 use crate::platform;
 
 /// Without a sample of the node its metrics are absent: old values would hide the fault.
@@ -42,6 +42,7 @@ pub(super) fn all(
     limits
         .extend(registry.max_foreign().map(|limit| Limit::new("http_connections", limit).with_use(registry.foreign())));
     limits.push(Limit::new("tls_handshakes_per_second", MAX_HANDSHAKES_PER_SECOND));
+    limits.push(Limit::of_time("client_silence_seconds", MAX_SILENCE));
     connections(&mut all, registry, tls);
     process(&mut all, &mut limits, system);
     all.gauge("raftd_limit", "The bound of each limit.")

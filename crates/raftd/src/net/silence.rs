@@ -16,7 +16,7 @@ use tracing::info;
 /// An idle connection is probed after this time.
 const PROBE_AFTER: Duration = Duration::from_secs(5);
 /// It leaves time for ten probes, so that neither losses nor a short outage end a connection.
-const MAX_SILENCE: Duration = Duration::from_secs(15);
+pub(crate) const MAX_SILENCE: Duration = Duration::from_secs(15);
 /// Each look costs a system call for each connection.
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 

@@ -3,7 +3,6 @@
 use http_body_util::Full;
 use raft_net::Socket;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream};
-use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
 use super::*;
@@ -169,7 +168,7 @@ async fn a_reset_cancels_its_request() {
 
 #[tokio::test]
 async fn a_large_body_widens_the_windows_and_what_waits_in_them_has_one_bound() {
-    let room = BodyRoom(Arc::new(Semaphore::new(WIDE_WINDOW_BYTES as usize)));
+    let room = BodyRoom::of_size(WIDE_WINDOW_BYTES as usize);
     let reading = CancellationToken::new();
     let mut clients = Vec::new();
     for _ in 0..2 {
@@ -207,5 +206,5 @@ async fn a_large_body_widens_the_windows_and_what_waits_in_them_has_one_bound() 
     for (client, expected) in clients.iter_mut().zip(["960000", "no room"]) {
         assert_eq!(client.next(DATA, true).await, expected);
     }
-    assert_eq!(room.0.available_permits(), WIDE_WINDOW_BYTES as usize);
+    assert_eq!(room.free_bytes(), WIDE_WINDOW_BYTES as usize);
 }

@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use h2::Reason;
+use raft_node::metrics::Limit;
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 
 use crate::config::{Budget, Buffer};
@@ -21,11 +22,29 @@ const MAX_ROOM_BYTES: usize = 512 << 20;
 
 /// One permit for each byte that may wait for its reader beyond a small window. Its clones share them.
 #[derive(Clone)]
-pub(crate) struct BodyRoom(pub(super) Arc<Semaphore>);
+pub(crate) struct BodyRoom {
+    free: Arc<Semaphore>,
+    size_bytes: usize,
+}
 
 impl BodyRoom {
     pub(crate) fn new(budget: Option<Budget>) -> Self {
-        Self(Arc::new(Semaphore::new(Buffer::WaitingBodies.limit(budget, MAX_ROOM_BYTES))))
+        Self::of_size(Buffer::WaitingBodies.limit(budget, MAX_ROOM_BYTES))
+    }
+
+    pub(super) fn of_size(size_bytes: usize) -> Self {
+        Self { free: Arc::new(Semaphore::new(size_bytes)), size_bytes }
+    }
+
+    pub(super) fn free_bytes(&self) -> usize {
+        self.free.available_permits()
+    }
+
+    pub(crate) fn limits(&self) -> [Limit; 2] {
+        [
+            Limit::new("http_window_bytes", WIDE_WINDOW_BYTES),
+            Limit::new("http_waiting_body_bytes", self.size_bytes).with_use(self.size_bytes - self.free_bytes()),
+        ]
     }
 }
 
@@ -53,7 +72,7 @@ impl Windows {
             return Ok(None);
         }
         let permits = u32::try_from(frame_bytes).unwrap_or(u32::MAX);
-        let room = Arc::clone(&self.room.0).try_acquire_many_owned(permits);
+        let room = Arc::clone(&self.room.free).try_acquire_many_owned(permits);
         room.map(Some).map_err(|_| Reason::ENHANCE_YOUR_CALM.into())
     }
 }
