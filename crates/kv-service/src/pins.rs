@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use kv_store::protocol::{AnyRead, ApiCall, Footprint, PinId, ReadResponse};
+use kv_store::protocol::{AnyRead, Footprint, PinId, ReadResponse};
 use kv_store::{KvStore, Revision};
 use raft_core::Instant;
 use raft_node::metrics::Limit;
@@ -83,12 +83,6 @@ impl Pins {
             None => {}
         }
         response
-    }
-
-    /// Whether a call asks for a later page of a read that this node has begun to serve.
-    pub(crate) fn is_continued_by(&self, call: &ApiCall) -> bool {
-        let ApiCall::ReadAt(read, _) = call else { return false };
-        read.pin().is_some_and(|(id, _)| self.by_id.contains_key(&id))
     }
 
     /// Pins the present revision, or an earlier one, or renews the pin.

@@ -25,8 +25,7 @@ impl ClientService {
         context: &mut Context<'_, '_>,
     ) -> Result<(), RequestError> {
         call.check_sizes(payload_bytes, &self.limits.sizes())?;
-        let is_later_page = self.pins.is_continued_by(&call);
-        let rights = self.users.admit(&request, &call, is_later_page, context)?;
+        let rights = self.users.admit(&request, &call, context)?;
         // A watch waits among the pending ones, where its client can end it.
         if rights == Rights::Current || matches!(call, ApiCall::Watch { .. }) {
             return self.serve(request, call, rights, context);

@@ -76,13 +76,11 @@ impl Route {
 }
 
 impl Users {
-    /// Decides about a request on arrival. A later page of a read needs no read index of its own: the rights were as
-    /// recent as the read demands when it began.
+    /// Decides about a request on arrival.
     pub(crate) fn admit(
         &mut self,
         request: &ClientRequest,
         call: &ApiCall,
-        is_later_page: bool,
         context: &Context<'_, '_>,
     ) -> Result<Rights, RequestError> {
         let Some(route) = Route::of(call) else { return Ok(Rights::Current) };
@@ -103,8 +101,8 @@ impl Users {
             (Err(_), Route::Local | Route::Snapshot) if !node.has_leader() => is_behind(),
             // A client without any proof costs the leader nothing.
             (Err(_), _) => is_named() || is_behind(),
-            (Ok(()), Route::History) if !is_later_page => auth.is_enabled() || is_behind(),
-            (Ok(()), Route::History | Route::Local) => is_behind(),
+            (Ok(()), Route::History) => auth.is_enabled() || is_behind(),
+            (Ok(()), Route::Local) => is_behind(),
             (Ok(()), Route::Snapshot) => is_behind() || is_restoring(node),
             (Ok(()), Route::Forwarded) => is_follower() || is_behind(),
         };

@@ -9,8 +9,6 @@ use kv_store::api::{
     BackupPart, BackupPlace, Consistency, MemberChange, Request, RequestBody, Response, ResponseBody, WatchTarget,
 };
 use kv_store::auth::{AUTH_LEVEL, AuthRequest, Identity, Keys, Permission};
-use kv_store::ops::Read;
-use kv_store::protocol::{At, Direction, Listing, OpRequest, PinId, Span, Wanted};
 use kv_store::{ClientId, Command, Principal, Query, Revision, Stamp};
 use raft_core::{ClusterId, Configuration, Member, NodeId};
 use raft_net::{Frame, FrameKind};
@@ -410,26 +408,6 @@ fn reads_of_the_past_and_forwarded_transfers_wait_for_a_read_index() {
         read_indexes(&mut follower, anonymous, RequestBody::TransferLeadership { to: None }),
         (Err(NoLeader), 1)
     );
-}
-
-/// Otherwise a large read would cost a round trip between nodes for each page.
-#[test]
-fn only_the_first_page_of_a_read_waits_for_a_read_index() {
-    let mut lone = Lone::secured();
-    let app = lone.connect_as_app();
-    let mut read_page = |pin, keeps_pin| {
-        let keys = Keys::Key("k".into());
-        let wanted = Wanted { limit: 1, count: false, direction: Direction::Ascending, value_part: 0..1 };
-        let listings = vec![Listing { spans: vec![Span::Stored(keys, At::Pinned(Revision(0)))], wanted }];
-        let request = OpRequest::Read(Read::List { listings, pin: PinId(pin), keeps_pin }, Consistency::Linearizable);
-        let before = lone.server.replica().counters().reads;
-        lone.write(app, request.to_payload()).unwrap();
-        lone.server.replica().counters().reads - before
-    };
-    assert_eq!(read_page(1, true), 1, "the first page");
-    assert_eq!(read_page(2, false), 1, "another read");
-    assert_eq!(read_page(1, false), 0, "the last page");
-    assert_eq!(read_page(1, false), 1, "its pin has ended");
 }
 
 #[test]
