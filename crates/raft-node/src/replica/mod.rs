@@ -336,6 +336,8 @@ impl<M: StateMachine, W> Replica<M, W> {
         if std::mem::take(&mut self.is_lease_used) {
             self.shared.step(Input::LeaseUsed);
         }
+        // A log is rewritten with all its entries, so their writes must come first.
+        self.settle();
         if let Some(at_least) = self.scrubbing.replace_corrupt_log(&mut self.shared) {
             self.snapshots.require_unless_in_progress(at_least);
         }

@@ -384,6 +384,33 @@ fn corrupt_log_is_rewritten_with_all_its_entries() {
     assert_eq!(end(&cluster), had, "{}", cluster.logged(n(2)));
 }
 
+/// The disk must get the write of a new entry before the job that rewrites the log with it. (Seed 2790 of the simulator.)
+#[test]
+fn corrupt_log_is_rewritten_while_its_leader_appends() {
+    let mut cluster = Cluster::new(1, 11);
+    cluster.scrub_interval = Duration::from_secs(2);
+    cluster.start_all();
+    cluster.settle();
+    write(&mut cluster, 20);
+    cluster.server(n(1)).disk.flip_bits("log-00000000000000000001", 600, 1);
+    let limit = cluster.now.after(Duration::from_secs(60));
+    while corruption_found(&cluster, n(1)) == 0 {
+        assert!(cluster.now < limit, "{}", cluster.logged(n(1)));
+        cluster.pass_time_to(limit);
+        if cluster.has_snapshot_job(n(1)) {
+            cluster.run_snapshot_job(n(1));
+            cluster.propose_unflushed(n(1), Duration::from_secs(5));
+            cluster.deliver_snapshot_report(n(1));
+        }
+        cluster.drain();
+    }
+    let end = |cluster: &Cluster| cluster.replica(n(1)).raft().unwrap().log().last_index();
+    let had = end(&cluster);
+    cluster.crash(n(1));
+    cluster.start(n(1));
+    assert!(end(&cluster) >= had, "{}", cluster.logged(n(1)));
+}
+
 /// A leader's snapshot is corrupt, and the next scrub is an hour away. The follower that rejects it makes the leader
 /// scrub at once, and then gets the new snapshot. (Seed 11003666 of the simulator: the leader took a new snapshot, but
 /// kept sending the old one.)
