@@ -182,13 +182,13 @@ impl TreeCopy {
     /// Builds and runs a test.
     fn test(&self, test: &NamedTest) -> Result<Fate> {
         let NamedTest { package, name } = test;
-        let mut build = self.cargo();
-        let built = output_of(build.args(["test", "--quiet", "--no-run", "-p", package]))?;
+        // Without `--bins`, cargo would leave out the tests of a program that has `test = false`.
+        let arguments = ["test", "--quiet", "--tests", "--bins", "-p", package];
+        let built = output_of(self.cargo().args(arguments).arg("--no-run"))?;
         if !built.status.success() {
             return Ok(Fate::Broken(format!("it does not build: {}", first_error(&built))));
         }
-        let mut run = self.cargo();
-        let passed = output_of(run.args(["test", "--quiet", "-p", package, name]))?.status.success();
+        let passed = output_of(self.cargo().args(arguments).arg(name))?.status.success();
         Ok(if passed { Fate::Missed(test.clone()) } else { Fate::Found(test.clone()) })
     }
 
