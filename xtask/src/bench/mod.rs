@@ -156,7 +156,16 @@ fn measure(arguments: &Arguments, folder: &Path, mut keep: impl FnMut(Part, Sect
     Ok(())
 }
 
-/// The command line that repeats this run.
+/// The command line that repeats this run. It builds the programs, as a folder of them exists on one machine only.
 fn command() -> String {
-    std::iter::once("cargo xtask".to_owned()).chain(std::env::args().skip(1)).collect::<Vec<_>>().join(" ")
+    let mut words = vec!["cargo xtask".to_owned()];
+    let mut arguments = std::env::args().skip(1);
+    while let Some(argument) = arguments.next() {
+        if argument == "--programs" {
+            arguments.next();
+        } else if !argument.starts_with("--programs=") {
+            words.push(argument);
+        }
+    }
+    words.join(" ")
 }
