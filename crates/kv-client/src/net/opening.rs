@@ -1,4 +1,4 @@
-//! Opens one connection, and measures its round trip on the way.
+//! Opens one connection, and measures its round trip.
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;

@@ -16,7 +16,7 @@ use crate::request::ClientRequest;
 /// How long a login waits for a node without a leader to find one.
 const LEADERLESS_LIMIT: Duration = Duration::from_millis(500);
 
-/// Until when a login waits for a read index. Then it goes by this node's own state, in the other half of its time.
+/// Until when a login waits for a read index. Then it relies on this node's own state, in the other half of its time.
 pub(super) fn confirmation_deadline(request: &ClientRequest, context: &Context<'_, '_>) -> Instant {
     let half = request.deadline.since(context.now) / 2;
     // A leader may be at any distance.

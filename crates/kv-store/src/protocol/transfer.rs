@@ -47,7 +47,7 @@ pub struct KeysPart {
     pub wanted: Wanted,
     /// The pin of that revision.
     pub pin: PinId,
-    /// Whether the node may go by its own users, as for a local read.
+    /// Whether the node may rely on its own users, as for a local read.
     pub is_local: bool,
 }
 

@@ -124,7 +124,7 @@ pub(crate) struct Cluster {
     cut: BTreeSet<(NodeId, NodeId)>,
     /// Whether writes wait for [`Cluster::persist`]; otherwise they are persisted at once.
     pub(crate) manual_disk: bool,
-    /// Whether leaders are told of each chunk that they have sent, so that the next one follows at once.
+    /// Whether leaders are notified of each chunk that they have sent, so that the next one follows at once.
     pub(crate) streams_chunks: bool,
     /// The chunks of this step that its leader has not been told of.
     sent_chunks: Vec<(NodeId, LogPosition, Range<u64>)>,

@@ -4,7 +4,7 @@
 //!
 //! When the network is cut, no error shows it. The kernel resends at growing intervals, and would not use a healed
 //! network for seconds. So the link closes a connection on which nothing is acknowledged for about an election timeout
-//! (`silence`), and from then on dials several times a second.
+//! (`silence`), and from then on dials several times per second.
 //!
 //! A peer may have several addresses, as it may have moved since others learned of it. The link first dials the one
 //! that answered last.
