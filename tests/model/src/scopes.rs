@@ -77,8 +77,10 @@ pub(crate) enum Start {
     Newcomer,
     /// And it is a learner, and has caught up.
     Learner,
-    /// And n1 has begun to promote it. Only these two have the joint configuration.
-    Promoting,
+    /// And n2 and n3 have committed in term 2, of which n1 and n4 have not heard yet.
+    DeposedBesideLearner,
+    /// The same, after n1 had begun to promote n4. Only these two have the joint configuration.
+    DeposedWhilePromoting,
 }
 
 /// How much of a scope is searched.
@@ -198,21 +200,21 @@ pub(crate) const SCOPES: &[Scope] = &[
         longest_log: 3,
         extent: Extent::Whole,
     },
-    // The same with a learner, whose request confirms nothing.
+    // A deposed leader still has a learner, whose request confirms nothing.
     Scope {
         name: "learner",
-        start: Start::Learner,
-        budget: Budget { timeouts: 1, reads: 1, ..NOTHING },
-        longest_log: 3,
-        extent: Extent::Regions { count: 4, states: 1_000_000 },
+        start: Start::DeposedBesideLearner,
+        budget: Budget { reads: 1, ..NOTHING },
+        longest_log: 4,
+        extent: Extent::Whole,
     },
     // The same in a joint configuration that two voters do not know.
     Scope {
         name: "promotion",
-        start: Start::Promoting,
-        budget: Budget { timeouts: 1, reads: 1, ..NOTHING },
-        longest_log: 3,
-        extent: Extent::Regions { count: 4, states: 1_000_000 },
+        start: Start::DeposedWhilePromoting,
+        budget: Budget { reads: 1, ..NOTHING },
+        longest_log: 4,
+        extent: Extent::Whole,
     },
     // Two reads and a command: requests and replies are late, repeated, or from before a crash.
     Scope {

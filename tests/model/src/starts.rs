@@ -25,7 +25,8 @@ pub(crate) fn begin(start: Start, budget: Budget) -> Cluster {
         Start::Led => led(founders(), budget),
         Start::Newcomer => led(founders().chain([newcomer()]), budget),
         Start::Learner => with_learner(budget),
-        Start::Promoting => {
+        Start::DeposedBesideLearner => depose(with_learner(budget)),
+        Start::DeposedWhilePromoting => {
             let mut cluster = with_learner(budget);
             for leader in founders().take(1) {
                 cluster.step(leader, Event::Change(Wish::Promote), Plant::Nothing);
@@ -33,9 +34,19 @@ pub(crate) fn begin(start: Start, budget: Budget) -> Cluster {
             let lost: Vec<_> = cluster.messages().filter(|envelope| envelope.to != newcomer()).cloned().collect();
             lost.iter().for_each(|envelope| cluster.take_off_the_network(envelope));
             settle(&mut cluster);
-            cluster
+            depose(cluster)
         }
     }
+}
+
+/// n2 and n3 elect n2, and commit its first entry. What they send to the others stays under way.
+fn depose(mut cluster: Cluster) -> Cluster {
+    let majority: Vec<NodeId> = founders().skip(1).collect();
+    for &second in majority.iter().take(1) {
+        cluster.step(second, Event::Tick(cluster.server(second).raft.next_wakeup()), Plant::Nothing);
+    }
+    settle_among(&mut cluster, |id| majority.contains(&id));
+    cluster
 }
 
 /// What [`Start::Learner`] is about.
@@ -71,9 +82,14 @@ fn stand(cluster: &mut Cluster) {
 
 /// Whatever is under way, to a disk or to a server, gets there.
 fn settle(cluster: &mut Cluster) {
+    settle_among(cluster, |_| true);
+}
+
+/// The same, but only some servers receive messages.
+fn settle_among(cluster: &mut Cluster, receives: impl Fn(NodeId) -> bool) {
     loop {
         let busy = cluster.servers().find(|server| !server.under_way.is_empty()).map(|server| server.raft.id());
-        let envelope = cluster.messages().next().cloned();
+        let envelope = cluster.messages().find(|envelope| receives(envelope.to)).cloned();
         if let Some(id) = busy {
             cluster.step(id, Event::Persist, Plant::Nothing);
         } else if let Some(envelope) = envelope {

@@ -64,25 +64,28 @@ fn a_change_of_members_is_safe_in_every_order_of_events() {
     }
 }
 
-/// What a search for stale reads must come across.
-const ABOUT_READS: &[&str] = &["a follower's read gets its index", "a read starts while a leader is behind"];
-
 /// §6.4, with a follower's request as a confirmation.
+fn assert_reads_are_fresh(name: &str) {
+    let (broken, came_up) = search(scope(name, Plant::Nothing), usize::MAX);
+    assert_eq!(broken, []);
+    for sought in ["a follower's read gets its index", "a read starts while a leader is behind"] {
+        assert!(came_up.contains(&sought), "{sought}: {came_up:?}");
+    }
+}
+
 #[test]
 fn a_read_is_fresh_in_every_order_of_events() {
-    let (broken, came_up) = search(scope("read", Plant::Nothing), usize::MAX);
-    assert_eq!(broken, []);
-    assert!(ABOUT_READS.iter().all(|sought| came_up.contains(sought)), "{came_up:?}");
+    assert_reads_are_fresh("read");
 }
 
 #[test]
-fn a_read_beside_a_learner_is_fresh_as_far_as_it_is_looked_at() {
-    is_safe_as_far_as_it_is_looked_at("learner", ABOUT_READS);
+fn a_read_beside_a_learner_is_fresh_in_every_order_of_events() {
+    assert_reads_are_fresh("learner");
 }
 
 #[test]
-fn a_read_in_a_joint_configuration_is_fresh_as_far_as_it_is_looked_at() {
-    is_safe_as_far_as_it_is_looked_at("promotion", ABOUT_READS);
+fn a_read_in_a_joint_configuration_is_fresh_in_every_order_of_events() {
+    assert_reads_are_fresh("promotion");
 }
 
 /// Searches some of a scope, in two regions, and asks for what must come up there.
