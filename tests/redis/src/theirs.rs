@@ -5,6 +5,7 @@
 
 use std::fs::File;
 use std::io::{BufRead, BufReader, ErrorKind, Read, Write};
+use std::net::Shutdown;
 use std::os::unix::fs::FileExt;
 use std::os::unix::net::UnixStream;
 use std::path::Path;
@@ -127,8 +128,15 @@ fn connect(folder: &Path) -> Result<UnixStream> {
     Ok(connection)
 }
 
+/// Dropping a socket does not close it while a process that another test has just forked has a copy. Redis would then serve
+/// the blocked pop of a client that has left.
+fn hang_up(connection: &UnixStream) -> Result<()> {
+    Ok(connection.shutdown(Shutdown::Both)?)
+}
+
 impl Side for Theirs {
     fn reset(&mut self) -> Result<()> {
+        self.connections.iter().try_for_each(hang_up)?;
         self.connections = (0..CONNECTIONS).map(|_| connect(self.folder.path())).collect::<Result<_>>()?;
         self.clock.write_all_at(&START_MS.to_ne_bytes(), 0)?;
         self.settle()?;
@@ -139,7 +147,9 @@ impl Side for Theirs {
         match event {
             Event::Send(index, bytes) => self.send(*index, bytes)?,
             Event::Reconnect(index) => {
-                *self.connections.get_mut(*index).context("no such connection")? = connect(self.folder.path())?;
+                let connection = self.connections.get_mut(*index).context("no such connection")?;
+                hang_up(connection)?;
+                *connection = connect(self.folder.path())?;
             }
             Event::SetTime(now_ms) => {
                 self.clock.write_all_at(&now_ms.to_ne_bytes(), 0)?;
