@@ -19,8 +19,7 @@ impl SmallMachine for Counter {
         Bytes::copy_from_slice(&self.0.to_le_bytes())
     }
     fn decode(state: &[u8]) -> Result<Self, RestoreError> {
-        let count =
-            state.try_into().map_err(|_| RestoreError { reason: "not a number".to_owned(), is_damage: true })?;
+        let count = state.try_into().map_err(|_| RestoreError::unreadable("not a number"))?;
         Ok(Self(u64::from_le_bytes(count)))
     }
 }

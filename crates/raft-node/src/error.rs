@@ -2,7 +2,7 @@
 
 use std::io;
 
-use raft_core::LogPosition;
+use raft_core::{LogIndex, LogPosition};
 use raft_storage::{OpenError, SnapshotError, WriteError};
 
 use crate::machine::RestoreError;
@@ -60,6 +60,16 @@ pub enum StartError {
          state from its peers"
     )]
     Restore(#[from] RestoreFailure),
+    /// The given machine has applied commands, which the node would apply again from its log.
+    #[error(
+        "the state machine has already applied the commands up to index {applied}, and would get them again; start the \
+         node with an empty machine, which it rebuilds from its log"
+    )]
+    #[non_exhaustive]
+    MachineNotEmpty {
+        /// Its [`applied_index`](crate::StateMachine::applied_index).
+        applied: LogIndex,
+    },
     /// An address cannot be bound.
     #[error("cannot listen on {address}: {source}{}", listen_advice(.source))]
     Listen {

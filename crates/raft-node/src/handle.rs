@@ -3,6 +3,7 @@
 //! A node without a leader fails requests at once. The handle retries them when there is a new leader, until their
 //! deadline. The node's own timer ends the wait, so the caller needs no particular runtime.
 
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -114,6 +115,9 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     ///
     /// # Errors
     /// If no majority confirmed the read within `timeout`.
+    ///
+    /// # Panics
+    /// If `read` does. The node goes on, unless panics abort the process.
     pub async fn read<R: Send + 'static>(
         &self,
         timeout: Duration,
@@ -125,7 +129,8 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
             let leader = *self.leader.borrow();
             let waiter = Waiter::Read(Box::new(move |machine: Result<&M, Failure>| {
                 let outcome = match machine {
-                    Ok(machine) => Ok(read(machine)),
+                    // A reader cannot have changed the state, so its panic concerns only its caller.
+                    Ok(machine) => Ok(catch_unwind(AssertUnwindSafe(|| read(machine)))),
                     // Returns the closure for the next attempt.
                     Err(failure) => Err((failure, read)),
                 };
@@ -135,7 +140,8 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
             let request = HandleRequest::Read { waiter, timeout: remaining(deadline) };
             self.requests.send(request).await.map_err(|_| Failure::Stopping)?;
             match receiver.await.map_err(|_| Failure::Stopping)? {
-                Ok(result) => return Ok(result),
+                Ok(Ok(result)) => return Ok(result),
+                Ok(Err(panic)) => resume_unwind(panic),
                 Err((failure, unused)) => {
                     if !is_leader_missing(failure) || !self.has_other_leader(leader, deadline).await {
                         return Err(failure);

@@ -21,7 +21,7 @@
 //!     }
 //!     fn decode(state: &[u8]) -> Result<Self, RestoreError> {
 //!         let count = str::from_utf8(state).ok().and_then(|text| text.parse().ok());
-//!         count.map(Self).ok_or_else(|| RestoreError { reason: "not a number".to_owned(), is_damage: true })
+//!         count.map(Self).ok_or_else(|| RestoreError::unreadable("not a number"))
 //!     }
 //! }
 //!

@@ -1,6 +1,8 @@
 //! The state machine that applies the log (§3.5) and is stored in snapshots (§5): the trait that an embedding program
 //! implements.
 
+use std::io;
+
 use bytes::{Bytes, BytesMut};
 use raft_core::{ClusterTime, LogIndex, LogPosition};
 
@@ -76,7 +78,7 @@ pub trait StateMachine: Send + Sized + 'static {
     fn prefetch<'a>(&self, _commands: impl Iterator<Item = &'a Bytes>) {}
 
     /// The cost of the command or slice that was applied last, in units of a small write. After about 1,000 units the node looks
-    /// for new events, so that long commands do not delay heartbeats.
+    /// for new events, so that long commands do not delay heartbeats. It also does so after five milliseconds of commands.
     ///
     /// Default: 1.
     fn last_effort(&self) -> usize {
@@ -151,7 +153,8 @@ pub trait StateMachine: Send + Sized + 'static {
     fn revision(&self) -> u64;
 
     /// The index of the last applied command, also after [`StateMachine::restore`]. A snapshot whose state is ahead of
-    /// its last included entry is corrupt: the following entries would be applied twice.
+    /// its last included entry is corrupt: the following entries would be applied twice. For the same reason, a node without
+    /// a snapshot refuses to start with a machine that has applied any command.
     ///
     /// Default: `None`, unknown, and nothing is compared.
     fn applied_index(&self) -> Option<LogIndex> {
@@ -174,7 +177,19 @@ pub trait StateMachine: Send + Sized + 'static {
 
     /// The next chunk of `snapshot`, of about `budget_bytes`; `None` after the last one. Called between commands on the
     /// node's thread: the cost of one call must not grow with the state.
+    ///
+    /// `None` declares the snapshot complete. Report an error with [`StateMachine::try_snapshot_chunk`] instead.
     fn snapshot_chunk(&mut self, snapshot: &mut Self::Snapshot, budget_bytes: usize) -> Option<Bytes>;
+
+    /// Like [`StateMachine::snapshot_chunk`], for a machine that may fail to read its state. The node calls only this method.
+    ///
+    /// Default: calls [`StateMachine::snapshot_chunk`].
+    ///
+    /// # Errors
+    /// If the chunk cannot be read. The node drops this snapshot, keeps its log, and begins another one later.
+    fn try_snapshot_chunk(&mut self, snapshot: &mut Self::Snapshot, budget_bytes: usize) -> io::Result<Option<Bytes>> {
+        Ok(self.snapshot_chunk(snapshot, budget_bytes))
+    }
 
     /// Restores the machine from `chunks`, which [`StateMachine::snapshot_chunk`] returned in this order. Runs on
     /// another thread than the node's, so it may be slow.
@@ -216,6 +231,14 @@ pub struct RestoreError {
     /// the state comes from the log or from a leader. Otherwise the node does not start, and waits for a version that
     /// can read it.
     pub is_damage: bool,
+}
+
+impl RestoreError {
+    /// This version of the machine cannot decode the snapshot. It is kept, so that going back to the version that wrote it
+    /// works. This is the error for a failed decoding, as the node has already verified the checksums.
+    pub fn unreadable(reason: impl ToString) -> Self {
+        Self { reason: reason.to_string(), is_damage: false }
+    }
 }
 
 /// Checks that the state of the snapshot at `last` is not ahead of it. It may be behind, since the protocol appends

@@ -112,6 +112,7 @@ pub(crate) fn start<M: StateMachine, S: Service<M>>(
     }
     let bound = early.map_or_else(bind, Ok)?;
     server.make_inquiries();
+    server.replica_mut().set_stopwatch(std::time::Instant::now);
     server.replica_mut().set_leader_priority(leader_priority);
     server.replica_mut().keep_log(recovered.storage.retention(), kept_log_bytes);
     server.replica_mut().record_start(clock.now(), clock.unix_origin());

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use raft_core::{Entry, HardState};
+use raft_core::{Entry, HardState, LogIndex};
 use raft_storage::{Corruption, Disk, LoadLimits, Options, RandomSource, Recovered, SnapshotError, Storage};
 
 use crate::config::NodeConfig;
@@ -52,7 +52,7 @@ pub(crate) fn open<D: Disk + Clone, M: StateMachine>(
         let mut snapshots = SnapshotWorker::new(disk.clone(), storage.identity());
         let restored = recovered.snapshot.as_ref().map(|snapshot| (snapshot.last, snapshots.restore(snapshot.last)));
         let machine = match restored {
-            None => machine,
+            None => check_empty(machine)?,
             Some((last, Err(RestoreFailure::File(SnapshotError::Damaged { path, offset, what })))) => {
                 drop(storage);
                 // A read error may be transient, so the snapshot is read a second time.
@@ -68,6 +68,14 @@ pub(crate) fn open<D: Disk + Clone, M: StateMachine>(
         };
         recovered.damage = damage;
         return Ok(Opened { storage, recovered, outline, snapshots, machine });
+    }
+}
+
+/// Without a snapshot, the machine gets all commands from the first.
+fn check_empty<M: StateMachine>(machine: M) -> Result<M, StartError> {
+    match machine.applied_index() {
+        None | Some(LogIndex(0)) => Ok(machine),
+        Some(applied) => Err(StartError::MachineNotEmpty { applied }),
     }
 }
 

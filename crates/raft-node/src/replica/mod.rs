@@ -68,7 +68,7 @@ pub use self::status::{MemberStatus, Status};
 use crate::answer::{Answer, Failure};
 use crate::error::StartError;
 use crate::event::NodeEvent;
-use crate::jobs::{DiskCompletion, DiskJob, SnapshotJob};
+use crate::jobs::{DiskCompletion, DiskJob, SnapshotDone, SnapshotJob};
 use crate::machine::StateMachine;
 use crate::peer_message::PeerMessage;
 use crate::recorder::{Observation, Recorder};
@@ -164,6 +164,8 @@ pub struct Replica<M: StateMachine, W> {
     voted_disks: Option<VotedDisks>,
     /// How much more work may be applied in this iteration.
     apply_budget: usize,
+    /// Measures how long commands take. A simulation has none, as its commands take no time.
+    stopwatch: Option<fn() -> std::time::Instant>,
     /// How much of a long command is applied at a time.
     slice_effort: usize,
     /// Whether a client has used the read lease since the last flush.
@@ -253,6 +255,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             priorities: Priorities::default(),
             voted_disks: None,
             apply_budget: APPLY_BUDGET,
+            stopwatch: None,
             slice_effort: MAX_EFFORT_PER_ITERATION,
             is_lease_used: false,
             expire_at: now,
@@ -347,7 +350,10 @@ impl<M: StateMachine, W> Replica<M, W> {
             self.apply_committed();
             self.settle();
         }
-        self.snapshots.advance(&mut self.shared, &mut self.machine);
+        if let Err(error) = self.snapshots.advance(&mut self.shared, &mut self.machine) {
+            let reason = format!("the state machine cannot read its state: {error}");
+            self.handle_snapshot(now, SnapshotDone::NotTaken { reason });
+        }
         self.membership.log_state(&mut self.shared);
         self.answer_requests();
         Outputs {

@@ -1,6 +1,8 @@
 //! The state machine: applies committed commands (§3.5), serves lease reads (§6.4.1), and is quarantined or replaced by
 //! a leader's snapshot (§5) when its state is wrong.
 
+use std::time::Duration;
+
 use raft_core::{Body, Entry, Input, Instant, LogIndex, LogPosition, Message, NodeId, Payload, Raft, Snapshot, Term};
 
 use super::shared::Formed;
@@ -15,18 +17,24 @@ use crate::recorder::Observation;
 
 /// More than the cache misses that a processor waits for at once; few enough for their memory to stay in its nearest cache.
 const PREFETCHED_ENTRIES: u64 = 32;
+/// After this time an iteration applies no further command, whatever effort the machine reports. Heartbeats wait meanwhile.
+const MAX_APPLY_TIME: Duration = Duration::from_millis(5);
 
 impl<M: StateMachine, W> Replica<M, W> {
     /// Applies committed entries within the budget of this iteration. A restarted server has its whole log to apply,
     /// and must receive and send heartbeats meanwhile.
     pub(super) fn apply_committed(&mut self) {
         let mut prefetched = self.shared.applied;
+        let timer = self.stopwatch.map(|read| (read, read() + MAX_APPLY_TIME));
         while self.apply_budget > 0 && self.can_apply() {
             if self.shared.applied == prefetched {
                 prefetched = self.prefetch();
             }
             self.apply_next();
             self.send_state_hash();
+            if timer.is_some_and(|(read, end)| read() >= end) {
+                self.apply_budget = 0;
+            }
         }
         self.shared.record(Observation::Applied);
         if !self.is_restoring() {
@@ -95,6 +103,12 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.log_copies.note_applied(position);
         let reply_bytes = self.requests.commands.handle_applied(&mut self.shared, position, reply);
         self.apply_budget = self.apply_budget.saturating_sub(effort + reply_bytes / REPLY_BYTES_PER_EFFORT);
+    }
+
+    /// Lets the time that commands take end an iteration too.
+    #[doc(hidden)]
+    pub const fn set_stopwatch(&mut self, stopwatch: fn() -> std::time::Instant) {
+        self.stopwatch = Some(stopwatch);
     }
 
     /// Applies long commands in slices of this size. For tests, which want many slices from a few keys.

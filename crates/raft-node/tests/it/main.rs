@@ -46,6 +46,7 @@ mod snapshot_ahead;
 mod snapshot_times;
 mod state_check;
 mod transfers;
+mod traps;
 
 /// The example in the documentation runs, and stays as short as promised.
 #[test]

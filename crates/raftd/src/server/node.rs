@@ -149,7 +149,10 @@ pub(super) fn start_error(error: StartError) -> RunError {
             RunError::Usage(format!("--cluster: {}", Problem::SelfNotInCluster { id }))
         }
         StartError::PortUnknown { .. } => RunError::Usage(error.to_string()),
-        StartError::Protocol(_) | StartError::Listen { .. } | StartError::System { .. } => RunError::failed(error),
+        StartError::Protocol(_)
+        | StartError::MachineNotEmpty { .. }
+        | StartError::Listen { .. }
+        | StartError::System { .. } => RunError::failed(error),
         StartError::FeatureLevel { .. } => RunError::directory_refused(error),
         StartError::FormationLost | StartError::Restore(_) => RunError::damaged(error),
         other => RunError::failed(other),

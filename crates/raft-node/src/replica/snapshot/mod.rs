@@ -166,7 +166,10 @@ impl<M: StateMachine> Snapshots<M> {
     // --- how it is taken -----------------------------------------------------------------------------------------
 
     /// Begins a snapshot if one is due, and writes the next chunk of one that is being taken.
-    pub(super) fn advance(&mut self, shared: &mut Shared, machine: &mut M) {
+    ///
+    /// # Errors
+    /// If the machine cannot read that chunk.
+    pub(super) fn advance(&mut self, shared: &mut Shared, machine: &mut M) -> std::io::Result<()> {
         let negligible_bytes = self.growth(shared, 1) / 256;
         if self.applied_bytes > self.quiet_since.1.saturating_add(negligible_bytes) {
             self.quiet_since = (shared.now, self.applied_bytes);
@@ -175,11 +178,11 @@ impl<M: StateMachine> Snapshots<M> {
             self.begin(shared, machine);
         }
         if self.wakeup().is_none_or(|at| shared.now < at) {
-            return;
+            return Ok(());
         }
         let interval = self.chunk_interval();
-        let Some(in_progress) = &mut self.in_progress else { return };
-        if let Some(chunk) = machine.snapshot_chunk(&mut in_progress.view, CHUNK_BYTES) {
+        let Some(in_progress) = &mut self.in_progress else { return Ok(()) };
+        if let Some(chunk) = machine.try_snapshot_chunk(&mut in_progress.view, CHUNK_BYTES)? {
             in_progress.waiting_chunks += 1;
             in_progress.size_bytes += chunk.len() as u64;
             // Scheduled from when this chunk was due, so that a late timer does not slow the snapshot down, unless it
@@ -191,6 +194,7 @@ impl<M: StateMachine> Snapshots<M> {
             in_progress.is_complete = true;
             self.finish(shared);
         }
+        Ok(())
     }
 
     fn begin(&mut self, shared: &Shared, machine: &mut M) {

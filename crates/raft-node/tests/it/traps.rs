@@ -1,0 +1,136 @@
+//! Mistakes and ordinary choices in a user's state machine cost neither data nor the node.
+
+use std::cell::Cell;
+use std::io;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use raft_core::{ClusterTime, LogIndex};
+use raft_node::{Node, NodeEvent, RestoreError, StartError, StateMachine};
+use tempfile::TempDir;
+
+use crate::cluster::{Cluster, applied_at, n};
+use crate::machine::{List, command};
+use crate::node::{TIMEOUT, leader_of, single_node_config};
+
+/// Counts commands. Its snapshot has one chunk for each.
+#[derive(Default)]
+struct Tally {
+    count: u64,
+    /// While it is set, the second half of a snapshot cannot be read.
+    is_broken: Arc<AtomicBool>,
+}
+
+impl StateMachine for Tally {
+    /// How many chunks are left.
+    type Snapshot = u64;
+    type Reply = Bytes;
+
+    fn apply(&mut self, _: LogIndex, _: ClusterTime, _: &Bytes) -> Bytes {
+        self.count += 1;
+        Bytes::new()
+    }
+
+    fn revision(&self) -> u64 {
+        self.count
+    }
+
+    fn begin_snapshot(&mut self) -> u64 {
+        self.count
+    }
+
+    fn snapshot_chunk(&mut self, left: &mut u64, _: usize) -> Option<Bytes> {
+        *left = left.checked_sub(1)?;
+        Some("|".into())
+    }
+
+    fn try_snapshot_chunk(&mut self, left: &mut u64, budget_bytes: usize) -> io::Result<Option<Bytes>> {
+        if self.is_broken.load(Ordering::SeqCst) && *left <= self.count / 2 {
+            return Err(io::Error::other("bad sector"));
+        }
+        Ok(self.snapshot_chunk(left, budget_bytes))
+    }
+
+    fn restore(chunks: &mut dyn Iterator<Item = Bytes>) -> Result<Self, RestoreError> {
+        Ok(Self { count: chunks.map(|chunk| chunk.len() as u64).sum(), ..Self::default() })
+    }
+}
+
+#[tokio::test]
+async fn a_machine_that_has_applied_the_log_is_refused() {
+    let directory = TempDir::new().unwrap();
+    let node = Node::start(single_node_config(&directory), List::default()).unwrap();
+    node.handle().propose(command(7), TIMEOUT).await.unwrap();
+    let kept = node.handle().read(TIMEOUT, List::clone).await.unwrap();
+    node.shutdown().await.unwrap();
+
+    let Err(error) = Node::start(single_node_config(&directory), kept) else { panic!("it has started") };
+    assert!(matches!(error, StartError::MachineNotEmpty { .. }), "{error}");
+    let node = Node::start(single_node_config(&directory), List::default()).unwrap();
+    assert_eq!(node.handle().read(TIMEOUT, |list| list.numbers.clone()).await, Ok(vec![7]));
+}
+
+#[tokio::test]
+async fn a_snapshot_that_cannot_be_read_is_taken_again() {
+    let directory = TempDir::new().unwrap();
+    let mut config = single_node_config(&directory);
+    config.snapshot_threshold_bytes = 4_000;
+    let is_broken = Arc::new(AtomicBool::new(true));
+    let node = Node::start(config.clone(), Tally { is_broken: Arc::clone(&is_broken), ..Tally::default() }).unwrap();
+    let mut events = node.handle().events();
+    for _ in 0..10 {
+        node.handle().propose(vec![0; 1_000].into(), TIMEOUT).await.unwrap();
+    }
+
+    loop {
+        let event = tokio::time::timeout(TIMEOUT, events.recv()).await.unwrap().unwrap();
+        if let NodeEvent::SnapshotNotTaken { reason } = &event {
+            assert!(reason.contains("bad sector"), "{reason}");
+            is_broken.store(false, Ordering::SeqCst);
+        }
+        if matches!(event, NodeEvent::SnapshotTaken { .. }) {
+            assert!(!is_broken.load(Ordering::SeqCst), "half of a snapshot was accepted");
+            break;
+        }
+    }
+    node.shutdown().await.unwrap();
+
+    let node = Node::start(config, Tally::default()).unwrap();
+    assert_eq!(node.handle().read(TIMEOUT, |tally| tally.count).await, Ok(10));
+}
+
+/// Two milliseconds pass between any two readings, as if each command took that long.
+fn slow_stopwatch() -> Instant {
+    thread_local! {
+        static NOW: Cell<Instant> = Cell::new(Instant::now());
+    }
+    NOW.replace(NOW.get() + Duration::from_millis(2))
+}
+
+/// Heartbeats are sent between two iterations.
+#[test]
+fn slow_commands_end_an_iteration_early() {
+    let mut cluster = Cluster::formed(1, 1);
+    cluster.with(n(1), |replica, _| replica.set_stopwatch(slow_stopwatch));
+    let requests: Vec<_> = (0..30).map(|_| cluster.propose_unflushed(n(1), TIMEOUT)).collect();
+    cluster.flush(n(1));
+    cluster.run_disk_jobs(n(1));
+    cluster.deliver_disk_report(n(1));
+    assert_eq!(cluster.replica(n(1)).machine().numbers.len(), 3);
+
+    assert_eq!(applied_at(&cluster.wait_for_answer(requests[29])), 30);
+}
+
+#[tokio::test]
+async fn a_panic_in_a_read_reaches_only_its_caller() {
+    let directory = TempDir::new().unwrap();
+    let node = Node::start(single_node_config(&directory), List::default()).unwrap();
+    let handle = node.handle();
+    leader_of(&handle).await;
+
+    let reader = tokio::spawn(async move { handle.read(TIMEOUT, |list| list.numbers[0]).await });
+    assert!(reader.await.unwrap_err().is_panic());
+    node.handle().propose(command(7), TIMEOUT).await.unwrap();
+}
