@@ -1,7 +1,7 @@
 //! Ends the connections of clients whose host has vanished, and with them their watches, locks, subscriptions and slots.
 //!
 //! The kernel has one limit for a host that answers nothing and for a program that reads nothing. That limit must be long, so this
-//! tells the two apart. It needs nothing from a client's program, and sends it nothing: gRPC limits pings, and Redis has none.
+//! distinguishes them. It needs nothing from a client's program, and sends it nothing: gRPC limits pings, and Redis has none.
 
 use std::io;
 use std::net::SocketAddr;

@@ -109,7 +109,7 @@ async fn receive<F: Future<Output = io::Error>>(
     }
 }
 
-/// Tells the executor how far its replies to these connections may be ahead.
+/// Sets how far the executor's replies to these connections may be ahead.
 async fn announce_window(connections: impl IntoIterator<Item = ClientId>, gauge: &Gauge, upstream: &Upstream) {
     for id in connections {
         let _ = upstream.send((id, Event::ReplyWindow(gauge.window_bytes()))).await;

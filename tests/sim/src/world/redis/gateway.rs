@@ -273,7 +273,7 @@ impl Redis {
             Settings { has_receipts: self.plan.has_receipts, buffer_bytes: BUFFER_BYTES, ..Settings::default() };
         let create = if is_read_only { Executor::read_only } else { Executor::new };
         let mut executor = create(draft, settings, clock, self.random.bits());
-        // With a long one, no renewed proof tells an executor that it was replaced.
+        // With a long one, no renewed proof shows an executor that it was replaced.
         executor.set_election_timeout(Duration::from_nanos(self.random.pick(&[150 * MILLIS, 30 * SECONDS])));
         let server = &mut world.node_mut(node).process.as_mut()?.server;
         let lease = self.plan.has_lease_reads.then(|| server.with_service(|service, _| service.share_redis_lease()));
