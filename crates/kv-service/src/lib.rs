@@ -70,6 +70,7 @@ mod users;
 mod waits;
 mod watch;
 mod watch_requests;
+mod wording;
 
 #[doc(hidden)]
 pub use audit::{AuditLine, AuditLog};

@@ -129,6 +129,10 @@ impl StateMachine for KvMachine {
     type Snapshot = SnapshotCursor;
     type Reply = Reply;
 
+    fn may_return_to_first_release() -> bool {
+        true
+    }
+
     fn apply(&mut self, index: LogIndex, stamp: ClusterTime, command: &Bytes) -> Reply {
         loop {
             if let Some(reply) = self.apply_slice(index, stamp, command, usize::MAX) {

@@ -214,6 +214,10 @@ impl ClientService {
 impl Service<KvMachine> for ClientService {
     type Waiter = Waiting;
 
+    fn wording(&self) -> &'static [(&'static str, &'static str)] {
+        crate::wording::FOR_OPERATORS
+    }
+
     fn handle_connected(&mut self, connection: ConnectionId, caller: Caller) {
         self.users.callers.add(connection, caller);
     }

@@ -20,6 +20,19 @@ use crate::{progress, socket};
 pub trait Encryption: fmt::Debug + Send + Sync {
     /// Runs the handshake on `stream`, and verifies that `host` is at the other end.
     fn connect(&self, stream: Stream, host: &str) -> Encrypting;
+
+    /// Whether [`Encryption::accept_peer`] can succeed.
+    ///
+    /// Default: `false`, for an encryption that only dials.
+    fn accepts_peers(&self) -> bool {
+        false
+    }
+
+    /// Runs the other side of the handshake, and verifies that a peer has dialled. A rejection is an error of the kind
+    /// [`io::ErrorKind::InvalidData`].
+    fn accept_peer(&self, _stream: Stream) -> Encrypting {
+        Box::pin(async { Err(io::ErrorKind::Unsupported.into()) })
+    }
 }
 
 /// A handshake of an [`Encryption`] in progress.

@@ -86,7 +86,7 @@ pub enum Failure {
     #[error("no leader is known; retry, or use another node")]
     NoLeader,
     /// The server is not the leader, or no longer. Nothing was done.
-    #[error("the leader changed before the request reached it; retry")]
+    #[error("the request did not reach the leader; retry, and send a change of members to the leader itself")]
     NotLeader,
     /// The leader changed with the command in its log: it may have been applied.
     #[error("the leader changed while the command was in progress; it may have been applied")]

@@ -70,6 +70,12 @@ pub enum StartError {
         /// Its [`applied_index`](crate::StateMachine::applied_index).
         applied: LogIndex,
     },
+    /// The node would dial its peers with an encryption that none of them can accept.
+    #[error(
+        "the peer encryption cannot accept connections; use `raft_tls::for_peers`, which takes a certificate, its key and a CA, \
+         or give the network a router that accepts them"
+    )]
+    CannotAcceptPeers,
     /// An address cannot be bound.
     #[error("cannot listen on {address}: {source}{}", listen_advice(.source))]
     Listen {

@@ -38,7 +38,7 @@ pub enum NodeEvent {
         /// Its address, if known.
         by: Option<String>,
     },
-    /// The server's `--cluster` differs from the cluster that it belongs to.
+    /// The server's [list of members](crate::NodeConfig::cluster) differs from the cluster that it belongs to.
     ListIgnored {
         /// ID and address of each listed member.
         listed: Vec<(NodeId, String)>,
@@ -243,7 +243,7 @@ impl std::fmt::Display for NodeEvent {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::WaitsForMembers { missing } => {
-                write!(f, "waiting for {missing:?} to form the cluster; start them or check --cluster. If the cluster exists already, as after a restore, add this node with `raftctl member add`")
+                write!(f, "waiting for {missing:?} to form the cluster; start them or check `NodeConfig::cluster`. If the cluster exists already, as after a restore, add this node with `MemberRequest::Add`")
             }
             Self::ListIgnored { listed, configured } => write_ignored_list(f, listed, configured),
             Self::Formed { cluster } => write!(f, "formed cluster {cluster}"),
@@ -284,18 +284,19 @@ impl std::fmt::Display for NodeEvent {
             Self::Quarantined { index } => write!(
                 f,
                 "ALARM: this node's state at {index} diverges from the majority: quarantined, serving no reads until the leader's \
-                 snapshot has replaced it; test this machine's RAM"
+                 snapshot has replaced it; check that `apply` is deterministic, then test this machine's RAM"
             ),
             Self::Unsound { last, reason } => write!(
                 f,
                 "ALARM: this node's own snapshot at {last} cannot be restored ({reason}): quarantined, serving no reads until \
-                 another leader's snapshot has replaced its state; test this machine's RAM"
+                 another leader's snapshot has replaced its state; check that `apply` is deterministic, then test this machine's RAM"
             ),
             Self::Healed { last } => write!(f, "state restored from the leader's snapshot at {last}: leaving quarantine"),
             Self::Diverged { index, servers } => {
                 write!(
                     f,
-                    "ALARM: the state of {servers:?} at {index} diverges from the majority; test the RAM of these machines"
+                    "ALARM: the state of {servers:?} at {index} diverges from the majority; check that `apply` is deterministic, then \
+                     test the RAM of these machines"
                 )
             }
             Self::StatesDiffer { index, hashes } => write_differing_states(f, *index, hashes),
@@ -307,7 +308,7 @@ impl std::fmt::Display for NodeEvent {
             Self::HeldTooLate { held_at, level } => write!(
                 f,
                 "cannot hold the cluster at feature level {held_at}: it is at {level}, and levels never fall; restart without \
-                 --max-feature-level"
+                 `FeatureLevels::held_at`"
             ),
             Self::CatchingUp(catch_up) => catch_up.fmt(f),
             Self::CaughtUp { peer, lasted } => write!(f, "{peer} has caught up after {} s", lasted.as_secs()),
@@ -330,17 +331,15 @@ fn write_differing_states(
 ) -> std::fmt::Result {
     write!(f, "ALARM: the states at {index} differ and no majority agrees on one:")?;
     hashes.iter().try_for_each(|(id, hash)| write!(f, " {id}={hash:032x}"))?;
-    f.write_str(
-        "; start the stopped nodes, so that a majority can decide, or find the wrong state with `raftd replay --diff`",
-    )
+    f.write_str("; start the stopped nodes, so that a majority can decide, or check that `apply` is deterministic")
 }
 
 fn write_displaced(f: &mut std::fmt::Formatter<'_>, by: Option<&str>) -> std::fmt::Result {
     f.write_str("another disk with this node's ID has taken its place in the cluster")?;
     by.iter().try_for_each(|address| write!(f, ", at {address}"))?;
     f.write_str(
-        ". If that is a mistake, stop the other node: this one then rejoins automatically, or at once with `raftctl \
-         member add ID=HOST:PORT`",
+        ". If that is a mistake, stop the other node: this one then rejoins automatically, or at once with \
+         `MemberRequest::Add`",
     )
 }
 
@@ -353,19 +352,19 @@ fn write_ignored_list(
     if ids.eq(configured.iter().map(|(id, _)| id)) {
         return write!(
             f,
-            "--cluster lists {addresses}, the configuration has {}: dialling both. Members that have moved get their new addresses \
+            "`NodeConfig::cluster` lists {addresses}, the configuration has {}: dialling both. Members that have moved get their new addresses \
              once there is a leader; if none has moved, correct the list",
             Members(configured),
         );
     }
     write!(
         f,
-        "ignored --cluster: it lists {addresses}, but this node belongs to a cluster of {} already; correct the list",
+        "ignored `NodeConfig::cluster`: it lists {addresses}, but this node belongs to a cluster of {} already; correct the list",
         Members(configured),
     )
 }
 
-/// Formats members as in `--cluster`.
+/// Formats members as `1=HOST:PORT,2=HOST:PORT`.
 struct Members<'a>(&'a [(NodeId, String)]);
 
 impl std::fmt::Display for Members<'_> {

@@ -131,11 +131,13 @@ const fn is_warning(event: &NodeEvent) -> bool {
 pub(crate) struct Logger {
     clock: MonotonicClock,
     conditions: Arc<Mutex<Conditions>>,
+    /// See [`Service::wording`](crate::Service::wording).
+    wording: &'static [(&'static str, &'static str)],
 }
 
 impl Logger {
-    pub(crate) fn new(clock: MonotonicClock) -> Self {
-        Self { clock, conditions: Arc::default() }
+    pub(crate) fn new(clock: MonotonicClock, wording: &'static [(&'static str, &'static str)]) -> Self {
+        Self { clock, conditions: Arc::default(), wording }
     }
 
     pub(crate) fn info(&self, subject: Subject, text: impl Into<String>) {
@@ -150,7 +152,10 @@ impl Logger {
         self.log(Line::from(event));
     }
 
-    fn log(&self, line: Line) {
+    fn log(&self, mut line: Line) {
+        for (phrase, replacement) in self.wording {
+            line.text = line.text.replace(phrase, replacement);
+        }
         let lines = self.conditions.lock().unwrap_or_else(PoisonError::into_inner).log(self.clock.now(), line);
         lines.iter().for_each(Line::write);
     }

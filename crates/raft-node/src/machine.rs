@@ -140,6 +140,13 @@ pub trait StateMachine: Send + Sized + 'static {
         false
     }
 
+    /// Whether its clusters can go back to version 0.1.0 of this crate while they are at feature level 0. Their log then has
+    /// the format of that version, which is less safe (ADR 0029).
+    #[doc(hidden)]
+    fn may_return_to_first_release() -> bool {
+        false
+    }
+
     /// What a recording shows of `command`.
     ///
     /// Default: only that it is a command.

@@ -121,7 +121,7 @@ pub enum PeerMessage {
 pub enum FormationState {
     /// The server has synced nothing.
     Waiting {
-        /// The node IDs in its `--cluster`.
+        /// The node IDs in its list of members.
         listed: Vec<u64>,
     },
     /// The server has synced this record. It does not vote yet.

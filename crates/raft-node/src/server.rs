@@ -164,8 +164,11 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
             // The repair holds a second copy of the last fragment.
             salvaged_bytes: is_log_on_disk.then_some(config.max_log_bytes / 2),
         };
-        let Opened { storage, recovered, outline, mut snapshots, machine } =
+        let Opened { mut storage, recovered, outline, mut snapshots, machine } =
             data_dir::open(config, &disk, ids, machine, limits)?;
+        if !M::may_return_to_first_release() {
+            storage.align_batches();
+        }
         let snapshot_bytes = recovered.snapshot.as_ref().map_or(0, |snapshot| snapshots.size_bytes(snapshot.last));
         let mut protocol = Config::new(config.id, storage.identity().disk, storage.incarnation(), seed);
         protocol.election_timeout_min = config.election_timeout_min;

@@ -22,6 +22,12 @@ pub trait Service<M: StateMachine>: Send + 'static {
         true
     }
 
+    /// Phrases of the node's log lines, each with a replacement that the operator of this service can follow.
+    #[doc(hidden)]
+    fn wording(&self) -> &'static [(&'static str, &'static str)] {
+        &[]
+    }
+
     /// Handles a new client, before its first frame.
     fn handle_connected(&mut self, _connection: ConnectionId, _caller: Caller) {}
 

@@ -28,7 +28,7 @@ use crate::io::handshake::LoopEntry;
 use crate::io::listeners::{Further, Listeners, with_port};
 use crate::io::network::Network;
 use crate::io::peer_links::PeerLinkRegistry;
-use crate::io::{log_reader, log_writer, snapshot_worker};
+use crate::io::{log_reader, log_writer, peer_router, snapshot_worker};
 use crate::logging::Logger;
 use crate::machine::StateMachine;
 use crate::metrics_collector::MetricsCollector;
@@ -73,9 +73,9 @@ pub(crate) fn start<M: StateMachine, S: Service<M>>(
         leader_priority,
         is_behind_proxy,
         kept_log_bytes,
-    } = network;
+    } = peer_router::complete(network)?;
     let clock = MonotonicClock::start();
-    let logger = Logger::new(clock);
+    let logger = Logger::new(clock, service.wording());
     let disk = FsDisk::open(&config.data_dir).map_err(StartError::from)?;
     // No other cluster can know a port that the system chooses.
     let can_be_claimed = !config.has_unknown_port();

@@ -64,6 +64,7 @@ pub struct Storage<D: Disk> {
     random: RandomSource,
     ballast: Ballast,
     retention: Retention,
+    is_always_aligned: bool,
     /// After a failed write the on-disk state is unknown, so every later call fails (F1).
     has_failed: bool,
 }
@@ -164,6 +165,7 @@ impl<D: Disk> Storage<D> {
             random: options.random,
             ballast: Ballast::new(segment_size_bytes),
             retention: Retention::default(),
+            is_always_aligned: false,
             has_failed: false,
         };
         if is_log_void {
@@ -171,6 +173,12 @@ impl<D: Disk> Storage<D> {
         }
         storage.recreate_ballast()?;
         Ok((storage, recovered, log.outline))
+    }
+
+    /// Gives each batch physical blocks of its own from now on, so that a power failure during a write cannot destroy an
+    /// earlier one. Without this call that begins at feature level 1, because version 0.1.0 cannot read such a log.
+    pub const fn align_batches(&mut self) {
+        self.is_always_aligned = true;
     }
 
     /// Returns the identity of the directory.
@@ -367,8 +375,8 @@ impl<D: Disk> Storage<D> {
     }
 
     fn log_and_context(&mut self) -> (&mut LogWriter<D::File>, WriterContext<'_, D>) {
-        let Self { disk, random, hard_state, log, .. } = self;
-        (log, WriterContext { disk, random, hard_state })
+        let Self { disk, random, hard_state, log, is_always_aligned, .. } = self;
+        (log, WriterContext { disk, random, hard_state, is_always_aligned: *is_always_aligned })
     }
 
     /// Makes a change that may need more disk space. If there is none, frees the compacted segments, then the ballast, and tries again.

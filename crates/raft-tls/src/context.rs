@@ -1,6 +1,7 @@
 //! Handshakes in both directions, with certificates that can be replaced.
 
 use std::io;
+use std::path::PathBuf;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
@@ -27,7 +28,7 @@ const REJECTION_LIMITS: (Duration, u64) = (Duration::from_secs(1), 64 << 10);
 pub struct Context {
     current: Arc<RwLock<Arc<Certificates>>>,
     sessions: Arc<Sessions>,
-    /// The files that a client reads again before each connection.
+    /// The files that are read again before each connection.
     renewable: Option<Arc<Files>>,
 }
 
@@ -43,6 +44,25 @@ pub struct Accepted {
     pub common_name: Option<String>,
 }
 
+/// Loads what a node needs for mutual TLS with its peers: its certificate, the key of that, and the CAs that issue the
+/// certificates of all nodes. Any holder of a certificate of these CAs can act as a node.
+///
+/// The certificate must be valid for the host in the node's address, as a server and as a client. The files are read again
+/// for each new connection, so they can be renewed while the node runs.
+///
+/// # Errors
+/// If a file is unreadable or invalid, the key is not that of the certificate, or a node with the same CAs would reject it.
+pub fn for_peers(
+    certificate: impl Into<PathBuf>,
+    key: impl Into<PathBuf>,
+    trusted_ca: impl Into<PathBuf>,
+) -> Result<Context, LoadError> {
+    let files = Files::default().with_identity(certificate, key).with_trusted_ca(trusted_ca);
+    let certificates = Certificates::load(&files, Purpose::Peers)?;
+    certificates.check_own()?;
+    Ok(Context::renewing(certificates))
+}
+
 impl Context {
     /// Creates a context without connections.
     #[must_use]
@@ -50,7 +70,7 @@ impl Context {
         Self { current: Arc::new(RwLock::new(Arc::new(certificates))), sessions: Arc::default(), renewable: None }
     }
 
-    /// Creates the context of a client, which reads the files again before it opens a connection. It keeps the current
+    /// Creates a context that reads the files again before it opens a connection, or accepts a peer. It keeps the current
     /// certificates while the files do not match or are worse. Not covered by the promise of compatibility.
     #[doc(hidden)]
     #[must_use]
@@ -105,7 +125,7 @@ impl Context {
         *self.current.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(certificates);
     }
 
-    /// Takes the files of a client if they have changed. Returns why they are not used.
+    /// Takes the files if they have changed. Returns why they are not used.
     async fn renew(&self) -> Option<LoadError> {
         let (context, files) = (self.clone(), self.renewable.clone()?);
         let renew = move || {
@@ -132,6 +152,27 @@ impl Encryption for Context {
             let tls =
                 tls.map_err(|error| reason::with_unused_renewal(reason::explained(error), unused_renewal.as_ref()))?;
             Ok(context.admit(tls.into(), Some(host), unused_renewal)?.stream)
+        })
+    }
+
+    fn accepts_peers(&self) -> bool {
+        let certificates = self.certificates();
+        certificates.purpose == Purpose::Peers && certificates.accepting.is_some()
+    }
+
+    fn accept_peer(&self, stream: Stream) -> Encrypting {
+        let context = self.clone();
+        Box::pin(async move {
+            let hello = ClientHello::read(stream).await?;
+            if hello.purpose() != Purpose::Peers || !context.accepts_peers() {
+                hello.reject().await;
+                return Err(io::Error::new(io::ErrorKind::InvalidData, "TLS is for peers only here"));
+            }
+            let unused_renewal = context.renew().await;
+            let accepted = context.accept(hello).await;
+            accepted
+                .map(|accepted| accepted.stream)
+                .map_err(|error| reason::with_unused_renewal(error, unused_renewal.as_ref()))
         })
     }
 }

@@ -1,10 +1,7 @@
 //! TLS 1.2 and 1.3 for the connections of `raft-net`, by rustls.
 //!
 //! ```no_run
-//! use raft_tls::{Certificates, Context, Files, Purpose};
-//!
-//! let files = Files::default().with_identity("node.pem", "node-key.pem").with_trusted_ca("ca.pem");
-//! let context = Context::new(Certificates::load(&files, Purpose::Peers)?); // a `raft_net::Encryption`
+//! let tls = raft_tls::for_peers("node.pem", "node-key.pem", "ca.pem")?; // for `raft_node::Network::encrypted`
 //! # Ok::<(), raft_tls::LoadError>(())
 //! ```
 //!
@@ -40,7 +37,7 @@ mod x509;
 pub use certificates::{Certificates, Purpose};
 #[doc(hidden)]
 pub use ciphers::TLS12_CIPHERS;
-pub use context::{Accepted, ClientHello, Context};
+pub use context::{Accepted, ClientHello, Context, for_peers};
 pub use files::{Files, LoadError};
 #[doc(hidden)]
 pub use review::Side;

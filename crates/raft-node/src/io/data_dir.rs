@@ -50,6 +50,10 @@ pub(crate) fn open<D: Disk + Clone, M: StateMachine>(
         let (storage, mut recovered, outline) = Storage::open_within(disk.clone(), options(), limits)?;
         damage = damage.or(recovered.damage.take());
         let mut snapshots = SnapshotWorker::new(disk.clone(), storage.identity());
+        // Another version of the program may have taken a format that it did not know for corruption.
+        if suspected.is_none() && snapshots.reinstate::<M>()? {
+            continue;
+        }
         let restored = recovered.snapshot.as_ref().map(|snapshot| (snapshot.last, snapshots.restore(snapshot.last)));
         let machine = match restored {
             None => check_empty(machine)?,

@@ -123,7 +123,7 @@ pub(crate) async fn inquire(address: String, peers: &PeerDialer, logger: &Logger
     // another node.
     let (probed, answer) = tokio::join!(peers.ask(&dialer, &clients_only_probe), peers.ask(&dialer, &inquiry));
     if let Err(ConnectError::Refused { refusal: HandshakeRefusal::PeersNotServedHere, .. }) = probed {
-        let text = format!("{address} accepts only clients, not peers (see --peer-listen)");
+        let text = format!("{address} accepts only clients, not peers (see `NodeConfig::peer_listen`)");
         logger.info(Subject::Node, text);
         return None;
     }

@@ -94,7 +94,7 @@ mod tests {
     use crate::monotonic_clock::MonotonicClock;
 
     fn logger() -> Logger {
-        Logger::new(MonotonicClock::start())
+        Logger::new(MonotonicClock::start(), &[])
     }
 
     /// The runtime's paused clock advances as soon as every task waits.

@@ -17,4 +17,5 @@ pub(crate) mod network;
 pub(crate) mod open_files;
 mod peer_connection;
 pub(crate) mod peer_links;
+pub(crate) mod peer_router;
 pub(crate) mod snapshot_worker;

@@ -26,7 +26,7 @@ pub struct Network {
     /// More sockets like `router_listener`.
     #[doc(hidden)]
     pub further_router_listeners: Vec<std::net::TcpListener>,
-    /// Encrypts the connections to peers.
+    /// Encrypts the connections to peers. Without a router or a proxy, the node accepts peers only through it too.
     pub peer_encryption: Option<Arc<dyn Encryption>>,
     /// Whether the router admits only peers that have proven who they are.
     pub authenticates_peers: bool,
@@ -37,6 +37,14 @@ pub struct Network {
     /// How much compacted log the node keeps on its disk, for clients that copy it.
     #[doc(hidden)]
     pub kept_log_bytes: u64,
+}
+
+impl Network {
+    /// Encrypts all connections between the nodes, and admits only peers that `encryption` trusts. The crate `raft-tls` has one.
+    #[must_use]
+    pub fn encrypted(encryption: impl Encryption + 'static) -> Self {
+        Self { peer_encryption: Some(Arc::new(encryption)), ..Self::default() }
+    }
 }
 
 /// Decides what becomes of accepted connections. It runs on the thread that accepts them, never on the event loop.

@@ -159,6 +159,11 @@ impl<D: Disk> SnapshotWorker<D> {
         self.files.open_data(last).map_or(0, |reader| reader.file_bytes())
     }
 
+    /// Takes back a snapshot that an earlier start has set aside, if this version of the machine can restore it.
+    pub(crate) fn reinstate<M: StateMachine>(&mut self) -> Result<bool, RestoreFailure> {
+        Ok(self.files.reinstate(|last, chunks| check_machine::<M>(last, chunks).map_err(|error| error.reason))?)
+    }
+
     /// Restores the state machine from the snapshot at `last`.
     ///
     /// # Errors

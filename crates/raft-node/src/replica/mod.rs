@@ -89,7 +89,7 @@ pub const IMMEDIATELY: Instant = Instant(0);
 pub struct ReplicaConfig {
     /// This server's disk.
     pub disk: DiskId,
-    /// The members and their peer addresses in `--cluster`. They form the cluster; later they are also dialled at these
+    /// The listed members and their peer addresses. They form the cluster; later they are also dialled at these
     /// addresses. Empty if this server joins a cluster.
     pub listed: BTreeMap<NodeId, String>,
     /// The address advertised to peers, until a configuration names one.
@@ -428,7 +428,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 }
 
-/// The event for a `--cluster` that differs from the cluster's members.
+/// The event for a list of members that differs from the cluster's members.
 fn list_ignored(shared: &Shared) -> Option<NodeEvent> {
     let members = shared.configuration()?.members();
     let configured: Vec<(NodeId, String)> = members.map(|(id, member)| (id, member.address.clone())).collect();

@@ -252,12 +252,12 @@ fn different_lists_are_logged_on_both_sides() {
     let logged = cluster.logged(n(1));
     assert!(
         logged.contains(
-            "cannot form a cluster with n3: it was started with --cluster listing [1, 3], this node with [1, 2, 3]"
+            "cannot form a cluster with n3: it was started with `NodeConfig::cluster` listing [1, 3], this node with [1, 2, 3]"
         ),
         "{logged}"
     );
     assert!(cluster.logged(n(3)).contains(
-        "cannot form a cluster with n1: it was started with --cluster listing [1, 2, 3], this node with [1, 3]"
+        "cannot form a cluster with n1: it was started with `NodeConfig::cluster` listing [1, 2, 3], this node with [1, 3]"
     ));
     assert_eq!(logged.matches("cannot form").count(), 1, "once: {logged}");
     assert_eq!(cluster.cluster_ids().len(), 1, "no server has formed");
@@ -338,7 +338,7 @@ fn list_that_differs_from_the_cluster_is_ignored_with_a_warning() {
     let logged = cluster.logged(n(2));
     assert!(logged.contains("lists 2=n2:1,7=n7:1"), "{logged}");
     assert!(logged.contains("a cluster of 1=n1:1,2=n2:1,3=n3:1 already"), "{logged}");
-    assert!(!cluster.logged(n(1)).contains("ignored --cluster"));
+    assert!(!cluster.logged(n(1)).contains("ignored `NodeConfig::cluster`"));
 }
 
 #[test]

@@ -34,7 +34,7 @@ fn joining_node_becomes_a_learner_then_a_voter() {
     cluster.start(n(4));
     cluster.run_for(Duration::from_secs(2));
     assert!(cluster.logged(n(4)).contains("requesting to join"), "{}", cluster.logged(n(4)));
-    assert!(cluster.logged(n(4)).contains("add it with `raftctl member add`"), "{}", cluster.logged(n(4)));
+    assert!(cluster.logged(n(4)).contains("add it with `MemberRequest::Add`"), "{}", cluster.logged(n(4)));
     assert!(cluster.replica(n(4)).machine().numbers.is_empty(), "the leader sends it nothing");
     let leader = cluster.current_leader().unwrap();
 

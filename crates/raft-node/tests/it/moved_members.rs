@@ -39,7 +39,7 @@ fn all_members_can_move_at_once_with_a_new_list() {
     ids.iter().for_each(|&id| cluster.server(id).listed = listed.clone());
     move_away(&mut cluster, &ids);
     cluster.start_all();
-    assert!(cluster.logged(n(1)).contains("--cluster lists 1=elsewhere1:1"), "{}", cluster.logged(n(1)));
+    assert!(cluster.logged(n(1)).contains("`NodeConfig::cluster` lists 1=elsewhere1:1"), "{}", cluster.logged(n(1)));
     cluster.settle();
     write(&mut cluster);
     assert!(cluster.run_until(|cluster| ids.iter().all(|&id| addresses(cluster, id) == listed)));

@@ -8,7 +8,11 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use raft_core::{ClusterTime, LogIndex};
-use raft_node::{Node, NodeEvent, RestoreError, StartError, StateMachine};
+use raft_net::{Encrypting, Encryption, Stream};
+use raft_node::{
+    Network, NoClients, Node, NodeConfig, NodeEvent, RestoreError, Small, SmallMachine, StartError, StateMachine,
+    Status,
+};
 use tempfile::TempDir;
 
 use crate::cluster::{Cluster, applied_at, n};
@@ -133,4 +137,95 @@ async fn a_panic_in_a_read_reaches_only_its_caller() {
     let reader = tokio::spawn(async move { handle.read(TIMEOUT, |list| list.numbers[0]).await });
     assert!(reader.await.unwrap_err().is_panic());
     node.handle().propose(command(7), TIMEOUT).await.unwrap();
+}
+
+thread_local! {
+    /// The version of the program that is started next. A node restores its snapshot on the thread that starts it.
+    static VERSION: Cell<u8> = const { Cell::new(1) };
+}
+
+/// Counts commands, and takes the snapshots of other versions for corrupt.
+struct Versioned {
+    version: u8,
+    count: u8,
+}
+
+impl SmallMachine for Versioned {
+    fn apply(&mut self, _: LogIndex, _: ClusterTime, _: &Bytes) -> Bytes {
+        self.count += 1;
+        Bytes::new()
+    }
+
+    fn revision(&self) -> u64 {
+        self.count.into()
+    }
+
+    fn encode(&self) -> Bytes {
+        vec![self.version, self.count].into()
+    }
+
+    fn decode(state: &[u8]) -> Result<Self, RestoreError> {
+        match *state {
+            [version, count] if version == VERSION.get() => Ok(Self { version, count }),
+            _ => Err(RestoreError { reason: "missing field".to_owned(), is_damage: true }),
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_wrong_upgrade_can_be_rolled_back_although_it_set_the_snapshot_aside() {
+    for commands_after_snapshot in [0, 3] {
+        let directory = TempDir::new().unwrap();
+        let start = |version, snapshot_threshold_bytes| {
+            VERSION.set(version);
+            let config = single_node_config(&directory);
+            let config = NodeConfig { snapshot_threshold_bytes, log_tail_bytes: 0, ..config };
+            Node::start(config, Small(Versioned { version, count: 0 })).unwrap()
+        };
+        let node = start(1, 1);
+        for _ in 0..20 {
+            node.handle().propose(vec![0; 20_000].into(), TIMEOUT).await.unwrap();
+        }
+        let is_covered = |status: Status| status.snapshot.is_some_and(|last| last.index == status.applied_index);
+        while !is_covered(node.handle().status().await.unwrap()) {
+            tokio::time::sleep(Duration::from_millis(1)).await;
+        }
+        node.shutdown().await.unwrap();
+        if commands_after_snapshot > 0 {
+            let node = start(1, u64::MAX);
+            for _ in 0..commands_after_snapshot {
+                node.handle().propose(Bytes::new(), TIMEOUT).await.unwrap();
+            }
+            node.shutdown().await.unwrap();
+        }
+
+        for _ in 0..2 {
+            let upgraded = start(2, u64::MAX);
+            assert!(upgraded.handle().status().await.unwrap().floor.is_some(), "it has lost its state");
+            upgraded.shutdown().await.unwrap();
+        }
+        let node = start(1, u64::MAX);
+        assert_eq!(node.handle().read(TIMEOUT, |machine| machine.0.count).await, Ok(20 + commands_after_snapshot));
+    }
+}
+
+/// Dials, and cannot accept.
+#[derive(Debug)]
+struct Dialling;
+
+impl Encryption for Dialling {
+    fn connect(&self, stream: Stream, _: &str) -> Encrypting {
+        Box::pin(async { Ok(stream) })
+    }
+}
+
+#[test]
+fn an_encryption_that_no_peer_could_accept_is_refused() {
+    let directory = TempDir::new().unwrap();
+    let start = |network| Node::start_behind(network, single_node_config(&directory), List::default(), NoClients);
+    assert!(matches!(start(Network::encrypted(Dialling)), Err(StartError::CannotAcceptPeers)));
+
+    let mut behind_proxy = Network::encrypted(Dialling);
+    behind_proxy.is_behind_proxy = true;
+    start(behind_proxy).unwrap();
 }

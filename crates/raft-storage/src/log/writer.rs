@@ -45,11 +45,13 @@ pub(crate) struct WriterContext<'a, D: Disk> {
     pub(crate) disk: &'a mut D,
     pub(crate) random: &'a mut RandomSource,
     pub(crate) hard_state: &'a mut HardStateFile<D::File>,
+    pub(crate) is_always_aligned: bool,
 }
 
 impl<D: Disk> WriterContext<'_, D> {
     fn unit(&self) -> Unit {
-        Unit::on(self.disk, self.hard_state.durable().feature_level)
+        let feature_level = self.hard_state.durable().feature_level;
+        if self.is_always_aligned { Unit::of(self.disk) } else { Unit::on(self.disk, feature_level) }
     }
 }
 

@@ -184,6 +184,35 @@ impl<D: Disk> Snapshots<D> {
         Ok(names.iter().filter_map(|name| position_in(name.strip_suffix(DAMAGED_SUFFIX)?)).collect())
     }
 
+    /// Takes back the latest snapshot that a repair has set aside, if it is intact, later than all others, and `check` accepts
+    /// its data. Returns whether it did. The directory must be opened again afterwards.
+    ///
+    /// That is as safe as installing it from a leader: it is this disk's own, and includes only committed entries.
+    ///
+    /// # Errors
+    /// [`SnapshotError::Io`].
+    #[doc(hidden)]
+    pub fn reinstate(
+        &mut self,
+        check: impl FnOnce(LogPosition, &mut dyn Iterator<Item = Bytes>) -> Result<(), String>,
+    ) -> Result<bool, SnapshotError> {
+        let covered = self.list()?.into_iter().map(|last| last.index).max();
+        let latest = self.set_aside()?.into_iter().max_by_key(|last| last.index);
+        let Some(last) = latest.filter(|last| Some(last.index) > covered) else { return Ok(false) };
+        let checked = self.open_set_aside(last).and_then(|reader| {
+            reader.check_owner(self.identity)?;
+            reader.check(|chunks| check(last, chunks))
+        });
+        if checked.is_err() {
+            return Ok(false);
+        }
+        let name = file_name(NAME_PREFIX, last);
+        let path = self.disk.describe(&name);
+        self.disk.rename(&format!("{name}{DAMAGED_SUFFIX}"), &name).map_err(snapshot_failed("rename", &path))?;
+        self.disk.sync_directory().map_err(snapshot_failed("sync", &path))?;
+        Ok(true)
+    }
+
     /// Opens the latest snapshot.
     ///
     /// # Errors

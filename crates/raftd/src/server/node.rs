@@ -151,6 +151,7 @@ pub(super) fn start_error(error: StartError) -> RunError {
         StartError::PortUnknown { .. } => RunError::Usage(error.to_string()),
         StartError::Protocol(_)
         | StartError::MachineNotEmpty { .. }
+        | StartError::CannotAcceptPeers
         | StartError::Listen { .. }
         | StartError::System { .. } => RunError::failed(error),
         StartError::FeatureLevel { .. } => RunError::directory_refused(error),

@@ -28,7 +28,7 @@ use crate::peer_message::{FormationRecord, FormationState};
 pub(super) struct Agreement {
     own: NodeId,
     disk: DiskId,
-    /// The members and their peer addresses in `--cluster`; empty if the server joins a cluster.
+    /// The listed members and their peer addresses; empty if the server joins a cluster.
     listed: BTreeMap<NodeId, String>,
     /// The record that this server has synced, or is syncing.
     prepared: Option<FormationRecord>,
@@ -59,7 +59,10 @@ pub(super) struct Obstacle {
 impl std::fmt::Display for Obstacle {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let Self { theirs, ours } = self;
-        write!(f, "was started with --cluster listing {theirs:?}, this node with {ours:?}; make the lists equal")
+        write!(
+            f,
+            "was started with `NodeConfig::cluster` listing {theirs:?}, this node with {ours:?}; make the lists equal"
+        )
     }
 }
 

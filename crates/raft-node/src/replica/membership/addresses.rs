@@ -1,9 +1,9 @@
 //! Members that have moved (§4.1): where they are dialled, and how the configuration gets their new addresses.
 //!
 //! A member may return at another address, for example in a new container. It is dialled at its configured address and,
-//! if that fails, at the address in this server's own list (`--cluster`) and where it introduces itself. So a leader is
+//! if that fails, at the address in this server's own list (`cluster`) and where it introduces itself. So a leader is
 //! elected even if all members have moved. A member introduces itself with the address that it advertises, or without a
-//! leader with that of its list. If its settings name the others without their IDs (`--join`), it asks who is there.
+//! leader with that of its list. If its settings name the others without their IDs (`join`), it asks who is there.
 //!
 //! The leader corrects the configuration. It changes an address only if the member does not respond there and its disk
 //! does respond at the other one (`inquiry`), so an outdated list changes nothing.

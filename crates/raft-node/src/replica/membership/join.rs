@@ -182,7 +182,7 @@ impl Membership {
             let configuration = shared.configuration();
             let is_member = configuration.is_some_and(|configuration| configuration.member(from.id).is_some());
             (!is_member)
-                .then(|| format!("{} is not a member of this cluster yet; add it with `raftctl member add`", from.id))
+                .then(|| format!("{} is not a member of this cluster yet; add it with `MemberRequest::Add`", from.id))
         };
         if let Some(reason) = rejection {
             shared.send(from.id, PeerMessage::NotAdmitted { reason });
@@ -199,7 +199,7 @@ impl Membership {
             let id = from.id.as_u64();
             return Some(format!(
                 "node {id} is a member with disk {}. This disk replaces it once the member has been silent for {} s, or at \
-                 once with `raftctl member add {id}=HOST:PORT`",
+                 once with `MemberRequest::Add`",
                 member.disk,
                 REPLACE_AFTER.as_secs(),
             ));

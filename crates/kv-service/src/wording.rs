@@ -1,0 +1,11 @@
+//! The node's advice names the items of its library. An operator of the database has flags and commands instead.
+
+/// Each phrase of `raft-node`, and what replaces it in the log.
+pub(crate) const FOR_OPERATORS: &[(&str, &str)] = &[
+    ("`NodeConfig::cluster`", "--cluster"),
+    ("`NodeConfig::peer_listen`", "--peer-listen"),
+    ("`FeatureLevels::held_at`", "--max-feature-level"),
+    ("`MemberRequest::Add`", "`raftctl member add ID=HOST:PORT`"),
+    ("check that `apply` is deterministic, then test", "test"),
+    ("check that `apply` is deterministic", "find the wrong state with `raftd replay --diff`"),
+];
