@@ -7,7 +7,7 @@
 use raft_core::{ClusterId, ClusterTime, DiskId, Incarnation, LogIndex, NodeId};
 use raft_net::{Announcement, HandshakeRefusal, Hello, LinkKind, PROTOCOL_VERSIONS, PeerHello, Role, Welcome};
 
-use crate::machine::FeatureLevels;
+use crate::feature_levels::FeatureLevels;
 use crate::peer_message::STREAMED_CHUNKS_VERSION;
 use crate::replica::{Claim, PeerIdentity, Replica, Status};
 

@@ -71,6 +71,7 @@ mod counters;
 mod error;
 mod event;
 mod event_loop;
+mod feature_levels;
 mod former_names;
 mod handle;
 mod io;
@@ -88,6 +89,7 @@ mod recorder;
 mod replica;
 mod server;
 mod service;
+mod small;
 mod startup;
 
 /// Runs the example of the README as a test.
@@ -102,11 +104,12 @@ pub use config::{Limits, NodeConfig};
 pub use counters::Counters;
 pub use error::{NodeError, RestoreFailure, StartError};
 pub use event::{CatchUp, NodeEvent};
+pub use feature_levels::FeatureLevels;
 pub use handle::Handle;
 pub use io::client_handle::{ClientSlot, ClientSlots};
 pub use io::listeners::Listeners;
 pub use io::network::{Gate, Incoming, Network, Routed, Router};
-pub use machine::{FeatureLevels, RestoreError, Small, SmallMachine, StateMachine};
+pub use machine::{RestoreError, StateMachine};
 pub use node::Node;
 pub use raft_core::{ChangeRefusal, ClusterTime, LogIndex, MemberRole, NodeId, Term};
 #[doc(hidden)]
@@ -118,6 +121,7 @@ pub use replica::{
     Replica, Status,
 };
 pub use service::{Access, NoClients, Replies, Service};
+pub use small::{Small, SmallMachine};
 
 // Only for drivers that supply their own I/O, such as the simulator, and for tools that read a stopped node's files.
 #[doc(hidden)]

@@ -3,41 +3,17 @@
 
 use std::io;
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use raft_core::{ClusterTime, LogIndex, LogPosition};
 
-/// The feature levels that a program supports (rule 14). The log and the messages of a cluster use only what all
-/// members support. Level 0 is the first version of the state machine.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct FeatureLevels {
-    /// The highest supported level. All lower ones are supported too.
-    pub supported: u32,
-    /// Holds the cluster at this level while this server is a member, so that its operator can go back to an older
-    /// version.
-    pub raise_to: Option<u32>,
-}
-
-impl FeatureLevels {
-    /// Supports all levels up to `supported`.
-    #[must_use]
-    pub const fn up_to(supported: u32) -> Self {
-        Self { supported, raise_to: None }
-    }
-
-    /// Holds the cluster at `raise_to`, if given.
-    #[must_use]
-    pub const fn held_at(self, raise_to: Option<u32>) -> Self {
-        Self { raise_to, ..self }
-    }
-}
+use crate::feature_levels::FeatureLevels;
 
 /// A deterministic state machine.
 ///
 /// All replicas apply the same commands in the same order with the same stamps, and must reach the same state and the
 /// same replies: the only clock is the stamp, and there is no randomness, no hash map order and no outside input.
 ///
-/// A machine that is small enough to be encoded at once implements [`SmallMachine`] instead and runs as [`Small`].
+/// A machine that is small enough to be encoded at once implements [`SmallMachine`](crate::SmallMachine) instead.
 pub trait StateMachine: Send + Sized + 'static {
     /// A snapshot that is being written (§5): a view of the state, and how far it is written.
     type Snapshot: Send;
@@ -257,92 +233,4 @@ pub fn check_covered(last: LogPosition, applied: Option<LogIndex>) -> Result<(),
     let Some(ahead) = applied.filter(|applied| *applied > last.index) else { return Ok(()) };
     let reason = format!("the snapshot ends at index {}, and its state is that at index {ahead}", last.index);
     Err(RestoreError { reason, is_damage: true })
-}
-
-/// A state machine whose whole state can be encoded quickly; see [`Small`].
-pub trait SmallMachine: Send + Sized + 'static {
-    /// Like [`StateMachine::apply`].
-    fn apply(&mut self, index: LogIndex, stamp: ClusterTime, command: &Bytes) -> Bytes;
-
-    /// Like [`StateMachine::revision`].
-    fn revision(&self) -> u64;
-
-    /// Like [`StateMachine::applied_index`].
-    fn applied_index(&self) -> Option<LogIndex> {
-        None
-    }
-
-    /// Like [`StateMachine::state_hash`].
-    fn state_hash(&self) -> Option<u128> {
-        None
-    }
-
-    /// Like [`StateMachine::feature_levels`].
-    fn feature_levels(&self) -> FeatureLevels {
-        FeatureLevels::default()
-    }
-
-    /// Like [`StateMachine::raise_feature_level`].
-    fn raise_feature_level(&mut self, _level: u32) {}
-
-    /// Encodes the whole state.
-    fn encode(&self) -> Bytes;
-
-    /// Decodes a state.
-    ///
-    /// # Errors
-    /// If `state` is not what [`SmallMachine::encode`] writes.
-    fn decode(state: &[u8]) -> Result<Self, RestoreError>;
-}
-
-/// Runs a [`SmallMachine`]: a snapshot is its encoded state, taken at once.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Small<M>(pub M);
-
-impl<M: SmallMachine> StateMachine for Small<M> {
-    type Snapshot = Bytes;
-    type Reply = Bytes;
-
-    fn apply(&mut self, index: LogIndex, stamp: ClusterTime, command: &Bytes) -> Bytes {
-        self.0.apply(index, stamp, command)
-    }
-
-    fn revision(&self) -> u64 {
-        self.0.revision()
-    }
-
-    fn applied_index(&self) -> Option<LogIndex> {
-        self.0.applied_index()
-    }
-
-    fn state_hash(&self) -> Option<u128> {
-        self.0.state_hash()
-    }
-
-    fn feature_levels(&self) -> FeatureLevels {
-        self.0.feature_levels()
-    }
-
-    fn raise_feature_level(&mut self, level: u32) {
-        self.0.raise_feature_level(level);
-    }
-
-    fn begin_snapshot(&mut self) -> Bytes {
-        self.0.encode()
-    }
-
-    fn snapshot_chunk(&mut self, rest: &mut Bytes, budget_bytes: usize) -> Option<Bytes> {
-        let chunk = rest.split_to(rest.len().min(budget_bytes.max(1)));
-        (!chunk.is_empty()).then_some(chunk)
-    }
-
-    fn restore(chunks: &mut dyn Iterator<Item = Bytes>) -> Result<Self, RestoreError> {
-        let mut state = BytesMut::new();
-        chunks.for_each(|chunk| state.extend_from_slice(&chunk));
-        M::decode(&state).map(Self)
-    }
-
-    fn check_applied_index(chunks: &mut dyn Iterator<Item = Bytes>) -> Result<Option<LogIndex>, RestoreError> {
-        Self::restore(chunks).map(|machine| machine.applied_index())
-    }
 }

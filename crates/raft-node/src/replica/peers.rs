@@ -10,7 +10,8 @@ use super::pending::Requester;
 use super::shared::Formed;
 use super::{Claim, Inquiry, PeerIdentity, Replica, formation};
 use crate::answer::{Answer, Failure};
-use crate::machine::{FeatureLevels, StateMachine};
+use crate::feature_levels::FeatureLevels;
+use crate::machine::StateMachine;
 use crate::peer_message::PeerMessage;
 use crate::recorder::Observation;
 

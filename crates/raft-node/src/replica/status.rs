@@ -14,7 +14,8 @@ use super::{LeaderChange, LevelBlocked, MAX_PENDING_READS, Replica, log_repair};
 use crate::answer::Members;
 use crate::counters::Counters;
 use crate::event::CatchUp;
-use crate::machine::{FeatureLevels, StateMachine};
+use crate::feature_levels::FeatureLevels;
+use crate::machine::StateMachine;
 use crate::metrics::Limit;
 
 /// The status of a member.

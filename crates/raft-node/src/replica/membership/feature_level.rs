@@ -19,7 +19,7 @@ use raft_net::Announcement;
 
 use super::Membership;
 use crate::event::NodeEvent;
-use crate::machine::FeatureLevels;
+use crate::feature_levels::FeatureLevels;
 use crate::replica::shared::Shared;
 
 /// The maximum number of disks whose announcements are kept: those of the largest configuration, and as many others.
