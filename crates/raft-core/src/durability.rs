@@ -170,7 +170,9 @@ impl Durability {
     /// If there is no such write: a bug of the driver, which would count entries that are not durable.
     pub(crate) fn confirm(&mut self, number: WriteNumber) {
         assert!(number <= self.issued, "write #{} was confirmed but does not exist", number.0);
-        while let Some(write) = self.inflight_writes.pop_front_if(|write| write.number <= number) {
+        while self.inflight_writes.front().is_some_and(|write| write.number <= number)
+            && let Some(write) = self.inflight_writes.pop_front()
+        {
             self.durable_index = write.durable_after;
             self.unsynced_bytes -= write.size_bytes;
         }

@@ -241,7 +241,8 @@ impl Log {
     /// Drops the oldest entries up to `through` from memory, until at most `kept_bytes` are left.
     pub(crate) fn evict(&mut self, through: LogIndex, kept_bytes: usize) {
         while self.size_bytes > kept_bytes
-            && let Some(entry) = self.entries.pop_front_if(|entry| entry.position.index <= through)
+            && self.entries.front().is_some_and(|entry| entry.position.index <= through)
+            && let Some(entry) = self.entries.pop_front()
         {
             self.size_bytes -= entry.size_bytes();
             (self.evicted, self.evicted_stamp) = (entry.position, Some(entry.stamp));

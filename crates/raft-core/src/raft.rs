@@ -109,6 +109,18 @@ impl Raft {
         });
     }
 
+    /// Sends `follower` the latest snapshot instead of an earlier one that it waits for. For a driver that writes the data of a
+    /// snapshot only when it is needed.
+    #[doc(hidden)]
+    pub fn send_latest_snapshot(&mut self, now: Instant, follower: NodeId, effects: &mut Vec<Effect>) {
+        self.step_with(now, effects, |Self { shared, role }| {
+            if let Role::Leader(leader) = role {
+                snapshot::send_latest(shared, leader, follower);
+            }
+            ((), Next::Stay)
+        });
+    }
+
     fn step_with<T>(
         &mut self,
         now: Instant,

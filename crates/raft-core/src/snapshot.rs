@@ -97,6 +97,13 @@ fn latest(shared: &Shared, rate_limiter: &mut RateLimiter) -> OutgoingSnapshot {
     OutgoingSnapshot::new(snapshot.last, rate_limiter.take(shared.now, &shared.config))
 }
 
+/// Replaces a transfer in progress by one of the latest snapshot.
+pub(crate) fn send_latest(shared: &mut Shared, leader: &mut Leader, to: NodeId) {
+    let Some(outgoing) = leader.progress.get_mut(&to).and_then(Progress::outgoing_mut) else { return };
+    *outgoing = latest(shared, &mut leader.rate_limiter);
+    send_chunk(shared, to, outgoing);
+}
+
 /// Sends the chunk if it is due. A leader whose own state is lost has no valid snapshot.
 pub(crate) fn send_chunk(shared: &mut Shared, to: NodeId, outgoing: &mut OutgoingSnapshot) {
     let is_due = outgoing.due(&shared.config).is_some_and(|due| due <= shared.now);

@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use raft_core::NodeId;
 
+use crate::error::StartError;
+
 /// The settings of one node. [`NodeConfig::new`] fills in the defaults.
 #[derive(Clone, Debug)]
 pub struct NodeConfig {
@@ -102,6 +104,19 @@ impl NodeConfig {
         let mut config = Self::new(id, data_dir, "127.0.0.1:0");
         config.cluster.insert(id, config.listen.clone());
         config
+    }
+
+    /// Node `id` of a cluster whose nodes 1, 2, … listen at `addresses`, each `HOST:PORT`. Give all nodes the same addresses.
+    ///
+    /// # Errors
+    /// If there is no address for `id`.
+    pub fn member(id: u64, addresses: &[impl ToString], data_dir: impl Into<PathBuf>) -> Result<Self, StartError> {
+        let cluster: BTreeMap<_, _> =
+            (1..).filter_map(NodeId::new).zip(addresses.iter().map(ToString::to_string)).collect();
+        let own = cluster.iter().find(|(member, _)| member.as_u64() == id);
+        let (id, listen) = own.ok_or(StartError::NotInCluster { id })?;
+        let config = Self::new(*id, data_dir, listen);
+        Ok(Self { cluster, ..config })
     }
 
     /// A node with default timers (T = 150 ms) and limits.

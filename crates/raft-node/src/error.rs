@@ -2,9 +2,10 @@
 
 use std::io;
 
-use raft_core::{LogIndex, LogPosition};
+use raft_core::{ClusterId, LogIndex, LogPosition};
 use raft_storage::{OpenError, SnapshotError, WriteError};
 
+use crate::durable_machine::MachineError;
 use crate::machine::RestoreError;
 
 /// Why a node cannot start.
@@ -63,12 +64,35 @@ pub enum StartError {
     /// The given machine has applied commands, which the node would apply again from its log.
     #[error(
         "the state machine has already applied the commands up to index {applied}, and would get them again; start the \
-         node with an empty machine, which it rebuilds from its log"
+         node with an empty machine, which it rebuilds from its log, or implement `DurableMachine`"
     )]
     #[non_exhaustive]
     MachineNotEmpty {
         /// Its [`applied_index`](crate::StateMachine::applied_index).
         applied: LogIndex,
+    },
+    /// A durable machine has failed.
+    #[error("the state machine failed: {0}")]
+    Machine(#[source] MachineError),
+    /// A durable machine has the state of another cluster than the data directory, or the directory is new.
+    #[error(
+        "the state machine has a state of cluster {cluster}, and the data directory does not belong to that; start the node with \
+         the directory that it had, or with an empty machine"
+    )]
+    #[non_exhaustive]
+    ForeignMachine {
+        /// The machine's cluster.
+        cluster: ClusterId,
+    },
+    /// The log does not continue the state of a durable machine, and there is no other voter to supply one.
+    #[error(
+        "the state machine has the entries up to index {found}, the log does not continue there, and no other node has the state; \
+         put back the machine's files, or restore a backup"
+    )]
+    #[non_exhaustive]
+    StateLost {
+        /// The last entry that the machine has; 0 if it is empty.
+        found: LogIndex,
     },
     /// The node would dial its peers with an encryption that none of them can accept.
     #[error(
@@ -120,6 +144,9 @@ pub enum NodeError {
     /// A leader's snapshot was stored but cannot be restored, so the node has no state to continue with.
     #[error("{0}; start the node again; if it does not start, remove it and add it again with an empty directory")]
     Restore(#[from] RestoreFailure),
+    /// The state machine cannot continue. The other nodes are not affected, unless theirs fail too.
+    #[error("the state machine failed: {0}")]
+    Machine(#[source] MachineError),
     /// The node's thread panicked: a bug, reported on standard error.
     #[error("the node panicked (a bug); see the end of its log, then restart it")]
     Panicked,

@@ -212,6 +212,12 @@ pub enum NodeEvent {
         /// The follower.
         peer: NodeId,
     },
+    /// The log does not continue the state that a durable machine has at the start. It is quarantined until it has the leader's.
+    #[non_exhaustive]
+    StateLost {
+        /// The last entry that the machine has; 0 if it is empty.
+        found: LogIndex,
+    },
 }
 
 /// How far a member has come that is behind its leader.
@@ -318,6 +324,11 @@ impl std::fmt::Display for NodeEvent {
             Self::EntriesBlocked { peer } => write!(
                 f,
                 "{peer} gets heartbeats, but entries to it are lost again and again; check the MTU and the firewalls in between"
+            ),
+            Self::StateLost { found } => write!(
+                f,
+                "the state machine has the entries up to {found}, and the log does not continue there: serving no reads until the \
+                 leader's snapshot has replaced its state"
             ),
             Self::ForeignDisk { peer } => write!(f, "ignored {peer}: its disk ID is not the one in the configuration"),
         }

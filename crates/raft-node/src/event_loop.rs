@@ -31,8 +31,9 @@ use crate::io::dial::{self, PeerDialer, PeerLinks};
 use crate::io::event::{ClientEvent, PeerEvent};
 use crate::io::limits::IoLimits;
 use crate::io::log_writer::{MAX_WAITING_JOBS, Report};
+use crate::io::machine_worker::MachineReport;
 use crate::io::snapshot_worker::SnapshotReport;
-use crate::jobs::{DiskCompletion, DiskJob, SnapshotJob};
+use crate::jobs::{DiskCompletion, DiskJob, MachineJob, SnapshotJob};
 use crate::logging::{Logger, Subject};
 use crate::machine::StateMachine;
 use crate::metrics::Metrics;
@@ -57,6 +58,8 @@ const LAST_RESPONSES_LIMIT: Duration = Duration::from_secs(1);
 /// The queues into the loop. All are bounded: a sender waits while its queue is full.
 pub(crate) struct Inbox<M: StateMachine, S: Service<M>> {
     pub(crate) disk: mpsc::Receiver<Report>,
+    /// Closed unless the machine is durable.
+    pub(crate) machine: mpsc::Receiver<MachineReport>,
     pub(crate) snapshots: mpsc::Receiver<SnapshotReport<M>>,
     pub(crate) log_reads: mpsc::Receiver<LogReadDone>,
     pub(crate) peers: mpsc::Receiver<PeerEvent>,
@@ -67,9 +70,9 @@ pub(crate) struct Inbox<M: StateMachine, S: Service<M>> {
 
 impl<M: StateMachine, S: Service<M>> Inbox<M, S> {
     fn is_empty(&self) -> bool {
-        let Self { disk, snapshots, log_reads, peers, links, clients, own } = self;
+        let Self { disk, machine, snapshots, log_reads, peers, links, clients, own } = self;
         let are_threads_quiet = disk.is_empty() && snapshots.is_empty() && log_reads.is_empty() && own.is_empty();
-        are_threads_quiet && peers.is_empty() && links.is_empty() && clients.is_empty()
+        are_threads_quiet && machine.is_empty() && peers.is_empty() && links.is_empty() && clients.is_empty()
     }
 }
 
@@ -92,11 +95,12 @@ pub(crate) struct EventLoop<M: StateMachine, S: Service<M>> {
     pub(crate) search_task: Option<AbortHandle>,
     pub(crate) clients: BTreeMap<ConnectionId, Client>,
     pub(crate) jobs: SyncSender<DiskJob>,
+    pub(crate) machine_jobs: SyncSender<MachineJob>,
     pub(crate) snapshot_jobs: SyncSender<SnapshotJob<M>>,
     pub(crate) log_reads: SyncSender<LogRead>,
     pub(crate) view: Arc<Mutex<HandshakeView>>,
     /// The leader, for the handles that wait for one.
-    pub(crate) leader: watch::Sender<Option<Leadership>>,
+    pub(crate) leader: KnownLeader,
     pub(crate) events: broadcast::Sender<NodeEvent>,
     /// Cancelled when the node stops accepting connections.
     pub(crate) closing: CancellationToken,
@@ -106,6 +110,15 @@ pub(crate) struct EventLoop<M: StateMachine, S: Service<M>> {
     pub(crate) dropped: CancellationToken,
     /// While the node stops: until when it waits for pending requests.
     pub(crate) stopping: Option<Instant>,
+}
+
+/// Publishes the leader. A node that has ended knows none, however it has ended.
+pub(crate) struct KnownLeader(pub(crate) watch::Sender<Option<Leadership>>);
+
+impl Drop for KnownLeader {
+    fn drop(&mut self) {
+        self.0.send_if_modified(|leader| leader.take().is_some());
+    }
 }
 
 /// The timer that wakes the loop if no event comes first.
@@ -149,6 +162,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             let now = self.now();
             self.server.tick(now, &mut draw);
             self.flush().await;
+            self.server.check_machine()?;
             self.collector.note_state(now, self.server.replica());
             self.logger.log_due(now);
             if self.is_drained() {
@@ -168,6 +182,9 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
     fn take_pending(&mut self, inbox: &mut Inbox<M, S>) -> Result<(), NodeError> {
         if let Ok(done) = inbox.log_reads.try_recv() {
             self.handle_log_read(Some(done))?;
+        }
+        if let Ok(report) = inbox.machine.try_recv() {
+            self.handle_machine_report(report)?;
         }
         for _ in 0..MIN_EVENTS_PER_ITERATION {
             let Inbox { snapshots, own, clients, .. } = inbox;
@@ -221,6 +238,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             Some(event) = inbox.peers.recv() => self.handle_peer_event(event),
             report = inbox.snapshots.recv() => self.handle_snapshot_report(report)?,
             done = inbox.log_reads.recv() => self.handle_log_read(done)?,
+            Some(report) = inbox.machine.recv() => self.handle_machine_report(report)?,
             Some(event) = inbox.links.recv() => self.handle_link_event(event),
             Some(request) = inbox.own.recv() => self.serve_handle_request(request),
             Some(event) = inbox.clients.recv() => self.handle_client_event(self.now(), event),
@@ -293,6 +311,11 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
         Ok(())
     }
 
+    fn handle_machine_report(&mut self, report: MachineReport) -> Result<(), NodeError> {
+        let now = self.now();
+        report.map(|done| self.server.replica_mut().handle_machine(now, done))
+    }
+
     fn handle_log_read(&mut self, done: Option<LogReadDone>) -> Result<(), NodeError> {
         let now = self.now();
         done.map(|done| self.server.replica_mut().handle_log_read(now, done)).ok_or(NodeError::Panicked)
@@ -360,8 +383,11 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
     fn serve_handle_request(&mut self, request: HandleRequest<M, S>) {
         let now = self.now();
         match request {
-            HandleRequest::Propose { waiter, command, timeout } => {
-                self.server.propose(waiter, command, now.after(timeout));
+            HandleRequest::Propose { waiter, term: None, command, timeout } => {
+                self.server.replica_mut().propose(waiter, command, now.after(timeout));
+            }
+            HandleRequest::Propose { waiter, term: Some(term), command, timeout } => {
+                self.server.replica_mut().propose_in(waiter, term, command, now.after(timeout));
             }
             HandleRequest::Read { waiter, timeout } => self.server.read(waiter, now.after(timeout)),
             HandleRequest::Transfer { waiter, to, timeout } => {
@@ -373,6 +399,9 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             HandleRequest::Call(function) => self.server.with_service(function),
             // The caller may have stopped waiting.
             HandleRequest::Metrics(sender) => drop(sender.send(self.metrics(now))),
+            HandleRequest::KeepSnapshot { covers, sender } => {
+                _ = sender.send(self.server.replica_mut().keep_snapshot(now, covers));
+            }
             HandleRequest::Wake { after, mut sender } => {
                 tokio::spawn(async move { tokio::time::timeout(after, sender.closed()).await });
             }
@@ -458,8 +487,9 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
                 tokio::task::yield_now().await;
             }
         }
-        // A thread that has ended reports that by its closed queue.
+        // A thread that has ended reports that itself, or by its closed queue.
         self.server.replica_mut().take_log_reads().into_iter().for_each(|read| _ = self.log_reads.send(read));
+        self.server.replica_mut().take_machine_jobs().into_iter().for_each(|job| _ = self.machine_jobs.send(job));
         self.renew_view();
         for inquiry in self.server.take_inquiries() {
             let address = self.dial.get(&inquiry.id).unwrap_or(&inquiry.address).clone();
@@ -585,7 +615,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
     fn publish_leader(&self) {
         let known = self.server.replica().raft();
         let current = known.and_then(|raft| Some(Leadership { leader: raft.leader()?, term: raft.term() }));
-        self.leader.send_if_modified(|leader| std::mem::replace(leader, current) != current);
+        self.leader.0.send_if_modified(|leader| std::mem::replace(leader, current) != current);
     }
 
     fn is_drained(&self) -> bool {

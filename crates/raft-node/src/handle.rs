@@ -4,12 +4,13 @@
 //! deadline. The node's own timer ends the wait, so the caller needs no particular runtime.
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use raft_core::NodeId;
+use raft_core::{LogIndex, LogPosition, NodeId, Term};
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
 use crate::answer::{Failure, Leadership, Members};
@@ -17,13 +18,17 @@ use crate::event::NodeEvent;
 use crate::machine::StateMachine;
 use crate::metrics::Metrics;
 use crate::monotonic_clock::MonotonicClock;
+use crate::open_session::SessionSlot;
 use crate::replica::{MemberRequest, Replica, Status};
 use crate::service::{NoClients, Service, Waiter};
 
 /// The longest timeout of a request.
 const MAX_TIMEOUT: Duration = Duration::from_secs(31_536_000);
 /// The timeout of one attempt to confirm the leader, and the pause after a failed one.
-const CONFIRMATION: (Duration, Duration) = (Duration::from_secs(1), Duration::from_millis(10));
+pub(crate) const CONFIRMATION: (Duration, Duration) = (Duration::from_secs(1), Duration::from_millis(10));
+
+/// The pause before a request is repeated whose leader is known, but was not reachable.
+const RETRY_PAUSE: Duration = Duration::from_millis(50);
 
 /// A function that runs on the node's own thread.
 type ServiceFunction<M, S> = Box<dyn FnOnce(&mut S, &Replica<M, Waiter<M, <S as Service<M>>::Waiter>>) + Send>;
@@ -32,6 +37,8 @@ type ServiceFunction<M, S> = Box<dyn FnOnce(&mut S, &Replica<M, Waiter<M, <S as 
 pub(crate) enum HandleRequest<M: StateMachine, S: Service<M>> {
     Propose {
         waiter: Waiter<M, S::Waiter>,
+        /// The term that the command is bound to.
+        term: Option<Term>,
         command: Bytes,
         timeout: Duration,
     },
@@ -51,6 +58,10 @@ pub(crate) enum HandleRequest<M: StateMachine, S: Service<M>> {
     },
     Call(ServiceFunction<M, S>),
     Metrics(oneshot::Sender<Metrics>),
+    KeepSnapshot {
+        covers: LogIndex,
+        sender: oneshot::Sender<Result<Option<LogPosition>, Failure>>,
+    },
     /// Drops `sender` after this time.
     Wake {
         after: Duration,
@@ -62,6 +73,10 @@ pub(crate) enum HandleRequest<M: StateMachine, S: Service<M>> {
 /// A handle to a node. Cheap to clone.
 #[derive(Debug)]
 pub struct Handle<M: StateMachine, S: Service<M> = NoClients> {
+    pub(crate) id: NodeId,
+    pub(crate) data_dir: Arc<Path>,
+    /// For typed commands.
+    pub(crate) session: Arc<SessionSlot>,
     pub(crate) requests: mpsc::Sender<HandleRequest<M, S>>,
     /// Weak, so that the stream of events ends with the event loop, which holds the strong sender.
     pub(crate) events: broadcast::WeakSender<NodeEvent>,
@@ -74,6 +89,9 @@ pub struct Handle<M: StateMachine, S: Service<M> = NoClients> {
 impl<M: StateMachine, S: Service<M>> Clone for Handle<M, S> {
     fn clone(&self) -> Self {
         Self {
+            id: self.id,
+            data_dir: Arc::clone(&self.data_dir),
+            session: Arc::clone(&self.session),
             requests: self.requests.clone(),
             events: self.events.clone(),
             leader: self.leader.clone(),
@@ -91,23 +109,28 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     /// If the command was not applied within `timeout`; [`Failure::maybe_applied`] tells whether it may have been, or
     /// may be yet.
     pub async fn propose(&self, command: Bytes, timeout: Duration) -> Result<Bytes, Failure> {
-        let deadline = Instant::now() + timeout.min(MAX_TIMEOUT);
+        let deadline = deadline_after(timeout);
         loop {
-            let (sender, receiver) = oneshot::channel();
             let leader = *self.leader.borrow();
-            let (waiter, command, timeout) = (Waiter::Propose(sender), command.clone(), remaining(deadline));
-            let request = HandleRequest::Propose { waiter, command, timeout };
-            self.requests.send(request).await.map_err(|_| Failure::Stopping)?;
-            let outcome = receiver.await.unwrap_or(Err(Failure::LeaderChanged));
-            match outcome {
-                Err(failure) if is_leader_missing(failure) => {
-                    if !self.has_other_leader(leader, deadline).await {
-                        return outcome;
-                    }
-                }
-                Ok(_) | Err(_) => return outcome,
+            let outcome = self.propose_once(None, command.clone(), deadline).await;
+            let is_retried = outcome.as_ref().is_err_and(|failure| is_leader_missing(*failure));
+            if !is_retried || !self.wait_to_retry(leader, deadline).await {
+                return outcome;
             }
         }
+    }
+
+    pub(crate) async fn propose_once(
+        &self,
+        term: Option<Term>,
+        command: Bytes,
+        deadline: Instant,
+    ) -> Result<Bytes, Failure> {
+        let (sender, receiver) = oneshot::channel();
+        let request =
+            HandleRequest::Propose { waiter: Waiter::Propose(sender), term, command, timeout: remaining(deadline) };
+        self.requests.send(request).await.map_err(|_| Failure::Stopping)?;
+        receiver.await.unwrap_or(Err(Failure::LeaderChanged))
     }
 
     /// Reads the state machine linearizably (§6.4): it reflects every command that any node acknowledged before this
@@ -123,7 +146,7 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
         timeout: Duration,
         mut read: impl FnOnce(&M) -> R + Send + 'static,
     ) -> Result<R, Failure> {
-        let deadline = Instant::now() + timeout.min(MAX_TIMEOUT);
+        let deadline = deadline_after(timeout);
         loop {
             let (sender, receiver) = oneshot::channel();
             let leader = *self.leader.borrow();
@@ -143,7 +166,7 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
                 Ok(Ok(result)) => return Ok(result),
                 Ok(Err(panic)) => resume_unwind(panic),
                 Err((failure, unused)) => {
-                    if !is_leader_missing(failure) || !self.has_other_leader(leader, deadline).await {
+                    if !is_leader_missing(failure) || !self.wait_to_retry(leader, deadline).await {
                         return Err(failure);
                     }
                     read = unused;
@@ -152,18 +175,32 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
         }
     }
 
-    /// Waits until the node knows another leader than `known`. Returns `false` if there is none by `deadline`.
-    async fn has_other_leader(&self, known: Option<Leadership>, deadline: Instant) -> bool {
+    /// Waits until a request may reach a leader, which it did not with the `known` one. Returns `false` if that is not by `deadline`.
+    async fn wait_to_retry(&self, known: Option<Leadership>, deadline: Instant) -> bool {
         let mut leader = self.leader.clone();
+        // A link may come back without a change of leader.
+        let may_reconnect = known.is_some() && remaining(deadline) > 2 * RETRY_PAUSE;
+        let patience = if may_reconnect { RETRY_PAUSE } else { remaining(deadline) };
         tokio::select! {
             biased;
             found = leader.wait_for(|leader| leader.is_some() && *leader != known) => found.is_ok(),
-            () = self.sleep(remaining(deadline)) => false,
+            () = self.sleep(patience) => may_reconnect,
+        }
+    }
+
+    /// Waits for `future`, until `deadline` at most.
+    pub(crate) async fn until<T>(&self, deadline: Instant, future: impl Future<Output = T>) -> Result<T, Failure> {
+        tokio::select! {
+            biased;
+            output = future => Ok(output),
+            () = self.sleep(remaining(deadline)) => {
+                Err(if self.requests.is_closed() { Failure::Stopping } else { Failure::Timeout })
+            }
         }
     }
 
     /// Returns after `time`, or when the node has stopped.
-    async fn sleep(&self, time: Duration) {
+    pub(crate) async fn sleep(&self, time: Duration) {
         let (sender, is_over) = oneshot::channel();
         if self.requests.send(HandleRequest::Wake { after: time, sender }).await.is_ok() {
             // Nothing is sent: the node drops its end.
@@ -266,7 +303,11 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     }
 }
 
-fn remaining(deadline: Instant) -> Duration {
+pub(crate) fn deadline_after(timeout: Duration) -> Instant {
+    Instant::now() + timeout.min(MAX_TIMEOUT)
+}
+
+pub(crate) fn remaining(deadline: Instant) -> Duration {
     deadline.saturating_duration_since(Instant::now())
 }
 

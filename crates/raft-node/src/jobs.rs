@@ -1,10 +1,13 @@
-//! Jobs of a replica for its disk, and their results. The threads in `io` run them, or a simulator.
+//! Jobs of a replica for its disk and for a durable machine, and their results. The threads in `io` run them, or a simulator.
 
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use raft_core::{Entry, LogIndex, LogPosition, Message, NodeId, Snapshot, Term, Write, WriteNumber};
 use raft_storage::{Formation, ScrubOutcome, SnapshotPiece, SnapshotPlace};
+
+use crate::committed::Committed;
+use crate::durable_machine::Mark;
 
 /// A job for the log's thread. Jobs are done in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -174,4 +177,41 @@ pub enum SnapshotDone<M> {
         /// The state machine.
         machine: Box<M>,
     },
+}
+
+/// A job for a durable machine. Jobs are done in order.
+#[derive(Debug)]
+pub(crate) enum MachineJob {
+    /// Apply these commands, the last of which is at `mark` or before it.
+    Apply { batch: Vec<(Committed, Bytes)>, mark: Mark },
+    /// Sync the state, which is that of this snapshot, and write an export or a checkpoint.
+    Snapshot { snapshot: Snapshot, has_data: bool },
+    /// Replace the state by a leader's snapshot.
+    Import(Mark),
+}
+
+/// The result of a job of a durable machine. `last` and `hash` describe its state afterwards.
+#[derive(Debug)]
+pub(crate) enum MachineDone {
+    Applied {
+        last: LogPosition,
+        hash: Option<u128>,
+        replies: Vec<(LogIndex, Bytes)>,
+    },
+    /// The snapshot and the size of its file, or why there is none.
+    Written(Result<(Snapshot, u64), String>),
+    Imported {
+        last: LogPosition,
+        hash: Option<u128>,
+    },
+}
+
+/// The state of a durable machine at a start.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Resumption {
+    /// The last entry that it includes; the origin if it is empty.
+    pub(crate) last: LogPosition,
+    pub(crate) hash: Option<u128>,
+    /// The latest snapshot, if that has no data.
+    pub(crate) checkpoint: Option<LogPosition>,
 }

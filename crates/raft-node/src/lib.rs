@@ -65,9 +65,14 @@
 
 mod admission;
 mod answer;
+mod backup;
 mod caller;
+mod committed;
 mod config;
 mod counters;
+mod durable;
+mod durable_machine;
+mod durable_snapshot;
 mod error;
 mod event;
 mod event_loop;
@@ -76,12 +81,14 @@ mod former_names;
 mod handle;
 mod io;
 mod jobs;
+mod leadership;
 mod logging;
 mod machine;
 pub mod metrics;
 mod metrics_collector;
 mod monotonic_clock;
 mod node;
+mod open_session;
 mod os_random;
 mod peer_message;
 mod read_queue;
@@ -91,6 +98,8 @@ mod server;
 mod service;
 mod small;
 mod startup;
+pub mod testing;
+mod typed;
 
 /// Runs the example of the README as a test.
 #[cfg(doctest)]
@@ -99,9 +108,13 @@ struct Readme;
 
 pub use admission::{ConnectionId, Serves};
 pub use answer::{Answer, CopyCursor, Failure, Leadership, MAX_COMMAND_BYTES, Members, StateCopy};
+pub use backup::{BackupError, Recovery, recover, restore};
 pub use caller::Caller;
+pub use committed::Committed;
 pub use config::{Limits, NodeConfig};
 pub use counters::Counters;
+pub use durable::Durable;
+pub use durable_machine::{DurableMachine, MachineError, Mark};
 pub use error::{NodeError, RestoreFailure, StartError};
 pub use event::{CatchUp, NodeEvent};
 pub use feature_levels::FeatureLevels;
@@ -111,7 +124,7 @@ pub use io::listeners::Listeners;
 pub use io::network::{Gate, Incoming, Network, Routed, Router};
 pub use machine::{RestoreError, StateMachine};
 pub use node::Node;
-pub use raft_core::{ChangeRefusal, ClusterTime, LogIndex, MemberRole, NodeId, Term};
+pub use raft_core::{ChangeRefusal, ClusterTime, Effect, LogIndex, LogPosition, MemberRole, NodeId, RoleName, Term};
 #[doc(hidden)]
 pub use replica::LeadershipHold;
 #[doc(hidden)]
@@ -122,15 +135,17 @@ pub use replica::{
 };
 pub use service::{Access, NoClients, Replies, Service};
 pub use small::{Small, SmallMachine};
+pub use typed::{App, CallError, RequestId, Typed};
 
 // Only for drivers that supply their own I/O, such as the simulator, and for tools that read a stopped node's files.
 #[doc(hidden)]
 pub use {
     admission::HandshakeView,
+    durable_machine::SharedMachine,
     io::log_writer::DiskQueue,
     io::snapshot_worker::{SnapshotWorker, restore_machine},
     jobs::{DiskCompletion, DiskJob, SnapshotDone, SnapshotJob},
-    machine::check_covered,
+    machine::{Need, check_covered},
     peer_message::{FormationRecord, FormationState, ForwardRefusal, PeerMessage, PeerMessageError},
     replica::{Inquiry, Outputs, PeerIdentity, ReplicaConfig},
     server::{Actions, Randomness, RecoveredServer, Server},

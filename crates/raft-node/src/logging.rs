@@ -100,6 +100,7 @@ const fn is_warning(event: &NodeEvent) -> bool {
         | NodeEvent::BelowFeatureLevel { .. }
         | NodeEvent::HeldTooLate { .. }
         | NodeEvent::Quarantined { .. }
+        | NodeEvent::StateLost { .. }
         | NodeEvent::Unsound { .. }
         | NodeEvent::Diverged { .. }
         | NodeEvent::StatesDiffer { .. }

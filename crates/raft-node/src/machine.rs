@@ -6,6 +6,7 @@ use std::io;
 use bytes::Bytes;
 use raft_core::{ClusterTime, LogIndex, LogPosition};
 
+use crate::durable_machine::SharedMachine;
 use crate::feature_levels::FeatureLevels;
 
 /// A deterministic state machine.
@@ -123,6 +124,18 @@ pub trait StateMachine: Send + Sized + 'static {
         false
     }
 
+    /// The machine that does the work of a [`Durable`](crate::Durable).
+    #[doc(hidden)]
+    fn durable(&self) -> Option<SharedMachine> {
+        None
+    }
+
+    /// What the machine needs of its node, if anything.
+    #[doc(hidden)]
+    fn need(&self) -> Option<&Need> {
+        None
+    }
+
     /// What a recording shows of `command`.
     ///
     /// Default: only that it is a command.
@@ -202,6 +215,15 @@ pub trait StateMachine: Send + Sized + 'static {
     fn check_applied_index(chunks: &mut dyn Iterator<Item = Bytes>) -> Result<Option<LogIndex>, RestoreError> {
         Self::check(chunks).map(|()| None)
     }
+}
+
+/// What a machine needs of its node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Need {
+    /// Commands wait for a higher feature level, so the leader should not wait for the next regular comparison of states.
+    HigherLevel,
+    /// The machine cannot apply the next command, for this reason.
+    Stop(String),
 }
 
 /// Why a snapshot cannot be restored.

@@ -7,7 +7,6 @@
 
 use std::collections::BTreeMap;
 
-use bytes::Bytes;
 use raft_core::{ClusterId, Config, DiskId, Instant, NodeId, Restored};
 use raft_net::peer::SendError;
 use raft_net::{Announcement, Frame, LinkKind, Welcome};
@@ -17,12 +16,12 @@ use crate::admission::{ConnectionId, HandshakeView, identity_of_acceptor};
 use crate::answer::{Answer, Failure};
 use crate::caller::Caller;
 use crate::config::NodeConfig;
-use crate::error::StartError;
+use crate::error::{NodeError, StartError};
 use crate::event::NodeEvent;
 use crate::io::data_dir::{self, Opened};
 use crate::io::snapshot_worker::SnapshotWorker;
 use crate::jobs::{DiskCompletion, DiskJob, SnapshotDone, SnapshotJob};
-use crate::machine::StateMachine;
+use crate::machine::{Need, StateMachine};
 use crate::peer_message::PeerMessage;
 use crate::read_queue::ReadQueue;
 use crate::replica::{
@@ -132,7 +131,7 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         machine: M,
         service: S,
     ) -> Result<RecoveredServer<D, M, S>, StartError> {
-        Self::recover_as(config, disk, randomness, machine, service, false)
+        Self::recover_as(config, disk, randomness, machine, service, false, Instant::default())
     }
 
     /// Like [`Server::recover`], for a driver that also reads the log back, so that only its tail stays in memory
@@ -147,16 +146,17 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         machine: M,
         service: S,
     ) -> Result<RecoveredServer<D, M, S>, StartError> {
-        Self::recover_as(config, disk, randomness, machine, service, true)
+        Self::recover_as(config, disk, randomness, machine, service, true, Instant::default())
     }
 
-    fn recover_as<D: Disk + Clone>(
+    pub(crate) fn recover_as<D: Disk + Clone>(
         config: &NodeConfig,
         disk: D,
         randomness: Randomness,
         machine: M,
         service: S,
         is_log_on_disk: bool,
+        now: Instant,
     ) -> Result<RecoveredServer<D, M, S>, StartError> {
         let (Randomness { seed, ids }, levels) = (randomness, machine.feature_levels());
         let limits = LoadLimits {
@@ -164,7 +164,7 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
             // The repair holds a second copy of the last fragment.
             salvaged_bytes: is_log_on_disk.then_some(config.max_log_bytes / 2),
         };
-        let Opened { mut storage, recovered, outline, mut snapshots, machine } =
+        let Opened { mut storage, recovered, outline, mut snapshots, machine, resumption } =
             data_dir::open(config, &disk, ids, machine, limits)?;
         if !M::may_return_to_first_release() {
             storage.align_batches();
@@ -201,13 +201,13 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
             scrub_interval: config.scrub_interval,
         };
         let remains = recovered.remains;
-        let now = Instant::default();
         let outline = is_log_on_disk.then_some(&*outline);
         let mut replica =
             Replica::start(replica_config, storage.formation(), (restored, outline), remains, machine, now)?;
         replica.support_feature_levels(levels);
         replica.share_voted_disks(storage.voted_disks());
         replica.note_snapshot_size(snapshot_bytes);
+        resumption.map(|resumption| replica.resume(resumption)).transpose()?;
         if let Some(damage) = &recovered.damage {
             replica.note_damage(damage.clone());
         }
@@ -390,10 +390,6 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         self.service.handle_pushed(connection, frames, size_bytes);
     }
 
-    pub(crate) fn propose(&mut self, waiter: Waiter<M, S::Waiter>, command: Bytes, deadline: Instant) {
-        self.replica.propose(waiter, command, deadline);
-    }
-
     pub(crate) fn read(&mut self, waiter: Waiter<M, S::Waiter>, deadline: Instant) {
         self.replica.read(waiter, deadline);
     }
@@ -422,6 +418,15 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         deadline: Instant,
     ) {
         self.replica.change_membership(now, waiter, request, deadline);
+    }
+
+    /// # Errors
+    /// If the machine cannot apply the next command. The server must stop.
+    pub(crate) fn check_machine(&self) -> Result<(), NodeError> {
+        match self.replica.machine().need() {
+            Some(Need::Stop(reason)) => Err(NodeError::Machine(reason.clone().into())),
+            Some(Need::HigherLevel) | None => Ok(()),
+        }
     }
 
     /// Whether every request is answered and no leadership transfer is in progress.

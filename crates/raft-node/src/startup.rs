@@ -9,7 +9,7 @@ use std::thread::JoinHandle;
 use raft_core::NodeId;
 use raft_net::Encryption;
 use raft_net::peer::LinkOptions;
-use raft_storage::{FsDisk, LogReader};
+use raft_storage::{FsDisk, LogReader, Storage};
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -18,7 +18,7 @@ use tracing::info;
 use crate::admission::Serves;
 use crate::config::{Limits, NodeConfig};
 use crate::error::{NodeError, StartError};
-use crate::event_loop::{EventLoop, Inbox};
+use crate::event_loop::{EventLoop, Inbox, KnownLeader};
 use crate::handle::Handle;
 use crate::io::accept::Acceptor;
 use crate::io::context::AcceptContext;
@@ -26,9 +26,11 @@ use crate::io::dial::{self, PeerDialer};
 use crate::io::event::PeerEvent;
 use crate::io::handshake::LoopEntry;
 use crate::io::listeners::{Further, Listeners, with_port};
+use crate::io::machine_worker::MachineWorker;
 use crate::io::network::Network;
 use crate::io::peer_links::PeerLinkRegistry;
-use crate::io::{log_reader, log_writer, peer_router, snapshot_worker};
+use crate::io::snapshot_worker::SnapshotWorker;
+use crate::io::{log_reader, log_writer, machine_worker, peer_router, snapshot_worker};
 use crate::logging::Logger;
 use crate::machine::StateMachine;
 use crate::metrics_collector::MetricsCollector;
@@ -103,7 +105,6 @@ pub(crate) fn start<M: StateMachine, S: Service<M>>(
 
     let randomness = Randomness { seed: draw_u64(), ids: Box::new(draw) };
     let mut recovered = Server::recover_with_log_on_disk(&config, disk.clone(), randomness, machine, service)?;
-    let log = LogReader::new(disk, recovered.storage.identity());
     let server = &mut recovered.server;
     if server.replica().cluster().is_none()
         && let Some(id) = config.member_without_port()
@@ -126,7 +127,7 @@ pub(crate) fn start<M: StateMachine, S: Service<M>>(
     let is_reachable = is_behind_proxy || is_exposed(bound.peer) || is_exposed_elsewhere;
     server.set_accepts_plaintext(is_reachable && !authenticates_peers);
     let encryption = peer_encryption.map(|encryption| acceptor.offload(encryption));
-    run(&config, recovered, log, Io { clock, logger, acceptor, bound, encryption })
+    run(&config, recovered, &disk, Io { clock, logger, acceptor, bound, encryption })
 }
 
 /// Whether other machines can reach a socket with this address.
@@ -155,19 +156,14 @@ struct Io {
 fn run<M: StateMachine, S: Service<M>>(
     config: &NodeConfig,
     RecoveredServer { storage, snapshots, mut server, .. }: RecoveredServer<FsDisk, M, S>,
-    log: LogReader<FsDisk>,
+    disk: &FsDisk,
     Io { clock, logger, acceptor, bound, encryption }: Io,
 ) -> Result<Started<M, S>, StartError> {
     let client_address = client_address(config, bound.client);
     server.handle_peer_met(config.id, client_address.clone());
     let view = Arc::new(Mutex::new(server.view(storage.identity().disk, client_address)));
-    let disk =
-        log_writer::start(storage, logger.clone()).map_err(|source| StartError::system("the disk's thread", source))?;
-    let snapshots =
-        snapshot_worker::start(snapshots).map_err(|source| StartError::system("the snapshots' thread", source))?;
-    let reader =
-        log_reader::start(log).map_err(|source| StartError::system("the thread that reads the log", source))?;
-    raft_net::start_resolver().map_err(|source| StartError::system("the threads for name lookups", source))?;
+    let Workers { disk, snapshots, reader, machine } =
+        Workers::start(disk, storage, snapshots, server.replica().machine(), &logger)?;
 
     let (peers, peers_inbox) = mpsc::channel(INBOX_EVENTS);
     let member_search = MemberSearch { addresses: config.join.clone(), found: peers.clone() };
@@ -177,6 +173,9 @@ fn run<M: StateMachine, S: Service<M>>(
     let (events, _) = broadcast::channel(EVENTS_KEPT);
     let (leader, known_leader) = watch::channel(None);
     let handle = Handle {
+        id: config.id,
+        data_dir: config.data_dir.clone().into(),
+        session: Arc::default(),
         requests,
         events: events.downgrade(),
         leader: known_leader,
@@ -197,6 +196,7 @@ fn run<M: StateMachine, S: Service<M>>(
     };
     let inbox = Inbox {
         disk: disk.reports,
+        machine: machine.reports,
         snapshots: snapshots.reports,
         log_reads: reader.reports,
         peers: peers_inbox,
@@ -226,10 +226,11 @@ fn run<M: StateMachine, S: Service<M>>(
         search_task: None,
         clients: BTreeMap::new(),
         jobs: disk.jobs,
+        machine_jobs: machine.jobs,
         snapshot_jobs: snapshots.jobs,
         log_reads: reader.reads,
         view,
-        leader,
+        leader: KnownLeader(leader),
         events,
         closing: acceptor.closing.clone(),
         serving,
@@ -237,8 +238,39 @@ fn run<M: StateMachine, S: Service<M>>(
         stopping: None,
     };
     let parts = LoopParts { event_loop, inbox, acceptor, sockets: bound.idle, context, member_search };
-    let (entry, ended) = start_loop(config.id, parts, [disk.thread, snapshots.thread, reader.thread])?;
+    let threads = [disk.thread, snapshots.thread, reader.thread].into_iter().chain(machine.threads);
+    let (entry, ended) = start_loop(config.id, parts, threads.collect())?;
     Ok(Started { handle, address: bound.client, entry, ended, dropped })
+}
+
+/// The threads that block, so that the event loop need not.
+struct Workers<M> {
+    disk: log_writer::DiskThread,
+    snapshots: snapshot_worker::SnapshotThread<M>,
+    reader: log_reader::ReaderThread,
+    machine: machine_worker::MachineThreads,
+}
+
+impl<M: StateMachine> Workers<M> {
+    fn start(
+        disk: &FsDisk,
+        storage: Storage<FsDisk>,
+        snapshots: SnapshotWorker<FsDisk>,
+        machine: &M,
+        logger: &Logger,
+    ) -> Result<Self, StartError> {
+        let denied = |what| move |source| StartError::system(what, source);
+        let identity = storage.identity();
+        let log = LogReader::new(disk.clone(), identity);
+        let machine = machine.durable().map(|machine| MachineWorker { machine, disk: disk.clone(), identity });
+        raft_net::start_resolver().map_err(denied("the threads for name lookups"))?;
+        Ok(Self {
+            disk: log_writer::start(storage, logger.clone()).map_err(denied("the disk's thread"))?,
+            snapshots: snapshot_worker::start(snapshots).map_err(denied("the snapshots' thread"))?,
+            reader: log_reader::start(log).map_err(denied("the thread that reads the log"))?,
+            machine: machine_worker::start(machine).map_err(denied("the state machine's threads"))?,
+        })
+    }
 }
 
 /// Binds the sockets early if the system chooses the port: the members' addresses must be known before a cluster
@@ -278,7 +310,7 @@ struct LoopParts<M: StateMachine, S: Service<M>> {
 fn start_loop<M: StateMachine, S: Service<M>>(
     id: NodeId,
     parts: LoopParts<M, S>,
-    workers: [JoinHandle<()>; 3],
+    workers: Vec<JoinHandle<()>>,
 ) -> Result<(LoopEntry, Ended), StartError> {
     let (started, has_started) = std_mpsc::sync_channel(1);
     let (result_sender, ended) = oneshot::channel();
@@ -287,9 +319,9 @@ fn start_loop<M: StateMachine, S: Service<M>>(
         let _span = tracing::info_span!("node", id = id.as_u64()).entered();
         let loop_ended = run_loop(parts, &started);
         // The loop has dropped its ends of the queues: the disk thread finishes its jobs and marks the end of the log.
-        let workers_ended = workers.map(|worker| worker.join().map_err(|_| NodeError::Panicked));
+        let workers_ended = workers.into_iter().map(|worker| worker.join().map_err(|_| NodeError::Panicked));
         // The caller may have dropped the node without waiting.
-        let _ = result_sender.send(workers_ended.into_iter().fold(loop_ended, Result::and));
+        let _ = result_sender.send(workers_ended.fold(loop_ended, Result::and));
     };
     let thread = std::thread::Builder::new().name("raft-node".to_owned());
     thread.spawn(body).map_err(|source| StartError::system("the node's thread", source))?;

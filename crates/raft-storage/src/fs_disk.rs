@@ -94,7 +94,10 @@ fn create_durably(directory: &Path) -> io::Result<()> {
 
 /// Makes the names in a directory durable. Some file systems (9p, some FUSE and network ones) do not support this:
 /// there, names are as durable as the file system makes them.
-fn sync_directory(directory: &File) -> io::Result<()> {
+///
+/// # Errors
+/// Those of the system.
+pub fn sync_directory(directory: &File) -> io::Result<()> {
     match directory.sync_all() {
         Err(error) if error.raw_os_error() == Some(Errno::INVAL.raw_os_error()) => Ok(()),
         synced => synced,
@@ -186,7 +189,7 @@ pub struct FsFile {
 }
 
 impl FsFile {
-    const fn new(file: File) -> Self {
+    pub(crate) const fn new(file: File) -> Self {
         Self { file, direct: None }
     }
 }

@@ -44,6 +44,7 @@
 //! | `retention` | how much compacted log stays on the disk |
 //! | `inspect` | what tools read of a stopped node |
 //! | `storage` | [`Storage`] opens a directory and writes to it |
+//! | `backup`, `new_cluster` | copies of snapshots, and a new cluster's directory from an existing state |
 //!
 //! `docs/internals/formats-storage.md` describes the formats byte by byte.
 //!
@@ -55,6 +56,7 @@
 //! - It has no threads: its calls block. `raft-node` runs the log on one thread and the snapshots ([`Snapshots`]) on
 //!   another.
 
+mod backup;
 mod ballast;
 mod codec;
 mod configuration;
@@ -72,6 +74,7 @@ mod inspect;
 mod lock;
 mod log;
 pub mod mem_disk;
+mod new_cluster;
 mod options;
 mod platform;
 mod repair;
@@ -105,6 +108,14 @@ pub use snapshot::{MAX_SNAPSHOT_CHUNK_BYTES, SnapshotPiece, SnapshotPlace, Snaps
 pub use storage::LoadLimits;
 pub use storage::{Recovered, Storage};
 pub use voted_disk::VotedDisks;
+
+// For backups and restores, in `raft-node` and `raftd`.
+#[doc(hidden)]
+pub use {
+    backup::{open_snapshot_copy, snapshot_path},
+    fs_disk::sync_directory,
+    new_cluster::{NewCluster, is_unused},
+};
 
 /// The unit that a disk writes atomically. Larger physical sectors are multiples of it.
 const SECTOR_BYTES: usize = 512;

@@ -5,28 +5,30 @@ use std::time::Duration;
 use bytes::Bytes;
 use kv_store::Query;
 use kv_store::api::{Consistency, RequestBody};
-use raft_node::{Actions, ConnectionId, NodeConfig};
+use raft_node::testing::rig::Step;
+use raft_node::{ConnectionId, NodeConfig};
 
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, FIRST, formed, send};
 
 const LEASE: Duration = Duration::from_secs(1);
 
 /// A single node, which has a lease.
 fn leading() -> Cluster {
-    let mut cluster = Cluster::formed(1, |config| NodeConfig { read_lease: Some(LEASE), ..config });
-    cluster.run_until(|cluster| cluster.nodes[0].server.replica().lease(cluster.now).is_some());
+    let mut cluster = formed(1, |config| NodeConfig { read_lease: Some(LEASE), ..config });
+    assert!(cluster.run_until(|cluster| cluster.replica(FIRST).lease(cluster.now).is_some()));
     cluster
 }
 
 fn ask(cluster: &mut Cluster) {
     let body = RequestBody::Read { query: Query::Get { key: "k".into() }, consistency: Consistency::Lease };
-    cluster.send(0, ConnectionId(1), body, Bytes::new());
+    send(cluster, FIRST, ConnectionId(1), body, Bytes::new());
 }
 
 /// Executes the node's actions. Returns the number of responses, and of all reads that were confirmed by a majority.
 fn settle(cluster: &mut Cluster) -> (usize, u64) {
-    let node = &mut cluster.nodes[0];
-    node.settle(cluster.now);
+    cluster.flush(FIRST);
+    cluster.drain();
+    let node = cluster.running_mut(FIRST);
     (std::mem::take(&mut node.frames).len(), node.server.replica().counters().reads)
 }
 
@@ -50,13 +52,12 @@ fn a_commit_in_the_same_iteration_does_not_send_lease_reads_to_the_majority() {
     cluster.now = cluster.now.after(LEASE * 3 / 4);
     ask(&mut cluster);
     // In the same iteration the leader writes an entry that extends its lease.
-    let Actions { jobs, replies, .. } = cluster.nodes[0].server.flush(cluster.now);
-    assert_eq!((replies.frames.len(), jobs.len()), (1, 1));
+    cluster.flush(FIRST);
+    let node = cluster.running_mut(FIRST);
+    assert_eq!((std::mem::take(&mut node.frames).len(), node.jobs.len()), (1, 1));
     ask(&mut cluster);
-    let node = &mut cluster.nodes[0];
-    for done in node.queue.run_jobs(&mut node.storage, jobs).unwrap() {
-        node.server.handle_disk(cluster.now, done);
-    }
+    cluster.run(Step::DiskJobs(FIRST));
+    cluster.report(FIRST, Step::DiskReport(FIRST));
     ask(&mut cluster);
     assert_eq!(settle(&mut cluster), (2, 0));
 }

@@ -1,21 +1,25 @@
 //! A follower drops its store before it restores the leader's snapshot (rule 9).
 
+use std::time::Duration;
+
 use bytes::Bytes;
 use kv_store::Revision;
 use kv_store::api::{Push, PushBody, RequestBody, WatchEvent, WatchTarget};
+use raft_core::NodeId;
 use raft_net::FrameKind;
 use raft_node::{ConnectionId, NodeConfig};
 
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, formed, revision, send, write};
 
 const WATCHER: ConnectionId = ConnectionId(1);
 
 /// Writes what a node has pushed to its watcher, for some milliseconds. Returns the revisions of the events.
-fn receive(cluster: &mut Cluster, node: usize) -> Vec<u64> {
+fn receive(cluster: &mut Cluster, node: NodeId) -> Vec<u64> {
     let mut revisions = Vec::new();
     for _ in 0..200 {
-        cluster.step();
-        let node = &mut cluster.nodes[node];
+        cluster.flush(node);
+        cluster.run_for(Duration::from_millis(1));
+        let node = cluster.running_mut(node);
         for (_, frame) in std::mem::take(&mut node.frames) {
             assert_eq!(frame.kind, FrameKind::Push, "the watch has ended");
             if postcard::from_bytes::<Push>(&frame.header).unwrap().body == PushBody::Events {
@@ -31,19 +35,25 @@ fn receive(cluster: &mut Cluster, node: usize) -> Vec<u64> {
 #[test]
 fn watch_that_is_behind_waits_for_the_restored_store_and_misses_nothing() {
     let configure = |config| NodeConfig { snapshot_threshold_bytes: 2_000, log_tail_bytes: 0, ..config };
-    let mut cluster = Cluster::formed(3, configure);
-    let follower = (cluster.leader().unwrap() + 1) % 3;
+    let mut cluster = formed(3, configure);
+    let leader = cluster.agreed_leader().unwrap();
+    let follower = cluster.ids().into_iter().find(|id| *id != leader).unwrap();
     let watch = RequestBody::Watch { target: WatchTarget::Key("k".into()), from: Some(Revision(1)), previous: false };
-    cluster.write(5);
-    cluster.run_until(|cluster| cluster.revision(follower) == 5);
-    cluster.send(follower, WATCHER, watch, Bytes::new());
-    cluster.step();
+    write(&mut cluster, leader, 5);
+    assert!(cluster.run_until(|cluster| revision(cluster, follower) == 5));
+    send(&mut cluster, follower, WATCHER, watch, Bytes::new());
+    cluster.flush(follower);
 
-    (cluster.nodes[follower].is_isolated, cluster.nodes[follower].holds_restore) = (true, true);
-    cluster.write(95);
-    cluster.nodes[follower].is_isolated = false;
-    cluster.run_until(|cluster| cluster.nodes[follower].server.replica().is_restoring());
+    cluster.isolate(follower);
+    write(&mut cluster, leader, 95);
+    cluster.heal();
+    while !cluster.replica(follower).is_restoring() {
+        if !cluster.step() {
+            cluster.pass_time_to(cluster.now.after(Duration::from_secs(1)));
+        }
+    }
+    cluster.stalled.insert(follower);
     assert_eq!(receive(&mut cluster, follower), [0; 0], "the watch was waiting for its connection");
-    cluster.nodes[follower].holds_restore = false;
+    cluster.heal();
     assert_eq!(receive(&mut cluster, follower), Vec::from_iter(1..=100));
 }

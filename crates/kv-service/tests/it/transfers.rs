@@ -1,5 +1,7 @@
 //! Transfers: a client gets many parts without waiting for any.
 
+use std::time::Duration;
+
 use bytes::Bytes;
 use kv_store::api::{Backup, BackupPart, Consistency, RequestBody, Response, ResponseBody};
 use kv_store::ops::{Get, OpRequest};
@@ -9,33 +11,34 @@ use kv_store::protocol::{
 use kv_store::{Command, Keys, Limits, Revision, SnapshotCheck};
 use raft_node::ConnectionId;
 
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, FIRST, apply, formed, send};
 
 const READER: ConnectionId = ConnectionId(1);
 const KEYS: usize = 12;
 
 /// A single node with six megabytes.
 fn filled() -> Cluster {
-    let mut cluster = Cluster::formed(1, |config| config);
+    let mut cluster = formed(1, |config| config);
     for number in 0..KEYS {
-        cluster.apply(&Command::Set {
-            key: format!("k{number:02}").into(),
-            value: vec![0; 500_000].into(),
-            if_absent: false,
-        });
+        apply(
+            &mut cluster,
+            FIRST,
+            &Command::Set { key: format!("k{number:02}").into(), value: vec![0; 500_000].into(), if_absent: false },
+        );
     }
     cluster
 }
 
 /// Sends all requests at once. Returns the responses in the order of the requests.
 fn ask(cluster: &mut Cluster, requests: Vec<(RequestBody, Bytes)>) -> Vec<(ResponseBody, Bytes)> {
-    cluster.nodes[0].frames.clear();
+    cluster.running_mut(FIRST).frames.clear();
     let count = requests.len();
     for (body, payload) in requests {
-        cluster.send(0, READER, body, payload);
+        send(cluster, FIRST, READER, body, payload);
     }
-    cluster.run_until(|cluster| cluster.nodes[0].frames.len() == count);
-    let frames = cluster.nodes[0].frames.drain(..);
+    cluster.flush(FIRST);
+    assert!(cluster.run_until(|cluster| cluster.running(FIRST).frames.len() == count));
+    let frames = cluster.running_mut(FIRST).frames.drain(..);
     let mut responses: Vec<_> =
         frames.map(|(_, frame)| (Response::decode(&frame.header, &frame.payload).unwrap(), frame.payload)).collect();
     responses.sort_by_key(|(response, _)| response.id);
@@ -68,6 +71,7 @@ fn the_pieces_of_a_backup_are_a_whole_snapshot() {
     let (first, place) = loop {
         let (body, _) = ask(&mut cluster, vec![(RequestBody::Backup { part }, Bytes::new())]).remove(0);
         let ResponseBody::Backup(backup) = body else { panic!("{body:?}") };
+        cluster.run_for(Duration::from_millis(10));
         match backup {
             Backup::Pending { covers } => part = BackupPart::First { covers },
             Backup::Piece { data, next, .. } => break (data, next.unwrap()),

@@ -3,11 +3,13 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use raft_core::{Entry, HardState, LogIndex};
-use raft_storage::{Corruption, Disk, LoadLimits, Options, RandomSource, Recovered, SnapshotError, Storage};
+use raft_storage::{Corruption, Disk, LoadLimits, Options, RandomSource, Recovered, SnapshotError, Snapshots, Storage};
 
 use crate::config::NodeConfig;
 use crate::error::{RestoreFailure, StartError};
+use crate::io::resume::resume;
 use crate::io::snapshot_worker::SnapshotWorker;
+use crate::jobs::Resumption;
 use crate::machine::StateMachine;
 
 pub(crate) struct Opened<D: Disk, M> {
@@ -17,6 +19,8 @@ pub(crate) struct Opened<D: Disk, M> {
     pub(crate) outline: Vec<Entry>,
     pub(crate) snapshots: SnapshotWorker<D>,
     pub(crate) machine: M,
+    /// Present for a durable machine.
+    pub(crate) resumption: Option<Resumption>,
 }
 
 /// Opens the data directory. `machine` is the initial state of a server without a snapshot. A corrupt snapshot is
@@ -54,31 +58,41 @@ pub(crate) fn open<D: Disk + Clone, M: StateMachine>(
         if suspected.is_none() && snapshots.reinstate::<M>()? {
             continue;
         }
-        let restored = recovered.snapshot.as_ref().map(|snapshot| (snapshot.last, snapshots.restore(snapshot.last)));
-        let machine = match restored {
-            None => check_empty(machine)?,
-            Some((last, Err(RestoreFailure::File(SnapshotError::Damaged { path, offset, what })))) => {
+        let latest = recovered.snapshot.as_ref();
+        let state = match (machine.durable(), latest) {
+            (Some(durable), _) => {
+                let mut files = Snapshots::new(disk.clone(), storage.identity());
+                resume(&durable, &mut files, storage.formation(), latest).map(|found| (None, Some(found)))
+            }
+            (None, Some(latest)) => snapshots.restore(latest.last).map(|found| (Some(found), None)).map_err(Into::into),
+            (None, None) => check_empty(&machine).map(|()| (None, None)),
+        };
+        match (state, latest.map(|latest| latest.last)) {
+            (Ok((restored, resumption)), _) => {
+                recovered.damage = damage;
+                let machine = restored.unwrap_or(machine);
+                return Ok(Opened { storage, recovered, outline, snapshots, machine, resumption });
+            }
+            (
+                Err(StartError::Restore(RestoreFailure::File(SnapshotError::Damaged { path, offset, what }))),
+                Some(last),
+            ) => {
                 drop(storage);
                 // A read error may be transient, so the snapshot is read a second time.
-                if suspected == Some(last) {
+                if suspected.replace(last) == Some(last) {
                     raft_storage::discard_snapshot(disk.clone(), options(), last)?;
                     damage = damage.or(Some(Corruption { path, offset, what }));
-                } else {
-                    suspected = Some(last);
                 }
-                continue;
             }
-            Some((_, restored)) => restored?,
-        };
-        recovered.damage = damage;
-        return Ok(Opened { storage, recovered, outline, snapshots, machine });
+            (Err(error), _) => return Err(error),
+        }
     }
 }
 
 /// Without a snapshot, the machine gets all commands from the first.
-fn check_empty<M: StateMachine>(machine: M) -> Result<M, StartError> {
+pub(crate) fn check_empty<M: StateMachine>(machine: &M) -> Result<(), StartError> {
     match machine.applied_index() {
-        None | Some(LogIndex(0)) => Ok(machine),
+        None | Some(LogIndex(0)) => Ok(()),
         Some(applied) => Err(StartError::MachineNotEmpty { applied }),
     }
 }

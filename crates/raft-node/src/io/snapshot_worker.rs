@@ -174,7 +174,7 @@ impl<D: Disk> SnapshotWorker<D> {
 }
 
 /// Checks that a machine can be restored from these chunks of the snapshot at `last`.
-fn check_machine<M: StateMachine>(
+pub(crate) fn check_machine<M: StateMachine>(
     last: LogPosition,
     chunks: &mut dyn Iterator<Item = Bytes>,
 ) -> Result<(), RestoreError> {

@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use raft_core::{Input, Instant, LogIndex, NodeId};
+use raft_core::{Input, Instant, LogIndex, LogPosition, NodeId, Term};
 
 use super::pending::{self, Kind, NEVER, RequestId, Requester};
+use super::requests::Route;
 use super::{MemberRequest, Replica};
 use crate::answer::{Answer, CopyCursor, Failure};
 use crate::machine::StateMachine;
@@ -17,15 +18,19 @@ const EXPIRY_INTERVAL: Duration = Duration::from_millis(50);
 impl<M: StateMachine, W> Replica<M, W> {
     /// Proposes `command` for a client that waits until `deadline`.
     pub fn propose(&mut self, waiter: W, command: Bytes, deadline: Instant) {
-        self.admit_command(Requester::Client(waiter), command, deadline);
+        self.admit_command(Requester::Client(waiter), Route::ToLeader, command, deadline);
     }
 
-    pub(super) fn admit_command(&mut self, requester: Requester<W>, command: Bytes, deadline: Instant) {
-        let was_forwarded = matches!(requester, Requester::Follower { .. });
+    /// Likewise, but only while this server leads in `term`.
+    pub fn propose_in(&mut self, waiter: W, term: Term, command: Bytes, deadline: Instant) {
+        self.admit_command(Requester::Client(waiter), Route::InTerm(term), command, deadline);
+    }
+
+    pub(super) fn admit_command(&mut self, requester: Requester<W>, route: Route, command: Bytes, deadline: Instant) {
         let Some(request) = self.admit(Kind::Command, Some(&command), requester, deadline) else { return };
         // A follower forwards the command and leaves it to the leader to estimate its cost.
         let effort = if self.shared.is_leader() { self.machine.expected_effort(&command) } else { 0 };
-        self.requests.admit_command(&mut self.shared, request, command, effort, deadline, was_forwarded);
+        self.requests.admit_command(&mut self.shared, request, command, effort, deadline, route);
     }
 
     /// Requests a linearizable read for a client that waits until `deadline`.
@@ -97,6 +102,12 @@ impl<M: StateMachine, W> Replica<M, W> {
         if let Some(request) = self.admit(Kind::StateCopy, None, Requester::Client(waiter), NEVER) {
             self.snapshots.begin_copy(&mut self.shared, request, covers);
         }
+    }
+
+    /// Keeps the file of a snapshot at `covers` or later for a while. `None` if one has to be taken first.
+    pub(crate) fn keep_snapshot(&mut self, now: Instant, covers: LogIndex) -> Result<Option<LogPosition>, Failure> {
+        self.shared.now = now;
+        self.snapshots.keep_for_copy(&self.shared, covers)
     }
 
     /// Continues a copy at `place`.

@@ -14,6 +14,7 @@ mod clients;
 mod cluster_clock;
 mod consequences;
 mod disk_full;
+mod durable;
 mod evicted;
 mod formation;
 mod hold;
@@ -43,9 +44,11 @@ use raft_storage::{Formation, VotedDisks};
 use self::catch_up::CatchUps;
 use self::cluster_clock::ClusterClock;
 use self::disk_full::DiskFull;
+use self::durable::DurableState;
 use self::evicted::Evicted;
 pub(crate) use self::evicted::UNAPPLIED_TAILS;
 pub use self::evicted::{LogRead, LogReadDone};
+pub(crate) use self::formation::TERM_JUMP;
 pub use self::formation::{CLAIM_WAIT, Claim, claim_wait};
 use self::formation::{Contest, Forming};
 pub use self::hold::LeadershipHold;
@@ -69,7 +72,7 @@ use crate::answer::{Answer, Failure};
 use crate::error::StartError;
 use crate::event::NodeEvent;
 use crate::jobs::{DiskCompletion, DiskJob, SnapshotDone, SnapshotJob};
-use crate::machine::StateMachine;
+use crate::machine::{Need, StateMachine};
 use crate::peer_message::PeerMessage;
 use crate::recorder::{Observation, Recorder};
 
@@ -143,6 +146,8 @@ impl<M, W> Default for Outputs<M, W> {
 pub struct Replica<M: StateMachine, W> {
     shared: Shared,
     machine: M,
+    /// Present if the machine works on another thread.
+    durable: Option<DurableState>,
     pending: Pending<W>,
     answers: Vec<(W, Answer)>,
     /// Present until the cluster has formed.
@@ -206,11 +211,13 @@ impl<M: StateMachine, W> Replica<M, W> {
         let covered = snapshot.map_or(LogIndex(0), |snapshot| snapshot.last.index);
         let covered_stamp = snapshot.map_or(ClusterTime::default(), |snapshot| snapshot.stamp);
         let last_stamp = restored.entries.last().map_or(covered_stamp, |entry| entry.stamp.max(covered_stamp));
+        let mut applied_level = 0;
         let formed = match formation {
             Some(Formation { cluster, configuration, formed: true }) => {
                 restored.initial = configuration.clone();
                 let at_start = restored.snapshot.as_ref().map_or(configuration, |snapshot| &snapshot.configuration);
-                machine.raise_feature_level(at_start.feature_level());
+                applied_level = at_start.feature_level();
+                machine.raise_feature_level(applied_level);
                 let raft = Box::new(match outline {
                     Some(outline) => Raft::with_outline(config.protocol.clone(), restored, outline, now)?,
                     None => Raft::new(config.protocol.clone(), restored, now)?,
@@ -231,12 +238,15 @@ impl<M: StateMachine, W> Replica<M, W> {
         };
         let mut shared =
             Shared::new(config, formed, covered, ClusterClock::new(last_stamp, now), M::describe_command, now);
-        (shared.applied_stamp, shared.is_log_on_disk) = (covered_stamp, outline.is_some());
+        shared.applied_stamp = covered_stamp;
+        shared.applied_level = applied_level;
+        shared.is_log_on_disk = outline.is_some();
         let ignored = list_ignored(&shared);
         shared.events.extend(ignored);
         let forming = if shared.formed.is_none() { Some(Box::new(Forming::new(&shared, formation))) } else { None };
         Ok(Self {
             machine,
+            durable: None,
             pending: Pending::default(),
             answers: Vec::new(),
             forming,
@@ -300,6 +310,9 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
         self.shared.begin_delayed_transfer();
         self.disk_full.tick(&mut self.shared);
+        if self.machine.need() == Some(&Need::HigherLevel) {
+            self.compare_states_soon();
+        }
         if self.state_check.tick(&mut self.shared) {
             self.compare_states();
         }
@@ -350,7 +363,9 @@ impl<M: StateMachine, W> Replica<M, W> {
             self.apply_committed();
             self.settle();
         }
-        if let Err(error) = self.snapshots.advance(&mut self.shared, &mut self.machine) {
+        if self.durable.is_some() {
+            self.advance_durable();
+        } else if let Err(error) = self.snapshots.advance(&mut self.shared, &mut self.machine) {
             let reason = format!("the state machine cannot read its state: {error}");
             self.handle_snapshot(now, SnapshotDone::NotTaken { reason });
         }

@@ -7,6 +7,7 @@ use raft_net::peer::SendError;
 use raft_net::{Announcement, LinkKind, Welcome};
 
 use super::pending::Requester;
+use super::requests::Route;
 use super::shared::Formed;
 use super::{Claim, Inquiry, PeerIdentity, Replica, formation};
 use crate::answer::{Answer, Failure};
@@ -50,7 +51,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             },
             PeerMessage::Forward { id, timeout_ms, command } => {
                 let deadline = now.after(Duration::from_millis(timeout_ms.into()));
-                self.admit_command(Requester::Follower { id: from.id, forward: id }, command, deadline);
+                self.admit_command(Requester::Follower { id: from.id, forward: id }, Route::Here, command, deadline);
             }
             PeerMessage::ForwardReply { id, outcome } => {
                 let answer = outcome.map_or_else(|refusal| Answer::Failed(refusal.into()), Answer::Applied);

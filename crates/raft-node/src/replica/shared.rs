@@ -43,6 +43,8 @@ pub(super) struct Shared {
     /// The last entry applied to the state machine.
     pub(super) applied: LogIndex,
     pub(super) applied_stamp: ClusterTime,
+    /// The feature level of the entries after it.
+    pub(super) applied_level: u32,
     /// The entry after that is applied in part, so the state is that of no index.
     pub(super) is_between_slices: bool,
     /// The leader's snapshot that the state machine is being restored from. Nothing is applied meanwhile.
@@ -109,6 +111,7 @@ impl Shared {
             formed,
             applied,
             applied_stamp: ClusterTime::default(),
+            applied_level: 0,
             is_between_slices: false,
             restoring: None,
             is_quarantined: false,

@@ -128,6 +128,10 @@ impl StateCheck {
         self.round.as_ref().is_some_and(|round| round.index == index)
     }
 
+    pub(super) fn compared_index(&self) -> Option<LogIndex> {
+        self.round.as_ref().map(|round| round.index)
+    }
+
     /// Sends the hash of this server's state to the other members.
     pub(super) fn send_hash(&mut self, shared: &mut Shared, hash: u128) -> Finding {
         let (own, index) = (shared.id(), shared.applied);

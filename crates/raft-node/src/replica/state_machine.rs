@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use raft_core::{Body, Entry, Input, Instant, LogIndex, LogPosition, Message, NodeId, Payload, Raft, Snapshot, Term};
 
+use super::durable::DurableState;
 use super::shared::Formed;
 use super::state_check::Finding;
 use super::{REPLY_BYTES_PER_EFFORT, Replica, snapshot};
@@ -42,10 +43,11 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
     }
 
-    /// Whether the next entry is committed, and need not be read from the disk first.
+    /// Whether the next entry is committed, and need not be read from the disk first. A durable machine must have applied it.
     pub(super) fn can_apply(&self) -> bool {
         let is_at_hand = |raft: &Raft| self.evicted.next_to_apply(raft.log(), self.shared.applied).is_some();
-        self.shared.has_more_to_apply() && self.shared.raft().is_some_and(is_at_hand)
+        let is_done = self.durable.as_ref().is_none_or(|durable| durable.has(self.shared.applied.next()));
+        self.shared.has_more_to_apply() && is_done && self.shared.raft().is_some_and(is_at_hand)
     }
 
     /// Whether the machine has memory to free, and nothing better to do.
@@ -79,6 +81,10 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.shared.clock.observe(stamp);
         let was_sliced = self.shared.is_between_slices;
         let reply = match &entry.payload {
+            Payload::Command(_) if self.durable.is_some() => {
+                self.shared.counters.commands_applied += 1;
+                None
+            }
             Payload::Command(command) => {
                 let reply = self.machine.apply_slice(index, stamp, command, self.slice_effort);
                 self.shared.is_between_slices = reply.is_none();
@@ -91,6 +97,7 @@ impl<M: StateMachine, W> Replica<M, W> {
                 Some(reply)
             }
             Payload::Configuration(configuration) => {
+                self.shared.applied_level = configuration.feature_level();
                 self.machine.raise_feature_level(configuration.feature_level());
                 None
             }
@@ -101,7 +108,11 @@ impl<M: StateMachine, W> Replica<M, W> {
         (self.shared.applied, self.shared.applied_stamp) = (index, stamp);
         self.evicted.note_applied(index);
         self.log_copies.note_applied(position);
-        let reply_bytes = self.requests.commands.handle_applied(&mut self.shared, position, reply);
+        let commands = &mut self.requests.commands;
+        let reply_bytes = match &mut self.durable {
+            Some(durable) => commands.handle_applied(&mut self.shared, position, durable.take_reply(index)),
+            None => commands.handle_applied(&mut self.shared, position, reply),
+        };
         self.apply_budget = self.apply_budget.saturating_sub(effort + reply_bytes / REPLY_BYTES_PER_EFFORT);
     }
 
@@ -165,7 +176,9 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     /// Compares the states, as the leader does regularly.
     pub(super) fn compare_states(&mut self) {
-        if self.machine.state_hash().is_none() {
+        let has_hashes =
+            self.durable.as_ref().map_or_else(|| self.machine.state_hash().is_some(), DurableState::has_hashes);
+        if !has_hashes {
             // Nothing can be compared.
             return self.membership.raise_level(&mut self.shared);
         }
@@ -178,10 +191,17 @@ impl<M: StateMachine, W> Replica<M, W> {
         if self.state_check.compares_at(self.shared.applied)
             && self.shared.is_state_usable()
             && !self.shared.is_between_slices
-            && let Some(hash) = self.machine.state_hash()
+            && let Some(hash) = self.state_hash()
         {
             let finding = self.state_check.send_hash(&mut self.shared, hash);
             self.handle_finding(finding);
+        }
+    }
+
+    fn state_hash(&self) -> Option<u128> {
+        match &self.durable {
+            Some(durable) => durable.hash_at(self.shared.applied),
+            None => self.machine.state_hash(),
         }
     }
 
@@ -230,7 +250,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             // It was taken from a state that turned out to be wrong.
             SnapshotDone::Taken { .. } if shared.is_quarantined => {}
             SnapshotDone::Taken { snapshot, size_bytes } => {
-                self.snapshots.handle_taken(size_bytes);
+                self.snapshots.handle_taken(snapshot.last, size_bytes);
                 self.catch_ups.note_snapshot_size(size_bytes);
                 shared.counters.snapshots_taken += 1;
                 shared.events.push(NodeEvent::SnapshotTaken { last: snapshot.last, size_bytes });
@@ -245,6 +265,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             }
             SnapshotDone::Stored { last, offset } => shared.step(Input::ChunkStored { last, offset }),
             SnapshotDone::Received(snapshot) => {
+                self.snapshots.note_with_data(snapshot.last);
                 shared.step(Input::SnapshotReceived(snapshot));
                 self.handle_new_snapshot();
             }
@@ -257,6 +278,8 @@ impl<M: StateMachine, W> Replica<M, W> {
             SnapshotDone::NotRead { last, reason } => {
                 shared.events.push(NodeEvent::SnapshotNotRead { last, reason });
             }
+            // A checkpoint has overwritten a leader's snapshot at the same entry.
+            SnapshotDone::Unsound { last, .. } if self.durable.is_some() => self.snapshots.note_without_data(last),
             SnapshotDone::Unsound { last, reason } => self.handle_unsound(last, reason),
             SnapshotDone::Scrubbed(outcome) => {
                 if self.scrubbing.handle_outcome(shared, outcome) {
@@ -293,7 +316,10 @@ impl<M: StateMachine, W> Replica<M, W> {
     fn handle_new_snapshot(&mut self) {
         self.scrubbing.handle_snapshot();
         self.log_copies.handle_snapshot();
-        self.snapshots.remove_unused(&self.shared);
+        // A durable machine imports on another thread than the one that removes files.
+        let restoring = self.shared.restoring.as_ref().map(|snapshot| snapshot.last);
+        let imported = self.durable.iter().flat_map(|durable| durable.importing().into_iter().chain(restoring));
+        self.snapshots.remove_unused(&self.shared, imported);
     }
 
     /// Replaces the state by the leader's snapshot at `last`. Nothing is applied until it is restored.
@@ -304,6 +330,10 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.state_check.abandon_round();
         // The old state is dropped first, so that the two are never in memory together.
         self.snapshots.abandon();
+        if self.durable.is_some() {
+            // It imports the snapshot when it is idle.
+            return;
+        }
         if self.is_restoring()
             && let Some(old) = self.machine.vacate()
         {
@@ -322,11 +352,12 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     /// Switches to the state of `snapshot`.
-    fn use_restored(&mut self, snapshot: &Snapshot) {
+    pub(super) fn use_restored(&mut self, snapshot: &Snapshot) {
         let last = snapshot.last;
         self.machine.raise_feature_level(snapshot.configuration.feature_level());
         (self.shared.applied, self.shared.is_between_slices) = (last.index, false);
         self.shared.applied_stamp = snapshot.stamp;
+        self.shared.applied_level = snapshot.configuration.feature_level();
         self.evicted.note_applied(last.index);
         self.log_copies.handle_restored();
         self.shared.clock.observe(snapshot.stamp);

@@ -78,6 +78,12 @@ impl<M: StateMachine, W> Replica<M, W> {
         &self.machine
     }
 
+    /// The same, for tests that inspect it or plant a fault.
+    #[doc(hidden)]
+    pub const fn machine_mut(&mut self) -> &mut M {
+        &mut self.machine
+    }
+
     /// This server's node ID.
     pub const fn id(&self) -> NodeId {
         self.shared.id()

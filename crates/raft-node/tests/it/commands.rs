@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use raft_core::{Body, Entry, LogPosition, Message, Payload};
-use raft_node::{Answer, Failure, ForwardRefusal, MAX_COMMAND_BYTES, PeerMessage};
+use raft_node::{Answer, Failure, ForwardRefusal, MAX_COMMAND_BYTES, PeerMessage, Waiter};
 
-use crate::cluster::{Cluster, Request, TIMEOUT, applied_at, followers, is_forward, link_with, n};
+use crate::cluster::{Cluster, Request, Step, TIMEOUT, WithLists, applied_at, followers, is_forward, link_with, n};
 use crate::machine::command;
 
 fn is_forward_reply(message: &PeerMessage) -> bool {
@@ -30,12 +30,12 @@ fn concurrent_commands_are_appended_as_one_batch() {
     let mut cluster = Cluster::formed(3, 1);
     let leader = cluster.leader();
     let before = cluster.replica(leader).status().counters;
-    cluster.sent.clear();
+    cluster.program.sent.clear();
     let requests: Vec<Request> = (0..100).map(|_| cluster.propose_unflushed(leader, TIMEOUT)).collect();
     cluster.flush(leader);
     let appends =
         |message: &PeerMessage| matches!(message, PeerMessage::Raft(Message { body: Body::AppendEntries { .. }, .. }));
-    assert_eq!(cluster.sent.iter().filter(|(_, _, message)| appends(message)).count(), 2, "one per follower");
+    assert_eq!(cluster.program.sent.iter().filter(|(_, _, message)| appends(message)).count(), 2, "one per follower");
     for request in requests {
         cluster.wait_for_answer(request);
     }
@@ -49,11 +49,11 @@ fn forwarded_command_is_not_forwarded_again() {
     let mut cluster = Cluster::formed(3, 1);
     let [follower, other] = followers(&cluster);
     let from = cluster.running(other).identity;
-    cluster.sent.clear();
+    cluster.program.sent.clear();
     let message = PeerMessage::Forward { id: 77, timeout_ms: 1_000, command: command(99) };
     cluster.with(follower, |replica, now| replica.handle_peer(now, from, message, &mut || 1));
     let refusal = PeerMessage::ForwardReply { id: 77, outcome: Err(ForwardRefusal::NotLeader) };
-    assert_eq!(cluster.sent, [(follower, other, refusal)], "rejected, not forwarded");
+    assert_eq!(cluster.program.sent, [(follower, other, refusal)], "rejected, not forwarded");
 }
 
 #[test]
@@ -210,8 +210,8 @@ fn response_to_an_earlier_incarnation_is_ignored() {
             cluster.deliver(link);
         }
         for id in cluster.ids() {
-            cluster.run_disk_jobs(id);
-            cluster.deliver_disk_report(id);
+            cluster.run(Step::DiskJobs(id));
+            cluster.run(Step::DiskReport(id));
         }
         let later = cluster.now.after(Duration::from_millis(10));
         cluster.pass_time_to(later);
@@ -248,7 +248,7 @@ fn commands_beyond_the_size_limit_are_rejected() {
     let refused = cluster.propose_padded(n(1), TIMEOUT, 0);
     cluster.flush(n(1));
     assert_eq!(cluster.answer(refused), Some(&Answer::Failed(Failure::Overloaded)));
-    assert_eq!(cluster.outcomes.len(), 1);
+    assert_eq!(cluster.program.outcomes.len(), 1);
 }
 
 #[test]
@@ -282,10 +282,10 @@ fn reads_beyond_the_limit_are_rejected() {
     cluster.isolate(leader);
     cluster.with(leader, |replica, now| {
         for request in 0..65_537 {
-            replica.read(1_000_000 + request, now.after(TIMEOUT));
+            replica.read(Waiter::Service(1_000_000 + request), now.after(TIMEOUT));
         }
         let answers = replica.flush(now).answers;
-        assert_eq!(answers, [(1_065_536, Answer::Failed(Failure::Overloaded))]);
+        assert!(matches!(answers[..], [(Waiter::Service(1_065_536), Answer::Failed(Failure::Overloaded))]));
     });
 }
 

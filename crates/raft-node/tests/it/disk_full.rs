@@ -7,7 +7,7 @@ use raft_core::{Entry, LogIndex, LogPosition, NodeId, Payload, Term, Write, Writ
 use raft_node::{Answer, DiskCompletion, DiskJob, DiskQueue, Failure, PeerMessage, SnapshotDone};
 use raft_storage::{Disk as _, MIN_SEGMENT_BYTES, MemDisk, Options, Storage};
 
-use crate::cluster::{Cluster, TIMEOUT, n};
+use crate::cluster::{Cluster, TIMEOUT, WithLists, n};
 use crate::cluster::{applied_at, followers};
 
 const REFUSED: Answer = Answer::Failed(Failure::NoSpace);

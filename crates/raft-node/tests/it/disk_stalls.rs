@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use raft_node::{Answer, Failure};
 
-use crate::cluster::{Cluster, Request, n};
+use crate::cluster::{Cluster, Request, WithLists, n};
 use crate::cluster::{applied_at, followers};
 
 const OVERLOADED: Answer = Answer::Failed(Failure::Overloaded);
@@ -102,7 +102,7 @@ fn single_server_waits_for_its_stalled_disk() {
 #[test]
 fn commands_beyond_max_uncommitted_bytes_are_rejected_as_overloaded() {
     let mut cluster = Cluster::new(3, 1);
-    cluster.max_uncommitted_bytes = 10 * (32 + 8);
+    cluster.config.max_uncommitted_bytes = 10 * (32 + 8);
     cluster.start_all();
     cluster.settle();
     cluster.run_for(Duration::from_secs(1));
@@ -124,7 +124,7 @@ fn commands_beyond_max_uncommitted_bytes_are_rejected_as_overloaded() {
 #[test]
 fn commands_beyond_max_unsynced_bytes_are_rejected_as_overloaded() {
     let mut cluster = Cluster::new(3, 1);
-    cluster.max_unsynced_bytes = 10 * (32 + 8);
+    cluster.config.max_unsynced_bytes = 10 * (32 + 8);
     cluster.start_all();
     cluster.settle();
     cluster.run_for(Duration::from_secs(1));

@@ -5,7 +5,7 @@ use std::time::Duration;
 use raft_core::{ChangeRefusal, NodeId};
 use raft_node::{Answer, Failure, FeatureLevels, LevelBlockedReason, MemberRequest, StartError};
 
-use crate::cluster::{Cluster, n};
+use crate::cluster::{Cluster, WithLists, n};
 use crate::machine::OF_LEVEL_1;
 
 /// Time for several comparisons of the states.
@@ -15,7 +15,7 @@ const ROUNDS: Duration = Duration::from_secs(5);
 fn formed(supported: &[u32]) -> Cluster {
     let mut cluster = Cluster::new(supported.len() as u64, 14);
     for (id, &level) in (1..).zip(supported) {
-        cluster.server(n(id)).levels = FeatureLevels::up_to(level);
+        cluster.program.levels.insert(n(id), FeatureLevels::up_to(level));
     }
     cluster.start_all();
     cluster.settle();
@@ -24,7 +24,7 @@ fn formed(supported: &[u32]) -> Cluster {
 
 fn restart_with(cluster: &mut Cluster, id: NodeId, levels: FeatureLevels) {
     cluster.crash(id);
-    cluster.server(id).levels = levels;
+    cluster.program.levels.insert(id, levels);
     cluster.start(id);
     cluster.settle();
 }
@@ -155,8 +155,8 @@ fn level_does_not_rise_while_states_differ() {
     let mut cluster = formed(&[0, 1, 1]);
     write(&mut cluster, 1);
     cluster.crash(n(1));
-    cluster.server(n(1)).levels = FeatureLevels::up_to(1);
-    cluster.server(n(1)).memory_fault = Some(0xBAD);
+    cluster.program.levels.insert(n(1), FeatureLevels::up_to(1));
+    cluster.program.memory_faults.insert(n(1), 0xBAD);
     cluster.start(n(1));
     assert!(cluster.run_until(|cluster| cluster.replica(n(1)).status().is_quarantined));
     assert!(is_at(&cluster, 0));
@@ -169,7 +169,7 @@ fn older_program_does_not_start_on_a_raised_directory() {
     let mut cluster = formed(&[1, 1, 1]);
     assert!(cluster.run_until(|cluster| is_at(cluster, 1)));
     cluster.crash(n(2));
-    cluster.server(n(2)).levels = FeatureLevels::default();
+    cluster.program.levels.insert(n(2), FeatureLevels::default());
     let refusal = cluster.try_start(n(2)).unwrap_err();
     assert!(matches!(refusal, StartError::FeatureLevel { found: 1, supported: 0 }), "{refusal}");
 }
@@ -191,7 +191,7 @@ fn program_of_a_lower_level_cannot_join() {
     assert!(cluster.logged(leader).contains("not connecting to n4"), "{}", cluster.logged(leader));
 
     cluster.crash(n(4));
-    cluster.server(n(4)).levels = FeatureLevels::up_to(3);
+    cluster.program.levels.insert(n(4), FeatureLevels::up_to(3));
     cluster.start(n(4));
     let added = cluster.add(n(4), false);
     assert!(matches!(cluster.wait_for_answer(added), Answer::Members(_)), "{:?}", cluster.answer(added));
@@ -202,9 +202,9 @@ fn program_of_a_lower_level_cannot_join() {
 #[test]
 fn snapshot_restores_the_level() {
     let mut cluster = Cluster::new(3, 15);
-    cluster.snapshot_threshold_bytes = 500;
+    cluster.config.snapshot_threshold_bytes = 500;
     for id in 1..=3 {
-        cluster.server(n(id)).levels = FeatureLevels::up_to(1);
+        cluster.program.levels.insert(n(id), FeatureLevels::up_to(1));
     }
     cluster.start_all();
     cluster.settle();
@@ -215,7 +215,7 @@ fn snapshot_restores_the_level() {
     // These entries are between the snapshot and the next configuration, which names the level again.
     write(&mut cluster, 3);
     cluster.add_joining_node(n(4), &[n(1), n(2), n(3)]);
-    cluster.server(n(4)).levels = FeatureLevels::up_to(1);
+    cluster.program.levels.insert(n(4), FeatureLevels::up_to(1));
     cluster.start(n(4));
     let added = cluster.add(n(4), true);
     assert!(matches!(cluster.wait_for_answer(added), Answer::Members(_)), "{:?}", cluster.answer(added));
@@ -234,7 +234,7 @@ fn downgraded_member_does_not_append_a_raise_and_loses_its_links() {
     let (old, others) = (n(3), [n(1), n(2)]);
     restart_with(&mut cluster, old, FeatureLevels::up_to(1));
     cluster.crash(old);
-    cluster.server(old).levels = FeatureLevels::default();
+    cluster.program.levels.insert(old, FeatureLevels::default());
     cluster.unannounced.extend(others.map(|other| (old, other)));
     cluster.start(old);
     assert!(cluster.run_until(|cluster| others.iter().all(|&id| cluster.replica(id).feature_level() == 1)));
@@ -262,13 +262,13 @@ fn new_server_closes_its_links_to_a_downgraded_member() {
     let (old, others, new) = (n(3), [n(1), n(2)], n(4));
     restart_with(&mut cluster, old, FeatureLevels::up_to(1));
     cluster.crash(old);
-    cluster.server(old).levels = FeatureLevels::default();
+    cluster.program.levels.insert(old, FeatureLevels::default());
     cluster.unannounced.extend(others.map(|other| (old, other)));
     cluster.start(old);
     assert!(cluster.run_until(|cluster| others.iter().all(|&id| cluster.replica(id).feature_level() == 1)));
 
     cluster.add_joining_node(new, &[n(1), n(2), old]);
-    cluster.server(new).levels = FeatureLevels::up_to(1);
+    cluster.program.levels.insert(new, FeatureLevels::up_to(1));
     cluster.start(new);
     cluster.announce(old, new);
     // Their link stays open, so there is no further handshake.
@@ -292,7 +292,7 @@ fn member_that_was_upgraded_before_it_was_added_has_links_to_all() {
 
     cluster.unannounced.insert((upgraded, follower));
     cluster.crash(upgraded);
-    cluster.server(upgraded).levels = FeatureLevels::up_to(1);
+    cluster.program.levels.insert(upgraded, FeatureLevels::up_to(1));
     cluster.start(upgraded);
     let added = cluster.add(upgraded, false);
     assert!(matches!(cluster.wait_for_answer(added), Answer::Members(_)), "{:?}", cluster.answer(added));

@@ -8,7 +8,7 @@ use raft_core::{AppendResult, Body, Message, NodeId};
 use raft_node::{Answer, FormationState, NodeEvent, PeerMessage, StartError};
 use raft_storage::MemDisk;
 
-use crate::cluster::{Cluster, Link, n};
+use crate::cluster::{Cluster, Link, Step, WithLists, n};
 
 /// Checks that all servers have formed one cluster, follow one leader, and apply proposals.
 #[track_caller]
@@ -54,7 +54,7 @@ fn unformed_node_sends_only_formation_messages() {
     cluster.start(n(1));
     cluster.start(n(2));
     cluster.run_for(Duration::from_secs(20));
-    assert!(cluster.sent.iter().all(|(_, _, message)| matches!(message, PeerMessage::Formation(_))));
+    assert!(cluster.program.sent.iter().all(|(_, _, message)| matches!(message, PeerMessage::Formation(_))));
     assert_eq!(cluster.cluster_ids().into_iter().collect::<Vec<_>>(), [None]);
     cluster.start(n(3));
     assert_serves(&mut cluster);
@@ -133,9 +133,9 @@ fn formation_tolerates_the_delay_of_any_message() {
                 cluster.deliver(link);
             }
             for id in cluster.ids() {
-                while cluster.has_disk_jobs(id) || cluster.has_disk_report(id) {
-                    cluster.run_disk_jobs(id);
-                    cluster.deliver_disk_report(id);
+                while cluster.can(Step::DiskJobs(id)) || cluster.can(Step::DiskReport(id)) {
+                    cluster.run(Step::DiskJobs(id));
+                    cluster.run(Step::DiskReport(id));
                 }
             }
             cluster.pass_time_to(until);
@@ -276,7 +276,7 @@ fn corrected_list_replaces_a_prepared_record() {
     cluster.start_all();
     // Stops when all have prepared and none has formed.
     let is_prepared = |cluster: &Cluster, id| {
-        cluster.sent.iter().any(|(from, _, message)| {
+        cluster.program.sent.iter().any(|(from, _, message)| {
             *from == id && matches!(message, PeerMessage::Formation(FormationState::Prepared(_)))
         })
     };
@@ -303,7 +303,7 @@ fn record_for_another_list_is_not_prepared() {
     other.start_all();
     other.run_for(Duration::from_secs(1));
     // The coordinator of a two-node cluster sends its record to a node that lists three.
-    let mut messages = other.sent.iter().map(|(_, _, message)| message);
+    let mut messages = other.program.sent.iter().map(|(_, _, message)| message);
     let prepared = messages.find(|message| matches!(message, PeerMessage::Formation(FormationState::Prepared(_))));
     let mut cluster = Cluster::new(3, 1);
     cluster.start(n(2));
@@ -311,7 +311,7 @@ fn record_for_another_list_is_not_prepared() {
     cluster.with(n(2), |replica, now| {
         replica.handle_peer(now, from, prepared.unwrap().clone(), &mut || 1);
     });
-    assert!(!cluster.has_disk_jobs(n(2)), "nothing is written");
+    assert!(!cluster.can(Step::DiskJobs(n(2))), "nothing is written");
     assert!(cluster.logged(n(2)).contains("listing [1, 2], this node with [1, 2, 3]"), "{}", cluster.logged(n(2)));
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use raft_core::{NodeId, RoleName, Term};
 use raft_node::{FormationState, PeerMessage};
 
-use crate::cluster::{Cluster, n};
+use crate::cluster::{Cluster, WithLists, n};
 
 /// The last change of leader, as a server reports it.
 fn last_change(cluster: &Cluster, id: NodeId) -> (Term, String) {

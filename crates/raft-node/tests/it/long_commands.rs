@@ -5,7 +5,7 @@ use std::time::Duration;
 use raft_node::{Answer, Failure};
 
 use crate::cluster::applied_at;
-use crate::cluster::{Cluster, Request};
+use crate::cluster::{Cluster, Request, WithLists};
 
 /// The cost of the largest transaction.
 const EFFORT: u64 = 10_000;

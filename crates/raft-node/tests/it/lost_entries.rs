@@ -7,7 +7,7 @@ use raft_core::{LogIndex, NodeId, RoleName};
 use raft_node::{Answer, NodeEvent, PeerMessage};
 use raft_storage::Disk as _;
 
-use crate::cluster::{Cluster, n};
+use crate::cluster::{Cluster, Step, WithLists, n};
 
 const SECTOR: usize = 512;
 
@@ -133,7 +133,7 @@ fn two_servers_with_neighbouring_missing_entries_repair_each_other() {
 fn server_with_a_whole_log_gets_the_entry_it_needs_to_lead() {
     let mut cluster = Cluster::new(3, 9);
     cluster.start(n(3));
-    cluster.snapshot_threshold_bytes = 1_000;
+    cluster.config.snapshot_threshold_bytes = 1_000;
     cluster.start_all();
     cluster.settle();
     while cluster.leader() != n(3) {
@@ -170,7 +170,7 @@ fn recovering_candidate_appends_entries_that_follow_its_log() {
     cluster.start(n(1));
     cluster.start(n(3));
     // The 30 writes trigger a snapshot when they pause, and the few that follow do not.
-    cluster.snapshot_threshold_bytes = 60_000;
+    cluster.config.snapshot_threshold_bytes = 60_000;
     cluster.start(n(2));
     cluster.settle();
     if cluster.leader() != n(2) {
@@ -218,7 +218,7 @@ fn entries_that_do_not_help_a_candidate_are_sent_once() {
         corrupt_next_to(&mut cluster, n(3), 0.0, batch);
         cluster.start(n(2));
         cluster.start(n(3));
-        cluster.sent.clear();
+        cluster.program.sent.clear();
         cluster.run_for(Duration::from_secs(10));
         if cluster.agreed_leader().is_some() {
             // n2 had that entry.
@@ -226,8 +226,9 @@ fn entries_that_do_not_help_a_candidate_are_sent_once() {
         }
         let has_many_entries =
             |message: &PeerMessage| matches!(message, PeerMessage::Before { entries } if entries.len() > 1);
-        sent_counts
-            .push(cluster.sent.iter().filter(|(_, to, message)| *to == n(2) && has_many_entries(message)).count());
+        sent_counts.push(
+            cluster.program.sent.iter().filter(|(_, to, message)| *to == n(2) && has_many_entries(message)).count(),
+        );
     }
     assert_eq!(sent_counts.iter().max(), Some(&1), "{sent_counts:?}");
 }
@@ -302,9 +303,9 @@ fn server_that_lost_an_unknown_number_of_entries_votes_conditionally() {
     assert!(cluster.agreed_leader().is_none(), "n2 may have acknowledged more than n3 has");
     let is_conditional_vote = |message: &PeerMessage| message.to_string().contains("granted conditionally");
     assert!(
-        cluster.sent.iter().any(|(from, _, message)| *from == n(2) && is_conditional_vote(message)),
+        cluster.program.sent.iter().any(|(from, _, message)| *from == n(2) && is_conditional_vote(message)),
         "{:?}",
-        cluster.sent.last()
+        cluster.program.sent.last()
     );
     cluster.start(n(1));
     let ids = cluster.ids();
@@ -339,7 +340,7 @@ fn corruption_found(cluster: &Cluster, id: NodeId) -> usize {
 #[test]
 fn scrubbing_repairs_corruption_while_the_server_runs() {
     let mut cluster = Cluster::new(3, 6);
-    (cluster.scrub_interval, cluster.snapshot_threshold_bytes) = (Duration::from_secs(2), 1_000);
+    (cluster.config.scrub_interval, cluster.config.snapshot_threshold_bytes) = (Duration::from_secs(2), 1_000);
     cluster.start_all();
     assert!(cluster.run_until(|cluster| cluster.agreed_leader().is_some()));
     write(&mut cluster, 60);
@@ -369,7 +370,7 @@ fn scrubbing_repairs_corruption_while_the_server_runs() {
 #[test]
 fn corrupt_log_is_rewritten_with_all_its_entries() {
     let mut cluster = Cluster::new(3, 11);
-    cluster.scrub_interval = Duration::from_secs(2);
+    cluster.config.scrub_interval = Duration::from_secs(2);
     cluster.start_all();
     assert!(cluster.run_until(|cluster| cluster.agreed_leader().is_some()));
     write(&mut cluster, 20);
@@ -388,7 +389,7 @@ fn corrupt_log_is_rewritten_with_all_its_entries() {
 #[test]
 fn corrupt_log_is_rewritten_while_its_leader_appends() {
     let mut cluster = Cluster::new(1, 11);
-    cluster.scrub_interval = Duration::from_secs(2);
+    cluster.config.scrub_interval = Duration::from_secs(2);
     cluster.start_all();
     cluster.settle();
     write(&mut cluster, 20);
@@ -397,10 +398,10 @@ fn corrupt_log_is_rewritten_while_its_leader_appends() {
     while corruption_found(&cluster, n(1)) == 0 {
         assert!(cluster.now < limit, "{}", cluster.logged(n(1)));
         cluster.pass_time_to(limit);
-        if cluster.has_snapshot_job(n(1)) {
-            cluster.run_snapshot_job(n(1));
+        if cluster.can(Step::SnapshotJob(n(1))) {
+            cluster.run(Step::SnapshotJob(n(1)));
             cluster.propose_unflushed(n(1), Duration::from_secs(5));
-            cluster.deliver_snapshot_report(n(1));
+            cluster.run(Step::SnapshotReport(n(1)));
         }
         cluster.drain();
     }
@@ -417,7 +418,7 @@ fn corrupt_log_is_rewritten_while_its_leader_appends() {
 #[test]
 fn rejected_snapshot_is_scrubbed_and_replaced() {
     let mut cluster = Cluster::new(3, 8);
-    cluster.snapshot_threshold_bytes = 1_000;
+    cluster.config.snapshot_threshold_bytes = 1_000;
     cluster.start_all();
     assert!(cluster.run_until(|cluster| cluster.agreed_leader().is_some()));
     let behind = cluster.follower();

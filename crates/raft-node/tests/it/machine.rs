@@ -4,7 +4,7 @@ use std::cell::RefCell;
 
 use bytes::Bytes;
 use raft_core::{ClusterTime, LogIndex};
-use raft_node::{RestoreError, StateMachine};
+use raft_node::{FeatureLevels, RestoreError, StateMachine};
 
 /// A number that the state hash ignores and every restore rejects. It simulates a bit flip in the memory of a value.
 pub(crate) const UNHASHED: u64 = 0xBAD_BAD;
@@ -24,6 +24,7 @@ pub(crate) struct List {
     pub(crate) announced: RefCell<Vec<Bytes>>,
     /// How many commands were applied without that.
     pub(crate) unannounced: usize,
+    levels: FeatureLevels,
     last_effort: usize,
     last: (LogIndex, ClusterTime),
 }
@@ -45,6 +46,12 @@ fn effort_in(command: &[u8]) -> usize {
 /// The length of the list in a reply of [`List::apply`].
 pub(crate) fn length_in(reply: &[u8]) -> u64 {
     u64::from_le_bytes(reply.try_into().expect("a reply of `List::apply`"))
+}
+
+impl List {
+    pub(crate) fn supporting(levels: FeatureLevels) -> Self {
+        Self { levels, ..Self::default() }
+    }
 }
 
 impl StateMachine for List {
@@ -75,6 +82,10 @@ impl StateMachine for List {
 
     fn expected_effort(&self, command: &Bytes) -> usize {
         effort_in(command)
+    }
+
+    fn feature_levels(&self) -> FeatureLevels {
+        self.levels
     }
 
     fn raise_feature_level(&mut self, level: u32) {

@@ -1,7 +1,7 @@
 //! Tests of the node's logic on simulated disks, networks and clocks, and of the real node over loopback.
 //!
-//! - `cluster`: the test cluster: replicas with real storages on in-memory disks, without threads, sockets or clocks.
-//! - `machine`: the state machine of the tests.
+//! - `cluster`: the library's test cluster, with the requests of these tests. `trio`: three real nodes.
+//! - `machine`, `ledger`: the state machines of the tests, in memory and on disk.
 //! - `commands`, `reads`, `transfers`: each request is answered exactly once, and correctly.
 //! - `random`: the same under hundreds of seeds of random faults.
 //! - `formation`, `membership`, `moved_members`: how a cluster forms, and how its members change (§4, rule 2).
@@ -15,20 +15,32 @@
 //! - `recording`: what viewers get, and what they cost.
 //! - `messages`: the encoding of messages between nodes (rule 11), and the rejection of invalid ones.
 //! - `node`, `connections`, `embedding`: `Node` with threads, sockets and files.
+//! - `typed`, `durable`, `durable_node`, `leadership`, `backup`, `traps`: what a program builds on a node.
+//! - `test_cluster`: it finds the bugs that are planted in a machine.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test that fails may panic")]
 
 #[path = "../../examples/counter.rs"]
 mod example_counter;
+#[expect(dead_code, reason = "its `main` only prints the result")]
+#[path = "../../examples/nondeterminism.rs"]
+mod example_nondeterminism;
+#[path = "../../examples/redb_http/store.rs"]
+mod redb_store;
 
+mod backup;
 mod cluster;
 mod commands;
 mod connections;
 mod disk_full;
 mod disk_stalls;
+mod durable;
+mod durable_node;
 mod embedding;
 mod feature_level;
 mod formation;
 mod leader_changes;
+mod leadership;
+mod ledger;
 mod long_commands;
 mod lost_entries;
 mod machine;
@@ -45,8 +57,11 @@ mod slow_links;
 mod snapshot_ahead;
 mod snapshot_times;
 mod state_check;
+mod test_cluster;
 mod transfers;
 mod traps;
+mod trio;
+mod typed;
 
 /// The example in the documentation runs, and stays as short as promised.
 #[test]
@@ -54,4 +69,11 @@ fn example_counter_runs_and_has_at_most_40_lines() {
     example_counter::main().unwrap();
     let lines = include_str!("../../examples/counter.rs").lines().filter(|line| !line.trim().is_empty());
     assert!(lines.count() <= 40);
+}
+
+/// A doctest runs it.
+#[test]
+fn first_example_of_the_readme_has_at_most_50_lines() {
+    let example = include_str!("../../README.md").split("```").nth(1).unwrap().strip_prefix("rust").unwrap();
+    assert!(example.lines().filter(|line| !line.trim().is_empty()).count() <= 50);
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use raft_core::{ChangeRefusal, DiskId, Incarnation, MemberRole};
 use raft_node::{Answer, Failure, MemberRequest, Members, NodeEvent, PeerIdentity, PeerMessage};
 
-use crate::cluster::{Cluster, address_of, n};
+use crate::cluster::{Cluster, WithLists, address_of, n};
 
 fn members(voters: &[u64], learners: &[u64]) -> Members {
     let ids = |ids: &[u64]| ids.iter().copied().map(n).collect();
@@ -209,14 +209,14 @@ fn disk_does_not_replace_a_member_that_is_alive() {
     let (leader, follower) = (cluster.leader(), cluster.follower());
     let twin = PeerIdentity { id: follower, disk: DiskId(99), incarnation: Incarnation(1) };
     let asks = PeerMessage::Introduction { address: "elsewhere:1".to_owned(), is_newcomer: true };
-    cluster.sent.clear();
+    cluster.program.sent.clear();
     cluster.with(leader, |replica, now| replica.handle_peer(now, twin, asks, &mut || unreachable!()));
     let is_refusal = |(from, to, message): &(_, _, PeerMessage)| {
         let is_told =
             matches!(message, PeerMessage::NotAdmitted { reason } if reason.contains("is a member with disk"));
         (*from, *to) == (leader, follower) && is_told
     };
-    assert!(cluster.sent.iter().any(is_refusal), "{:?}", cluster.sent);
+    assert!(cluster.program.sent.iter().any(is_refusal), "{:?}", cluster.program.sent);
     cluster.run_for(Duration::from_secs(5));
     assert!(!cluster.configuration(leader).has(follower, DiskId(99)));
     assert_eq!(cluster.leader(), leader, "the leader is not disturbed");

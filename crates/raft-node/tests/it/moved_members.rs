@@ -6,7 +6,7 @@ use std::time::Duration;
 use raft_core::{DiskId, NodeId};
 use raft_node::{Answer, PeerIdentity, PeerMessage};
 
-use crate::cluster::{Cluster, address_of, n};
+use crate::cluster::{Cluster, WithLists, address_of, n};
 
 fn elsewhere(id: NodeId) -> String {
     format!("elsewhere{}:1", id.as_u64())

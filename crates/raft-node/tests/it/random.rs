@@ -13,7 +13,7 @@ use raft_node::{Answer, Leadership, NodeEvent};
 use rand_core::Rng;
 use rand_pcg::Pcg64Mcg;
 
-use crate::cluster::{Cluster, Outcome, Request, n};
+use crate::cluster::{Cluster, Outcome, Request, Step, WithLists, n};
 use crate::machine::length_in;
 
 /// A run: the cluster, its random choices, and what its clients know.
@@ -31,10 +31,20 @@ impl Run {
         // Some runs start before the cluster has formed.
         let mut cluster = Cluster::new(3, seed);
         // Most take snapshots, some after every few commands.
-        cluster.snapshot_threshold_bytes = [u64::MAX, 50, 100, 200][usize::try_from(seed % 7 % 4).unwrap()];
+        cluster.config.snapshot_threshold_bytes = [u64::MAX, 50, 100, 200][usize::try_from(seed % 7 % 4).unwrap()];
         if !seed.is_multiple_of(4) {
             cluster.start_all();
             cluster.settle();
+        }
+        // Some begin with a server that is so far behind that it needs a snapshot.
+        if seed % 16 == 1 {
+            cluster.crash(cluster.follower());
+            cluster.run_for(Duration::from_secs(1));
+            for _ in 0..10 {
+                let write = cluster.propose(cluster.leader());
+                cluster.wait_for_answer(write);
+            }
+            cluster.start_all();
         }
         let choices = Pcg64Mcg::new(u128::from(seed) << 1 | 1);
         Self { cluster, choices, known_at: BTreeMap::new(), known: 0 }
@@ -65,27 +75,27 @@ impl Run {
             }
             600..720 => {
                 let id = self.any_node();
-                if self.cluster.has_disk_jobs(id) {
-                    self.cluster.run_disk_jobs(id);
+                if self.cluster.can(Step::DiskJobs(id)) {
+                    self.cluster.run(Step::DiskJobs(id));
                 }
-                if self.cluster.has_snapshot_job(id) && self.below(2) == 0 {
-                    self.cluster.run_snapshot_job(id);
+                if self.cluster.can(Step::SnapshotJob(id)) && self.below(2) == 0 {
+                    self.cluster.run(Step::SnapshotJob(id));
                 }
             }
             720..800 => {
                 let id = self.any_node();
-                if self.cluster.has_disk_report(id) {
-                    self.cluster.deliver_disk_report(id);
+                if self.cluster.can(Step::DiskReport(id)) {
+                    self.cluster.run(Step::DiskReport(id));
                 }
-                if self.cluster.has_snapshot_report(id) && self.below(2) == 0 {
-                    self.cluster.deliver_snapshot_report(id);
+                if self.cluster.can(Step::SnapshotReport(id)) && self.below(2) == 0 {
+                    self.cluster.run(Step::SnapshotReport(id));
                 }
             }
             800..870 => {
                 let until = self.cluster.now.after(Duration::from_millis(self.choices.next_u64() % 40));
                 self.cluster.pass_time_to(until);
             }
-            870..880 => drop(self.cluster.report_broken_link()),
+            870..880 => self.cluster.run(Step::BrokenLink),
             880..940 => self.request(),
             _ => self.fault(),
         }
@@ -147,8 +157,8 @@ impl Run {
 
     /// Processes new answers as the clients do.
     fn process_answers(&mut self) {
-        for request in std::mem::take(&mut self.cluster.newly_answered) {
-            let Outcome { answer, seen, .. } = &self.cluster.outcomes[&request];
+        for request in std::mem::take(&mut self.cluster.program.newly_answered) {
+            let Outcome { answer, seen, .. } = &self.cluster.program.outcomes[&request];
             match answer {
                 Answer::Applied(reply) => self.known = self.known.max(usize::try_from(length_in(reply)).unwrap()),
                 Answer::ReadReady => {
@@ -188,7 +198,7 @@ impl Run {
 
     fn check(&self) {
         let cluster = &self.cluster;
-        assert!(cluster.waiting.is_empty(), "never answered: {:?}", cluster.waiting);
+        assert!(cluster.program.waiting.is_empty(), "never answered: {:?}", cluster.program.waiting);
         let list = &cluster.replica(n(1)).machine().numbers;
         for id in cluster.ids() {
             assert_eq!(cluster.replica(id).machine(), cluster.replica(n(1)).machine(), "{id}");
@@ -196,7 +206,7 @@ impl Run {
         let once: BTreeSet<u64> = list.iter().copied().collect();
         assert_eq!(once.len(), list.len(), "a command was applied twice: {list:?}");
         let mut leaders = BTreeMap::new();
-        for (request, Outcome { answer, seen, .. }) in &cluster.outcomes {
+        for (request, Outcome { answer, seen, .. }) in &cluster.program.outcomes {
             match answer {
                 Answer::Applied(reply) => {
                     let place = usize::try_from(length_in(reply)).unwrap();
@@ -239,12 +249,13 @@ fn play(seed: u64) -> Run {
 
 /// Returns all messages of a run, to compare it with another.
 fn trace_of(run: &Run) -> Vec<String> {
-    run.cluster.sent.iter().map(|(from, to, message)| format!("{from} → {to} {message}")).collect()
+    run.cluster.program.sent.iter().map(|(from, to, message)| format!("{from} → {to} {message}")).collect()
 }
 
 /// Counts what happened in a run.
 fn result_of(run: &Run) -> RunResult {
-    let acknowledged = run.cluster.outcomes.values().filter(|outcome| !matches!(outcome.answer, Answer::Failed(_)));
+    let acknowledged =
+        run.cluster.program.outcomes.values().filter(|outcome| !matches!(outcome.answer, Answer::Failed(_)));
     let events = || run.cluster.servers.values().flat_map(|server| &server.events);
     let is_taken = |event: &&NodeEvent| matches!(event, NodeEvent::SnapshotTaken { .. });
     let is_installed =

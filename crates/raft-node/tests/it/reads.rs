@@ -4,15 +4,20 @@ use std::time::Duration;
 
 use raft_core::{Body, Message, NodeId, RoleName};
 use raft_net::LinkKind;
-use raft_node::{Answer, Failure, PeerMessage};
+use raft_node::{Answer, Failure, PeerMessage, Waiter};
 
-use crate::cluster::{Cluster, Request, TIMEOUT, applied_at, followers, n};
+use crate::cluster::{Cluster, Request, TIMEOUT, WithLists, applied_at, followers, n};
 
 /// The number of heartbeat rounds that a leader has sent to a follower.
 fn rounds(cluster: &Cluster, leader: NodeId, follower: NodeId) -> usize {
     let is_round =
         |message: &PeerMessage| matches!(message, PeerMessage::Raft(Message { body: Body::Heartbeat { .. }, .. }));
-    cluster.sent.iter().filter(|(from, to, message)| (*from, *to) == (leader, follower) && is_round(message)).count()
+    cluster
+        .program
+        .sent
+        .iter()
+        .filter(|(from, to, message)| (*from, *to) == (leader, follower) && is_round(message))
+        .count()
 }
 
 fn propose_and_wait(cluster: &mut Cluster, at: NodeId) -> Request {
@@ -27,14 +32,18 @@ fn three_hundred_reads_take_at_most_three_heartbeat_rounds() {
     let (leader, follower) = (cluster.leader(), cluster.follower());
     propose_and_wait(&mut cluster, leader);
     cluster.drain();
-    cluster.sent.clear();
+    cluster.program.sent.clear();
     for id in cluster.ids() {
         let reads = 1_000 * id.as_u64()..1_000 * id.as_u64() + 100;
-        cluster.waiting.extend(reads.clone().map(|read| (read, id)));
-        cluster.with(id, |replica, now| reads.for_each(|read| replica.read(read, now.after(TIMEOUT))));
+        cluster.program.waiting.extend(reads.clone().map(|read| (read, id)));
+        cluster.with(id, |replica, now| reads.for_each(|read| replica.read(Waiter::Service(read), now.after(TIMEOUT))));
     }
     cluster.drain();
-    assert_eq!(cluster.outcomes.values().filter(|outcome| outcome.seen.is_some()).count(), 300, "all are answered");
+    assert_eq!(
+        cluster.program.outcomes.values().filter(|outcome| outcome.seen.is_some()).count(),
+        300,
+        "all are answered"
+    );
     // One request per server and iteration, and no new round while another is in flight.
     assert!((1..=3).contains(&rounds(&cluster, leader, follower)), "{}", rounds(&cluster, leader, follower));
 }
@@ -120,22 +129,24 @@ fn reads_are_not_stale_after_a_restart_of_all_servers() {
         assert!(steps < 10_000);
     }
     cluster.run_for(TIMEOUT * 2);
-    let reads: Vec<&[u64]> = cluster.outcomes.values().filter_map(|outcome| outcome.seen.as_deref()).collect();
+    let reads: Vec<&[u64]> = cluster.program.outcomes.values().filter_map(|outcome| outcome.seen.as_deref()).collect();
     assert!(reads.len() > 3, "some were answered: {}", reads.len());
     assert!(reads.iter().all(|seen| *seen == [write]), "{reads:?}");
-    assert!(cluster.waiting.is_empty(), "all were answered");
+    assert!(cluster.program.waiting.is_empty(), "all were answered");
 }
 
 #[test]
 fn concurrent_reads_share_one_read_index_request() {
     let mut cluster = Cluster::formed(3, 1);
     let follower = cluster.follower();
-    cluster.sent.clear();
-    cluster.with(follower, |replica, now| (0..50).for_each(|read| replica.read(1_000 + read, now.after(TIMEOUT))));
+    cluster.program.sent.clear();
+    cluster.with(follower, |replica, now| {
+        (0..50).for_each(|read| replica.read(Waiter::Service(1_000 + read), now.after(TIMEOUT)))
+    });
     let questions =
         |message: &PeerMessage| matches!(message, PeerMessage::Raft(Message { body: Body::ReadIndex { .. }, .. }));
-    assert_eq!(cluster.sent.iter().filter(|(_, _, message)| questions(message)).count(), 1);
-    assert_eq!(cluster.sent[0].2.link(), LinkKind::Control, "short and urgent");
+    assert_eq!(cluster.program.sent.iter().filter(|(_, _, message)| questions(message)).count(), 1);
+    assert_eq!(cluster.program.sent[0].2.link(), LinkKind::Control, "short and urgent");
 }
 
 // --- local -------------------------------------------------------------------------------------------------------
@@ -146,10 +157,10 @@ fn local_read_sends_no_message() {
     let follower = cluster.follower();
     cluster.isolate(follower);
     cluster.run_for(Duration::from_secs(1));
-    cluster.sent.clear();
+    cluster.program.sent.clear();
     let read = cluster.read_local(follower, 0);
     assert_eq!(cluster.answer(read), Some(&Answer::ReadReady));
-    assert!(cluster.sent.is_empty());
+    assert!(cluster.program.sent.is_empty());
 }
 
 #[test]
@@ -191,7 +202,7 @@ fn local_read_waits_for_a_restarted_server_to_replay_its_log() {
 /// A cluster, its isolated follower, and the writes that this one has missed.
 fn with_follower_behind_a_snapshot() -> (Cluster, NodeId, Vec<Request>) {
     let mut cluster = Cluster::new(3, 1);
-    cluster.snapshot_threshold_bytes = 300;
+    cluster.config.snapshot_threshold_bytes = 300;
     cluster.start_all();
     cluster.settle();
     let (leader, follower) = (cluster.leader(), cluster.follower());
@@ -237,10 +248,10 @@ fn local_read_of_any_revision_waits_while_a_snapshot_is_restored() {
 fn pending_local_reads_are_limited_and_answered_when_the_server_stops() {
     const LIMIT: u64 = 65_536;
     let mut cluster = Cluster::formed(1, 1);
-    cluster.requests = LIMIT;
-    cluster.waiting.extend((1..=LIMIT).map(|read| (read, n(1))));
+    cluster.program.requests = LIMIT;
+    cluster.program.waiting.extend((1..=LIMIT).map(|read| (read, n(1))));
     cluster.with(n(1), |replica, now| {
-        (1..=LIMIT).for_each(|read| replica.read_local(read, u64::MAX, now.after(TIMEOUT)));
+        (1..=LIMIT).for_each(|read| replica.read_local(Waiter::Service(read), u64::MAX, now.after(TIMEOUT)));
     });
     let refused = cluster.read_local(n(1), u64::MAX);
     assert_eq!(cluster.answer(refused), Some(&Answer::Failed(Failure::Overloaded)));

@@ -5,7 +5,7 @@ use std::time::Duration;
 use raft_core::NodeId;
 use raft_view::{Cursor, Detail, Gap, Kind, Request, Role};
 
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, WithLists};
 
 /// Polls one server.
 struct Viewer {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use raft_core::{Body, Message, NodeId};
 use raft_node::{Answer, PeerMessage};
 
-use crate::cluster::{Cluster, followers, n};
+use crate::cluster::{Cluster, Step, WithLists, followers, n};
 
 /// What the network does with the next message of a link.
 enum Fate {
@@ -25,7 +25,8 @@ fn run_for(cluster: &mut Cluster, duration: Duration, mut fate_of: impl FnMut(No
 
 /// Returns whether anything happened.
 fn step(cluster: &mut Cluster, fate_of: &mut impl FnMut(NodeId, &Body) -> Fate) -> bool {
-    let mut is_busy = cluster.report_broken_link();
+    let mut is_busy = cluster.can(Step::BrokenLink);
+    cluster.run(Step::BrokenLink);
     for link in cluster.busy_links() {
         let fate = match cluster.peek(link) {
             Some(PeerMessage::Raft(Message { body, .. })) => fate_of(link.to, &body),
@@ -38,17 +39,10 @@ fn step(cluster: &mut Cluster, fate_of: &mut impl FnMut(NodeId, &Body) -> Fate) 
         }
         is_busy = true;
     }
-    type Work = (fn(&Cluster, NodeId) -> bool, fn(&mut Cluster, NodeId));
-    let disk_work: [Work; 4] = [
-        (Cluster::has_disk_jobs, Cluster::run_disk_jobs),
-        (Cluster::has_disk_report, Cluster::deliver_disk_report),
-        (Cluster::has_snapshot_job, Cluster::run_snapshot_job),
-        (Cluster::has_snapshot_report, Cluster::deliver_snapshot_report),
-    ];
     for id in cluster.ids() {
-        for (is_due, work) in disk_work {
-            if is_due(cluster, id) {
-                work(cluster, id);
+        for step in [Step::DiskJobs(id), Step::DiskReport(id), Step::SnapshotJob(id), Step::SnapshotReport(id)] {
+            if cluster.can(step) {
+                cluster.run(step);
                 is_busy = true;
             }
         }
@@ -63,13 +57,13 @@ fn has_chunk(body: &Body) -> bool {
 fn chunks_sent(cluster: &Cluster) -> usize {
     let is_chunk =
         |message: &PeerMessage| matches!(message, PeerMessage::Raft(Message { body, .. }) if has_chunk(body));
-    cluster.sent.iter().filter(|(.., message)| is_chunk(message)).count()
+    cluster.program.sent.iter().filter(|(.., message)| is_chunk(message)).count()
 }
 
 /// n1 leads, and `behind` has just started and needs a snapshot of about ten chunks.
 fn cluster_with_a_snapshot_for(behind: NodeId) -> Cluster {
     let mut cluster = Cluster::new(3, 8);
-    cluster.snapshot_threshold_bytes = 2_000;
+    cluster.config.snapshot_threshold_bytes = 2_000;
     cluster.start_all();
     cluster.settle();
     let request = cluster.transfer(cluster.leader(), Some(n(1)));
@@ -78,7 +72,7 @@ fn cluster_with_a_snapshot_for(behind: NodeId) -> Cluster {
     cluster.crash(behind);
     (0..900).for_each(|_| _ = cluster.propose(n(1)));
     cluster.run_for(Duration::from_secs(8));
-    cluster.sent.clear();
+    cluster.program.sent.clear();
     cluster.start(behind);
     cluster
 }

@@ -7,13 +7,13 @@ use raft_core::NodeId;
 use raft_node::{Answer, NoClients, NodeConfig, NodeEvent, Randomness, Server};
 use raft_storage::{Identity, Snapshots};
 
-use crate::cluster::{Cluster, n};
+use crate::cluster::{Cluster, WithLists, n};
 use crate::machine::List;
 
 /// Three servers that take snapshots often. n3 is down, and `count` commands are written.
 fn without_n3(count: usize) -> Cluster {
     let mut cluster = Cluster::new(3, 8);
-    cluster.snapshot_threshold_bytes = 200;
+    cluster.config.snapshot_threshold_bytes = 200;
     cluster.start_all();
     cluster.settle();
     if cluster.leader() == n(3) {

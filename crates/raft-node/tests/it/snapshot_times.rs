@@ -5,7 +5,7 @@ use std::time::Duration;
 use raft_core::NodeId;
 use raft_node::NodeEvent;
 
-use crate::cluster::{Cluster, n};
+use crate::cluster::{Cluster, WithLists, n};
 
 fn write(cluster: &mut Cluster, count: usize) {
     for _ in 0..count {
@@ -22,7 +22,7 @@ fn snapshots_taken(cluster: &Cluster) -> Vec<u64> {
 #[test]
 fn under_load_the_log_grows_to_three_times_the_last_snapshot() {
     let mut cluster = Cluster::new(1, 1);
-    cluster.snapshot_threshold_bytes = 1;
+    cluster.config.snapshot_threshold_bytes = 1;
     cluster.start_all();
     cluster.settle();
     for _ in 0..1_000 {
@@ -43,7 +43,7 @@ fn under_load_the_log_grows_to_three_times_the_last_snapshot() {
 fn snapshot_is_taken_early_when_writes_pause() {
     let mut cluster = Cluster::new(3, 1);
     // An entry with its batch counts as about 550 bytes, so a hundred are half of what triggers a snapshot under load.
-    cluster.snapshot_threshold_bytes = 110_000;
+    cluster.config.snapshot_threshold_bytes = 110_000;
     cluster.start_all();
     cluster.settle();
     write(&mut cluster, 100);
@@ -59,7 +59,7 @@ fn snapshot_is_taken_early_when_writes_pause() {
 #[test]
 fn uncommitted_entries_trigger_no_snapshot() {
     let mut cluster = Cluster::new(3, 1);
-    cluster.snapshot_threshold_bytes = 8_000;
+    cluster.config.snapshot_threshold_bytes = 8_000;
     cluster.start_all();
     cluster.settle();
     write(&mut cluster, 100);

@@ -6,7 +6,7 @@ use std::time::Duration;
 use raft_core::{LogIndex, NodeId};
 use raft_node::{Answer, Failure, NodeEvent, PeerMessage};
 
-use crate::cluster::{Cluster, n};
+use crate::cluster::{Cluster, WithLists, n};
 use crate::machine::UNHASHED;
 
 /// Time for several rounds of comparison.
@@ -19,7 +19,7 @@ fn with_faulty_memory(count: u64, faulty: &[(u64, u64)]) -> Cluster {
     let mut cluster = Cluster::formed(count, 7);
     for &(id, memory_fault) in faulty {
         cluster.crash(n(id));
-        cluster.server(n(id)).memory_fault = Some(memory_fault);
+        cluster.program.memory_faults.insert(n(id), memory_fault);
         cluster.start(n(id));
     }
     cluster.settle();
@@ -115,15 +115,15 @@ fn diverged_leader_transfers_leadership_and_is_restored() {
 #[test]
 fn snapshots_of_a_diverged_server_are_replaced() {
     let mut cluster = Cluster::new(3, 7);
-    cluster.snapshot_threshold_bytes = 200;
-    cluster.server(n(3)).memory_fault = Some(FAULT);
+    cluster.config.snapshot_threshold_bytes = 200;
+    cluster.program.memory_faults.insert(n(3), FAULT);
     cluster.start_all();
     cluster.settle();
     write(&mut cluster, 12);
     assert!(cluster.run_until(|cluster| cluster.replica(n(3)).status().counters.snapshots_taken > 0));
     assert!(cluster.run_until(|cluster| is_healed(cluster, n(3))), "{}", cluster.logged(n(3)));
     // It starts from the snapshot that restored it.
-    cluster.server(n(3)).memory_fault = None;
+    cluster.program.memory_faults.remove(&n(3));
     cluster.crash(n(3));
     cluster.start(n(3));
     cluster.settle();
@@ -138,8 +138,8 @@ fn snapshots_of_a_diverged_server_are_replaced() {
 #[test]
 fn leader_with_an_invalid_snapshot_transfers_leadership_and_is_restored() {
     let mut cluster = Cluster::new(3, 7);
-    cluster.snapshot_threshold_bytes = 200;
-    cluster.server(n(1)).memory_fault = Some(UNHASHED);
+    cluster.config.snapshot_threshold_bytes = 200;
+    cluster.program.memory_faults.insert(n(1), UNHASHED);
     cluster.start_all();
     cluster.settle();
     lead(&mut cluster, n(1));
@@ -258,7 +258,7 @@ fn comparison_counts_only_messages_of_members_and_the_leader() {
 #[test]
 fn hashes_are_ignored_while_the_state_is_being_replaced() {
     let mut cluster = Cluster::new(3, 7);
-    cluster.snapshot_threshold_bytes = 200;
+    cluster.config.snapshot_threshold_bytes = 200;
     cluster.start_all();
     cluster.settle();
     lead(&mut cluster, n(1));

@@ -6,7 +6,7 @@ use std::time::Duration;
 use raft_core::{Body, LogPosition, Message, NodeId, RoleName, Term, TransferReason};
 use raft_node::{Answer, Failure, ForwardRefusal, Leadership, PeerMessage};
 
-use crate::cluster::{Cluster, Request, TIMEOUT, n};
+use crate::cluster::{Cluster, Request, TIMEOUT, WithLists, n};
 use crate::cluster::{applied_at, followers, is_forward, link_with};
 use crate::machine::command;
 
@@ -123,11 +123,11 @@ fn forwarded_transfer_request_is_not_forwarded_again() {
     let mut cluster = Cluster::formed(3, 1);
     let [follower, other] = followers(&cluster);
     let from = cluster.running(other).identity;
-    cluster.sent.clear();
+    cluster.program.sent.clear();
     let message = PeerMessage::Transfer { id: 77, timeout_ms: 1_000, to: None };
     cluster.with(follower, |replica, now| replica.handle_peer(now, from, message, &mut || 1));
     let refusal = PeerMessage::ForwardReply { id: 77, outcome: Err(ForwardRefusal::NotLeader) };
-    assert_eq!(cluster.sent, [(follower, other, refusal)]);
+    assert_eq!(cluster.program.sent, [(follower, other, refusal)]);
 }
 
 #[test]

@@ -7,15 +7,18 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use raft_core::{ClusterTime, LogIndex};
+use raft_core::{ClusterTime, LogIndex, NodeId};
 use raft_net::{Encrypting, Encryption, Stream};
+use raft_node::testing::Host;
+use raft_node::testing::rig::{Probe, Program, Rig};
 use raft_node::{
     Network, NoClients, Node, NodeConfig, NodeEvent, RestoreError, Small, SmallMachine, StartError, StateMachine,
-    Status,
+    Status, Waiter,
 };
+use raft_storage::{Disk, MemDisk};
 use tempfile::TempDir;
 
-use crate::cluster::{Cluster, applied_at, n};
+use crate::cluster::{Cluster, Step, WithLists, applied_at, n};
 use crate::machine::{List, command};
 use crate::node::{TIMEOUT, leader_of, single_node_config};
 
@@ -76,33 +79,38 @@ async fn a_machine_that_has_applied_the_log_is_refused() {
     assert_eq!(node.handle().read(TIMEOUT, |list| list.numbers.clone()).await, Ok(vec![7]));
 }
 
-#[tokio::test]
-async fn a_snapshot_that_cannot_be_read_is_taken_again() {
-    let directory = TempDir::new().unwrap();
-    let mut config = single_node_config(&directory);
-    config.snapshot_threshold_bytes = 4_000;
-    let is_broken = Arc::new(AtomicBool::new(true));
-    let node = Node::start(config.clone(), Tally { is_broken: Arc::clone(&is_broken), ..Tally::default() }).unwrap();
-    let mut events = node.handle().events();
+/// The flag of its machines.
+struct Tallies(Arc<AtomicBool>);
+
+impl Program for Tallies {
+    type Machine = Tally;
+    type Service = Probe;
+
+    fn launch(&mut self, _: NodeId, _: &Host) -> (Tally, Probe) {
+        (Tally { is_broken: Arc::clone(&self.0), ..Tally::default() }, Probe::default())
+    }
+}
+
+#[test]
+fn a_snapshot_that_cannot_be_read_is_taken_again() {
+    let mut rig = Rig::of(Tallies(Arc::new(AtomicBool::new(true))), 1, 1);
+    rig.config.snapshot_threshold_bytes = 4_000;
+    rig.start_all();
+    rig.settle();
     for _ in 0..10 {
-        node.handle().propose(vec![0; 1_000].into(), TIMEOUT).await.unwrap();
+        rig.with(n(1), |replica, now| replica.propose(Waiter::Service(0), vec![0; 1_000].into(), now.after(TIMEOUT)));
     }
+    rig.run_for(Duration::from_secs(30));
+    let has_failed =
+        |event: &NodeEvent| matches!(event, NodeEvent::SnapshotNotTaken { reason } if reason.contains("bad sector"));
+    assert!(rig.server(n(1)).events.iter().any(has_failed));
+    assert_eq!(rig.replica(n(1)).status().snapshot, None, "half of a snapshot was accepted");
 
-    loop {
-        let event = tokio::time::timeout(TIMEOUT, events.recv()).await.unwrap().unwrap();
-        if let NodeEvent::SnapshotNotTaken { reason } = &event {
-            assert!(reason.contains("bad sector"), "{reason}");
-            is_broken.store(false, Ordering::SeqCst);
-        }
-        if matches!(event, NodeEvent::SnapshotTaken { .. }) {
-            assert!(!is_broken.load(Ordering::SeqCst), "half of a snapshot was accepted");
-            break;
-        }
-    }
-    node.shutdown().await.unwrap();
-
-    let node = Node::start(config, Tally::default()).unwrap();
-    assert_eq!(node.handle().read(TIMEOUT, |tally| tally.count).await, Ok(10));
+    rig.program.0.store(false, Ordering::SeqCst);
+    assert!(rig.run_until(|rig| rig.replica(n(1)).status().snapshot.is_some()));
+    rig.crash(n(1));
+    rig.start(n(1));
+    assert_eq!(rig.replica(n(1)).machine().count, 10);
 }
 
 /// Two milliseconds pass between any two readings, as if each command took that long.
@@ -120,8 +128,8 @@ fn slow_commands_end_an_iteration_early() {
     cluster.with(n(1), |replica, _| replica.set_stopwatch(slow_stopwatch));
     let requests: Vec<_> = (0..30).map(|_| cluster.propose_unflushed(n(1), TIMEOUT)).collect();
     cluster.flush(n(1));
-    cluster.run_disk_jobs(n(1));
-    cluster.deliver_disk_report(n(1));
+    cluster.run(Step::DiskJobs(n(1)));
+    cluster.run(Step::DiskReport(n(1)));
     assert_eq!(cluster.replica(n(1)).machine().numbers.len(), 3);
 
     assert_eq!(applied_at(&cluster.wait_for_answer(requests[29])), 30);
@@ -207,6 +215,28 @@ async fn a_wrong_upgrade_can_be_rolled_back_although_it_set_the_snapshot_aside()
         let node = start(1, u64::MAX);
         assert_eq!(node.handle().read(TIMEOUT, |machine| machine.0.count).await, Ok(20 + commands_after_snapshot));
     }
+}
+
+/// An interrupted write of a part of a block may destroy the rest of it (ADR 0029).
+#[test]
+fn batches_share_no_block_at_feature_level_0() {
+    let mut cluster = Cluster::new(1, 1);
+    cluster.server(n(1)).disk = MemDisk::with_blocks();
+    cluster.config.segment_size_bytes = 1 << 20;
+    cluster.start_all();
+    cluster.settle();
+    for number in 0..4 {
+        cluster.propose_with(n(1), TIMEOUT, |_| format!("command {number}").into());
+        cluster.flush(n(1));
+        cluster.run(Step::DiskJobs(n(1)));
+    }
+
+    assert_eq!(cluster.replica(n(1)).feature_level(), 0);
+    let disk = &cluster.server(n(1)).disk;
+    let segment = disk.list().unwrap().into_iter().filter(|name| name.starts_with("log-")).max().unwrap();
+    let log = disk.contents(&segment).unwrap();
+    let blocks_with_commands = log.chunks(4_096).filter(|block| block.windows(7).any(|bytes| bytes == b"command"));
+    assert_eq!(blocks_with_commands.count(), 4);
 }
 
 /// Dials, and cannot accept.

@@ -169,6 +169,15 @@ impl FileState {
         }
     }
 
+    pub(super) fn resize(&mut self, size: usize) {
+        // What is cut off must not return if the file grows again before it is synced.
+        if let Some(cut_bytes) = self.now.len().checked_sub(size) {
+            self.put(size as u64, &vec![0; cut_bytes]);
+        }
+        set_size(&mut self.now, size);
+        self.sizes.push(size);
+    }
+
     pub(super) fn sync(&mut self) {
         set_size(&mut self.durable, self.now.len());
         let stuck = self.stuck;

@@ -350,6 +350,19 @@ pub struct MemFile {
 }
 
 impl MemFile {
+    /// Cuts the file, or extends it with zeros.
+    ///
+    /// # Errors
+    /// If the disk was made to fail.
+    #[doc(hidden)]
+    pub fn set_len(&mut self, size_bytes: u64) -> io::Result<()> {
+        let mut state = self.disk.lock();
+        state.count_call()?;
+        let size_bytes = usize::try_from(size_bytes).map_err(io::Error::other)?;
+        state.files.get_mut(&self.id).ok_or_else(Self::gone)?.resize(size_bytes);
+        Ok(())
+    }
+
     fn gone() -> io::Error {
         io::Error::new(io::ErrorKind::NotFound, "the file did not survive the crash")
     }

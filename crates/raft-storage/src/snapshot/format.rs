@@ -29,7 +29,7 @@ use crate::configuration::{encode_configuration, take_configuration};
 use crate::error::SnapshotError;
 use crate::identity::Identity;
 
-const MAGIC: [u8; 8] = *b"raftdsnp";
+pub(super) const MAGIC: [u8; 8] = *b"raftdsnp";
 const VERSION: u32 = 1;
 const CRC_AT: usize = SECTOR_BYTES - 4;
 /// The prefix of a snapshot's name.
@@ -89,7 +89,8 @@ pub(super) fn encode_header(identity: Identity) -> [u8; SECTOR_BYTES] {
     bytes
 }
 
-pub(super) fn check_header(path: &str, bytes: &[u8; SECTOR_BYTES], expected: Identity) -> Result<(), SnapshotError> {
+/// Returns the directory that the file belongs to.
+pub(super) fn decode_header(path: &str, bytes: &[u8; SECTOR_BYTES]) -> Result<Identity, SnapshotError> {
     let corrupt = |what: &str| SnapshotError::Damaged { path: path.to_owned(), offset: 0, what: what.to_owned() };
     let (covered, stated) = bytes.split_at(CRC_AT);
     if stated != crc32c::crc32c(covered).to_le_bytes() {
@@ -103,16 +104,17 @@ pub(super) fn check_header(path: &str, bytes: &[u8; SECTOR_BYTES], expected: Ide
     if found != VERSION {
         return Err(SnapshotError::UnknownVersion { path: path.to_owned(), found, supported: VERSION });
     }
-    match Identity::take(&mut fields) {
-        Some(found) if found == expected => Ok(()),
-        Some(found) => Err(SnapshotError::ForeignFile { path: path.to_owned(), found, expected }),
-        None => Err(corrupt("the header's identity is invalid")),
-    }
+    Identity::take(&mut fields).ok_or_else(|| corrupt("the header's identity is invalid"))
 }
 
 /// Returns the name of the file of the snapshot at `last`. Names sort by index.
 pub(super) fn file_name(prefix: &str, last: LogPosition) -> String {
     format!("{prefix}{:0NAME_DIGITS$}-{:0NAME_DIGITS$}", last.index.0, last.term.0)
+}
+
+/// Returns the name of a complete snapshot.
+pub(crate) fn name_of(last: LogPosition) -> String {
+    file_name(NAME_PREFIX, last)
 }
 
 /// Returns the snapshot with this file name; `None` for any other file.

@@ -17,8 +17,8 @@ use crate::identity::Identity;
 use crate::small_file::remove_file;
 
 pub use self::format::MAX_SNAPSHOT_CHUNK_BYTES;
-pub(crate) use self::format::{DAMAGED_SUFFIX, covered_by, is_partial, is_snapshot};
-use self::format::{NAME_PREFIX, RECEIVED_PREFIX, file_name, position_in};
+pub(crate) use self::format::{DAMAGED_SUFFIX, covered_by, is_partial, is_snapshot, name_of};
+use self::format::{RECEIVED_PREFIX, position_in};
 use self::reader::Source;
 pub use self::reader::{SnapshotPiece, SnapshotPlace, SnapshotReader};
 use self::writer::GrowingFile;
@@ -146,7 +146,7 @@ impl<D: Disk> Snapshots<D> {
         offset: u64,
         max_bytes: usize,
     ) -> Result<(Bytes, bool), SnapshotError> {
-        let source = self.open_source(&file_name(NAME_PREFIX, last), last)?;
+        let source = self.open_source(&name_of(last), last)?;
         let start = offset.saturating_add(SECTOR);
         let Some(rest) = source.size_bytes.checked_sub(start) else {
             return Err(source.corrupt(source.size_bytes, format!("the file ends before offset {start}")));
@@ -161,7 +161,7 @@ impl<D: Disk> Snapshots<D> {
     /// # Errors
     /// If the snapshot does not exist, or its description is corrupt.
     pub fn open_data(&mut self, last: LogPosition) -> Result<SnapshotReader<D::File>, SnapshotError> {
-        let reader = self.open_file(&file_name(NAME_PREFIX, last), last)?;
+        let reader = self.open_file(&name_of(last), last)?;
         reader.check_owner(self.identity)?;
         Ok(reader)
     }
@@ -172,7 +172,7 @@ impl<D: Disk> Snapshots<D> {
     /// # Errors
     /// If the snapshot does not exist, or its description is corrupt.
     pub fn open_set_aside(&mut self, last: LogPosition) -> Result<SnapshotReader<D::File>, SnapshotError> {
-        self.open_file(&format!("{}{DAMAGED_SUFFIX}", file_name(NAME_PREFIX, last)), last)
+        self.open_file(&format!("{}{DAMAGED_SUFFIX}", name_of(last)), last)
     }
 
     /// Returns the snapshots that a repair has set aside.
@@ -206,7 +206,7 @@ impl<D: Disk> Snapshots<D> {
         if checked.is_err() {
             return Ok(false);
         }
-        let name = file_name(NAME_PREFIX, last);
+        let name = name_of(last);
         let path = self.disk.describe(&name);
         self.disk.rename(&format!("{name}{DAMAGED_SUFFIX}"), &name).map_err(snapshot_failed("rename", &path))?;
         self.disk.sync_directory().map_err(snapshot_failed("sync", &path))?;
@@ -279,7 +279,7 @@ impl<D: Disk> Snapshots<D> {
         for last in self.all()?.into_iter().rev() {
             match self.open_data(last).and_then(|reader| reader.check(|_| Ok(()))) {
                 Ok(snapshot) if Some(last) != bad => return Ok((Some(snapshot), corrupt)),
-                Ok(_) | Err(SnapshotError::Damaged { .. }) => corrupt.push(file_name(NAME_PREFIX, last)),
+                Ok(_) | Err(SnapshotError::Damaged { .. }) => corrupt.push(name_of(last)),
                 Err(other) => return Err(other),
             }
         }
@@ -294,7 +294,7 @@ impl<D: Disk> Snapshots<D> {
         let newest_kept = kept.iter().map(|last| last.index).max();
         for last in self.list()? {
             if Some(last.index) <= newest_kept && !kept.contains(&last) {
-                let name = file_name(NAME_PREFIX, last);
+                let name = name_of(last);
                 remove_file(&mut self.disk, &name).map_err(snapshot_failed("remove", &self.disk.describe(&name)))?;
             }
         }
@@ -314,7 +314,7 @@ impl<D: Disk> Snapshots<D> {
     }
 
     fn open_file(&mut self, name: &str, last: LogPosition) -> Result<SnapshotReader<D::File>, SnapshotError> {
-        SnapshotReader::open(self.open_source(name, last)?, last)
+        SnapshotReader::open(self.open_source(name, last)?, Some(last))
     }
 
     fn open_source(&mut self, name: &str, last: LogPosition) -> Result<Source<D::File>, SnapshotError> {

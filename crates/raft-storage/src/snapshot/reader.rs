@@ -4,8 +4,8 @@ use bytes::Bytes;
 use raft_core::{LogPosition, Snapshot};
 
 use super::format::{
-    MAX_DESCRIPTION_BYTES, MAX_SNAPSHOT_CHUNK_BYTES, PART_HEADER_BYTES, TOTALS_BYTES, check_header, decode_description,
-    encode_totals, part_chain,
+    MAGIC, MAX_DESCRIPTION_BYTES, MAX_SNAPSHOT_CHUNK_BYTES, PART_HEADER_BYTES, TOTALS_BYTES, decode_description,
+    decode_header, encode_totals, part_chain,
 };
 use crate::SECTOR;
 use crate::disk::DiskFile;
@@ -46,7 +46,18 @@ pub struct SnapshotReader<F> {
 }
 
 impl<F: DiskFile> SnapshotReader<F> {
-    pub(super) fn open(source: Source<F>, last: LogPosition) -> Result<Self, SnapshotError> {
+    /// Opens a file whose name and directory say nothing about it.
+    pub(crate) fn of_copy(file: F, path: String) -> Result<Self, SnapshotError> {
+        let source = Source::new(file, path)?;
+        if source.size_bytes < SECTOR || source.read_array(0)? != MAGIC {
+            return Err(source.corrupt(0, "it does not begin like a backup of a node"));
+        }
+        decode_header(&source.path, &source.read_array(0)?)?;
+        Self::open(source, None)
+    }
+
+    /// `expected` is the last included entry that the file's name promises.
+    pub(super) fn open(source: Source<F>, expected: Option<LogPosition>) -> Result<Self, SnapshotError> {
         let (size, stated) = source.read_part_header(SECTOR)?;
         let size_bytes = usize::try_from(size).unwrap_or(usize::MAX);
         if size_bytes > MAX_DESCRIPTION_BYTES {
@@ -60,7 +71,7 @@ impl<F: DiskFile> SnapshotReader<F> {
         let Some(snapshot) = decode_description(&description) else {
             return Err(source.corrupt(SECTOR + 8, "the description is invalid"));
         };
-        if snapshot.last != last {
+        if expected.is_some_and(|last| snapshot.last != last) {
             let what = format!("the file holds the snapshot at {}", snapshot.last);
             return Err(source.corrupt(SECTOR + 8, what));
         }
@@ -71,7 +82,9 @@ impl<F: DiskFile> SnapshotReader<F> {
 
     /// Checks that the file belongs to the directory of `expected`.
     pub(super) fn check_owner(&self, expected: Identity) -> Result<(), SnapshotError> {
-        check_header(&self.source.path, &self.source.read_array(0)?, expected)
+        let path = &self.source.path;
+        let found = decode_header(path, &self.source.read_array(0)?)?;
+        if found == expected { Ok(()) } else { Err(SnapshotError::ForeignFile { path: path.clone(), found, expected }) }
     }
 
     /// Returns the file size in bytes.

@@ -76,9 +76,5 @@ pub(crate) fn folder_of(path: &Path) -> &Path {
 
 /// Makes the names in a folder durable.
 pub(crate) fn sync_folder(folder: &Path) -> io::Result<()> {
-    match File::open(folder)?.sync_all() {
-        // Some file systems, such as network ones, do not support it (fsync(2), EINVAL).
-        Err(error) if error.kind() == io::ErrorKind::InvalidInput => Ok(()),
-        synced => synced,
-    }
+    raft_storage::sync_directory(&File::open(folder)?)
 }

@@ -1,8 +1,6 @@
 //! Creates a cluster of one node from an existing state, for `raftd restore` and `raftd recover`.
 //!
-//! The state becomes the cluster's first snapshot. Cluster ID and disk ID are new, so nodes of the old cluster are
-//! rejected in the handshake, and votes given there do not count here. Forming a cluster needs all members at once, and
-//! only one has the state, so the others are added later (docs/internals/adr/0003).
+//! The state becomes the first snapshot of a `NewCluster`.
 //!
 //! Clients of the old cluster may have seen changes after this state. So revisions and lease IDs continue at the clock,
 //! far beyond any that they can know, even from an earlier restore of the same state (ADR 0031). That needs a feature level above 0: the cluster starts at
@@ -10,15 +8,11 @@
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
-use std::{fs, io};
 
 use kv_service::KvMachine;
-use raft_core::{
-    ClusterId, ClusterTime, Configuration, HardState, LogIndex, LogPosition, Member, NodeId, Snapshot, Term, Write,
-    WriteNumber,
-};
+use raft_core::{ClusterId, ClusterTime, LogIndex, LogPosition, NodeId, Term};
 use raft_node::StateMachine;
-use raft_storage::{Formation, FsDisk, OpenError, Options, SnapshotError, Snapshots, Storage, WriteError};
+use raft_storage::{FsDisk, FsFile, NewCluster, OpenError, Options, SnapshotError, SnapshotWriter};
 use redis_state::usage::Summary;
 
 use super::output::Progress;
@@ -58,41 +52,19 @@ impl FirstNode {
         Ok(Self { directory: directory.to_owned(), id, address: address.to_string() })
     }
 
-    /// Creates the data directory. The formation record is completed last, so that no server starts on an interrupted
-    /// restore.
+    /// Creates the data directory. No server starts on an interrupted restore.
     pub(crate) fn create(&self, machine: &mut KvMachine, index: LogIndex) -> Result<ClusterId, RunError> {
         machine.raise_feature_level(kv_store::FEATURE_LEVEL);
         machine.begin_new_history_at(clock());
         let disk = FsDisk::open(&self.directory)?;
         // Again, under the lock: another restore may have been faster.
         check_empty(&self.directory)?;
-        let mut options = Options::new(self.id);
-        let cluster = ClusterId((options.random)());
-        let (mut storage, _) = Storage::open(disk.clone(), options)?;
-        let identity = storage.identity();
-        let member = Member { disk: identity.disk, address: self.address.clone() };
-        let configuration = Configuration::of_voters([(self.id, member)]).with_feature_level(machine.feature_level());
-        let formation = |formed| Formation { cluster, configuration: configuration.clone(), formed };
-        let snapshot = Snapshot {
-            last: LogPosition::new(TERM, index.max(LogIndex(1))),
-            stamp: ClusterTime(machine.store().latest_stamp().0),
-            configuration: configuration.clone(),
-            // No entry has changed the configuration of the formation record.
-            configuration_index: LogIndex(0),
-        };
-        let hard_state = HardState { term: TERM, voted_for: None, floor: None };
-        let write = Write {
-            number: WriteNumber(1),
-            hard_state: Some(hard_state),
-            restart_after: None,
-            truncate_from: None,
-            entries: Vec::new(),
-        };
-        storage.append(&[write]).map_err(unwritten)?;
-        // From here on, releases of a lower feature level reject the directory.
-        storage.write_formation(formation(false)).map_err(unwritten)?;
-        write_state(&mut Snapshots::new(disk, identity), &snapshot, machine).map_err(OpenError::from)?;
-        storage.write_formation(formation(true)).map_err(unwritten)?;
+        let address = self.address.clone();
+        let mut new = NewCluster::begin(disk, Options::new(self.id), address, machine.feature_level(), TERM)?;
+        let last = LogPosition::new(TERM, index.max(LogIndex(1)));
+        let stamp = ClusterTime(machine.store().latest_stamp().0);
+        new.write_state(last, stamp, |writer| write_state(writer, machine)).map_err(OpenError::from)?;
+        let cluster = new.finish(Vec::new())?;
         data_dir::keep_etcd_out(&self.directory);
         Ok(cluster)
     }
@@ -116,45 +88,29 @@ fn clock() -> u64 {
     u64::try_from(since_origin.as_micros()).unwrap_or_default()
 }
 
-fn unwritten(error: WriteError) -> RunError {
-    OpenError::from(error).into()
-}
-
-fn write_state(
-    files: &mut Snapshots<FsDisk>,
-    snapshot: &Snapshot,
-    machine: &mut KvMachine,
-) -> Result<u64, SnapshotError> {
+fn write_state(writer: &mut SnapshotWriter<FsFile>, machine: &mut KvMachine) -> Result<(), SnapshotError> {
     let mut progress = Progress::begin();
     let mut written_bytes = 0;
-    let mut writer = files.begin(snapshot)?;
     let mut cursor = machine.begin_snapshot();
     while let Some(chunk) = machine.snapshot_chunk(&mut cursor, CHUNK_BYTES) {
         writer.append(&chunk)?;
         written_bytes += chunk.len() as u64;
         progress.report(format_args!("writing the state: {} MiB", written_bytes >> 20));
     }
-    files.finish(writer)
+    Ok(())
 }
 
-/// Nothing is overwritten. A new file system's `lost+found` and our own lock do not count.
+/// Nothing is overwritten.
 fn check_empty(directory: &Path) -> Result<(), RunError> {
-    let unreadable = |error| RunError::failed_at(format!("cannot read {}", directory.display()), error);
-    let entries = match fs::read_dir(directory) {
-        Ok(entries) => entries,
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
-        Err(error) => return Err(unreadable(error)),
-    };
-    for entry in entries {
-        let name = entry.map_err(unreadable)?.file_name();
-        if name != "lost+found" && name != "LOCK" {
-            let directory = directory.display();
-            return Err(RunError::Usage(format!(
-                "{directory} is not empty and was not changed; use a new directory, or empty it after an interrupted restore"
-            )));
-        }
+    let shown = directory.display();
+    let is_unused = raft_storage::is_unused(directory)
+        .map_err(|error| RunError::failed_at(format!("cannot read {shown}"), error))?;
+    if is_unused {
+        return Ok(());
     }
-    Ok(())
+    Err(RunError::Usage(format!(
+        "{shown} is not empty and was not changed; use a new directory, or empty it after an interrupted restore"
+    )))
 }
 
 /// Returns a summary of a state.

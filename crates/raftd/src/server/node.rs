@@ -151,6 +151,9 @@ pub(super) fn start_error(error: StartError) -> RunError {
         StartError::PortUnknown { .. } => RunError::Usage(error.to_string()),
         StartError::Protocol(_)
         | StartError::MachineNotEmpty { .. }
+        | StartError::Machine(_)
+        | StartError::ForeignMachine { .. }
+        | StartError::StateLost { .. }
         | StartError::CannotAcceptPeers
         | StartError::Listen { .. }
         | StartError::System { .. } => RunError::failed(error),

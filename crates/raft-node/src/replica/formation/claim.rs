@@ -22,6 +22,9 @@ const VALID_FOR: Duration = Duration::from_secs(5);
 /// A cluster that has been written to for longer is no accident: its address has merely belonged to another one before.
 const MAX_CONTESTED_AGE: Duration = Duration::from_secs(600);
 
+/// How many terms a restored cluster skips: more than the old one can have used after its backup.
+pub(crate) const TERM_JUMP: u64 = 1_000_000;
+
 /// How long a server listens before it forms a cluster alone. An election timeout is ten round trips between voters, which leaves
 /// time for a refused attempt and a handshake.
 #[doc(hidden)]
@@ -67,8 +70,9 @@ impl Contest {
 /// Whether the cluster was formed alone and empty a short time ago, and has not grown.
 fn may_be_an_accident(Formed { initial, raft, .. }: &Formed) -> bool {
     let is_alone = initial.members().count() == 1 && raft.configuration().members().count() == 1;
-    // Only a cluster that is created from an existing state begins above level 0. It must outlast the nodes of the old one.
-    let is_restored = initial.feature_level() > 0;
+    // Only a cluster that is created from an existing state begins above level 0, or in so high a term. It must outlast the nodes of
+    // the old one.
+    let is_restored = initial.feature_level() > 0 || raft.term().0 >= TERM_JUMP;
     // A contested cluster appends nothing, so it does not age.
     let end = raft.describe_snapshot(raft.log().last_index());
     let is_young = end.is_none_or(|end| Duration::from_nanos(end.stamp.0) < MAX_CONTESTED_AGE);

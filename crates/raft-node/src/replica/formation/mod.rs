@@ -14,6 +14,7 @@ use raft_storage::Formation;
 
 use self::agreement::{Agreement, Obstacle, Step};
 pub(super) use self::claim::Contest;
+pub(crate) use self::claim::TERM_JUMP;
 pub use self::claim::{CLAIM_WAIT, Claim, claim_wait};
 use super::shared::{Formed, Shared};
 use crate::event::NodeEvent;

@@ -6,7 +6,7 @@
 use std::collections::VecDeque;
 
 use bytes::{Bytes, BytesMut};
-use raft_core::{Instant, LogIndex, LogPosition, NodeId, ProposalRefusal};
+use raft_core::{Instant, LogIndex, LogPosition, NodeId, ProposalRefusal, Raft, Term};
 
 use super::forwards::{Forwards, milliseconds};
 use super::load::Load;
@@ -38,8 +38,18 @@ pub(super) struct QueuedCommand {
     pub(super) load: Load,
     /// The deadline to send with it if it is forwarded.
     pub(super) deadline: Instant,
-    /// Whether a follower forwarded it to this server. Then it is not forwarded again.
-    pub(super) was_forwarded: bool,
+    pub(super) route: Route,
+}
+
+/// Which leader may append a command.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::replica) enum Route {
+    /// Any: a follower forwards it.
+    ToLeader,
+    /// Only this server, as a follower has forwarded it here.
+    Here,
+    /// Only this server, in this term.
+    InTerm(Term),
 }
 
 /// An unapplied command in this leader's log. It counts towards the limits even after its request has timed out: a log
@@ -113,6 +123,7 @@ impl Commands {
         is_accepted: fn(&Bytes) -> bool,
         refusal: impl Fn(&Shared) -> Option<Failure>,
     ) {
+        self.refuse_other_terms(shared);
         loop {
             let batch = self.take_batch();
             if batch.is_empty() {
@@ -136,6 +147,14 @@ impl Commands {
         }
     }
 
+    fn refuse_other_terms(&mut self, shared: &mut Shared) {
+        let current = shared.raft().map(Raft::term);
+        let is_of_other_term =
+            |queued: &mut QueuedCommand| matches!(queued.route, Route::InTerm(term) if Some(term) != current);
+        let refused: Vec<_> = self.waiting.extract_if(.., is_of_other_term).collect();
+        refused.iter().for_each(|command| self.refuse(shared, command, Failure::NotLeader));
+    }
+
     fn forward(
         &mut self,
         shared: &mut Shared,
@@ -144,7 +163,7 @@ impl Commands {
         command: QueuedCommand,
     ) {
         match leader {
-            _ if command.was_forwarded => self.refuse(shared, &command, Failure::NotLeader),
+            _ if command.route != Route::ToLeader => self.refuse(shared, &command, Failure::NotLeader),
             None => self.refuse(shared, &command, Failure::NoLeader),
             Some(leader) => {
                 let QueuedCommand { request, command, load, deadline, .. } = command;

@@ -11,6 +11,7 @@ mod transfer;
 use bytes::Bytes;
 use raft_core::{Config, Instant, NodeId};
 
+pub(super) use self::commands::Route;
 use self::commands::{Commands, QueuedCommand};
 use self::forwards::{Forwarded, Forwards, milliseconds};
 use self::load::Load;
@@ -55,7 +56,7 @@ impl Requests {
         command: Bytes,
         effort: usize,
         deadline: Instant,
-        was_forwarded: bool,
+        route: Route,
     ) {
         let load = Load::of(&command, effort);
         let refusal = if let Some(refusal) = self.refusal(shared) {
@@ -63,7 +64,7 @@ impl Requests {
         } else if command.len() > MAX_COMMAND_BYTES {
             // In the log it would stop the disk of every server.
             Failure::TooLarge
-        } else if self.commands.admit(QueuedCommand { request, command, load, deadline, was_forwarded }) {
+        } else if self.commands.admit(QueuedCommand { request, command, load, deadline, route }) {
             return;
         } else {
             Failure::Overloaded

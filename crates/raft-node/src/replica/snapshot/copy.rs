@@ -54,19 +54,32 @@ impl<M: StateMachine> Snapshots<M> {
     /// Starts a copy of the state as it is, or as it was at index `covers` or later. If the latest snapshot is older, a
     /// new one is taken.
     pub(in crate::replica) fn begin_copy(&mut self, shared: &mut Shared, request: RequestId, covers: Option<LogIndex>) {
-        if shared.is_quarantined {
-            return shared.fail(request, Failure::NoLeader);
-        }
         let covers = covers.unwrap_or(shared.applied);
+        match self.keep_for_copy(shared, covers) {
+            Ok(Some(last)) => self.read_state(request, last, None),
+            Ok(None) => shared.answer(request, Answer::State(StateCopy::Pending { covers })),
+            Err(failure) => shared.fail(request, failure),
+        }
+    }
+
+    /// Keeps the file of a snapshot at `covers` or later for a while. `None` if one has to be taken first.
+    pub(in crate::replica) fn keep_for_copy(
+        &mut self,
+        shared: &Shared,
+        covers: LogIndex,
+    ) -> Result<Option<LogPosition>, Failure> {
+        if shared.is_quarantined {
+            return Err(Failure::NoLeader);
+        }
         let latest = shared.raft().and_then(|raft| raft.snapshot()).map(|snapshot| snapshot.last);
-        match latest.filter(|last| last.index >= covers) {
-            Some(last) if self.copies.keep(shared.now, last) => self.read_state(request, last, None),
-            Some(_) => shared.fail(request, Failure::Overloaded),
+        match latest.filter(|last| last.index >= covers && self.has_data(*last)) {
+            Some(last) if self.copies.keep(shared.now, last) => Ok(Some(last)),
+            Some(_) => Err(Failure::Overloaded),
             None => {
                 if covers <= shared.applied {
-                    self.require_unless_in_progress(covers);
+                    self.require_data(covers);
                 }
-                shared.answer(request, Answer::State(StateCopy::Pending { covers }));
+                Ok(None)
             }
         }
     }

@@ -4,9 +4,10 @@
 
 pub(super) mod copy;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use raft_core::{Instant, LogIndex, LogPosition, Raft};
+use raft_core::{Instant, LogIndex, LogPosition, Raft, Snapshot};
 
 use self::copy::Copies;
 use super::IMMEDIATELY;
@@ -52,6 +53,10 @@ pub(super) struct Snapshots<M: StateMachine> {
     retry_at: Instant,
     /// A snapshot at or after this index is needed, however little the log has grown.
     required: Option<LogIndex>,
+    /// Whether that must have data.
+    is_data_required: bool,
+    /// The snapshots without data, which only a durable machine has.
+    checkpoints: BTreeSet<LogPosition>,
     /// The last snapshot that was checked because another server rejected it. Each is checked once.
     checked: Option<LogPosition>,
     copies: Copies,
@@ -67,6 +72,7 @@ struct SnapshotInProgress<M: StateMachine> {
     size_bytes: u64,
     /// The last included index.
     last: LogIndex,
+    has_data: bool,
     /// Whether the machine has returned all chunks.
     is_complete: bool,
     /// Whether the file is being completed.
@@ -94,6 +100,8 @@ impl<M: StateMachine> Snapshots<M> {
             last_size_bytes: 0,
             retry_at: now,
             required: None,
+            is_data_required: false,
+            checkpoints: BTreeSet::new(),
             checked: None,
             copies: Copies::default(),
             jobs: Vec::new(),
@@ -120,6 +128,26 @@ impl<M: StateMachine> Snapshots<M> {
         if self.in_progress.is_none() {
             self.required = self.required.max(Some(at_least));
         }
+    }
+
+    /// Likewise, for a reader of its data, whom a checkpoint does not serve.
+    pub(super) fn require_data(&mut self, at_least: LogIndex) {
+        if self.in_progress.as_ref().is_none_or(|in_progress| !in_progress.has_data) {
+            self.required = self.required.max(Some(at_least));
+            self.is_data_required = true;
+        }
+    }
+
+    pub(super) fn has_data(&self, last: LogPosition) -> bool {
+        !self.checkpoints.contains(&last)
+    }
+
+    pub(super) fn note_with_data(&mut self, last: LogPosition) {
+        self.checkpoints.remove(&last);
+    }
+
+    pub(super) fn note_without_data(&mut self, last: LogPosition) {
+        self.checkpoints.insert(last);
     }
 
     /// Notes the size of the snapshot that the server started from.
@@ -170,12 +198,8 @@ impl<M: StateMachine> Snapshots<M> {
     /// # Errors
     /// If the machine cannot read that chunk.
     pub(super) fn advance(&mut self, shared: &mut Shared, machine: &mut M) -> std::io::Result<()> {
-        let negligible_bytes = self.growth(shared, 1) / 256;
-        if self.applied_bytes > self.quiet_since.1.saturating_add(negligible_bytes) {
-            self.quiet_since = (shared.now, self.applied_bytes);
-        }
-        if self.in_progress.is_none() && self.is_due(shared) {
-            self.begin(shared, machine);
+        if let Some(snapshot) = self.begin_if_due(shared, machine) {
+            self.jobs.push(SnapshotJob::Begin(snapshot));
         }
         if self.wakeup().is_none_or(|at| shared.now < at) {
             return Ok(());
@@ -197,21 +221,48 @@ impl<M: StateMachine> Snapshots<M> {
         Ok(())
     }
 
-    fn begin(&mut self, shared: &Shared, machine: &mut M) {
+    /// Begins a snapshot that a durable machine writes itself, if one is due. Also returns whether it must have data.
+    pub(super) fn delegate(&mut self, shared: &Shared, machine: &mut M) -> Option<(Snapshot, bool)> {
+        let snapshot = self.begin_if_due(shared, machine)?;
+        // An export may be in use, so no checkpoint may take its name.
+        let latest = shared.raft().and_then(Raft::snapshot);
+        let replaces_export = latest.is_some_and(|latest| latest.last == snapshot.last && self.has_data(latest.last));
+        let has_data = std::mem::take(&mut self.is_data_required) || replaces_export;
+
+        let in_progress = self.in_progress.as_mut()?;
+        in_progress.has_data = has_data;
+        in_progress.is_complete = true;
+        in_progress.is_finishing = true;
+        Some((snapshot, has_data))
+    }
+
+    pub(super) const fn is_in_progress(&self) -> bool {
+        self.in_progress.is_some()
+    }
+
+    fn begin_if_due(&mut self, shared: &Shared, machine: &mut M) -> Option<Snapshot> {
+        let negligible_bytes = self.growth(shared, 1) / 256;
+        if self.applied_bytes > self.quiet_since.1.saturating_add(negligible_bytes) {
+            self.quiet_since = (shared.now, self.applied_bytes);
+        }
+        if self.is_in_progress() || !self.is_due(shared) {
+            return None;
+        }
         let describe = |raft: &Raft| raft.describe_snapshot_with(shared.applied, shared.applied_stamp);
-        let Some(snapshot) = shared.raft().and_then(describe) else { return };
+        let snapshot = shared.raft().and_then(describe)?;
         let (view, last) = (machine.begin_snapshot(), snapshot.last.index);
         self.in_progress = Some(SnapshotInProgress {
             view,
             waiting_chunks: 1,
             size_bytes: 0,
             last,
+            has_data: true,
             is_complete: false,
             is_finishing: false,
             next_chunk: shared.now,
         });
         (self.applied_bytes, self.freed_bytes, self.quiet_since, self.required) = (0, 0, (shared.now, 0), None);
-        self.jobs.push(SnapshotJob::Begin(snapshot));
+        Some(snapshot)
     }
 
     /// Completes the snapshot once the log on this disk reaches its last included entry (rule 9). Under steady load a
@@ -255,8 +306,12 @@ impl<M: StateMachine> Snapshots<M> {
     }
 
     /// Handles a complete and durable snapshot.
-    pub(super) fn handle_taken(&mut self, size_bytes: u64) {
-        (self.in_progress, self.last_size_bytes) = (None, size_bytes);
+    pub(super) fn handle_taken(&mut self, last: LogPosition, size_bytes: u64) {
+        match self.in_progress.take() {
+            Some(SnapshotInProgress { has_data: false, .. }) => self.note_without_data(last),
+            Some(_) | None => self.note_with_data(last),
+        }
+        self.last_size_bytes = size_bytes;
     }
 
     /// Handles a failed snapshot. Another one is still needed.
@@ -287,11 +342,13 @@ impl<M: StateMachine> Snapshots<M> {
         self.checked = None;
     }
 
-    /// Removes the snapshot files that are not needed any more.
-    pub(super) fn remove_unused(&mut self, shared: &Shared) {
+    /// Removes the snapshot files that neither the protocol nor a copy needs, except for `kept`.
+    pub(super) fn remove_unused(&mut self, shared: &Shared, kept: impl Iterator<Item = LogPosition>) {
         if let Some(raft) = shared.raft() {
             let mut in_use = raft.snapshots_in_use();
             in_use.extend(self.copies.snapshots_in_use(shared.now));
+            in_use.extend(kept);
+            self.checkpoints.retain(|last| in_use.contains(last));
             self.jobs.push(SnapshotJob::Keep(in_use));
         }
     }

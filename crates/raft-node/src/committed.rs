@@ -1,0 +1,15 @@
+//! What a state machine knows about a command besides its content.
+
+use raft_core::{ClusterTime, LogIndex};
+
+/// The log entry of a committed command. It is the same on every replica.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Committed {
+    /// Its index. Indices increase, with gaps.
+    pub index: LogIndex,
+    /// The only clock that a machine may use: nanoseconds in which the cluster has had a leader. It never decreases.
+    pub stamp: ClusterTime,
+    /// The cluster's [feature level](crate::FeatureLevels) at this entry.
+    pub level: u32,
+}

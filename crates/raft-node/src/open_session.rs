@@ -1,0 +1,88 @@
+//! The session in which the handles of a node send typed commands (§6.3): the client's half of exactly-once.
+
+use std::collections::BTreeSet;
+use std::panic::AssertUnwindSafe;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use serde::{Deserialize, Serialize};
+
+/// Names a session by the entry that opened it. A cluster from a backup uses indices again, but hardly with the same stamps.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub(crate) struct SessionId {
+    pub(crate) index: u64,
+    pub(crate) stamp: u64,
+}
+
+/// Identifies a request, so that its copies are recognised.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Request {
+    pub(crate) session: SessionId,
+    pub(crate) sequence: u64,
+    /// No caller waits for the requests below this one any more, so their replies can be dropped.
+    pub(crate) lowest_open: u64,
+}
+
+/// The node's session, if it has one.
+#[derive(Debug, Default)]
+pub(crate) struct SessionSlot {
+    current: Mutex<Option<Arc<OpenSession>>>,
+    /// Held by the one caller that opens a session. It guards no data.
+    pub(crate) opening: AssertUnwindSafe<tokio::sync::Mutex<()>>,
+}
+
+impl SessionSlot {
+    pub(crate) fn current(&self) -> Option<Arc<OpenSession>> {
+        lock(&self.current).clone()
+    }
+
+    pub(crate) fn open(&self, id: SessionId) -> Arc<OpenSession> {
+        let session = Arc::new(OpenSession { id, sequences: Mutex::default() });
+        Arc::clone(lock(&self.current).insert(session))
+    }
+
+    /// Forgets a session that has expired, unless another caller has replaced it.
+    pub(crate) fn close(&self, id: SessionId) {
+        lock(&self.current).take_if(|session| session.id == id);
+    }
+}
+
+#[derive(Debug)]
+pub(crate) struct OpenSession {
+    id: SessionId,
+    sequences: Mutex<Sequences>,
+}
+
+#[derive(Debug, Default)]
+struct Sequences {
+    last: u64,
+    open: BTreeSet<u64>,
+}
+
+impl OpenSession {
+    /// Numbers a request, from 1.
+    pub(crate) fn begin(self: Arc<Self>) -> OpenRequest {
+        let mut sequences = lock(&self.sequences);
+        sequences.last += 1;
+        let sequence = sequences.last;
+        sequences.open.insert(sequence);
+        let lowest_open = sequences.open.first().copied().unwrap_or(sequence);
+        drop(sequences);
+        OpenRequest { request: Request { session: self.id, sequence, lowest_open }, session: self }
+    }
+}
+
+/// A request whose caller may still retry it. Dropping it ends that, also when the caller's future is cancelled.
+pub(crate) struct OpenRequest {
+    pub(crate) request: Request,
+    session: Arc<OpenSession>,
+}
+
+impl Drop for OpenRequest {
+    fn drop(&mut self) {
+        lock(&self.session.sequences).open.remove(&self.request.sequence);
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

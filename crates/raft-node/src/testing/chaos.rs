@@ -1,0 +1,142 @@
+//! Runs with random commands, faults and orders of events.
+
+use std::any::Any;
+use std::ops::Range;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::rc::Rc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use raft_core::NodeId;
+
+use super::cluster::Cluster;
+use super::host::Host;
+use super::oracle::NewMachine;
+use super::rig::Step;
+use super::violation::{Violation, ViolationKind};
+use crate::machine::StateMachine;
+
+/// A run has so many periods, each with its own faults.
+const PERIODS: usize = 12;
+/// The most steps in a period, and the fewest.
+const PERIOD_STEPS: Range<u64> = 100..500;
+/// The most writes that a disk does after its power failure is planned.
+const MAX_WRITES_BEFORE_FAILURE: u64 = 12;
+
+/// What the runs of [`check`] have exercised.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Coverage {
+    /// The commands that were committed.
+    pub commands: u64,
+    /// The power failures.
+    pub crashes: u64,
+    /// The snapshots that followers got from a leader.
+    pub snapshots_installed: u64,
+}
+
+/// Runs a machine on three or five nodes, once for each seed, under power failures, partitions, lost messages and stalled disks.
+///
+/// `new_machine` is called at each start of a node. `new_command` makes a command from a random number. Let the commands meet
+/// each other: ten keys find more than a million.
+///
+/// # Errors
+/// The first violation of what the [module](super) lists. Its seed repeats it, unless the machine itself is left to chance.
+pub fn check<M: StateMachine>(
+    seeds: Range<u64>,
+    new_machine: impl Fn(&Host) -> M + 'static,
+    mut new_command: impl FnMut(u64) -> Bytes,
+) -> Result<Coverage, Violation> {
+    let new_machine: NewMachine<M> = Rc::new(new_machine);
+    let mut coverage = Coverage::default();
+    for seed in seeds {
+        let nodes = if seed % 4 == 3 { 5 } else { 3 };
+        let mut cluster = Cluster::stopped(seed, nodes, Rc::clone(&new_machine));
+        match catch_unwind(AssertUnwindSafe(|| cluster.play(&mut new_command))) {
+            Ok(result) => result?,
+            Err(panic) => {
+                cluster.report(ViolationKind::Failure.finding(format!("a panic: {}", message_of(&*panic))));
+                cluster.violation().map_or(Ok(()), Err)?;
+            }
+        }
+        let observer = &cluster.rig.program;
+        coverage.commands += observer.oracle.commands().count() as u64;
+        coverage.crashes += observer.crashes;
+        coverage.snapshots_installed += observer.snapshots_installed;
+    }
+    Ok(coverage)
+}
+
+fn message_of(panic: &(dyn Any + Send)) -> &str {
+    let formatted = panic.downcast_ref::<String>().map(String::as_str);
+    formatted.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("without a message")
+}
+
+impl<M: StateMachine> Cluster<M> {
+    fn play(&mut self, new_command: &mut impl FnMut(u64) -> Bytes) -> Result<(), Violation> {
+        self.restart_all();
+        for _ in 0..PERIODS {
+            if self.rig.program.finding.is_some() {
+                break;
+            }
+            self.wait_for_leader();
+            // The first fault stays for a while, so that a node falls behind. The second meets the cluster in that state.
+            for _ in 0..2 {
+                for _ in 0..PERIOD_STEPS.start + self.draw() % (PERIOD_STEPS.end - PERIOD_STEPS.start) {
+                    self.take_random_step(new_command);
+                }
+                self.begin_fault();
+            }
+            self.heal();
+            self.restart_all();
+        }
+        self.converge()
+    }
+
+    fn take_random_step(&mut self, new_command: &mut impl FnMut(u64) -> Bytes) {
+        let steps: Vec<Step> = self.rig.steps().collect();
+        match (self.draw() % 100, self.choose(&steps)) {
+            (0..4, _) => {
+                let node = self.any_node();
+                let random = self.draw();
+                self.submit(node, new_command(random));
+            }
+            (4, Some(Step::Deliver(link))) => self.rig.lose(link),
+            (5..8, _) | (_, None) => {
+                let pause = Duration::from_millis(self.draw() % 20);
+                self.rig.pass_time_to(self.rig.now.after(pause));
+            }
+            (_, Some(step)) => self.rig.run(step),
+        }
+    }
+
+    fn begin_fault(&mut self) {
+        let node = self.any_node();
+        let writes = self.draw() % MAX_WRITES_BEFORE_FAILURE;
+        match self.draw() % 10 {
+            0..3 => self.crash(node),
+            3 => {
+                self.nodes().into_iter().for_each(|node| self.crash(node));
+                self.restart_all();
+            }
+            4 | 5 => self.isolate(node),
+            6 => _ = self.rig.stalled.insert(node),
+            // These cut the power in the middle of a step.
+            7 if self.rig.is_running(node) => self.rig.server(node).disk.fail_after(writes),
+            8 if self.rig.is_running(node) => self.rig.server(node).host.disk.fail_after(writes),
+            _ => self.empty_machine(node),
+        }
+    }
+
+    /// Restarts a node without the files of its machine. That is always the same node, since one must keep the state.
+    fn empty_machine(&mut self, any: NodeId) {
+        let node = *self.rig.program.emptied.get_or_insert(any);
+        self.crash(node);
+        self.rig.server(node).host = self.rig.new_host(node);
+        self.restart(node);
+    }
+
+    fn any_node(&mut self) -> NodeId {
+        self.choose(&self.nodes()).expect("a cluster has a node")
+    }
+}

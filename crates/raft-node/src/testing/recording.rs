@@ -1,0 +1,71 @@
+//! A run as a page for the live view: the nodes' own events, and the faults that they cannot report.
+
+use std::collections::BTreeMap;
+use std::io::{self, Write};
+use std::path::PathBuf;
+
+use raft_core::{Instant, NodeId};
+use raft_view::{Cursor, Detail, Event, Fault, Kind, Request};
+
+use crate::machine::StateMachine;
+use crate::replica::Replica;
+
+#[derive(Debug, Default)]
+pub(super) struct Recording {
+    events: Vec<Event>,
+    /// How far the events of each node are taken; `None` after a crash.
+    cursors: BTreeMap<NodeId, Option<Cursor>>,
+}
+
+impl Recording {
+    /// Takes the new events of a node.
+    pub(super) fn follow<M: StateMachine, W>(&mut self, now: Instant, replica: &mut Replica<M, W>) {
+        let id = replica.id();
+        let known = self.cursors.get(&id).copied();
+        if known == Some(None) {
+            self.push_fault(now, id, Fault::Restart, None);
+        }
+        let mut cursor = known.flatten();
+        let mut has_more = true;
+        replica.record_everything();
+        while has_more {
+            for Event { kind, .. } in replica.read_events(now, Request::new(cursor, Detail::Values)) {
+                if let Kind::Header(header) = &kind {
+                    has_more = header.more;
+                    // The page needs only the first header of a process.
+                    if cursor.replace(header.cursor).is_some() {
+                        continue;
+                    }
+                }
+                self.push(now, id, kind);
+            }
+        }
+        self.cursors.insert(id, cursor);
+    }
+
+    pub(super) fn note_crash(&mut self, now: Instant, id: NodeId) {
+        self.cursors.insert(id, None);
+        self.push_fault(now, id, Fault::Kill, None);
+    }
+
+    pub(super) fn push_fault(&mut self, now: Instant, id: NodeId, fault: Fault, peer: Option<NodeId>) {
+        self.push(now, id, Kind::Fault { fault, peer: peer.map(NodeId::as_u64), ms: None });
+    }
+
+    /// Notes a violation, to which the page offers a shortcut.
+    pub(super) fn note_violation(&mut self, what: &str) {
+        let (t, node) = self.events.last().map_or((0, 1), |last| (last.t, last.node));
+        self.events.push(Event { t, node, kind: Kind::Note { text: format!("VIOLATION {what}") } });
+    }
+
+    /// Writes the page to a new file in the temporary directory.
+    pub(super) fn save(&self, seed: u64) -> io::Result<PathBuf> {
+        let mut file = tempfile::Builder::new().prefix(&format!("raft-seed-{seed}-")).suffix(".html").tempfile()?;
+        file.write_all(raft_view::recording_page(&format!("Seed {seed}"), &self.events).as_bytes())?;
+        file.into_temp_path().keep().map_err(|failed| failed.error)
+    }
+
+    fn push(&mut self, now: Instant, id: NodeId, kind: Kind) {
+        self.events.push(Event { t: now.0 / 1_000, node: id.as_u64(), kind });
+    }
+}

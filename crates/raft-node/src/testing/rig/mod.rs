@@ -1,0 +1,329 @@
+//! Servers with real storages on disks in memory. The caller decides what is delivered, lost or synced, which server crashes, and when
+//! time passes. Nothing else happens, so equal choices give equal runs.
+//!
+//! This is the mechanism of [`Cluster`](super::Cluster). The tests of this workspace use it directly, and it is not covered by the
+//! promise of compatibility.
+
+mod links;
+mod probe;
+mod processes;
+mod steps;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
+
+use raft_core::{Instant, NodeId, PeerIdentity};
+use raft_net::{Frame, Welcome};
+use raft_storage::{MIN_SEGMENT_BYTES, MemDisk, Storage};
+
+pub use self::links::Link;
+pub use self::probe::Probe;
+pub use self::steps::Step;
+use super::host::Host;
+use crate::admission::ConnectionId;
+use crate::config::NodeConfig;
+use crate::error::NodeError;
+use crate::event::NodeEvent;
+use crate::io::log_writer::DiskQueue;
+use crate::io::machine_worker::SnapshotFile;
+use crate::io::snapshot_worker::SnapshotWorker;
+use crate::jobs::{DiskCompletion, DiskJob, MachineDone, MachineJob, SnapshotDone, SnapshotJob};
+use crate::machine::StateMachine;
+use crate::peer_message::{PeerMessage, STREAMED_CHUNKS_VERSION};
+use crate::replica::{LogRead, Replica};
+use crate::server::{Actions, Server};
+use crate::service::{Service, Waiter};
+
+/// What runs on the servers of a rig, and observes them.
+pub trait Program: Sized {
+    /// The state machine.
+    type Machine: StateMachine;
+    /// The service.
+    type Service: Service<Self::Machine>;
+
+    /// Creates what a server is started with.
+    fn launch(&mut self, id: NodeId, host: &Host) -> (Self::Machine, Self::Service);
+
+    /// The server has recovered from its disk, and done nothing yet.
+    fn handle_start(&mut self, _now: Instant, _server: &mut ServerOf<Self>) {}
+
+    /// The server has returned actions, which are not executed yet.
+    fn handle_actions(&mut self, _now: Instant, _server: &mut ServerOf<Self>, _actions: &Actions<Self::Machine>) {}
+
+    /// The server is gone.
+    fn handle_crash(&mut self, _now: Instant, _id: NodeId) {}
+
+    /// The server stops, although its disks work. A crash follows.
+    fn handle_failure(&mut self, id: NodeId, error: NodeError) {
+        panic!("{id} has stopped: {error}");
+    }
+}
+
+/// The server of a program.
+pub type ServerOf<P> = Server<<P as Program>::Machine, <P as Program>::Service>;
+
+/// Its replica.
+pub type ReplicaOf<P> = Replica<
+    <P as Program>::Machine,
+    Waiter<<P as Program>::Machine, <<P as Program>::Service as Service<<P as Program>::Machine>>::Waiter>,
+>;
+
+/// The address where peers reach a server.
+#[must_use]
+pub fn address_of(id: NodeId) -> String {
+    format!("{id}:1")
+}
+
+/// A server: its disks, and its process if it is running.
+pub struct Site<P: Program> {
+    /// Its data directory.
+    pub disk: MemDisk,
+    /// The files of its machine.
+    pub host: Host,
+    /// The members that it forms a cluster with.
+    pub listed: BTreeMap<NodeId, String>,
+    /// Where a joining node looks for the members.
+    pub known_members: Vec<NodeId>,
+    /// The version of the links that it announces.
+    pub link_version: u32,
+    /// Its process.
+    pub running: Option<Running<P>>,
+    /// The events of all its incarnations.
+    pub events: Vec<NodeEvent>,
+}
+
+/// A process, and the queues between its threads.
+pub struct Running<P: Program> {
+    /// All of its logic.
+    pub server: ServerOf<P>,
+    /// Its node ID, disk and incarnation.
+    pub identity: PeerIdentity,
+    /// The servers that it has links to.
+    pub peers: BTreeSet<NodeId>,
+    /// What it has sent to its clients.
+    pub frames: Vec<(ConnectionId, Frame)>,
+    /// The disk jobs that have not begun.
+    pub jobs: Vec<DiskJob>,
+    /// Those that wait for space.
+    pub queue: DiskQueue,
+    storage: Storage<MemDisk>,
+    done: VecDeque<DiskCompletion>,
+    snapshots: SnapshotWorker<MemDisk>,
+    snapshot_jobs: VecDeque<SnapshotJob<P::Machine>>,
+    snapshots_done: VecDeque<SnapshotDone<P::Machine>>,
+    log_reads: VecDeque<LogRead>,
+    machine_jobs: VecDeque<MachineJob>,
+    snapshot_file: Option<SnapshotFile>,
+    machine_done: VecDeque<MachineDone>,
+}
+
+/// See the [module](self).
+pub struct Rig<P: Program> {
+    /// What runs on the servers.
+    pub program: P,
+    /// The clock of all servers.
+    pub now: Instant,
+    /// The settings of the servers that start from now on, except for their IDs and addresses.
+    pub config: NodeConfig,
+    /// Whether they evict entries from memory, as a real node does.
+    pub is_log_on_disk: bool,
+    /// The servers.
+    pub servers: BTreeMap<NodeId, Site<P>>,
+    /// Directed pairs that cannot reach each other: sending fails.
+    pub cut: BTreeSet<(NodeId, NodeId)>,
+    /// Links with a full queue: sending fails.
+    pub full: BTreeSet<(NodeId, NodeId)>,
+    /// Directed pairs whose handshakes are still in flight.
+    pub unannounced: BTreeSet<(NodeId, NodeId)>,
+    /// Paused processes: no time passes for them, and nothing arrives.
+    pub paused: BTreeSet<NodeId>,
+    /// Servers with a stalled disk.
+    pub stalled: BTreeSet<NodeId>,
+    /// Other addresses at which servers respond.
+    pub moved: BTreeMap<String, NodeId>,
+    links: links::Links,
+    draws: u128,
+    hosts: u64,
+    seed: u64,
+}
+
+impl<P: Program> Rig<P> {
+    /// Creates `count` servers with empty disks. None is started.
+    pub fn of(program: P, count: u64, seed: u64) -> Self {
+        let config = NodeConfig {
+            segment_size_bytes: MIN_SEGMENT_BYTES,
+            state_check_interval: Duration::from_secs(1),
+            ..NodeConfig::alone("")
+        };
+        let mut rig = Self {
+            program,
+            now: Instant(0),
+            config,
+            is_log_on_disk: true,
+            servers: BTreeMap::new(),
+            cut: BTreeSet::new(),
+            full: BTreeSet::new(),
+            unannounced: BTreeSet::new(),
+            paused: BTreeSet::new(),
+            stalled: BTreeSet::new(),
+            moved: BTreeMap::new(),
+            links: links::Links::default(),
+            draws: u128::from(seed) << 64,
+            hosts: 0,
+            seed,
+        };
+        let listed: BTreeMap<_, _> = (1..=count).filter_map(NodeId::new).map(|id| (id, address_of(id))).collect();
+        for id in listed.keys() {
+            rig.add_joining_node(*id, &[]);
+            rig.server(*id).listed.clone_from(&listed);
+        }
+        rig
+    }
+
+    /// Adds a server with an empty disk that joins through the servers at `known_members`. It is not started.
+    pub fn add_joining_node(&mut self, id: NodeId, known_members: &[NodeId]) {
+        let site = Site {
+            disk: MemDisk::new(),
+            host: self.new_host(id),
+            listed: BTreeMap::new(),
+            known_members: known_members.to_vec(),
+            link_version: STREAMED_CHUNKS_VERSION,
+            running: None,
+            events: Vec::new(),
+        };
+        self.servers.insert(id, site);
+    }
+
+    /// Returns an empty host for the machine of server `id`.
+    pub fn new_host(&mut self, id: NodeId) -> Host {
+        self.hosts += 1;
+        Host::new(format!("seed-{}-{id}-{}", self.seed, self.hosts))
+    }
+
+    /// The IDs of all servers.
+    pub fn ids(&self) -> Vec<NodeId> {
+        self.servers.keys().copied().collect()
+    }
+
+    /// Returns a server, which must exist.
+    pub fn server(&mut self, id: NodeId) -> &mut Site<P> {
+        self.servers.get_mut(&id).unwrap_or_else(|| panic!("there is no {id}"))
+    }
+
+    /// Whether the server exists, and has a process.
+    pub fn is_running(&self, id: NodeId) -> bool {
+        self.servers.get(&id).is_some_and(|site| site.running.is_some())
+    }
+
+    /// Returns the process of a server, which must be running.
+    pub fn running(&self, id: NodeId) -> &Running<P> {
+        let running = self.servers.get(&id).and_then(|site| site.running.as_ref());
+        running.unwrap_or_else(|| panic!("{id} is not running"))
+    }
+
+    /// Likewise. [`Rig::flush`] executes what follows from a change.
+    pub fn running_mut(&mut self, id: NodeId) -> &mut Running<P> {
+        self.server(id).running.as_mut().unwrap_or_else(|| panic!("{id} is not running"))
+    }
+
+    /// Returns the replica of a server, which must be running.
+    pub fn replica(&self, id: NodeId) -> &ReplicaOf<P> {
+        self.running(id).server.replica()
+    }
+
+    /// The servers that are running and not paused.
+    pub fn awake(&self) -> impl Iterator<Item = NodeId> {
+        self.servers.keys().copied().filter(|id| self.is_running(*id) && !self.paused.contains(id))
+    }
+
+    /// The leader that all of these follow.
+    pub fn agreed_leader(&self) -> Option<NodeId> {
+        let leader = self.awake().find(|id| self.replica(*id).leader() == Some(*id))?;
+        self.awake().all(|id| self.replica(id).leader() == Some(leader)).then_some(leader)
+    }
+
+    /// Calls `act` with a replica, and executes the actions that follow.
+    pub fn with<R>(&mut self, id: NodeId, act: impl FnOnce(&mut ReplicaOf<P>, Instant) -> R) -> R {
+        let now = self.now;
+        let replica = self.running_mut(id).server.replica_mut();
+        replica.begin_iteration();
+        let result = act(replica, now);
+        self.flush(id);
+        result
+    }
+
+    /// Sends a server's messages and queues its jobs, until it has none left.
+    pub fn flush(&mut self, id: NodeId) {
+        while let Some(Site { running: Some(running), events: logged, .. }) = self.servers.get_mut(&id) {
+            let actions = running.server.flush(self.now);
+            self.program.handle_actions(self.now, &mut running.server, &actions);
+            let is_done = actions.is_empty();
+            let Actions { peers, messages, jobs, snapshot_jobs, replies, events } = actions;
+            if let Some(peers) = peers {
+                running.peers = peers.into_keys().collect();
+            }
+            running.jobs.extend(jobs);
+            running.snapshot_jobs.extend(snapshot_jobs);
+            running.frames.extend(replies.frames);
+            logged.extend(events);
+
+            let has_inquired = self.answer_inquiries(id);
+            messages.iter().for_each(|(to, message)| self.send(id, *to, message));
+            if is_done && !has_inquired {
+                return self.finish_iteration(id);
+            }
+        }
+    }
+
+    fn finish_iteration(&mut self, id: NodeId) {
+        let running = self.running_mut(id);
+        let replica = running.server.replica_mut();
+        running.log_reads.extend(replica.take_log_reads());
+        running.machine_jobs.extend(replica.take_machine_jobs());
+        if let Err(error) = running.server.check_machine() {
+            self.fail(id, error);
+        }
+    }
+
+    /// Answers inquiries at once. Returns whether there were any.
+    fn answer_inquiries(&mut self, id: NodeId) -> bool {
+        let inquiries = self.running_mut(id).server.take_inquiries();
+        let has_inquired = !inquiries.is_empty();
+        for inquiry in inquiries {
+            let there = self.moved.get(&inquiry.address).copied();
+            let there = there.or_else(|| self.ids().into_iter().find(|id| address_of(*id) == inquiry.address));
+            let welcome = there.filter(|there| self.is_running(*there)).map(|there| self.welcome_of(there));
+            let now = self.now;
+            self.running_mut(id).server.handle_inquired(now, inquiry, welcome.as_ref());
+        }
+        has_inquired
+    }
+
+    fn welcome_of(&self, id: NodeId) -> Welcome {
+        let PeerIdentity { disk, incarnation, .. } = self.running(id).identity;
+        Welcome {
+            version: 1,
+            cluster: self.replica(id).cluster().map(|cluster| cluster.0),
+            id: id.as_u64(),
+            disk: disk.0,
+            incarnation: incarnation.0,
+            client_address: String::new(),
+            cluster_time_ns: 0,
+            leader: None,
+        }
+    }
+
+    /// Calls `act` with a running server, the time, and a source of numbers that never repeat.
+    fn with_draws(&mut self, id: NodeId, act: impl FnOnce(&mut ServerOf<P>, Instant, &mut dyn FnMut() -> u128)) {
+        let (now, mut draws) = (self.now, self.draws);
+        act(&mut self.running_mut(id).server, now, &mut || {
+            draws += 1;
+            draws
+        });
+        self.draws = draws;
+    }
+
+    fn receive(&mut self, id: NodeId, from: PeerIdentity, message: PeerMessage) {
+        self.with_draws(id, |server, now, draw| server.handle_peer(now, from, message, draw));
+    }
+}

@@ -1,0 +1,138 @@
+//! How the processes of the servers begin and end.
+
+use std::collections::{BTreeSet, VecDeque};
+
+use raft_core::{NodeId, PeerIdentity};
+use raft_storage::MemDisk;
+
+use super::{Program, Rig, Running, address_of};
+use crate::config::NodeConfig;
+use crate::error::{NodeError, StartError};
+use crate::io::log_writer::DiskQueue;
+use crate::server::{Randomness, RecoveredServer, Server};
+
+impl<P: Program> Rig<P> {
+    /// Starts a server on its disk.
+    ///
+    /// # Errors
+    /// As a real node.
+    pub fn try_start(&mut self, id: NodeId) -> Result<(), StartError> {
+        self.draws += 1 << 32;
+        let mut draws = self.draws;
+        let ids = Box::new(move || {
+            draws += 1;
+            draws
+        });
+        // Apart from the numbers that the process draws later.
+        self.draws += 1 << 32;
+        let randomness =
+            Randomness { seed: self.seed ^ (id.as_u64() << 32) ^ u64::from((self.draws >> 32) as u32), ids };
+        let site = self.server(id);
+        let (disk, host, cluster) = (site.disk.clone(), site.host.clone(), site.listed.clone());
+        let join = site.known_members.iter().copied().map(address_of).collect();
+        let config = NodeConfig { id, listen: address_of(id), cluster, join, ..self.config.clone() };
+        let (machine, service) = self.program.launch(id, &host);
+
+        let RecoveredServer { storage, snapshots, mut server, .. } =
+            Server::recover_as(&config, disk, randomness, machine, service, self.is_log_on_disk, self.now)?;
+        server.set_own_address(address_of(id));
+        server.make_inquiries();
+        self.program.handle_start(self.now, &mut server);
+        self.server(id).running = Some(Running {
+            server,
+            identity: PeerIdentity { id, disk: storage.identity().disk, incarnation: storage.incarnation() },
+            peers: BTreeSet::new(),
+            frames: Vec::new(),
+            jobs: Vec::new(),
+            queue: DiskQueue::new(&storage),
+            storage,
+            done: VecDeque::new(),
+            snapshots,
+            snapshot_jobs: VecDeque::new(),
+            snapshots_done: VecDeque::new(),
+            log_reads: VecDeque::new(),
+            machine_jobs: VecDeque::new(),
+            snapshot_file: None,
+            machine_done: VecDeque::new(),
+        });
+
+        for other in self.ids() {
+            self.open_links(id, other);
+            if other != id && self.is_running(other) {
+                self.announce(id, other);
+                self.announce(other, id);
+            }
+        }
+        self.flush(id);
+        Ok(())
+    }
+
+    /// Likewise, and panics if it does not start.
+    pub fn start(&mut self, id: NodeId) {
+        self.try_start(id).unwrap_or_else(|error| panic!("{id} does not start: {error}"));
+    }
+
+    /// Starts the servers that are not running.
+    pub fn start_all(&mut self) {
+        for id in self.ids() {
+            if !self.is_running(id) {
+                self.start(id);
+            }
+        }
+    }
+
+    /// Cuts the power: the process ends, and `choose` returns how many of the unsynced versions of a sector or a name survive.
+    pub fn crash_keeping(&mut self, id: NodeId, mut choose: impl FnMut(usize) -> usize) {
+        let site = self.server(id);
+        let Some(running) = site.running.take() else { return };
+        // A database that is dropped would write what a power failure loses.
+        site.host.disk.fail_after(0);
+        drop(running);
+        for disk in [&site.disk, &site.host.disk] {
+            disk.crash(|_, versions| choose(versions));
+        }
+        self.close_links_of(id);
+        self.program.handle_crash(self.now, id);
+    }
+
+    /// Cuts the power, and loses everything that was not synced.
+    pub fn crash(&mut self, id: NodeId) {
+        self.crash_keeping(id, |_| 0);
+    }
+
+    /// Replaces the disks by empty ones. The server must not be running.
+    pub fn wipe(&mut self, id: NodeId) {
+        assert!(!self.is_running(id), "{id} is running");
+        self.server(id).host = self.new_host(id);
+        self.server(id).disk = MemDisk::new();
+    }
+
+    /// Ends a process that cannot continue. That is expected if one of its disks was made to fail.
+    pub(super) fn fail(&mut self, id: NodeId, error: NodeError) {
+        let site = self.server(id);
+        let has_lost_power = site.disk.heal() | site.host.disk.heal();
+        if !has_lost_power {
+            self.program.handle_failure(id, error);
+        }
+        // The newest version of every other change survives.
+        let mut is_kept = false;
+        self.crash_keeping(id, |versions| {
+            is_kept = !is_kept;
+            if is_kept { versions } else { 0 }
+        });
+    }
+
+    /// Finds the members at the addresses that a joining node was given.
+    pub(super) fn find_members(&mut self, id: NodeId) {
+        if !self.replica(id).seeks_members() {
+            return;
+        }
+        for seed in self.server(id).known_members.clone() {
+            let is_reachable = !self.cut.contains(&(id, seed)) && !self.cut.contains(&(seed, id));
+            if is_reachable && self.is_running(seed) {
+                let welcome = self.welcome_of(seed);
+                self.running_mut(id).server.handle_seed(address_of(seed), &welcome);
+            }
+        }
+    }
+}

@@ -1,0 +1,210 @@
+//! What the threads and links of the servers do next, and the clock.
+
+use std::time::Duration;
+
+use raft_core::{Instant, NodeId};
+use raft_storage::LogReader;
+
+use super::{Link, Program, Rig};
+use crate::error::NodeError;
+use crate::io::machine_worker::{MachineWorker, Progress};
+use crate::machine::StateMachine;
+
+/// So many steps at one instant are a loop.
+const MAX_STEPS_AT_ONCE: usize = 1_000_000;
+/// How long [`Rig::run_until`] waits.
+const PATIENCE: Duration = Duration::from_secs(60);
+
+/// One thing that can happen without time passing. A job and the report of its result are two.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Step {
+    /// A sender notices that its link has broken.
+    BrokenLink,
+    /// The next item of a connection arrives.
+    Deliver(Link),
+    /// All waiting jobs of the log are done.
+    DiskJobs(NodeId),
+    /// The server learns of one of them.
+    DiskReport(NodeId),
+    /// A job for the snapshots' files is done.
+    SnapshotJob(NodeId),
+    /// The server learns of one of them.
+    SnapshotReport(NodeId),
+    /// Evicted entries are read back.
+    LogRead(NodeId),
+    /// A durable machine applies, syncs or imports.
+    MachineJob(NodeId),
+    /// Its checkpoint or export is written.
+    MachineFile(NodeId),
+    /// The server learns of one of them.
+    MachineReport(NodeId),
+}
+
+impl<P: Program> Rig<P> {
+    /// The steps that are possible now, in the order in which [`Rig::step`] prefers them.
+    pub fn steps(&self) -> impl Iterator<Item = Step> {
+        let ids = || self.servers.keys().copied();
+        let reports = ids().flat_map(|id| [Step::SnapshotReport(id), Step::DiskReport(id), Step::MachineReport(id)]);
+        let messages = std::iter::once_with(|| self.busy_links()).flatten().map(Step::Deliver);
+        let jobs = ids().flat_map(|id| {
+            [Step::SnapshotJob(id), Step::DiskJobs(id), Step::LogRead(id), Step::MachineJob(id), Step::MachineFile(id)]
+        });
+        std::iter::once(Step::BrokenLink).chain(reports).chain(messages).chain(jobs).filter(|step| self.can(*step))
+    }
+
+    /// Whether a step is possible now.
+    pub fn can(&self, step: Step) -> bool {
+        let process = |id| self.servers.get(&id).and_then(|site| site.running.as_ref());
+        let working = |id| process(id).filter(|_| !self.stalled.contains(&id));
+        let awake = |id| process(id).filter(|_| !self.paused.contains(&id));
+        match step {
+            Step::BrokenLink => !self.links.broken.is_empty(),
+            Step::Deliver(link) => !self.paused.contains(&link.to),
+            Step::DiskJobs(id) => working(id).is_some_and(|running| !running.jobs.is_empty()),
+            Step::DiskReport(id) => awake(id).is_some_and(|running| !running.done.is_empty()),
+            Step::SnapshotJob(id) => working(id).is_some_and(|running| !running.snapshot_jobs.is_empty()),
+            Step::SnapshotReport(id) => awake(id).is_some_and(|running| !running.snapshots_done.is_empty()),
+            Step::LogRead(id) => awake(id).and(working(id)).is_some_and(|running| !running.log_reads.is_empty()),
+            // A machine may have another disk than the log, so it goes on during a stall.
+            Step::MachineJob(id) => awake(id).is_some_and(|running| !running.machine_jobs.is_empty()),
+            Step::MachineFile(id) => working(id).is_some_and(|running| running.snapshot_file.is_some()),
+            Step::MachineReport(id) => awake(id).is_some_and(|running| !running.machine_done.is_empty()),
+        }
+    }
+
+    /// Takes a step. A server whose disk fails in it ends.
+    pub fn run(&mut self, step: Step) {
+        let (id, result) = match step {
+            Step::BrokenLink => return self.report_broken_link(),
+            Step::Deliver(link) => return self.deliver(link),
+            Step::DiskJobs(id) => (id, self.run_disk_jobs(id)),
+            Step::SnapshotJob(id) => (id, self.run_snapshot_job(id)),
+            Step::MachineJob(id) => (id, self.run_machine_job(id)),
+            Step::MachineFile(id) => return self.write_machine_file(id),
+            Step::DiskReport(id) | Step::SnapshotReport(id) | Step::MachineReport(id) | Step::LogRead(id) => {
+                self.report(id, step);
+                return self.flush(id);
+            }
+        };
+        if let Err(error) = result {
+            self.fail(id, error);
+        }
+    }
+
+    fn run_disk_jobs(&mut self, id: NodeId) -> Result<(), NodeError> {
+        let running = self.running_mut(id);
+        let jobs = std::mem::take(&mut running.jobs);
+        running.done.extend(running.queue.run_jobs(&mut running.storage, jobs)?);
+        Ok(())
+    }
+
+    /// Retries the jobs that wait for space, as the disk's thread does once a second.
+    pub fn retry_waiting_jobs(&mut self, id: NodeId) {
+        let running = self.running_mut(id);
+        match running.queue.retry(&mut running.storage) {
+            Ok(done) => running.done.extend(done),
+            Err(error) => self.fail(id, error.into()),
+        }
+    }
+
+    fn run_snapshot_job(&mut self, id: NodeId) -> Result<(), NodeError> {
+        let running = self.running_mut(id);
+        if let Some(job) = running.snapshot_jobs.pop_front() {
+            running.snapshots_done.extend(running.snapshots.work(job)?);
+        }
+        Ok(())
+    }
+
+    fn machine_worker(&mut self, id: NodeId) -> Option<MachineWorker<raft_storage::MemDisk>> {
+        let machine = self.replica(id).machine().durable()?;
+        Some(MachineWorker {
+            machine,
+            identity: self.running(id).storage.identity(),
+            disk: self.server(id).disk.clone(),
+        })
+    }
+
+    fn run_machine_job(&mut self, id: NodeId) -> Result<(), NodeError> {
+        let worker = self.machine_worker(id);
+        let running = self.running_mut(id);
+        let Some((worker, job)) = worker.zip(running.machine_jobs.pop_front()) else { return Ok(()) };
+        match worker.work(job).map_err(NodeError::Machine)? {
+            Progress::Done(done) => running.machine_done.push_back(done),
+            Progress::Synced(file) => running.snapshot_file = Some(file),
+        }
+        Ok(())
+    }
+
+    fn write_machine_file(&mut self, id: NodeId) {
+        let worker = self.machine_worker(id);
+        let running = self.running_mut(id);
+        let written = worker.zip(running.snapshot_file.take()).map(|(worker, file)| worker.write(file, || true));
+        running.machine_done.extend(written);
+    }
+
+    /// Gives the server the next result of the kind that `step` names, and does not flush it.
+    pub fn report(&mut self, id: NodeId, step: Step) {
+        let (now, disk) = (self.now, self.server(id).disk.clone());
+        let running = self.running_mut(id);
+        let replica = running.server.replica_mut();
+        if let Some(done) = running.done.pop_front_if(|_| step == Step::DiskReport(id)) {
+            replica.handle_disk(now, done);
+        } else if let Some(done) = running.snapshots_done.pop_front_if(|_| step == Step::SnapshotReport(id)) {
+            replica.handle_snapshot(now, done);
+        } else if let Some(done) = running.machine_done.pop_front_if(|_| step == Step::MachineReport(id)) {
+            replica.handle_machine(now, done);
+        } else if let Some(read) = running.log_reads.pop_front_if(|_| step == Step::LogRead(id)) {
+            replica.handle_log_read(now, read.run(&mut LogReader::new(disk, running.storage.identity())));
+        }
+    }
+
+    /// Takes the first possible step. Returns `false` if there is none.
+    pub fn step(&mut self) -> bool {
+        let first = self.steps().next();
+        first.map(|step| self.run(step)).is_some()
+    }
+
+    /// Takes all steps that are possible without time passing.
+    pub fn drain(&mut self) {
+        assert!((0..MAX_STEPS_AT_ONCE).any(|_| !self.step()), "still busy after {MAX_STEPS_AT_ONCE} steps");
+    }
+
+    /// Advances the clock to `until`, or to the next wakeup if that is earlier.
+    pub fn pass_time_to(&mut self, until: Instant) {
+        let awake: Vec<NodeId> = self.awake().collect();
+        let next = awake.iter().map(|id| self.running(*id).server.next_wakeup()).min().unwrap_or(until);
+        self.now = self.now.max(next.min(until));
+        for id in awake {
+            if self.running(id).server.next_wakeup() <= self.now {
+                self.with_draws(id, |server, now, draw| server.tick(now, draw));
+                self.find_members(id);
+                self.flush(id);
+            }
+        }
+    }
+
+    /// Runs for `duration`.
+    pub fn run_for(&mut self, duration: Duration) {
+        self.run_within(duration, |_| false);
+    }
+
+    /// Runs until `condition` holds, for a minute at most. Returns whether it does.
+    pub fn run_until(&mut self, condition: impl Fn(&Self) -> bool) -> bool {
+        self.run_within(PATIENCE, condition)
+    }
+
+    fn run_within(&mut self, limit: Duration, condition: impl Fn(&Self) -> bool) -> bool {
+        let until = self.now.after(limit);
+        self.drain();
+        while !condition(self) && self.now < until {
+            self.pass_time_to(until);
+            self.drain();
+        }
+        condition(self)
+    }
+
+    /// Runs until all running servers follow one leader.
+    pub fn settle(&mut self) {
+        assert!(self.run_until(|rig| rig.agreed_leader().is_some()), "no leader within {PATIENCE:?}");
+    }
+}

@@ -1,0 +1,292 @@
+//! The hash of a serde value, for the comparison of replicas.
+//!
+//! Equal states must have equal hashes, or a sound replica would be quarantined. A `HashMap` or a `HashSet` lists its items in another
+//! order on each replica, and serde does not distinguish a set from a list. So the order within any collection does not count.
+
+use std::cell::Cell;
+use std::fmt::Display;
+
+use serde::Serialize;
+use serde::ser::{self, Serializer};
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
+/// The most values that are hashed, which takes some tens of milliseconds. The node does nothing else meanwhile.
+const MAX_VALUES: usize = 1_000_000;
+/// So many bytes of a string count as a value.
+const BYTES_PER_VALUE: usize = 64;
+
+/// `None` if the state is too large, or cannot be serialised.
+pub(super) fn of(state: &impl Serialize) -> Option<u128> {
+    state.serialize(Hasher(&Cell::new(MAX_VALUES))).ok().map(u128::from)
+}
+
+#[derive(Debug, thiserror::Error)]
+#[error("the state has no hash")]
+struct NoHash;
+
+impl ser::Error for NoHash {
+    fn custom<T: Display>(_: T) -> Self {
+        Self
+    }
+}
+
+type Hashed = Result<u64, NoHash>;
+
+/// Hashes one value, and counts it against the values that are left.
+#[derive(Clone, Copy)]
+struct Hasher<'a>(&'a Cell<usize>);
+
+impl<'a> Hasher<'a> {
+    fn bytes(self, bytes: &[u8]) -> Hashed {
+        self.0.set(self.0.get().checked_sub(1 + bytes.len() / BYTES_PER_VALUE).ok_or(NoHash)?);
+        Ok(xxh3_64_with_seed(bytes, 0))
+    }
+
+    /// Begins a value with parts. `tag` distinguishes the variants of an enum.
+    fn parts(self, tag: &str) -> Result<Parts<'a>, NoHash> {
+        Ok(Parts { hasher: self, sum: self.bytes(tag.as_bytes())?, key: 0 })
+    }
+}
+
+fn pair(first: u64, second: u64) -> u64 {
+    xxh3_64_with_seed(&second.to_le_bytes(), first)
+}
+
+/// Implements the methods for values that are hashed as these bytes.
+macro_rules! scalars {
+    ($($method:ident($value:ident: $type:ty) => $bytes:expr;)*) => {
+        $(fn $method(self, $value: $type) -> Hashed {
+            self.bytes($bytes)
+        })*
+    };
+}
+
+impl<'a> Serializer for Hasher<'a> {
+    type Ok = u64;
+    type Error = NoHash;
+    type SerializeSeq = Parts<'a>;
+    type SerializeTuple = Parts<'a>;
+    type SerializeTupleStruct = Parts<'a>;
+    type SerializeTupleVariant = Parts<'a>;
+    type SerializeMap = Parts<'a>;
+    type SerializeStruct = Parts<'a>;
+    type SerializeStructVariant = Parts<'a>;
+
+    scalars! {
+        serialize_bool(value: bool) => &[value.into()];
+        serialize_i8(value: i8) => &value.to_le_bytes();
+        serialize_i16(value: i16) => &value.to_le_bytes();
+        serialize_i32(value: i32) => &value.to_le_bytes();
+        serialize_i64(value: i64) => &value.to_le_bytes();
+        serialize_i128(value: i128) => &value.to_le_bytes();
+        serialize_u8(value: u8) => &[value];
+        serialize_u16(value: u16) => &value.to_le_bytes();
+        serialize_u32(value: u32) => &value.to_le_bytes();
+        serialize_u64(value: u64) => &value.to_le_bytes();
+        serialize_u128(value: u128) => &value.to_le_bytes();
+        serialize_char(value: char) => &u32::from(value).to_le_bytes();
+        serialize_str(value: &str) => value.as_bytes();
+        serialize_bytes(value: &[u8]) => value;
+        serialize_unit_struct(_name: &'static str) => &[];
+    }
+
+    fn serialize_f32(self, value: f32) -> Hashed {
+        self.serialize_f64(value.into())
+    }
+
+    /// Processors produce different bits for NaN.
+    fn serialize_f64(self, value: f64) -> Hashed {
+        if value.is_nan() { self.bytes(b"NaN") } else { self.bytes(&value.to_le_bytes()) }
+    }
+
+    fn serialize_unit(self) -> Hashed {
+        self.bytes(&[])
+    }
+
+    fn serialize_none(self) -> Hashed {
+        self.bytes(b"None")
+    }
+
+    fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Hashed {
+        self.serialize_newtype_variant("", 0, "Some", value)
+    }
+
+    fn serialize_unit_variant(self, _: &'static str, _: u32, variant: &'static str) -> Hashed {
+        self.bytes(variant.as_bytes())
+    }
+
+    fn serialize_newtype_struct<T: Serialize + ?Sized>(self, _: &'static str, value: &T) -> Hashed {
+        value.serialize(self)
+    }
+
+    fn serialize_newtype_variant<T: Serialize + ?Sized>(
+        self,
+        _: &'static str,
+        _: u32,
+        variant: &'static str,
+        value: &T,
+    ) -> Hashed {
+        Ok(pair(self.bytes(variant.as_bytes())?, value.serialize(self)?))
+    }
+
+    fn serialize_seq(self, _: Option<usize>) -> Result<Parts<'a>, NoHash> {
+        self.parts("")
+    }
+
+    fn serialize_tuple(self, _: usize) -> Result<Parts<'a>, NoHash> {
+        self.parts("")
+    }
+
+    fn serialize_tuple_struct(self, _: &'static str, _: usize) -> Result<Parts<'a>, NoHash> {
+        self.parts("")
+    }
+
+    fn serialize_tuple_variant(
+        self,
+        _: &'static str,
+        _: u32,
+        variant: &'static str,
+        _: usize,
+    ) -> Result<Parts<'a>, NoHash> {
+        self.parts(variant)
+    }
+
+    fn serialize_map(self, _: Option<usize>) -> Result<Parts<'a>, NoHash> {
+        self.parts("")
+    }
+
+    fn serialize_struct(self, _: &'static str, _: usize) -> Result<Parts<'a>, NoHash> {
+        self.parts("")
+    }
+
+    fn serialize_struct_variant(
+        self,
+        _: &'static str,
+        _: u32,
+        variant: &'static str,
+        _: usize,
+    ) -> Result<Parts<'a>, NoHash> {
+        self.parts(variant)
+    }
+
+    /// As in CBOR, so that the hash covers what a snapshot holds.
+    fn is_human_readable(&self) -> bool {
+        false
+    }
+}
+
+/// A value with parts. Each is hashed with its key, and the results are added, which ignores their order.
+struct Parts<'a> {
+    hasher: Hasher<'a>,
+    sum: u64,
+    /// The key of the next part: its place in a tuple, the hash of its name or of its key in a map, or 0 in a sequence.
+    key: u64,
+}
+
+impl Parts<'_> {
+    fn add(&mut self, value: &(impl Serialize + ?Sized)) -> Result<(), NoHash> {
+        self.sum = self.sum.wrapping_add(pair(self.key, value.serialize(self.hasher)?));
+        Ok(())
+    }
+
+    fn add_next(&mut self, value: &(impl Serialize + ?Sized)) -> Result<(), NoHash> {
+        self.key += 1;
+        self.add(value)
+    }
+
+    fn add_named(&mut self, name: &str, value: &(impl Serialize + ?Sized)) -> Result<(), NoHash> {
+        self.key = xxh3_64_with_seed(name.as_bytes(), 0);
+        self.add(value)
+    }
+}
+
+/// Implements serde's traits for values with parts, each of whose methods calls one of ours.
+macro_rules! parts {
+    ($($trait:ident::$method:ident($($name:ident)?) => $add:ident;)*) => {
+        $(impl ser::$trait for Parts<'_> {
+            type Ok = u64;
+            type Error = NoHash;
+
+            fn $method<T: Serialize + ?Sized>(&mut self, $($name: &'static str,)? value: &T) -> Result<(), NoHash> {
+                self.$add($($name,)? value)
+            }
+
+            fn end(self) -> Hashed {
+                Ok(self.sum)
+            }
+        })*
+    };
+}
+
+parts! {
+    SerializeSeq::serialize_element() => add;
+    SerializeTuple::serialize_element() => add_next;
+    SerializeTupleStruct::serialize_field() => add_next;
+    SerializeTupleVariant::serialize_field() => add_next;
+    SerializeStruct::serialize_field(name) => add_named;
+    SerializeStructVariant::serialize_field(name) => add_named;
+}
+
+impl ser::SerializeMap for Parts<'_> {
+    type Ok = u64;
+    type Error = NoHash;
+
+    fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Result<(), NoHash> {
+        self.key = key.serialize(self.hasher)?;
+        Ok(())
+    }
+
+    fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), NoHash> {
+        self.add(value)
+    }
+
+    fn end(self) -> Hashed {
+        Ok(self.sum)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+
+    use super::*;
+
+    #[test]
+    fn the_order_in_hashed_collections_does_not_count() {
+        let state = || (0..100).map(|key| (key, (0..key).collect())).collect::<HashMap<u8, HashSet<u8>>>();
+        assert!(of(&state()).is_some());
+        assert_eq!(of(&state()), of(&state()));
+    }
+
+    #[test]
+    fn different_states_have_different_hashes() {
+        #[derive(Serialize)]
+        enum State {
+            Unit,
+            Pair(u8, u8),
+            Fields { one: Option<u8>, other: Option<u8> },
+            Map(BTreeMap<u8, u8>),
+            Lists(Vec<Vec<u8>>),
+        }
+        let states = [
+            State::Unit,
+            State::Pair(1, 2),
+            State::Pair(2, 1),
+            State::Fields { one: Some(0), other: None },
+            State::Fields { one: None, other: Some(0) },
+            State::Map([(1, 1), (2, 2)].into()),
+            State::Map([(1, 2), (2, 1)].into()),
+            State::Lists(vec![]),
+            State::Lists(vec![vec![]]),
+            State::Lists(vec![vec![1, 1], vec![2]]),
+            State::Lists(vec![vec![1], vec![1, 2]]),
+        ];
+        assert_eq!(states.iter().filter_map(of).collect::<BTreeSet<_>>().len(), states.len());
+    }
+
+    #[test]
+    fn a_large_state_is_not_hashed() {
+        assert!(of(&"x".repeat(MAX_VALUES * BYTES_PER_VALUE / 2)).is_some());
+        assert_eq!(of(&"x".repeat(MAX_VALUES * BYTES_PER_VALUE)), None);
+    }
+}
