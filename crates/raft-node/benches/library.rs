@@ -83,14 +83,11 @@ fn median(mut values: Vec<f64>) -> f64 {
 }
 
 /// Returns the commands per second that `callers` get from the leader of three nodes.
-async fn rate<M: StateMachine, F: Future<Output = bool> + Send>(
+async fn rate<M: StateMachine, F: Future<Output = bool> + Send + 'static>(
     new_machine: fn() -> M,
     callers: u64,
     send: fn(Handle<M>, Command) -> F,
-) -> f64
-where
-    F: 'static,
-{
+) -> f64 {
     let (directory, sockets) = (directory(), [(); 3].map(|()| TcpListener::bind("127.0.0.1:0").unwrap()));
     let addresses = sockets.each_ref().map(|socket| socket.local_addr().unwrap());
     let config = |id| NodeConfig::member(id, &addresses, directory.path().join(id.to_string())).unwrap();
@@ -122,7 +119,7 @@ async fn compare_typed_with_raw() {
         handle.propose(postcard::to_allocvec::<Command>(&command).unwrap().into(), TIMEOUT).await.is_ok()
     };
     let send_typed = |handle: Handle<Typed<Map>>, command| async move { handle.call(command, TIMEOUT).await.is_ok() };
-    for callers in [1, 64, 1_024] {
+    for callers in [1_024, 64, 1] {
         let (mut raw, mut typed) = (Vec::new(), Vec::new());
         for _ in 0..ROUNDS {
             raw.push(rate(Small::default, callers, send_raw).await);
@@ -199,8 +196,11 @@ fn compare_restarts() {
         }
     }
     let ratio = median(seconds[1].iter().zip(&seconds[0]).map(|(large, small)| large / small).collect());
+    let sizes = databases.map(|(directory, _)| directory.path().join("state.redb").metadata().unwrap().len() >> 20);
     let [small, large] = seconds.map(median);
-    println!("from a start after kill -9 to a read: 10 MiB {small:.2} s, 1 GiB {large:.2} s, ratio {ratio:.2}");
+    println!(
+        "from a start after kill -9 to a read: 10 MiB {small:.2} s, 1 GiB {large:.2} s, ratio {ratio:.2}; files {sizes:?} MiB"
+    );
 }
 
 #[tokio::main(flavor = "current_thread")]

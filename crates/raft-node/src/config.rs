@@ -40,7 +40,7 @@ pub struct NodeConfig {
     pub heartbeat_interval: Duration,
     /// The size of a log segment, in bytes.
     pub segment_size_bytes: u64,
-    /// How often this node, as leader, compares the states of all members (rule 10).
+    /// How often this node, as leader, compares the states of all members.
     pub state_check_interval: Duration,
     /// The pause between two rounds of scrubbing, which reads everything on disk to find corruption.
     pub scrub_interval: Duration,

@@ -138,7 +138,7 @@ pub enum RestoreFailure {
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum NodeError {
-    /// The disk failed. Nothing is retried: after a failed `fsync` the on-disk state is unknown (rule 1).
+    /// The disk failed. Nothing is retried: after a failed `fsync` the on-disk state is unknown.
     #[error("the disk failed: {0}; check it, then start the node again")]
     Disk(#[from] WriteError),
     /// A leader's snapshot was stored but cannot be restored, so the node has no state to continue with.

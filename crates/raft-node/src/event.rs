@@ -260,12 +260,7 @@ impl std::fmt::Display for NodeEvent {
                  data directory",
             ),
             Self::Displaced { by } => write_displaced(f, by.as_deref()),
-            Self::Contested { cluster, id } => write!(
-                f,
-                "ALARM: this node has formed a cluster of its own, but cluster {cluster} dials it as its member {id}: serving no \
-                 requests. To rejoin that cluster, restart this node with an empty data directory. To keep the new one, stop the \
-                 nodes of the other"
-            ),
+            Self::Contested { cluster, id } => write_contested(f, *cluster, *id),
             Self::Moved { id, from, to } => write!(f, "{id} has moved from {from} to {to}: its address in the configuration is updated"),
             Self::PrefersLeader { to } => write!(f, "transferring the leadership to {to}, which has a higher priority"),
             Self::CannotForm { with, reason } => write!(f, "cannot form a cluster with {with}: it {reason}"),
@@ -343,6 +338,15 @@ fn write_differing_states(
     write!(f, "ALARM: the states at {index} differ and no majority agrees on one:")?;
     hashes.iter().try_for_each(|(id, hash)| write!(f, " {id}={hash:032x}"))?;
     f.write_str("; start the stopped nodes, so that a majority can decide, or check that `apply` is deterministic")
+}
+
+fn write_contested(f: &mut std::fmt::Formatter<'_>, cluster: ClusterId, id: NodeId) -> std::fmt::Result {
+    write!(
+        f,
+        "ALARM: this node has formed a cluster of its own, but cluster {cluster} dials it as its member {id}: serving no \
+         requests. To rejoin that cluster, restart this node with an empty data directory. To keep the new one, stop the \
+         nodes of the other"
+    )
 }
 
 fn write_displaced(f: &mut std::fmt::Formatter<'_>, by: Option<&str>) -> std::fmt::Result {

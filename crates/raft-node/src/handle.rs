@@ -109,7 +109,10 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     /// If the command was not applied within `timeout`; [`Failure::maybe_applied`] tells whether it may have been, or
     /// may be yet.
     pub async fn propose(&self, command: Bytes, timeout: Duration) -> Result<Bytes, Failure> {
-        let deadline = deadline_after(timeout);
+        self.propose_until(&command, deadline_after(timeout)).await
+    }
+
+    pub(crate) async fn propose_until(&self, command: &Bytes, deadline: Instant) -> Result<Bytes, Failure> {
         loop {
             let leader = *self.leader.borrow();
             let outcome = self.propose_once(None, command.clone(), deadline).await;

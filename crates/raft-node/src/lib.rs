@@ -1,27 +1,20 @@
-//! A Raft node for your own state machine: joins protocol, storage and network.
+//! Raft for your own state machine, with the log and the network included.
 //!
 //! ```
 //! use std::time::Duration;
 //!
-//! use bytes::Bytes;
-//! use raft_node::{ClusterTime, LogIndex, Node, NodeConfig, RestoreError, Small, SmallMachine};
+//! use raft_node::{App, Committed, Node, NodeConfig, Typed};
 //!
+//! #[derive(Default, serde::Serialize, serde::Deserialize)]
 //! struct Counter(u64);
 //!
-//! impl SmallMachine for Counter {
-//!     fn apply(&mut self, _: LogIndex, _: ClusterTime, _: &Bytes) -> Bytes {
-//!         self.0 += 1;
-//!         self.0.to_string().into()
-//!     }
-//!     fn revision(&self) -> u64 {
+//! impl App for Counter {
+//!     type Command = u64;
+//!     type Reply = u64;
+//!
+//!     fn apply(&mut self, amount: u64, _: Committed) -> u64 {
+//!         self.0 += amount;
 //!         self.0
-//!     }
-//!     fn encode(&self) -> Bytes {
-//!         self.0.to_string().into()
-//!     }
-//!     fn decode(state: &[u8]) -> Result<Self, RestoreError> {
-//!         let count = str::from_utf8(state).ok().and_then(|text| text.parse().ok());
-//!         count.map(Self).ok_or_else(|| RestoreError::unreadable("not a number"))
 //!     }
 //! }
 //!
@@ -29,39 +22,41 @@
 //! # async fn main() -> Result<(), Box<dyn std::error::Error>> {
 //! # let directory = tempfile::tempdir()?;
 //! # std::env::set_current_dir(&directory)?;
-//! let node = Node::start(NodeConfig::alone("data"), Small(Counter(0)))?;
-//! let reply = node.handle().propose(Bytes::new(), Duration::from_secs(5)).await?;
-//! assert_eq!(reply, "1"); // committed and applied
+//! let node = Node::start(NodeConfig::alone("data"), Typed::new(Counter(0)))?;
+//! let sum = node.handle().call(5, Duration::from_secs(5)).await?;
+//! assert_eq!(sum, 5); // synced, and applied exactly once
 //! node.shutdown().await?;
 //! # Ok(())
 //! # }
 //! ```
 //!
-//! [`Node::start`] takes a [`NodeConfig`] and a [`StateMachine`]. The node's [`Handle`] proposes commands, reads
-//! linearizably and delivers events. A server daemon adds a [`Service`], which serves clients over the network.
+//! That is a cluster of one node. For three, start each with [`NodeConfig::member`] and the same list of addresses. Any node then takes
+//! commands and reads through its [`Handle`], and the cluster works while a majority of the nodes does.
 //!
-//! # Which type is which
-//! From the outside in, each of these contains the next:
+//! # Choose a kind of machine
+//! | your state | implement | start with | write with | read with |
+//! |---|---|---|---|---|
+//! | serde types, some megabytes | [`App`] | [`Typed`] | [`Handle::call`] | [`Handle::read`] |
+//! | in a database on disk | [`DurableMachine`] | [`Durable`] | [`Handle::propose`] | [`Handle::view`] |
+//! | small, in a format of your own | [`SmallMachine`] | [`Small`] | [`Handle::propose`] | [`Handle::read`] |
+//! | large, in memory | [`StateMachine`] | the machine itself | [`Handle::propose`] | [`Handle::read`] |
 //!
-//! | type | what it is | does I/O |
-//! |---|---|---|
-//! | [`Node`] | a running server with its threads, sockets and disk, which a program starts and stops | yes |
-//! | `Server` | a replica joined with a [`Service`], which translates between clients' frames and the replica's requests | no |
-//! | [`Replica`] | the Raft protocol joined with the state machine and the pending requests | no |
+//! Each must be deterministic: the same commands give the same replies and the same state on every node. [`testing`] checks that under
+//! simulated crashes and partitions.
 //!
-//! A node describes itself in three ways. [`Status`] is its current state, such as its role, term and leader. [`Counters`] count
-//! the replica's decisions, such as elections and proposals. [`metrics::Metrics`] are measured around the replica by the event
-//! loop, such as the duration of a sync or a round trip.
+//! # Run it
+//! | to | use |
+//! |---|---|
+//! | encrypt the traffic between nodes, which is **plain and unauthenticated by default** | [`Network::encrypted`] |
+//! | run a job on the leader | [`Handle::while_leader`], [`Handle::leadership`] |
+//! | add or remove a node | [`NodeConfig::join`], [`Handle::change_membership`] |
+//! | upgrade one node at a time | [`FeatureLevels`] |
+//! | survive the loss of most nodes | [`Handle::backup`], [`restore`], [`recover`] |
+//! | see what a node does | [`Handle::status`], [`Handle::events`], [`Handle::metrics`], and a `tracing` subscriber |
+//! | serve clients on the node's own port | [`Service`] |
 //!
-//! # One loop, one disk
-//! One thread runs the event loop, which owns protocol, sockets and node logic. Two more threads do the disk's work. No
-//! other thread is on the path of a write. An iteration of the loop takes all pending events, then flushes once, so
-//! requests that arrive together are proposed, sent, written and acknowledged together.
-//!
-//! # Logic without I/O
-//! The logic (`Server`, which joins [`Replica`] and [`Service`]) takes values and returns values. The disk's jobs
-//! (`DiskQueue`) and the admission of connections (`HandshakeView`) are written the same way. A simulator that supplies network,
-//! disk, clock and clients runs exactly the code that ships.
+//! A node runs on threads of its own, so its handle works with any async runtime. It needs a Unix system. A number like §6.3 is a
+//! section of Diego Ongaro's dissertation, *Consensus: Bridging Theory and Practice*.
 
 mod admission;
 mod answer;
@@ -150,6 +145,7 @@ pub use {
     replica::{Inquiry, Outputs, PeerIdentity, ReplicaConfig},
     server::{Actions, Randomness, RecoveredServer, Server},
     service::Waiter,
+    typed::EncodedReply,
 };
 
 // Names of earlier releases.

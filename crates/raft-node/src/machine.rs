@@ -14,7 +14,8 @@ use crate::feature_levels::FeatureLevels;
 /// All replicas apply the same commands in the same order with the same stamps, and must reach the same state and the
 /// same replies: the only clock is the stamp, and there is no randomness, no hash map order and no outside input.
 ///
-/// A machine that is small enough to be encoded at once implements [`SmallMachine`](crate::SmallMachine) instead.
+/// This is the trait for a large state in memory, whose snapshots are written piece by piece. [`App`](crate::App) and
+/// [`SmallMachine`](crate::SmallMachine) ask for less, and [`DurableMachine`](crate::DurableMachine) is for a state on disk.
 pub trait StateMachine: Send + Sized + 'static {
     /// A snapshot that is being written (§5): a view of the state, and how far it is written.
     type Snapshot: Send;
@@ -233,7 +234,7 @@ pub struct RestoreError {
     /// What is wrong with it, and what to do.
     pub reason: String,
     /// Whether the snapshot is corrupt, that is, invalid for every version of the machine. Then it is discarded, and
-    /// the state comes from the log or from a leader. Otherwise the node does not start, and waits for a version that
+    /// the state comes from the log or from a leader. Until it has, each start tries the snapshot again. Otherwise the node does not start, and waits for a version that
     /// can read it.
     pub is_damage: bool,
 }

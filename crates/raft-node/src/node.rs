@@ -31,6 +31,9 @@ pub struct Node<M: StateMachine, S: Service<M> = NoClients> {
 impl<M: StateMachine> Node<M> {
     /// Starts a node without network clients: the program uses it through its [`Handle`] alone.
     ///
+    /// `machine` is the state before the first command. The node replaces it by its latest snapshot, and applies the log after that.
+    /// Only a [`Durable`](crate::Durable) machine keeps its state, and is resumed.
+    ///
     /// # Errors
     /// If the data directory, the addresses or the settings are unusable.
     pub fn start(config: NodeConfig, machine: M) -> Result<Self, StartError> {

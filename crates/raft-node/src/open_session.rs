@@ -1,6 +1,6 @@
 //! The session in which the handles of a node send typed commands (§6.3): the client's half of exactly-once.
 
-use std::collections::BTreeSet;
+use std::collections::VecDeque;
 use std::panic::AssertUnwindSafe;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -54,18 +54,19 @@ pub(crate) struct OpenSession {
 
 #[derive(Debug, Default)]
 struct Sequences {
-    last: u64,
-    open: BTreeSet<u64>,
+    /// The requests up to this one are closed.
+    closed: u64,
+    /// For each later one, whether it is open. The first is.
+    are_open: VecDeque<bool>,
 }
 
 impl OpenSession {
     /// Numbers a request, from 1.
     pub(crate) fn begin(self: Arc<Self>) -> OpenRequest {
         let mut sequences = lock(&self.sequences);
-        sequences.last += 1;
-        let sequence = sequences.last;
-        sequences.open.insert(sequence);
-        let lowest_open = sequences.open.first().copied().unwrap_or(sequence);
+        sequences.are_open.push_back(true);
+        let sequence = sequences.closed + sequences.are_open.len() as u64;
+        let lowest_open = sequences.closed + 1;
         drop(sequences);
         OpenRequest { request: Request { session: self.id, sequence, lowest_open }, session: self }
     }
@@ -79,7 +80,12 @@ pub(crate) struct OpenRequest {
 
 impl Drop for OpenRequest {
     fn drop(&mut self) {
-        lock(&self.session.sequences).open.remove(&self.request.sequence);
+        let mut sequences = lock(&self.session.sequences);
+        let place = (self.request.sequence - sequences.closed - 1) as usize;
+        *sequences.are_open.get_mut(place).expect("an open request is in the window") = false;
+        while sequences.are_open.pop_front_if(|is_open| !*is_open).is_some() {
+            sequences.closed += 1;
+        }
     }
 }
 

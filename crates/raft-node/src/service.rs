@@ -169,7 +169,7 @@ impl<M: StateMachine, W> Access<'_, M, W> {
         self.replica.leader().is_some()
     }
 
-    /// The cluster time that the next command would be stamped with (rule 6), if this server leads.
+    /// The cluster time that the next command would be stamped with, if this server leads.
     pub fn leader_time(&self, now: Instant) -> Option<ClusterTime> {
         self.replica.raft()?.leader_time(now)
     }

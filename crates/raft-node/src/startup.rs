@@ -204,8 +204,9 @@ fn run<M: StateMachine, S: Service<M>>(
         clients: clients_inbox,
         own: own_inbox,
     };
-    let mut link_options = LinkOptions::default();
-    link_options.silence_limit = config.election_timeout_max;
+    let mut options = LinkOptions::default();
+    options.silence_limit = config.election_timeout_max;
+    let dialer = PeerDialer { encryption, view: Arc::clone(&view), peer_links, options, events: link_events };
     let event_loop = EventLoop {
         server,
         collector: MetricsCollector::new(config.heartbeat_interval),
@@ -216,13 +217,7 @@ fn run<M: StateMachine, S: Service<M>>(
         links: BTreeMap::new(),
         dial: config.dial.clone(),
         inquiry_results: member_search.found.clone(),
-        dialer: PeerDialer {
-            encryption,
-            view: Arc::clone(&view),
-            peer_links,
-            options: link_options,
-            events: link_events,
-        },
+        dialer,
         search_task: None,
         clients: BTreeMap::new(),
         jobs: disk.jobs,

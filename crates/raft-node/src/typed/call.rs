@@ -187,7 +187,7 @@ impl<A: App, S: Service<Typed<A>>> Handle<Typed<A>, S> {
 
     /// A session that is opened twice does no harm: the unused one expires.
     async fn open_session(&self, term: Option<Term>, deadline: Instant) -> Result<SessionId, CallError> {
-        let envelope = format::join(&Envelope::OpenSession, &[]);
+        let envelope = format::command(&Envelope::OpenSession, &[]);
         let reply = self.propose_again(term, &envelope, deadline, &mut false).await?;
         match format::split(&reply) {
             Some((Outcome::Opened(id), _)) => Ok(id),
@@ -196,7 +196,7 @@ impl<A: App, S: Service<Typed<A>>> Handle<Typed<A>, S> {
     }
 
     async fn send(&self, call: &mut Call, request: Request) -> Result<A::Reply, CallError> {
-        let envelope = format::join(&Envelope::Command { level: call.level, request: Some(request) }, &call.encoded);
+        let envelope = format::command(&Envelope::Command { level: call.level, request: Some(request) }, &call.encoded);
         loop {
             let proposed = self.propose_again(call.term, &envelope, call.deadline, &mut call.is_in_doubt).await;
             let reply = proposed.map_err(|failure| call.fail(failure.into()))?;
@@ -226,8 +226,8 @@ impl<A: App, S: Service<Typed<A>>> Handle<Typed<A>, S> {
     ) -> Result<Bytes, Failure> {
         loop {
             let outcome = match term {
-                Some(term) => self.propose_in(term, envelope.clone(), remaining(deadline)).await,
-                None => self.propose(envelope.clone(), remaining(deadline)).await,
+                Some(_) => self.propose_once(term, envelope.clone(), deadline).await,
+                None => self.propose_until(envelope, deadline).await,
             };
             if outcome != Err(Failure::LeaderChanged) || remaining(deadline).is_zero() {
                 return outcome;

@@ -1,11 +1,14 @@
-//! Commands, replies and snapshots of a typed machine as bytes: [`MAGIC`], a header of ours in postcard, and the app's value in CBOR.
+//! Commands, replies and snapshots of a typed machine as bytes: [`MAGIC`], a header of ours in postcard, and the app's value in
+//! MessagePack.
 //!
 //! They are in logs and snapshots, so a variant is only ever appended.
 
+use std::io::Write;
+
 use bytes::Bytes;
-use ciborium::Value;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use smallvec::SmallVec;
 
 use super::sessions::StoredSession;
 use crate::open_session::{Request, SessionId};
@@ -14,9 +17,9 @@ use crate::open_session::{Request, SessionId};
 const MAGIC: [u8; 2] = [0xf7, 1];
 /// A follower gets a reply in one frame, and sessions keep it.
 const MAX_REPLY_BYTES: usize = 4 << 20;
-/// The usual size of a header and a small value.
-const USUAL_BYTES: usize = 64;
-/// A value up to this size is decoded through a buffer on the stack.
+/// With the longest numbers.
+const MAX_ENVELOPE_BYTES: usize = 50;
+/// A value up to this size is encoded with one allocation.
 const SMALL_VALUE_BYTES: usize = 256;
 
 /// The header of a command.
@@ -53,81 +56,73 @@ pub(super) struct SnapshotHeader {
     pub(super) sessions: Vec<StoredSession>,
 }
 
-fn begin(header: &impl Serialize, more_bytes: usize) -> Vec<u8> {
-    let mut bytes = Vec::with_capacity(USUAL_BYTES + more_bytes);
-    bytes.extend_from_slice(&MAGIC);
+/// An encoded `Outcome` and what follows it. Every replica keeps it for a retry, and a short one needs no allocation.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EncodedReply(SmallVec<[u8; 32]>);
+
+impl EncodedReply {
+    pub(super) fn of(outcome: &Outcome) -> Self {
+        Self(begin(SmallVec::new(), outcome))
+    }
+
+    pub(super) fn applied(reply: &impl Serialize) -> Self {
+        let reason = match encode_onto(begin(SmallVec::new(), &Outcome::Applied), reply) {
+            Ok(bytes) if bytes.len() <= MAX_REPLY_BYTES => return Self(bytes),
+            Ok(bytes) => {
+                format!("it has {} bytes, and the limit is {MAX_REPLY_BYTES}; read large results instead", bytes.len())
+            }
+            Err(reason) => reason,
+        };
+        Self::of(&Outcome::AppliedWithoutReply(reason))
+    }
+
+    pub(super) fn size_bytes(&self) -> usize {
+        self.0.len()
+    }
+}
+
+impl From<EncodedReply> for Bytes {
+    fn from(reply: EncodedReply) -> Self {
+        reply.0.into_boxed_slice().into()
+    }
+}
+
+fn begin<B: Extend<u8>>(mut bytes: B, header: &impl Serialize) -> B {
+    bytes.extend(MAGIC);
     postcard::to_extend(header, bytes).expect("our headers are plain data")
 }
 
-pub(super) fn join(header: &impl Serialize, encoded: &[u8]) -> Bytes {
-    let mut bytes = begin(header, encoded.len());
+pub(super) fn command(envelope: &Envelope, encoded: &[u8]) -> Bytes {
+    let mut bytes = begin(Vec::with_capacity(MAX_ENVELOPE_BYTES + encoded.len()), envelope);
     bytes.extend_from_slice(encoded);
     bytes.into()
 }
 
-pub(super) fn join_encoded(header: &impl Serialize, value: &impl Serialize) -> Result<Bytes, String> {
-    encode_onto(begin(header, 0), value).map(Bytes::from)
+pub(super) fn snapshot(header: &SnapshotHeader, state: &impl Serialize) -> Result<Bytes, String> {
+    encode_onto(begin(Vec::new(), header), state).map(Bytes::from)
 }
 
 pub(super) fn split<H: DeserializeOwned>(bytes: &[u8]) -> Option<(H, &[u8])> {
     postcard::take_from_bytes(bytes.strip_prefix(&MAGIC)?).ok()
 }
 
-pub(super) fn reply(reply: &impl Serialize) -> Bytes {
-    let reason = match join_encoded(&Outcome::Applied, reply) {
-        Ok(bytes) if bytes.len() <= MAX_REPLY_BYTES => return bytes,
-        Ok(bytes) => {
-            format!("it has {} bytes, and the limit is {MAX_REPLY_BYTES}; read large results instead", bytes.len())
-        }
-        Err(reason) => reason,
-    };
-    join(&Outcome::AppliedWithoutReply(reason), &[])
-}
-
 pub(super) fn encode(value: &impl Serialize) -> Result<Vec<u8>, String> {
-    encode_onto(Vec::with_capacity(USUAL_BYTES), value)
+    encode_onto(Vec::with_capacity(SMALL_VALUE_BYTES), value)
 }
 
-fn encode_onto(mut bytes: Vec<u8>, value: &impl Serialize) -> Result<Vec<u8>, String> {
-    match ciborium::into_writer(value, &mut bytes) {
-        Ok(()) => Ok(bytes),
-        Err(ciborium::ser::Error::Value(reason)) => Err(reason),
-        Err(ciborium::ser::Error::Io(error)) => Err(error.to_string()),
-    }
+fn encode_onto<B: Write>(mut bytes: B, value: &impl Serialize) -> Result<B, String> {
+    rmp_serde::encode::write_named(&mut bytes, value).map(|()| bytes).map_err(|error| error.to_string())
 }
 
 pub(super) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
-    // Some types can be decoded only from a string that fits into the buffer.
-    let buffer: &mut [u8] =
-        if bytes.len() <= SMALL_VALUE_BYTES { &mut [0; SMALL_VALUE_BYTES] } else { &mut vec![0; bytes.len()] };
-    ciborium::de::from_reader_with_buffer(bytes, buffer).map_err(|error| match error {
-        ciborium::de::Error::Semantic(_, reason) => reason,
-        ciborium::de::Error::RecursionLimitExceeded => "it is nested more than 256 deep".to_owned(),
-        ciborium::de::Error::Io(_) | ciborium::de::Error::Syntax(_) => "it is not CBOR".to_owned(),
-    })
+    rmp_serde::from_slice(bytes).map_err(|error| error.to_string())
 }
 
-/// Shows the app's value in a command or a reply, much like JSON; `None` for other bytes.
+/// Shows the app's value in a command or a reply, as JSON; `None` for other bytes.
 pub(crate) fn describe(bytes: &[u8]) -> Option<String> {
     let encoded = match (split(bytes), split(bytes)) {
         (Some((Envelope::Command { .. }, encoded)), _) | (_, Some((Outcome::Applied, encoded))) => encoded,
         _ => return None,
     };
-    decode(encoded).ok().as_ref().map(text_of)
-}
-
-fn text_of(value: &Value) -> String {
-    match value {
-        Value::Null => "null".to_owned(),
-        Value::Bool(value) => value.to_string(),
-        Value::Integer(value) => i128::from(*value).to_string(),
-        Value::Float(value) => value.to_string(),
-        Value::Text(value) => format!("{value:?}"),
-        Value::Array(items) => format!("[{}]", items.iter().map(text_of).collect::<Vec<_>>().join(", ")),
-        Value::Map(items) => {
-            let pairs = items.iter().map(|(key, value)| format!("{}: {}", text_of(key), text_of(value)));
-            format!("{{{}}}", pairs.collect::<Vec<_>>().join(", "))
-        }
-        other @ (Value::Bytes(_) | Value::Tag(..) | _) => format!("{other:?}"),
-    }
+    decode::<serde_json::Value>(encoded).ok().map(|value| value.to_string())
 }

@@ -20,6 +20,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 pub use self::call::{CallError, RequestId};
+pub use self::format::EncodedReply;
 pub(crate) use self::format::describe;
 use self::format::{Envelope, Outcome, SnapshotHeader};
 use self::sessions::{Admission, Sessions};
@@ -31,13 +32,15 @@ use crate::open_session::Request;
 /// A replicated state in memory, with its commands. It runs as [`Typed`], which adds exactly-once retries, snapshots and the
 /// comparison of replicas.
 ///
-/// The state is encoded at once for a snapshot, and the node does nothing else meanwhile. So it should have megabytes at most. For
-/// more, implement [`DurableMachine`](crate::DurableMachine) or [`StateMachine`].
+/// The state is encoded at once for a snapshot, and the node does nothing else meanwhile. So it should have some tens of
+/// megabytes at most. For more, implement [`DurableMachine`](crate::DurableMachine) or [`StateMachine`].
 ///
 /// # Versions
-/// Commands, replies and state are stored as CBOR, with the names of their fields and variants. A later version of the program
+/// Commands, replies and state are stored as MessagePack, with the names of their fields and variants. A later version of the program
 /// can therefore add variants, and fields with `#[serde(default)]`. It must also support a higher [level](App::feature_levels),
 /// and use what is new only from that level on. The cluster rises to it once all nodes are upgraded.
+///
+/// As in JSON, `Some(None)` and `Some(())` are decoded as `None`.
 pub trait App: Serialize + DeserializeOwned + Send + 'static {
     /// A change of the state.
     type Command: Serialize + DeserializeOwned + Send;
@@ -96,12 +99,12 @@ impl<A: App> Typed<A> {
     /// If it does not survive encoding and decoding.
     pub fn encode(command: &A::Command) -> Result<Bytes, CallError> {
         let body = call::encode_checked::<A>(command)?;
-        Ok(format::join(&Envelope::Command { level: A::level_of(command), request: None }, &body))
+        Ok(format::command(&Envelope::Command { level: A::level_of(command), request: None }, &body))
     }
 
     /// # Errors
     /// If this version of the program cannot decode the command. Skipping it would make this replica diverge.
-    fn execute(&mut self, entry: Committed, bytes: &[u8]) -> Result<Bytes, String> {
+    fn execute(&mut self, entry: Committed, bytes: &[u8]) -> Result<EncodedReply, String> {
         self.sessions.expire(entry.stamp);
         let outcome = match format::split(bytes) {
             None => Outcome::NotTyped,
@@ -115,18 +118,18 @@ impl<A: App> Typed<A> {
                 return self.run_once(entry, request, body);
             }
         };
-        Ok(format::join(&outcome, &[]))
+        Ok(EncodedReply::of(&outcome))
     }
 
-    fn run_once(&mut self, entry: Committed, request: Request, body: &[u8]) -> Result<Bytes, String> {
+    fn run_once(&mut self, entry: Committed, request: Request, body: &[u8]) -> Result<EncodedReply, String> {
         match self.sessions.admit(request, entry.stamp) {
             Admission::Fresh => self.run(entry, body).inspect(|reply| self.sessions.keep(request, reply.clone())),
             Admission::Repeated(reply) => Ok(reply),
-            Admission::Expired => Ok(format::join(&Outcome::Expired, &[])),
+            Admission::Expired => Ok(EncodedReply::of(&Outcome::Expired)),
         }
     }
 
-    fn run(&mut self, entry: Committed, body: &[u8]) -> Result<Bytes, String> {
+    fn run(&mut self, entry: Committed, body: &[u8]) -> Result<EncodedReply, String> {
         let command = format::decode(body).map_err(|error| {
             format!(
                 "the command at index {} cannot be decoded: {error}; start a version of the program that knows it, and give new \
@@ -135,20 +138,20 @@ impl<A: App> Typed<A> {
             )
         })?;
         self.revision += 1;
-        Ok(format::reply(&self.app.apply(command, entry)))
+        Ok(EncodedReply::applied(&self.app.apply(command, entry)))
     }
 }
 
 impl<A: App> StateMachine for Typed<A> {
     /// The bytes that are not written yet.
     type Snapshot = Result<Bytes, String>;
-    type Reply = Bytes;
+    type Reply = EncodedReply;
 
-    fn apply(&mut self, index: LogIndex, stamp: ClusterTime, command: &Bytes) -> Bytes {
+    fn apply(&mut self, index: LogIndex, stamp: ClusterTime, command: &Bytes) -> EncodedReply {
         self.apply_slice(index, stamp, command, usize::MAX).unwrap_or_else(|| panic!("{:?}", self.need))
     }
 
-    fn apply_slice(&mut self, index: LogIndex, stamp: ClusterTime, command: &Bytes, _: usize) -> Option<Bytes> {
+    fn apply_slice(&mut self, index: LogIndex, stamp: ClusterTime, command: &Bytes, _: usize) -> Option<EncodedReply> {
         match self.execute(Committed { index, stamp, level: self.level }, command) {
             Ok(reply) => {
                 self.applied = index;
@@ -191,7 +194,7 @@ impl<A: App> StateMachine for Typed<A> {
     fn begin_snapshot(&mut self) -> Self::Snapshot {
         let header =
             SnapshotHeader { revision: self.revision, applied: self.applied.0, sessions: self.sessions.to_stored() };
-        format::join_encoded(&header, &self.app)
+        format::snapshot(&header, &self.app)
     }
 
     fn snapshot_chunk(&mut self, rest: &mut Self::Snapshot, budget_bytes: usize) -> Option<Bytes> {

@@ -4,12 +4,12 @@
 //! finds its reply, a `lowest_open` above it, or no session. In none of these cases is it applied. So any session may be dropped at
 //! any entry, as long as all replicas drop the same: the one that was used least recently.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use bytes::Bytes;
 use raft_core::{ClusterTime, LogIndex};
 use serde::{Deserialize, Serialize};
 
+use super::format::EncodedReply;
 use crate::open_session::{Request, SessionId};
 
 /// How long a session stays after its last request.
@@ -25,7 +25,7 @@ const REPLY_BYTES: usize = 32;
 pub(super) enum Admission {
     /// Apply it, then [`Sessions::keep`] the reply.
     Fresh,
-    Repeated(Bytes),
+    Repeated(EncodedReply),
     /// It may have been applied, and its reply is gone.
     Expired,
 }
@@ -44,8 +44,8 @@ struct Session {
     used_at: u64,
     /// Never decreases.
     lowest_open: u64,
-    /// By sequence; none below `lowest_open`.
-    replies: BTreeMap<u64, Bytes>,
+    /// In the order of their sequences; none below `lowest_open`.
+    replies: VecDeque<(u64, EncodedReply)>,
 }
 
 /// A session in a snapshot.
@@ -65,7 +65,7 @@ impl Sessions {
 
     pub(super) fn open(&mut self, index: LogIndex, now: ClusterTime) -> SessionId {
         let id = SessionId { index: index.0, stamp: now.0 };
-        self.insert(id, Session { used_at: seconds(now), lowest_open: 0, replies: BTreeMap::new() });
+        self.insert(id, Session { used_at: seconds(now), lowest_open: 0, replies: VecDeque::new() });
         id
     }
 
@@ -90,20 +90,23 @@ impl Sessions {
         }
 
         session.lowest_open = session.lowest_open.max(request.lowest_open);
-        while let Some(closed) = session.replies.first_entry().filter(|first| *first.key() < session.lowest_open) {
-            self.size_bytes -= size_of_reply(&closed.remove());
+        while let Some((_, closed)) = session.replies.pop_front_if(|(sequence, _)| *sequence < session.lowest_open) {
+            self.size_bytes -= size_of_reply(&closed);
         }
 
         if request.sequence < session.lowest_open {
             return Admission::Expired;
         }
-        session.replies.get(&request.sequence).cloned().map_or(Admission::Fresh, Admission::Repeated)
+        match session.replies.get(session.place_of(request.sequence)) {
+            Some((sequence, reply)) if *sequence == request.sequence => Admission::Repeated(reply.clone()),
+            Some(_) | None => Admission::Fresh,
+        }
     }
 
-    pub(super) fn keep(&mut self, request: Request, reply: Bytes) {
+    pub(super) fn keep(&mut self, request: Request, reply: EncodedReply) {
         let session = self.by_id.get_mut(&request.session).expect("the request was just admitted");
         self.size_bytes += size_of_reply(&reply);
-        session.replies.insert(request.sequence, reply);
+        session.replies.insert(session.place_of(request.sequence), (request.sequence, reply));
     }
 
     fn insert(&mut self, id: SessionId, session: Session) {
@@ -114,13 +117,20 @@ impl Sessions {
 }
 
 impl Session {
+    /// Where the reply to a request is, or belongs.
+    fn place_of(&self, sequence: u64) -> usize {
+        // Requests mostly arrive in order.
+        let is_latest = self.replies.back().is_none_or(|(last, _)| *last < sequence);
+        if is_latest { self.replies.len() } else { self.replies.partition_point(|(earlier, _)| *earlier < sequence) }
+    }
+
     fn size_bytes(&self) -> usize {
-        SESSION_BYTES + self.replies.values().map(size_of_reply).sum::<usize>()
+        SESSION_BYTES + self.replies.iter().map(|(_, reply)| size_of_reply(reply)).sum::<usize>()
     }
 }
 
-const fn size_of_reply(reply: &Bytes) -> usize {
-    REPLY_BYTES + reply.len()
+fn size_of_reply(reply: &EncodedReply) -> usize {
+    REPLY_BYTES + reply.size_bytes()
 }
 
 const fn seconds(time: ClusterTime) -> u64 {
@@ -130,9 +140,14 @@ const fn seconds(time: ClusterTime) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::typed::format::Outcome;
 
     const fn at(seconds: u64) -> ClusterTime {
         ClusterTime(seconds * 1_000_000_000)
+    }
+
+    fn reply(size_bytes: usize) -> EncodedReply {
+        EncodedReply::of(&Outcome::AppliedWithoutReply("x".repeat(size_bytes)))
     }
 
     /// Does what a machine does with a request, whose reply has `reply_bytes`.
@@ -140,7 +155,7 @@ mod tests {
         sessions.expire(at(now));
         let admission = sessions.admit(request, at(now));
         if admission == Admission::Fresh {
-            sessions.keep(request, vec![7; reply_bytes].into());
+            sessions.keep(request, reply(reply_bytes));
         }
         admission
     }
@@ -152,11 +167,11 @@ mod tests {
         let [first, second] = [1, 2].map(|sequence| Request { session, sequence, lowest_open: 1 });
         assert_eq!(offer(&mut sessions, second, 0, 2), Admission::Fresh);
         assert_eq!(offer(&mut sessions, first, 0, 1), Admission::Fresh);
-        assert_eq!(offer(&mut sessions, first, 0, 0), Admission::Repeated(vec![7].into()));
+        assert_eq!(offer(&mut sessions, first, 0, 0), Admission::Repeated(reply(1)));
 
         assert_eq!(offer(&mut sessions, Request { session, sequence: 3, lowest_open: 2 }, 0, 0), Admission::Fresh);
         assert_eq!(offer(&mut sessions, first, 0, 0), Admission::Expired);
-        assert_eq!(offer(&mut sessions, second, 0, 0), Admission::Repeated(vec![7, 7].into()));
+        assert_eq!(offer(&mut sessions, second, 0, 0), Admission::Repeated(reply(2)));
         assert_eq!(Sessions::from_stored(sessions.to_stored()), sessions);
     }
 
@@ -165,7 +180,7 @@ mod tests {
         let mut sessions = Sessions::default();
         let request = Request { session: sessions.open(LogIndex(1), at(0)), sequence: 1, lowest_open: 1 };
         assert_eq!(offer(&mut sessions, request, 600, 0), Admission::Fresh);
-        assert_eq!(offer(&mut sessions, request, 1_200, 0), Admission::Repeated(Bytes::new()));
+        assert_eq!(offer(&mut sessions, request, 1_200, 0), Admission::Repeated(reply(0)));
         assert_eq!(offer(&mut sessions, request, 1_801, 0), Admission::Expired);
         assert_eq!(sessions, Sessions::default());
     }

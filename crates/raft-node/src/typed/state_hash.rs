@@ -169,7 +169,7 @@ impl<'a> Serializer for Hasher<'a> {
         self.parts(variant)
     }
 
-    /// As in CBOR, so that the hash covers what a snapshot holds.
+    /// As in MessagePack, so that the hash covers what a snapshot holds.
     fn is_human_readable(&self) -> bool {
         false
     }

@@ -93,7 +93,7 @@ pub(crate) trait WithLists {
     fn rig_mut(&mut self) -> &mut Cluster;
 
     /// A cluster of `count` servers with empty disks. None is started.
-    fn new(count: u64, seed: u64) -> Cluster {
+    fn stopped(count: u64, seed: u64) -> Cluster {
         let mut cluster = Rig::of(Lists::default(), count, seed);
         cluster.is_log_on_disk = false;
         cluster.config.snapshot_threshold_bytes = u64::MAX;
@@ -107,7 +107,7 @@ pub(crate) trait WithLists {
 
     /// A cluster that has formed and elected a leader.
     fn formed(count: u64, seed: u64) -> Cluster {
-        let mut cluster = Self::new(count, seed);
+        let mut cluster = Self::stopped(count, seed);
         cluster.start_all();
         cluster.settle();
         cluster

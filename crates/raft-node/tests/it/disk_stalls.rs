@@ -101,7 +101,7 @@ fn single_server_waits_for_its_stalled_disk() {
 
 #[test]
 fn commands_beyond_max_uncommitted_bytes_are_rejected_as_overloaded() {
-    let mut cluster = Cluster::new(3, 1);
+    let mut cluster = Cluster::stopped(3, 1);
     cluster.config.max_uncommitted_bytes = 10 * (32 + 8);
     cluster.start_all();
     cluster.settle();
@@ -123,7 +123,7 @@ fn commands_beyond_max_uncommitted_bytes_are_rejected_as_overloaded() {
 
 #[test]
 fn commands_beyond_max_unsynced_bytes_are_rejected_as_overloaded() {
-    let mut cluster = Cluster::new(3, 1);
+    let mut cluster = Cluster::stopped(3, 1);
     cluster.config.max_unsynced_bytes = 10 * (32 + 8);
     cluster.start_all();
     cluster.settle();

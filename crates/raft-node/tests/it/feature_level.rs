@@ -13,7 +13,7 @@ const ROUNDS: Duration = Duration::from_secs(5);
 
 /// A cluster whose servers support these levels.
 fn formed(supported: &[u32]) -> Cluster {
-    let mut cluster = Cluster::new(supported.len() as u64, 14);
+    let mut cluster = Cluster::stopped(supported.len() as u64, 14);
     for (id, &level) in (1..).zip(supported) {
         cluster.program.levels.insert(n(id), FeatureLevels::up_to(level));
     }
@@ -201,7 +201,7 @@ fn program_of_a_lower_level_cannot_join() {
 /// A server that gets its state from a snapshot never applies the raise itself.
 #[test]
 fn snapshot_restores_the_level() {
-    let mut cluster = Cluster::new(3, 15);
+    let mut cluster = Cluster::stopped(3, 15);
     cluster.config.snapshot_threshold_bytes = 500;
     for id in 1..=3 {
         cluster.program.levels.insert(n(id), FeatureLevels::up_to(1));

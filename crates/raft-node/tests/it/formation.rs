@@ -26,7 +26,7 @@ fn assert_serves(cluster: &mut Cluster) {
 
 #[test]
 fn three_nodes_form_one_cluster_and_elect_a_leader() {
-    let mut cluster = Cluster::new(3, 1);
+    let mut cluster = Cluster::stopped(3, 1);
     cluster.start_all();
     assert_serves(&mut cluster);
     let formed =
@@ -38,7 +38,7 @@ fn three_nodes_form_one_cluster_and_elect_a_leader() {
 
 #[test]
 fn single_node_forms_a_cluster() {
-    let mut cluster = Cluster::new(1, 1);
+    let mut cluster = Cluster::stopped(1, 1);
     cluster.start_all();
     assert_serves(&mut cluster);
     let before = cluster.cluster_ids();
@@ -50,7 +50,7 @@ fn single_node_forms_a_cluster() {
 
 #[test]
 fn unformed_node_sends_only_formation_messages() {
-    let mut cluster = Cluster::new(3, 1);
+    let mut cluster = Cluster::stopped(3, 1);
     cluster.start(n(1));
     cluster.start(n(2));
     cluster.run_for(Duration::from_secs(20));
@@ -62,7 +62,7 @@ fn unformed_node_sends_only_formation_messages() {
 
 #[test]
 fn missing_members_are_logged_once_per_change() {
-    let mut cluster = Cluster::new(4, 1);
+    let mut cluster = Cluster::stopped(4, 1);
     cluster.start(n(1));
     cluster.run_for(Duration::from_millis(900));
     assert_eq!(cluster.logged(n(1)), "", "members may take a second to come up");
@@ -76,7 +76,7 @@ fn missing_members_are_logged_once_per_change() {
 
 /// Starts three nodes and calls `disturb` before step `at`. Returns whether there was such a step.
 fn disturbed(at: usize, disturb: &dyn Fn(&mut Cluster)) -> (Cluster, bool) {
-    let mut cluster = Cluster::new(3, 1);
+    let mut cluster = Cluster::stopped(3, 1);
     cluster.start_all();
     let mut steps = 0;
     let mut is_disturbed = false;
@@ -170,7 +170,7 @@ fn formation_tolerates_a_crash_of_all_nodes_at_any_step() {
 fn formation_tolerates_a_disk_failure_at_any_call() {
     for id in [1, 2, 3].map(n) {
         for calls in 0..40 {
-            let mut cluster = Cluster::new(3, 1);
+            let mut cluster = Cluster::stopped(3, 1);
             cluster.start_all();
             cluster.server(id).disk.fail_after(calls);
             cluster.run_for(Duration::from_secs(2));
@@ -199,7 +199,7 @@ fn formation_tolerates_a_wiped_disk_at_any_step() {
 
 #[test]
 fn disk_wiped_before_formation_takes_part_with_its_new_id() {
-    let mut cluster = Cluster::new(3, 1);
+    let mut cluster = Cluster::stopped(3, 1);
     cluster.start(n(1));
     cluster.start(n(2));
     cluster.run_for(Duration::from_secs(1));
@@ -245,7 +245,7 @@ fn disk_wiped_after_formation_is_not_a_voter() {
 
 #[test]
 fn different_lists_are_logged_on_both_sides() {
-    let mut cluster = Cluster::new(3, 1);
+    let mut cluster = Cluster::stopped(3, 1);
     cluster.server(n(3)).listed = [(n(1), "n1:1".to_owned()), (n(3), "n3:1".to_owned())].into();
     cluster.start_all();
     cluster.run_for(Duration::from_secs(5));
@@ -272,7 +272,7 @@ fn different_lists_are_logged_on_both_sides() {
 
 #[test]
 fn corrected_list_replaces_a_prepared_record() {
-    let mut cluster = Cluster::new(3, 1);
+    let mut cluster = Cluster::stopped(3, 1);
     cluster.start_all();
     // Stops when all have prepared and none has formed.
     let is_prepared = |cluster: &Cluster, id| {
@@ -299,13 +299,13 @@ fn corrected_list_replaces_a_prepared_record() {
 
 #[test]
 fn record_for_another_list_is_not_prepared() {
-    let mut other = Cluster::new(2, 2);
+    let mut other = Cluster::stopped(2, 2);
     other.start_all();
     other.run_for(Duration::from_secs(1));
     // The coordinator of a two-node cluster sends its record to a node that lists three.
     let mut messages = other.program.sent.iter().map(|(_, _, message)| message);
     let prepared = messages.find(|message| matches!(message, PeerMessage::Formation(FormationState::Prepared(_))));
-    let mut cluster = Cluster::new(3, 1);
+    let mut cluster = Cluster::stopped(3, 1);
     cluster.start(n(2));
     let from = raft_node::PeerIdentity { id: n(1), disk: raft_core::DiskId(7), incarnation: raft_core::Incarnation(1) };
     cluster.with(n(2), |replica, now| {
@@ -317,7 +317,7 @@ fn record_for_another_list_is_not_prepared() {
 
 #[test]
 fn unlisted_server_is_ignored_during_formation() {
-    let mut cluster = Cluster::new(3, 1);
+    let mut cluster = Cluster::stopped(3, 1);
     cluster.start_all();
     let unlisted =
         raft_node::PeerIdentity { id: n(9), disk: raft_core::DiskId(9), incarnation: raft_core::Incarnation(1) };

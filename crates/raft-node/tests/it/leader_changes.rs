@@ -135,7 +135,7 @@ fn oversized_and_outdated_reasons_are_ignored() {
         assert_eq!(last_change(&cluster, follower), before);
     }
     // A server that has not formed ignores the message.
-    let mut forming = Cluster::new(3, 1);
+    let mut forming = Cluster::stopped(3, 1);
     forming.start(n(1));
     let elected = PeerMessage::Elected { term: Term(1), reason: "noise".to_owned() };
     forming.with(n(1), |replica, now| replica.handle_peer(now, from, elected, &mut || 1));

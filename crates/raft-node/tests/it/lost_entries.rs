@@ -131,7 +131,7 @@ fn two_servers_with_neighbouring_missing_entries_repair_each_other() {
 /// denying n2 its vote.)
 #[test]
 fn server_with_a_whole_log_gets_the_entry_it_needs_to_lead() {
-    let mut cluster = Cluster::new(3, 9);
+    let mut cluster = Cluster::stopped(3, 9);
     cluster.start(n(3));
     cluster.config.snapshot_threshold_bytes = 1_000;
     cluster.start_all();
@@ -166,7 +166,7 @@ fn server_with_a_whole_log_gets_the_entry_it_needs_to_lead() {
 /// simulator: both kept asking for entries that no server had.)
 #[test]
 fn recovering_candidate_appends_entries_that_follow_its_log() {
-    let mut cluster = Cluster::new(3, 9);
+    let mut cluster = Cluster::stopped(3, 9);
     cluster.start(n(1));
     cluster.start(n(3));
     // The 30 writes trigger a snapshot when they pause, and the few that follow do not.
@@ -339,7 +339,7 @@ fn corruption_found(cluster: &Cluster, id: NodeId) -> usize {
 /// Scrubbing repairs the log and the snapshot of a running server, before a restart finds them corrupt.
 #[test]
 fn scrubbing_repairs_corruption_while_the_server_runs() {
-    let mut cluster = Cluster::new(3, 6);
+    let mut cluster = Cluster::stopped(3, 6);
     (cluster.config.scrub_interval, cluster.config.snapshot_threshold_bytes) = (Duration::from_secs(2), 1_000);
     cluster.start_all();
     assert!(cluster.run_until(|cluster| cluster.agreed_leader().is_some()));
@@ -369,7 +369,7 @@ fn scrubbing_repairs_corruption_while_the_server_runs() {
 /// There is no snapshot yet, so after the restart the server needs the whole log.
 #[test]
 fn corrupt_log_is_rewritten_with_all_its_entries() {
-    let mut cluster = Cluster::new(3, 11);
+    let mut cluster = Cluster::stopped(3, 11);
     cluster.config.scrub_interval = Duration::from_secs(2);
     cluster.start_all();
     assert!(cluster.run_until(|cluster| cluster.agreed_leader().is_some()));
@@ -388,7 +388,7 @@ fn corrupt_log_is_rewritten_with_all_its_entries() {
 /// The disk must get the write of a new entry before the job that rewrites the log with it. (Seed 2790 of the simulator.)
 #[test]
 fn corrupt_log_is_rewritten_while_its_leader_appends() {
-    let mut cluster = Cluster::new(1, 11);
+    let mut cluster = Cluster::stopped(1, 11);
     cluster.config.scrub_interval = Duration::from_secs(2);
     cluster.start_all();
     cluster.settle();
@@ -417,7 +417,7 @@ fn corrupt_log_is_rewritten_while_its_leader_appends() {
 /// kept sending the old one.)
 #[test]
 fn rejected_snapshot_is_scrubbed_and_replaced() {
-    let mut cluster = Cluster::new(3, 8);
+    let mut cluster = Cluster::stopped(3, 8);
     cluster.config.snapshot_threshold_bytes = 1_000;
     cluster.start_all();
     assert!(cluster.run_until(|cluster| cluster.agreed_leader().is_some()));

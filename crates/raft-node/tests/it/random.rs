@@ -29,7 +29,7 @@ struct Run {
 impl Run {
     fn new(seed: u64) -> Self {
         // Some runs start before the cluster has formed.
-        let mut cluster = Cluster::new(3, seed);
+        let mut cluster = Cluster::stopped(3, seed);
         // Most take snapshots, some after every few commands.
         cluster.config.snapshot_threshold_bytes = [u64::MAX, 50, 100, 200][usize::try_from(seed % 7 % 4).unwrap()];
         if !seed.is_multiple_of(4) {

@@ -63,7 +63,7 @@ fn read_at_any_server_reflects_acknowledged_writes() {
 
 #[test]
 fn requests_without_a_leader_fail_immediately() {
-    let mut cluster = Cluster::new(3, 1);
+    let mut cluster = Cluster::stopped(3, 1);
     cluster.start(n(1));
     let before_forming = cluster.read(n(1));
     assert_eq!(cluster.answer(before_forming), Some(&Answer::Failed(Failure::NoLeader)));
@@ -201,7 +201,7 @@ fn local_read_waits_for_a_restarted_server_to_replay_its_log() {
 
 /// A cluster, its isolated follower, and the writes that this one has missed.
 fn with_follower_behind_a_snapshot() -> (Cluster, NodeId, Vec<Request>) {
-    let mut cluster = Cluster::new(3, 1);
+    let mut cluster = Cluster::stopped(3, 1);
     cluster.config.snapshot_threshold_bytes = 300;
     cluster.start_all();
     cluster.settle();

@@ -62,7 +62,7 @@ fn chunks_sent(cluster: &Cluster) -> usize {
 
 /// n1 leads, and `behind` has just started and needs a snapshot of about ten chunks.
 fn cluster_with_a_snapshot_for(behind: NodeId) -> Cluster {
-    let mut cluster = Cluster::new(3, 8);
+    let mut cluster = Cluster::stopped(3, 8);
     cluster.config.snapshot_threshold_bytes = 2_000;
     cluster.start_all();
     cluster.settle();

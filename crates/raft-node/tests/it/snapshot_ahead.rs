@@ -12,7 +12,7 @@ use crate::machine::List;
 
 /// Three servers that take snapshots often. n3 is down, and `count` commands are written.
 fn without_n3(count: usize) -> Cluster {
-    let mut cluster = Cluster::new(3, 8);
+    let mut cluster = Cluster::stopped(3, 8);
     cluster.config.snapshot_threshold_bytes = 200;
     cluster.start_all();
     cluster.settle();

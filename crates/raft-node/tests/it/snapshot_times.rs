@@ -21,7 +21,7 @@ fn snapshots_taken(cluster: &Cluster) -> Vec<u64> {
 
 #[test]
 fn under_load_the_log_grows_to_three_times_the_last_snapshot() {
-    let mut cluster = Cluster::new(1, 1);
+    let mut cluster = Cluster::stopped(1, 1);
     cluster.config.snapshot_threshold_bytes = 1;
     cluster.start_all();
     cluster.settle();
@@ -41,7 +41,7 @@ fn under_load_the_log_grows_to_three_times_the_last_snapshot() {
 
 #[test]
 fn snapshot_is_taken_early_when_writes_pause() {
-    let mut cluster = Cluster::new(3, 1);
+    let mut cluster = Cluster::stopped(3, 1);
     // An entry with its batch counts as about 550 bytes, so a hundred are half of what triggers a snapshot under load.
     cluster.config.snapshot_threshold_bytes = 110_000;
     cluster.start_all();
@@ -58,7 +58,7 @@ fn snapshot_is_taken_early_when_writes_pause() {
 
 #[test]
 fn uncommitted_entries_trigger_no_snapshot() {
-    let mut cluster = Cluster::new(3, 1);
+    let mut cluster = Cluster::stopped(3, 1);
     cluster.config.snapshot_threshold_bytes = 8_000;
     cluster.start_all();
     cluster.settle();

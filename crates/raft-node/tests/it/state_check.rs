@@ -114,7 +114,7 @@ fn diverged_leader_transfers_leadership_and_is_restored() {
 
 #[test]
 fn snapshots_of_a_diverged_server_are_replaced() {
-    let mut cluster = Cluster::new(3, 7);
+    let mut cluster = Cluster::stopped(3, 7);
     cluster.config.snapshot_threshold_bytes = 200;
     cluster.program.memory_faults.insert(n(3), FAULT);
     cluster.start_all();
@@ -137,7 +137,7 @@ fn snapshots_of_a_diverged_server_are_replaced() {
 /// keeps its state, and both get one from another server.
 #[test]
 fn leader_with_an_invalid_snapshot_transfers_leadership_and_is_restored() {
-    let mut cluster = Cluster::new(3, 7);
+    let mut cluster = Cluster::stopped(3, 7);
     cluster.config.snapshot_threshold_bytes = 200;
     cluster.program.memory_faults.insert(n(1), UNHASHED);
     cluster.start_all();
@@ -257,7 +257,7 @@ fn comparison_counts_only_messages_of_members_and_the_leader() {
 
 #[test]
 fn hashes_are_ignored_while_the_state_is_being_replaced() {
-    let mut cluster = Cluster::new(3, 7);
+    let mut cluster = Cluster::stopped(3, 7);
     cluster.config.snapshot_threshold_bytes = 200;
     cluster.start_all();
     cluster.settle();

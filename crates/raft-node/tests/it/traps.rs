@@ -220,7 +220,7 @@ async fn a_wrong_upgrade_can_be_rolled_back_although_it_set_the_snapshot_aside()
 /// An interrupted write of a part of a block may destroy the rest of it (ADR 0029).
 #[test]
 fn batches_share_no_block_at_feature_level_0() {
-    let mut cluster = Cluster::new(1, 1);
+    let mut cluster = Cluster::stopped(1, 1);
     cluster.server(n(1)).disk = MemDisk::with_blocks();
     cluster.config.segment_size_bytes = 1 << 20;
     cluster.start_all();

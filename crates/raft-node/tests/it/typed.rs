@@ -1,5 +1,6 @@
 //! Typed commands are applied exactly once, and their versions wait for the cluster (ADR 0065).
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -128,6 +129,48 @@ async fn a_node_whose_session_was_dropped_opens_another() {
     assert_eq!(handle.read(TIMEOUT, |typed| typed.app().0).await, Ok(8));
 }
 
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+struct Shapes {
+    by_pair: BTreeMap<(u8, String), u128>,
+    #[serde(flatten)]
+    rest: BTreeMap<String, Untagged>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    address: Option<std::net::IpAddr>,
+    bytes: Bytes,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(untagged)]
+enum Untagged {
+    Number(f64),
+    Text(String),
+}
+
+impl App for Shapes {
+    type Command = Self;
+    type Reply = ();
+
+    fn apply(&mut self, next: Self, _: Committed) {
+        *self = next;
+    }
+}
+
+#[test]
+fn the_usual_shapes_of_serde_survive_a_command_and_a_snapshot() {
+    let shapes = Shapes {
+        by_pair: [((1, "é".repeat(10_000)), u128::MAX)].into(),
+        rest: [("a".to_owned(), Untagged::Number(0.1)), ("b".to_owned(), Untagged::Text("c".to_owned()))].into(),
+        address: None,
+        bytes: vec![0xff; 70_000].into(),
+    };
+    let mut typed = Typed::new(Shapes::default());
+    typed.apply(LogIndex(1), ClusterTime(0), &Typed::<Shapes>::encode(&shapes).unwrap());
+    let mut snapshot = typed.begin_snapshot();
+    let restored =
+        Typed::<Shapes>::restore(&mut std::iter::from_fn(|| typed.snapshot_chunk(&mut snapshot, 1_000))).unwrap();
+    assert_eq!((restored.app(), restored.state_hash()), (&shapes, typed.state_hash()));
+}
+
 #[derive(Default, Serialize, Deserialize)]
 struct First {
     sum: u64,
@@ -241,14 +284,15 @@ async fn a_node_that_cannot_decode_a_command_stops_and_skips_nothing() {
 #[test]
 fn commands_replies_and_snapshots_keep_their_format() {
     let mut typed = Typed::new(First::default());
-    let mut apply = |index, command: &[u8]| typed.apply(LogIndex(index), ClusterTime(9), &command.to_vec().into());
+    let mut apply =
+        |index, command: &[u8]| Bytes::from(typed.apply(LogIndex(index), ClusterTime(9), &command.to_vec().into()));
     assert_eq!(apply(2, b"\xf7\x01\x00"), &b"\xf7\x01\x02\x02\x09"[..], "opens session 2-9");
-    let in_session = b"\xf7\x01\x01\x00\x01\x02\x09\x01\x01\xa1\x63Add\x05";
+    let in_session = b"\xf7\x01\x01\x00\x01\x02\x09\x01\x01\x81\xa3Add\x05";
     assert_eq!([apply(3, in_session), apply(4, in_session)], [&b"\xf7\x01\x00\x05"[..]; 2]);
-    assert_eq!(Typed::<First>::encode(&FirstCommand::Add(5)).unwrap(), &b"\xf7\x01\x01\x00\x00\xa1\x63Add\x05"[..]);
+    assert_eq!(Typed::<First>::encode(&FirstCommand::Add(5)).unwrap(), &b"\xf7\x01\x01\x00\x00\x81\xa3Add\x05"[..]);
 
     let mut snapshot = typed.begin_snapshot();
-    let stored = b"\xf7\x01\x01\x04\x01\x02\x09\x00\x01\x01\x01\x04\xf7\x01\x00\x05\xa1\x63sum\x05";
+    let stored = b"\xf7\x01\x01\x04\x01\x02\x09\x00\x01\x01\x01\x04\xf7\x01\x00\x05\x81\xa3sum\x05";
     assert_eq!(typed.snapshot_chunk(&mut snapshot, 1_000).unwrap(), &stored[..]);
     // Nodes with different versions of this crate compare their hashes.
     assert_eq!(typed.state_hash(), Some(12_863_423_149_078_116_978));
