@@ -40,6 +40,17 @@ pub fn xtask() -> &'static Path {
     })
 }
 
+/// An example of a crate, built as [`programs`] are.
+///
+/// # Panics
+/// If the build fails.
+pub fn example(name: &str) -> PathBuf {
+    let profile = if cfg!(debug_assertions) { "test" } else { "release" };
+    let mut command = raftd_local::cargo::cargo();
+    command.args(["build", "--profile", profile, "--workspace", "--example", name]);
+    raftd_local::cargo::build(&mut command).and_then(|built| built.find(name)).expect("the example builds")
+}
+
 fn build<const N: usize>(names: [&str; N]) -> [PathBuf; N] {
     let profile = if cfg!(debug_assertions) { Profile::Test } else { Profile::Release };
     let built = build_programs(&names, profile).expect("the programs under test build");

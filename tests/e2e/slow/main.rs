@@ -15,6 +15,7 @@ mod etcd_watches_at_scale;
 mod failing_disks;
 mod import;
 mod installation;
+mod library;
 mod life;
 mod local_cluster;
 mod local_cluster_controls;
