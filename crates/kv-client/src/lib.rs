@@ -29,7 +29,7 @@
 //! - **A silent node is noticed.** A connection that is quiet for three seconds sends a probe, and is closed if nothing comes for
 //!   four more. Its watches resume at another node.
 //! - **Writes are applied exactly once.** A retry sends the same bytes within the same session, and the store deduplicates
-//!   it (rules 7 and 8). If an error leaves open whether a write was applied, [`Error::maybe_applied`] says so.
+//!   it. If an error leaves open whether a write was applied, [`Error::maybe_applied`] says so.
 //! - **Memory is bounded.** At most [`MAX_IN_FLIGHT`] requests are in flight on a connection. Further requests wait, until
 //!   their deadline.
 //!

@@ -22,14 +22,14 @@
 //! requests of the first release. They can express less, but every server understands them, so clients use them where they can.
 //!
 //! # The way of an entry
-//! 1. **Decoding** (`protocol`, rule 7). The entry's bytes are read without copying. Other bytes are refused, never a panic: all
+//! 1. **Decoding** (`protocol`). The entry's bytes are read without copying. Other bytes are refused, never a panic: all
 //!    replicas have them, and must get past them.
-//! 2. **Session** (`session`, rule 8, §6.3). If the request was applied before, its reply is returned again. If it may not be
+//! 2. **Session** (`session`, §6.3). If the request was applied before, its reply is returned again. If it may not be
 //!    applied any more, it is refused, and the refusal says what that means for the client.
 //! 3. **Rights** ([`auth`]). The sender must be allowed all that the request may touch.
 //! 4. **Execution** (`execute`). All its changes are one [`Revision`]; without a change the revision stays.
 //! 5. **Store** (`store`). Each key has a chain of versions, so that the past can be read, and each revision the keys it changed,
-//!    so that it can be watched. Key and value are copied here, once. Each change updates the state hash (rule 10).
+//!    so that it can be watched. Key and value are copied here, once. Each change updates the state hash.
 //! 6. **Reply** (`session` again). It is kept until the client says that it has received it.
 //!
 //! # Long commands
@@ -37,7 +37,7 @@
 //! caller can do other work in between. Reads see the revision before it until the last slice.
 //!
 //! # Time
-//! The only time is the stamp of an entry: cluster time (rule 6), which advances with the log and stops without a
+//! The only time is the stamp of an entry: cluster time, which advances with the log and stops without a
 //! leader. Deadlines, sessions and leases are measured by it, so all replicas expire them at the same entry.
 //!
 //! # Maintenance
@@ -46,10 +46,10 @@
 //!
 //! # Snapshots
 //! [`KvStore::begin_snapshot`] fixes the present state; [`KvStore::snapshot_chunk`] returns it in pieces while entries are
-//! applied; [`RestoringStore`] builds an equal store from them (`snapshot`, rule 9).
+//! applied; [`RestoringStore`] builds an equal store from them (`snapshot`).
 //!
 //! # Feature levels
-//! The log says from which entry on each level holds ([`KvStore::raise_feature_level`], rule 14).
+//! The log says from which entry on each level holds ([`KvStore::raise_feature_level`]).
 //!
 //! | level | what is new |
 //! |---|---|
@@ -65,7 +65,7 @@
 //! `model/limits.rs` has the limits of the store, each with its reason and what happens there.
 //!
 //! # Formats
-//! Commands, replies and [`api`] are postcard; envelope and snapshot have their own layouts. Variants are only ever appended (rule 11);
+//! Commands, replies and [`api`] are postcard; envelope and snapshot have their own layouts. Variants are only ever appended;
 //! `tests/it/golden` has the bytes that every later version must read.
 //!
 //! # Caveats

@@ -20,7 +20,7 @@
 //!
 //! # A driver
 //! A driver executes effects in order, as they come. No order can be wrong: an effect that must wait for the disk is
-//! emitted only after [`Input::Persisted`] (rule 1 of `docs/internals/rules.md`).
+//! emitted only after [`Input::Persisted`].
 //!
 //! - `Send`: send the message; it may be lost.
 //! - `Write`: write it after the earlier writes, then step with `Persisted(number)`.

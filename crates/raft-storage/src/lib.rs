@@ -1,4 +1,4 @@
-//! The Raft log and hard state on disk (§3.8, §11.7.3; rules 1, 2, 4 and 5 of `docs/internals/rules.md`).
+//! The Raft log and hard state on disk (§3.8, §11.7.3).
 //!
 //! ```
 //! use raft_core::NodeId;
@@ -49,9 +49,9 @@
 //! `docs/internals/formats-storage.md` describes the formats byte by byte.
 //!
 //! # What it deliberately does not do
-//! - It never retries: after a failed write or sync the on-disk state is unknown (F1), so every later call fails and
+//! - It never retries: after a failed write or sync the on-disk state is unknown, so every later call fails and
 //!   the process must stop. A full disk is no such failure, as it is noticed before anything depends on it
-//!   ([`WriteError::NoSpace`]; F8).
+//!   ([`WriteError::NoSpace`]).
 //! - It knows no peers: `raft-node` fetches missing entries from them.
 //! - It has no threads: its calls block. `raft-node` runs the log on one thread and the snapshots ([`Snapshots`]) on
 //!   another.
