@@ -1,5 +1,6 @@
 //! `raftctl`, as users run it: a process for each command, or one for a script.
 
+use std::ffi::OsStr;
 use std::fmt;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::{Path, PathBuf};
@@ -151,7 +152,15 @@ impl Ctl {
 
     /// The process for a command, with pipes for its input and output.
     pub fn command(&self, words: &[&str]) -> Command {
-        let mut command = Command::new(self.program.as_ref().unwrap_or_else(|| &programs().raftctl));
+        self.command_under(&[], words)
+    }
+
+    /// The same, started by `runner`, a command line that executes its further arguments.
+    pub fn command_under(&self, runner: &[&str], words: &[&str]) -> Command {
+        let raftctl = self.program.as_ref().unwrap_or_else(|| &programs().raftctl).as_os_str();
+        let mut line = runner.iter().map(OsStr::new).chain([raftctl]);
+        let mut command = Command::new(line.next().unwrap_or(raftctl));
+        command.args(line);
         for (name, _) in std::env::vars_os() {
             if name.to_str().is_some_and(|name| name.starts_with("RAFTCTL_")) {
                 command.env_remove(name);

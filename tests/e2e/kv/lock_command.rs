@@ -19,8 +19,14 @@ struct Holder {
 
 impl Holder {
     fn start(ctl: &Ctl, ttl: &str, prelude: &str, rest: &str) -> Self {
+        Self::start_under(&[], ctl, ttl, prelude, rest)
+    }
+
+    /// `parent` is a command line that executes its further arguments.
+    fn start_under(parent: &[&str], ctl: &Ctl, ttl: &str, prelude: &str, rest: &str) -> Self {
         let script = format!("{prelude} echo $RAFTCTL_LOCK_TOKEN $RAFTCTL_LOCK_KEY; {rest}");
-        let mut child = ctl.command(&["lock", "job", "--ttl", ttl, "--", "sh", "-c", &script]).spawn().unwrap();
+        let mut child =
+            ctl.command_under(parent, &["lock", "job", "--ttl", ttl, "--", "sh", "-c", &script]).spawn().unwrap();
         let (mut output, mut line) = (BufReader::new(child.stdout.take().unwrap()), String::new());
         output.read_line(&mut line).unwrap();
         let (token, key) = line
@@ -128,4 +134,43 @@ fn all_its_processes_are_killed_when_the_cluster_is_out_of_reach() {
         Holder::start(&cluster.ctl().with("--timeout", "3s"), "5s", &format!("trap '' TERM; {START_CAT}"), "read line");
     cluster.node(1).kill();
     assert_eq!(holder.end(), (Some(6), String::new()));
+}
+
+#[test]
+fn a_signal_that_the_parent_ignores_stays_ignored() {
+    let cluster = Cluster::start(1);
+    let rest = "read line; kill -HUP $$ $PPID; kill -INT $$ $PPID; echo finished";
+    let mut holder = Holder::start_under(&["env", "--ignore-signal=HUP,INT"], &cluster.ctl(), "1h", "", rest);
+    for signal in [Signal::HUP, Signal::INT] {
+        kill_process(Pid::from_child(&holder.child), signal).unwrap();
+    }
+    drop(holder.child.stdin.take());
+    assert_eq!(holder.end(), (Some(0), "finished\n".to_owned()));
+}
+
+#[test]
+fn the_exit_status_and_the_guard_depend_on_no_inherited_signal() {
+    let cluster = Cluster::start(1);
+    for parent in [["env", "--ignore-signal"], ["env", "--block-signal"]] {
+        let ending = Holder::start_under(&parent, &cluster.ctl(), "1h", "", "exit 7");
+        assert_eq!(ending.end().0, Some(7), "{parent:?}");
+
+        let killed = Holder::start_under(&parent, &cluster.ctl(), "1h", START_CAT, "read line");
+        kill_process(Pid::from_child(&killed.child), Signal::KILL).unwrap();
+        let key = killed.key.clone();
+        assert_eq!(killed.end(), (None, String::new()), "{parent:?}");
+        done(&cluster.ctl(), &format!("del {key}"));
+    }
+}
+
+#[test]
+fn a_child_from_before_the_lock_outlives_its_loss() {
+    let cluster = Cluster::start(1);
+    let parent = ["sh", "-c", "exec 3<&0; (read line <&3; echo lived) & exec \"$0\" \"$@\""];
+    let mut holder = Holder::start_under(&parent, &cluster.ctl(), "10s", "", "exec tail -f /dev/null");
+    let input = holder.child.stdin.take();
+    done(&cluster.ctl(), &format!("del {}", holder.key));
+    holder.child.wait().unwrap();
+    drop(input);
+    assert_eq!(holder.end(), (Some(6), "lived\n".to_owned()));
 }

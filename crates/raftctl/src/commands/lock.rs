@@ -2,6 +2,7 @@
 
 pub(crate) mod guard;
 mod program;
+mod signals;
 
 use std::ffi::{OsStr, OsString};
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
@@ -9,7 +10,8 @@ use std::time::Duration;
 
 use kv_client::Lock;
 
-use self::program::{Program, Signals, cannot_run};
+use self::program::{Program, cannot_run};
+use self::signals::Signals;
 use crate::arguments::{Arguments, duration, time_to_live};
 use crate::error::{CommandError, Exit, FailureKind};
 use crate::output::json::{Json, json};

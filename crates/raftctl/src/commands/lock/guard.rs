@@ -19,8 +19,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use rustix::process::{Pid, Signal, getppid};
+use tokio::signal::unix;
 
-use super::program::{Program, Signals, cannot_run};
+use super::program::{Program, cannot_run};
+use super::signals::{Signals, listen_for_children};
 use crate::platform;
 
 /// The name of the guard. It leaves out `raftctl`, so that `pkill -f raftctl` does not end both.
@@ -69,30 +71,27 @@ fn this_executable_as(name: &str, program: &OsStr, arguments: &[OsString]) -> Co
 
 fn guard(parent: Pid, program: &OsStr, arguments: &[OsString]) -> io::Result<u8> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let status = runtime.block_on(async {
+    runtime.block_on(async {
         let mut signals = Signals::listen()?;
-        follow(parent, Signal::HUP)?;
+        // Any other signal may be ignored, and must stay so for the command.
+        let mut wakeups = listen_for_children()?;
+        follow(parent, Signal::CHILD)?;
         let program = Program::start(&mut this_executable_as(STARTER, program, arguments))?;
-        Ok(watch_over(program, parent, &mut signals).await)
-    });
-    // The runtime would wait for the processes that the command has left behind.
-    runtime.shutdown_background();
-    status
+        Ok(watch_over(program, parent, &mut signals, &mut wakeups).await)
+    })
 }
 
-async fn watch_over(mut program: Program, parent: Pid, signals: &mut Signals) -> u8 {
-    loop {
-        let signal = tokio::select! {
+async fn watch_over(mut program: Program, parent: Pid, signals: &mut Signals, wakeups: &mut unix::Signal) -> u8 {
+    while getppid() == Some(parent) {
+        tokio::select! {
             end = program.end() => return end.status,
-            signal = signals.next() => signal,
-        };
-        if getppid() != Some(parent) {
-            program.stop(Duration::ZERO).await;
-            return 1;
+            // `raftctl` sends the other signals to all its descendants.
+            signal = signals.next() => program.pass_on_if_only_for_it(signal),
+            _ = wakeups.recv() => {}
         }
-        // `raftctl` sends the other signals to all its descendants.
-        program.pass_on_if_only_for_it(signal);
     }
+    program.stop(Duration::ZERO).await;
+    1
 }
 
 /// Returns only if the program cannot be run.

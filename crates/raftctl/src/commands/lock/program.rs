@@ -12,10 +12,10 @@ use std::time::Duration;
 
 use rustix::io::Errno;
 use rustix::process::{Pid, Signal, WaitOptions, WaitStatus, getpid, kill_process, wait};
-use tokio::signal::unix::{self, SignalKind};
-use tokio::sync::{oneshot, watch};
+use tokio::signal::unix;
 use tokio::time::timeout;
 
+use super::signals::{Signals, is_only_for_the_command, listen_for_children};
 use crate::platform;
 use crate::words::printable;
 
@@ -23,46 +23,6 @@ use crate::words::printable;
 const KILL_INTERVAL: Duration = Duration::from_millis(50);
 /// A process that outlasts so many rounds belongs to another user, or is stuck in the kernel.
 const KILL_ROUNDS: usize = 40;
-
-/// The signals that people send, and that would end this process and with it the renewals of the lock.
-pub(super) struct Signals([unix::Signal; 6]);
-
-impl Signals {
-    pub(super) fn listen() -> io::Result<Self> {
-        let kinds = [
-            SignalKind::terminate(),
-            SignalKind::hangup(),
-            SignalKind::interrupt(),
-            SignalKind::quit(),
-            SignalKind::user_defined1(),
-            SignalKind::user_defined2(),
-        ];
-        let [term, hup, int, quit, usr1, usr2] = kinds.map(unix::signal);
-        Ok(Self([term?, hup?, int?, quit?, usr1?, usr2?]))
-    }
-
-    pub(super) async fn next(&mut self) -> Signal {
-        let [term, hup, int, quit, usr1, usr2] = &mut self.0;
-        tokio::select! {
-            _ = term.recv() => Signal::TERM,
-            _ = hup.recv() => Signal::HUP,
-            _ = int.recv() => Signal::INT,
-            _ = quit.recv() => Signal::QUIT,
-            _ = usr1.recv() => Signal::USR1,
-            _ = usr2.recv() => Signal::USR2,
-        }
-    }
-
-    /// Waits for a signal that asks this process to end.
-    pub(super) async fn interruption(&mut self) {
-        while is_only_for_the_command(self.next().await) {}
-    }
-}
-
-/// Whether a signal has a meaning that the command gives it, such as "reopen the log". It would kill the command's children.
-fn is_only_for_the_command(signal: Signal) -> bool {
-    matches!(signal, Signal::USR1 | Signal::USR2)
-}
 
 /// How a program has ended.
 #[derive(Clone, Copy)]
@@ -91,35 +51,45 @@ pub(super) fn cannot_run(program: &OsStr, error: &io::Error) -> (u8, String) {
 
 pub(super) struct Program {
     pid: Pid,
-    end: watch::Receiver<Option<End>>,
-    /// Closed once no descendant is left.
-    all_ended: oneshot::Receiver<()>,
+    end: Option<End>,
+    child_signals: unix::Signal,
+    /// The children that this process had before, as after `helper & exec raftctl ..`. They are not under the lock.
+    inherited: Vec<i32>,
 }
 
 impl Program {
     pub(super) fn start(command: &mut Command) -> io::Result<Self> {
+        let child_signals = listen_for_children()?;
+        let inherited = children_by_parent().remove(&getpid().as_raw_pid()).unwrap_or_default();
         platform::adopt_orphans()?;
         let pid = Pid::from_child(&command.spawn()?);
-        let (report, end) = watch::channel(None);
-        let (running, all_ended) = oneshot::channel();
-        tokio::task::spawn_blocking(move || {
-            let _running = running;
-            loop {
-                match wait(WaitOptions::empty()) {
-                    Ok(Some((ended, status))) if ended == pid => {
-                        report.send_replace(Some(End::of(status)));
-                    }
-                    Ok(_) | Err(Errno::INTR) => {}
-                    Err(_) => return,
-                }
-            }
-        });
-        Ok(Self { pid, end, all_ended })
+        Ok(Self { pid, end: None, child_signals, inherited })
     }
 
     pub(super) async fn end(&mut self) -> End {
-        let end = self.end.wait_for(Option::is_some).await;
-        end.ok().and_then(|end| *end).unwrap_or(End::UNKNOWN)
+        while self.reap() && self.end.is_none() {
+            self.child_signals.recv().await;
+        }
+        self.end.unwrap_or(End::UNKNOWN)
+    }
+
+    async fn all_ended(&mut self) {
+        while self.reap() {
+            self.child_signals.recv().await;
+        }
+    }
+
+    /// Collects the children that have ended. Returns whether any are left.
+    fn reap(&mut self) -> bool {
+        loop {
+            match wait(WaitOptions::NOHANG) {
+                Ok(Some((ended, status))) if ended == self.pid => self.end = Some(End::of(status)),
+                Ok(Some((ended, _))) => self.inherited.retain(|pid| *pid != ended.as_raw_pid()),
+                Ok(None) => return true,
+                Err(Errno::INTR) => {}
+                Err(_) => return false,
+            }
+        }
     }
 
     /// Waits for its end, and passes signals on until then.
@@ -132,7 +102,7 @@ impl Program {
             // A terminal sends these to the whole process group.
             let has_reached_all = matches!(signal, Signal::INT | Signal::QUIT) && io::stdin().is_terminal();
             if !has_reached_all && !is_only_for_the_command(signal) {
-                signal_descendants(signal);
+                self.signal_descendants(signal);
             }
             self.pass_on_if_only_for_it(signal);
         }
@@ -149,23 +119,29 @@ impl Program {
     pub(super) async fn stop(mut self, grace: Duration) {
         let kills = std::iter::repeat_n((Signal::KILL, KILL_INTERVAL), KILL_ROUNDS);
         for (signal, patience) in [(Signal::TERM, grace)].into_iter().chain(kills) {
-            signal_descendants(signal);
-            if timeout(patience, &mut self.all_ended).await.is_ok() {
+            self.signal_descendants(signal);
+            if timeout(patience, self.all_ended()).await.is_ok() {
                 return;
             }
         }
     }
+
+    fn signal_descendants(&self, signal: Signal) {
+        let mut children = children_by_parent();
+        let mut left = children.remove(&getpid().as_raw_pid()).unwrap_or_default();
+        left.retain(|pid| !self.inherited.contains(pid));
+        while let Some(pid) = left.pop() {
+            left.extend(children.remove(&pid).unwrap_or_default());
+            // It may have ended meanwhile.
+            let _ = Pid::from_raw(pid).map(|pid| kill_process(pid, signal));
+        }
+    }
 }
 
-fn signal_descendants(signal: Signal) {
+fn children_by_parent() -> BTreeMap<i32, Vec<i32>> {
     let mut children: BTreeMap<i32, Vec<i32>> = BTreeMap::new();
     for (pid, parent) in platform::processes() {
         children.entry(parent).or_default().push(pid);
     }
-    let mut left = children.remove(&getpid().as_raw_pid()).unwrap_or_default();
-    while let Some(pid) = left.pop() {
-        left.extend(children.remove(&pid).unwrap_or_default());
-        // It may have ended meanwhile.
-        let _ = Pid::from_raw(pid).map(|pid| kill_process(pid, signal));
-    }
+    children
 }
