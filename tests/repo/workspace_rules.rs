@@ -21,7 +21,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("kv-service", &["kv-store", "raft-core", "raft-net", "raft-node", "raft-storage", "raft-view", "redis-state"]),
     ("kv-client", &["kv-store", "raft-net", "raft-tls", "raft-view"]),
     ("etcd-api", &[]),
-    ("etcd-gateway", &["etcd-api", "kv-client", "kv-store"]),
+    ("etcd-gateway", &["etcd-api", "kv-client", "kv-store", "raft-net"]),
     ("redis-resp", &[]),
     ("redis-state", &[]),
     ("redis-gateway", &["raft-net", "redis-engine", "redis-script", "redis-state"]),
@@ -153,6 +153,21 @@ fn no_unsafe_code_no_ignored_tests_no_sleeping_tests() {
             let is_test = folder == "tests" || source.components().any(|part| part.as_os_str() == "tests");
             let sleeps = concat!("thread::", "sleep");
             assert!(!is_test || !text.contains(sleeps), "{} sleeps", source.display());
+        }
+    }
+}
+
+/// tokio would start a thread for these, and panics if the system refuses one.
+#[test]
+fn nothing_in_a_server_uses_the_blocking_threads_of_tokio() {
+    let is_tool = |package: &Package| ["raftctl", "raftd-tools"].contains(&package.name.as_str());
+    let is_product = |package: &Package| package.manifest.starts_with(workspace_root().join("crates"));
+    for package in packages().iter().filter(|package| is_product(package) && !is_tool(package)) {
+        for source in sources(&package.manifest.with_file_name("src")) {
+            let text = std::fs::read_to_string(&source).unwrap();
+            for banned in ["spawn_blocking", "block_in_place", "lookup_host", "tokio::fs", "tokio::io::std"] {
+                assert!(!text.contains(banned), "{} uses {banned}; use raft_net::Workers", source.display());
+            }
         }
     }
 }

@@ -108,6 +108,12 @@ impl Gateway {
         self
     }
 
+    /// Starts the thread for snapshots now, instead of at the first one. For `raftd` too.
+    #[doc(hidden)]
+    pub fn start_thread(&self) -> std::io::Result<()> {
+        self.node.export_thread.start()
+    }
+
     /// The state of a new connection. Its streams end once `stopping` is cancelled.
     pub fn connection(&self, caller: Caller, stopping: CancellationToken) -> Connection {
         Connection { caller: Arc::new(caller), account: Account::new(&self.pool), stopping }

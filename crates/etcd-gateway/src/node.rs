@@ -10,6 +10,7 @@ use std::time::Duration;
 use etcd_api::{ResponseHeader, Status};
 use kv_client::{Client, Credentials, NodeStatus, Revision};
 use kv_store::auth::ROOT;
+use raft_net::Workers;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 use tokio::time::Instant;
 
@@ -96,6 +97,8 @@ pub(crate) struct LocalNode {
     pub(crate) on_snapshot: OnceLock<Box<dyn Fn() + Send + Sync>>,
     /// Held while a snapshot is prepared and sent.
     pub(crate) exporting: tokio::sync::Mutex<()>,
+    /// Writes and reads the file of a snapshot.
+    pub(crate) export_thread: Workers,
 }
 
 impl LocalNode {
@@ -116,6 +119,7 @@ impl LocalNode {
             allows_plaintext: OnceLock::new(),
             on_snapshot: OnceLock::new(),
             exporting: tokio::sync::Mutex::default(),
+            export_thread: Workers::new("raftd-export", 1),
         })
     }
 

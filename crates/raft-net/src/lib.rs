@@ -49,6 +49,7 @@ mod resolver;
 mod socket;
 mod stream;
 mod unix;
+mod workers;
 
 pub use backoff::Backoff;
 pub use dial::{Dialer, connect, connect_announcing, host_of};
@@ -67,6 +68,8 @@ pub use socket::{BACKLOG, allow_slow_reader, listen, listen_on_ipv6_only};
 pub use stream::WeakSocket;
 pub use stream::{Encrypting, Encryption, Socket, Stream, Writer};
 pub use unix::{listen_privately, socket_path};
+#[doc(hidden)]
+pub use workers::Workers;
 
 /// Compiles and runs the README's example as a test.
 #[cfg(doctest)]

@@ -6,23 +6,11 @@
 
 use std::io;
 use std::net::{SocketAddr, ToSocketAddrs};
-use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
-use std::sync::{Arc, Mutex, PoisonError};
 
-use tokio::sync::oneshot;
+use crate::workers::Workers;
 
-/// How many slow names can be looked up at the same time.
-const THREADS: usize = 4;
-/// The most lookups in the queue: more than a node has peers.
-const MAX_WAITING_LOOKUPS: usize = 256;
-
-/// The queue of this process, once its threads exist.
-static QUEUE: Mutex<Option<SyncSender<Lookup>>> = Mutex::new(None);
-
-struct Lookup {
-    address: String,
-    answer: oneshot::Sender<io::Result<Vec<SocketAddr>>>,
-}
+/// So many slow names can be looked up at the same time.
+static THREADS: Workers = Workers::new("raft-resolver", 4);
 
 /// Creates the threads of [`resolve`], unless they exist. A server calls this when it starts, so that a missing thread
 /// is reported at once. Other programs need not call it.
@@ -30,7 +18,7 @@ struct Lookup {
 /// # Errors
 /// If the system cannot create a thread.
 pub fn start_resolver() -> io::Result<()> {
-    queue().map(drop)
+    THREADS.start()
 }
 
 /// Resolves a `HOST:PORT`. An IP address needs no thread. Takes as long as the system's resolver, so callers should set
@@ -42,37 +30,8 @@ pub async fn resolve(address: &str) -> io::Result<Vec<SocketAddr>> {
     if let Ok(address) = address.parse() {
         return Ok(vec![address]);
     }
-    let (answer, answered) = oneshot::channel();
-    let lookup = Lookup { address: address.to_owned(), answer };
-    queue()?.try_send(lookup).map_err(|_| io::Error::other("too many names are being looked up"))?;
-    answered.await.unwrap_or_else(|_| Err(io::Error::other("the lookup ended without a result")))
-}
-
-fn queue() -> io::Result<SyncSender<Lookup>> {
-    let mut queue = QUEUE.lock().unwrap_or_else(PoisonError::into_inner);
-    if let Some(queue) = &*queue {
-        return Ok(queue.clone());
-    }
-    let (sender, waiting) = sync_channel(MAX_WAITING_LOOKUPS);
-    let waiting = Arc::new(Mutex::new(waiting));
-    for _ in 0..THREADS {
-        let waiting = Arc::clone(&waiting);
-        std::thread::Builder::new().name("raft-resolver".to_owned()).spawn(move || work(&waiting))?;
-    }
-    Ok(queue.insert(sender).clone())
-}
-
-fn work(waiting: &Mutex<Receiver<Lookup>>) {
-    loop {
-        // One thread waits for the next lookup, the others for the lock.
-        let next = waiting.lock().unwrap_or_else(PoisonError::into_inner).recv();
-        // The queue is dropped only if not all threads could be created.
-        let Ok(Lookup { address, answer }) = next else { return };
-        if !answer.is_closed() {
-            // The caller may have timed out.
-            let _ = answer.send(ask_system(&address));
-        }
-    }
+    let address = address.to_owned();
+    THREADS.run(move || ask_system(&address)).await?
 }
 
 pub(crate) fn ask_system(address: &str) -> io::Result<Vec<SocketAddr>> {

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
-use raft_net::{Encrypting, Encryption, Stream};
+use raft_net::{Encrypting, Encryption, Stream, Workers};
 use rustls::pki_types::ServerName;
 use rustls::server::Acceptor;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -22,6 +22,9 @@ use crate::x509::Certificate;
 const NO_APPLICATION_PROTOCOL: [u8; 7] = [0x15, 3, 3, 0, 2, 2, 120];
 /// How long a rejected dialer has to read the alert, and how many of its bytes are read meanwhile.
 const REJECTION_LIMITS: (Duration, u64) = (Duration::from_secs(1), 64 << 10);
+
+/// Reads renewed files, since a file system may not respond.
+static FILE_READER: Workers = Workers::new("raft-tls-files", 1);
 
 /// The current certificates, and the connections made with them and earlier ones. Clones share both.
 #[derive(Clone, Debug)]
@@ -137,7 +140,8 @@ impl Context {
             }
             Ok(())
         };
-        tokio::task::spawn_blocking(renew).await.ok()?.err()
+        // Without the thread, the current certificates stay.
+        FILE_READER.run(renew).await.ok()?.err()
     }
 }
 

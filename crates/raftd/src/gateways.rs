@@ -58,7 +58,7 @@ impl Gateways {
         let redis = Arc::new(Redis::start(config, budget, tls, clients)?);
         Ok(Arc::new(Self {
             clients: clients.clone(),
-            etcd: Arc::new(Etcd::new(config, budget, clients)),
+            etcd: Arc::new(Etcd::start(config, budget, clients)?),
             kv: Arc::new(Kv::new(budget, clients, Arc::downgrade(&redis))),
             redis,
             view: Arc::new(View::new(config, tls, clients)),

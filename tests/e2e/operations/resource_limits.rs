@@ -6,6 +6,7 @@ use std::net::TcpStream;
 use std::process::Stdio;
 
 use raftd_local::Ports;
+use raftd_tests::http::post_streaming;
 use raftd_tests::node::raftd;
 use raftd_tests::patience::until;
 use raftd_tests::programs::folder;
@@ -86,6 +87,7 @@ fn all_threads_are_started_at_startup() {
         "raft-resolver",
         "raft-snapshots",
         "raftd",
+        "raftd-export",
         "raftd-gateway",
         "raftd-log",
         "raftd-passwords",
@@ -101,4 +103,19 @@ fn all_threads_are_started_at_startup() {
     let temporary = ["raftd-ready", "raftd-start"];
     let others: Vec<&String> = names.iter().filter(|name| !temporary.contains(&name.as_str())).collect();
     assert_eq!(others, known);
+}
+
+#[test]
+fn snapshots_and_backups_start_no_thread() {
+    let mut cluster = Cluster::start(1);
+    let tasks = format!("/proc/{}/task", cluster.node(1).pid().as_raw_pid());
+    let threads = || -> BTreeSet<_> { fs::read_dir(&tasks).unwrap().map(|task| task.unwrap().file_name()).collect() };
+    cluster.ctl().run(&["set", "color", "green"]).done();
+    let before = threads();
+
+    let (status, pieces) = post_streaming(&cluster.address(1), "/v3/maintenance/snapshot", "{}").unwrap();
+    let pieces = std::io::read_to_string(pieces).unwrap();
+    assert!(status == 200 && pieces.contains("blob") && !pieces.contains("error"), "{pieces}");
+    cluster.ctl().run(&["backup", cluster.folder().join("backup").to_str().unwrap()]).done();
+    assert_eq!(threads().difference(&before).count(), 0);
 }

@@ -6,8 +6,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use etcd_api::{Code, Empty, SnapshotResponse, Status};
 use kv_client::Consistency;
+use raft_net::Workers;
 use tokio::sync::mpsc;
-use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 
 use super::Call;
@@ -29,9 +29,10 @@ pub(crate) async fn save(call: Call, mut requests: RequestStream, mut sink: Sink
     let _alone = call.node.exporting.lock().await;
     let mut backup = client.backup(consistency).await.map_err(|error| call.failure(error))?;
     let directory = call.node.spool.get().cloned().unwrap_or_else(std::env::temp_dir);
-    let mut export = off_thread(move || tempfile::tempfile_in(&directory).map(Export::new)).await?;
+    let thread = &call.node.export_thread;
+    let mut export = run_on(thread, move || tempfile::tempfile_in(&directory).map(Export::new)).await?;
     while let Some(piece) = backup.next().await.map_err(|error| call.failure(error))? {
-        export = off_thread(move || export.push(&piece.data).map(|()| export)).await?;
+        export = run_on(thread, move || export.push(&piece.data).map(|()| export)).await?;
     }
     let (sender, mut pieces) = mpsc::channel(4);
     let open = |remaining_bytes| BufWriter::with_capacity(PIECE_BYTES, Pieces { sender, remaining_bytes });
@@ -41,18 +42,22 @@ pub(crate) async fn save(call: Call, mut requests: RequestStream, mut sink: Sink
         }
         Ok(())
     };
-    let (checksum, ()) = tokio::try_join!(off_thread(move || export.finish(open)), send)?;
+    let (checksum, ()) = tokio::try_join!(run_on(thread, move || export.finish(open)), send)?;
     call.node.on_snapshot.get().inspect(|on_snapshot| on_snapshot());
     sink.send(&SnapshotResponse { blob: checksum.into(), ..SnapshotResponse::default() }).await
 }
 
-async fn off_thread<T: Send + 'static>(work: impl FnOnce() -> io::Result<T> + Send + 'static) -> Result<T, Status> {
+async fn run_on<T: Send + 'static>(
+    thread: &Workers,
+    work: impl FnOnce() -> io::Result<T> + Send + 'static,
+) -> Result<T, Status> {
     let failed = |error| {
         let message =
             format!("cannot write the snapshot: {error}; the data directory needs room for a copy of the keys");
         Status::new(Code::Internal, message)
     };
-    spawn_blocking(work).await.map_err(|_| errors::STOPPED)?.map_err(failed)
+    let not_run = |error| Status::new(Code::Unavailable, format!("cannot write the snapshot: {error}"));
+    thread.run(work).await.map_err(not_run)?.map_err(failed)
 }
 
 /// Turns what a thread writes into responses.

@@ -23,6 +23,7 @@ use crate::clients::admission::Restriction;
 use crate::clients::requests::Requests;
 use crate::clients::{Clients, Cluster, LocalClientError, LocalClients, Protocol};
 use crate::config::{Budget, Buffer, Config};
+use crate::exit::RunError;
 use crate::http::{self, Guards, RequestBody, Visit};
 use crate::metrics::{Families, NodeSample};
 
@@ -60,7 +61,7 @@ pub(super) fn version_fields() -> String {
 }
 
 impl Etcd {
-    pub(super) fn new(config: &Config, budget: Option<Budget>, clients: &Clients) -> Self {
+    pub(super) fn start(config: &Config, budget: Option<Budget>, clients: &Clients) -> Result<Self, RunError> {
         let settings = config.settings();
         let max_bytes = Buffer::EtcdCalls.limit(budget, etcd_gateway::MAX_NODE_BYTES);
         let calls = settings.etcd_metrics.then(Arc::<EtcdCalls>::default);
@@ -81,7 +82,8 @@ impl Etcd {
         if let Some(limit) = settings.etcd_max_txn_ops {
             gateway = gateway.with_max_txn_operations(usize::try_from(limit).unwrap_or(usize::MAX));
         }
-        Self { gateway, clients: clients.clone(), max_bytes, calls }
+        gateway.start_thread().map_err(|error| RunError::failed_at("cannot start the thread for snapshots", error))?;
+        Ok(Self { gateway, clients: clients.clone(), max_bytes, calls })
     }
 
     /// Responds to a request for which [`is_call`] holds.
