@@ -27,6 +27,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("redis-gateway", &["raft-net", "redis-engine", "redis-script", "redis-state"]),
     ("redis-engine", &["redis-resp", "redis-script", "redis-state"]),
     ("redis-script", &["redis-resp"]),
+    ("raftd-syntax", &["raft-core"]),
     (
         "raftd",
         &[
@@ -44,6 +45,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "redis-engine",
             "redis-gateway",
             "redis-state",
+            "raftd-syntax",
         ],
     ),
     (

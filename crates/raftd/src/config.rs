@@ -8,7 +8,7 @@
 //! |---|---|
 //! | `table` | every setting, as one row with its name, help, type, range and default; start here |
 //! | `row`, `names` | what a row means, and the lookup of a row by its name |
-//! | `syntax`, `address`, `lists`, `log` | how values are written |
+//! | `syntax`, `log` | how values are written, with the parsers of `raftd-syntax` |
 //! | `flags`, `environment`, `file`, `dev`, `embedded` | the sources, which `source` merges and `reader` parses |
 //! | `etcd` | one more source: the translation of etcd's command line |
 //! | `rules`, `warning` | what is invalid, or suspicious, about several settings together |
@@ -17,7 +17,6 @@
 //! | `print`, `error` | the output of `--check-config`, and the errors |
 //! | `compat` | the released enum [`Setting`], as a view of the table |
 
-mod address;
 mod budget;
 mod compat;
 mod dev;
@@ -27,7 +26,6 @@ mod error;
 pub(crate) mod etcd;
 mod file;
 mod flags;
-mod lists;
 pub(crate) mod log;
 #[cfg(test)]
 mod manual;
@@ -54,13 +52,12 @@ use std::path::{Path, PathBuf};
 pub(crate) use self::budget::{Budget, Buffer};
 #[cfg(feature = "redis")]
 pub(crate) use self::{budget::RedisQuota, system_memory::machine_bytes};
-pub use address::{AddressError, HostPort};
 pub use compat::{Given, Setting};
 pub(crate) use embedded::EmbeddedInputs;
-pub use error::{ConfigError, FileError, Problem};
+pub use error::{ConfigError, FileError};
 pub(crate) use flags::SettingFlags;
-pub(crate) use lists::{parse_destination, parse_members};
 pub(crate) use network::{NetworkConfig, Protocols, TlsMode};
+pub use raftd_syntax::{AddressError, HostPort, Problem};
 pub use source::Origin;
 pub use valid::{Config, Limits, Timers};
 pub use warning::Warning;

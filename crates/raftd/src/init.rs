@@ -15,12 +15,12 @@ use std::path::{Path, PathBuf};
 
 use base64::Engine;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
+use raftd_syntax::HostPort;
 
 use self::authority::{Authority, Subject, random_bytes};
 use self::files::Files;
 pub(crate) use self::flags::InitFlags;
 use self::plan::{Plan, shell_word};
-use crate::config::HostPort;
 use crate::exit::RunError;
 
 const PLAN_FILE: &str = "ca/cluster.toml";

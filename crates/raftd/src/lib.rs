@@ -52,7 +52,6 @@ mod offline;
 mod platform;
 mod process;
 pub mod server;
-pub mod units;
 
 pub use compat::{start, start_on};
 pub use kv_service::ServiceLimits;
@@ -60,6 +59,7 @@ pub use kv_service::ServiceLimits;
 pub use process::load_text;
 pub use process::{cli, main_with};
 pub use raft_node::{Listeners, NodeConfig, NodeId, StartError};
+pub use raftd_syntax::units;
 pub use server::{Database, Server, ServerBuilder};
 
 /// The store as a state machine, from the crate `kv-service`.

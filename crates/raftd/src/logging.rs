@@ -13,6 +13,7 @@ use std::sync::OnceLock;
 
 use raft_core::NodeId;
 use raft_node::metrics::Limit;
+pub use raftd_syntax::UnknownLogFormat;
 use rustix::event::{PollFd, PollFlags, poll};
 use rustix::io::Errno;
 use tracing_subscriber::layer::SubscriberExt;
@@ -22,7 +23,7 @@ use tracing_subscriber::{EnvFilter, Registry, reload};
 use self::queue::{LogQueue, MAX_AUDIT_BYTES};
 use crate::config::ConfigError;
 use crate::config::log::LogFilter;
-pub use crate::config::log::{LogFormat, UnknownLogFormat};
+pub use crate::config::log::LogFormat;
 use crate::units::shorten;
 
 /// The target of the lines about reloads, which no filter hides.

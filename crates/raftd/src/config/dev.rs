@@ -3,7 +3,8 @@
 use std::ffi::OsString;
 use std::path::Path;
 
-use super::address::HostPort;
+use raftd_syntax::HostPort;
+
 use super::source::{Origin, Value, Values};
 use super::table::TABLE;
 

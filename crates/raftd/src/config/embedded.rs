@@ -56,7 +56,7 @@ mod tests {
     /// The members, as `--cluster` lists them.
     fn cluster(settings: &[(&str, &str)]) -> Result<Option<String>, String> {
         let config = single_node(settings).load().map_err(|error| error.to_string())?;
-        Ok(config.cluster().map(crate::config::lists::print_nodes))
+        Ok(config.cluster().map(raftd_syntax::lists::print_nodes))
     }
 
     #[test]

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
+use raftd_syntax::UnknownLogFormat;
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::filter::{LevelFilter, ParseError};
 
@@ -23,11 +24,6 @@ impl fmt::Display for LogFormat {
         })
     }
 }
-
-/// An unknown log format.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("expected pretty or json")]
-pub struct UnknownLogFormat;
 
 impl FromStr for LogFormat {
     type Err = UnknownLogFormat;

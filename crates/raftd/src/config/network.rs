@@ -6,8 +6,8 @@ use std::path::PathBuf;
 
 use ipnet::IpNet;
 use raft_tls::Files;
+use raftd_syntax::HostPort;
 
-use super::address::HostPort;
 use super::table::Settings;
 
 /// Who may connect, and how.

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use super::error::{ConfigError, Problem};
+use raftd_syntax::Problem;
+
+use super::error::ConfigError;
 use super::row::Row;
 use super::source::Values;
 use super::syntax::Syntax;

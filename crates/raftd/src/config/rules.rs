@@ -1,6 +1,8 @@
 //! The rules that involve several settings. What makes one setting valid in isolation is in its row of the table.
 
-use super::error::{ConfigError, Problem};
+use raftd_syntax::Problem;
+
+use super::error::ConfigError;
 use super::reader::Reader;
 use super::row::{Presence, Row};
 use super::table::{ROWS, Settings, TABLE};

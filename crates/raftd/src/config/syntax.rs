@@ -10,13 +10,12 @@ use std::time::Duration;
 use ipnet::IpNet;
 use kv_store::auth::Password;
 use raft_core::NodeId;
-
-use super::address::HostPort;
-use super::error::Problem;
-use super::lists::{
+use raftd_syntax::lists::{
     parse_address, parse_destination, parse_destinations, parse_id, parse_list, parse_members, parse_nodes, print_list,
     print_nodes,
 };
+use raftd_syntax::{HostPort, Problem};
+
 use super::log::{LogFilter, LogFormat};
 use super::network::TlsMode;
 use crate::units::{ByteSize, Period, UnitError, parse_bytes, parse_duration, parse_number};

@@ -20,8 +20,8 @@ use kv_store::protocol::MAX_LARGE_OP_PARTS;
 use kv_store::{MAX_KEY_BYTES, MAX_TRANSACTION_OPERATIONS, MAX_VALUE_BYTES};
 use raft_core::NodeId;
 use raft_storage::MAX_ENTRY_BYTES;
+use raftd_syntax::HostPort;
 
-use super::address::HostPort;
 use super::error::ConfigError;
 use super::log::{LogFilter, LogFormat};
 use super::network::TlsMode;

@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use kv_store::{DEFAULT_HISTORY_BYTES, DEFAULT_QUOTA_BYTES, Policy};
 use raft_core::NodeId;
+use raftd_syntax::{HostPort, Problem};
 
-use super::address::HostPort;
-use super::error::{ConfigError, Problem};
+use super::error::ConfigError;
 use super::log::LogFormat;
 use super::network::NetworkConfig;
 use super::reader::Reader;

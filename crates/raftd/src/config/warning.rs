@@ -4,8 +4,8 @@ use std::fmt;
 use std::time::Duration;
 
 use raft_core::NodeId;
+use raftd_syntax::HostPort;
 
-use super::address::HostPort;
 use super::network::{NetworkConfig, TlsMode};
 use super::table::Settings;
 use crate::units::Period;

@@ -4,8 +4,8 @@ use std::net::{IpAddr, Ipv6Addr};
 
 use clap::builder::NonEmptyStringValueParser;
 use clap::{ArgGroup, Args};
-
-use crate::config::{AddressError, HostPort, Problem, parse_destination};
+use raftd_syntax::lists::parse_destination;
+use raftd_syntax::{AddressError, HostPort, Problem};
 
 const DEFAULT_PORT: u16 = 7001;
 /// The limit of a common name (RFC 5280).

@@ -2,11 +2,12 @@
 
 use std::path::Path;
 
+use raftd_syntax::lists::{parse_destination, parse_members};
+use raftd_syntax::{HostPort, Problem};
 use serde::{Deserialize, Serialize};
 use toml::Value;
 
 use super::flags::{InitFlags, has_only};
-use crate::config::{HostPort, Problem, parse_destination, parse_members};
 use crate::exit::RunError;
 
 #[derive(Serialize, Deserialize)]

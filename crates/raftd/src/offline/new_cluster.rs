@@ -13,10 +13,10 @@ use kv_service::KvMachine;
 use raft_core::{ClusterId, ClusterTime, LogIndex, LogPosition, NodeId, Term};
 use raft_node::StateMachine;
 use raft_storage::{FsDisk, FsFile, NewCluster, OpenError, Options, SnapshotError, SnapshotWriter};
+use raftd_syntax::lists::parse_members;
 use redis_state::usage::Summary;
 
 use super::output::Progress;
-use crate::config::parse_members;
 use crate::data_dir;
 use crate::exit::RunError;
 

@@ -1,12 +1,12 @@
 //! The addresses, the names and the initial cluster.
 
 use etcd_gateway::member_id;
+use raftd_syntax::HostPort;
+use raftd_syntax::lists::print_list;
 
 use super::given::{Flag, Given};
 use super::urls::{Url, Urls, destination};
 use super::{Refusal, Stored, Translation};
-use crate::config::address::HostPort;
-use crate::config::lists::print_list;
 use crate::config::row::Row;
 use crate::config::table::TABLE;
 use crate::units::shorten;

@@ -3,9 +3,10 @@
 use std::fmt;
 use std::net::{Ipv6Addr, UdpSocket};
 
+use raftd_syntax::HostPort;
+
 use super::Refusal;
 use super::given::Flag;
-use crate::config::address::HostPort;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Url {

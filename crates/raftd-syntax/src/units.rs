@@ -115,7 +115,9 @@ fn split_number(text: &str) -> Result<(u64, &str), UnitError> {
 }
 
 /// Escapes and truncates text from outside, so that it fits one line of an error.
-pub(crate) fn shorten(text: &str) -> String {
+#[doc(hidden)]
+#[must_use]
+pub fn shorten(text: &str) -> String {
     const MAX_CHARS: usize = 80;
     let mut short = String::new();
     for c in text.chars().take(MAX_CHARS) {

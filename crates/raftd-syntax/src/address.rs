@@ -101,17 +101,20 @@ impl HostPort {
         self.ip().is_some_and(|ip| ip.is_unspecified())
     }
 
-    pub(crate) const fn is_ipv6(&self) -> bool {
+    #[doc(hidden)]
+    pub const fn is_ipv6(&self) -> bool {
         matches!(self.host, Host::V6(..))
     }
 
     /// The same port on every IPv6 address.
-    pub(super) const fn on_all_ipv6(&self) -> Self {
+    #[doc(hidden)]
+    pub const fn on_all_ipv6(&self) -> Self {
         Self { host: Host::V6(Ipv6Addr::UNSPECIFIED, None), port: self.port }
     }
 
     /// The same port on the loopback address of the same family.
-    pub(super) fn on_loopback(&self) -> Self {
+    #[doc(hidden)]
+    pub fn on_loopback(&self) -> Self {
         let host = match self.host {
             Host::V6(..) => Host::V6(Ipv6Addr::LOCALHOST, None),
             Host::Name(_) | Host::V4(_) => Host::V4(Ipv4Addr::LOCALHOST),
@@ -120,13 +123,15 @@ impl HostPort {
     }
 
     /// Whether only this machine reaches the address.
-    pub(crate) fn is_loopback(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_loopback(&self) -> bool {
         matches!(&self.host, Host::Name(name) if name.eq_ignore_ascii_case("localhost"))
             || self.ip().is_some_and(|ip| ip.to_canonical().is_loopback())
     }
 
     /// Returns the host as a certificate names it: without brackets and zone.
-    pub(crate) fn host(&self) -> String {
+    #[doc(hidden)]
+    pub fn host(&self) -> String {
         match &self.host {
             Host::Name(name) => name.clone(),
             Host::V4(address) => address.to_string(),
@@ -146,7 +151,8 @@ impl HostPort {
     ///
     /// # Errors
     /// [`AddressError::PortZero`].
-    pub(super) fn dialable(self) -> Result<Self, AddressError> {
+    #[doc(hidden)]
+    pub fn dialable(self) -> Result<Self, AddressError> {
         if self.port == 0 { Err(AddressError::PortZero) } else { Ok(self) }
     }
 }

@@ -4,33 +4,33 @@ use std::collections::BTreeMap;
 
 use raft_core::NodeId;
 
-use super::address::HostPort;
-use super::error::Problem;
+use crate::address::HostPort;
+use crate::problem::Problem;
 use crate::units::{parse_number, shorten};
 
 /// The maximum length of a list of addresses or nodes. A larger cluster would only be slower.
 const MAX_MEMBERS: usize = 64;
 
 /// Parses a list of any length with `parse_item`.
-pub(super) fn parse_list<T>(text: &str, parse_item: fn(&str) -> Result<T, Problem>) -> Result<Vec<T>, Problem> {
+pub fn parse_list<T>(text: &str, parse_item: fn(&str) -> Result<T, Problem>) -> Result<Vec<T>, Problem> {
     let item = |text: &str| if text.is_empty() { Err(Problem::EmptyItem) } else { parse_item(text) };
     text.split(',').map(str::trim).map(item).collect()
 }
 
-pub(super) fn print_list(items: &[impl ToString]) -> String {
+pub fn print_list(items: &[impl ToString]) -> String {
     items.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")
 }
 
-pub(super) fn print_nodes(nodes: &BTreeMap<NodeId, HostPort>) -> String {
+pub fn print_nodes(nodes: &BTreeMap<NodeId, HostPort>) -> String {
     nodes.iter().map(|(id, address)| format!("{}={address}", id.as_u64())).collect::<Vec<_>>().join(",")
 }
 
-pub(super) fn parse_id(text: &str) -> Result<NodeId, Problem> {
+pub fn parse_id(text: &str) -> Result<NodeId, Problem> {
     NodeId::new(parse_number(text)?).ok_or(Problem::IdZero)
 }
 
 /// Parses `HOST:PORT`.
-pub(super) fn parse_address(text: &str) -> Result<HostPort, Problem> {
+pub fn parse_address(text: &str) -> Result<HostPort, Problem> {
     // Users of etcd and Redis are used to URLs, whose colon would be mistaken for that of a port or of IPv6.
     if text.contains("://") {
         return Err(Problem::Expected("HOST:PORT without a scheme, such as 10.0.0.1:7001"));
@@ -39,18 +39,18 @@ pub(super) fn parse_address(text: &str) -> Result<HostPort, Problem> {
 }
 
 /// Parses an address that others connect to.
-pub(crate) fn parse_destination(text: &str) -> Result<HostPort, Problem> {
+pub fn parse_destination(text: &str) -> Result<HostPort, Problem> {
     let address = parse_address(text)?.dialable()?;
     if address.is_wildcard() { Err(Problem::Wildcard { address: address.to_string() }) } else { Ok(address) }
 }
 
 /// Parses `HOST:PORT,HOST:PORT`.
-pub(super) fn parse_destinations(text: &str) -> Result<Vec<HostPort>, Problem> {
+pub fn parse_destinations(text: &str) -> Result<Vec<HostPort>, Problem> {
     items(text)?.into_iter().map(parse_destination).collect()
 }
 
 /// Parses `1=HOST:PORT,2=HOST:PORT`, in which each ID is listed once.
-pub(super) fn parse_nodes(text: &str) -> Result<BTreeMap<NodeId, HostPort>, Problem> {
+pub fn parse_nodes(text: &str) -> Result<BTreeMap<NodeId, HostPort>, Problem> {
     let mut nodes = BTreeMap::new();
     for item in items(text)? {
         let (id, address) = parse_node(item)?;
@@ -62,7 +62,7 @@ pub(super) fn parse_nodes(text: &str) -> Result<BTreeMap<NodeId, HostPort>, Prob
 }
 
 /// Parses `1=HOST:PORT,2=HOST:PORT`, in which each ID and each address is listed once.
-pub(crate) fn parse_members(text: &str) -> Result<BTreeMap<NodeId, HostPort>, Problem> {
+pub fn parse_members(text: &str) -> Result<BTreeMap<NodeId, HostPort>, Problem> {
     let members = parse_nodes(text)?;
     let mut owners = BTreeMap::new();
     for (id, address) in &members {
