@@ -50,7 +50,17 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     (
         "raftctl",
-        &["kv-client", "kv-store", "raft-view", "etcd-api", "raft-net", "raft-tls", "redis-resp", "redis-state"],
+        &[
+            "kv-client",
+            "kv-store",
+            "raft-view",
+            "etcd-api",
+            "raft-net",
+            "raft-tls",
+            "raftd-syntax",
+            "redis-resp",
+            "redis-state",
+        ],
     ),
     ("raftd-local", &[]),
     ("raftd-manuals", &["raftd", "raftctl"]),

@@ -119,8 +119,7 @@ pub(crate) fn number<T: FromStr>(text: &[u8]) -> Option<T> {
 
 /// Parses a TTL, in milliseconds.
 pub(crate) fn time_to_live(text: &[u8]) -> Result<u64, String> {
-    let ttl = std::str::from_utf8(text).ok().and_then(duration);
-    let ttl_ms = ttl.and_then(|ttl| u64::try_from(ttl.as_millis()).ok());
+    let ttl_ms = duration(text).and_then(|ttl| u64::try_from(ttl.as_millis()).ok());
     ttl_ms
         .filter(|ttl_ms| (1..=MAX_TTL_MS).contains(ttl_ms))
         .ok_or_else(|| format!("invalid TTL {}: expected 1ms to a year, such as 500ms, 10s, 5m or 1h", printable(text)))
@@ -133,17 +132,7 @@ pub(crate) fn lease_id(text: &[u8]) -> Result<LeaseId, String> {
     id.ok_or_else(|| format!("invalid lease ID {}: expected one that `lease grant` printed", printable(text)))
 }
 
-/// Parses a time such as `500ms`, `10s`, `5m`, `1h` or `7d`.
-pub(crate) fn duration(text: &str) -> Option<Duration> {
-    let digits = text.find(|character: char| !character.is_ascii_digit())?;
-    let (number, unit) = text.split_at_checked(digits)?;
-    let unit_ms: u64 = match unit {
-        "ms" => 1,
-        "s" => 1_000,
-        "m" => 60_000,
-        "h" => 3_600_000,
-        "d" => 86_400_000,
-        _ => return None,
-    };
-    number.parse::<u64>().ok()?.checked_mul(unit_ms).map(Duration::from_millis)
+/// Parses a time such as `500ms`, `10s` or `1h30m`.
+pub(crate) fn duration(text: &[u8]) -> Option<Duration> {
+    raftd_syntax::units::parse_duration(str::from_utf8(text).ok()?).ok()
 }

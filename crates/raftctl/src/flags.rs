@@ -115,7 +115,7 @@ fn endpoints(text: &str) -> Result<Vec<String>, String> {
 }
 
 fn timeout(text: &str) -> Result<Duration, String> {
-    let timeout = duration(text).filter(|timeout| !timeout.is_zero() && *timeout <= MAX_TIMEOUT);
+    let timeout = duration(text.as_bytes()).filter(|timeout| !timeout.is_zero() && *timeout <= MAX_TIMEOUT);
     timeout.ok_or_else(|| {
         let shown = printable(text.as_bytes());
         format!("invalid --timeout {shown}: expected 1ms to a day, such as 500ms, 5s or 1m")
@@ -139,7 +139,7 @@ mod tests {
         assert_eq!(timeout("500ms"), Ok(Duration::from_millis(500)));
         assert_eq!(timeout("5s"), Ok(Duration::from_secs(5)));
         assert_eq!(timeout("1m"), Ok(Duration::from_secs(60)));
-        for wrong in ["", "0", "0s", "5", "-1s", "1.5s", "5 s", "s", "2d", "99999999999999999999s", "1441m"] {
+        for wrong in ["", "0", "0s", "5", "-1s", "1h30", "5 x", "s", "2d", "99999999999999999999s", "1441m"] {
             assert!(timeout(wrong).is_err(), "{wrong}");
         }
     }

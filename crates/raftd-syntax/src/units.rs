@@ -1,13 +1,28 @@
-//! Sizes and durations as operators write them: `65536`, `64KiB`, `64MiB`, `1GiB`; `150ms`, `2s`. No sign, no
-//! fractions.
+//! Sizes and durations as operators write them: `65536`, `64KiB`, `64MiB`, `1GiB`; `150ms`, `2s`, `1h30m`.
 //!
 //! What [`ByteSize`] and [`Period`] print parses to the same value.
 
 use std::fmt;
 use std::time::Duration;
 
+use jiff::{Span, SpanRelativeTo};
+
 /// Units of sizes, largest first.
 const SIZE_UNITS: [(&str, u64); 3] = [("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10)];
+
+/// Units of durations, in nanoseconds.
+const TIME_UNITS: [(&str, u64); 8] = [
+    ("d", 86_400 * SECOND),
+    ("h", 3_600 * SECOND),
+    ("m", 60 * SECOND),
+    ("s", SECOND),
+    ("ms", MILLISECOND),
+    ("us", 1_000),
+    ("µs", 1_000),
+    ("ns", 1),
+];
+const SECOND: u64 = 1_000 * MILLISECOND;
+const MILLISECOND: u64 = 1_000_000;
 
 /// Why a text is not a valid size, duration or number.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -31,7 +46,7 @@ pub enum UnitError {
         unit: String,
     },
     /// A duration's unit is unknown.
-    #[error("unknown unit \"{unit}\"; use ms or s")]
+    #[error("unknown unit \"{unit}\"; use ms, s, m, h or d")]
     UnknownDurationUnit {
         /// What was found.
         unit: String,
@@ -77,19 +92,55 @@ pub fn parse_bytes(text: &str) -> Result<u64, UnitError> {
     number.checked_mul(factor).ok_or(UnitError::TooLarge)
 }
 
-/// Parses a duration: an integer with `ms` or `s`.
+/// Parses a duration such as `150ms`, `1h30m`, `0.5h`, `7 days` or `PT90S`, and rounds it up to whole milliseconds.
 ///
 /// # Errors
-/// A [`UnitError`] for anything else, and if the milliseconds do not fit 64 bits.
+/// A [`UnitError`] for anything else, and if the milliseconds do not fit 64 bits. Months and years are unknown, since they differ
+/// in length.
 pub fn parse_duration(text: &str) -> Result<Duration, UnitError> {
-    let (number, unit) = split_number(text)?;
-    let milliseconds = match unit {
-        "ms" => Some(number),
-        "s" => number.checked_mul(1_000),
-        "" => return Err(UnitError::MissingUnit { number }),
-        unknown => return Err(UnitError::UnknownDurationUnit { unit: shorten(unknown) }),
-    };
-    milliseconds.map(Duration::from_millis).ok_or(UnitError::TooLarge)
+    let text = text.trim();
+    let nanoseconds = sum_of_terms(text).or_else(|error| spelled_out(text).ok_or(error))?;
+    let milliseconds = nanoseconds.div_ceil(MILLISECOND.into());
+    milliseconds.try_into().map(Duration::from_millis).map_err(|_| UnitError::TooLarge)
+}
+
+/// Adds up numbers with [`TIME_UNITS`], in any order, as Go and therefore etcd do.
+fn sum_of_terms(text: &str) -> Result<u128, UnitError> {
+    let is_of_number = |letter: char| letter.is_ascii_digit() || letter == '.';
+    match parse_number(text) {
+        Ok(number) => return Err(UnitError::MissingUnit { number }),
+        Err(error @ (UnitError::Empty | UnitError::Negative)) => return Err(error),
+        Err(_) => {}
+    }
+
+    let (mut sum, mut rest) = (0_u128, text.strip_prefix('+').unwrap_or(text));
+    loop {
+        let (number, after_number) = rest.split_at(rest.find(|letter| !is_of_number(letter)).unwrap_or(rest.len()));
+        let (unit, after_unit) = after_number.split_at(after_number.find(is_of_number).unwrap_or(after_number.len()));
+        sum = sum.saturating_add(term(number, unit)?);
+        rest = after_unit;
+        if rest.is_empty() {
+            return Ok(sum);
+        }
+    }
+}
+
+/// The nanoseconds of `number` units. A float would round a large whole number, so it carries only the fraction.
+fn term(number: &str, unit: &str) -> Result<u128, UnitError> {
+    number.parse::<f64>().map_err(|_| UnitError::NotANumber)?;
+    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+    let whole = parse_number(&format!("0{whole}"))?;
+    let fraction: f64 = format!("0.{fraction}").parse().map_err(|_| UnitError::NotANumber)?;
+
+    let known = TIME_UNITS.into_iter().find(|(name, _)| *name == unit);
+    let (_, factor) = known.ok_or_else(|| UnitError::UnknownDurationUnit { unit: shorten(unit) })?;
+    Ok(u128::from(whole) * u128::from(factor) + (fraction * factor as f64).round() as u128)
+}
+
+/// The nanoseconds of a duration in words or in ISO 8601.
+fn spelled_out(text: &str) -> Option<u128> {
+    let span: Span = text.parse().ok()?;
+    span.to_duration(SpanRelativeTo::days_are_24_hours()).ok()?.as_nanos().try_into().ok()
 }
 
 /// The digits at the front as a number, and what follows them.
@@ -200,14 +251,29 @@ mod tests {
             ("0ms", Ok(Duration::ZERO)),
             ("150", Err(UnitError::MissingUnit { number: 150 })),
             ("-5ms", Err(UnitError::Negative)),
-            ("1.5s", Err(UnitError::Fraction)),
-            ("5m", Err(UnitError::UnknownDurationUnit { unit: "m".into() })),
-            ("5 ms", Err(UnitError::UnknownDurationUnit { unit: " ms".into() })),
+            ("1h ago", Err(UnitError::UnknownDurationUnit { unit: "h ago".into() })),
+            ("1 month", Err(UnitError::UnknownDurationUnit { unit: " month".into() })),
+            ("1h30", Err(UnitError::UnknownDurationUnit { unit: "".into() })),
+            ("1.2.3s", Err(UnitError::NotANumber)),
+            ("s", Err(UnitError::NotANumber)),
+            ("+", Err(UnitError::NotANumber)),
+            (" ", Err(UnitError::Empty)),
+            ("1ns", Ok(Duration::from_millis(1))),
+            ("0.1s", Ok(Duration::from_millis(100))),
             ("18446744073709551615s", Err(UnitError::TooLarge)),
             ("99999999999999999999ms", Err(UnitError::TooLarge)),
         ];
         for (text, expected) in table {
             assert_eq!(parse_duration(text), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn a_duration_may_be_written_in_many_ways() {
+        let short = ["5400000ms", "+5400s", "90m", "1h30m", "30m1h", "1.5h", ".5h1.h", "0.0625d", "5400000000µs"];
+        let long = ["90 m", "1h 30m", "1 hour, 30 minutes", "PT1H30M", "01:30:00"];
+        for text in short.into_iter().chain(long) {
+            assert_eq!(parse_duration(text), Ok(Duration::from_secs(5_400)), "{text}");
         }
     }
 

@@ -68,7 +68,7 @@ impl Locked {
         }
         let wait = arguments.value("--wait").map(|text| {
             let invalid = || format!("invalid --wait {}: expected a time such as 0s, 30s or 5m", printable(text));
-            str::from_utf8(text).ok().and_then(duration).ok_or_else(invalid)
+            duration(text).ok_or_else(invalid)
         });
         let (program, arguments) =
             (OsString::from_vec(program.clone()), rest.iter().cloned().map(OsString::from_vec).collect());

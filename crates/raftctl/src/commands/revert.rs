@@ -88,7 +88,7 @@ impl Revert {
             (Some(revision), _) => Moment::Revision(Revision(revision)),
             (None, Some(text)) => {
                 let invalid = || format!("invalid --ago {}: expected a time such as 30s, 10m or 2h", printable(text));
-                Moment::Ago(str::from_utf8(text).ok().and_then(duration).ok_or_else(invalid)?)
+                Moment::Ago(duration(text).ok_or_else(invalid)?)
             }
             (None, None) => return Err("pass --to REV or --ago TIME; `history` shows revisions and ages".to_owned()),
         };

@@ -67,7 +67,7 @@ impl Top {
         let text = arguments.value("--interval").unwrap_or(b"1s");
         // Nodes renew their statistics about four times per second.
         let valid = Duration::from_millis(500)..=Duration::from_secs(3_600);
-        let interval = str::from_utf8(text).ok().and_then(duration).filter(|interval| valid.contains(interval));
+        let interval = duration(text).filter(|interval| valid.contains(interval));
         let interval =
             interval.ok_or_else(|| format!("invalid --interval {}: expected 500ms to 1h", printable(text)))?;
         Ok(Box::new(Self { interval, count: arguments.optional_number("--count", 1, u64::MAX)? }))

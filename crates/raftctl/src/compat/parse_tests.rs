@@ -136,7 +136,7 @@ fn times_to_live_and_leases() {
     let id = LeaseId(std::num::NonZeroU64::new(0x7f).unwrap());
     assert_eq!(lease("set k v --lease 000000000000007f"), Some(LeaseChoice::Granted(id)));
     assert_eq!(parse("lease keep-alive 7f"), Ok(Command::KeepAlive { id }));
-    for line in ["set k v --ttl 0s", "set k v --ttl 5", "lease grant 1.5s", "lease grant 99999h", "lease grant 1w"] {
+    for line in ["set k v --ttl 0s", "set k v --ttl 5", "lease grant 1x", "lease grant 99999h", "lease grant 1y"] {
         usage(line, "invalid TTL");
     }
     usage("set k v --ttl 1s --lease 7f", "either --ttl or --lease, not both");

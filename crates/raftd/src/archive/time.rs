@@ -4,10 +4,11 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::{Duration, SystemTime};
 
+use jiff::Timestamp;
 use jiff::civil::{DateTime, Time};
 use jiff::fmt::rfc2822;
 use jiff::tz::TimeZone;
-use jiff::{Span, SpanRelativeTo, Timestamp};
+use raftd_syntax::units::parse_duration;
 use serde::{Deserialize, Serialize};
 
 /// Milliseconds since 1970.
@@ -51,10 +52,9 @@ impl FromStr for WallTime {
 
 /// Parses a period such as `90s`, `1h30m` or `7 days`.
 pub(super) fn parse_period(text: &str) -> Result<Duration, &'static str> {
-    let span: Span = text.trim().parse().map_err(|_| "expected a period with its unit, such as 90s, 12h or 7d")?;
-    let period = span.to_duration(SpanRelativeTo::days_are_24_hours());
-    let period = period.map_err(|_| "months and years differ in length; write it in days, such as 30d")?;
-    period.is_positive().then(|| period.unsigned_abs()).ok_or("the period must be longer than zero")
+    let period =
+        parse_duration(text).map_err(|_| "expected a period in days or shorter units, such as 90s, 12h or 7d")?;
+    if period.is_zero() { Err("the period must be longer than zero") } else { Ok(period) }
 }
 
 fn parse_moment(text: &str) -> Result<Timestamp, String> {

@@ -113,23 +113,18 @@ pub(crate) struct TimeoutRange {
     pub(crate) max: Duration,
 }
 
-/// The units of an age in seconds, the largest first.
+/// The units of an age in seconds, the largest first. Days are missing, since earlier releases must be able to read what
+/// `--check-config` prints.
 const AGE_UNITS: [(&str, u64); 3] = [("h", 3_600), ("m", 60), ("s", 1)];
 
+/// Rounds up to whole seconds, which is all that `print_age` shows.
 fn parse_age(text: &str) -> Result<Duration, Problem> {
-    let text = text.trim();
-    if text == "0" {
-        return Ok(Duration::ZERO);
+    match parse_duration(text) {
+        Ok(age) => Ok(Duration::from_secs(age.as_secs() + u64::from(age.subsec_nanos() > 0))),
+        Err(UnitError::MissingUnit { number: 0 }) => Ok(Duration::ZERO),
+        Err(UnitError::TooLarge) => Err(UnitError::TooLarge.into()),
+        Err(_) => Err(Problem::Expected("a duration with d, h, m or s, such as 24h; or 0 for no limit")),
     }
-    let is_number = |number: &&str| number.bytes().all(|byte| byte.is_ascii_digit());
-    let split = |(unit, seconds): &(&str, u64)| Some((text.strip_suffix(unit).filter(is_number)?, *seconds));
-    let (number, seconds) = AGE_UNITS
-        .iter()
-        // Accepted, but not printed: earlier releases must be able to read what `--check-config` prints.
-        .chain(&[("d", 86_400)])
-        .find_map(split)
-        .ok_or(Problem::Expected("a whole number with d, h, m or s, such as 24h; or 0 for no limit"))?;
-    Ok(Duration::from_secs(parse_number(number)?.checked_mul(seconds).ok_or(UnitError::TooLarge)?))
 }
 
 fn print_age(age: &Duration) -> String {

@@ -130,7 +130,8 @@ const REFUSED: &str = r#"
 --election-timeout 1s..99999999999999999999s => the value is too large
 --heartbeat-interval -5ms => the value must not be negative
 --heartbeat-interval 0ms => expected a value from 1ms to 3600s
---handshake-timeout 2h => unknown unit "h"; use ms or s
+--handshake-timeout 2h => expected a value from 1ms to 3600s
+--handshake-timeout 2x => unknown unit "x"; use ms, s, m, h or d
 --cluster 1=a:1,2=a:1 => a:1 is listed for nodes 1 and 2; each member needs its own address
 --cluster 1=DB:1,2=db:1 => db:1 is listed for nodes 1 and 2; each member needs its own address
 --cluster 2=a:1,3=a:2 => node 1 is not listed; to add it to a running cluster, replace --cluster with --join HOST:PORT of a member; to form a new cluster, list it on every node or correct --id
@@ -164,8 +165,8 @@ const REFUSED: &str = r#"
 --max-request-bytes 2097153 => expected a value from 1KiB to 2MiB
 --max-request-bytes 1MiB => a request with the largest key and value has up to 1029KiB; raise max-request-bytes to that, or lower max-key-bytes or max-value-bytes
 --log-format xml => expected pretty or json
---history-age 5 => expected a whole number with d, h, m or s, such as 24h; or 0 for no limit
---history-age 1.5h => expected a whole number with d, h, m or s, such as 24h; or 0 for no limit
+--history-age 5 => expected a duration with d, h, m or s, such as 24h; or 0 for no limit
+--history-age 1y => expected a duration with d, h, m or s, such as 24h; or 0 for no limit
 --max-feature-level x => expected a number
 --max-feature-level 4294967296 => the value is too large
 "#;

@@ -44,8 +44,8 @@ enum Command {
 
 const AFTER_HELP: &str = "\
 A setting is a flag (--data-dir), a variable (RAFTD_DATA_DIR) or a key in the --config file (data-dir or data_dir). Flags
-override variables, and variables override the file. Sizes: 65536, 64KiB, 64MiB, 1GiB. Durations: 150ms, 2s. RUST_LOG
-selects the log events: RUST_LOG=debug.
+override variables, and variables override the file. Sizes: 65536, 64KiB, 64MiB, 1GiB. Durations: 150ms, 2s, 1h30m.
+RUST_LOG selects the log events: RUST_LOG=debug.
 
 Exit status: 0 stopped on request, 1 failed at run time, 2 invalid flags or configuration, 3 the data directory is locked,
 belongs to another node, or has another version, 4 unrecoverable corruption in the data directory.

@@ -5,7 +5,6 @@ use std::ffi::{OsStr, OsString};
 use std::fmt::Display;
 use std::os::unix::ffi::OsStrExt;
 use std::str::FromStr;
-use std::time::Duration;
 
 use super::Refusal;
 use super::flags::{self, COMMANDS, RESTRICTING_SWITCHES, RESTRICTIONS, Treatment};
@@ -162,20 +161,6 @@ impl Given {
         ignored.sort();
         Ok(ignored)
     }
-}
-
-/// A duration of Go, such as `1h30m` or `0.5h`.
-pub(super) fn parse_duration(mut text: &str) -> Option<Duration> {
-    let (is_of_number, mut sum) = (|c: char| c.is_ascii_digit() || c == '.', Duration::ZERO);
-    while !text.is_empty() {
-        let (number, rest) = text.split_at(text.find(|c| !is_of_number(c))?);
-        let (unit, rest) = rest.split_at(rest.find(is_of_number).unwrap_or(rest.len()));
-        let units = [("h", 3_600.0), ("m", 60.0), ("s", 1.0), ("ms", 1e-3), ("us", 1e-6), ("µs", 1e-6), ("ns", 1e-9)];
-        let (_, seconds) = units.into_iter().find(|(name, _)| *name == unit)?;
-        sum = sum.checked_add(Duration::try_from_secs_f64(number.parse::<f64>().ok()? * seconds).ok()?)?;
-        text = rest;
-    }
-    Some(sum)
 }
 
 /// The name of a flag, and its value if that follows `=`.

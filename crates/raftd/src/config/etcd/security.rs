@@ -1,9 +1,10 @@
 //! The flags that restrict access. Each is honoured or refused.
 
-use super::given::{Flag, Given, parse_duration};
+use super::given::{Flag, Given};
 use super::members::Schemes;
 use super::{Refusal, Translation};
 use crate::config::table::TABLE;
+use crate::units::parse_duration;
 
 /// The defaults of etcd.
 const DEFAULT_JWT_TTL: &str = "5m";
@@ -23,7 +24,7 @@ fn tokens(given: &mut Given, settings: &mut Translation) -> Result<(), Refusal> 
     let options = kind.items();
     if options.first().is_some_and(|name| name == "jwt") {
         let ttl = options.iter().find_map(|option| option.strip_prefix("ttl=")).unwrap_or(DEFAULT_JWT_TTL);
-        let ttl = parse_duration(ttl).ok_or_else(|| kind.refusal("expected a ttl such as 10m"))?;
+        let ttl = parse_duration(ttl).map_err(|_| kind.refusal("expected a ttl such as 10m"))?;
         settings.set_seconds(&TABLE.token_ttl, ttl, &kind.source);
         settings.set(&TABLE.token_ttl_fixed, "true", &kind.source);
         settings.notes.push(format!("{}: tokens are not JWTs here, so only their ttl has an effect", kind.source));

@@ -179,7 +179,7 @@ fn errors_name_the_flag_of_etcd_and_the_cure() {
         ("--listen-metrics-urls https://db:1", "does not require TLS"),
         ("--initial-cluster a=http://a:1", "this node, \"default\", is not in the list"),
         ("--initial-cluster-state existing", "there is no cluster to join"),
-        ("--auto-compaction-retention 1d", "expected a number of hours, or a duration"),
+        ("--auto-compaction-retention 1x", "expected a number of hours, or a duration"),
         ("--auth-token jwt,ttl=soon", "expected a ttl such as 10m"),
         ("--quota-backend-bytes 1.5", "expected a number of bytes"),
         ("--force-new-cluster", "--force-new-cluster is not supported: use `raftd recover`"),

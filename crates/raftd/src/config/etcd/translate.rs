@@ -6,11 +6,12 @@ use std::time::Duration;
 
 use kv_store::protocol::MAX_LARGE_OP_PARTS;
 
-use super::given::{Flag, Given, parse_duration};
+use super::given::{Flag, Given};
 use super::{Refusal, Stored, Translation, members, security};
 use crate::config::row::Row;
 use crate::config::source::{Origin, Value};
 use crate::config::table::TABLE;
+use crate::units::parse_duration;
 
 pub(super) fn all(mut given: Given, stored: impl FnOnce(&Path) -> Option<Stored>) -> Result<Translation, Refusal> {
     given.check_refused()?;
@@ -98,9 +99,10 @@ fn transactions(given: &mut Given, settings: &mut Translation) -> Result<(), Ref
     Ok(())
 }
 
-/// A whole number of hours, or a duration.
+/// A whole number of hours, or a duration. An empty text is zero.
 fn parse_retention(text: &str) -> Option<Duration> {
-    text.parse::<u32>().map_or_else(|_| parse_duration(text), |hours| Some(Duration::from_secs(3_600) * hours))
+    let hours = if text.is_empty() { Ok(0) } else { text.parse::<u32>() };
+    hours.map_or_else(|_| parse_duration(text).ok(), |hours| Some(Duration::from_secs(3_600) * hours))
 }
 
 fn logging(given: &mut Given, settings: &mut Translation) -> Result<(), Refusal> {

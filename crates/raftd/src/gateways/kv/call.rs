@@ -11,7 +11,7 @@ use kv_store::{MAX_KEYS_PER_COMMAND, MAX_TTL_MS};
 use percent_encoding::percent_decode_str;
 
 use super::failure::Failure;
-use crate::units::shorten;
+use crate::units::{parse_duration, shorten};
 
 /// The size of a page if the request names none.
 const DEFAULT_LIMIT: u64 = 1_000;
@@ -236,9 +236,8 @@ impl Query {
 
 /// A TTL in milliseconds.
 fn parse_ttl(text: &str) -> Option<u64> {
-    let units = [("ms", 1), ("s", 1_000), ("m", 60_000), ("h", 3_600_000), ("d", 86_400_000)];
-    let (number, unit_ms) = units.into_iter().find_map(|(unit, ms)| Some((text.strip_suffix(unit)?, ms)))?;
-    number.parse::<u64>().ok()?.checked_mul(unit_ms).filter(|ttl_ms| (1..=MAX_TTL_MS).contains(ttl_ms))
+    let ttl_ms = parse_duration(text).ok()?.as_millis();
+    ttl_ms.try_into().ok().filter(|ttl_ms| (1..=MAX_TTL_MS).contains(ttl_ms))
 }
 
 /// No store comes near the limit, and it leaves room to count on.
