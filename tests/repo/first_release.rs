@@ -52,7 +52,7 @@ const IMPORTERS: &[&str] = &[
     "kv-client/src/compat.rs",
     "raftctl/src/compat",
     // It lists the keys of a stopped node page by page.
-    "raftd/src/offline/replay.rs",
+    "raftd-tools/src/offline/replay.rs",
 ];
 
 #[test]

@@ -29,6 +29,21 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("redis-script", &["redis-resp"]),
     ("raftd-syntax", &["raft-core"]),
     (
+        "raftd-tools",
+        &[
+            "etcd-api",
+            "etcd-gateway",
+            "kv-client",
+            "kv-service",
+            "kv-store",
+            "raft-core",
+            "raft-node",
+            "raft-storage",
+            "raftd-syntax",
+            "redis-state",
+        ],
+    ),
+    (
         "raftd",
         &[
             "raft-node",
@@ -46,6 +61,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "redis-gateway",
             "redis-state",
             "raftd-syntax",
+            "raftd-tools",
         ],
     ),
     (

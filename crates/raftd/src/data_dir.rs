@@ -1,20 +1,12 @@
-//! Whose data a directory holds. Neither raftd nor etcd may start empty on the directory of another program: to the clients of a
+//! Whose data a directory holds. raftd must not start empty on the directory of another program: to the clients of a
 //! swapped binary or image, all data would be gone.
 
-use std::fs::File;
-use std::io::{self, Write};
 use std::path::Path;
 
 use raft_storage::{FsDisk, OpenError};
-use tracing::warn;
 
 use crate::config::etcd::Stored;
 use crate::exit::RunError;
-
-/// etcd keeps its data in a folder of this name, and does not start if that is a file.
-const MARKER_NAME: &str = "member";
-const MARKER_TEXT: &str =
-    "This directory holds the data of raftd. This file keeps etcd from starting on it with an empty store.\n";
 
 /// A program whose users may start raftd in its place.
 struct Foreign {
@@ -69,23 +61,4 @@ pub(crate) fn refuse_foreign_data(directory: &Path) -> Result<(), RunError> {
         }
     }
     Ok(())
-}
-
-/// Keeps etcd from starting on a directory of raftd, as it would after an upgrade of its package or by kubeadm.
-pub(crate) fn keep_etcd_out(directory: &Path) {
-    let marker = directory.join(MARKER_NAME);
-    match File::create_new(&marker) {
-        // The file does its job without the text, which a full disk may not take.
-        Ok(mut file) => drop(file.write_all(MARKER_TEXT.as_bytes())),
-        Err(_) if marker.is_dir() => {
-            warn!(
-                "{} holds data of etcd, which raftd does not read; move it away once you know that it is not needed",
-                marker.display()
-            );
-        }
-        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
-        Err(error) => {
-            warn!("cannot create {}, which keeps etcd from starting on this directory: {error}", marker.display())
-        }
-    }
 }

@@ -4,7 +4,9 @@ use std::error::Error;
 use std::fmt;
 use std::process::ExitCode;
 
-use raft_storage::{OpenError, SnapshotError};
+use raft_storage::OpenError;
+use raftd_tools::error::ToolError;
+pub use raftd_tools::error::error_line;
 
 use crate::config::{ConfigError, etcd};
 use crate::logging;
@@ -79,7 +81,7 @@ impl RunError {
 
     /// Creates a failure at run time (exit status 1). `what` names the file or socket.
     pub fn failed_at(what: impl fmt::Display, cause: impl Error + Send + Sync + 'static) -> Self {
-        Self::Failed(Box::new(At { what: what.to_string(), cause: Box::new(cause) }))
+        ToolError::failed_at(what, cause).into()
     }
 
     /// Creates the error for a directory that this node must not use (exit status 3).
@@ -104,51 +106,22 @@ impl RunError {
     }
 }
 
+#[doc(hidden)]
+impl From<ToolError> for RunError {
+    fn from(error: ToolError) -> Self {
+        match error {
+            ToolError::Usage(message) => Self::Usage(message),
+            ToolError::Failed(cause) => Self::Failed(cause),
+            ToolError::DirectoryRefused(cause) => Self::DirectoryRefused(cause),
+            ToolError::Damaged(cause) => Self::Damaged(cause),
+        }
+    }
+}
+
 impl From<OpenError> for RunError {
     fn from(error: OpenError) -> Self {
-        match error {
-            OpenError::Locked { .. }
-            | OpenError::Foreign { .. }
-            | OpenError::ForeignFile { .. }
-            | OpenError::UnknownVersion { .. } => Self::directory_refused(error),
-            OpenError::Damaged { .. } | OpenError::Snapshot(SnapshotError::Damaged { .. }) => Self::damaged(error),
-            OpenError::Snapshot(SnapshotError::ForeignFile { .. } | SnapshotError::UnknownVersion { .. }) => {
-                Self::directory_refused(error)
-            }
-            // Only the offline tools get this, which create no directory: the flag is wrong.
-            OpenError::NotInitialised { .. } => Self::Usage(error.to_string()),
-            OpenError::Io { .. } | OpenError::Write(_) | OpenError::Snapshot(_) => Self::failed(error),
-            other => Self::failed(other),
-        }
+        ToolError::from(error).into()
     }
-}
-
-/// An error with the file or socket it is about.
-#[derive(Debug, thiserror::Error)]
-#[error("{what}")]
-struct At {
-    what: String,
-    #[source]
-    cause: Cause,
-}
-
-/// Formats an error with all its sources on one line: `raftd: cannot listen on 127.0.0.1:7001: address already in use`.
-///
-/// A source whose text the line already contains is omitted.
-#[must_use]
-pub fn error_line(error: &dyn Error) -> String {
-    let mut line = error.to_string();
-    let mut source = error.source();
-    while let Some(error) = source {
-        let text = error.to_string();
-        if !line.contains(&text) {
-            line.push_str(": ");
-            line.push_str(&text);
-        }
-        source = error.source();
-    }
-    let line: String = line.chars().map(|c| if c.is_control() { ' ' } else { c }).collect();
-    format!("raftd: {line}")
 }
 
 /// Prints an error on standard error.

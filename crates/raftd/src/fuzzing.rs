@@ -64,5 +64,5 @@ async fn serve(mut stream: Stream) -> io::Result<()> {
 /// Returns the entries 2 to 4 if `bytes` are the content of such an object of an archive. It also tries them as a whole object.
 #[must_use]
 pub fn read_archived(bytes: &[u8]) -> Vec<kv_store::protocol::LogPage> {
-    crate::archive::read_any_object(bytes)
+    raftd_tools::archive::read_any_object(bytes)
 }

@@ -24,16 +24,13 @@
 //! | `gateways` | one folder for each protocol beside the native one: etcd, Redis, the HTTP API and the live view |
 //! | `metrics` | the samples of the node behind metrics and probes |
 //! | `data_dir` | whose data a directory holds |
-//! | `init` | `raftd init`, which writes the settings and certificates of a cluster |
-//! | `offline` | the tools for stopped nodes: `raftd log`, `replay`, `verify`, `restore`, `recover` |
-//! | `archive` | `raftd archive`, which copies the log of a cluster and replays it to any moment |
 //! | [`logging`], [`exit`] | the log, which never blocks the server; errors and their exit statuses |
 //! | `platform` | what only Linux has, and its portable form |
 //! | `compat` | [`start`] and the other released ways to start a server |
 //!
-//! What the server does with a request is decided in the crate `kv-service`.
+//! What the server does with a request is decided in the crate `kv-service`. The subcommands that work on files are in
+//! `raftd-tools`.
 
-mod archive;
 #[cfg_attr(not(feature = "redis"), expect(dead_code, reason = "only Redis clients use some of it"))]
 mod clients;
 mod compat;
@@ -44,11 +41,9 @@ pub mod exit;
 pub mod fuzzing;
 mod gateways;
 mod http;
-mod init;
 pub mod logging;
 mod metrics;
 mod net;
-mod offline;
 mod platform;
 mod process;
 pub mod server;

@@ -19,11 +19,13 @@ mod systemd;
 
 use std::ffi::OsString;
 
+use raftd_tools::{archive, init, offline};
+
 use self::cli::{Invocation, ServerFlags};
 use crate::config::{Inputs, Loaded, etcd};
 use crate::exit::{ExitStatus, RunError, report};
 use crate::net::Tls;
-use crate::{archive, data_dir, init, logging, offline, server};
+use crate::{data_dir, logging, server};
 
 /// Runs the command line `arguments`, which begins with the program's name, and returns how the process ends. An error
 /// is one line on standard error.
@@ -64,8 +66,13 @@ fn run(
             }
         }
         Invocation::Init(flags) => print(&init::run(&flags)?),
-        Invocation::Offline(tool) => offline::run(&tool),
-        Invocation::Archive(flags) => archive::run(&flags),
+        Invocation::Offline(tool) => Ok(offline::run(&tool)?),
+        Invocation::Archive(flags) => {
+            if flags.is_daemon() {
+                logging::start(logging::LogFormat::Pretty)?;
+            }
+            Ok(archive::run(&flags)?)
+        }
         Invocation::Show(text) => print(&text),
     }
 }
@@ -85,7 +92,7 @@ fn check(inputs: &Inputs) -> Result<(), RunError> {
 }
 
 fn print(text: &str) -> Result<(), RunError> {
-    offline::to_stdout(|output| output.write_all(text.as_bytes()))
+    Ok(offline::to_stdout(|output| output.write_all(text.as_bytes()))?)
 }
 
 /// Loads a configuration from a command line and the text of a file: for tests that try any input.

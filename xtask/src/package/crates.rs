@@ -14,7 +14,7 @@ use toml::{Table, Value};
 use crate::program::succeed;
 
 /// The crates, and their names in a registry.
-const NAMES: [(&str, &str); 19] = [
+const NAMES: [(&str, &str); 20] = [
     ("raft-core", "raftd-core"),
     ("raft-storage", "raftd-storage"),
     ("raft-net", "raftd-net"),
@@ -32,6 +32,7 @@ const NAMES: [(&str, &str); 19] = [
     ("redis-engine", "raftd-redis-engine"),
     ("redis-gateway", "raftd-redis-gateway"),
     ("raftd-syntax", "raftd-syntax"),
+    ("raftd-tools", "raftd-tools"),
     ("raftd", "raftd"),
     ("raftctl", "raftctl"),
 ];

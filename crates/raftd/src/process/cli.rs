@@ -6,13 +6,13 @@ use std::path::{Path, PathBuf};
 
 use clap::error::ErrorKind;
 use clap::{Args, CommandFactory, Parser, Subcommand};
+use raftd_tools::archive::ArchiveFlags;
+use raftd_tools::init::InitFlags;
+use raftd_tools::offline::flags::{AllReplayFlags, Tool};
+pub use raftd_tools::{LogFlags, RecoverFlags, ReplayFlags, RestoreFlags, Show, VerifyFlags};
 
-use crate::archive::flags::ArchiveFlags;
 use crate::config::SettingFlags;
 use crate::exit::RunError;
-use crate::init::InitFlags;
-use crate::offline::flags::{AllReplayFlags, Tool};
-pub use crate::offline::flags::{LogFlags, RecoverFlags, ReplayFlags, RestoreFlags, Show, VerifyFlags};
 
 /// The server of an in-memory key-value database, replicated with Raft and persisted to disk.
 #[derive(Debug, Parser)]

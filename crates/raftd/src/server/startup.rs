@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use kv_service::{ClientService, KvMachine};
 use raft_node::Node;
+use raftd_tools::marker::keep_etcd_out;
 use tokio_util::sync::DropGuard;
 use tracing::{info, warn};
 
@@ -71,7 +72,7 @@ impl<'a> Startup<'a> {
             let node = start_node(node_config, service, |config, service| {
                 Node::start_behind(network, config, machine, service)
             });
-            node.inspect(|_| data_dir::keep_etcd_out(&directory))
+            node.inspect(|_| keep_etcd_out(&directory))
         })?;
         let node = recovery.await.map_err(RunError::failed)?.map_err(start_error)?;
 

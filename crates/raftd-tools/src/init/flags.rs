@@ -1,0 +1,70 @@
+//! The command line of `raftd init`.
+
+use std::net::{IpAddr, Ipv6Addr};
+
+use clap::builder::NonEmptyStringValueParser;
+use clap::{ArgGroup, Args};
+use raftd_syntax::lists::parse_destination;
+use raftd_syntax::{AddressError, HostPort, Problem};
+
+const DEFAULT_PORT: u16 = 7001;
+/// The limit of a common name (RFC 5280).
+const MAX_USER_BYTES: usize = 64;
+const LATER_ACTIONS: [&str; 3] = ["add_node", "add_client", "renew"];
+
+#[derive(Debug, Args)]
+#[command(group = ArgGroup::new("action").required(true))]
+pub struct InitFlags {
+    /// Directory for the folders of the nodes, the clients and the CAs
+    #[arg(value_name = "DIR", value_parser = NonEmptyStringValueParser::new())]
+    pub(super) dir: String,
+    /// Addresses of the nodes of a new cluster; the default port is 7001
+    #[arg(long, group = "action", value_name = "HOST[:PORT],..", value_delimiter = ',', value_parser = parse_node)]
+    pub(super) nodes: Vec<HostPort>,
+    /// Further names in the certificates of all nodes, such as that of a load balancer
+    #[arg(long, conflicts_with_all = LATER_ACTIONS, value_name = "HOST,..", value_delimiter = ',', value_parser = parse_name)]
+    pub(super) names: Vec<String>,
+    /// Data directory of each node; a relative one is in the node's folder
+    #[arg(long, conflicts_with_all = LATER_ACTIONS, value_name = "DIR", default_value = "data", value_parser = NonEmptyStringValueParser::new())]
+    pub(super) data_dir: String,
+    /// Write the folder of a further node
+    #[arg(long, group = "action", value_name = "HOST[:PORT]", value_parser = parse_node)]
+    pub(super) add_node: Option<HostPort>,
+    /// Write the folder of a client, with a certificate for this user
+    #[arg(long, group = "action", value_name = "USER", value_parser = parse_user)]
+    pub(super) add_client: Option<String>,
+    /// Replace the certificates in all folders with ones for the next two years
+    #[arg(long, group = "action")]
+    renew: bool,
+}
+
+fn parse_node(text: &str) -> Result<HostPort, Problem> {
+    let text = text.trim();
+    if text.parse::<Ipv6Addr>().is_ok() {
+        return Err(AddressError::BracketsMissing.into());
+    }
+    match parse_destination(text) {
+        Err(Problem::Address(AddressError::MissingPort { .. })) => parse_destination(&format!("{text}:{DEFAULT_PORT}")),
+        parsed => parsed,
+    }
+}
+
+fn parse_name(text: &str) -> Result<String, &'static str> {
+    let text = text.trim();
+    let domain = text.strip_prefix("*.").unwrap_or(text);
+    let is_label = |label: &str| !label.is_empty() && has_only(label, "-_");
+    let is_valid = domain.split('.').all(is_label) || text.parse::<IpAddr>().is_ok();
+    is_valid.then(|| text.to_owned()).ok_or("expected a host name, *.DOMAIN or an IP address, without a port")
+}
+
+/// It also names a folder.
+fn parse_user(text: &str) -> Result<String, &'static str> {
+    let is_valid =
+        (1..=MAX_USER_BYTES).contains(&text.len()) && has_only(text, "-_.@") && !text.starts_with(['.', '-']);
+    is_valid.then(|| text.to_owned()).ok_or("expected up to 64 letters, digits and -_.@, with neither . nor - first")
+}
+
+/// Whether `text` consists of ASCII letters, digits and these signs.
+pub(super) fn has_only(text: &str, signs: &str) -> bool {
+    text.chars().all(|character| character.is_ascii_alphanumeric() || signs.contains(character))
+}

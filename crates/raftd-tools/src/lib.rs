@@ -1,0 +1,33 @@
+//! The subcommands of `raftd` that work on files, and never run inside a server. The public API is what the crate `raftd`
+//! exports again, such as their flags:
+//!
+//! ```
+//! let flags = raftd_tools::VerifyFlags { data_dir: "data/n1".into() };
+//! assert!(flags.data_dir.ends_with("n1"));
+//! ```
+//!
+//! | module | content |
+//! |---|---|
+//! | `init` | `raftd init`, which writes the settings and certificates of a cluster |
+//! | `offline` | the tools for stopped nodes: `raftd log`, `replay`, `verify`, `restore`, `recover` |
+//! | `archive` | `raftd archive`, which copies the log of a cluster and replays it to any moment |
+//! | `error`, `marker` | why a tool fails, and the file that keeps etcd out of a data directory; the server uses both too |
+
+#[doc(hidden)]
+pub mod archive;
+#[doc(hidden)]
+pub mod error;
+#[doc(hidden)]
+pub mod init;
+#[doc(hidden)]
+pub mod marker;
+#[doc(hidden)]
+pub mod offline;
+
+pub use error::error_line;
+pub use offline::flags::{LogFlags, RecoverFlags, ReplayFlags, RestoreFlags, Show, VerifyFlags};
+
+/// The README's example is compiled as a test.
+#[cfg(doctest)]
+#[doc = include_str!("../README.md")]
+struct Readme;

@@ -1,0 +1,77 @@
+//! The tools for stopped nodes: `raftd log`, `replay`, `verify`, `restore` and `recover`. None changes an existing data
+//! directory.
+
+pub(crate) mod backup_file;
+pub mod flags;
+mod log;
+mod new_cluster;
+pub(crate) mod output;
+mod recover;
+mod replay;
+mod restore;
+mod verify;
+
+use std::path::Path;
+
+use kv_service::KvMachine;
+use raft_core::{Entry, LogIndex, Payload};
+use raft_node::{SnapshotWorker, StateMachine};
+use raft_storage::{Contents, FsDisk, read_log};
+
+use self::flags::Tool;
+pub(crate) use self::log::SubjectField;
+pub(crate) use self::new_cluster::summary;
+use self::output::note;
+pub use self::output::to_stdout;
+use crate::error::ToolError;
+
+/// Runs an offline tool.
+pub fn run(tool: &Tool) -> Result<(), ToolError> {
+    match tool {
+        Tool::Log(flags) => log::run(flags),
+        Tool::Replay(flags) => replay::run(flags),
+        Tool::Verify(flags) => verify::run(flags),
+        Tool::Restore(flags) => restore::run(flags),
+        Tool::Recover(flags) => recover::run(flags),
+    }
+}
+
+/// Applies an entry as the running node did.
+fn apply_entry(machine: &mut KvMachine, Entry { position, stamp, payload }: &Entry) {
+    match payload {
+        Payload::Command(command) => {
+            // A command that the store rejects was rejected then, too, and changed nothing.
+            let _ = machine.apply(position.index, *stamp, command);
+        }
+        Payload::Configuration(configuration) => machine.raise_feature_level(configuration.feature_level()),
+        Payload::Noop => {}
+    }
+}
+
+/// The data directory of a stopped node.
+struct StoppedNode {
+    contents: Contents,
+    /// Restores the state of its snapshot.
+    snapshots: SnapshotWorker<FsDisk>,
+}
+
+impl StoppedNode {
+    /// Reads the directory. A torn write is reported on standard error.
+    fn read(path: &Path) -> Result<Self, ToolError> {
+        let disk = FsDisk::open_read_only(path)?;
+        let contents = read_log(disk.clone())?;
+        if let Some(torn) = &contents.torn {
+            note(format_args!(
+                "omitting a torn write of {} bytes at offset {} of {}: a crash interrupted it, and it was never acknowledged",
+                torn.size_bytes, torn.offset, torn.path
+            ));
+        }
+        let snapshots = SnapshotWorker::new(disk, contents.identity);
+        Ok(Self { contents, snapshots })
+    }
+
+    /// Returns the last index of the log, snapshot included; 0 if it is empty.
+    fn last_index(&self) -> LogIndex {
+        self.contents.entries.last().map_or(self.contents.base.index, |entry| entry.position.index)
+    }
+}

@@ -1,0 +1,126 @@
+//! Creates a cluster of one node from an existing state, for `raftd restore` and `raftd recover`.
+//!
+//! The state becomes the first snapshot of a `NewCluster`.
+//!
+//! Clients of the old cluster may have seen changes after this state. So revisions and lease IDs continue at the clock,
+//! far beyond any that they can know, even from an earlier restore of the same state (ADR 0031). That needs a feature level above 0: the cluster starts at
+//! the highest one that this program supports.
+
+use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
+
+use kv_service::KvMachine;
+use raft_core::{ClusterId, ClusterTime, LogIndex, LogPosition, NodeId, Term};
+use raft_node::StateMachine;
+use raft_storage::{FsDisk, FsFile, NewCluster, OpenError, Options, SnapshotError, SnapshotWriter};
+use raftd_syntax::lists::parse_members;
+use redis_state::usage::Summary;
+
+use super::output::Progress;
+use crate::error::ToolError;
+use crate::marker;
+
+/// The size of one write of the state.
+const CHUNK_BYTES: usize = 1 << 20;
+/// The term of the snapshot's last included entry. The first election starts a later one.
+const TERM: Term = Term(1);
+/// The start of 2020, after that of 1970. Microseconds since then stay below 2^53, which JSON holds exactly, until 2305.
+const CLOCK_ORIGIN: Duration = Duration::from_secs(1_577_836_800);
+
+/// The only member of the new cluster.
+pub(crate) struct FirstNode {
+    directory: PathBuf,
+    id: NodeId,
+    /// Its address for peers.
+    address: String,
+}
+
+impl FirstNode {
+    /// Checks the flags, and that the directory is empty.
+    pub(crate) fn new(directory: &Path, id: u64, cluster: &str) -> Result<Self, ToolError> {
+        let id = NodeId::new(id).ok_or_else(|| ToolError::Usage("--id 0: node IDs start at 1".to_owned()))?;
+        let members =
+            parse_members(cluster).map_err(|problem| ToolError::Usage(format!("--cluster {cluster}: {problem}")))?;
+        let address = members.get(&id).filter(|_| members.len() == 1).ok_or_else(|| {
+            let id = id.as_u64();
+            ToolError::Usage(format!(
+                "--cluster {cluster}: node {id} is the only member at first; pass {id}=HOST:PORT, and add the others once it runs, \
+                 with --join and `raftctl member add`"
+            ))
+        })?;
+        check_empty(directory)?;
+        Ok(Self { directory: directory.to_owned(), id, address: address.to_string() })
+    }
+
+    /// Creates the data directory. No server starts on an interrupted restore.
+    pub(crate) fn create(&self, machine: &mut KvMachine, index: LogIndex) -> Result<ClusterId, ToolError> {
+        machine.raise_feature_level(kv_store::FEATURE_LEVEL);
+        machine.begin_new_history_at(clock());
+        let disk = FsDisk::open(&self.directory)?;
+        // Again, under the lock: another restore may have been faster.
+        check_empty(&self.directory)?;
+        let address = self.address.clone();
+        let mut new = NewCluster::begin(disk, Options::new(self.id), address, machine.feature_level(), TERM)?;
+        let last = LogPosition::new(TERM, index.max(LogIndex(1)));
+        let stamp = ClusterTime(machine.store().latest_stamp().0);
+        new.write_state(last, stamp, |writer| write_state(writer, machine)).map_err(OpenError::from)?;
+        let cluster = new.finish(Vec::new())?;
+        marker::keep_etcd_out(&self.directory);
+        Ok(cluster)
+    }
+
+    /// Returns the next steps for the operator.
+    pub(crate) fn next_steps(&self) -> String {
+        let Self { directory, id, address } = self;
+        let (directory, id) = (directory.display(), id.as_u64());
+        format!(
+            "revisions continue far above those of the old cluster; watches that resume from before fail with `compacted`\n\
+             start it:       raftd --id {id} --data-dir {directory} --listen {address}\n\
+             add others:     start each with an empty data directory and its usual --cluster or --join {address}, then raftctl member add ID=HOST:PORT --wait\n"
+        )
+    }
+}
+
+/// Microseconds since 2020; 0 if the clock is not set.
+#[expect(clippy::disallowed_methods, reason = "nothing else distinguishes two restores of one backup")]
+fn clock() -> u64 {
+    let since_origin = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH + CLOCK_ORIGIN).unwrap_or_default();
+    u64::try_from(since_origin.as_micros()).unwrap_or_default()
+}
+
+fn write_state(writer: &mut SnapshotWriter<FsFile>, machine: &mut KvMachine) -> Result<(), SnapshotError> {
+    let mut progress = Progress::begin();
+    let mut written_bytes = 0;
+    let mut cursor = machine.begin_snapshot();
+    while let Some(chunk) = machine.snapshot_chunk(&mut cursor, CHUNK_BYTES) {
+        writer.append(&chunk)?;
+        written_bytes += chunk.len() as u64;
+        progress.report(format_args!("writing the state: {} MiB", written_bytes >> 20));
+    }
+    Ok(())
+}
+
+/// Nothing is overwritten.
+fn check_empty(directory: &Path) -> Result<(), ToolError> {
+    let shown = directory.display();
+    let is_unused = raft_storage::is_unused(directory)
+        .map_err(|error| ToolError::failed_at(format!("cannot read {shown}"), error))?;
+    if is_unused {
+        return Ok(());
+    }
+    Err(ToolError::Usage(format!(
+        "{shown} is not empty and was not changed; use a new directory, or empty it after an interrupted restore"
+    )))
+}
+
+/// Returns a summary of a state.
+pub(crate) fn summary(machine: &KvMachine) -> String {
+    let store = machine.store();
+    let of_redis = redis_fields(machine.redis().summary());
+    format!("revision={} keys={} hash={}{of_redis}", store.revision(), store.key_count(), store.state_hash())
+}
+
+/// The end of a summary. It is empty for a cluster that has never had a Redis client.
+pub(super) fn redis_fields(redis: Option<Summary>) -> String {
+    redis.map(|redis| format!(" {redis}")).unwrap_or_default()
+}
