@@ -6,17 +6,17 @@
 //! | file | decides |
 //! |---|---|
 //! | `callers` | who is on a connection |
-//! | `admission` | whether a request has its right, and whether this node's users are recent enough to say |
+//! | `rights` | whether a request has its right, and whether this node's users are recent enough to say |
 //! | `login`, `queue` | how passwords and tokens are verified, and in which order |
 //! | `tokens` | how long a token in use stays valid |
 //! | `changes` | when users and roles may be changed; the initial password of root |
 
-mod admission;
 mod callers;
 mod changes;
 mod login;
 mod queue;
 mod recent;
+mod rights;
 #[cfg(test)]
 mod tests;
 mod tokens;
@@ -29,11 +29,11 @@ use kv_store::auth::{AuthResponse, AuthStatus, Change, Password, PasswordHash};
 use raft_core::Instant;
 use raft_node::metrics::Limit;
 
-use self::admission::UnappliedChanges;
-pub(crate) use self::admission::{Rights, refused};
 pub(crate) use self::callers::Callers;
 use self::changes::InitialRoot;
 use self::queue::{Claim, MAX_WAITING, Queue};
+use self::rights::UnappliedChanges;
+pub(crate) use self::rights::{Rights, refused};
 pub use self::tokens::TokenLife;
 use crate::context::Context;
 use crate::errors::rejection;

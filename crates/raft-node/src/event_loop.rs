@@ -21,11 +21,11 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tracing::info;
 
-use crate::admission::{self, ConnectionId, HandshakeView};
 use crate::answer::Leadership;
 use crate::error::NodeError;
 use crate::event::NodeEvent;
 use crate::handle::HandleRequest;
+use crate::handshake_rules::{self, ConnectionId, HandshakeView};
 use crate::io::client_handle::ClientHandle;
 use crate::io::dial::{self, PeerDialer, PeerLinks};
 use crate::io::event::{ClientEvent, PeerEvent};
@@ -361,7 +361,9 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
                         }
                         // The event may be from a link that has been replaced by one that knows nothing yet.
                         let sender = links.of(link);
-                        if let Some(identity) = admission::identity_of_acceptor(&welcome).filter(|_| sender.is_up()) {
+                        if let Some(identity) =
+                            handshake_rules::identity_of_acceptor(&welcome).filter(|_| sender.is_up())
+                        {
                             self.server.handle_announcement(identity, sender.announced());
                         }
                     }

@@ -58,7 +58,6 @@
 //! A node runs on threads of its own, so its handle works with any async runtime. It needs a Unix system. A number like §6.3 is a
 //! section of Diego Ongaro's dissertation, *Consensus: Bridging Theory and Practice*.
 
-mod admission;
 mod answer;
 mod backup;
 mod caller;
@@ -74,6 +73,7 @@ mod event_loop;
 mod feature_levels;
 mod former_names;
 mod handle;
+mod handshake_rules;
 mod io;
 mod jobs;
 mod leadership;
@@ -101,7 +101,6 @@ mod typed;
 #[doc = include_str!("../README.md")]
 struct Readme;
 
-pub use admission::{ConnectionId, Serves};
 pub use answer::{Answer, CopyCursor, Failure, Leadership, MAX_COMMAND_BYTES, Members, StateCopy};
 pub use backup::{BackupError, Recovery, recover, restore};
 pub use caller::Caller;
@@ -114,6 +113,7 @@ pub use error::{NodeError, RestoreFailure, StartError};
 pub use event::{CatchUp, NodeEvent};
 pub use feature_levels::FeatureLevels;
 pub use handle::Handle;
+pub use handshake_rules::{ConnectionId, Serves};
 pub use io::client_handle::{ClientSlot, ClientSlots};
 pub use io::listeners::Listeners;
 pub use io::network::{Gate, Incoming, Network, Routed, Router};
@@ -135,8 +135,8 @@ pub use typed::{App, CallError, RequestId, Typed};
 // Only for drivers that supply their own I/O, such as the simulator, and for tools that read a stopped node's files.
 #[doc(hidden)]
 pub use {
-    admission::HandshakeView,
     durable_machine::SharedMachine,
+    handshake_rules::HandshakeView,
     io::log_writer::DiskQueue,
     io::snapshot_worker::{SnapshotWorker, restore_machine},
     jobs::{DiskCompletion, DiskJob, SnapshotDone, SnapshotJob},

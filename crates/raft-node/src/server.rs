@@ -12,12 +12,12 @@ use raft_net::peer::SendError;
 use raft_net::{Announcement, Frame, LinkKind, Welcome};
 use raft_storage::{Corruption, Disk, LoadLimits, RandomSource, Storage, TornTail};
 
-use crate::admission::{ConnectionId, HandshakeView, identity_of_acceptor};
 use crate::answer::{Answer, Failure};
 use crate::caller::Caller;
 use crate::config::NodeConfig;
 use crate::error::{NodeError, StartError};
 use crate::event::NodeEvent;
+use crate::handshake_rules::{ConnectionId, HandshakeView, identity_of_acceptor};
 use crate::io::data_dir::{self, Opened};
 use crate::io::snapshot_worker::SnapshotWorker;
 use crate::jobs::{DiskCompletion, DiskJob, SnapshotDone, SnapshotJob};

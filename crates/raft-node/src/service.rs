@@ -5,9 +5,9 @@ use raft_core::{ClusterTime, Configuration, Instant, LogIndex, NodeId, Term};
 use raft_net::Frame;
 use tokio::sync::oneshot;
 
-use crate::admission::ConnectionId;
 use crate::answer::{Answer, CopyCursor, Failure, Leadership, Members};
 use crate::caller::Caller;
+use crate::handshake_rules::ConnectionId;
 use crate::machine::StateMachine;
 use crate::replica::{MemberRequest, Replica, Status};
 

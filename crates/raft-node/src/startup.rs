@@ -15,11 +15,11 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tracing::info;
 
-use crate::admission::Serves;
 use crate::config::{Limits, NodeConfig};
 use crate::error::{NodeError, StartError};
 use crate::event_loop::{EventLoop, Inbox, KnownLeader};
 use crate::handle::Handle;
+use crate::handshake_rules::Serves;
 use crate::io::accept::Acceptor;
 use crate::io::context::AcceptContext;
 use crate::io::dial::{self, PeerDialer};

@@ -6,7 +6,7 @@ use kv_store::api::{RequestError, RequestErrorKind};
 use kv_store::auth::{AuthResponse, Password, Token};
 use raft_core::Instant;
 
-use super::admission::behind;
+use super::rights::behind;
 use super::{Purpose, Rights, Users, Work, respond};
 use crate::context::Context;
 use crate::errors::rejection;

@@ -1,7 +1,7 @@
-//! Granting, renewing and ending leases.
+//! Granting, renewing, expiring and ending leases.
 
 use super::rules::{check_lease_count, ttl_ns};
-use crate::model::{LeaseEnd, LeaseId, MAX_TTL_MS, Refusal, Stamp};
+use crate::model::{EXPIRED_KEYS_PER_COMMAND, LeaseEnd, LeaseId, MAX_TTL_MS, Refusal, Stamp};
 use crate::store::{Key, NS_PER_MS, Store};
 
 /// Grants a lease. One that `is_of_key` ends with its only key.
@@ -60,4 +60,33 @@ pub(super) fn remove_batch(store: &mut Store, keys: &[Key], cause: LeaseEnd) {
     if store.finish_revision() {
         store.note_lease_end(cause);
     }
+}
+
+/// The leases that one command expires. Many small ones are left to several commands, so that clients write in between.
+pub(super) fn due_leases(store: &Store, now: Stamp) -> Vec<LeaseId> {
+    let mut keys = 0;
+    let has_room = |id: &LeaseId| {
+        let before = keys;
+        keys += store.leases().get(*id).map_or(1, |lease| lease.keys.len().max(1));
+        before < EXPIRED_KEYS_PER_COMMAND
+    };
+    store.leases().ended(now).take_while(has_room).collect()
+}
+
+/// Expires leases below feature level 4: they share a revision, and a large one takes several.
+pub(super) fn expire_batch(store: &mut Store, now: Stamp) {
+    let mut keys = Vec::new();
+    let mut ended = Vec::new();
+    for id in store.leases().ended(now) {
+        let Some(lease) = store.leases().get(id) else { continue };
+        let room = EXPIRED_KEYS_PER_COMMAND - keys.len();
+        keys.extend(lease.keys.iter().take(room).cloned());
+        if lease.keys.len() > room || ended.len() == EXPIRED_KEYS_PER_COMMAND {
+            break;
+        }
+        ended.push(id);
+    }
+    keys.sort_unstable();
+    remove_batch(store, &keys, LeaseEnd::Expired);
+    ended.into_iter().for_each(|id| store.leases_mut().remove(id));
 }

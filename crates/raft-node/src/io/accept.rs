@@ -21,9 +21,9 @@ use super::handshake::{Arrival, Handshake, LoopEntry};
 use super::limits::{HandshakePermits, IoLimits};
 use super::network::{Incoming, Routed, Router};
 use super::open_files::ConnectionLimits;
-use crate::admission::Serves;
 use crate::caller::Caller;
 use crate::config::NodeConfig;
+use crate::handshake_rules::Serves;
 use crate::logging::{Logger, Subject};
 
 /// The pause after the system denied a connection.

@@ -20,8 +20,8 @@ use super::client_handle::{ClientHandle, Unread};
 use super::context::AcceptContext;
 use super::event::ClientEvent;
 use super::frame_reader::{IDLE_AFTER, KEPT_BYTES, Reader};
-use crate::admission::ConnectionId;
 use crate::caller::Caller;
+use crate::handshake_rules::ConnectionId;
 use crate::logging::Subject;
 
 /// The approximate size of one write.

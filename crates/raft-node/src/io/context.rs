@@ -8,8 +8,8 @@ use tokio_util::task::TaskTracker;
 use super::client_handle::ClientSlots;
 use super::event::{ClientEvent, PeerEvent};
 use super::peer_links::PeerLinkRegistry;
-use crate::admission::HandshakeView;
 use crate::config::Limits;
+use crate::handshake_rules::HandshakeView;
 use crate::logging::Logger;
 
 /// The maximum size of a frame from a peer.

@@ -11,7 +11,7 @@ use tokio::sync::mpsc;
 use super::context::MAX_PEER_FRAME_BYTES;
 use super::event::PeerEvent;
 use super::peer_links::PeerLinkRegistry;
-use crate::admission::HandshakeView;
+use crate::handshake_rules::HandshakeView;
 use crate::logging::{Logger, Subject};
 use crate::os_random::draw;
 

@@ -4,8 +4,8 @@ use raft_core::{NodeId, PeerIdentity};
 use raft_net::{Announcement, Frame, LinkKind, Welcome};
 
 use super::client_handle::ClientHandle;
-use crate::admission::ConnectionId;
 use crate::caller::Caller;
+use crate::handshake_rules::ConnectionId;
 use crate::peer_message::PeerMessage;
 use crate::replica::Claim;
 

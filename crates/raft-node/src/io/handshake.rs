@@ -14,8 +14,8 @@ use super::context::{AcceptContext, MAX_PEER_FRAME_BYTES};
 use super::event::PeerEvent;
 use super::network::Gate;
 use super::{client_connection, peer_connection};
-use crate::admission::{self, Serves};
 use crate::caller::Caller;
+use crate::handshake_rules::{self, Serves};
 use crate::logging::Subject;
 
 /// A connection before its native handshake.
@@ -98,7 +98,7 @@ async fn serve(arrival: Arrival, context: AcceptContext) {
         let welcome = view.admit(hello, serves)?;
         if let Role::Peer(peer) = &hello.role {
             // Reported even if the peer is rejected, for the operator.
-            announcing = admission::identity_of_dialer(peer).map(|from| (from, *announced));
+            announcing = handshake_rules::identity_of_dialer(peer).map(|from| (from, *announced));
             view.check_announcement(peer.id, announced)?;
         }
         if let Role::Peer(peer) = &hello.role

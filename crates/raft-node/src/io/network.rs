@@ -7,8 +7,8 @@ use std::sync::Arc;
 use raft_net::{Encryption, HandshakeRefusal, Role, Stream};
 
 use super::client_handle::ClientSlots;
-use crate::admission::Serves;
 use crate::caller::Caller;
+use crate::handshake_rules::Serves;
 
 /// How a node's connections are made ([`Node::start_behind`](crate::Node::start_behind)). The default is plain TCP.
 #[derive(Default)]

@@ -6,12 +6,12 @@ use raft_net::{LinkKind, PeerHello, StreamConnection};
 use super::context::{AcceptContext, MAX_PEER_FRAME_BYTES};
 use super::event::PeerEvent;
 use super::frame_reader::Reader;
-use crate::admission;
+use crate::handshake_rules;
 use crate::logging::Subject;
 use crate::peer_message::PeerMessage;
 
 pub(super) async fn serve(connection: StreamConnection, hello: &PeerHello, context: &AcceptContext) {
-    let Some(from) = admission::identity_of_dialer(hello) else { return };
+    let Some(from) = handshake_rules::identity_of_dialer(hello) else { return };
     let (id, link) = (from.id, hello.link);
     let replaced = match context.peer_links.register(from, link) {
         Ok(replaced) => replaced,

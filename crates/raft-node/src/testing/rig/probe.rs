@@ -3,8 +3,8 @@
 use raft_core::Instant;
 use raft_net::Frame;
 
-use crate::admission::ConnectionId;
 use crate::answer::Answer;
+use crate::handshake_rules::ConnectionId;
 use crate::machine::StateMachine;
 use crate::service::{Access, Replies, Service};
 
