@@ -1,12 +1,11 @@
 //! `import etcd`: copies the keys of a running etcd at one revision, then applies its changes until Ctrl-C, and compares
 //! the result with etcd. `import redis` and `import file` share its row, and are in `redis_copy/` and `transfer/`.
 
-pub(super) mod dial;
 mod error;
 mod leases;
 mod plan;
 mod source;
-pub(super) mod tally;
+mod tally;
 mod target;
 
 use std::time::Duration;

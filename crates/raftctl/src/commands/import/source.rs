@@ -15,10 +15,10 @@ use raft_tls::Context;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
-use super::dial;
 use super::error::ImportError;
 use super::plan::Plan;
 use super::tally::SharedTally;
+use crate::commands::dial;
 use crate::password;
 
 /// The pause before another attempt.

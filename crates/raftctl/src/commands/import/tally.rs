@@ -1,19 +1,13 @@
 //! How far an import is, and its progress line.
 
-use std::io::{self, Write};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::Notify;
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
-use crate::output::progress::Progress;
+use crate::output::tally::{Shared, Supervisor, Wakeup};
 use crate::output::text::counted;
 use crate::output::units;
-
-/// The time between two progress lines: on a terminal, and in a log.
-pub(in crate::commands) const PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(10));
 
 /// What was imported.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -63,18 +57,7 @@ pub(super) struct Tally {
     pub(super) outage: Option<String>,
 }
 
-#[derive(Debug, Default)]
-pub(super) struct SharedTally(Mutex<Tally>);
-
-impl SharedTally {
-    pub(super) fn read(&self) -> Tally {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
-    }
-
-    pub(super) fn change(&self, change: impl FnOnce(&mut Tally)) {
-        change(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner));
-    }
-}
+pub(super) type SharedTally = Shared<Tally>;
 
 impl Tally {
     fn line(&self, before: &Imported, elapsed: Duration) -> String {
@@ -99,18 +82,10 @@ impl Tally {
 
 /// Shows the progress. Ctrl-C or SIGTERM while following notifies `stop`; at any other time it returns.
 pub(super) async fn supervise(tally: &SharedTally, stop: &Notify) {
-    let [mut interrupts, mut terminations] =
-        [SignalKind::interrupt(), SignalKind::terminate()].map(|kind| signal(kind).ok());
-    let mut progress = Progress::new();
-    let pause = if progress.is_terminal() { PAUSES.0 } else { PAUSES.1 };
+    let mut supervisor = Supervisor::new();
     let (mut shown_at, mut shown) = (Instant::now(), Imported::default());
     loop {
-        let is_signalled = tokio::select! {
-            () = sleep(pause) => false,
-            Some(()) = async { interrupts.as_mut()?.recv().await } => true,
-            Some(()) = async { terminations.as_mut()?.recv().await } => true,
-        };
-        if is_signalled {
+        if supervisor.wait().await == Wakeup::Signal {
             if tally.read().phase != Phase::Following {
                 return;
             }
@@ -118,14 +93,7 @@ pub(super) async fn supervise(tally: &SharedTally, stop: &Notify) {
             stop.notify_one();
         }
         let now = tally.read();
-        let line = now.line(&shown, shown_at.elapsed());
+        supervisor.show(&now.line(&shown, shown_at.elapsed()));
         (shown_at, shown) = (Instant::now(), now.imported);
-        if progress.is_terminal() {
-            // A line that wraps could not be overwritten.
-            progress.show(&line.chars().take(79).collect::<String>());
-        } else {
-            // The import does not depend on its progress line.
-            let _ = writeln!(io::stderr(), "{line}");
-        }
     }
 }

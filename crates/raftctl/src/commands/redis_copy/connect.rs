@@ -13,7 +13,7 @@ use super::error::{CopyError, Side};
 use super::link::{Link, Request};
 use super::plan::Plan;
 use super::url::Login;
-use crate::commands::import::dial;
+use crate::commands::dial;
 use crate::password;
 use crate::session::Session;
 

@@ -10,7 +10,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufWriter};
 use tokio::time::timeout;
 
 use super::error::{CopyError, Side};
-use crate::commands::import::dial;
+use crate::commands::dial;
 use crate::words::printable;
 
 /// The room for one read from the socket, and for one write.

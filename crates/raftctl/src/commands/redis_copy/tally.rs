@@ -1,13 +1,6 @@
 //! How far a copy is, and its progress line.
 
-use std::io::{self, Write};
-use std::sync::{Mutex, PoisonError};
-
-use tokio::signal::unix::{SignalKind, signal};
-use tokio::time::sleep;
-
-use crate::commands::import::tally::PAUSES;
-use crate::output::progress::Progress;
+use crate::output::tally::{Shared, Supervisor, Wakeup};
 use crate::output::units;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -43,18 +36,9 @@ impl Tally {
     }
 }
 
-#[derive(Debug, Default)]
-pub(super) struct SharedTally(Mutex<Tally>);
+pub(super) type SharedTally = Shared<Tally>;
 
 impl SharedTally {
-    pub(super) fn read(&self) -> Tally {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    pub(super) fn change(&self, change: impl FnOnce(&mut Tally)) {
-        change(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner));
-    }
-
     pub(super) fn begin(&self, phase: Phase, total_keys: u64) {
         self.change(|tally| (tally.phase, tally.keys, tally.total_keys) = (phase, 0, total_keys));
     }
@@ -62,21 +46,8 @@ impl SharedTally {
 
 /// Shows the progress until Ctrl-C or SIGTERM.
 pub(super) async fn supervise(tally: &SharedTally) {
-    let [mut interrupts, mut terminations] =
-        [SignalKind::interrupt(), SignalKind::terminate()].map(|kind| signal(kind).ok());
-    let mut progress = Progress::new();
-    loop {
-        tokio::select! {
-            () = sleep(if progress.is_terminal() { PAUSES.0 } else { PAUSES.1 }) => {}
-            Some(()) = async { interrupts.as_mut()?.recv().await } => return,
-            Some(()) = async { terminations.as_mut()?.recv().await } => return,
-        }
-        let line = tally.read().line();
-        if progress.is_terminal() {
-            progress.show(&line);
-        } else {
-            // The copy does not depend on its progress line.
-            let _ = writeln!(io::stderr(), "{line}");
-        }
+    let mut supervisor = Supervisor::new();
+    while supervisor.wait().await == Wakeup::LineIsDue {
+        supervisor.show(&tally.read().line());
     }
 }
