@@ -6,7 +6,7 @@ use std::path::Path;
 use raftd_local::cargo::workspace_root;
 use raftd_tests::workspace::sources;
 
-/// Each module at the top of a crate, and those that it uses.
+/// Each module in a folder, and those beside it that it uses.
 type Imports = BTreeMap<String, BTreeSet<String>>;
 
 #[test]
@@ -15,9 +15,13 @@ fn modules_import_each_other_in_one_direction() {
     let crates = std::fs::read_dir(root.join("crates")).unwrap().map(|entry| entry.unwrap().path());
     let others = ["xtask", "tests/sim", "tests/bench/load", "tests/model"].map(|path| root.join(path));
     for package in crates.chain(others) {
-        let imports = imports(&package.join("src"));
-        assert!(!imports.is_empty(), "{} has modules", package.display());
-        assert_eq!(circle(&imports), None, "{}: move what is shared below those that use it", package.display());
+        let source = package.join("src");
+        assert!(!imports(&source).is_empty(), "{} has modules", package.display());
+        let files = sources(&source);
+        for folder in files.iter().filter_map(|file| file.parent()).collect::<BTreeSet<_>>() {
+            let found = circle(&imports(folder));
+            assert_eq!(found, None, "{}: move what is shared below those that use it", folder.display());
+        }
     }
 }
 
@@ -57,6 +61,13 @@ fn the_code_after_an_item_for_tests_is_read() {
 }
 
 #[test]
+fn imports_within_a_folder_are_read() {
+    let code = "use super::a; use super::super::x; use crate::config::{b, c::C}; use crate::y; use self::z;";
+    let code = with_folder_as_crate(code, Path::new("src/config"), Path::new("src/config/file.rs"));
+    assert_eq!(used(&code), ["a", "b", "c"]);
+}
+
+#[test]
 fn a_circle_is_found() {
     let imports = |edges: &[(&str, &str)]| {
         let mut imports = Imports::new();
@@ -84,16 +95,28 @@ fn imports(folder: &Path) -> Imports {
     for file in files.iter().filter(|file| !file.to_str().unwrap().ends_with("tests.rs")) {
         let name = module(file);
         // The root knows all of them, and former names point to the new ones.
-        if ["lib", "main", "former_names"].contains(&name.as_str()) {
+        if ["lib", "main", "mod", "tests", "former_names"].contains(&name.as_str()) {
             continue;
         }
         let text = std::fs::read_to_string(file).unwrap();
-        let code = without_exports(&without_tests(&text));
+        let code = with_folder_as_crate(&without_exports(&without_tests(&text)), folder, file);
         let used = used(&code).into_iter().map(|used| exported_from(&root, used).unwrap_or_else(|| used.to_owned()));
         let others = used.filter(|used| *used != name && modules.contains(used));
         imports.entry(name.clone()).or_default().extend(others);
     }
     imports
+}
+
+/// Rewrites the paths in the `code` of `file`, so that just those that lead to the modules in `folder` begin with `crate::`.
+fn with_folder_as_crate(code: &str, folder: &Path, file: &Path) -> String {
+    let names: Vec<&str> = folder.iter().map(|name| name.to_str().unwrap()).collect();
+    let below_source = names.rsplit(|name| *name == "src").next().unwrap();
+    let absolute: String = below_source.iter().map(|name| format!("{name}::")).collect();
+    let depth = file.strip_prefix(folder).unwrap().iter().filter(|name| *name != "mod.rs").count();
+    code.replace("crate::", "root::")
+        .replace(&format!("root::{absolute}"), "crate::")
+        .replace(&"super::".repeat(depth + 1), "outside::")
+        .replace(&"super::".repeat(depth), "crate::")
 }
 
 /// The code without comments, and without the items that only tests have. In formatted code, an item ends with the first line of

@@ -8,7 +8,7 @@
 //! |---|---|
 //! | `table` | every setting, as one row with its name, help, type, range and default; start here |
 //! | `row`, `names` | what a row means, and the lookup of a row by its name |
-//! | `syntax`, `log` | how values are written, with the parsers of `raftd-syntax` |
+//! | `syntax`, `log`, `tls_mode` | how values are written, with the parsers of `raftd-syntax` |
 //! | `flags`, `environment`, `file`, `dev`, `embedded` | the sources, which `source` merges and `reader` parses |
 //! | `etcd` | one more source: the translation of etcd's command line |
 //! | `rules`, `warning` | what is invalid, or suspicious, about several settings together |
@@ -42,6 +42,7 @@ mod system_memory;
 mod table;
 #[cfg(test)]
 mod tests;
+mod tls_mode;
 mod valid;
 mod warning;
 
@@ -56,9 +57,10 @@ pub use compat::{Given, Setting};
 pub(crate) use embedded::EmbeddedInputs;
 pub use error::{ConfigError, FileError};
 pub(crate) use flags::SettingFlags;
-pub(crate) use network::{NetworkConfig, Protocols, TlsMode};
+pub(crate) use network::{NetworkConfig, Protocols};
 pub use raftd_syntax::{AddressError, HostPort, Problem};
 pub use source::Origin;
+pub(crate) use tls_mode::TlsMode;
 pub use valid::{Config, Limits, Timers};
 pub use warning::Warning;
 
@@ -83,7 +85,7 @@ pub struct Loaded {
 
 impl Loaded {
     fn from_sources(sources: impl IntoIterator<Item = Values>) -> Result<Self, ConfigError> {
-        let values = source::merge(sources.into_iter().chain([source::defaults()]));
+        let values = source::merge(sources.into_iter().chain([table::defaults()]));
         let mut reader = Reader::new(&values);
         let config = Config::read(&mut reader)?;
         let printed = reader.printed;

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `client` | one connection |
 //! | `incoming`, `outgoing` | its requests that have not run, and its replies between their commit and its socket |
-//! | `outbox` | all connections, and their replies |
+//! | `parcel`, `outbox` | the replies of a round for one connection; all connections, and their replies |
 //! | `postponed`, `closures` | whose request must run again; why the server ends a connection |
 //! | `channels` | who has subscribed to what |
 //! | `watches` | who has sent `WATCH` for which key |
@@ -17,6 +17,7 @@ mod closures;
 mod incoming;
 mod outbox;
 mod outgoing;
+mod parcel;
 mod postponed;
 mod tracking;
 mod waiters;
@@ -26,8 +27,9 @@ pub(crate) use self::channels::{Channels, Subscription};
 pub(crate) use self::client::{Client, Replies, Transaction};
 pub use self::closures::{Closures, Reason};
 pub(crate) use self::incoming::request_bytes;
-pub(crate) use self::outbox::{Clients, Parcel};
-pub use self::outbox::{Close, Delivery};
+pub(crate) use self::outbox::Clients;
+pub(crate) use self::parcel::Parcel;
+pub use self::parcel::{Close, Delivery};
 pub(crate) use self::postponed::{Obstacle, Postponed};
 pub(crate) use self::tracking::{Copies, Scope, Tracker, Trackers};
 pub(crate) use self::waiters::{Waiter, Waiters};

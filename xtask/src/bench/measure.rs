@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 
-use super::curves;
 use super::nodes::Nodes;
 use super::part::Part;
 use super::results::{Figures, Point};
@@ -113,32 +112,6 @@ pub(crate) struct Bench {
 }
 
 impl Bench {
-    /// Measures one part. Those with reads hand their clusters on in `filled`, because filling takes as long as measuring.
-    pub(crate) fn measure<'a>(&'a self, part: Part, filled: &mut Vec<Nodes<'a>>) -> Result<Vec<Point>> {
-        if !matches!(part, Part::Get | Part::Local | Part::Mix) {
-            filled.clear();
-        }
-        match part {
-            Part::Put => self.writes(),
-            Part::Get | Part::Local | Part::Mix => self.reads(part, filled),
-            Part::EtcdApi => self.etcd_api(),
-            Part::Redis => self.redis(),
-            Part::RedisReplicated => self.redis_replicated(),
-            Part::RedisMemory => self.redis_memory(),
-            Part::Lua => self.lua(),
-            Part::Failover => self.failover(Tuning::Default),
-            Part::FailoverEqual => self.failover(Tuning::EqualTimers),
-            Part::Million => self.million(),
-            Part::Memory => self.memory(),
-            Part::RoundTrips => self.round_trips(),
-            Part::Nodes => self.curve(&curves::MEMBERS),
-            Part::Connections => self.curve(&curves::CONNECTIONS),
-            Part::Keys => self.curve(&curves::KEYS),
-            Part::Values => self.curve(&curves::VALUES),
-            Part::Followers => self.curve(&curves::FOLLOWERS),
-        }
-    }
-
     /// The programs of the systems that `part` applies to.
     pub(crate) fn programs_for(&self, part: Part) -> impl Iterator<Item = &Programs> {
         self.programs.iter().filter(move |programs| programs.system.has(part))

@@ -39,11 +39,12 @@ use std::time::Instant;
 use anyhow::{Context, Result, ensure};
 use clap::ValueEnum;
 use measure::{Bench, Effort};
+use nodes::Nodes;
 use part::Part;
 use raftd_local::cargo::{Built, Profile, build_programs, target_directory, workspace_root};
-use results::{Results, Section};
+use results::{Point, Results, Section};
 use setting::Setting;
-use system::System;
+use system::{System, Tuning};
 
 /// The exit status if a program is not installed.
 const MISSING_PROGRAM: u8 = 3;
@@ -142,7 +143,7 @@ fn measure(arguments: &Arguments, folder: &Path, mut keep: impl FnMut(Part, Sect
     for (number, part) in (1..).zip(&parts) {
         eprintln!("part {number} of {}: {}", parts.len(), part.name());
         let begun = Instant::now();
-        match bench.measure(*part, &mut filled) {
+        match measure_part(&bench, *part, &mut filled) {
             Ok(points) => keep(*part, Section { setting: setting.clone(), points })?,
             Err(error) => {
                 eprintln!("error: {error:#}");
@@ -168,4 +169,30 @@ fn command() -> String {
         }
     }
     words.join(" ")
+}
+
+/// Measures one part. Those with reads hand their clusters on in `filled`, because filling takes as long as measuring.
+fn measure_part<'a>(bench: &'a Bench, part: Part, filled: &mut Vec<Nodes<'a>>) -> Result<Vec<Point>> {
+    if !matches!(part, Part::Get | Part::Local | Part::Mix) {
+        filled.clear();
+    }
+    match part {
+        Part::Put => bench.writes(),
+        Part::Get | Part::Local | Part::Mix => bench.reads(part, filled),
+        Part::EtcdApi => bench.etcd_api(),
+        Part::Redis => bench.redis(),
+        Part::RedisReplicated => bench.redis_replicated(),
+        Part::RedisMemory => bench.redis_memory(),
+        Part::Lua => bench.lua(),
+        Part::Failover => bench.failover(Tuning::Default),
+        Part::FailoverEqual => bench.failover(Tuning::EqualTimers),
+        Part::Million => bench.million(),
+        Part::Memory => bench.memory(),
+        Part::RoundTrips => bench.round_trips(),
+        Part::Nodes => bench.curve(&curves::MEMBERS),
+        Part::Connections => bench.curve(&curves::CONNECTIONS),
+        Part::Keys => bench.curve(&curves::KEYS),
+        Part::Values => bench.curve(&curves::VALUES),
+        Part::Followers => bench.curve(&curves::FOLLOWERS),
+    }
 }

@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use super::system::System;
-use super::table::number;
+use super::table::{Bars, number};
 
 /// The size of a chart, in its own units.
 const WIDTH: f64 = 720.0;
@@ -23,13 +23,6 @@ const fn colour(system: System) -> &'static str {
         System::Etcd => "#d55e00",
         System::Valkey => "#009e73",
     }
-}
-
-/// The bars of one load.
-pub(crate) struct Bars {
-    pub(crate) label: String,
-    pub(crate) decimals: usize,
-    pub(crate) values: Vec<(System, f64)>,
 }
 
 impl Bars {

@@ -3,10 +3,10 @@
 use super::curves::{self, Curve};
 use super::loads::{FLOOR, SATURATED, SINGLE};
 use super::part::Part;
-use super::plot::{Bars, Line, Scale, draw, draw_bars};
+use super::plot::{Line, Scale, draw, draw_bars};
 use super::results::{ONLY_STEP, Section, median};
 use super::system::System;
-use super::table::{Row, Unit, comparison, markdown, number, whole_number};
+use super::table::{Bars, Row, Unit, comparison, markdown, number, whole_number};
 
 /// A piece of a section.
 pub(crate) enum Block {

@@ -1,6 +1,5 @@
 //! The tables of the page. They are narrow: a row for each load, and a column for each system.
 
-use super::plot::Bars;
 use super::results::{ONLY_STEP, Section};
 use super::system::System;
 
@@ -25,6 +24,13 @@ impl Unit {
     pub(crate) fn print(self, value: Option<f64>) -> String {
         value.map_or_else(|| ABSENT.to_owned(), |value| number(value / self.divisor, self.decimals))
     }
+}
+
+/// The bars of one load.
+pub(crate) struct Bars {
+    pub(crate) label: String,
+    pub(crate) decimals: usize,
+    pub(crate) values: Vec<(System, f64)>,
 }
 
 /// One figure of all systems.

@@ -10,7 +10,6 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
-use super::sessions::StoredSession;
 use crate::open_session::{Request, SessionId};
 
 /// The second byte is the version.
@@ -46,14 +45,6 @@ pub(super) enum Outcome {
     BelowLevel(u32),
     /// The bytes were proposed without an envelope.
     NotTyped,
-}
-
-/// The header of a snapshot. The app's state follows.
-#[derive(Debug, Serialize, Deserialize)]
-pub(super) struct SnapshotHeader {
-    pub(super) revision: u64,
-    pub(super) applied: u64,
-    pub(super) sessions: Vec<StoredSession>,
 }
 
 /// An encoded `Outcome` and what follows it. Every replica keeps it for a retry, and a short one needs no allocation.
@@ -98,7 +89,7 @@ pub(super) fn command(envelope: &Envelope, encoded: &[u8]) -> Bytes {
     bytes.into()
 }
 
-pub(super) fn snapshot(header: &SnapshotHeader, state: &impl Serialize) -> Result<Bytes, String> {
+pub(super) fn snapshot(header: &impl Serialize, state: &impl Serialize) -> Result<Bytes, String> {
     encode_onto(begin(Vec::new(), header), state).map(Bytes::from)
 }
 

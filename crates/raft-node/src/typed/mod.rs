@@ -16,14 +16,14 @@ use std::io;
 
 use bytes::{Bytes, BytesMut};
 use raft_core::{ClusterTime, LogIndex};
-use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 
 pub use self::call::{CallError, RequestId};
 pub use self::format::EncodedReply;
 pub(crate) use self::format::describe;
-use self::format::{Envelope, Outcome, SnapshotHeader};
-use self::sessions::{Admission, Sessions};
+use self::format::{Envelope, Outcome};
+use self::sessions::{Admission, Sessions, StoredSession};
 use crate::committed::Committed;
 use crate::feature_levels::FeatureLevels;
 use crate::machine::{Need, RestoreError, StateMachine};
@@ -79,6 +79,14 @@ pub struct Typed<A> {
     level: u32,
     /// Not a part of the replicated state.
     need: Option<Need>,
+}
+
+/// The header of a snapshot. The app's state follows.
+#[derive(Debug, Serialize, Deserialize)]
+struct SnapshotHeader {
+    revision: u64,
+    applied: u64,
+    sessions: Vec<StoredSession>,
 }
 
 impl<A: App> Typed<A> {

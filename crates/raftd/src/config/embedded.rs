@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use super::error::ConfigError;
 use super::reader::Reader;
 use super::source::{self, Origin, Value, Values};
-use super::table::TABLE;
+use super::table::{self, TABLE};
 use super::valid::Config;
 use super::{file, names};
 use crate::units::shorten;
@@ -27,7 +27,7 @@ impl EmbeddedInputs {
         let flags = self.settings.iter().map(|(name, text)| flag(name, text)).collect::<Result<_, _>>()?;
         let file = self.config_file.as_deref().map(file::read).transpose()?.unwrap_or_default();
         let own_defaults = if self.is_single_node { single_node_defaults() } else { Values::new() };
-        let values = source::merge([flags, file, own_defaults, source::defaults()]);
+        let values = source::merge([flags, file, own_defaults, table::defaults()]);
         let mut reader = Reader::new(&values);
         let config = Config::read(&mut reader)?;
         if self.is_single_node { config.or_cluster_of_one(&reader) } else { Ok(config) }

@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use raftd_syntax::Problem;
 
 use super::compat::{Given, Setting};
+use super::reader::Reader;
 use super::row::Row;
 use super::source::{Value, describe};
 use crate::units::ByteSize;
@@ -81,7 +82,9 @@ impl ConfigError {
         Self::Missing { settings: rows.into_iter().filter_map(Setting::of).collect() }
     }
 
-    pub(super) fn invalid(row: &Row, Value { text, origin }: &Value, problem: Problem) -> Self {
+    /// Returns the error that the value of a setting has this problem.
+    pub(super) fn invalid(reader: &Reader<'_>, row: &Row, problem: Problem) -> Self {
+        let Some(Value { text, origin }) = reader.value(row.name) else { return Self::missing([row]) };
         let text = text.to_string_lossy();
         match Setting::of(row) {
             Some(setting) => {

@@ -1,7 +1,6 @@
 //! The settings for TLS, HTTP and proxies, with the defaults that depend on other settings filled in. The files that they
 //! name are read when the server starts.
 
-use std::fmt;
 use std::path::PathBuf;
 
 use ipnet::IpNet;
@@ -9,6 +8,7 @@ use raft_tls::Files;
 use raftd_syntax::HostPort;
 
 use super::table::Settings;
+use super::tls_mode::TlsMode;
 
 /// Who may connect, and how.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -52,31 +52,6 @@ impl Protocols {
     fn of(names: &[&str]) -> Self {
         let [view, etcd, kv, redis] = ["view", "etcd", "kv", "redis"].map(|name| names.contains(&name));
         Self { view, etcd, kv, redis }
-    }
-}
-
-/// The steps from plaintext to TLS. Nodes at neighbouring steps can talk to each other.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum TlsMode {
-    /// There is no certificate.
-    #[default]
-    Off,
-    /// Accepts both.
-    Accept,
-    /// Accepts both, and dials with TLS.
-    Dial,
-    /// TLS only.
-    Require,
-}
-
-impl fmt::Display for TlsMode {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Off => "off",
-            Self::Accept => "accept",
-            Self::Dial => "dial",
-            Self::Require => "require",
-        })
     }
 }
 

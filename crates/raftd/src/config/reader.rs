@@ -5,10 +5,12 @@ use std::ops::RangeInclusive;
 
 use raftd_syntax::Problem;
 
-use super::error::ConfigError;
 use super::row::Row;
-use super::source::Values;
+use super::source::{Value, Values};
 use super::syntax::Syntax;
+
+/// A setting, and what is wrong with its value.
+pub(super) type Invalid = (&'static Row, Problem);
 
 /// The merged sources, which have a value for every setting with a default.
 pub(super) struct Reader<'a> {
@@ -22,22 +24,18 @@ impl<'a> Reader<'a> {
         Self { values, printed: BTreeMap::new() }
     }
 
+    pub(super) fn value(&self, name: &str) -> Option<&Value> {
+        self.values.get(name)
+    }
+
     pub(super) fn is_set(&self, name: &str) -> bool {
         self.values.contains_key(name)
     }
 
-    /// Returns the error that the value of a setting has this problem.
-    pub(super) fn invalid(&self, row: &Row, problem: Problem) -> ConfigError {
-        match self.values.get(row.name) {
-            Some(value) => ConfigError::invalid(row, value, problem),
-            None => ConfigError::missing([row]),
-        }
-    }
-
     /// Parses the value of a setting, if it has one.
-    pub(super) fn read<T>(&mut self, row: &Row, syntax: &Syntax<T>) -> Result<Option<T>, ConfigError> {
+    pub(super) fn read<T>(&mut self, row: &'static Row, syntax: &Syntax<T>) -> Result<Option<T>, Invalid> {
         let Some(value) = self.values.get(row.name) else { return Ok(None) };
-        let parsed = syntax.parse(&value.text).map_err(|problem| self.invalid(row, problem))?;
+        let parsed = syntax.parse(&value.text).map_err(|problem| (row, problem))?;
         if value.text.to_str().is_some() {
             self.printed.insert(row.name, (syntax.print)(&parsed));
         }
@@ -46,11 +44,11 @@ impl<'a> Reader<'a> {
 
     pub(super) fn check_range<T: PartialOrd>(
         &self,
-        row: &Row,
+        row: &'static Row,
         syntax: &Syntax<T>,
         value: Option<&T>,
         range: &RangeInclusive<T>,
-    ) -> Result<(), ConfigError> {
-        value.map_or(Ok(()), |value| syntax.check_range(value, range)).map_err(|problem| self.invalid(row, problem))
+    ) -> Result<(), Invalid> {
+        value.map_or(Ok(()), |value| syntax.check_range(value, range)).map_err(|problem| (row, problem))
     }
 }

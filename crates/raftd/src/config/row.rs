@@ -68,7 +68,7 @@ macro_rules! settings {
 
         impl Settings {
             /// Parses every value, and checks its range. The required settings must be present.
-            pub(super) fn read(reader: &mut Reader<'_>) -> Result<Self, ConfigError> {
+            pub(super) fn read(reader: &mut Reader<'_>) -> Result<Self, Invalid> {
                 Ok(Self {$(
                     $field: {
                         let value = reader.read(&TABLE.$field, &syntax::$syntax)?;

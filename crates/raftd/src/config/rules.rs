@@ -25,7 +25,7 @@ pub(super) fn check_presence(reader: &Reader<'_>) -> Result<(), ConfigError> {
     }
     for row in present {
         if let Some(needed) = row.needs.iter().find(|needed| !reader.is_set(needed)) {
-            return Err(reader.invalid(row, Problem::Needs(needed)));
+            return Err(ConfigError::invalid(reader, row, Problem::Needs(needed)));
         }
     }
     Ok(())
@@ -42,7 +42,10 @@ pub(super) fn check_values(settings: &Settings, reader: &Reader<'_>) -> Result<(
         check_advertised,
         check_request_size,
     ];
-    rules.iter().try_for_each(|rule| rule(settings)).map_err(|(row, problem)| reader.invalid(row, problem))
+    rules
+        .iter()
+        .try_for_each(|rule| rule(settings))
+        .map_err(|(row, problem)| ConfigError::invalid(reader, row, problem))
 }
 
 fn check_heartbeat(settings: &Settings) -> Result<(), Violation> {

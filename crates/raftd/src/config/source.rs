@@ -6,7 +6,6 @@ use std::path::PathBuf;
 
 use super::row::Row;
 use super::syntax::{HIDDEN, Kind};
-use super::table::ROWS;
 use crate::units::shorten;
 
 /// The source of a value.
@@ -57,9 +56,4 @@ pub(super) fn merge(sources: impl IntoIterator<Item = Values>) -> Values {
         merged.entry(name).or_insert(value);
     }
     merged
-}
-
-pub(super) fn defaults() -> Values {
-    let value = |row: &Row| Some((row.name, Value { text: row.default()?.into(), origin: Origin::Default }));
-    ROWS.iter().filter_map(value).collect()
 }

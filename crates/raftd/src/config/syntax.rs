@@ -17,7 +17,7 @@ use raftd_syntax::lists::{
 use raftd_syntax::{HostPort, Problem};
 
 use super::log::{LogFilter, LogFormat};
-use super::network::TlsMode;
+use super::tls_mode::TlsMode;
 use crate::units::{ByteSize, Period, UnitError, parse_bytes, parse_duration, parse_number};
 
 /// The range of any timer. An hour is long enough for any network, and far from overflowing in sums.

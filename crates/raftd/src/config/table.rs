@@ -22,12 +22,12 @@ use raft_core::NodeId;
 use raft_storage::MAX_ENTRY_BYTES;
 use raftd_syntax::HostPort;
 
-use super::error::ConfigError;
 use super::log::{LogFilter, LogFormat};
-use super::network::TlsMode;
-use super::reader::Reader;
+use super::reader::{Invalid, Reader};
 use super::row::{Presence, Row, settings};
+use super::source::{Origin, Value, Values};
 use super::syntax::{self, TIMER_RANGE, TimeoutRange};
+use super::tls_mode::TlsMode;
 
 const KIB: u64 = 1 << 10;
 const MIB: u64 = 1 << 20;
@@ -200,4 +200,9 @@ settings! {
     redis_password: Option<Password> = "redis-password", PASSWORD, Optional, variable "RAFTD_REDIS_PASSWORD";
     /// On a private network: accept passwords without TLS, and allow users although peers have no TLS
     allow_plaintext_passwords: bool = "allow-plaintext-passwords", SWITCH, Optional;
+}
+
+pub(super) fn defaults() -> Values {
+    let value = |row: &Row| Some((row.name, Value { text: row.default()?.into(), origin: Origin::Default }));
+    ROWS.iter().filter_map(value).collect()
 }

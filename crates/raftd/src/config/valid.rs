@@ -62,7 +62,7 @@ impl Config {
     /// Reads all settings and checks them together.
     pub(super) fn read(reader: &mut Reader<'_>) -> Result<Self, ConfigError> {
         rules::check_presence(reader)?;
-        let settings = Settings::read(reader)?;
+        let settings = Settings::read(reader).map_err(|(row, problem)| ConfigError::invalid(reader, row, problem))?;
         rules::check_values(&settings, reader)?;
         let network = NetworkConfig::of(&settings);
         Ok(Self { warnings: warning::all(&settings, &network), settings, network, is_alone_for_dev: false })
@@ -76,7 +76,8 @@ impl Config {
             let of_shared_socket = settings.advertise.as_ref().filter(|_| settings.peer_listen.is_none());
             let candidates = [settings.advertise_peer.as_ref(), Some(settings.listen_for_peers()), of_shared_socket];
             let address = candidates.into_iter().flatten().find(|address| !address.is_wildcard());
-            let address = address.ok_or_else(|| reader.invalid(&TABLE.peer_listen, Problem::AdvertisePeerMissing))?;
+            let address = address
+                .ok_or_else(|| ConfigError::invalid(reader, &TABLE.peer_listen, Problem::AdvertisePeerMissing))?;
             settings.cluster = Some([(settings.id, address.clone())].into());
         }
         Ok(self)

@@ -6,8 +6,9 @@ use std::time::Duration;
 use raft_core::NodeId;
 use raftd_syntax::HostPort;
 
-use super::network::{NetworkConfig, TlsMode};
+use super::network::NetworkConfig;
 use super::table::Settings;
+use super::tls_mode::TlsMode;
 use crate::units::Period;
 
 /// Something an operator should know, and may have intended.

@@ -10,6 +10,7 @@ use redis_state::Excerpt;
 use super::client::{Client, Replies};
 use super::closures::{Closures, Reason};
 use super::outgoing::Pace;
+use super::parcel::{Close, Delivery, Parcel};
 use crate::dependency::{Dependency, Horizon, Watermark};
 use crate::environment::ClientId;
 use crate::response::{Output, Response};
@@ -18,51 +19,6 @@ use crate::response::{Output, Response};
 const PAGED_BYTES_PER_ROUND: usize = 256 << 10;
 /// The receivers of a shorter message get a copy each, which costs less than to share it.
 const MIN_SHARED_BYTES: usize = 1 << 10;
-
-/// Bytes for a connection.
-#[derive(Debug, Default, PartialEq, Eq)]
-pub struct Delivery {
-    /// The connection.
-    pub client: ClientId,
-    /// Replies and messages.
-    pub bytes: Vec<u8>,
-    /// Whether the executor must learn when they are written to the client's socket.
-    pub wants_report: bool,
-    /// Whether the connection ends after them.
-    pub close: Option<Close>,
-    /// So many bytes of its input no longer count against its [window](crate::WINDOW_BYTES).
-    pub credit_bytes: usize,
-}
-
-/// How a connection ends.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Close {
-    /// Once all its bytes are written.
-    AfterWriting,
-    /// At once, because the client does not read or was killed.
-    Now,
-}
-
-/// What one round has for one client. It leaves as a whole, so that the replies to a pipeline share a write to the socket.
-#[derive(Debug, Default)]
-pub(crate) struct Parcel {
-    pub(super) output: Output,
-    dependency: Dependency,
-    pub(crate) wants_report: bool,
-    pub(super) close: Option<Close>,
-}
-
-impl Parcel {
-    pub(crate) const fn size_bytes(&self) -> usize {
-        size_of::<Self>() + self.output.held_bytes()
-    }
-
-    fn close(&mut self, close: Option<Close>) {
-        if self.close != Some(Close::Now) {
-            self.close = close.or(self.close);
-        }
-    }
-}
 
 #[derive(Debug, Default)]
 pub(crate) struct Clients {

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use super::outbox::{Close, Delivery, Parcel};
+use super::parcel::{Close, Delivery, Parcel};
 use crate::dependency::Watermark;
 use crate::environment::ClientId;
 

@@ -4,7 +4,8 @@
 use kv_store::Refusal;
 
 use super::Verdict;
-use super::ledger::{Applied, Ledger, WriteId};
+use super::ledger::{Applied, Ledger};
+use super::writes::WriteId;
 
 /// What clients know for certain.
 #[derive(Debug, Default)]

@@ -11,8 +11,8 @@ use bytes::Bytes;
 use kv_store::auth::{Action, Attributed};
 use kv_store::ops::{Op, Put, Write};
 use kv_store::{
-    ClientId, ClusterCommand, Command, Entry, Item, KvStore, Limits, Operation, Outcome, Refusal, Reply, Revision,
-    Stamp, StateHash,
+    ClusterCommand, Command, Entry, Item, KvStore, Limits, Operation, Outcome, Refusal, Reply, Revision, Stamp,
+    StateHash,
 };
 use raft_core::{LogIndex, LogPosition, Payload, Term};
 use redis_state::State;
@@ -21,13 +21,11 @@ use super::leases::Leases;
 use super::redis_log::RedisLog;
 use super::rights::Rights;
 use super::table_model::TableModel;
+use super::writes::{WriteId, is_about_the_command};
 use super::{Step, Verdict};
 use crate::coverage::{Count, Coverage};
 use crate::envelope::{self, Content};
 use crate::table;
-
-/// A write, named by its session and sequence.
-pub(crate) type WriteId = (ClientId, u64);
 
 /// The outcome of a write, with its results if it is an operation.
 pub(crate) type Applied = (Outcome, Bytes);
@@ -393,19 +391,6 @@ impl Ledger {
             self.keys.insert(Bytes::copy_from_slice(key));
         }
     }
-}
-
-/// Whether the store refuses what the command asks for, and remembers that.
-pub(crate) const fn is_about_the_command(refusal: &Refusal) -> bool {
-    matches!(
-        refusal,
-        Refusal::WrongType(_)
-            | Refusal::TooLarge { .. }
-            | Refusal::EmptyKey
-            | Refusal::NoSpace { .. }
-            | Refusal::NoSuchLease { .. }
-            | Refusal::Compacted { .. }
-    )
 }
 
 /// The entry with a compaction up to a revision that never exists in place of its `write`: it has the same effect on sessions, and

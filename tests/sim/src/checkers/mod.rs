@@ -36,6 +36,7 @@ pub(crate) mod stalled_leader;
 pub(crate) mod state_hash;
 pub(crate) mod table_model;
 pub(crate) mod wgl;
+pub(crate) mod writes;
 
 use kv_service::KvMachine;
 use raft_core::{Effect, LogIndex, Raft, RoleName, Term};

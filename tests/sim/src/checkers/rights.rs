@@ -11,7 +11,7 @@ use kv_store::ops::{Op, Write};
 use kv_store::{Command, Effect, Outcome, Query, Refusal, Revision};
 
 use super::Verdict;
-use super::ledger::{WriteId, is_about_the_command};
+use super::writes::{WriteId, is_about_the_command};
 use crate::coverage::{Count, Coverage};
 use crate::envelope::Content;
 

@@ -12,7 +12,7 @@ use kv_store::protocol::{ANY_SIZE_LEVEL, Outline};
 use kv_store::{Keys, KvStore, Relation, Revision, Test};
 
 use super::Verdict;
-use super::ledger::WriteId;
+use super::writes::WriteId;
 use crate::coverage::{Count, Coverage};
 use crate::table::is_among;
 

@@ -20,9 +20,9 @@ use kv_store::{Item, LeaseId, Refusal, Revision};
 use raft_node::ConnectionId;
 
 use self::reading::Reading;
-use crate::checkers::ledger::WriteId;
 use crate::checkers::pins::StoreId;
 use crate::checkers::rights::user_of;
+use crate::checkers::writes::WriteId;
 use crate::node::address_of;
 use crate::random::Random;
 use crate::scenario::Scenario;

@@ -5,13 +5,14 @@
 
 use redis_resp::{Reply, encode_request, parse_integer};
 
-use super::probes::Question;
 use super::{NO_JOB_IS_LOST, Redis};
 use crate::checkers::Violation;
+use crate::checkers::redis_probes::Since;
 use crate::checkers::redis_strings::{Action, SLOTS, Ticket};
 use crate::coverage::Count;
 use crate::world::World;
 
+const ONLY_COMMITTED: &str = "A Redis reply shows only what is committed";
 /// So many writes are more than one entry takes.
 const LARGE_WRITES: usize = 2_100;
 /// A transaction that lists so many elements of this size so often has a reply of several pages.
@@ -39,6 +40,29 @@ pub(super) enum Role {
     Prober,
     /// It reads all strings and the list of jobs, at the end of the run.
     Auditor,
+}
+
+/// What a reply says about a probe.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Question {
+    Value(Since),
+    HasChanged(Since),
+}
+
+impl Question {
+    /// Returns `None` if the question cannot have such a reply.
+    fn check(self, world: &mut World, reply: &Reply) -> Option<()> {
+        world.coverage.count(Count::RedisProbe);
+        let probes = world.checkers.redis_probes();
+        let verdict = match (self, reply) {
+            (Self::Value(since), _) => probes.check_read(since, outcome_of(reply)?),
+            (Self::HasChanged(since), Reply::NullArray) => probes.check_changed(since),
+            (Self::HasChanged(_), Reply::Array(_)) => Ok(()),
+            (Self::HasChanged(_), _) => return None,
+        };
+        world.require_property(ONLY_COMMITTED, verdict);
+        Some(())
+    }
 }
 
 /// A command that waits for its reply.

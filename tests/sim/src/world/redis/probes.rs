@@ -1,14 +1,10 @@
 //! The writes of [probes](crate::checkers::redis_probes), and the client that reads them while those writes are uncommitted.
 
-use redis_resp::Reply;
-
 use super::Redis;
-use super::commands::{Call, Pipeline, outcome_of};
+use super::commands::{Call, Pipeline, Question};
 use crate::checkers::redis_probes::{DATABASE, Probe, Since};
-use crate::coverage::Count;
 use crate::world::World;
 
-const ONLY_COMMITTED: &str = "A Redis reply shows only what is committed";
 /// So many reads follow a write without a pause. They span its commit, and often the expiry of its key.
 const BURST: u64 = 5;
 /// It does not declare its key.
@@ -20,13 +16,6 @@ pub(super) struct Prober {
     pub(super) reads_left: u64,
     /// Present between its `WATCH` and its `EXEC`.
     watch: Option<Since>,
-}
-
-/// What a reply says about a probe.
-#[derive(Clone, Copy, Debug)]
-pub(super) enum Question {
-    Value(Since),
-    HasChanged(Since),
 }
 
 impl Redis {
@@ -67,21 +56,5 @@ impl Redis {
             (1, _) if self.plan.has_scripts => pipeline.add(&["EVAL", READ_SCRIPT, "0", probe.key()], read),
             _ => pipeline.add(&["GET", probe.key()], read),
         }
-    }
-}
-
-impl Question {
-    /// Returns `None` if the question cannot have such a reply.
-    pub(super) fn check(self, world: &mut World, reply: &Reply) -> Option<()> {
-        world.coverage.count(Count::RedisProbe);
-        let probes = world.checkers.redis_probes();
-        let verdict = match (self, reply) {
-            (Self::Value(since), _) => probes.check_read(since, outcome_of(reply)?),
-            (Self::HasChanged(since), Reply::NullArray) => probes.check_changed(since),
-            (Self::HasChanged(_), Reply::Array(_)) => Ok(()),
-            (Self::HasChanged(_), _) => return None,
-        };
-        world.require_property(ONLY_COMMITTED, verdict);
-        Some(())
     }
 }
