@@ -1,4 +1,4 @@
-//! Waiting for a condition without sleeping.
+//! Waiting for a condition.
 
 use std::fmt::Debug;
 use std::time::{Duration, Instant};
@@ -6,7 +6,10 @@ use std::time::{Duration, Instant};
 /// How long a test waits for something that must happen. It only makes the test fail instead of hang.
 pub const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Repeats a request until it has the wanted result. The server sets the pace: it answers ten scrapes or readiness probes per second.
+/// Without a pause, a waiting test would take a core from the servers that it waits for.
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+
+/// Repeats a request until it has the wanted result.
 ///
 /// # Panics
 /// If the result is still not the wanted one after [`PATIENCE`].
@@ -19,5 +22,6 @@ pub fn until<T: Debug>(request: impl Fn() -> T, is_wanted: impl Fn(&T) -> bool) 
             return result;
         }
         assert!(began.elapsed() < PATIENCE, "{result:#?}");
+        std::thread::sleep(POLL_INTERVAL);
     }
 }

@@ -165,7 +165,7 @@ fn deterministic_crates_ban_clocks_and_random_order() {
 }
 
 #[test]
-fn no_unsafe_code_no_ignored_tests_no_sleeping_tests() {
+fn nothing_is_left_undone_and_no_test_waits_for_a_fixed_time() {
     for folder in ["crates", "tests", "xtask"] {
         for source in sources(&workspace_root().join(folder)) {
             let text = std::fs::read_to_string(&source).unwrap();
@@ -180,7 +180,8 @@ fn no_unsafe_code_no_ignored_tests_no_sleeping_tests() {
             }
             let is_test = folder == "tests" || source.components().any(|part| part.as_os_str() == "tests");
             let sleeps = concat!("thread::", "sleep");
-            assert!(!is_test || !text.contains(sleeps), "{} sleeps", source.display());
+            let may_sleep = !is_test || source.ends_with("harness/patience.rs");
+            assert!(may_sleep || !text.contains(sleeps), "{} sleeps; use `patience::until`", source.display());
         }
     }
 }
