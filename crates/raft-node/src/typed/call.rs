@@ -147,7 +147,7 @@ impl<A: App, S: Service<Typed<A>>> Handle<Typed<A>, S> {
         self.open_session(None, deadline_after(timeout)).await.map(RequestId)
     }
 
-    /// Like [`Handle::call`], for a client that retries by itself. Of all calls with one `id`, on any node, only the first is applied.
+    /// Like [`Handle::call`], for a client with its own retries. Of all calls with one `id`, on any node, only the first is applied.
     /// The others get its reply.
     ///
     /// # Errors

@@ -44,7 +44,7 @@ async fn a_job_runs_while_its_node_leads_and_cannot_write_afterwards() {
             handle.while_leader(job).await;
         })
     });
-    // On a busy machine the leader may change by itself.
+    // On a busy machine the leader may change on its own.
     let mut next_job = async |after: Term| loop {
         if let Job::Began(leadership, applied) = jobs.recv().await.unwrap()
             && leadership.term > after
