@@ -1,7 +1,6 @@
 //! Checks of the repository itself: its documentation, and the rules that its code follows. They start no server.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test fails by panicking")]
 
-mod compiler_wrappers;
 mod documentation;
 mod first_release;
 mod import_direction;

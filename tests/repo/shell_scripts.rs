@@ -12,7 +12,7 @@ fn shell_scripts_pass_shellcheck() {
     if !has_or_skips("shellcheck") {
         return;
     }
-    let named = [".ci/lint", ".ci/optimise", ".ci/run", "xtask/package/debian/postinst", "xtask/package/debian/prerm"];
+    let named = [".ci/run", "xtask/package/debian/postinst", "xtask/package/debian/prerm"];
     let found =
         ["crates", "docs", "tests", "xtask"].map(|folder| files_ending_in(&workspace_root().join(folder), "sh"));
     let complaints =

@@ -74,7 +74,7 @@ fn run_steps(record: &Path, times: &mut Vec<(String, Duration)>) -> Result<Optio
                 let skip = Skip { need: "npm".into(), test: name.into(), reason: skips::NOT_INSTALLED.into() };
                 skip.append_to(record).with_context(|| format!("cannot write {}", record.display()))?;
             }
-            Step::Cargo(_) | Step::LintWithDocs(_) | Step::LintVariant(_) | Step::Npm(_) => {
+            Step::Cargo(_) | Step::Npm(_) => {
                 let begin = Instant::now();
                 let status = command.status().with_context(cannot_start)?;
                 times.push((name.to_owned(), begin.elapsed()));

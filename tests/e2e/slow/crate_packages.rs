@@ -23,7 +23,7 @@ fn the_core_builds_with_the_compiler_that_its_readme_names() {
     if has_or_skips("rustc-1.88") {
         let build = folder();
         let mut command = cargo();
-        command.current_dir(workspace_root()).env("RUSTC", "rustc-1.88").env_remove("RUSTC_WORKSPACE_WRAPPER");
+        command.current_dir(workspace_root()).env("RUSTC", "rustc-1.88");
         output_of(command.args(["check", "-p", "raft-core", "--target-dir"]).arg(build.path()));
     }
 }
