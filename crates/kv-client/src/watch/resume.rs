@@ -13,6 +13,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use kv_store::Revision;
 use kv_store::api::{RequestBody, RequestError, RequestErrorKind};
+use raft_net::Backoff;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::cursor::Cursor;
@@ -25,10 +26,8 @@ use crate::net::feed::WatchMessage;
 use crate::net::race::Race;
 use crate::net::wait::Limits;
 
-/// The pause after every endpoint has failed once. It doubles with each round.
-const FIRST_PAUSE: Duration = Duration::from_millis(20);
-/// The longest that a watch may sleep after the cluster has recovered.
-const LONGEST_PAUSE: Duration = Duration::from_millis(500);
+/// The pauses after each round in which every endpoint has failed.
+const BACKOFF: Backoff = Backoff::new(Duration::from_millis(20), Duration::from_millis(500), 100);
 
 /// A watch that outlives the node that serves it. Dropping it cancels it.
 #[derive(Debug)]
@@ -136,7 +135,7 @@ async fn start_at_any_node(
 ) -> Result<(Subscription, Revision), Error> {
     let (state, pool) = (&client.shared.state, &client.shared.pool);
     let deadline = Instant::from_std(client.deadline());
-    let (mut pause, mut attempts) = (FIRST_PAUSE, 0);
+    let (mut backoff, mut attempts) = (BACKOFF, 0);
     let mut race = Race::new();
     let mut requests = 0;
     for address in state.endpoints_in_any_order() {
@@ -158,8 +157,7 @@ async fn start_at_any_node(
         };
         attempts += 1;
         if attempts.is_multiple_of(state.config.endpoint_count()) {
-            sleep(pause).await;
-            pause = (pause * 2).min(LONGEST_PAUSE);
+            sleep(state.draw_pause(&mut backoff)).await;
         }
         if Instant::now() >= deadline {
             return Err(failure.into_error());
