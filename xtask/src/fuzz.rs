@@ -10,6 +10,7 @@ use raftd_local::cargo::{target_directory, workspace_root};
 
 /// The crate of cargo-fuzz with the targets.
 const FUZZ_DIRECTORY: &str = "tests/fuzz/fuzz";
+const CORPORA: &str = "tests/fuzz/corpus";
 /// The exit status if a tool is not installed.
 const MISSING_TOOL: u8 = 3;
 /// An input that takes longer than this, in seconds, fails.
@@ -63,9 +64,9 @@ fn nightly() -> Command {
     command
 }
 
-/// The names of all targets; each is a file.
+/// The names of all targets; each has a corpus.
 fn targets() -> Result<Vec<String>> {
-    let directory = workspace_root().join(FUZZ_DIRECTORY).join("fuzz_targets");
+    let directory = workspace_root().join(CORPORA);
     let files = std::fs::read_dir(&directory).with_context(|| format!("cannot read {}", directory.display()))?;
     let paths = files.map(|file| Ok(file?.path())).collect::<Result<Vec<_>>>()?;
     let mut names: Vec<String> =
@@ -85,7 +86,8 @@ fn fuzz(target: &str, minutes: u64) -> Result<bool> {
     // Without a sanitizer it runs several times as many inputs. All but Lua is safe Rust, and Lua checks the use of its API.
     let mut command = nightly();
     command.args(["cargo", "fuzz", "run", "--fuzz-dir", FUZZ_DIRECTORY, "--sanitizer", "none", "--target-dir"]);
-    command.arg(&directory).arg(target).arg(&corpus).arg(Path::new("tests/fuzz/corpus").join(target));
+    command.env("FUZZ_TARGET", target);
+    command.arg(&directory).arg("any").arg(&corpus).arg(Path::new(CORPORA).join(target));
     command.args(["--", "-print_final_stats=1", "-rss_limit_mb=1024"]);
     command.arg(format!("-timeout={INPUT_TIMEOUT_S}")).arg(format!("-max_total_time={}", minutes * 60));
     command.arg(format!("-artifact_prefix={}/", found.display()));
