@@ -60,11 +60,16 @@ mod tests {
             let seed = seeds::all().into_iter().find(|seed| seed.target == "peer_frames" && seed.name == name);
             play(wire::frames(&seed.unwrap().bytes))
         };
+        let revision = |server: &LoneServer| server.replica().machine().store().revision().0;
         let leader = played("elected");
-        assert!(leader.is_leader() && leader.revision() > 3, "at revision {}", leader.revision());
+        assert!(leader.is_leader() && revision(&leader) > 3, "at revision {}", revision(&leader));
         let follower = played("follows");
-        assert!(!follower.is_leader() && follower.revision() > 3, "at revision {}", follower.revision());
+        assert!(!follower.is_leader() && revision(&follower) > 3, "at revision {}", revision(&follower));
         let late = played("snapshot");
-        assert!(late.has_snapshot() && late.revision() > 3, "at revision {}", late.revision());
+        assert!(
+            late.replica().raft().unwrap().snapshot().is_some() && revision(&late) > 3,
+            "at revision {}",
+            revision(&late)
+        );
     }
 }

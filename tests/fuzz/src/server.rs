@@ -1,4 +1,4 @@
-//! A server as it ships, without sockets: its disk is in memory, and its time goes on when it is told to.
+//! One server of the library's test cluster. The input of the fuzzer stands in for its peers and clients.
 
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
@@ -7,10 +7,9 @@ use std::time::Duration;
 use kv_service::{ClientService, KvMachine, ServiceLimits};
 use raft_core::{ClusterId, Configuration, DiskId, Incarnation, Instant, Member, NodeId};
 use raft_net::{Frame, LinkKind};
-use raft_node::{
-    Actions, ConnectionId, DiskQueue, NodeConfig, PeerIdentity, PeerMessage, Randomness, RecoveredServer, Server,
-    SnapshotWorker,
-};
+use raft_node::testing::Host;
+use raft_node::testing::rig::{Program, ReplicaOf, Rig, ServerOf};
+use raft_node::{Actions, ConnectionId, NodeConfig, NodeError, PeerIdentity, PeerMessage};
 use raft_storage::{Formation, MemDisk, Options, Storage};
 
 use crate::numbers::ids;
@@ -18,17 +17,10 @@ use crate::numbers::ids;
 /// So small that a few writes bring a snapshot.
 const SNAPSHOT_THRESHOLD_BYTES: u64 = 512;
 const SEGMENT_BYTES: u64 = 4 << 10;
-/// Nothing that a server does of itself takes so many turns.
-const MAX_TURNS: usize = 1_000;
 
 pub(crate) struct LoneServer {
-    server: Server<KvMachine, ClientService>,
-    storage: Storage<MemDisk>,
-    queue: DiskQueue,
-    snapshots: SnapshotWorker<MemDisk>,
-    now: Instant,
-    /// Whether it has stopped, as a server does that cannot restore a snapshot.
-    has_stopped: bool,
+    id: NodeId,
+    rig: Rig<Sent>,
 }
 
 /// What a server has sent.
@@ -37,6 +29,26 @@ pub(crate) struct Sent {
     pub(crate) messages: Vec<(NodeId, PeerMessage)>,
     pub(crate) replies: Vec<(ConnectionId, Frame)>,
     pub(crate) closed: Vec<ConnectionId>,
+}
+
+impl Program for Sent {
+    type Machine = KvMachine;
+    type Service = ClientService;
+
+    fn launch(&mut self, _: NodeId, _: &Host) -> (KvMachine, ClientService) {
+        (KvMachine::new(), ClientService::new(ServiceLimits::default()))
+    }
+
+    fn handle_actions(&mut self, _: Instant, _: &mut ServerOf<Self>, actions: &Actions<KvMachine>) {
+        self.messages.extend_from_slice(&actions.messages);
+        self.replies.extend_from_slice(&actions.replies.frames);
+        self.closed.extend(actions.replies.closed.iter().map(|(connection, _)| connection));
+    }
+
+    /// A server may stop for a snapshot that it cannot restore.
+    fn handle_failure(&mut self, _: NodeId, error: NodeError) {
+        assert!(matches!(error, NodeError::Restore(_)), "{error}");
+    }
 }
 
 pub(crate) fn node(id: u64) -> NodeId {
@@ -76,101 +88,70 @@ impl LoneServer {
             all.into_iter().map(|(id, members)| ((id, members), formed_disk(id, members))).collect()
         });
         let disk = disks.get(&(id, members)).expect("one of these clusters").copy();
-        let mut config = NodeConfig::new(node(id), "", address(id));
-        config.segment_size_bytes = SEGMENT_BYTES;
-        config.snapshot_threshold_bytes = SNAPSHOT_THRESHOLD_BYTES;
-        config.log_tail_bytes = 0;
-        config.snapshot_chunk_bytes = 1 << 10;
-        let randomness = Randomness { seed: id, ids: Box::new(ids(100 + id)) };
-        let service = ClientService::new(ServiceLimits::default());
-        let recovered = Server::recover(&config, disk, randomness, KvMachine::new(), service);
-        let RecoveredServer { storage, snapshots, server, .. } = recovered.expect("the disk is in order");
-        let queue = DiskQueue::new(&storage);
-        let mut started = Self { server, storage, queue, snapshots, now: Instant(0), has_stopped: false };
-        started.settle();
-        started
+        let id = node(id);
+        let mut rig = Rig::of(Sent::default(), 0, 1);
+        rig.config = NodeConfig {
+            segment_size_bytes: SEGMENT_BYTES,
+            snapshot_threshold_bytes: SNAPSHOT_THRESHOLD_BYTES,
+            log_tail_bytes: 0,
+            snapshot_chunk_bytes: 1 << 10,
+            ..NodeConfig::alone("")
+        };
+        rig.is_log_on_disk = false;
+        rig.played = (1..=members).map(node).collect();
+        rig.add_joining_node(id, &[]);
+        rig.server(id).disk = disk;
+        rig.start(id);
+        rig.drain();
+        Self { id, rig }
+    }
+
+    pub(crate) fn replica(&self) -> &ReplicaOf<Sent> {
+        self.rig.replica(self.id)
     }
 
     pub(crate) fn is_leader(&self) -> bool {
-        let raft = self.server.replica().raft();
-        raft.is_some_and(|raft| raft.role() == raft_core::RoleName::Leader)
+        self.replica().leader() == Some(self.id)
     }
 
-    /// How far its store has come.
-    #[cfg(test)]
-    pub(crate) fn revision(&self) -> u64 {
-        self.server.replica().machine().store().revision().0
-    }
-
-    #[cfg(test)]
-    pub(crate) fn has_snapshot(&self) -> bool {
-        self.server.replica().raft().is_some_and(|raft| raft.snapshot().is_some())
-    }
-
-    /// Time goes on until it has something to do.
+    /// Lets time pass until the server has something to do.
     pub(crate) fn wait(&mut self) -> Sent {
-        let now = self.server.next_wakeup().max(self.now);
-        self.wait_until(now)
+        self.act(|rig, _, _| rig.pass_time_to(Instant(u64::MAX)))
     }
 
     pub(crate) fn wait_for(&mut self, time: Duration) -> Sent {
-        self.wait_until(self.now.after(time))
-    }
-
-    fn wait_until(&mut self, now: Instant) -> Sent {
-        self.now = now;
-        self.server.tick(now, &mut ids(1_000));
-        self.settle()
+        self.rig.now = self.rig.now.after(time);
+        self.act(|rig, _, now| rig.pass_time_to(now))
     }
 
     pub(crate) fn hear(&mut self, from: PeerIdentity, message: PeerMessage) -> Sent {
-        self.server.handle_peer(self.now, from, message, &mut ids(1_000));
-        self.settle()
+        self.act(|rig, id, _| rig.receive(id, from, message))
     }
 
-    /// What it has sent to `peer` of late may be lost.
+    /// What it has recently sent to `peer` may be lost.
     pub(crate) fn lose_links(&mut self, peer: NodeId) {
+        let now = self.rig.now;
         for link in [LinkKind::Control, LinkKind::Bulk] {
-            self.server.handle_link_lost(self.now, peer, link);
+            self.rig.running_mut(self.id).server.handle_link_lost(now, peer, link);
         }
     }
 
     pub(crate) fn ask(&mut self, connection: ConnectionId, frame: Frame) -> Sent {
-        self.server.handle_frame(self.now, connection, frame);
-        self.settle()
+        self.act(|rig, id, now| rig.running_mut(id).server.handle_frame(now, connection, frame))
     }
 
     pub(crate) fn leave(&mut self, connection: ConnectionId) -> Sent {
-        self.server.handle_left(connection);
-        self.settle()
+        self.act(|rig, id, _| rig.running_mut(id).server.handle_left(connection))
     }
 
-    /// Does what it wants done, until that is nothing.
-    ///
-    /// # Panics
-    /// If that has no end.
-    fn settle(&mut self) -> Sent {
-        let mut sent = Sent::default();
-        for _ in 0..MAX_TURNS {
-            let Actions { messages, jobs, snapshot_jobs, replies, .. } = self.server.flush(self.now);
-            if self.has_stopped || (messages.is_empty() && jobs.is_empty() && snapshot_jobs.is_empty()) {
-                sent.replies.extend(replies.frames);
-                sent.closed.extend(replies.closed.into_iter().map(|(connection, _)| connection));
-                return sent;
-            }
-            sent.messages.extend(messages);
-            sent.replies.extend(replies.frames);
-            sent.closed.extend(replies.closed.into_iter().map(|(connection, _)| connection));
-            for done in self.queue.run_jobs(&mut self.storage, jobs).expect("the disk works") {
-                self.server.handle_disk(self.now, done);
-            }
-            for job in snapshot_jobs {
-                match self.snapshots.work(job) {
-                    Ok(done) => done.into_iter().for_each(|done| self.server.handle_snapshot(self.now, done)),
-                    Err(_) => self.has_stopped = true,
-                }
-            }
+    /// Gives the server an input, unless it has stopped, and runs all that follows from it.
+    fn act(&mut self, input: impl FnOnce(&mut Rig<Sent>, NodeId, Instant)) -> Sent {
+        if self.rig.is_running(self.id) {
+            let now = self.rig.now;
+            input(&mut self.rig, self.id, now);
+            self.rig.flush(self.id);
+            self.rig.drain();
         }
-        panic!("a server that is told nothing goes on and on");
+        std::mem::take(&mut self.rig.program)
     }
 }

@@ -137,6 +137,9 @@ impl<P: Program> Rig<P> {
     }
 
     pub(super) fn send(&mut self, from: NodeId, to: NodeId, message: &PeerMessage) {
+        if self.played.contains(&to) {
+            return;
+        }
         let is_connected =
             self.is_running(to) && !self.cut.contains(&(from, to)) && self.running(from).peers.contains(&to);
         if !is_connected || self.full.contains(&(from, to)) {

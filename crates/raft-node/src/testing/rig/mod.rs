@@ -141,6 +141,8 @@ pub struct Rig<P: Program> {
     pub stalled: BTreeSet<NodeId>,
     /// Other addresses at which servers respond.
     pub moved: BTreeMap<String, NodeId>,
+    /// Peers that the caller plays: it finds their messages among the actions, and answers through [`Rig::receive`].
+    pub played: BTreeSet<NodeId>,
     links: links::Links,
     draws: u128,
     hosts: u64,
@@ -167,6 +169,7 @@ impl<P: Program> Rig<P> {
             paused: BTreeSet::new(),
             stalled: BTreeSet::new(),
             moved: BTreeMap::new(),
+            played: BTreeSet::new(),
             links: links::Links::default(),
             draws: u128::from(seed) << 64,
             hosts: 0,
@@ -323,7 +326,8 @@ impl<P: Program> Rig<P> {
         self.draws = draws;
     }
 
-    fn receive(&mut self, id: NodeId, from: PeerIdentity, message: PeerMessage) {
+    /// Gives a running server a message, and does not flush it.
+    pub fn receive(&mut self, id: NodeId, from: PeerIdentity, message: PeerMessage) {
         self.with_draws(id, |server, now, draw| server.handle_peer(now, from, message, draw));
     }
 }
