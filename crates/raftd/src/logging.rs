@@ -124,7 +124,7 @@ pub(crate) fn flush() {
     }
 }
 
-/// Reports panics in the log. The default hook blocks on a stalled reader, so that the process could not even abort.
+/// Reports a panic in the log, and ends the process. The default hook blocks on a stalled reader, so that the process could not even abort.
 pub(crate) fn report_panics() {
     std::panic::set_hook(Box::new(|panic| {
         let thread = std::thread::current();
@@ -136,6 +136,8 @@ pub(crate) fn report_panics() {
         };
         write_lines(&format!("thread '{}' {panic}\n{backtrace}\n", thread.name().unwrap_or("<unnamed>")));
         flush();
+        // A development build unwinds, and would go on serving without this thread.
+        std::process::abort();
     }));
 }
 
