@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use kv_client::Client;
 use raftd_local::Process;
+use raftd_local::usage::{number_after, peak_resident_bytes};
 use raftd_tests::Cluster;
 use raftd_tests::archive::{APPLIED, Archive, STORED, field};
 use raftd_tests::http::scrape;
@@ -141,8 +142,7 @@ fn cpu_time(processes: &[Pid]) -> Result<Duration> {
     let mut total_ns = 0;
     for process in processes {
         for thread in std::fs::read_dir(format!("/proc/{process}/task"))? {
-            let times = std::fs::read_to_string(thread?.path().join("schedstat"))?;
-            total_ns += times.split(' ').next().unwrap_or_default().parse::<u64>()?;
+            total_ns += number_after(thread?.path().join("schedstat"), "")?;
         }
     }
     Ok(Duration::from_nanos(total_ns))
@@ -150,8 +150,5 @@ fn cpu_time(processes: &[Pid]) -> Result<Duration> {
 
 /// Returns 0 if the process has ended.
 fn peak_mib(process: Pid) -> u64 {
-    let status = std::fs::read_to_string(format!("/proc/{process}/status")).unwrap_or_default();
-    let peak_kib =
-        status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.trim_end_matches("kB").trim().parse().ok());
-    peak_kib.unwrap_or(0) / 1_024
+    peak_resident_bytes(process).unwrap_or(0) >> 20
 }

@@ -12,6 +12,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
 use raftd_local::Process;
+use raftd_local::usage::peak_resident_bytes;
 use raftd_tests::{Cluster, Ctl};
 
 fn main() -> Result<()> {
@@ -50,18 +51,15 @@ fn main() -> Result<()> {
 fn measure(ctl: &Ctl, words: &[&str], output: &Path) -> Result<()> {
     let started = Instant::now();
     let mut process = Process::start(ctl.command(words).stdout(File::create(output)?).stderr(Stdio::null()))?;
-    let mut peak_kib = 0;
+    let mut peak_bytes = 0;
     let ended = loop {
-        let status = std::fs::read_to_string(format!("/proc/{}/status", process.pid().as_raw_pid()))?;
-        let peak =
-            status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.trim_end_matches("kB").trim().parse().ok());
-        peak_kib = peak.unwrap_or(peak_kib);
+        peak_bytes = peak_resident_bytes(process.pid()).unwrap_or(peak_bytes);
         if let Some(ended) = process.wait(Duration::from_millis(10))? {
             break ended;
         }
     };
     let name = words.iter().take(2).copied().collect::<Vec<_>>().join(" ");
     ensure!(ended.success(), "{name} has failed");
-    println!("{name:21} {:5.1} s {:4} MiB", started.elapsed().as_secs_f64(), peak_kib / 1_024_u64);
+    println!("{name:21} {:5.1} s {:4} MiB", started.elapsed().as_secs_f64(), peak_bytes >> 20);
     Ok(())
 }

@@ -1,10 +1,9 @@
 //! The cost of snapshots: `cargo bench -p raftd-tests --bench snapshots`. Takes some minutes and a few GiB of disk.
 //!
 //! Three servers store a million keys. Writers change random keys until the servers have taken some more snapshots. While a server takes
-//! one, its data directory has an unfinished file. A write that overlaps a snapshot at any server counts as "during a snapshot". Then a
-//! server restarts from a snapshot and the log after it.
+//! one, its data directory has an unfinished file. A write that overlaps a snapshot at any server counts as "during a snapshot".
 //!
-//! Prints the latencies of both kinds of writes, and the time until the restarted server is ready and has caught up.
+//! Prints the latencies of both kinds of writes.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -17,8 +16,7 @@ use tokio::task::JoinSet;
 
 const KEYS: u64 = 1_000_000;
 const VALUE_BYTES: usize = 128;
-/// Writers that fill the store, and writers that are measured: enough for batches, without overloading two cores.
-const LOADERS: u64 = 256;
+/// Enough for batches, without overloading two cores.
 const WRITERS: u64 = 16;
 /// The number of snapshots to wait for, of all servers.
 const SNAPSHOTS: usize = 4;
@@ -37,29 +35,8 @@ fn main() -> anyhow::Result<()> {
     let endpoints = cluster.endpoints();
     let folders: Vec<PathBuf> = cluster.ids().into_iter().map(|id| cluster.node(id).data().to_owned()).collect();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    runtime.block_on(load(&endpoints))?;
-    runtime.block_on(measure(&endpoints, &folders))?;
-    measure_start(&mut cluster)
-}
-
-async fn load(endpoints: &[String]) -> anyhow::Result<()> {
-    let begun = Instant::now();
-    let mut loading = JoinSet::new();
-    for loader in 0..LOADERS {
-        let client = Client::connect(ClientConfig::new(endpoints))?;
-        loading.spawn(async move {
-            for key in (loader..KEYS).step_by(usize::try_from(LOADERS).unwrap_or(1)) {
-                client.set(key_of(key), vec![b'v'; VALUE_BYTES]).await?;
-            }
-            Ok::<(), kv_client::Error>(())
-        });
-    }
-    while let Some(ended) = loading.join_next().await {
-        ended??;
-    }
-    let took = begun.elapsed().as_secs_f64();
-    println!("{KEYS} keys of {VALUE_BYTES} bytes loaded by {LOADERS} writers in {took:.0} s");
-    Ok(())
+    runtime.block_on(raftd_load::load(&endpoints, &format!("fill --keys {KEYS} --at-once 1")))?;
+    runtime.block_on(measure(&endpoints, &folders))
 }
 
 async fn measure(endpoints: &[String], folders: &[PathBuf]) -> anyhow::Result<()> {
@@ -135,24 +112,8 @@ async fn write(client: Client, seed: Arc<AtomicU64>, is_over: Arc<AtomicBool>) -
     Ok(writes)
 }
 
-fn measure_start(cluster: &mut Cluster) -> anyhow::Result<()> {
-    let node = cluster.node(3);
-    node.terminate();
-    let begun = Instant::now();
-    node.start();
-    let ready = begun.elapsed().as_secs_f64();
-    // A linearizable read waits until the server has caught up.
-    let read = cluster.ctl_of(3).with("--timeout", "120s").run(&["get", &key_of(0)]);
-    anyhow::ensure!(read.code == 0, "{read:?}");
-    println!(
-        "started from a snapshot: ready after {ready:.1} s, up to date after {:.1} s",
-        begun.elapsed().as_secs_f64()
-    );
-    Ok(())
-}
-
 fn key_of(number: u64) -> String {
-    format!("key/{number:012}")
+    format!("{number:016}")
 }
 
 fn summary(writes: Vec<Write>) -> String {

@@ -4,12 +4,12 @@
 //! longer than the interval at which a server sends progress to each watcher. Writers, watchers and the three servers share the machine, so
 //! the figures include the work of the watching clients.
 //!
-//! Prints the memory that a watcher needs at the leader, with a shared and with its own connection; then throughput and latencies of each
+//! Prints the memory that a watcher needs at the leader, with a shared and with its own connection; then the time per write and the latencies of each
 //! pair, and the medians of their ratios.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use kv_client::{Client, ClientConfig, Error, Notice, WatchRequest};
 use kv_store::api::WatchTarget;
@@ -34,14 +34,6 @@ enum Kind {
     OtherPrefixes,
     /// One watcher sees each write.
     WrittenKeys,
-}
-
-/// The results of a measurement.
-struct Load {
-    per_second: f64,
-    p50: Duration,
-    p99: Duration,
-    p999: Duration,
 }
 
 fn main() -> anyhow::Result<()> {
@@ -84,13 +76,8 @@ async fn compare(config: &ClientConfig, kind: Kind) -> anyhow::Result<()> {
         let watchers = Watchers::begin(config, kind, WATCHERS, 1).await?;
         let with = write(config).await?;
         let seen = watchers.seen.load(Ordering::Relaxed);
-        println!("{kind:?}, round {round}: without {without}; with {WATCHERS} {with}; they received {seen} events");
-        let costs = [
-            without.per_second / with.per_second,
-            with.p50.as_secs_f64() / without.p50.as_secs_f64(),
-            with.p99.as_secs_f64() / without.p99.as_secs_f64(),
-            with.p999.as_secs_f64() / without.p999.as_secs_f64(),
-        ];
+        println!("{kind:?}, round {round}: without {without:.0?} µs; with {with:.0?} µs; they received {seen} events");
+        let costs = with.iter().zip(without).map(|(with, without)| with / without);
         ratios.iter_mut().zip(costs).for_each(|(ratios, cost)| ratios.push(cost));
     }
     let [time, p50, p99, p999] = ratios.map(median);
@@ -105,39 +92,16 @@ fn median(mut ratios: Vec<f64>) -> f64 {
     ratios.get(ratios.len() / 2).copied().unwrap_or_default()
 }
 
-/// Writes the keys in turn, and measures that.
-async fn write(config: &ClientConfig) -> anyhow::Result<Load> {
-    let client = Client::connect(config.clone())?;
-    client.set("warm", "up").await?;
-    let (next, begun) = (Arc::new(AtomicUsize::new(0)), Instant::now());
-    let mut writing = JoinSet::new();
-    for _ in 0..WRITERS {
-        let (client, next) = (client.clone(), Arc::clone(&next));
-        writing.spawn(async move {
-            let mut samples = Vec::new();
-            loop {
-                let number = next.fetch_add(1, Ordering::Relaxed) % WATCHERS;
-                let asked = Instant::now();
-                client.set(written_key(number), vec![b'v'; 128]).await?;
-                samples.push(asked.elapsed());
-                if begun.elapsed() >= LOAD {
-                    return Ok::<_, Error>(samples);
-                }
-            }
-        });
-    }
-    let mut samples = Vec::new();
-    while let Some(ended) = writing.join_next().await {
-        samples.extend(ended??);
-    }
-    let took = begun.elapsed();
-    samples.sort_unstable();
-    let at = |share: usize| samples.get(samples.len() * share / 1_000).copied().unwrap_or_default();
-    Ok(Load { per_second: samples.len() as f64 / took.as_secs_f64(), p50: at(500), p99: at(990), p999: at(999) })
-}
-
-fn written_key(number: usize) -> String {
-    format!("written/{number:08}")
+/// Writes the keys, and returns the time per write and the latencies p50, p99 and p999, all in µs.
+async fn write(config: &ClientConfig) -> anyhow::Result<[f64; 4]> {
+    let line = format!(
+        "run --kind put --keys {WATCHERS} --in-flight {WRITERS} --connections 1 --window-ms {}",
+        LOAD.as_millis()
+    );
+    let measured = raftd_load::load(&config.endpoints, &line).await?;
+    let figure = |name| measured.get(name).and_then(serde_json::Value::as_f64).unwrap_or(f64::NAN);
+    anyhow::ensure!(figure("errors") == 0.0, "{measured}");
+    Ok([1e6 / figure("ops_per_s"), figure("p50_us"), figure("p99_us"), figure("p999_us")])
 }
 
 /// The watchers, each a task. Dropping this ends them.
@@ -155,7 +119,7 @@ impl Watchers {
             let target = match kind {
                 Kind::OtherKeys => WatchTarget::Key(format!("other/{number:08}").into()),
                 Kind::OtherPrefixes => WatchTarget::Prefix(format!("other/{number}/").into()),
-                Kind::WrittenKeys => WatchTarget::Key(written_key(number).into()),
+                Kind::WrittenKeys => WatchTarget::Key(format!("{number:016}").into()),
             };
             let client = client.clone();
             beginning.spawn(async move { client.watch(WatchRequest { target, from: None, previous: false }).await });
@@ -172,12 +136,5 @@ impl Watchers {
             });
         }
         Ok(Self { _watching: watching, seen })
-    }
-}
-
-impl std::fmt::Display for Load {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let [p50, p99, p999] = [self.p50, self.p99, self.p999].map(|latency| latency.as_secs_f64() * 1e3);
-        write!(f, "{:.0} writes/s, p50 {p50:.1} ms, p99 {p99:.1} ms, p999 {p999:.1} ms", self.per_second)
     }
 }

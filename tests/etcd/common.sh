@@ -1,13 +1,14 @@
 # Sourced by every script here: a cluster on loopback, installs, assertions, and removal of it all on exit.
-# The settings (SERVER, RAFTD, PROGRAMS, PORTS, KEEP) are described in README.md.
+# The settings (SERVER, RAFTD, XTASK, PROGRAMS, PORTS, KEEP) are described in README.md.
 # shellcheck shell=bash
 set -euo pipefail
 
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 SERVER=${SERVER:-raftd}
 RAFTD=$(realpath -m "${RAFTD:-$HERE/../../target/debug/raftd}")
+XTASK=$(realpath -m "${XTASK:-$HERE/../../target/debug/xtask}")
 PROGRAMS=$(realpath -m "${PROGRAMS:-$HERE/../../target/etcd-programs}")
-export SERVER RAFTD PROGRAMS no_proxy=127.0.0.1${no_proxy:+,$no_proxy}
+export SERVER RAFTD XTASK PROGRAMS no_proxy=127.0.0.1${no_proxy:+,$no_proxy}
 
 WORK=$(mktemp -d)
 FAILURES=0
@@ -135,38 +136,37 @@ need_etcd() { command -v "$1" > /dev/null || from_conda etcd=3.4.16; }
 # The cluster. NODES holds HOST:PORT of each running node by its name; ENDPOINTS is all of them, with commas.
 
 declare -A NODES=()
+# Further flags of each node, by its name.
+declare -A FLAGS=()
 
 # post NODE PATH JSON: a request to the JSON API.
 post() { curl --silent --show-error --fail-with-body --max-time 10 --data "$3" "http://${NODES[$1]}/v3/$2"; }
 
 # start_cluster SIZE: returns when each node serves linearizable reads.
 start_cluster() {
-    local size=$1 ports i members=() peer
+    local size=$1 ports i
     need curl jq setsid
+    [[ -x $XTASK ]] || fail "no $XTASK: run cargo build, or set XTASK"
     case $SERVER in
-        raftd) [[ -x $RAFTD ]] || fail "no $RAFTD: run cargo build, or set RAFTD" ;;
-        etcd) need_etcd etcd ;;
-        *) fail "SERVER is $SERVER, not raftd or etcd" ;;
+        raftd) PROGRAM=$RAFTD; [[ -x $RAFTD ]] || fail "no $RAFTD: run cargo build, or set RAFTD" ;;
+        etcd) PROGRAM=etcd && need_etcd etcd ;;
+        redis) PROGRAM=redis-server size=1 FLAGS[node1]="--appendonly yes --appendfsync always" && need_redis ;;
+        *) fail "SERVER is $SERVER, not raftd, etcd or redis" ;;
     esac
     read -ra ports < <(free_ports $((2 * size)))
     for ((i = 1; i <= size; i++)); do
         NODES[node$i]=127.0.0.1:${ports[i - 1]}
-        if [[ $SERVER == raftd ]]; then members+=("$i=${NODES[node$i]}"); else members+=("node$i=http://127.0.0.1:${ports[size + i - 1]}"); fi
+        MEMBERS[i]=${NODES[node$i]}
+        if [[ $SERVER == etcd ]]; then MEMBERS[i]+=/127.0.0.1:${ports[size + i - 1]}; fi
     done
-    for ((i = 1; i <= size; i++)); do
-        if [[ $SERVER == raftd ]]; then
-            start "node$i" "$RAFTD" --id "$i" --data-dir "node$i" --listen "${NODES[node$i]}" --cluster "$(commas "${members[@]}")"
-        else
-            peer=${members[i - 1]#*=}
-            start "node$i" etcd --name "node$i" --data-dir "node$i" --initial-cluster "$(commas "${members[@]}")" \
-                --listen-client-urls "http://${NODES[node$i]}" --advertise-client-urls "http://${NODES[node$i]}" \
-                --listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer"
-        fi
-    done
+    for i in "${!NODES[@]}"; do start_node "$i"; done
     # shellcheck disable=SC2034
     ENDPOINTS=$(commas "${NODES[@]}")
-    wait_for "the cluster to serve the etcd API" all_serve
+    wait_for "the cluster to serve" all_serve
 }
+
+# shellcheck disable=SC2086 # The flags are several words.
+start_node() { start "$1" "$XTASK" node "$SERVER" "$PROGRAM" "${1#node}" "${MEMBERS[@]}" -- ${FLAGS[$1]:-}; }
 
 commas() { local IFS=,; echo "$*"; }
 

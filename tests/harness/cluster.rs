@@ -2,15 +2,14 @@
 
 use std::path::Path;
 
-use raftd_local::Ports;
+use raftd_local::{Ports, System};
+use serde_json::Value;
 use tempfile::TempDir;
 
 use crate::ctl::Ctl;
 use crate::node::Node;
+use crate::patience::until;
 use crate::programs::folder;
-
-/// How often a request is repeated that itself waits until its timeout.
-const TRIES: u32 = 12;
 
 /// A cluster. Dropping it kills the servers and removes their folder, unless the test has failed.
 #[derive(Debug)]
@@ -46,14 +45,11 @@ impl Cluster {
     /// A cluster whose nodes are not running yet.
     pub fn new(size: u64, flags: &[&str]) -> Self {
         let (ports, folder) = (reserve_ports(), folder());
-        let list = list(&ports, 1..=size);
-        let node = |id| {
-            let address = ports.address(id);
-            let all = [&["--listen", &address, "--cluster", &list], flags].concat();
-            Node::new(folder.path(), id, &all)
-        };
-        let nodes = (1..=size).map(node).collect();
-        Self { nodes, list, ports, former: Vec::new(), folder }
+        let list = System::Raftd.list(&ports.peers(1..=size, 0));
+        let nodes = (1..=size).map(|id| Node::new(folder.path(), id, &[])).collect();
+        let mut cluster = Self { nodes, list, ports, former: Vec::new(), folder };
+        cluster.set_flags(flags);
+        cluster
     }
 
     /// Sets the additional flags of each node, for its next start.
@@ -69,10 +65,8 @@ impl Cluster {
     /// Gives all nodes new addresses. They must not be running.
     pub fn move_all(&mut self) {
         self.former.push(std::mem::replace(&mut self.ports, reserve_ports()));
-        self.list = list(&self.ports, self.ids());
-        for node in &mut self.nodes {
-            node.set_flags(&["--listen", &self.ports.address(node.id()), "--cluster", &self.list]);
-        }
+        self.list = System::Raftd.list(&self.ports.peers(self.ids(), 0));
+        self.set_flags(&[""; 0]);
     }
 
     /// Starts all nodes that are not running.
@@ -175,17 +169,11 @@ impl Cluster {
     /// If there is none after far more time than an election takes.
     pub fn leader(&self) -> u64 {
         let ctl = self.ctl();
-        let mut last = String::new();
-        for _ in 0..TRIES {
-            // A linearizable read waits until a leader has confirmed its leadership (§6.4).
-            let read = ctl.run(&["get", "is-there-a-leader"]);
-            let status = ctl.run(&["status"]).json();
-            match status.get("leader").and_then(serde_json::Value::as_u64) {
-                Some(leader) if read.code <= 1 => return leader,
-                Some(_) | None => last = format!("{read:?} {status}"),
-            }
-        }
-        panic!("no leader: {last}");
+        // A linearizable read waits until a leader has confirmed its leadership (§6.4).
+        let ask = || (ctl.run(&["get", "is-there-a-leader"]), ctl.run(&["status"]).json());
+        let leader_in = |status: &Value| status.get("leader")?.as_u64();
+        let (_, status) = until(ask, |(read, status)| read.code <= 1 && leader_in(status).is_some());
+        leader_in(&status).expect("there is a leader")
     }
 
     /// Waits until all nodes have the same state. Returns its hash.
@@ -193,32 +181,24 @@ impl Cluster {
     /// # Panics
     /// If the states stay different.
     pub fn common_hash(&self) -> String {
-        let mut last = String::new();
-        for _ in 0..TRIES {
+        let ask = || {
             // A linearizable read through a node waits until that node has caught up.
             for id in self.ids() {
                 self.ctl_of(id).run(&["get", "is-there-a-leader"]);
             }
-            let answer = self.ctl().run(&["hash"]).json();
-            let hashes = answer.get("hashes").and_then(serde_json::Value::as_object);
-            if let Some(hashes) = hashes.filter(|hashes| hashes.len() == self.nodes.len())
-                && answer.get("equal") == Some(&serde_json::Value::Bool(true))
-            {
-                let first = hashes.values().next().and_then(serde_json::Value::as_str);
-                return first.expect("a cluster has a node, and a hash is a string").to_owned();
-            }
-            last = answer.to_string();
-        }
-        panic!("the nodes' states differ: {last}");
+            self.ctl().run(&["hash"]).json()
+        };
+        let common = |answer: &Value| {
+            let hashes = answer.get("hashes")?.as_object()?;
+            let are_equal = hashes.len() == self.nodes.len() && answer.get("equal")? == true;
+            hashes.values().next()?.as_str().filter(|_| are_equal).map(str::to_owned)
+        };
+        common(&until(ask, |answer| common(answer).is_some())).expect("the states are equal")
     }
 }
 
 fn reserve_ports() -> Ports {
     Ports::reserve().expect("ports are free")
-}
-
-fn list(ports: &Ports, ids: impl IntoIterator<Item = u64>) -> String {
-    ids.into_iter().map(|id| format!("{id}={}", ports.address(id))).collect::<Vec<_>>().join(",")
 }
 
 impl Drop for Cluster {

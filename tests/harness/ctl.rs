@@ -1,6 +1,5 @@
 //! `raftctl`, as users run it: a process for each command, or one for a script.
 
-use std::ffi::OsStr;
 use std::fmt;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::{Path, PathBuf};
@@ -8,7 +7,8 @@ use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 
 use serde_json::Value;
 
-use crate::programs::programs;
+use crate::patience::until;
+use crate::programs::{command_under, programs};
 
 /// The flags with which `raftctl` is run.
 #[derive(Clone, Debug)]
@@ -131,12 +131,8 @@ impl Ctl {
     pub fn transfer_leadership(&self, to: Option<u64>) -> Value {
         let to = to.map(|to| to.to_string());
         let words: Vec<&str> = ["leader", "transfer"].into_iter().chain(to.as_deref()).collect();
-        loop {
-            let answer = self.run(&words);
-            if answer.code != 4 || answer.json().get("error") != Some(&"timeout".into()) {
-                return answer.done();
-            }
-        }
+        let has_timed_out = |answer: &Answer| answer.code == 4 && answer.json().get("error") == Some(&"timeout".into());
+        until(|| self.run(&words), |answer| !has_timed_out(answer)).done()
     }
 
     /// Starts a script: each command is a line, and so is its answer.
@@ -157,15 +153,7 @@ impl Ctl {
 
     /// The same, started by `runner`, a command line that executes its further arguments.
     pub fn command_under(&self, runner: &[&str], words: &[&str]) -> Command {
-        let raftctl = self.program.as_ref().unwrap_or_else(|| &programs().raftctl).as_os_str();
-        let mut line = runner.iter().map(OsStr::new).chain([raftctl]);
-        let mut command = Command::new(line.next().unwrap_or(raftctl));
-        command.args(line);
-        for (name, _) in std::env::vars_os() {
-            if name.to_str().is_some_and(|name| name.starts_with("RAFTCTL_")) {
-                command.env_remove(name);
-            }
-        }
+        let mut command = command_under(runner, self.program.as_ref().unwrap_or_else(|| &programs().raftctl));
         command.args(&self.flags).args(words);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         command

@@ -1,6 +1,6 @@
 //! Real servers for tests: the programs themselves, on free ports and real disks, killed when dropped.
 //!
-//! Nothing here sleeps. To wait is to block on something that happens: a line of a server's output, the response to a client. Timeouts
+//! A test waits for something that happens, such as a line of a server's output, or polls with [`patience::until`]. Timeouts
 //! only make a test fail instead of hang, and are far longer than a slow machine needs.
 //!
 //! A test that fails prints the logs of its servers and keeps their folder.
@@ -18,7 +18,6 @@ pub mod http;
 pub mod load;
 pub mod node;
 pub mod noise;
-pub mod patience;
 pub mod programs;
 pub mod redis;
 pub mod releases;
@@ -33,6 +32,7 @@ pub use counter::Counter;
 pub use ctl::{Answer, Ctl, Script};
 pub use load::Load;
 pub use node::{Node, Started, raftd};
+pub use raftd_local::patience;
 pub use redis::Redis;
 pub use sites::Sites;
 pub use stalled::Stalled;

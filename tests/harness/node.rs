@@ -1,39 +1,28 @@
-//! One server under test.
+//! One server under test. The methods panic where a [`Server`] fails, as it does if a process is needed and not running.
 
-use std::ffi::OsStr;
-use std::fs::File;
 use std::io::Write;
-use std::os::fd::AsFd as _;
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitStatus, Stdio};
-use std::time::{Duration, Instant};
+use std::process::{Command, ExitStatus};
 
-use raftd_local::Process;
 use raftd_local::log::last_lines;
-use raftd_local::wait::wait_readable;
-use rustix::fs::inotify::{self, CreateFlags, WatchFlags};
-use rustix::process::{Resource, Rlimit, Signal, WaitId, WaitIdOptions, getrlimit, prlimit, waitid};
+use raftd_local::{Server, System, usage};
+use rustix::process::{Pid, Resource, Rlimit, Signal, WaitId, WaitIdOptions, getrlimit, prlimit, waitid};
 
-use crate::programs::programs;
+use crate::patience::until;
+use crate::programs::{command_under, programs};
 use crate::stalled::Stalled;
 
-/// A server that neither gets ready nor ends within this time is broken. Recovery takes a fraction of it in every test.
-const PATIENCE: Duration = Duration::from_secs(60);
-
-/// A node: its data directory, its flags, and its process while it runs.
+/// A server, and how it is started next. It prints its log if the test fails.
 #[derive(Debug)]
 pub struct Node {
-    id: u64,
-    data: PathBuf,
-    log: PathBuf,
+    server: Server,
     flags: Vec<String>,
     /// A program with its arguments that runs the server; usually none.
     runner: Vec<String>,
-    /// The server of another release; `None` for that of this tree.
+    /// `None` for the `raftd` of this tree.
     program: Option<PathBuf>,
-    process: Option<Process>,
-    /// Where it listened when it was last ready.
-    address: String,
+    /// The ID and the address in its last `ready` line.
+    ready: (u64, String),
 }
 
 /// The outcome of a start.
@@ -46,39 +35,42 @@ pub enum Started {
 }
 
 impl Node {
-    /// A node that is not running yet. Its data goes to `nID` in `folder`, its log to `nID.log`. `flags` are those of `raftd`
-    /// without `--id` and `--data-dir`.
+    /// A node that is not running yet, and will work in `folder`. `flags` are those of `raftd` without `--id` and `--data-dir`.
     pub fn new(folder: &Path, id: u64, flags: &[&str]) -> Self {
-        Self {
-            id,
-            data: folder.join(format!("n{id}")),
-            log: folder.join(format!("n{id}.log")),
-            flags: flags.iter().map(|flag| (*flag).to_owned()).collect(),
-            runner: Vec::new(),
-            program: None,
-            process: None,
-            address: String::new(),
-        }
+        Self::of(System::Raftd, folder, id).with(flags)
     }
 
-    /// The node ID.
+    /// Likewise for any system, and without flags. Unless it gets another program, a node of [`System::Etcd`] runs `raftd etcd`.
+    pub fn of(system: System, folder: &Path, id: u64) -> Self {
+        let server = Server::new(system, folder, id);
+        Self { server, flags: Vec::new(), runner: Vec::new(), program: None, ready: (id, String::new()) }
+    }
+
+    /// Adds flags.
+    #[must_use]
+    pub fn with(mut self, flags: &[impl ToString]) -> Self {
+        self.flags.extend(flags.iter().map(ToString::to_string));
+        self
+    }
+
+    /// The node ID. With etcd's flags, it is known after the first start.
     pub fn id(&self) -> u64 {
-        self.id
+        self.ready.0
     }
 
     /// The data directory.
     pub fn data(&self) -> &Path {
-        &self.data
+        &self.server.data
     }
 
     /// The listen address in its last `ready` line.
     pub fn address(&self) -> &str {
-        &self.address
+        &self.ready.1
     }
 
     /// Sets the flags of its next start.
-    pub fn set_flags(&mut self, flags: &[&str]) {
-        self.flags = flags.iter().map(|flag| (*flag).to_owned()).collect();
+    pub fn set_flags(&mut self, flags: &[impl ToString]) {
+        self.flags = flags.iter().map(ToString::to_string).collect();
     }
 
     /// Sets the program, with its arguments, that runs the server from its next start on; an empty list for none. The server must
@@ -87,217 +79,138 @@ impl Node {
         self.runner = runner.iter().map(|word| (*word).to_owned()).collect();
     }
 
-    /// Sets the server of another release for its next start.
-    pub fn set_program(&mut self, raftd: &Path) {
-        self.program = Some(raftd.to_owned());
+    /// Sets the server of another release or system for its next start.
+    pub fn set_program(&mut self, program: impl Into<PathBuf>) {
+        self.program = Some(program.into());
     }
 
-    /// Starts the server and waits until it is ready or has ended.
-    ///
-    /// # Panics
-    /// If it is running, cannot be executed, does neither, or prints something else than the `ready` line.
+    fn command(&self) -> Command {
+        let mut command = command_under(&self.runner, self.program.as_ref().unwrap_or_else(|| &programs().raftd));
+        let imitates_etcd = self.server.system == System::Etcd && self.program.is_none();
+        command.args(imitates_etcd.then_some("etcd")).current_dir(self.server.log.with_file_name(""));
+        command
+    }
+
+    /// Starts a server that prints no `ready` line.
+    pub fn spawn(&mut self) {
+        self.server.start(self.command(), &self.flags).expect("the server starts");
+    }
+
+    /// Starts the server and waits until it is ready or has ended. Its first output must be the `ready` line.
     pub fn try_start(&mut self) -> Started {
-        assert!(self.process.is_none(), "node {} is running", self.id);
-        let log = File::options().create(true).append(true).open(&self.log).expect("the test's folder is writable");
-        let mut command = command(&self.runner, self.program.as_deref());
-        command.arg("--id").arg(self.id.to_string()).arg("--data-dir").arg(&self.data).args(&self.flags);
-        command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(log);
-        let mut process = Process::start(&mut command).expect("raftd was built and can be executed");
-        let line = process.first_line(PATIENCE).expect("standard output is piped");
-        self.process = Some(process);
-        match line {
-            Some(line) if line.is_empty() => Started::Ended(self.wait()),
-            Some(line) => {
-                let address = line.strip_prefix(&format!("ready id={} listen=", self.id));
-                self.address = address.unwrap_or_else(|| panic!("{line:?}\n{}", self.log_text())).to_owned();
-                Started::Ready
-            }
-            None => panic!("node {} is not ready after {PATIENCE:?}\n{}", self.id, self.log_text()),
+        let line = self.server.start_and_wait(self.command(), &self.flags).expect("the server starts");
+        if line.is_empty() {
+            return Started::Ended(self.wait());
         }
+        let (id, address) = line.strip_prefix("ready id=").and_then(|rest| rest.split_once(" listen=")).expect(&line);
+        self.ready = (id.parse().expect(&line), address.to_owned());
+        assert!(self.id() == self.server.id || self.server.system == System::Etcd, "{line}");
+        Started::Ready
     }
 
     /// Starts the server and waits until it is ready.
-    ///
-    /// # Panics
-    /// As [`Node::try_start`], and if it ends.
     pub fn start(&mut self) {
         if let Started::Ended(status) = self.try_start() {
-            panic!("node {} ended at its start: {status}\n{}", self.id, self.log_text());
+            panic!("node {} ended at its start: {status}", self.id());
         }
     }
 
     /// Whether the server is running.
     pub fn is_running(&mut self) -> bool {
-        self.process.as_mut().is_some_and(|process| matches!(process.wait(Duration::ZERO), Ok(None)))
+        self.server.is_running()
     }
 
     /// Kills the server with SIGKILL and waits for its end.
-    ///
-    /// # Panics
-    /// If it is not running.
     pub fn kill(&mut self) {
-        self.signal(Signal::KILL);
-        self.wait();
+        self.server.kill().expect("the server is running");
     }
 
     /// Sends SIGTERM and waits for the end.
-    ///
-    /// # Panics
-    /// If it is not running, or does not end.
     pub fn terminate(&mut self) -> ExitStatus {
         self.signal(Signal::TERM);
         self.wait()
     }
 
     /// Pauses the server.
-    ///
-    /// # Panics
-    /// If it is not running.
     pub fn pause(&self) {
         self.signal(Signal::STOP);
         // On a busy machine its threads continue until one of them has taken the signal.
         let stopped = WaitIdOptions::STOPPED | WaitIdOptions::EXITED | WaitIdOptions::NOWAIT;
-        waitid(WaitId::Pid(self.process().pid()), stopped).unwrap_or_else(|error| panic!("node {}: {error}", self.id));
+        waitid(WaitId::Pid(self.pid()), stopped).expect("the server is our child");
     }
 
     /// Resumes a paused server.
-    ///
-    /// # Panics
-    /// If it is not running.
     pub fn resume(&self) {
         self.signal(Signal::CONT);
     }
 
     /// Sends a signal.
-    ///
-    /// # Panics
-    /// If it is not running.
     pub fn signal(&self, signal: Signal) {
-        self.process().signal(signal).unwrap_or_else(|error| panic!("node {}: {error}", self.id));
+        self.server.process().and_then(|process| Ok(process.signal(signal)?)).expect("the server is running");
     }
 
     /// Waits for the end of the server.
-    ///
-    /// # Panics
-    /// If it is not running, or does not end.
     pub fn wait(&mut self) -> ExitStatus {
-        let mut process = self.process.take().unwrap_or_else(|| panic!("node {} is not running", self.id));
-        let status = process.wait(PATIENCE).expect("the server is our child");
-        status.unwrap_or_else(|| panic!("node {} does not end\n{}", self.id, self.log_text()))
+        self.server.wait().expect("the server ends")
     }
 
-    /// The memory that the server uses, in bytes (`VmRSS`).
-    ///
-    /// # Panics
-    /// If it is not running.
+    /// The memory that the server uses.
     pub fn resident_bytes(&self) -> u64 {
-        self.memory_bytes("VmRSS:")
+        usage::resident_bytes(self.pid()).expect("the server is running")
     }
 
-    /// The most memory that the server has used since its start, in bytes (`VmHWM`).
-    ///
-    /// # Panics
-    /// If it is not running.
+    /// The most memory that the server has used since its start.
     pub fn peak_resident_bytes(&self) -> u64 {
-        self.memory_bytes("VmHWM:")
-    }
-
-    fn memory_bytes(&self, label: &str) -> u64 {
-        let status = std::fs::read_to_string(format!("/proc/{}/status", self.process().pid()));
-        let status = status.expect("Linux has /proc");
-        let line = status.lines().find_map(|line| line.strip_prefix(label)).expect("a running process has memory");
-        let kib: u64 = line.trim().trim_end_matches("kB").trim().parse().expect("memory is a number of kB");
-        kib * 1024
+        usage::peak_resident_bytes(self.pid()).expect("the server is running")
     }
 
     /// The ID of its process.
-    ///
-    /// # Panics
-    /// If it is not running.
-    pub fn pid(&self) -> rustix::process::Pid {
-        self.process().pid()
+    pub fn pid(&self) -> Pid {
+        self.server.process().expect("the server is running").pid()
     }
 
     /// Sets how many files the server may open (`RLIMIT_NOFILE`); those that are open stay open. Returns the previous limit.
-    ///
-    /// # Panics
-    /// If it is not running.
     pub fn limit_open_files(&self, limit: Option<u64>) -> Option<u64> {
         let Rlimit { maximum, .. } = getrlimit(Resource::Nofile);
-        let before = prlimit(Some(self.process().pid()), Resource::Nofile, Rlimit { current: limit, maximum });
+        let before = prlimit(Some(self.pid()), Resource::Nofile, Rlimit { current: limit, maximum });
         before.expect("a process may limit its children").current
     }
 
     /// Stalls the server's disk: stops the only thread that writes to it. `None`, and a skipped test, if the
     /// system does not allow that.
-    ///
-    /// # Panics
-    /// If it is not running, or has no such thread.
     pub fn stall_disk(&self) -> Option<Stalled> {
-        Stalled::stop(self.process().pid(), "raft-disk")
+        Stalled::stop(self.pid(), "raft-disk")
     }
 
     /// Stops the thread of the server's event loop, like [`Node::stall_disk`].
     pub fn stall_event_loop(&self) -> Option<Stalled> {
-        Stalled::stop(self.process().pid(), "raft-node")
+        Stalled::stop(self.pid(), "raft-node")
     }
 
     /// What the server logged, over all its starts.
     pub fn log_text(&self) -> String {
-        std::fs::read_to_string(&self.log).unwrap_or_default()
+        self.server.log_text()
     }
 
     /// Waits until the log contains `text`.
-    ///
-    /// # Panics
-    /// If it does not.
     #[track_caller]
     pub fn wait_for_log(&self, text: &str) {
-        let changes = inotify::init(CreateFlags::CLOEXEC | CreateFlags::NONBLOCK).expect("Linux has inotify");
-        inotify::add_watch(&changes, &self.log, WatchFlags::MODIFY).expect("the log exists");
-        let deadline = Instant::now() + PATIENCE;
-        while !self.log_text().contains(text) {
-            let left = deadline.checked_duration_since(Instant::now());
-            assert!(left.is_some(), "node {} does not log {text:?}", self.id);
-            wait_readable(&[changes.as_fd()], left).expect("the descriptor is open");
-            let _ = rustix::io::read(&changes, &mut [0; 4096]);
-        }
-    }
-
-    fn process(&self) -> &Process {
-        self.process.as_ref().unwrap_or_else(|| panic!("node {} is not running", self.id))
+        until(|| self.log_text(), |log| log.contains(text));
     }
 }
 
 impl Drop for Node {
     fn drop(&mut self) {
         // Before the log is read, so that it is complete.
-        self.process = None;
+        let _ = self.server.kill();
         if std::thread::panicking() {
-            let _ = writeln!(
-                std::io::stderr(),
-                "--- {}\n{}",
-                self.log.display(),
-                last_lines(&self.log, 60).unwrap_or_default()
-            );
+            let log = last_lines(&self.server.log, 60).unwrap_or_default();
+            let _ = writeln!(std::io::stderr(), "--- {}: {}\n{log}", self.server.log.display(), self.flags.join(" "));
         }
     }
 }
 
 /// A `raftd` command without flags, and without the environment variables that `raftd` reads.
 pub fn raftd() -> Command {
-    command(&[], None)
-}
-
-fn command(runner: &[String], program: Option<&Path>) -> Command {
-    let raftd = program.unwrap_or_else(|| &programs().raftd).as_os_str();
-    let mut words = runner.iter().map(OsStr::new).chain([raftd]);
-    let mut command = Command::new(words.next().unwrap_or(raftd));
-    command.args(words);
-    for (name, _) in std::env::vars_os() {
-        if name.to_str().is_some_and(|name| name.starts_with("RAFTD_")) {
-            command.env_remove(name);
-        }
-    }
-    command
+    command_under(&[""; 0], &programs().raftd)
 }

@@ -1,10 +1,11 @@
 //! The programs under test, built once for each test process.
 
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::OnceLock;
 
-use raftd_local::cargo::{Profile, build_programs};
+use raftd_local::cargo::build_as_tested;
 use tempfile::TempDir;
 
 /// Where the programs of a release are.
@@ -23,7 +24,7 @@ pub struct Programs {
 pub fn programs() -> &'static Programs {
     static PROGRAMS: OnceLock<Programs> = OnceLock::new();
     PROGRAMS.get_or_init(|| {
-        let [raftd, raftctl] = build(["raftd", "raftctl"]);
+        let [raftd, raftctl] = build("--bin", ["raftd", "raftctl"]);
         Programs { raftd, raftctl }
     })
 }
@@ -35,7 +36,7 @@ pub fn programs() -> &'static Programs {
 pub fn xtask() -> &'static Path {
     static XTASK: OnceLock<PathBuf> = OnceLock::new();
     XTASK.get_or_init(|| {
-        let [xtask] = build(["xtask"]);
+        let [xtask] = build("--bin", ["xtask"]);
         xtask
     })
 }
@@ -45,15 +46,12 @@ pub fn xtask() -> &'static Path {
 /// # Panics
 /// If the build fails.
 pub fn example(name: &str) -> PathBuf {
-    let profile = if cfg!(debug_assertions) { "test" } else { "release" };
-    let mut command = raftd_local::cargo::cargo();
-    command.args(["build", "--profile", profile, "--workspace", "--example", name]);
-    raftd_local::cargo::build(&mut command).and_then(|built| built.find(name)).expect("the example builds")
+    let [example] = build("--example", [name]);
+    example
 }
 
-fn build<const N: usize>(names: [&str; N]) -> [PathBuf; N] {
-    let profile = if cfg!(debug_assertions) { Profile::Test } else { Profile::Release };
-    let built = build_programs(&names, profile).expect("the programs under test build");
+fn build<const N: usize>(kind: &str, names: [&str; N]) -> [PathBuf; N] {
+    let built = build_as_tested(kind, &names).expect("the programs under test build");
     names.map(|name| built.find(name).expect("cargo was asked to build it"))
 }
 
@@ -78,4 +76,17 @@ pub fn output_of(command: &mut Command) -> String {
     let text = String::from_utf8_lossy(&[output.stderr, output.stdout].concat()).into_owned();
     assert!(output.status.success(), "{text}");
     text
+}
+
+/// A command for `program`, without the user's settings. `runner` is a command line that executes its further arguments, or empty.
+pub(crate) fn command_under(runner: &[impl AsRef<OsStr>], program: &Path) -> Command {
+    let mut words = runner.iter().map(AsRef::as_ref).chain([program.as_os_str()]);
+    let mut command = Command::new(words.next().unwrap_or_default());
+    command.args(words);
+    for (name, _) in std::env::vars_os() {
+        if ["RAFTD_", "RAFTCTL_", "ETCD_"].iter().any(|prefix| name.to_string_lossy().starts_with(prefix)) {
+            command.env_remove(name);
+        }
+    }
+    command
 }

@@ -106,8 +106,7 @@ impl Redis {
     /// Waits until `INFO` has this line.
     #[track_caller]
     pub fn wait_for_info(&mut self, wanted: &str) {
-        let this = std::cell::RefCell::new(self);
-        until(|| this.borrow_mut().ask("INFO"), |info| info.lines().any(|line| line == wanted));
+        until(|| self.ask("INFO"), |info| info.lines().any(|line| line == wanted));
     }
 }
 

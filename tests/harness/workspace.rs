@@ -16,21 +16,6 @@ pub struct Package {
     pub is_published: bool,
     /// Its declared dependencies of all kinds.
     pub dependencies: Vec<Dependency>,
-    /// Its library, programs and test binaries.
-    pub targets: Vec<Target>,
-}
-
-/// Something that cargo builds from a package.
-#[derive(Debug)]
-pub struct Target {
-    /// Its name.
-    pub name: String,
-    /// Its kind, such as `lib`, `bin` or `test`.
-    pub kind: String,
-    /// The root of its modules.
-    pub root: PathBuf,
-    /// Whether `cargo test` runs its tests without being asked for this target.
-    pub is_tested_by_default: bool,
 }
 
 /// A declared dependency.
@@ -125,16 +110,6 @@ fn package(value: &Value) -> Package {
         // `null` allows every registry; an empty list is `publish = false`.
         is_published: value.get("publish").and_then(Value::as_array).is_none_or(|registries| !registries.is_empty()),
         dependencies: list(value, "dependencies").map(dependency).collect(),
-        targets: list(value, "targets").map(target).collect(),
-    }
-}
-
-fn target(value: &Value) -> Target {
-    Target {
-        name: text(value, "name"),
-        kind: list(value, "kind").find_map(Value::as_str).expect("a target has a kind").to_owned(),
-        root: PathBuf::from(text(value, "src_path")),
-        is_tested_by_default: value.get("test").and_then(Value::as_bool) == Some(true),
     }
 }
 

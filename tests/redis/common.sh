@@ -47,42 +47,14 @@ ask() {
 
 # The cluster. ADDRESS is the one node that clients talk to, and the leader at first. With SERVER=redis there is one node.
 
-# Further flags of each node, by its name.
-declare -A FLAGS=()
-
 start_nodes() {
-    local ports i members=()
-    need curl jq setsid
-    read -ra ports < <(free_ports 3)
-    case $SERVER in
-        raftd) [[ -x $RAFTD ]] || fail "no $RAFTD: run cargo build, or set RAFTD" ;;
-        redis) need_redis && ports=("${ports[0]}") ;;
-        *) fail "SERVER is $SERVER, not raftd or redis" ;;
-    esac
-    for i in "${!ports[@]}"; do
-        NODES[node$((i + 1))]=127.0.0.1:${ports[i]}
-        members+=("$((i + 1))=127.0.0.1:${ports[i]}")
-    done
-    MEMBERS=$(commas "${members[@]}")
-    for i in "${!NODES[@]}"; do start_node "$i"; done
-    wait_for "the cluster to serve Redis" all_answer
+    start_cluster 3
     find_leader
     ADDRESS=${NODES[$LEADER]}
     export REDIS_URL=redis://$ADDRESS
 }
 
-start_node() {
-    local flags
-    read -ra flags <<< "${FLAGS[$1]:-}"
-    if [[ $SERVER == raftd ]]; then
-        start "$1" "$RAFTD" --id "${1#node}" --data-dir "$1" --listen "${NODES[$1]}" --cluster "$MEMBERS" "${flags[@]}"
-    else
-        mkdir -p "$1"
-        start "$1" redis-server --bind 127.0.0.1 --port "${NODES[$1]#*:}" --dir "$1" --appendonly yes --appendfsync always
-    fi
-}
-
-all_answer() {
+all_serve() {
     local address
     for address in "${NODES[@]}"; do ask "$address" DBSIZE || return; done
 }
@@ -100,7 +72,7 @@ restart_leader() {
     find_leader
     stop "$LEADER"
     start_node "$LEADER"
-    wait_for "the cluster to serve again" all_answer
+    wait_for "the cluster to serve again" all_serve
 }
 
 # The trial of a queue. Its producer enqueues numbered jobs until the file `stop` exists, and appends the number of each that the

@@ -37,7 +37,7 @@ until [[ $(ask "$ADDRESS" DBSIZE) != :0 ]] || ! kill -0 "$importing"; do :; done
 stop "$LEADER"
 start_node "$LEADER"
 wait "$importing" || fail "the import has not survived a failover"
-wait_for "the cluster to serve again" all_answer
+wait_for "the cluster to serve again" all_serve
 expect "the same after a failover" same python3 -m dataset compare "$source" "$REDIS_URL"
 
 export_back() { "${RAFTCTL:-${RAFTD%/*}/raftctl}" --endpoints "$(commas "${NODES[@]}")" export redis "$source" --replace; }
@@ -49,7 +49,7 @@ until [[ $(at_source dbsize) != 0 ]] || ! kill -0 "$exporting"; do :; done
 stop "$LEADER"
 start_node "$LEADER"
 wait "$exporting" || fail "the export has not survived a failover"
-wait_for "the cluster to serve again" all_answer
+wait_for "the cluster to serve again" all_serve
 expect "the same after the way back, through a failover" same python3 -m dataset compare "$source" "$REDIS_URL"
 
 start writer redis-cli -p "${ADDRESS#*:}" -r -1 -i 0.002 set constant 1

@@ -24,7 +24,7 @@ for i in 1 2 3; do
 done
 
 cli() { redis-cli -p "${1#*:}" "${@:2}"; }
-all_answer() { for address in "${NODES[@]}"; do prints PONG cli "$address" ping || return; done; }
+all_serve() { for address in "${NODES[@]}"; do prints PONG cli "$address" ping || return; done; }
 leader() {
     local master node
     master=$(cli "${NODES[node1]}" sentinel get-master-addr-by-name mymaster | paste -sd :)
@@ -70,7 +70,7 @@ follow() {
 }
 
 terminate() { kill -TERM "${PIDS[$1]}" && join "$1"; }
-settle() { wait_for "the cluster to serve again" all_answer && PATIENCE=90 follow settled true > /dev/null && find_leader; }
+settle() { wait_for "the cluster to serve again" all_serve && PATIENCE=90 follow settled true > /dev/null && find_leader; }
 
 start_nodes
 # The worst order: the sentinel that the libraries ask first freezes with the leader.

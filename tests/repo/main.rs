@@ -4,8 +4,6 @@
 mod documentation;
 mod first_release;
 mod import_direction;
-mod profiles;
 mod python_programs;
 mod shell_scripts;
-mod slow_tests;
 mod workspace_rules;

@@ -80,6 +80,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     ("raftd-local", &[]),
     ("raftd-manuals", &["raftd", "raftctl"]),
+    ("test-share", &[]),
     ("xtask", &["raftd-local"]),
 ];
 
@@ -92,10 +93,10 @@ fn only_allowed_dependencies_between_packages_exist() {
         let name = package.name.as_str();
         let allowed = allowed.get(name).unwrap_or_else(|| panic!("{name} is new: add its allowed dependencies here"));
         for dependency in package.dependencies.iter().filter(|dependency| ours.contains(&dependency.name.as_str())) {
-            // A crate may be its own dev-dependency, to enable a feature for its tests.
-            let is_itself = dependency.name == name && dependency.is_for_tests;
             let other = dependency.name.as_str();
-            assert!(is_itself || allowed.contains(&other), "{name} must not depend on {other}");
+            // A crate may be its own dev-dependency, to enable a feature for its tests.
+            let serves_tests = dependency.is_for_tests && [name, "test-share"].contains(&other);
+            assert!(serves_tests || allowed.contains(&other), "{name} must not depend on {other}");
         }
     }
     for name in allowed.keys() {
@@ -180,7 +181,7 @@ fn nothing_is_left_undone_and_no_test_waits_for_a_fixed_time() {
             }
             let is_test = folder == "tests" || source.components().any(|part| part.as_os_str() == "tests");
             let sleeps = concat!("thread::", "sleep");
-            let may_sleep = !is_test || source.ends_with("harness/patience.rs");
+            let may_sleep = !is_test || source.ends_with("local/src/patience.rs");
             assert!(may_sleep || !text.contains(sleeps), "{} sleeps; use `patience::until`", source.display());
         }
     }

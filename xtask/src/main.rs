@@ -3,11 +3,11 @@
 //! It runs `raftd` and `raftctl` as programs and links neither, so that it compiles quickly and shows what any operator would see.
 
 mod bench;
-mod child;
 mod ci;
 mod cluster;
 mod fuzz;
 mod mutants;
+mod node;
 mod package;
 mod platform;
 mod program;
@@ -51,6 +51,9 @@ enum Task {
     Bench(bench::Arguments),
     /// Build a .deb, a .tar.gz and the crates for a registry, in target/package; publishes nothing
     Package(package::Arguments),
+    /// Internal: runs one server for the scripts in `tests`
+    #[command(hide = true)]
+    Node(node::Arguments),
     /// Internal: runs the supervisor of a cluster
     #[command(name = cluster::SUPERVISE, hide = true)]
     Supervise(cluster::SuperviseArguments),
@@ -71,6 +74,7 @@ fn main() -> ExitCode {
         Task::Fuzz(arguments) => fuzz::run(&arguments),
         Task::Bench(arguments) => bench::run(&arguments),
         Task::Package(arguments) => package::run(&arguments),
+        Task::Node(arguments) => node::run(arguments),
         Task::Supervise(arguments) => cluster::supervise(&arguments),
         Task::Prompt(arguments) => cluster::run_line(&arguments),
     };

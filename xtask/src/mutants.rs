@@ -183,7 +183,7 @@ impl TreeCopy {
     fn test(&self, test: &NamedTest) -> Result<Fate> {
         let NamedTest { package, name } = test;
         // Without `--bins`, cargo would leave out the tests of a program that has `test = false`.
-        let arguments = ["test", "--quiet", "--tests", "--bins", "-p", package];
+        let arguments = ["test", "--quiet", "--profile=slow", "--tests", "--bins", "-p", package];
         let built = output_of(self.cargo().args(arguments).arg("--no-run"))?;
         if !built.status.success() {
             return Ok(Fate::Broken(format!("it does not build: {}", first_error(&built))));
@@ -194,7 +194,7 @@ impl TreeCopy {
 
     fn cargo(&self) -> Command {
         let mut command = cargo();
-        command.current_dir(&self.tree).env("CARGO_TARGET_DIR", &self.build);
+        command.current_dir(&self.tree).env("CARGO_TARGET_DIR", &self.build).env("ALL_CASES", "1");
         command
     }
 

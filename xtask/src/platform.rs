@@ -6,11 +6,12 @@ pub(crate) use self::system::*;
 mod system {
     use std::fs::File;
     use std::io;
-    use std::net::{TcpListener, TcpStream};
     use std::os::fd::{AsFd, AsRawFd};
     use std::path::{Path, PathBuf};
 
     use socket2::{SockFilter, SockRef};
+
+    pub(crate) const CAN_DROP_PACKETS: bool = true;
 
     /// The path stays valid while this process runs, even if a newer build replaces its file.
     pub(crate) fn this_executable() -> PathBuf {
@@ -30,9 +31,8 @@ mod system {
         SockRef::from(socket).attach_filter(&[SockFilter::new(6, 0, 0, 0)])
     }
 
-    /// Lets new connections through again. Those that were cut stay silent.
-    pub(crate) fn heal(listener: &TcpListener, _cut: &[TcpStream]) -> io::Result<()> {
-        SockRef::from(listener).detach_filter()
+    pub(crate) fn pass_packets(socket: &impl AsFd) -> io::Result<()> {
+        SockRef::from(socket).detach_filter()
     }
 }
 
@@ -40,9 +40,10 @@ mod system {
 mod system {
     use std::fs::File;
     use std::io;
-    use std::net::{Shutdown, TcpListener, TcpStream};
     use std::os::fd::AsFd;
     use std::path::{Path, PathBuf};
+
+    pub(crate) const CAN_DROP_PACKETS: bool = false;
 
     pub(crate) fn this_executable() -> PathBuf {
         std::env::current_exe().unwrap_or_else(|_| "xtask".into())
@@ -58,13 +59,7 @@ mod system {
         Ok(())
     }
 
-    /// The servers cannot notice such a cut, so its connections are closed to make them dial again.
-    pub(crate) fn heal(listener: &TcpListener, cut: &[TcpStream]) -> io::Result<()> {
-        while listener.accept().is_ok() {}
-        for stream in cut {
-            // The other side may have closed it.
-            let _ = stream.shutdown(Shutdown::Both);
-        }
+    pub(crate) fn pass_packets(_: &impl AsFd) -> io::Result<()> {
         Ok(())
     }
 }

@@ -1,5 +1,7 @@
 //! Running the workspace's own test programs, and the system's tools.
 
+use std::fs;
+use std::path::Path;
 use std::process::{Command, ExitCode, ExitStatus};
 
 use anyhow::{Context, Result, ensure};
@@ -29,4 +31,14 @@ pub(crate) fn succeed(command: &mut Command) -> Result<()> {
     let status = command.status().with_context(|| format!("cannot run {tool}; is it installed?"))?;
     ensure!(status.success(), "{tool} failed ({status})");
     Ok(())
+}
+
+/// Removes a folder with all that is in it, if it exists.
+pub(crate) fn remove_folder(folder: &Path) -> Result<()> {
+    match fs::remove_dir_all(folder) {
+        Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
+            Err(error).with_context(|| format!("cannot remove {}", folder.display()))
+        }
+        Ok(()) | Err(_) => Ok(()),
+    }
 }

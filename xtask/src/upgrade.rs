@@ -8,7 +8,7 @@ use std::process::{Command, ExitCode, Output, Stdio};
 use anyhow::{Context, Result, bail, ensure};
 use raftd_local::cargo::{build, cargo, target_directory, workspace_root};
 
-use crate::program::run_program;
+use crate::program::{remove_folder, run_program};
 
 /// The folder of the recorded releases. Each has a folder in it that is named after its commit.
 const RELEASES: &str = "tests/compat/releases";
@@ -61,7 +61,7 @@ fn record(from: &str) -> Result<ExitCode> {
     let arguments = ["record".to_owned(), argument(&programs)?, name.clone(), argument(&documented.join("build/doc"))?];
     let code = run_program("test", "raftd-tests", "upgrade", &arguments)?;
     if code == ExitCode::SUCCESS {
-        fs::remove_dir_all(&documented).with_context(|| format!("cannot remove {}", documented.display()))?;
+        remove_folder(&documented)?;
         extract(&commit, &FORMATS, &workspace_root().join(RELEASES).join(name).join("formats"))?;
     }
     Ok(code)
@@ -121,7 +121,7 @@ fn build_release(commit: &str) -> Result<PathBuf> {
         fs::copy(built.find(name)?, done.join(name)).with_context(|| format!("cannot copy {name}"))?;
     }
     fs::rename(&done, &folder).with_context(|| format!("cannot rename {}", done.display()))?;
-    fs::remove_dir_all(&scratch).with_context(|| format!("cannot remove {}", scratch.display()))?;
+    remove_folder(&scratch)?;
     Ok(folder)
 }
 
@@ -140,7 +140,7 @@ fn document(commit: &str) -> Result<PathBuf> {
 fn cargo_of(commit: &str, scratch: &Path) -> Result<Command> {
     let source = scratch.join("source");
     // An interrupted build leaves its sources.
-    let _ = fs::remove_dir_all(&source);
+    remove_folder(&source)?;
     extract(commit, &[], &source)?;
     let mut command = cargo();
     command.current_dir(&source).env("CARGO_TARGET_DIR", scratch.join("build"));

@@ -43,6 +43,6 @@ async fn an_embedded_server_changes_no_signal_limit_or_logger_and_leaves_no_thre
     let began = Instant::now();
     while !server_threads().is_empty() {
         assert!(began.elapsed() < PATIENCE, "{:?} are still running", server_threads());
-        std::thread::yield_now();
+        std::thread::park_timeout(Duration::from_millis(5));
     }
 }

@@ -2,14 +2,13 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result};
+use anyhow::Result;
+use raftd_local::usage::{cpu_time, resident_bytes};
 use raftd_tests::Node;
 use rustix::process::Pid;
 
 /// A node can touch only a few MiB of new memory in this time, so no peak of importance falls between two samples.
 const SAMPLE_INTERVAL: Duration = Duration::from_millis(5);
-/// The unit of the times in `/proc/PID/stat` (`USER_HZ`).
-const TICK: Duration = Duration::from_millis(10);
 /// A node is idle if it uses less than a tenth of a core for this long.
 const IDLE_WINDOW: Duration = Duration::from_millis(500);
 /// A node that is still busy after this time is measured as it is.
@@ -39,10 +38,7 @@ impl Usage {
 
     /// The CPU time of all its threads so far, in user and in kernel mode.
     pub(crate) fn cpu_time(self) -> Result<Duration> {
-        let stat = self.read("stat")?;
-        // The name of the program may contain spaces, so the fields are counted from its end.
-        let fields = stat.rsplit(") ").next().unwrap_or_default().split(' ');
-        fields.skip(11).take(2).map(|ticks| Ok(TICK * ticks.parse()?)).sum()
+        cpu_time(self.0)
     }
 
     /// Waits for the end of background work, such as a snapshot after the loading, which would distort a measurement.
@@ -60,26 +56,15 @@ impl Usage {
 
     /// Samples the resident memory until `work` is done.
     pub(crate) async fn memory_during<T>(self, work: impl Future<Output = Result<T>>) -> Result<(T, Memory)> {
-        let before_bytes = self.resident_bytes()?;
+        let before_bytes = resident_bytes(self.0)?;
         let mut memory = Memory { before_bytes, peak_bytes: before_bytes };
         tokio::pin!(work);
         loop {
             let result = tokio::time::timeout(SAMPLE_INTERVAL, &mut work).await;
-            memory.peak_bytes = memory.peak_bytes.max(self.resident_bytes()?);
+            memory.peak_bytes = memory.peak_bytes.max(resident_bytes(self.0)?);
             if let Ok(result) = result {
                 return Ok((result?, memory));
             }
         }
-    }
-
-    /// Unlike [`Node::resident_bytes`], this does not panic if the node has run out of memory and exited.
-    fn resident_bytes(self) -> Result<u64> {
-        let status = self.read("status")?;
-        let size = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).context("the node has exited")?;
-        Ok(size.trim_end_matches("kB").trim().parse::<u64>()? << 10)
-    }
-
-    fn read(self, file: &str) -> Result<String> {
-        std::fs::read_to_string(format!("/proc/{}/{file}", self.0)).context("the node has exited")
     }
 }

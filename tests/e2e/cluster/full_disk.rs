@@ -11,7 +11,7 @@ use std::time::Instant;
 
 use raftd_local::Ports;
 use raftd_local::skips::{USER_MOUNTS, skip};
-use raftd_tests::patience::{PATIENCE, until};
+use raftd_tests::patience::until;
 use raftd_tests::{Ctl, Node, Redis};
 use serde_json::json;
 
@@ -99,9 +99,7 @@ fn fill_with_keys(folder: &Path) {
 
     std::fs::remove_file(&others).unwrap();
     let begin = Instant::now();
-    while ctl.run(&["set", "first", "3"]).code != 0 {
-        assert!(begin.elapsed() < PATIENCE, "writes do not resume");
-    }
+    until(|| ctl.run(&["set", "first", "3"]), |answer| answer.code == 0);
     eprintln!("writes resumed {} ms after space was available", begin.elapsed().as_millis());
     for number in 0..count {
         assert_eq!(

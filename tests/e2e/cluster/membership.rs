@@ -2,27 +2,14 @@
 
 use std::time::Duration;
 
+use raftd_tests::patience::eventually;
 use raftd_tests::{Answer, Cluster, Load};
 use serde_json::{Value, json};
 
-/// Only to fail instead of hanging: how often a condition is checked, which takes some milliseconds.
-const TRIES: usize = 3_000;
 /// Longer than any change delays a request.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(20);
 /// Acknowledged writes between two changes.
 const WRITES: u64 = 100;
-
-/// Waits for a condition. The status request between two checks takes some milliseconds.
-#[track_caller]
-fn wait_until(cluster: &mut Cluster, what: &str, is_true: impl Fn(&mut Cluster) -> bool) {
-    for _ in 0..TRIES {
-        if is_true(cluster) {
-            return;
-        }
-        cluster.ctl().run(&["status"]);
-    }
-    panic!("waited in vain for {what}");
-}
 
 fn ids(answer: &Value, which: &str) -> Vec<u64> {
     answer[which].as_array().map(|ids| ids.iter().filter_map(Value::as_u64).collect()).unwrap_or_default()
@@ -31,7 +18,7 @@ fn ids(answer: &Value, which: &str) -> Vec<u64> {
 /// Waits until `id` is a voter and has caught up.
 #[track_caller]
 fn wait_for_voter(cluster: &mut Cluster, id: u64) {
-    wait_until(cluster, &format!("the vote of node {id}"), |cluster| {
+    eventually(|| {
         // A linearizable read through a node waits until that node has caught up.
         let serves = cluster.ctl_of(id).with("--timeout", "1s").run(&["get", "anything"]).code <= 1;
         let members = cluster.ctl().run(&["member", "list"]).json();
@@ -67,9 +54,7 @@ fn membership_changes_and_restarts_lose_nothing() {
     node.kill();
     std::fs::remove_dir_all(node.data()).unwrap();
     node.start();
-    wait_until(&mut cluster, "its join request", |cluster| {
-        cluster.node(wiped).log_text().contains("requesting to join cluster")
-    });
+    eventually(|| cluster.node(wiped).log_text().contains("requesting to join cluster"));
     // `member add` replaces the old disk at once.
     cluster.ctl().run(&["member", "add", &cluster.member(wiped), "--wait"]).done();
     wait_for_voter(&mut cluster, wiped);
@@ -108,7 +93,7 @@ fn a_cluster_can_move_to_new_addresses() {
     cluster.move_all();
     cluster.start_all();
     assert_eq!(cluster.ctl().run(&["get", "k"]).done()["value"], json!("v"));
-    wait_until(&mut cluster, "the new addresses", |cluster| {
+    eventually(|| {
         let members = cluster.ctl().run(&["member", "list"]).done();
         cluster.ids().into_iter().all(|id| peer_address(&members, id) == Some(&cluster.address(id)))
     });
@@ -157,20 +142,18 @@ fn the_member_commands_work_through_every_node() {
 
     // A node is ready before it is a member.
     cluster.add_joining_node(4).start();
-    wait_until(&mut cluster, "its join request", |cluster| {
-        cluster.node(4).log_text().contains("requesting to join cluster")
-    });
+    eventually(|| cluster.node(4).log_text().contains("requesting to join cluster"));
     let alone = cluster.ctl_of(4).with("--timeout", "1s").run(&["get", "k"]);
     assert_eq!((alone.code, &alone.json()["error"]), (4, &json!("no_leader")), "{alone:?}");
 
     // Every node accepts the commands.
     assert_eq!(members_of(&cluster.ctl_of(1).run(&["member", "add", &cluster.member(4)])), members(&[1, 2, 3], &[4]));
-    wait_until(&mut cluster, "the learner's role", |cluster| {
+    eventually(|| {
         let status = cluster.ctl().run(&["status"]).done();
         status["nodes"].as_array().is_some_and(|nodes| nodes.iter().any(|node| node["role"] == json!("learner")))
     });
     assert_eq!(members_of(&cluster.ctl_of(2).run(&["member", "list"])), members(&[1, 2, 3], &[4]));
-    wait_until(&mut cluster, "the promotion", |cluster| cluster.ctl_of(3).run(&["member", "promote", "4"]).code == 0);
+    eventually(|| cluster.ctl_of(3).run(&["member", "promote", "4"]).code == 0);
     assert_eq!(members_of(&cluster.ctl_of(4).run(&["member", "list"])), members(&[1, 2, 3, 4], &[]));
     assert_eq!(cluster.ctl().run(&["member", "promote", "9"]).json()["error"], json!("usage"));
     let unknown = cluster.ctl().run(&["member", "remove", "9"]);
@@ -178,9 +161,7 @@ fn the_member_commands_work_through_every_node() {
 
     // A removed node logs it, and keeps running until it is stopped.
     cluster.ctl().run(&["member", "remove", "4"]).done();
-    wait_until(&mut cluster, "the removed node to notice", |cluster| {
-        cluster.node(4).log_text().contains("removed from the cluster")
-    });
+    eventually(|| cluster.node(4).log_text().contains("removed from the cluster"));
     let status = cluster.ctl_of(4).run(&["status"]).json();
     let own = status["nodes"].as_array().and_then(|nodes| nodes.iter().find(|node| node["id"] == json!(4)));
     assert!(own.is_none_or(|own| own["role"] == json!("removed")), "{status}");
@@ -203,15 +184,13 @@ fn the_member_commands_work_through_every_node() {
     assert!(node.terminate().success());
     node.set_flags(&["--listen", &address, "--cluster", &list]);
     node.start();
-    wait_until(&mut cluster, "the warning about --cluster", |cluster| {
-        cluster.node(4).log_text().contains("ignored --cluster")
-    });
+    eventually(|| cluster.node(4).log_text().contains("ignored --cluster"));
     wait_for_voter(&mut cluster, 4);
 }
 
 #[test]
 fn a_second_process_with_a_members_id_is_rejected() {
-    let mut cluster = Cluster::start(3);
+    let cluster = Cluster::start(3);
     let leader = cluster.leader();
     let before = cluster.ctl().run(&["status"]).done()["term"].clone();
     let follower = if leader == 3 { 2 } else { 3 };
@@ -221,7 +200,7 @@ fn a_second_process_with_a_members_id_is_rejected() {
     let folder = raftd_tests::programs::folder();
     let mut twin = raftd_tests::Node::new(folder.path(), follower, &flags);
     twin.start();
-    wait_until(&mut cluster, "the rejection", |_| twin.log_text().contains("is in use by a server with another disk"));
+    twin.wait_for_log("is in use by a server with another disk");
     assert_eq!(ids(&cluster.ctl().run(&["member", "list"]).done(), "voters"), [1, 2, 3]);
     cluster.ctl().run(&["set", "k", "v"]).done();
     assert_eq!(cluster.ctl().run(&["status"]).done()["term"], before, "there was no election");

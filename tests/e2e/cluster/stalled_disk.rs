@@ -3,7 +3,7 @@
 
 use std::time::Instant;
 
-use raftd_tests::patience::PATIENCE;
+use raftd_tests::patience::until;
 use raftd_tests::{Cluster, Counter, Ctl};
 use serde_json::{Value, json};
 
@@ -11,18 +11,6 @@ use serde_json::{Value, json};
 fn counted(ctl: &Ctl) -> u64 {
     let answer = ctl.run(&["get", "count"]).json();
     answer["value"].as_str().map_or(0, |value| value.parse().unwrap())
-}
-
-/// Waits for a status.
-fn wait_for(ctl: &Ctl, what: &str, is_wanted: impl Fn(&Value) -> bool) -> Value {
-    let begun = Instant::now();
-    loop {
-        let status = ctl.run(&["status"]).json();
-        if is_wanted(&status) {
-            return status;
-        }
-        assert!(begun.elapsed() < PATIENCE, "{what}: {status}");
-    }
 }
 
 #[test]
@@ -37,17 +25,14 @@ fn stalled_leader_is_replaced_without_losing_writes() {
         return;
     };
     let has_new_leader = |status: &Value| status["leader"].is_u64() && status["leader"] != json!(leader);
-    let status = wait_for(&ctl, "no other leader", has_new_leader);
+    let status = until(|| ctl.run(&["status"]).json(), has_new_leader);
     println!("new leader after {:?}: {}", begun.elapsed(), status["last_change"]);
     let why = status["last_change"]["reason"].as_str().unwrap_or_default().to_owned();
     assert!(why.contains("disk"), "{status}");
 
     // Two disks of three are enough for writes.
     let before = counted(&ctl);
-    let begun = Instant::now();
-    while counted(&ctl) == before {
-        assert!(begun.elapsed() < PATIENCE, "writes do not continue");
-    }
+    until(|| counted(&ctl), |count| *count > before);
 
     drop(stalled);
     let (count, longest) = counter.stop();
@@ -64,10 +49,7 @@ fn a_follower_with_a_stalled_disk_affects_no_other_node() {
     let term = ctl.run(&["status"]).json()["term"].clone();
     let Some(stalled) = cluster.node(follower).stall_disk() else { return };
     let counter = Counter::start(&ctl.clone().with("--timeout", "30s"), "count");
-    let begun = Instant::now();
-    while counted(&ctl) < 500 {
-        assert!(begun.elapsed() < PATIENCE, "writes do not continue");
-    }
+    until(|| counted(&ctl), |count| *count >= 500);
     let status = ctl.run(&["status"]).json();
     assert_eq!((&status["leader"], &status["term"]), (&json!(leader), &term), "{status}");
     drop(stalled);

@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use kv_store::NEW_HISTORY_DISTANCE;
+use raftd_tests::patience::until;
 use raftd_tests::shorthand::done;
 use raftd_tests::{Cluster, Ctl, Node, raftd};
 use serde_json::{Value, json};
@@ -45,8 +46,7 @@ fn a_backup_under_load_is_the_state_at_its_revision() {
         });
         let ctl = cluster.ctl();
         let counted = || ctl.run(&["get", "counter"]).json()["value"].as_str().map_or(0, |n| n.parse::<u64>().unwrap());
-        while counted() < 200 {}
-        let before = counted();
+        let before = until(counted, |count| *count >= 200);
         let backup = ctl.run(&["backup", name]).done();
         is_over.store(true, Ordering::SeqCst);
         assert_eq!(writer.join().unwrap(), 0);

@@ -1,16 +1,16 @@
 //! Servers that are started with the flags of etcd. `raftd`'s own tests cover the translation.
 
-use std::fs::{self, File};
+use std::fs;
 use std::os::unix::fs::symlink;
 use std::process::{Command, Stdio};
 
-use raftd_local::Process;
+use raftd_local::System;
 use raftd_local::certificates::{Authority, client_flags};
 use raftd_local::ports::Ports;
 use raftd_local::skips::has_or_skips;
-use raftd_tests::patience::{PATIENCE, until};
+use raftd_tests::patience::until;
 use raftd_tests::programs::{folder, programs};
-use raftd_tests::{Ctl, http};
+use raftd_tests::{Ctl, Node, http};
 use tempfile::TempDir;
 
 use super::run;
@@ -35,12 +35,12 @@ impl ControlPlane {
         [0, 1, 2, 3].map(|offset| self.ports.address(4 * member + offset))
     }
 
-    /// Starts a member with the flags that kubeadm writes, and returns its ID too.
-    fn start(&self, member: u64, members: &[u64], more: &[&str]) -> (Process, String) {
+    /// Starts a member with the flags that kubeadm writes.
+    fn start(&self, member: u64, members: &[u64], more: &[&str]) -> Node {
         let [local, public, peers, metrics] = self.addresses(member);
-        let listed = members.iter().map(|member| format!("cp{member}=https://{}", self.addresses(*member)[2]));
+        let listed = members.iter().map(|member| format!("n{member}=https://{}", self.addresses(*member)[2]));
         let flags = format!(
-            "--name=cp{member} --data-dir=cp{member} --listen-client-urls=https://{local},https://{public} \
+            "--listen-client-urls=https://{local},https://{public} \
              --advertise-client-urls=https://{public} --listen-peer-urls=https://{peers} \
              --initial-advertise-peer-urls=https://{peers} --listen-metrics-urls=http://{metrics} --initial-cluster={} \
              --cert-file=server.pem --key-file=server-key.pem --trusted-ca-file=ca.pem --client-cert-auth=true \
@@ -48,17 +48,11 @@ impl ControlPlane {
              --snapshot-count=10000 --feature-gates=InitialCorruptCheck=true --watch-progress-notify-interval=5s",
             listed.collect::<Vec<_>>().join(",")
         );
-        let mut command = Command::new(self.folder.path().join("etcd"));
-        command.env_clear().current_dir(self.folder.path()).args(flags.split_whitespace()).args(more);
-        command.stdout(Stdio::piped()).stderr(File::create(self.folder.path().join(format!("{member}.log"))).unwrap());
-        let mut process = Process::start(&mut command).unwrap();
-        let line = process.first_line(PATIENCE).unwrap().unwrap_or_default();
-        let id = line.strip_prefix("ready id=").and_then(|rest| rest.split(' ').next());
-        (process, id.unwrap_or_else(|| panic!("{}", self.log(member))).to_owned())
-    }
-
-    fn log(&self, member: u64) -> String {
-        fs::read_to_string(self.folder.path().join(format!("{member}.log"))).unwrap()
+        let flags: Vec<&str> = flags.split_whitespace().collect();
+        let mut node = Node::of(System::Etcd, self.folder.path(), member).with(&flags).with(more);
+        node.set_program(self.folder.path().join("etcd"));
+        node.start();
+        node
     }
 
     fn ctl(&self, address: &str) -> Ctl {
@@ -71,7 +65,8 @@ impl ControlPlane {
 fn a_control_plane_forms_grows_and_restarts_with_the_flags_of_kubeadm() {
     let plane = ControlPlane::new();
     let ([local, public, _, metrics], [second, ..]) = (plane.addresses(1), plane.addresses(2));
-    let (first, first_id) = plane.start(1, &[1], &[]);
+    let first = plane.start(1, &[1], &[]);
+    let first_id = first.id();
     until(|| http::get(&metrics, "/readyz").unwrap(), |(status, _)| *status == 200);
     plane.ctl(&local).run(&["set", "/registry/a", "1"]).done();
     assert_eq!(plane.ctl(&public).run(&["get", "/registry/a"]).done()["value"], "1");
@@ -80,17 +75,17 @@ fn a_control_plane_forms_grows_and_restarts_with_the_flags_of_kubeadm() {
         assert_eq!(status, 403, "{address} serves a client without a certificate: {body}");
     }
     let ignored = "no effect here: --feature-gates, --snapshot-count, --watch-progress-notify-interval";
-    assert_eq!(until(|| plane.log(1), |log| log.contains(ignored)).matches(ignored).count(), 1);
+    assert_eq!(until(|| first.log_text(), |log| log.contains(ignored)).matches(ignored).count(), 1);
 
-    let (_second, id) = plane.start(2, &[1, 2], &["--initial-cluster-state=existing"]);
+    let joining = plane.start(2, &[1, 2], &["--initial-cluster-state=existing"]);
     plane
         .ctl(&local)
         .with("--timeout", "60s")
-        .run(&["member", "add", &format!("{id}={}", plane.addresses(2)[2]), "--wait"])
+        .run(&["member", "add", &format!("{}={}", joining.id(), plane.addresses(2)[2]), "--wait"])
         .done();
     drop(first);
-    let (_first, id) = plane.start(1, &[1], &["--name=renamed"]);
-    assert_eq!(id, first_id);
+    let first = plane.start(1, &[1], &["--name=renamed"]);
+    assert_eq!(first.id(), first_id);
     let found = until(|| plane.ctl(&second).run(&["get", "/registry/a"]), |answer| answer.code == 0);
     assert_eq!(found.json()["value"], "1");
 }

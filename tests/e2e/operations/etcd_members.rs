@@ -1,13 +1,11 @@
 //! Members that are added, promoted, moved and removed through the etcd API, and what etcd's monitoring sees.
 
-use std::process::Stdio;
-
-use raftd_local::Process;
+use raftd_local::System;
 use raftd_local::ports::Ports;
-use raftd_tests::patience::{PATIENCE, until};
+use raftd_tests::patience::until;
 use raftd_tests::programs::folder;
 use raftd_tests::shorthand::done;
-use raftd_tests::{Ctl, http, raftd};
+use raftd_tests::{Ctl, Node, http};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -27,28 +25,18 @@ impl Site {
     }
 
     /// `cluster` has the members, each with its port for peers; this one is the last.
-    fn start(&self, cluster: &[(u64, u64)], more: &[&str]) -> Process {
+    fn start(&self, cluster: &[(u64, u64)], more: &[&str]) -> Node {
         let (member, port) = *cluster.last().unwrap();
-        let listed: Vec<String> =
-            cluster.iter().map(|(member, port)| format!("m{member}={}", self.url(*port))).collect();
-        let flags = format!(
-            "etcd --name=m{member} --listen-client-urls={} --listen-peer-urls={} --initial-cluster={} --initial-cluster-state={} \
-             --heartbeat-interval=50 --election-timeout=300",
-            self.url(member),
-            self.url(port),
-            listed.join(","),
-            if cluster.len() == 1 { "new" } else { "existing" }
-        );
-        let mut command = raftd();
-        command
-            .args(flags.split_whitespace())
-            .args(more)
-            .current_dir(&self.folder)
-            .stdout(Stdio::piped())
-            .stderr(Stdio::null());
-        let mut process = Process::start(&mut command).unwrap();
-        assert!(process.first_line(PATIENCE).unwrap().is_some_and(|line| line.starts_with("ready")));
-        process
+        let peers = cluster.iter().map(|(member, port)| (*member, self.ports.address(*port))).collect();
+        // The advertised URLs are left to their defaults.
+        let mut node = Node::of(System::Etcd, self.folder.path(), member)
+            .with(&["--listen-client-urls", &self.url(member), "--listen-peer-urls", &self.url(port)])
+            .with(&["--initial-cluster", &System::Etcd.list(&peers)])
+            .with(&["--initial-cluster-state", if cluster.len() == 1 { "new" } else { "existing" }])
+            .with(&["--heartbeat-interval=50", "--election-timeout=300"])
+            .with(more);
+        node.start();
+        node
     }
 
     fn call(&self, member: u64, path: &str, request: &Value) -> Value {
@@ -68,7 +56,7 @@ impl Site {
     /// Waits until `member` lists these: each name, its port for peers, and whether it is a learner.
     fn expect(&self, member: u64, expected: &[(u64, u64, bool)]) {
         let describe = |&(member, port, is_learner): &(u64, u64, bool)| {
-            json!([format!("m{member}"), [self.url(port)], [self.url(member)], is_learner])
+            json!([format!("n{member}"), [self.url(port)], [self.url(member)], is_learner])
         };
         let listed = || {
             let members = self.change(member, "list", &json!({}))["members"].as_array().unwrap().clone();
@@ -112,7 +100,7 @@ fn members_are_added_before_they_start_and_changed_at_any_node() {
     assert_eq!(left["members"].as_array().map(Vec::len), Some(2), "{left}");
     site.expect(3, &[(2, 12, false), (3, 14, false)]);
     done(&ctl.with("--timeout", "30s"), "set a 1");
-    assert!(first_process.wait(PATIENCE).unwrap().is_some_and(|status| status.success()), "it holds no clients");
+    assert!(first_process.wait().success(), "it holds no clients");
 }
 
 #[test]

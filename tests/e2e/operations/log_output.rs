@@ -4,14 +4,9 @@ use std::fs::{File, OpenOptions};
 use std::io::{ErrorKind, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
-use std::process::Stdio;
 
-use raftd_local::Ports;
-use raftd_tests::node::raftd;
-use raftd_tests::programs::folder;
-use raftd_tests::{Cluster, Ctl};
+use raftd_tests::Cluster;
 use rustix::fs::{CWD, FileType, Mode, OFlags, mknodat};
-use rustix::process::{Pid, Signal, kill_process};
 
 /// Creates a full pipe without a reader.
 fn stalled_pipe(path: &Path) -> File {
@@ -46,16 +41,9 @@ fn a_stalled_reader_of_the_log_blocks_no_server() {
 /// As with a log file on a full disk.
 #[test]
 fn a_server_that_cannot_write_its_output_starts_and_serves() {
-    let (ports, folder) = (Ports::reserve().unwrap(), folder());
-    let full = || File::options().write(true).open("/dev/full").unwrap();
-    let address = ports.address(1);
-    let arguments = ["--id", "1", "--listen", &address, "--cluster", &format!("1={address}"), "--data-dir"];
-    let mut command = raftd();
-    command.args(arguments).arg(folder.path()).stdin(Stdio::null()).stdout(full()).stderr(full());
-    let mut server = command.spawn().unwrap();
-    let written = Ctl::new(&address).run(&["set", "color", "green"]);
-    kill_process(Pid::from_child(&server), Signal::TERM).unwrap();
-    let ended = server.wait().unwrap();
-    written.done();
-    assert_eq!(ended.code(), Some(0));
+    let mut cluster = Cluster::new(1, &[]);
+    cluster.node(1).run_under(&["sh", "-c", r#"exec "$0" "$@" > /dev/full 2>&1"#]);
+    cluster.node(1).spawn();
+    cluster.ctl().run(&["set", "color", "green"]).done();
+    assert_eq!(cluster.node(1).terminate().code(), Some(0));
 }

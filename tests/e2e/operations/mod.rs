@@ -29,9 +29,6 @@ mod systemd;
 
 use raftd_tests::{Cluster, Ctl, Node, raftd};
 
-/// Only to fail instead of hanging: how often a request is repeated until it succeeds.
-const TRIES: usize = 2_000;
-
 /// The output of `raftd`.
 struct Output {
     code: i32,

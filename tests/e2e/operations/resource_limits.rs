@@ -3,16 +3,12 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::net::TcpStream;
-use std::process::Stdio;
 
 use raftd_local::Ports;
 use raftd_tests::http::post_streaming;
-use raftd_tests::node::raftd;
-use raftd_tests::patience::until;
+use raftd_tests::patience::{eventually, until};
 use raftd_tests::programs::folder;
-use raftd_tests::{Cluster, Started};
-
-use super::TRIES;
+use raftd_tests::{Cluster, Node, Started};
 
 /// The signal for it (SIGXFSZ) would end the server without a message.
 #[test]
@@ -51,10 +47,10 @@ fn writes_resume_when_the_log_can_open_files_again() {
     assert_eq!(script.ask("set color green")["ok"], true);
     let before = cluster.node(1).limit_open_files(Some(0));
     // The write that needs the next segment waits for it; later ones are rejected.
-    assert!((0..TRIES).any(|_| script.ask("set color blue")["error"] == "no_space"));
+    eventually(|| script.ask("set color blue")["error"] == "no_space");
     assert_eq!(script.ask("get color")["ok"], true);
     cluster.node(1).limit_open_files(before);
-    assert!((0..TRIES).any(|_| cluster.ctl().run(&["set", "color", "red"]).code == 0));
+    eventually(|| cluster.ctl().run(&["set", "color", "red"]).code == 0);
     cluster.node(1).wait_for_log("Too many open files");
     script.finish();
 }
@@ -66,15 +62,13 @@ fn all_threads_are_started_at_startup() {
     let named = |id| ports.address(id).replace("127.0.0.1", "localhost");
     let (ours, theirs) = (ports.address(1), named(2));
     let folder = folder();
-    let arguments = ["--id", "1", "--listen", &ours, "--cluster", &format!("1={ours},2={theirs}"), "--data-dir"];
-    let mut command = raftd();
-    command.args(arguments).arg(folder.path()).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+    let mut node = Node::new(folder.path(), 1, &["--listen", &ours, "--cluster", &format!("1={ours},2={theirs}")]);
     // The node resolves the name to reach its peer.
     let peer = std::net::TcpListener::bind(ports.address(2)).unwrap();
-    let mut server = command.spawn().unwrap();
+    node.spawn();
     drop(peer.accept().unwrap());
     let names = || -> BTreeSet<String> {
-        let threads = fs::read_dir(format!("/proc/{}/task", server.id())).unwrap();
+        let threads = fs::read_dir(format!("/proc/{}/task", node.pid())).unwrap();
         threads
             .filter_map(|thread| Some(fs::read_to_string(thread.ok()?.path().join("comm")).ok()?.trim().to_owned()))
             .collect()
@@ -97,8 +91,6 @@ fn all_threads_are_started_at_startup() {
     ];
     // The node dials before its startup is complete.
     let names = until(names, |names| known.iter().all(|name| names.contains(*name)));
-    server.kill().unwrap();
-    server.wait().unwrap();
     // These end after the startup.
     let temporary = ["raftd-ready", "raftd-start"];
     let others: Vec<&String> = names.iter().filter(|name| !temporary.contains(&name.as_str())).collect();

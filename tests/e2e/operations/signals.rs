@@ -4,9 +4,8 @@ use std::fs;
 use std::net::TcpStream;
 
 use raftd_tests::Cluster;
+use raftd_tests::patience::until;
 use rustix::process::Signal;
-
-use super::TRIES;
 
 #[test]
 fn meaningless_signals_are_ignored() {
@@ -31,15 +30,12 @@ fn sighup_reloads_the_log_filter_and_names_what_needs_a_restart() {
         fs::write(&new_file, text).unwrap();
         fs::rename(&new_file, &file).unwrap();
         cluster.node(1).signal(Signal::HUP);
-        for _ in 0..TRIES {
+        let log = || {
             // An aborted handshake is logged at the level `debug`.
             drop(TcpStream::connect(&address).unwrap());
-            let log = cluster.node(1).log_text();
-            if expected.iter().all(|line| log.contains(line)) {
-                return;
-            }
-        }
-        panic!("{expected:?} is not in the log:\n{}", cluster.node(1).log_text());
+            cluster.log_of(1)
+        };
+        until(log, |log| expected.iter().all(|line| log.contains(line)));
     };
     let restart = "restart the server to apply the changed settings: max-connections";
     reload("log-filter = \"debug\"\nmax-connections = 5\n", &["log filter debug", restart, "DEBUG"]);

@@ -2,12 +2,11 @@
 
 use std::io::{self, Read, Write};
 use std::net::{TcpListener, TcpStream};
-use std::process::{Command, Stdio};
 
-use raftd_local::Process;
+use raftd_local::System;
 use raftd_local::skips::has_or_skips;
 use raftd_tests::shorthand::{done, ended};
-use raftd_tests::{Cluster, Ctl, Redis};
+use raftd_tests::{Cluster, Ctl, Node, Redis};
 use serde_json::{Value, json};
 
 use crate::security::users::{SECRET, password_file, user};
@@ -32,7 +31,7 @@ const EVERY_TYPE: &str = "
     return redis.call('PFADD', 'sparse', 'a', 'b')";
 
 struct RealRedis {
-    _process: Process,
+    _node: Node,
     address: String,
     client: Redis,
 }
@@ -44,22 +43,12 @@ impl RealRedis {
             return None;
         }
         let address = cluster.address(id);
-        let (host, port) = address.split_once(':').unwrap();
-        let mut command = Command::new(PROGRAM);
-        command.args([
-            "--bind",
-            host,
-            "--port",
-            port,
-            "--save",
-            "",
-            "--databases",
-            "20",
-            "--enable-debug-command",
-            "yes",
-        ]);
-        let process = Process::start(command.current_dir(cluster.folder()).stdout(Stdio::null())).unwrap();
-        Some(Self { _process: process, client: Redis::ready(&address), address })
+        let mut node = Node::of(System::Redis, cluster.folder(), id)
+            .with(&System::Redis.flags(id, &address, &[(id, address.clone())].into()))
+            .with(&["--save", "", "--databases", "20", "--enable-debug-command", "yes"]);
+        node.set_program(PROGRAM);
+        node.spawn();
+        Some(Self { _node: node, client: Redis::ready(&address), address })
     }
 
     #[track_caller]

@@ -68,7 +68,7 @@ fn a_long_reply_arrives_after_the_leader_has_changed_and_the_closed_connections_
         reader.send(&["LPOP", &id.to_string(), "99"]).unwrap();
         reader
     });
-    while idle.ask("DBSIZE") != "0" {}
+    until(|| idle.ask("DBSIZE"), |size| size == "0");
 
     cluster.ctl().run(&["leader", "transfer"]).done();
     assert!(idle.receive().is_err());

@@ -57,10 +57,10 @@ async fn transcript(client: &Client, urls: &[String; 2]) -> Vec<String> {
 #[tokio::test]
 async fn members_and_alarms_behave_as_in_etcd() {
     // Otherwise etcd refuses changes during its first seconds.
-    let Some(etcd) = Etcd::start_program("etcd-3.5", 1, &["--strict-reconfig-check=false"]) else { return };
+    let Some(etcd) = Etcd::start("etcd-3.5", &["--strict-reconfig-check=false"]) else { return };
     let (cluster, ports) = (Cluster::start(1), Ports::reserve().unwrap());
     let urls = [1, 2].map(|number| format!("http://{}", ports.address(number)));
-    let theirs = transcript(&connect(&etcd.endpoints()[0]).await, &urls).await;
+    let theirs = transcript(&connect(&etcd.address()).await, &urls).await;
     let ours = transcript(&connect(&cluster.address(1)).await, &urls).await;
     assert_eq!(ours.iter().zip(&theirs).filter(|(ours, theirs)| ours != theirs).collect::<Vec<_>>(), []);
 }

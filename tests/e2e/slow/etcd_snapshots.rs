@@ -2,12 +2,12 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::Command;
 
-use raftd_local::Process;
+use raftd_local::System;
 use raftd_local::ports::Ports;
 use raftd_local::skips::has_or_skips;
-use raftd_tests::etcd::Etcd;
+use raftd_tests::etcd::{Etcd, spawn_member};
 use raftd_tests::etcdctl::Etcdctl;
 use raftd_tests::programs::{folder, output_of};
 use raftd_tests::{Node, raftd};
@@ -100,31 +100,22 @@ fn start_restored(folder: &Path, file: &str, id: u64, ports: &Ports) -> (Node, E
     (node, Etcdctl::new(&address, folder))
 }
 
-fn start_restored_etcd(folder: &Path, file: &str, ports: &Ports) -> (Process, Etcdctl) {
-    let [url, peer] = [8, 9].map(|number| format!("http://{}", ports.address(number)));
-    let cluster =
-        ["--data-dir=back", "--initial-advertise-peer-urls", &peer, "--initial-cluster", &format!("default={peer}")];
-    output_of(Command::new("etcdutl").current_dir(folder).args(["snapshot", "restore", file]).args(cluster));
-    let mut etcd = Command::new("etcd-3.5");
-    etcd.args(cluster).args([
-        "--listen-client-urls",
-        &url,
-        "--advertise-client-urls",
-        &url,
-        "--listen-peer-urls",
-        &peer,
-    ]);
-    let process = Process::start(etcd.current_dir(folder).stdout(Stdio::null()).stderr(Stdio::null())).unwrap();
-    (process, Etcdctl::new(&url, folder))
+fn start_restored_etcd(folder: &Path, file: &str, ports: &Ports) -> (Node, Etcdctl) {
+    let (address, peers) = (ports.address(8), ports.peers([8], 1));
+    let mut restore = Command::new("etcdutl");
+    restore.current_dir(folder).args(["snapshot", "restore", file, "--name=n8", "--data-dir=n8"]);
+    restore.arg(format!("--initial-advertise-peer-urls=http://{}", peers[&8]));
+    output_of(restore.args(["--initial-cluster", &System::Etcd.list(&peers)]));
+    (spawn_member("etcd-3.5", folder, &address, &peers, &[]), Etcdctl::new(&address, folder))
 }
 
 fn there_and_back(program: &str) {
     if !["etcdctl", "etcdutl", "etcd-3.5"].into_iter().all(has_or_skips) {
         return;
     }
-    let Some(etcd) = Etcd::start_program(program, 1, &["--bcrypt-cost=5"]) else { return };
+    let Some(etcd) = Etcd::start(program, &["--bcrypt-cost=5"]) else { return };
     let (folder, ports) = (folder(), Ports::reserve().unwrap());
-    let (folder, source) = (folder.path(), Etcdctl::new(&etcd.endpoints()[0], folder.path()));
+    let (folder, source) = (folder.path(), Etcdctl::new(&etcd.address(), folder.path()));
     fill(&source);
     source.done("snapshot save first.db --user=root:first");
 

@@ -7,18 +7,19 @@ use raftd_local::certificates;
 use raftd_local::ports::Ports;
 use raftd_local::process::Process;
 use raftd_local::skips::has_or_skips;
-use raftd_tests::Cluster;
+use raftd_tests::etcd::spawn_member;
 use raftd_tests::etcdctl::Etcdctl;
 use raftd_tests::patience::{PATIENCE, until};
 use raftd_tests::programs::{folder, programs};
 use raftd_tests::shorthand::{done, ended, text};
+use raftd_tests::{Cluster, Node};
 use rustix::process::Signal;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
 /// One etcd on the loopback interface.
 struct Etcd {
-    process: Option<Process>,
+    node: Option<Node>,
     folder: TempDir,
     ports: Ports,
     has_tls: bool,
@@ -30,7 +31,7 @@ impl Etcd {
         if !(has_or_skips("etcd") && has_or_skips("etcdctl")) {
             return None;
         }
-        let mut etcd = Self { process: None, folder: folder(), ports: Ports::reserve().unwrap(), has_tls };
+        let mut etcd = Self { node: None, folder: folder(), ports: Ports::reserve().unwrap(), has_tls };
         certificates::create(etcd.folder.path()).unwrap();
         etcd.restart();
         Some(etcd)
@@ -40,24 +41,13 @@ impl Etcd {
         format!("{}://{}", if self.has_tls { "https" } else { "http" }, self.ports.address(1))
     }
 
-    fn kill(&mut self) {
-        if let Some(mut process) = self.process.take() {
-            process.kill().unwrap();
-        }
-    }
-
     fn restart(&mut self) {
-        self.kill();
-        let (url, peer) = (self.url(), format!("http://{}", self.ports.address(2)));
-        let mut command = Command::new("etcd");
-        command.args(["--listen-client-urls", &url, "--advertise-client-urls", &url, "--listen-peer-urls", &peer]);
-        command.args(["--initial-advertise-peer-urls", &peer, "--initial-cluster", &format!("default={peer}")]);
-        command.args(["--max-txn-ops=5000", "--max-request-bytes=4000000"]);
+        self.node = None;
+        let mut flags = vec!["--max-txn-ops=5000", "--max-request-bytes=4000000"];
         if self.has_tls {
-            command.args(["--cert-file=server.pem", "--key-file=server-key.pem", "--trusted-ca-file=ca.pem"]);
+            flags.extend(["--cert-file=server.pem", "--key-file=server-key.pem", "--trusted-ca-file=ca.pem"]);
         }
-        command.current_dir(&self.folder).stdout(Stdio::null()).stderr(Stdio::null());
-        self.process = Some(Process::start(&mut command).unwrap());
+        self.node = Some(spawn_member("etcd", self.folder.path(), &self.url(), &self.ports.peers([1], 10), &flags));
         // etcdctl waits for the server.
         self.ctl("get ready");
     }
@@ -258,21 +248,9 @@ fn an_import_passes_over_a_learner() {
     let Some(etcd) = Etcd::start(false) else { return };
     let cluster = Cluster::start(1);
     etcd.ctl("put a 1");
-    let [own_peer, url, peer] = [2, 3, 4].map(|number| format!("http://{}", etcd.ports.address(number)));
-    etcd.ctl(&format!("member add second --learner --peer-urls={peer}"));
-    let mut command = Command::new("etcd");
-    command.args([
-        "--name=second",
-        "--listen-client-urls",
-        &url,
-        "--advertise-client-urls",
-        &url,
-        "--listen-peer-urls",
-        &peer,
-    ]);
-    command.args(["--initial-advertise-peer-urls", &peer, "--initial-cluster-state=existing", "--initial-cluster"]);
-    command.arg(format!("default={own_peer},second={peer}")).current_dir(&etcd.folder);
-    let _learner = Process::start(command.stdout(Stdio::null()).stderr(Stdio::null())).unwrap();
+    let (url, peers) = (format!("http://{}", etcd.ports.address(2)), etcd.ports.peers([1, 2], 10));
+    etcd.ctl(&format!("member add n2 --learner --peer-urls=http://{}", peers[&2]));
+    let _learner = spawn_member("etcd", etcd.folder.path(), &url, &peers, &["--initial-cluster-state=existing"]);
     Etcdctl::new(&url, etcd.folder.path()).done("endpoint status");
     assert_eq!(done(&cluster.ctl(), &format!("import etcd {url},{} --once", etcd.url()))["keys"], 1);
 }
@@ -304,7 +282,7 @@ fn an_import_of_a_prefix_resumes_unless_etcd_has_compacted_its_changes() {
     etcd.ctl(&format!("compact {}", etcd.revision()));
     let failed = ended(&ctl, &resume, 6);
     assert!(failed["error"] == "compacted" && failed["message"].as_str().unwrap().contains("--replace"), "{failed}");
-    etcd.kill();
+    etcd.node = None;
     assert_eq!(ended(&ctl, &resume, 3)["error"], "unavailable");
 }
 
@@ -403,13 +381,9 @@ fn an_import_trusts_the_certificate_that_etcd_has_made_for_itself() {
         return;
     }
     let (cluster, ports) = (Cluster::start(1), Ports::reserve().unwrap());
-    let (url, peer) = (format!("https://{}", ports.address(1)), format!("http://{}", ports.address(2)));
-    let mut command = Command::new("etcd");
-    command.args(["--auto-tls", "--data-dir=etcd", "--listen-client-urls", &url, "--advertise-client-urls", &url]);
-    command.args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer]);
-    command.args(["--initial-cluster", &format!("default={peer}")]).current_dir(cluster.folder());
-    let _etcd = Process::start(command.stdout(Stdio::null()).stderr(Stdio::null())).unwrap();
-    let certificate = cluster.folder().join("etcd/fixtures/client/cert.pem");
+    let url = format!("https://{}", ports.address(1));
+    let etcd = spawn_member("etcd", cluster.folder(), &url, &ports.peers([2], 0), &["--auto-tls"]);
+    let certificate = etcd.data().join("fixtures/client/cert.pem");
     let import = ["import", "etcd", &url, "--once", "--etcd-cacert", certificate.to_str().unwrap()];
     // It fails until etcd has written the file and listens.
     until(|| cluster.ctl().run(&import), |answer| answer.code == 0).done();

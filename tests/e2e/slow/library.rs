@@ -2,28 +2,18 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use raftd_local::ports::Ports;
+use raftd_local::{Ports, Process};
 use raftd_tests::http;
-use raftd_tests::patience::PATIENCE;
+use raftd_tests::patience::{eventually, until};
 use raftd_tests::programs::{example, folder};
 
 /// So large that the test fills the log several times, which takes checkpoints and an export.
 const BALLAST_BYTES: usize = 1 << 20;
-
-/// Killed when it is dropped.
-struct Process(Child);
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        self.0.kill().unwrap();
-        self.0.wait().unwrap();
-    }
-}
 
 struct Service {
     program: PathBuf,
@@ -38,7 +28,7 @@ impl Service {
     fn start(&self, folder: &Path, id: u64) -> Process {
         let mut command = Command::new(&self.program);
         command.arg(id.to_string()).arg(folder.join(id.to_string())).arg(self.address(id));
-        Process(command.args([1, 2, 3].map(|id| self.ports.address(id))).stdout(Stdio::null()).spawn().unwrap())
+        Process::start(command.args([1, 2, 3].map(|id| self.ports.address(id))).stdout(Stdio::null())).unwrap()
     }
 
     /// Returns the status; `None` if the node is down, or was killed meanwhile.
@@ -47,20 +37,8 @@ impl Service {
     }
 
     fn numbers(&self, id: u64) -> Vec<u64> {
-        let mut text = None;
-        wait_until(|| {
-            text = http::get(&self.address(id), "/numbers").ok().filter(|(status, _)| *status == 200);
-            text.is_some()
-        });
+        let text = until(|| http::get(&self.address(id), "/numbers"), |response| matches!(response, Ok((200, _))));
         text.unwrap().1.split_whitespace().map(|number| number.parse().unwrap()).collect()
-    }
-}
-
-fn wait_until(mut condition: impl FnMut() -> bool) {
-    let began = Instant::now();
-    while !condition() {
-        assert!(began.elapsed() < PATIENCE, "the condition holds in time");
-        std::thread::park_timeout(Duration::from_millis(5));
     }
 }
 
@@ -91,7 +69,7 @@ fn appends_survive_kills_once_each() {
     };
     let make_progress = || {
         let before = acknowledged.lock().unwrap().len();
-        wait_until(|| acknowledged.lock().unwrap().len() > before + 20);
+        eventually(|| acknowledged.lock().unwrap().len() > before + 20);
     };
 
     std::thread::scope(|scope| {
@@ -102,7 +80,7 @@ fn appends_survive_kills_once_each() {
             killed.iter().for_each(|id| nodes[id - 1] = None);
             // The others compact their logs while node 3 is away.
             for _ in 0..if round == 3 { 130 } else { 0 } {
-                wait_until(|| service.write(1, "PUT", "/ballast", &vec![0; BALLAST_BYTES]) == Some(200));
+                eventually(|| service.write(1, "PUT", "/ballast", &vec![0; BALLAST_BYTES]) == Some(200));
             }
             killed.iter().for_each(|id| nodes[id - 1] = Some(service.start(folder.path(), *id as u64)));
             killed.iter().for_each(|id| _ = service.numbers(*id as u64));
@@ -110,7 +88,7 @@ fn appends_survive_kills_once_each() {
         make_progress();
     });
 
-    wait_until(|| service.write(1, "POST", "/numbers", b" ") == Some(200));
+    eventually(|| service.write(1, "POST", "/numbers", b" ") == Some(200));
     let numbers = service.numbers(1);
     assert!(service.numbers(2) == numbers && service.numbers(3) == numbers);
     let distinct = BTreeSet::from_iter(numbers.iter().copied());

@@ -8,15 +8,13 @@ use std::process::{ChildStdout, Command, Output, Stdio};
 use expectrl::{ControlCode, Expect, Regex, Session};
 use raftd_local::Process;
 use raftd_local::cargo::{target_directory, workspace_root};
+use raftd_local::usage::number_after;
 use raftd_local::wait::wait_readable;
 use raftd_tests::Ctl;
-use raftd_tests::patience::PATIENCE;
+use raftd_tests::patience::{PATIENCE, eventually};
 use raftd_tests::programs::{programs, xtask};
 use rustix::process::{Pid, PidfdFlags, Signal, kill_process, pidfd_open};
 use serde_json::json;
-
-/// How often a request is repeated that itself waits until its timeout.
-const TRIES: u32 = 12;
 
 /// A cluster with its own name. Dropping it stops and deletes the cluster.
 pub(crate) struct Local {
@@ -159,15 +157,12 @@ impl Front {
 
     /// Waits until a node whose links are cut has stepped down.
     fn wait_until_deposed(&self, id: usize) {
-        for _ in 0..TRIES {
+        eventually(|| {
             // The timeout is longer than an isolated leader keeps its role.
             let read = self.ctl_of(&[id]).with("--timeout", "1s").run(&["get", "k"]);
             assert_eq!(read.code, 4, "a read without a majority: {read:?}");
-            if self.role(id) != "leader" {
-                return;
-            }
-        }
-        panic!("node {id} is still the leader");
+            self.role(id) != "leader"
+        });
     }
 
     /// Sends the front a signal and waits for its end. Returns its exit code.
@@ -242,9 +237,7 @@ fn no_server_outlives_the_supervisor() {
 }
 
 pub(crate) fn parent_of(pid: Pid) -> Pid {
-    let status = std::fs::read_to_string(format!("/proc/{}/status", pid.as_raw_nonzero())).expect("the process runs");
-    let parent = status.lines().find_map(|line| line.strip_prefix("PPid:")).expect("every process has a parent");
-    parent.trim().parse().ok().and_then(Pid::from_raw).expect("a parent has a number")
+    Pid::from_raw(number_after(format!("/proc/{pid}/status"), "PPid:").unwrap().try_into().unwrap()).unwrap()
 }
 
 #[test]
@@ -376,7 +369,8 @@ fn a_link_can_be_cut_one_way() {
         front.ctl_of(&[leader, other]).run(&["set", "k", &number.to_string()]).done();
         local_read(follower).as_str().is_some_and(|value| value.parse::<u32>().is_ok())
     };
-    assert!((0..TRIES).any(arrives), "messages of the leader are lost");
+    let mut numbers = 0..;
+    eventually(|| numbers.next().is_some_and(arrives));
     local.done(&["pause", &other.to_string()]);
     let write = front.ctl_of(&[leader]).with("--timeout", "1s").run(&["set", "k", "unconfirmed"]);
     assert_eq!(write.code, 4, "a response of the follower arrived: {write:?}");

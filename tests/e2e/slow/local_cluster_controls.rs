@@ -1,23 +1,15 @@
 //! The controls of `cargo xtask cluster`, used as the live view's page uses them, and from a terminal.
 
-use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::sync::mpsc::sync_channel;
-use std::time::Duration;
 
 use raft_view::{Event, Kind};
-use raftd_tests::Ctl;
+use raftd_tests::patience::{eventually, until};
+use raftd_tests::{Ctl, http};
 use rustix::process::{Signal, kill_process};
 use serde_json::{Value, json};
 
 use crate::local_cluster::{Local, parent_of, servers};
-
-/// Only to fail instead of hanging: how often a condition is checked, which takes some milliseconds.
-const CHECKS: usize = 5_000;
-/// How often a removal is repeated that has timed out, as it may on a busy machine.
-const TRIES: usize = 12;
-/// Only to fail instead of hanging.
-const PATIENCE: Duration = Duration::from_secs(120);
 
 /// What a page takes from its address.
 #[derive(Clone)]
@@ -37,24 +29,13 @@ impl Page {
         Self { origin: origin.to_owned(), port: port.parse().unwrap(), token: token.to_owned() }
     }
 
-    fn connect(&self) -> TcpStream {
-        let stream = TcpStream::connect(("127.0.0.1", self.port)).unwrap();
-        stream.set_read_timeout(Some(PATIENCE)).unwrap();
-        stream
-    }
-
     /// Returns the status and the body of the response.
     fn post(&self, body: &Value) -> (u16, Value) {
-        let (Self { origin, port, token }, body) = (self, body.to_string());
-        let request = format!(
-            "POST /control HTTP/1.1\r\nHost: 127.0.0.1:{port}\r\nOrigin: {origin}\r\nAuthorization: Bearer {token}\r\n\
-             Content-Type: application/json\r\nContent-Length: {}\r\n\r\n{body}",
-            body.len()
-        );
-        let (mut stream, mut response) = (self.connect(), String::new());
-        stream.write_all(request.as_bytes()).and_then(|()| stream.read_to_string(&mut response)).unwrap();
-        let (head, body) = response.split_once("\r\n\r\n").unwrap();
-        (head.split(' ').nth(1).unwrap().parse().unwrap(), serde_json::from_str(body).unwrap())
+        let Self { origin, port, token } = self;
+        let headers =
+            ["Content-Type: application/json", &format!("Origin: {origin}"), &format!("Authorization: Bearer {token}")];
+        let (status, body) = http::post(&format!("127.0.0.1:{port}"), "/control", &headers, &body.to_string()).unwrap();
+        (status, serde_json::from_str(&body).unwrap())
     }
 
     #[track_caller]
@@ -77,13 +58,11 @@ impl Page {
 
     #[track_caller]
     fn remove(&self, id: u64) -> Value {
-        for _ in 0..TRIES {
-            match self.post(&json!({"do": "remove", "id": id})) {
-                (200, state) => return state,
-                (_, error) => assert!(error["error"].as_str().unwrap().contains("quorum"), "{error}"),
-            }
-        }
-        panic!("node {id} was not removed");
+        // On a busy machine a removal may time out.
+        let remove = || self.post(&json!({"do": "remove", "id": id}));
+        let (status, state) = until(remove, |(_, body)| !body["error"].to_string().contains("quorum"));
+        assert_eq!(status, 200, "{state}");
+        state
     }
 
     /// A client that knows these nodes.
@@ -98,11 +77,11 @@ impl Page {
     #[track_caller]
     fn wait_for_voters(&self, ids: &[u64]) {
         let ctl = self.ctl(ids);
-        let is_done = |_| {
+        let is_done = || {
             let members = ctl.run(&["member", "list"]).json();
             members["voters"] == json!(ids) && members["learners"] == json!([])
         };
-        assert!((0..CHECKS).any(is_done), "the voters are not {ids:?}");
+        eventually(is_done);
         for id in ids {
             self.ctl(&[*id]).run(&["incr", "served"]).done();
         }
@@ -139,7 +118,7 @@ fn a_page_kills_pauses_and_restarts_servers() {
     let local = Local::new("page-servers");
     let _front = local.up();
     let page = Page::open(&local);
-    let _preconnect = page.connect();
+    let _preconnect = TcpStream::connect(("127.0.0.1", page.port)).unwrap();
     assert_eq!(column(&page.done(json!({"do": "kill", "id": 1})), "process"), json!(["down", "running", "running"]));
     assert!(page.rejected(json!({"do": "pause", "id": 1})).contains("is not running"));
     assert!(page.rejected(json!({"do": "restart", "id": 4})).contains("unknown node 4"));
@@ -158,7 +137,7 @@ fn a_page_kills_pauses_and_restarts_servers() {
     let third = &servers(&local.done(&["status"]))[2];
     kill_process(third.pid, Signal::KILL).unwrap();
     assert!(third.ends());
-    let state = raftd_tests::patience::until(|| page.state(), |state| state["nodes"][2]["process"] != "running");
+    let state = until(|| page.state(), |state| state["nodes"][2]["process"] != "running");
     assert_eq!(column(&state, "process"), json!(["running", "running", "down"]));
     assert_eq!(faults(&state), ["Kill 1", "Pause 2", "Resume 2", "Restart 1", "Restart 2", "Kill 3"]);
 }
@@ -207,11 +186,11 @@ fn a_page_drops_single_messages() {
         for link in [[1, 2], [2, 1]] {
             page.done(json!({"do": "drop", "message": message, "link": link}));
         }
-        let is_dropped = |_| {
+        let is_dropped = || {
             page.ctl(&[1, 2]).run(&["incr", "k"]).done();
             faults(&page.state()).iter().any(|words| words.starts_with(fault))
         };
-        assert!((0..CHECKS).any(is_dropped), "no {message} was dropped");
+        eventually(is_dropped);
         assert_eq!(page.done(json!({"do": "heal"}))["dropping"], json!([]));
     }
     local.done(&["drop", "ack", "3>1"]);
@@ -315,8 +294,8 @@ fn a_single_node_with_tls_is_replaced_but_not_removed() {
 
     local.done(&["add"]);
     let log = || std::fs::read_to_string(local.file("supervisor.log")).unwrap();
-    let is_voter = |_| local.done(&["status"]).contains("2 nodes") && log().contains("node 2 is a voter");
-    assert!((0..CHECKS).any(is_voter), "{}", log());
+    let is_voter = || local.done(&["status"]).contains("2 nodes") && log().contains("node 2 is a voter");
+    eventually(is_voter);
     assert_eq!(column(&page.remove(1), "id"), json!([2]));
     local.done(&["down"]);
     let _front = local.up();

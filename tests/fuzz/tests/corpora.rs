@@ -10,7 +10,7 @@ use rand_core::Rng;
 use rand_pcg::Pcg64;
 
 /// How many mutated inputs each target gets.
-const MUTATIONS: u64 = 1_000;
+const MUTATIONS: u32 = 1_000;
 /// Longer inputs are left to the fuzzer.
 const MAX_MUTATED_BYTES: usize = 6 << 10;
 
@@ -67,7 +67,7 @@ fn mutations_of_the_corpora() {
     for (target, body) in TARGETS {
         let inputs = inputs(target);
         let mut random = Pcg64::new(1, 1);
-        for number in 0..MUTATIONS {
+        for number in 0..test_share::share(MUTATIONS) {
             let mut below = |limit: usize| usize::try_from(random.next_u64() % limit.max(1) as u64).unwrap();
             let mut bytes = inputs[below(inputs.len())].1.clone();
             bytes.truncate(MAX_MUTATED_BYTES);

@@ -10,6 +10,7 @@ use super::redis_commands::{CHANGE, LOAD_SCRIPT, READ, WRITE};
 use super::session::{Session, copy};
 use super::transcript::{Output, Transcript};
 use super::{ANSWERS, archive_commands, entries, folder, init_commands};
+use crate::patience::eventually;
 use crate::programs::Programs;
 
 /// The smallest segments, to keep the data small.
@@ -362,11 +363,7 @@ fn forming(session: &mut Session) -> String {
     session.run(&format!("start 1 2 --cluster {list} {SMALL} --dial 3={unreachable}"));
     session.run(&format!("start 3 --cluster {list} {SMALL}"));
     let prepared = ["n1", "n2"].map(|node| session.folder().join(node).join("formation.copy"));
-    let mut tries = 0..TRIES;
-    while !prepared.iter().all(|path| path.exists()) {
-        tries.next().expect("two nodes prepare the cluster");
-        session.output_of("raftctl status");
-    }
+    eventually(|| prepared.iter().all(|path| path.exists()));
     format!(
         "raftd verify --data-dir n1\nstart 1 2 3 --cluster {list}\nraftctl set color green\nsettle\nraftctl member list\nstop\nraftd verify --data-dir n3 | grep -o 'cluster=[0-9a-f]*'\n"
     )

@@ -5,7 +5,6 @@ use std::io::{BufReader, Read as _, Write as _};
 use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
 
 use bytes::{BufMut as _, BytesMut};
 use kv_store::api::{Request, RequestBody, Response};
@@ -15,6 +14,7 @@ use rustix::process::Signal;
 
 use super::redis_commands;
 use super::transcript::Output;
+use crate::patience::{PATIENCE, until};
 use crate::programs::{Programs, xtask};
 use crate::{Cluster, Started, http};
 
@@ -24,8 +24,6 @@ const NODES: std::ops::RangeInclusive<u64> = 1..=4;
 const NOBODY: u64 = 9;
 /// The exit status of `raftctl` for `timeout`.
 const TIMEOUT: i32 = 4;
-/// Only to fail instead of hanging.
-const PATIENCE: Duration = Duration::from_secs(60);
 
 /// The commands of [`run_shell`]. A server whose defaults follow from its memory gets the amount that stands for the fixed defaults of
 /// earlier releases, so that its answers do not depend on the machine.
@@ -129,12 +127,8 @@ impl Session {
                 let endpoints = self.cluster.endpoints().join(",");
                 let command = format!("NOBODY={}; {command}", self.cluster.address(NOBODY));
                 let run = || run_shell(&self.programs, &endpoints, self.folder(), &command);
-                let mut output = run();
                 // On a busy machine the election of the next leader may time out. Retrying is safe.
-                while output.status == TIMEOUT && rest.starts_with("leader transfer") {
-                    output = run();
-                }
-                output
+                until(run, |output| output.status != TIMEOUT || !rest.starts_with("leader transfer"))
             }
         }
     }
@@ -253,16 +247,11 @@ fn http_response(address: &str, request: &str) -> Vec<String> {
 
 /// Lines `metric=NAME type=TYPE`, sorted. It waits for the size of the disk, which is measured in the background.
 fn metric_types(address: &str) -> Vec<String> {
-    let began = Instant::now();
-    loop {
-        let (_, text) = http::get(address, "/metrics").unwrap_or_else(|error| panic!("{address}: {error}"));
-        if text.contains("raftd_disk_size_bytes") {
-            let types = text.lines().filter_map(|line| line.strip_prefix("# TYPE ")?.split_once(' '));
-            let lines: BTreeSet<String> = types.map(|(name, kind)| format!("metric={name} type={kind}")).collect();
-            return lines.into_iter().collect();
-        }
-        assert!(began.elapsed() < PATIENCE, "the size of the disk is missing:\n{text}");
-    }
+    let scrape = || http::get(address, "/metrics").unwrap_or_else(|error| panic!("{address}: {error}")).1;
+    let text = until(scrape, |text| text.contains("raftd_disk_size_bytes"));
+    let types = text.lines().filter_map(|line| line.strip_prefix("# TYPE ")?.split_once(' '));
+    let lines: BTreeSet<String> = types.map(|(name, kind)| format!("metric={name} type={kind}")).collect();
+    lines.into_iter().collect()
 }
 
 // --- a client without a library: its bytes are what is recorded ------------------------------------------------------

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use serde_json::Value;
 
+use crate::patience::until;
 use crate::programs::Programs;
 use crate::releases::{Output, Transcript, run_shell};
 
@@ -47,8 +48,6 @@ printf 'set c/a 1\nget c/a\n' | raftctl
 
 /// The exit status of `raftctl` when no node answers.
 const UNAVAILABLE: i32 = 3;
-/// How often a command is retried if no node responds.
-const TRIES: u32 = 30;
 
 /// Fields whose values differ from run to run. Their types do not.
 const VARYING: &[&str] = &[
@@ -82,14 +81,8 @@ const VARYING: &[&str] = &[
 pub(super) fn run_all(programs: &Programs, endpoint: &str, folder: &Path) -> Transcript {
     let commands = COMMANDS.lines().filter(|line| !line.is_empty());
     let run = |command: &str| {
-        let mut output = run_shell(programs, endpoint, folder, command);
         // `status` and `hash` give a node one second, which a busy machine may exceed. Retrying is safe, as nothing was applied.
-        for _ in 0..TRIES {
-            if output.status != UNAVAILABLE {
-                break;
-            }
-            output = run_shell(programs, endpoint, folder, command);
-        }
+        let output = until(|| run_shell(programs, endpoint, folder, command), |output| output.status != UNAVAILABLE);
         (command.to_owned(), without_varying(output))
     };
     Transcript(commands.map(run).collect())

@@ -3,20 +3,18 @@
 //! Each native client is a `raftctl` that runs a script. A writer increments its key, so each answer verifies all earlier writes: one that was lost or
 //! applied twice shows at once. A watcher must see each value once.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Condvar, Mutex};
 use std::thread::JoinHandle;
-use std::time::Duration;
 
 use serde_json::{Value, json};
 
 use super::redis_writer::RedisWriter;
+use crate::patience::eventually;
 use crate::{Ctl, Script};
 
 /// The rounds that each client must complete between two steps of an upgrade.
 const ROUNDS: u64 = 25;
-/// Longer than the cluster is without a leader. Only to fail instead of hanging.
-const PATIENCE: Duration = Duration::from_secs(60);
 /// Longer than a round takes on a busy machine, so that a lease that is kept alive never expires.
 const TTL: &str = "20s";
 /// The key whose change ends the watches.
@@ -27,7 +25,6 @@ const LAST: &str = "load/last";
 pub(super) struct Load {
     clients: Vec<Client>,
     is_over: Arc<AtomicBool>,
-    advanced: Arc<(Mutex<()>, Condvar)>,
 }
 
 #[derive(Debug)]
@@ -41,21 +38,18 @@ struct Client {
 struct Progress {
     rounds: Arc<AtomicU64>,
     is_over: Arc<AtomicBool>,
-    advanced: Arc<(Mutex<()>, Condvar)>,
 }
 
 impl Progress {
     fn advance(&self) {
         self.rounds.fetch_add(1, Ordering::SeqCst);
-        let _guard = self.advanced.0.lock();
-        self.advanced.1.notify_all();
     }
 }
 
 impl Load {
     /// Starts a writer and a watcher for each of these clients.
     pub(super) fn start(ctls: &[(&str, Ctl)]) -> Self {
-        let mut load = Self { clients: Vec::new(), is_over: Arc::default(), advanced: Arc::default() };
+        let mut load = Self { clients: Vec::new(), is_over: Arc::default() };
         let ctls = ctls.iter().map(|(release, ctl)| (release, ctl.clone().with("--timeout", "60s")));
         let begun = ctls.map(|(release, ctl)| {
             let mut watch = ctl.script();
@@ -85,11 +79,7 @@ impl Load {
 
     fn spawn(&mut self, name: String, work: impl FnOnce(Progress) + Send + 'static) {
         let rounds = Arc::<AtomicU64>::default();
-        let progress = Progress {
-            rounds: Arc::clone(&rounds),
-            is_over: Arc::clone(&self.is_over),
-            advanced: Arc::clone(&self.advanced),
-        };
+        let progress = Progress { rounds: Arc::clone(&rounds), is_over: Arc::clone(&self.is_over) };
         let thread = std::thread::Builder::new().name(name.clone()).spawn(move || work(progress));
         self.clients.push(Client { name, rounds, thread: thread.expect("the system can start threads") });
     }
@@ -101,12 +91,8 @@ impl Load {
     pub(super) fn advance(&self) {
         for Client { name, rounds, thread } in &self.clients {
             let goal = rounds.load(Ordering::SeqCst) + ROUNDS;
-            let is_waiting = |_: &mut ()| rounds.load(Ordering::SeqCst) < goal && !thread.is_finished();
-            let guard = self.advanced.0.lock().expect("the lock is not poisoned");
-            let waited = self.advanced.1.wait_timeout_while(guard, PATIENCE, is_waiting);
-            drop(waited.expect("the lock is not poisoned"));
+            eventually(|| rounds.load(Ordering::SeqCst) >= goal || thread.is_finished());
             assert!(!thread.is_finished(), "{name} got a wrong answer, see above");
-            assert!(rounds.load(Ordering::SeqCst) >= goal, "{name} gets no responses");
         }
     }
 

@@ -4,10 +4,9 @@
 //! nothing when it is repeated.
 
 use std::io;
-use std::time::Instant;
 
 use crate::Redis;
-use crate::patience::PATIENCE;
+use crate::patience::until;
 
 /// Large enough that feature levels store it differently.
 const STRING_BYTES: usize = 200_000;
@@ -50,10 +49,7 @@ impl RedisWriter {
     /// If an acknowledged write is missing, or no node serves.
     pub(super) fn advance(&mut self) {
         self.round += 1;
-        let began = Instant::now();
-        while let Err(error) = self.try_round() {
-            assert!(began.elapsed() < PATIENCE, "no node serves Redis clients: {error}");
-        }
+        until(|| self.try_round(), Result::is_ok).expect("a node serves Redis clients");
     }
 
     fn try_round(&mut self) -> io::Result<()> {

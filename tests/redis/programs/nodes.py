@@ -20,6 +20,7 @@ from resp import PATIENCE_S, Redis, Refused
 MIB = 1 << 20
 RAFTD = Path(os.environ.get("RAFTD", Path(__file__).resolve().parents[3] / "target/release/raftd"))
 RAFTCTL = Path(os.environ.get("RAFTCTL", RAFTD.with_name("raftctl")))
+XTASK = Path(os.environ.get("XTASK", RAFTD.with_name("xtask")))
 # An election closes all Redis connections. The nodes share their cores with the load, which must not cause one.
 TIMERS = ["--election-timeout", "3s..6s", "--heartbeat-interval", "100ms"]
 
@@ -59,7 +60,7 @@ def cluster(memory_mib: int, cgroup: Path | None = None) -> Iterator[list[Node]]
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
     folder = Path(tempfile.mkdtemp(prefix="raftd-"))
     ports = dict(enumerate(free_ports(3), start=1))
-    members = ",".join(f"{node_id}=127.0.0.1:{port}" for node_id, port in ports.items())
+    members = [f"127.0.0.1:{port}" for port in ports.values()]
     with ExitStack() as cleanup:
         if "KEEP" in os.environ:
             print(f"the logs and the data stay in {folder}")
@@ -68,15 +69,15 @@ def cluster(memory_mib: int, cgroup: Path | None = None) -> Iterator[list[Node]]
 
         nodes = []
         for node_id, port in ports.items():
-            command = [str(RAFTD), "--id", str(node_id), "--data-dir", str(folder / f"n{node_id}")]
-            command += ["--listen", f"127.0.0.1:{port}", "--cluster", members, *TIMERS]
+            command = [str(XTASK.resolve()), "node", "raftd", str(RAFTD.resolve()), str(node_id), *members]
+            command += ["--", *TIMERS]
             if cgroup:
-                runner = cleanup.enter_context(limited_group(cgroup / f"{folder.name}-{node_id}", memory_mib))
+                runner = cleanup.enter_context(limited_group(cgroup.resolve() / f"{folder.name}-{node_id}", memory_mib))
                 command = runner + command
             else:
                 command += ["--memory", f"{memory_mib}MiB"]
             with (folder / f"n{node_id}.log").open("wb") as log:
-                process = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=log)
+                process = subprocess.Popen(command, cwd=folder, stdout=subprocess.DEVNULL, stderr=log)
             cleanup.callback(process.wait)
             cleanup.callback(process.kill)
             nodes.append(Node(node_id, port, process))

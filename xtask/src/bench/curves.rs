@@ -147,7 +147,7 @@ fn while_slow<T>(nodes: &Nodes<'_>, id: usize, work: impl FnOnce() -> Result<T>)
         let slowing = scope.spawn(|| -> Result<()> {
             while !is_over.load(Ordering::Relaxed) {
                 for signal in [Signal::STOP, Signal::CONT] {
-                    nodes.signal(id, signal)?;
+                    nodes.server(id)?.process()?.signal(signal)?;
                     std::thread::sleep(STRIDE);
                 }
             }

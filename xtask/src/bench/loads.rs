@@ -1,6 +1,7 @@
 //! Measures the throughput and latency of healthy clusters with our load generator.
 
 use anyhow::Result;
+use raftd_local::child::bound_to_us;
 
 use super::measure::Bench;
 use super::nodes::Nodes;
@@ -8,7 +9,6 @@ use super::part::Part;
 use super::results::{Figures, ONLY_STEP, Point};
 use super::system::System;
 use super::tools::output_of;
-use crate::child::bound_to_us;
 
 /// Requests in flight: a single client, a busy application, and enough to saturate every system.
 pub(crate) const SINGLE: u64 = 1;

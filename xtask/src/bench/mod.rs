@@ -135,7 +135,7 @@ fn measure(arguments: &Arguments, folder: &Path, mut keep: impl FnMut(Part, Sect
     let effort = if arguments.quick { Effort::QUICK } else { Effort::full(arguments.rounds) };
     let bench = Bench { programs, folder: folder.join("data"), bullmq, effort };
     // An interrupted run leaves its data.
-    nodes::remove(&bench.folder)?;
+    crate::program::remove_folder(&bench.folder)?;
     std::fs::create_dir_all(&bench.folder)?;
 
     let mut filled = Vec::new();

@@ -1,21 +1,22 @@
 //! A cluster for a measurement. Its processes end with this program, and dropping it removes its data.
 
-use std::fs::{self, File};
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context, Result};
 use raftd_local::certificates::Authority;
+use raftd_local::child::bound_to_us;
 use raftd_local::hosts::{Host, address};
-use raftd_local::{Hosts, Ports, Process};
-use rustix::process::Signal;
+use raftd_local::patience::within;
+use raftd_local::{Hosts, Peers, Ports, Server};
 use serde_json::Value;
 
 use super::results::Figures;
-use super::system::{Address, Programs, System, Tuning};
+use super::system::{Programs, System, Tuning};
 use super::tools::output_of;
-use crate::child::bound_to_us;
+use crate::program::remove_folder;
 
 /// A server that was killed while it wrote a snapshot may leave its file for good.
 const SNAPSHOT_PATIENCE: Duration = Duration::from_secs(10);
@@ -28,12 +29,13 @@ const PEER_PORT: u16 = 7002;
 pub(crate) struct Nodes<'a> {
     programs: &'a Programs,
     folder: PathBuf,
-    addresses: Vec<Address>,
+    /// The addresses for clients.
+    addresses: Vec<String>,
+    peers: Peers,
     tuning: Tuning,
     /// The `--protocol` of the load generator; at first the system's own.
     pub(crate) protocol: &'static str,
-    /// By node; `None` if it was killed.
-    processes: Vec<Option<Process>>,
+    servers: Vec<Server>,
     /// If set, node N runs on host N, and not on loopback.
     hosts: Option<Hosts>,
     /// Those of a cluster on loopback, which stay reserved while it runs.
@@ -46,7 +48,7 @@ impl<'a> Nodes<'a> {
         let ports = Ports::reserve()?;
         // Several clusters of a system can run at once.
         let folder = folder.join(format!("{}-{}", programs.system.name(), ports.address(0)));
-        let address = |id: u64| Address { client: ports.address(2 * id), peer: ports.address(2 * id + 1) };
+        let address = |id: u64| [2 * id, 2 * id + 1].map(|number| ports.address(number));
         let addresses = (0..).take(count).map(address).collect();
         let mut nodes = Self::new(programs, folder, addresses, tuning);
         nodes.ports = Some(ports);
@@ -68,30 +70,27 @@ impl<'a> Nodes<'a> {
             let ips = members.iter().map(|host| (*address(*host, CLIENT_PORT).ip()).into());
             Authority::new(&folder, "ca")?.issue_for("server", ips)?;
         }
-        let addresses_of = |host: &Host| Address {
-            client: address(*host, CLIENT_PORT).to_string(),
-            peer: address(*host, PEER_PORT).to_string(),
-        };
+        let addresses_of = |host: &Host| [CLIENT_PORT, PEER_PORT].map(|port| address(*host, port).to_string());
         let mut nodes = Self::new(programs, folder, members.iter().map(addresses_of).collect(), tuning);
         nodes.hosts = Some(hosts.clone());
         (1..=members.len()).try_for_each(|id| nodes.start_node(id))?;
         Ok(nodes)
     }
 
-    fn new(programs: &'a Programs, folder: PathBuf, addresses: Vec<Address>, tuning: Tuning) -> Self {
-        let processes = addresses.iter().map(|_| None).collect();
-        let protocol = programs.system.protocol();
-        Self { programs, folder, addresses, tuning, protocol, processes, hosts: None, ports: None }
+    /// Each node has an address for clients and one for peers. Valkey uses the first for both.
+    fn new(programs: &'a Programs, folder: PathBuf, addresses: Vec<[String; 2]>, tuning: Tuning) -> Self {
+        let system = programs.system;
+        let for_peers = |[client, peer]: [String; 2]| if system == System::Valkey { client } else { peer };
+        let peers: Peers = (1..).zip(addresses.iter().cloned().map(for_peers)).collect();
+        let addresses = addresses.into_iter().map(|[client, _]| client).collect();
+        let servers = peers.keys().map(|id| Server::new(system.kind(), &folder, *id)).collect();
+        let protocol = system.protocol();
+        Self { programs, folder, addresses, peers, tuning, protocol, servers, hosts: None, ports: None }
     }
 
     /// The folder with the nodes' data and logs.
     pub(crate) fn folder(&self) -> &Path {
         &self.folder
-    }
-
-    /// What node `id` has logged, over all its starts.
-    pub(crate) fn log_text(&self, id: usize) -> Result<String> {
-        fs::read_to_string(self.log(id)).with_context(|| format!("cannot read the log of node {id}"))
     }
 
     pub(crate) const fn system(&self) -> System {
@@ -101,26 +100,22 @@ impl<'a> Nodes<'a> {
     /// The loopback port on which the leader serves clients.
     pub(crate) fn leader_port(&self) -> Result<&str> {
         let address = self.addresses.get(self.leader()? - 1).context("the leader is a node")?;
-        address.client.rsplit(':').next().context("an address has a port")
+        address.rsplit(':').next().context("an address has a port")
     }
 
-    /// The process of a running node.
-    pub(crate) fn running(&self, id: usize) -> Result<&Process> {
-        self.processes.get(id - 1).and_then(Option::as_ref).context("the node is not running")
+    pub(crate) fn server(&self, id: usize) -> Result<&Server> {
+        self.servers.get(id - 1).context("unknown node")
     }
 
     /// Waits until no node has the temporary file of a snapshot, or of Valkey's rewrite.
     pub(crate) fn wait_for_snapshots(&self) {
         let is_temporary =
             |name: &str| name.starts_with("temp-") || (name.starts_with("snapshot-") && name.contains('.'));
-        let is_writing = |id| {
-            let mut files = fs::read_dir(self.data(id)).into_iter().flatten().flatten();
+        let is_writing = |server: &Server| {
+            let mut files = fs::read_dir(&server.data).into_iter().flatten().flatten();
             files.any(|file| is_temporary(&file.file_name().to_string_lossy()))
         };
-        let begun = Instant::now();
-        while (1..=self.addresses.len()).any(is_writing) && begun.elapsed() < SNAPSHOT_PATIENCE {
-            std::thread::sleep(Duration::from_millis(20));
-        }
+        let _ = within(SNAPSHOT_PATIENCE, || self.servers.iter().any(is_writing), |is_busy| !is_busy);
     }
 
     /// Waits until node `id` has every write before this call.
@@ -132,35 +127,29 @@ impl<'a> Nodes<'a> {
 
     /// Starts a node that is not running, on its data.
     pub(crate) fn start_node(&mut self, id: usize) -> Result<()> {
-        let data = self.data(id);
-        fs::create_dir_all(&data).with_context(|| format!("cannot create {}", data.display()))?;
-        let log = File::options().create(true).append(true).open(self.log(id))?;
-        let mut command = self.programs.serve(id, &data, &self.addresses, self.tuning)?;
-        command.stdout(log.try_clone()?).stderr(log);
-        let started = match &self.hosts {
-            Some(hosts) => hosts.on(Host::try_from(id)?, || Process::start(&mut command)),
-            None => Process::start(&mut command),
-        };
-        *self.process(id)? = Some(started.context("cannot start a server")?);
-        Ok(())
+        let system = self.system();
+        let (server, client) = self.servers.iter_mut().zip(&self.addresses).nth(id - 1).context("unknown node")?;
+        let scheme = if system == System::Etcd && self.tuning == Tuning::WorldWithTls { "https://" } else { "" };
+        let mut flags = server.system.flags(server.id, &format!("{scheme}{client}"), &self.peers);
+        flags.extend(system.flags(self.tuning));
+        let mut program = Command::new(&self.programs.server);
+        program.current_dir(&self.folder);
+        match &self.hosts {
+            Some(hosts) => hosts.on(Host::try_from(id)?, || server.start(program, &flags)),
+            None => server.start(program, &flags),
+        }
     }
 
-    /// Kills a node with SIGKILL, if it is running, and waits for its end.
+    /// Kills a node with SIGKILL, and waits for its end.
     pub(crate) fn kill(&mut self, id: usize) -> Result<()> {
-        *self.process(id)? = None;
-        Ok(())
-    }
-
-    /// Sends a signal to a running node.
-    pub(crate) fn signal(&self, id: usize, signal: Signal) -> Result<()> {
-        self.running(id)?.signal(signal).with_context(|| format!("cannot send a signal to node {id}"))
+        self.servers.get_mut(id - 1).context("unknown node")?.kill().map(drop)
     }
 
     /// The leader's ID; waits until there is one.
     pub(crate) fn leader(&self) -> Result<usize> {
         let answer = self.ask(&["leader"], &self.endpoints(1))?;
         let leader = answer.get("leader").and_then(Value::as_str).context("the load generator names no leader")?;
-        let index = self.addresses.iter().position(|address| address.client == leader);
+        let index = self.addresses.iter().position(|address| address == leader);
         index.map(|index| index + 1).with_context(|| format!("the leader {leader} is not in this cluster"))
     }
 
@@ -178,9 +167,9 @@ impl<'a> Nodes<'a> {
     pub(crate) fn loader(&self, arguments: &[&str], endpoints: &str) -> Command {
         let mut command = bound_to_us(&self.programs.loader);
         command.args(arguments).args(["--protocol", self.protocol, "--endpoints", endpoints]).stdin(Stdio::null());
-        for (index, process) in self.processes.iter().enumerate() {
-            if let Some(process) = process {
-                command.args(["--server", &format!("{}={}", process.pid(), self.data(index + 1).display())]);
+        for server in &self.servers {
+            if let Ok(process) = server.process() {
+                command.args(["--server", &format!("{}={}", process.pid(), server.data.display())]);
             }
         }
         command
@@ -188,7 +177,7 @@ impl<'a> Nodes<'a> {
 
     /// All client addresses, that of node `first` first.
     pub(crate) fn endpoints(&self, first: usize) -> String {
-        let all = self.addresses.iter().map(|address| address.client.as_str());
+        let all = self.addresses.iter().map(String::as_str);
         let from_first: Vec<&str> = all.clone().cycle().skip(first - 1).take(all.len()).collect();
         from_first.join(",")
     }
@@ -198,34 +187,12 @@ impl<'a> Nodes<'a> {
         let last = text.lines().last().unwrap_or("null");
         serde_json::from_str(last).with_context(|| format!("the load generator printed {last}"))
     }
-
-    fn data(&self, id: usize) -> PathBuf {
-        self.folder.join(format!("n{id}"))
-    }
-
-    fn log(&self, id: usize) -> PathBuf {
-        self.folder.join(format!("n{id}.log"))
-    }
-
-    fn process(&mut self, id: usize) -> Result<&mut Option<Process>> {
-        id.checked_sub(1).and_then(|index| self.processes.get_mut(index)).with_context(|| format!("unknown node {id}"))
-    }
 }
 
 impl Drop for Nodes<'_> {
     fn drop(&mut self) {
-        self.processes.clear();
+        self.servers.clear();
         // What cannot be removed is removed by the next run.
-        let _ = remove(&self.folder);
-    }
-}
-
-/// Removes a folder with all that is in it, if it exists.
-pub(crate) fn remove(folder: &Path) -> Result<()> {
-    match fs::remove_dir_all(folder) {
-        Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-            Err(error).with_context(|| format!("cannot remove {}", folder.display()))
-        }
-        Ok(()) | Err(_) => Ok(()),
+        let _ = remove_folder(&self.folder);
     }
 }

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use raftd_local::Process;
+use raftd_local::child::bound_to_us;
 use serde_json::Value;
 
 use super::measure::{Bench, NODES, Window};
@@ -17,7 +18,6 @@ use super::part::Part;
 use super::results::{Figures, ONLY_STEP, Point, median};
 use super::system::{Programs, System, Tuning};
 use super::tools::{output_of, redis_program};
-use crate::child::bound_to_us;
 
 /// `valkey-benchmark` replaces the words between underscores.
 const SET: &str = "SET key:__rand_int__ __data__";
@@ -153,7 +153,7 @@ impl Bench {
         let mut python = bound_to_us(Path::new("python3"));
         python.arg(redis_program("script_costs.py")).arg(self.effort.rounds.to_string());
         for nodes in [&ours, &theirs] {
-            let process = nodes.running(nodes.leader()?)?;
+            let process = nodes.server(nodes.leader()?)?.process()?;
             python.arg(nodes.leader_port()?).arg(process.pid().to_string());
         }
         let costs: Value = serde_json::from_str(&output_of(&mut python)?)?;

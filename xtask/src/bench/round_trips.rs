@@ -4,6 +4,7 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use raftd_local::child::bound_to_us;
 use raftd_local::hosts::{Host, Hosts, Link};
 
 use super::measure::{Bench, NODES, Window};
@@ -13,7 +14,6 @@ use super::recovery::timed;
 use super::results::{Figures, ONLY_STEP, Point, median};
 use super::system::{Programs, System, Tuning};
 use super::tools::output_of;
-use crate::child::bound_to_us;
 
 /// The host without a node. Node N runs on host N.
 const CLIENTS: [Host; 1] = [0];
@@ -203,7 +203,7 @@ impl<'a> Trial<'a> {
             self.hosts.on(host, || nodes.measure(&["until-served", "marker", "filled"], follower))
         })?;
         let proof = if self.programs.system == System::Raftd { "installs snapshot" } else { "applying snapshot" };
-        ensure!(nodes.log_text(follower)?.contains(proof), "the follower has caught up without a snapshot");
+        ensure!(nodes.server(follower)?.log_text().contains(proof), "the follower has caught up without a snapshot");
         Ok(took_ms)
     }
 

@@ -8,7 +8,6 @@ use raftd_local::cargo::Built;
 use serde::{Deserialize, Serialize};
 
 use super::part::Part;
-use crate::child::bound_to_us;
 
 /// A system that is measured.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, clap::ValueEnum)]
@@ -69,13 +68,6 @@ pub(crate) struct Programs {
     pub(crate) version: String,
 }
 
-/// The addresses of one node.
-#[derive(Clone, Debug)]
-pub(crate) struct Address {
-    pub(crate) client: String,
-    pub(crate) peer: String,
-}
-
 impl System {
     /// In the order of the page.
     pub(crate) const ALL: [Self; 3] = [Self::Raftd, Self::Etcd, Self::Valkey];
@@ -131,81 +123,63 @@ impl System {
         };
         Ok(Programs { system: self, version: version_of(&server)?, server, client, loader: built.find("raftd-load")? })
     }
-}
 
-impl Programs {
-    /// The command that starts node `id`, counted from 1, on the data in `folder`.
-    pub(crate) fn serve(&self, id: usize, folder: &Path, nodes: &[Address], tuning: Tuning) -> Result<Command> {
-        let own = id.checked_sub(1).and_then(|index| nodes.get(index)).context("unknown node")?;
-        let list = |node: &dyn Fn(usize, &Address) -> String| {
-            nodes.iter().enumerate().map(|(index, address)| node(index + 1, address)).collect::<Vec<_>>().join(",")
-        };
-        let mut command = bound_to_us(&self.server);
-        match self.system {
-            System::Raftd => {
-                command.args(["--id", &id.to_string(), "--listen", &own.client, "--peer-listen", &own.peer]);
-                command.args(["--cluster", &list(&|id, address| format!("{id}={}", address.peer))]);
+    /// Whose flags it takes.
+    pub(crate) const fn kind(self) -> raftd_local::System {
+        match self {
+            Self::Raftd => raftd_local::System::Raftd,
+            Self::Etcd => raftd_local::System::Etcd,
+            Self::Valkey => raftd_local::System::Redis,
+        }
+    }
+
+    /// The flags of each node, apart from its addresses.
+    pub(crate) fn flags(self, tuning: Tuning) -> Vec<String> {
+        let mut flags = Vec::new();
+        let mut add = |flag: &str, value: &str| flags.extend([flag.to_owned(), value.to_owned()]);
+        match self {
+            Self::Raftd => {
                 // Without users, these are the default only on loopback.
-                command.args(["--protocols", "view,etcd,kv,redis"]);
+                add("--protocols", "view,etcd,kv,redis");
                 if let Some((election, heartbeat)) = tuning.timers_ms() {
-                    command.arg(format!("--election-timeout={election}ms..{}ms", 2 * election));
-                    command.arg(format!("--heartbeat-interval={heartbeat}ms"));
+                    add("--election-timeout", &format!("{election}ms..{}ms", 2 * election));
+                    add("--heartbeat-interval", &format!("{heartbeat}ms"));
                 }
                 if tuning.has_early_snapshots() {
-                    command.args(["--snapshot-threshold", "2MiB"]);
-                }
-                if tuning == Tuning::RedisLeaseReads {
-                    command.args(["--read-lease", "100ms", "--redis-lease-reads"]);
+                    add("--snapshot-threshold", "2MiB");
                 }
             }
-            System::Etcd => {
-                let scheme = if tuning == Tuning::WorldWithTls { "https" } else { "http" };
-                let (client, peer) = (format!("{scheme}://{}", own.client), format!("http://{}", own.peer));
+            Self::Etcd => {
                 // Only its log shows that it has received a snapshot.
-                let log_level = if tuning.has_early_snapshots() { "info" } else { "error" };
-                command.args(["--name", &format!("n{id}"), "--log-level", log_level, "--logger", "zap"]);
-                command.args(["--listen-client-urls", &client, "--advertise-client-urls", &client]);
-                command.args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer]);
-                command.args(["--initial-cluster", &list(&|id, address| format!("n{id}=http://{}", address.peer))]);
+                add("--log-level", if tuning.has_early_snapshots() { "info" } else { "error" });
+                add("--logger", "zap");
                 // A long run exceeds the default of 2 GiB.
-                command.args(["--quota-backend-bytes", "8589934592"]);
+                add("--quota-backend-bytes", "8589934592");
                 if let Some((election, heartbeat)) = tuning.timers_ms() {
-                    command
-                        .args([format!("--election-timeout={election}"), format!("--heartbeat-interval={heartbeat}")]);
+                    add("--election-timeout", &election.to_string());
+                    add("--heartbeat-interval", &heartbeat.to_string());
                 }
                 if tuning.has_early_snapshots() {
-                    command.args(["--snapshot-count", "1000"]);
+                    add("--snapshot-count", "1000");
                 }
             }
-            System::Valkey => {
-                let (host, port) = own.client.rsplit_once(':').context("an address has a port")?;
-                command.args([
-                    "--bind",
-                    host,
-                    "--port",
-                    port,
-                    "--save",
-                    "",
-                    "--appendonly",
-                    "yes",
-                    "--appendfsync",
-                    "always",
-                ]);
-                // The first node is the primary. Its replicas begin at once, and are not dropped when they fall behind.
-                command.args(["--repl-diskless-sync-delay", "0", "--client-output-buffer-limit", "replica 0 0 0"]);
-                let primary = nodes.first().filter(|_| id > 1).and_then(|primary| primary.client.rsplit_once(':'));
-                command.args(primary.into_iter().flat_map(|(host, port)| ["--replicaof", host, port]));
+            Self::Valkey => {
+                add("--save", "");
+                add("--appendonly", "yes");
+                add("--appendfsync", "always");
+                // The replicas begin at once, and are not dropped when they fall behind.
+                add("--repl-diskless-sync-delay", "0");
+                add("--client-output-buffer-limit", "replica 0 0 0");
             }
         }
         if tuning == Tuning::WorldWithTls {
-            command.arg("--cert-file").arg(folder.with_file_name("server.pem"));
-            command.arg("--key-file").arg(folder.with_file_name("server-key.pem"));
+            add("--cert-file", "server.pem");
+            add("--key-file", "server-key.pem");
         }
-        command
-            .arg(if self.system == System::Valkey { "--dir" } else { "--data-dir" })
-            .arg(folder)
-            .stdin(Stdio::null());
-        Ok(command)
+        if self == Self::Raftd && tuning == Tuning::RedisLeaseReads {
+            flags.extend(["--read-lease=100ms", "--redis-lease-reads"].map(str::to_owned));
+        }
+        flags
     }
 }
 

@@ -8,8 +8,8 @@ use raftd_local::cargo::{cargo, target_directory, workspace_root};
 /// The steps that fail most often come first. Those that leave a core idle run beside the simulator.
 pub(super) const STEPS: &[(&str, Step)] = &[
     ("format", Step::Cargo("fmt --all --check")),
-    ("lints", Step::Cargo("clippy --workspace --all-targets -- -D warnings")),
-    ("docs", Step::Cargo("doc --workspace --no-deps")),
+    ("lints", Step::Cargo("clippy --workspace --all-targets --features raftd/s3 -- -D warnings")),
+    ("docs", Step::Cargo("doc --workspace --no-deps --features raftd/s3")),
     (
         "lints without redis, of the portable forms",
         Step::Cargo("clippy --no-default-features --features portable -- -D warnings"),

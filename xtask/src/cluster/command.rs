@@ -9,6 +9,7 @@ use super::control::{self, NodeReport, ProcessState, Report};
 use super::folder::{Folder, shown};
 use super::links::{self, Link};
 use super::view::{self, View};
+use crate::program::remove_folder;
 
 /// Prints a table of the nodes.
 ///
@@ -100,7 +101,7 @@ pub(crate) fn remove(folder: &Folder) -> Result<ExitCode> {
     if !folder.path().exists() {
         bail!("unknown cluster {}: {} does not exist", folder.name(), shown(folder.path()));
     }
-    folder.remove()?;
+    remove_folder(folder.path())?;
     println!("deleted cluster {} and its data", folder.name());
     Ok(ExitCode::SUCCESS)
 }

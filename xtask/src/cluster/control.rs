@@ -5,13 +5,16 @@
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Write};
-use std::os::unix::net::{UnixListener, UnixStream};
+use std::os::unix::net::UnixStream;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
+use raftd_local::patience::within;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt};
+use tokio::net::UnixListener;
 
 use super::faults::FaultEvent;
 use super::folder::Folder;
@@ -23,7 +26,7 @@ use crate::platform::short_path;
 const SOCKET: &str = "control.sock";
 /// The longest line that either side accepts. A report of nine nodes with all links cut and delayed, and all its faults, has about 25 KiB.
 const MAX_LINE_BYTES: u64 = 64 * 1024;
-/// How long the supervisor waits for the request of a new connection.
+/// How long the supervisor waits for a front to send or accept a line.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A request of a front, or of the live view.
@@ -169,9 +172,7 @@ pub(crate) struct Event {
 pub(crate) fn listen(folder: &Folder) -> Result<UnixListener> {
     remove_socket(folder);
     let (_open, path) = short_path(folder.path()).context("cannot open the cluster's folder")?;
-    let listener = UnixListener::bind(path.join(SOCKET)).context("cannot create the control socket")?;
-    listener.set_nonblocking(true).context("cannot set up the control socket")?;
-    Ok(listener)
+    UnixListener::bind(path.join(SOCKET)).context("cannot create the control socket")
 }
 
 /// Removes the control socket, so that no front connects to a supervisor that is about to end.
@@ -193,43 +194,19 @@ fn connect(folder: &Folder) -> Result<Option<UnixStream>> {
     }
 }
 
-/// How often, and at which interval, the lock of a cluster is tried while its supervisor is stopping.
-const LOCK_TRIES: u32 = 150;
-const LOCK_TRY_INTERVAL: Duration = Duration::from_millis(100);
+/// How long the lock of a cluster is tried while its supervisor is stopping.
+const LOCK_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Takes the cluster's lock. Waits for a supervisor that is stopping; `None` if one is running.
 ///
 /// # Errors
 /// If the lock is held by a process that does not respond.
 pub(crate) fn lock(folder: &Folder) -> Result<Option<File>> {
-    for _ in 0..LOCK_TRIES {
-        if let Some(lock) = folder.try_lock()? {
-            return Ok(Some(lock));
-        }
-        if is_served(folder) {
-            return Ok(None);
-        }
-        std::thread::sleep(LOCK_TRY_INTERVAL);
-    }
-    bail!(
-        "cluster {} is locked by a process that does not respond; see {}",
-        folder.name(),
-        folder.supervisor_log().display()
-    )
-}
-
-/// Whether a supervisor is running.
-pub(crate) fn is_served(folder: &Folder) -> bool {
-    matches!(connect(folder), Ok(Some(_)))
-}
-
-/// Sends a request to the supervisor and returns its response, which may be a failure.
-///
-/// # Errors
-/// If no cluster is running.
-pub(crate) fn exchange(folder: &Folder, request: &Request) -> Result<Reply> {
-    let stream = open(folder, request)?;
-    read_line(&stream).with_context(|| format!("the supervisor of {} ended before it responded", folder.name()))
+    let is_decided = |lock: &_| !matches!(lock, Ok(None)) || matches!(connect(folder), Ok(Some(_)));
+    within(LOCK_TIMEOUT, || folder.try_lock(), is_decided).unwrap_or_else(|_| {
+        let log = folder.supervisor_log();
+        bail!("cluster {} is locked by a process that does not respond; see {}", folder.name(), log.display())
+    })
 }
 
 /// Sends a request to the supervisor and returns its response.
@@ -237,7 +214,8 @@ pub(crate) fn exchange(folder: &Folder, request: &Request) -> Result<Reply> {
 /// # Errors
 /// If no cluster is running, or the request failed.
 pub(crate) fn ask(folder: &Folder, request: Request) -> Result<Reply> {
-    match exchange(folder, &request)? {
+    let reply = read_line(open(folder, &request)?);
+    match reply.with_context(|| format!("the supervisor of {} ended before it responded", folder.name()))? {
         Reply::Failed { message } => bail!(message),
         reply @ (Reply::Done { .. } | Reply::Added { .. } | Reply::Status(_)) => Ok(reply),
     }
@@ -260,8 +238,10 @@ pub(crate) fn report(folder: &Folder) -> Result<Report> {
 ///
 /// # Errors
 /// As [`ask`].
-pub(crate) fn events(folder: &Folder) -> Result<UnixStream> {
-    open(folder, &Request::Events)
+pub(crate) fn events(folder: &Folder) -> Result<tokio::net::UnixStream> {
+    let stream = open(folder, &Request::Events)?;
+    stream.set_nonblocking(true)?;
+    Ok(stream.try_into()?)
 }
 
 fn open(folder: &Folder, request: &Request) -> Result<UnixStream> {
@@ -273,14 +253,17 @@ fn open(folder: &Folder, request: &Request) -> Result<UnixStream> {
 }
 
 /// Reads the request of an accepted connection, within [`REQUEST_TIMEOUT`].
-///
-/// # Errors
-/// If there is none, or it is invalid.
-pub(crate) fn read_request(stream: &UnixStream) -> Result<Request> {
-    stream.set_nonblocking(false).context("cannot set up a control connection")?;
-    stream.set_read_timeout(Some(REQUEST_TIMEOUT)).context("cannot set up a control connection")?;
-    stream.set_write_timeout(Some(REQUEST_TIMEOUT)).context("cannot set up a control connection")?;
-    read_line(stream)
+pub(crate) async fn read_request(stream: &mut tokio::net::UnixStream) -> Result<Request> {
+    let mut lines = tokio::io::BufReader::new(stream.take(MAX_LINE_BYTES)).lines();
+    let line = tokio::time::timeout(REQUEST_TIMEOUT, lines.next_line()).await??;
+    Ok(serde_json::from_str(&line.unwrap_or_default())?)
+}
+
+/// Writes one line to a front, within [`REQUEST_TIMEOUT`].
+pub(crate) async fn respond(stream: &mut tokio::net::UnixStream, message: &impl Serialize) -> Result<()> {
+    let mut line = Vec::new();
+    write_line(&mut line, message)?;
+    Ok(tokio::time::timeout(REQUEST_TIMEOUT, stream.write_all(&line)).await??)
 }
 
 /// Writes one line.

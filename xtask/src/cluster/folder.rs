@@ -16,17 +16,17 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use raftd_local::cargo::target_directory;
 use raftd_local::certificates;
 use raftd_local::log::last_lines;
+use raftd_local::patience::within;
 use raftd_local::ports::is_free;
 
 use super::formation::Formation;
 
-/// How often, and at what interval, a port is tried while servers of an earlier run are ending.
-const PORT_TRIES: u32 = 40;
-const PORT_TRY_INTERVAL: Duration = Duration::from_millis(50);
+/// How long a port is tried, since servers of an earlier run may still be ending.
+const PORT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The name of a cluster and its folder.
 #[derive(Clone, Debug)]
@@ -194,26 +194,6 @@ impl Folder {
         let lines = last_lines(&self.log_file(id), 12).unwrap_or_else(|error| format!("(no log: {error})\n"));
         lines.lines().map(|line| format!("    {line}\n")).collect()
     }
-
-    /// Removes the data of a node that is not running. Its log stays.
-    ///
-    /// # Errors
-    /// If a file cannot be removed.
-    pub(crate) fn remove_data(&self, id: u64) -> Result<()> {
-        let path = self.data_directory(id);
-        match fs::remove_dir_all(&path) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-            removed => removed.with_context(|| format!("cannot remove {}", path.display())),
-        }
-    }
-
-    /// Removes the cluster's folder. The caller holds the lock.
-    ///
-    /// # Errors
-    /// If a file cannot be removed.
-    pub(crate) fn remove(&self) -> Result<()> {
-        fs::remove_dir_all(&self.path).with_context(|| format!("cannot remove {}", self.path.display()))
-    }
 }
 
 fn open_lock(path: &Path) -> Result<File> {
@@ -234,17 +214,11 @@ fn lock_ports(path: &Path) -> Result<File> {
 /// Checks the ports before the servers bind them, for an error that says what to do.
 fn check_ports_free(formation: &Formation) -> Result<()> {
     for (id, address) in &formation.nodes {
-        let mut tries = PORT_TRIES;
-        while !is_free(address) {
-            tries -= 1;
-            if tries == 0 {
-                bail!(
-                    "{address}, the address of node {id}, is in use by another program; stop that program, or start a cluster \
-                     with another --name (an existing cluster keeps its addresses)"
-                );
-            }
-            std::thread::sleep(PORT_TRY_INTERVAL);
-        }
+        ensure!(
+            within(PORT_TIMEOUT, || is_free(address), |is_free| *is_free).is_ok(),
+            "{address}, the address of node {id}, is in use by another program; stop that program, or start a cluster \
+             with another --name (an existing cluster keeps its addresses)"
+        );
     }
     Ok(())
 }

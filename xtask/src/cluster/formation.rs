@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, Result, bail, ensure};
+use raftd_local::System;
 use raftd_local::ports::is_free;
 use serde::{Deserialize, Serialize};
 
@@ -71,8 +72,7 @@ impl Formation {
 
     /// The value of `--cluster`; `None` once the members have changed, as it would name the wrong ones.
     pub(crate) fn cluster_list(&self) -> Option<String> {
-        let items: Vec<String> = self.nodes.iter().map(|(id, address)| format!("{id}={address}")).collect();
-        self.changes.is_none().then(|| items.join(","))
+        self.changes.is_none().then(|| System::Raftd.list(&self.nodes))
     }
 
     /// The address of a node.

@@ -10,6 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::str::FromStr;
+use std::sync::Arc;
 use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
@@ -144,22 +145,23 @@ pub(crate) enum LinkChange {
 
 /// The proxies for all links of a cluster.
 pub(crate) struct Links {
-    proxies: BTreeMap<Link, Proxy>,
+    proxies: BTreeMap<Link, Arc<Proxy>>,
 }
 
 impl Links {
     /// Opens a proxy for each link that the cluster can ever have.
     ///
     /// # Errors
-    /// If the system is out of ports, threads or file descriptors.
-    pub(crate) fn open(formation: &Formation) -> Result<Self> {
+    /// If the system is out of ports or file descriptors.
+    pub(crate) async fn open(formation: &Formation) -> Result<Self> {
         let mut proxies = BTreeMap::new();
         let nodes = formation.possible_nodes();
         for (&to, address) in &nodes {
             let target: SocketAddr =
                 address.parse().with_context(|| format!("invalid address of node {to}: {address}"))?;
             for &from in nodes.keys().filter(|from| **from != to) {
-                let proxy = Proxy::open(format!("link {from}>{to}"), target)
+                let proxy = Proxy::open(target)
+                    .await
                     .with_context(|| format!("cannot open the link from node {from} to node {to}"))?;
                 proxies.insert(Link { from, to }, proxy);
             }
@@ -170,19 +172,19 @@ impl Links {
     /// The address that node `id` dials for each possible peer.
     pub(crate) fn dialled_by(&self, id: u64) -> impl Iterator<Item = (u64, SocketAddr)> {
         let own = self.proxies.iter().filter(move |(link, _)| link.from == id);
-        own.map(|(link, proxy)| (link.to, proxy.address()))
+        own.map(|(link, proxy)| (link.to, proxy.address))
     }
 
     /// Changes links at the same time, and returns those that were different before. When this returns, the change is in force.
     ///
     /// # Errors
-    /// If a delay is too long, or a proxy has ended.
-    pub(crate) fn change(&mut self, links: &BTreeSet<Link>, change: LinkChange) -> Result<Vec<Link>> {
+    /// If a delay is too long.
+    pub(crate) fn change(&self, links: &BTreeSet<Link>, change: LinkChange) -> Result<Vec<Link>> {
         if let LinkChange::Delay { ms } = change {
             ensure!(ms <= MAX_DELAY_MS, "invalid delay of {ms} ms: expected at most {MAX_DELAY_MS}");
         }
         let mut changed = Vec::new();
-        for (link, proxy) in self.proxies.iter_mut().filter(|(link, _)| links.contains(link)) {
+        for (link, proxy) in self.proxies.iter().filter(|(link, _)| links.contains(link)) {
             let condition = match change {
                 LinkChange::Cut => Condition { is_cut: true, ..proxy.condition() },
                 LinkChange::Heal => {
@@ -192,11 +194,11 @@ impl Links {
                 LinkChange::Delay { ms } => Condition { delay_ms: ms, ..proxy.condition() },
             };
             if condition != proxy.condition() {
-                proxy.request(condition)?;
-                changed.push((*link, proxy));
+                proxy.set(condition)?;
+                changed.push(*link);
             }
         }
-        changed.into_iter().map(|(link, proxy)| proxy.confirm().map(|()| link)).collect()
+        Ok(changed)
     }
 
     /// Makes a link drop its next message of a kind, instead of any that it was to drop before.
@@ -273,9 +275,9 @@ mod tests {
         assert_eq!(in_words(&Selection::resolve(None, &Formation::at(7000, 1)).unwrap()), None);
     }
 
-    #[test]
-    fn cuts_and_delays_add_up_until_they_are_healed() {
-        let mut links = Links::open(&three()).unwrap();
+    #[tokio::test]
+    async fn cuts_and_delays_add_up_until_they_are_healed() {
+        let links = Links::open(&three()).await.unwrap();
         let select = |text: &str| resolve(&text.parse().unwrap()).unwrap();
         for (cut, words) in [("3>1", "3>1"), ("1>2", "1>2, 3>1"), ("1-3", "1>2, 1-3"), ("2>1", "1-2, 1-3")] {
             assert_eq!(links.change(&select(cut), LinkChange::Cut).unwrap().len(), 1, "only changes are returned");
@@ -288,11 +290,11 @@ mod tests {
         assert_eq!(links.all_delayed(), [(Link { from: 1, to: 2 }, MAX_DELAY_MS)]);
     }
 
-    #[test]
-    fn each_node_dials_each_possible_peer_at_an_address_of_its_own() {
-        let links = Links::open(&three()).unwrap();
+    #[tokio::test]
+    async fn each_node_dials_each_possible_peer_at_an_address_of_its_own() {
+        let links = Links::open(&three()).await.unwrap();
         assert!(links.dialled_by(2).map(|(peer, _)| peer).eq([1, 3, 4, 5, 6, 7, 8, 9]));
-        let addresses: BTreeSet<SocketAddr> = links.proxies.values().map(Proxy::address).collect();
+        let addresses: BTreeSet<SocketAddr> = links.proxies.values().map(|proxy| proxy.address).collect();
         assert_eq!(addresses.len(), 9 * 8);
     }
 }

@@ -5,8 +5,8 @@
 //! - the *front*, which the user started. It builds the programs, waits for a leader, prints, and runs the REPL ([`front`],
 //!   [`command`]). Faults are commands in another terminal, or at the prompt of that REPL ([`action`], [`prompt`]);
 //! - the *supervisor*, in a session of its own, so that Ctrl-C does not reach it. It starts the servers and signals them
-//!   ([`supervisor`], [`nodes`], [`server`]), adds and removes members ([`members`]), and records what it did ([`faults`]);
-//! - the *servers*, which end with the supervisor ([`crate::child`]).
+//!   ([`supervisor`], [`nodes`]), adds and removes members ([`members`]), and records what it did ([`faults`]);
+//! - the *servers*, which end with the supervisor.
 //!
 //! The front holds the writing end of a pipe that the supervisor reads: the *lifeline*. However the front ends, the pipe closes and
 //! the supervisor stops the servers. Only `--detach` lets them outlive the front.
@@ -15,8 +15,9 @@
 //! ([`links`], [`proxy`]), or lose a single message ([`sieve`]).
 //!
 //! All files lie in one folder ([`folder`]). The supervisor holds its lock and serves the control socket, through which other terminals
-//! reach it ([`control`]). The live view reaches that socket through a gateway ([`http`]).
+//! reach it ([`control`]). The live view reaches it over HTTP ([`http`]).
 
+mod accept;
 mod action;
 mod command;
 mod control;
@@ -25,15 +26,12 @@ mod folder;
 mod formation;
 mod front;
 mod http;
-mod lane;
 mod links;
 mod members;
 mod nodes;
 mod prompt;
 mod proxy;
-mod server;
 mod sieve;
-mod signals;
 mod supervisor;
 mod view;
 

@@ -1,34 +1,39 @@
 //! The parent of a cluster's servers. It stops them and ends when its lifeline closes, or on `down`.
 //!
-//! One event loop waits for file descriptors: the lifeline, the control socket, and one for each server and for the current
-//! membership change. A request that takes time, a restart or a removal, is answered in a later iteration. The proxies of the links
-//! and the gateway of the live view have threads of their own. The servers are started by the thread of the loop, since the kernel
-//! kills them when the thread that started them ends.
+//! Each request is a task, so a restart or a removal delays no other. All tasks share one thread with the proxies and the controls.
 
-use std::collections::BTreeMap;
+use std::cell::RefCell;
 use std::fs::File;
-use std::io::stdin;
+use std::io::{stdin, stdout};
 use std::os::fd::AsFd;
-use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::time::Instant;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
 
-use anyhow::{Context, Result, anyhow, bail, ensure};
-use raftd_local::wait::wait_readable;
+use anyhow::{Context, Result, bail, ensure};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use tokio::io::AsyncReadExt;
+use tokio::net::unix::pipe;
+use tokio::net::{UnixListener, UnixStream};
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::sync::mpsc;
+use tokio::task::{JoinSet, LocalSet};
+use tokio::time::{Instant, timeout_at};
 
-use super::control::{self, Event, Reply, Report, Request};
+use super::control::{self, Reply, Report, Request};
 use super::folder::Folder;
-use super::http::Gateway;
+use super::http::{Call, Gateway};
 use super::links::{LinkChange, Selection};
-use super::members::{Changes, Outcome};
+use super::members::{self, Changes};
 use super::nodes::Nodes;
-use super::server::{End, Server};
 use super::view;
 
 /// The most fronts that are notified when servers end.
 const MAX_WATCHERS: usize = 16;
+/// After SIGTERM a server transfers leadership, drains its requests and syncs; one that takes longer is killed.
+const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The arguments of the hidden subcommand `supervise`. Its standard input is the lifeline.
 #[derive(clap::Args)]
@@ -63,64 +68,37 @@ fn raise_open_file_limit() {
 ///
 /// # Errors
 /// If the system fails it later.
-pub(crate) fn supervise(arguments: &SuperviseArguments) -> Result<ExitCode> {
+#[tokio::main(flavor = "current_thread")]
+pub(crate) async fn supervise(arguments: &SuperviseArguments) -> Result<ExitCode> {
     // Ctrl-C on the terminal reaches the processes of its session only.
     rustix::process::setsid().context("cannot create a session")?;
     raise_open_file_limit();
-    match Supervisor::start(arguments) {
-        Ok(supervisor) => {
-            control::write_line(std::io::stdout(), &done("started"))?;
-            supervisor.run()?;
-            Ok(ExitCode::SUCCESS)
-        }
+    let (supervisor, calls) = match Supervisor::start(arguments).await {
+        Ok(started) => started,
         Err(error) => {
-            control::write_line(std::io::stdout(), &Reply::Failed { message: format!("{error:#}") })?;
-            Ok(ExitCode::FAILURE)
+            control::write_line(stdout(), &Reply::Failed { message: format!("{error:#}") })?;
+            return Ok(ExitCode::FAILURE);
         }
-    }
+    };
+    supervisor.log("started");
+    control::write_line(stdout(), &done("started"))?;
+    LocalSet::new().run_until(Rc::new(supervisor).run(calls)).await?;
+    Ok(ExitCode::SUCCESS)
 }
 
 struct Supervisor {
     folder: Folder,
     raftctl: PathBuf,
-    nodes: Nodes,
+    nodes: RefCell<Nodes>,
     changes: Changes,
-    gateway: Gateway,
-    /// The requests that wait for a server to stop, by node ID.
-    restarts: BTreeMap<u64, Caller>,
-    /// The request that waits for a removal. There is one at a time, so that two cannot remove the last two nodes.
-    removal: Option<Caller>,
-    /// Why the latest attempt to change each member failed. It is logged when it changes.
-    obstacles: BTreeMap<u64, String>,
-    /// Fronts that are notified when servers end.
-    watchers: Vec<UnixStream>,
+    gateway: Arc<Gateway>,
     listener: UnixListener,
-    /// Whether to stop when the lifeline closes.
-    attached: bool,
     began: Instant,
-    /// Declared last: the next supervisor may start when all other fields are dropped.
     lock: File,
 }
 
-/// A request, and the connection that waits for its response.
-struct Caller {
-    request: Request,
-    stream: UnixStream,
-}
-
-/// What the loop waits for.
-#[derive(Clone, Copy)]
-enum Source {
-    /// The end of this node's server.
-    Server(u64),
-    /// The end of an attempt to change the members.
-    Change,
-    Lifeline,
-    Control,
-}
-
 impl Supervisor {
-    fn start(arguments: &SuperviseArguments) -> Result<Self> {
+    async fn start(arguments: &SuperviseArguments) -> Result<(Self, mpsc::Receiver<Call>)> {
         let folder = Folder::new(&arguments.name)?;
         let Some(lock) = control::lock(&folder)? else {
             bail!(
@@ -135,286 +113,213 @@ impl Supervisor {
             folder.use_tls()?;
         }
         let listener = control::listen(&folder)?;
-        let own = folder.clone();
-        let gateway = Gateway::open(folder.certificates().is_some(), move |request| control::exchange(&own, request))?;
-        formation.nodes.values().for_each(|address| gateway.allow_page_of(address));
-        let mut changes = Changes::default();
-        for id in formation.joining() {
-            changes.add(id, formation.address(id)?);
-        }
-        let supervisor = Self {
-            nodes: Nodes::start(folder.clone(), formation, arguments.raftd.clone())?,
-            folder,
-            raftctl: arguments.raftctl.clone(),
-            changes,
-            gateway,
-            restarts: BTreeMap::new(),
-            removal: None,
-            obstacles: BTreeMap::new(),
-            watchers: Vec::new(),
-            listener,
-            attached: true,
-            began: Instant::now(),
-            lock,
-        };
-        supervisor.log("started");
-        Ok(supervisor)
+        let (gateway, calls) = Gateway::open(folder.certificates().is_some()).await?;
+        formation.nodes.values().for_each(|address| gateway.guards.allow_page_of(address));
+        let nodes = RefCell::new(Nodes::start(folder.clone(), formation, arguments.raftd.clone()).await?);
+        let raftctl = arguments.raftctl.clone();
+        let changes = Changes::default();
+        Ok((Self { folder, raftctl, nodes, changes, gateway, listener, began: Instant::now(), lock }, calls))
     }
 
-    fn run(mut self) -> Result<()> {
-        loop {
-            for source in self.wait()? {
-                match source {
-                    Source::Server(id) => self.take_end(id)?,
-                    Source::Change => {
-                        let outcome = self.changes.finish_attempt(Instant::now())?;
-                        self.handle_outcome(outcome);
-                    }
-                    Source::Lifeline => {
-                        self.log("the lifeline closed");
-                        return self.stop_all();
-                    }
-                    Source::Control => {
-                        let Some(asker) = self.serve_one() else { continue };
-                        self.stop_all()?;
-                        // The next supervisor may start before `down` returns.
-                        drop(self.lock);
-                        return control::write_line(&asker, &done("all nodes stopped; their data is kept")).or(Ok(()));
-                    }
-                }
-            }
-            self.handle_deadlines(Instant::now())?;
-        }
-    }
-
-    /// Waits for events or the next deadline. The servers come first: the other events may replace or remove their processes.
-    fn wait(&self) -> Result<Vec<Source>> {
-        let (lifeline, now) = (stdin(), Instant::now());
-        let servers =
-            self.nodes.servers().filter_map(|server| Some((Source::Server(server.id()), server.end_source()?)));
-        let (sources, descriptors): (Vec<_>, Vec<_>) = servers
-            .chain(self.changes.end_source().map(|source| (Source::Change, source)))
-            .chain(self.attached.then(|| (Source::Lifeline, lifeline.as_fd())))
-            .chain([(Source::Control, self.listener.as_fd())])
-            .unzip();
-        let deadline = self.nodes.servers().filter_map(Server::stop_deadline).chain(self.changes.due(now)).min();
-        let timeout = deadline.map(|deadline| deadline.saturating_duration_since(now));
-        let ready = wait_readable(&descriptors, timeout).context("cannot wait for events")?;
-        Ok(sources.into_iter().zip(ready).filter_map(|(source, is_ready)| is_ready.then_some(source)).collect())
-    }
-
-    fn handle_deadlines(&mut self, now: Instant) -> Result<()> {
-        let has_passed = |deadline: Option<Instant>| deadline.is_some_and(|deadline| deadline <= now);
-        let overdue = self.nodes.servers().filter(|server| has_passed(server.stop_deadline()));
-        for id in overdue.map(Server::id).collect::<Vec<_>>() {
-            self.log(&format!("node {id} did not stop in time: killing it"));
-            self.take_end(id)?;
-        }
-        if has_passed(self.changes.due(now))
-            && let Some(outcome) = self.changes.start_attempt(view::raftctl(&self.report()), now)
-        {
-            self.handle_outcome(outcome);
+    async fn run(self: Rc<Self>, calls: mpsc::Receiver<Call>) -> Result<()> {
+        let asker = self.serve(calls).await?;
+        control::remove_socket(&self.folder);
+        let all = self.nodes.borrow().ids();
+        self.stop(&all).await?;
+        self.log("stopped");
+        // The next supervisor may start before `down` returns.
+        self.lock.unlock()?;
+        if let Some(mut asker) = asker {
+            let _ = control::respond(&mut asker, &done("all nodes stopped; their data is kept")).await;
         }
         Ok(())
     }
 
-    fn take_end(&mut self, id: u64) -> Result<()> {
-        self.nodes.take_end(id).map(|end| self.handle_end(id, end))
-    }
-
-    /// Notifies the watchers of a server's end, and completes its restart.
-    fn handle_end(&mut self, id: u64, end: End) {
-        let event = &Event { id, how: end.how, requested: end.requested };
-        self.log(&format!("node {} ended: {}", event.id, event.how));
-        // A watcher that does not read is dropped once its buffer is full.
-        self.watchers.retain(|watcher| control::write_line(watcher, event).is_ok());
-        if let Some(caller) = self.restarts.remove(&id) {
-            self.finish_restart(id, &caller);
+    /// Serves until the lifeline closes, or returns the connection that asks for `down`. That ends the requests in progress. The next
+    /// supervisor resumes the additions.
+    async fn serve(self: &Rc<Self>, mut calls: mpsc::Receiver<Call>) -> Result<Option<UnixStream>> {
+        let mut lifeline = pipe::Receiver::from_owned_fd(stdin().as_fd().try_clone_to_owned()?)?;
+        let mut is_attached = true;
+        let mut children = signal(SignalKind::child())?;
+        let mut ends = self.nodes.borrow().ends.subscribe();
+        let mut tasks = JoinSet::new();
+        for id in self.nodes.borrow().formation.joining() {
+            tasks.spawn_local(Rc::clone(self).promote(id));
+        }
+        loop {
+            self.nodes.borrow_mut().reap()?;
+            let this = Rc::clone(self);
+            tokio::select! {
+                _ = children.recv() => {}
+                Some(_) = tasks.join_next() => {}
+                Ok(end) = ends.recv() => self.log(&format!("node {} ended: {}", end.id, end.how)),
+                _ = lifeline.read_u8(), if is_attached => {
+                    self.log("the lifeline closed");
+                    return Ok(None);
+                }
+                Some((request, caller)) = calls.recv() => {
+                    tasks.spawn_local(this.answer(request, async |reply| _ = caller.send(reply)));
+                }
+                accepted = self.listener.accept() => {
+                    let Ok((mut stream, _)) = accepted else { continue };
+                    // A connection without a request only checks that the supervisor is running.
+                    let Ok(request) = control::read_request(&mut stream).await else { continue };
+                    is_attached &= request != Request::Detach;
+                    if request == Request::Down {
+                        return Ok(Some(stream));
+                    } else if request == Request::Events {
+                        tasks.spawn_local(this.report_ends(stream));
+                    } else {
+                        let respond = async move |reply| _ = control::respond(&mut stream, &reply).await;
+                        tasks.spawn_local(this.answer(request, respond));
+                    }
+                }
+            }
         }
     }
 
-    fn handle_outcome(&mut self, outcome: Outcome) {
-        let (id, result) = match outcome {
-            Outcome::Retrying { id, why } => {
-                if self.obstacles.insert(id, why.clone()).as_ref() != Some(&why) {
-                    self.log(&format!("retrying the membership change of node {id}: {why}"));
-                }
+    async fn report_ends(self: Rc<Self>, mut front: UnixStream) {
+        if self.nodes.borrow().ends.receiver_count() > MAX_WATCHERS {
+            return;
+        }
+        let mut ends = self.nodes.borrow().ends.subscribe();
+        while let Ok(end) = ends.recv().await {
+            if control::respond(&mut front, &end).await.is_err() {
                 return;
             }
-            Outcome::Promoted { id } => {
-                self.obstacles.remove(&id);
-                return match self.nodes.note_voter(id) {
-                    Ok(()) => self.log(&format!("node {id} is a voter")),
-                    Err(error) => self.log(&format!("node {id} is a voter, but {error:#}")),
-                };
-            }
-            Outcome::Removed { id } => (id, self.finish_removal(id)),
-            Outcome::NotRemoved { id, message } => (id, Err(anyhow!(message))),
-        };
-        self.obstacles.remove(&id);
-        if let Some(caller) = self.removal.take() {
-            self.respond(&caller, result);
         }
     }
 
-    /// Serves one connection. Returns it if it asked for `down`.
-    fn serve_one(&mut self) -> Option<UnixStream> {
-        let (stream, _) = self.listener.accept().ok()?;
-        // A connection without a request only checks that the supervisor is running.
-        let caller = Caller { request: control::read_request(&stream).ok()?, stream };
-        self.nodes.record_drops();
-        let result = match caller.request {
-            Request::Down => return Some(caller.stream),
-            Request::Events => {
-                self.watch(caller.stream);
-                return None;
+    /// Carries out a request, even if its caller has left.
+    async fn answer(self: Rc<Self>, request: Request, respond: impl AsyncFnOnce(Reply)) {
+        let reply =
+            self.execute(&request).await.unwrap_or_else(|error| Reply::Failed { message: format!("{error:#}") });
+        if request != Request::Status {
+            self.log(&format!("{request:?}: {reply:?}"));
+        }
+        respond(reply.clone()).await;
+        if let Reply::Added { id, .. } = reply {
+            self.promote(id).await;
+        }
+    }
+
+    async fn execute(&self, request: &Request) -> Result<Reply> {
+        let nodes = || self.nodes.borrow_mut();
+        let flag = self.folder.name_flag();
+        nodes().record_drops();
+        let message = match *request {
+            Request::Status => return Ok(Reply::Status(self.report())),
+            Request::Add => return self.add(),
+            Request::Down | Request::Events => bail!("only the control socket takes this request"),
+            Request::Detach => "the nodes keep running".to_owned(),
+            Request::Kill { id } => {
+                nodes().kill(id)?;
+                format!("node {id} killed; restart it on its data with `cargo xtask cluster restart {id}{flag}`")
             }
             Request::Restart { id } => {
-                self.begin_restart(id, caller);
-                return None;
+                ensure!(!nodes().is_stopping(id), "node {id} is restarting already; wait for that");
+                self.stop(&[id]).await?;
+                nodes().start_again(id)?;
+                format!("node {id} started")
+            }
+            Request::Pause { id } => nodes().pause(id).map(|()| format!("node {id} paused"))?,
+            Request::Resume { id } => nodes().resume(id).map(|()| format!("node {id} resumed"))?,
+            Request::Cut { ref cut } => {
+                nodes().change_links(Some(cut), LinkChange::Cut)?;
+                ensure!(nodes().ids().len() > 1, "nothing to cut: the cluster has only one node");
+                format!("{}; restore all links with `cargo xtask cluster heal{flag}`", cut.effect_of_cut())
+            }
+            Request::Heal { ref links } => {
+                nodes().change_links(links.as_ref(), LinkChange::Heal)?;
+                if links.is_some() { "link restored" } else { "all links restored" }.to_owned()
+            }
+            Request::Delay { ms, ref links } => self.delay(ms, links.as_ref())?,
+            Request::Drop { message, link } => {
+                nodes().drop_next(link, message)?;
+                format!("the next {message} from node {} to node {} will be dropped", link.from, link.to)
             }
             Request::Remove { id } => {
-                self.begin_removal(id, caller);
-                return None;
+                nodes().formation.address(id)?;
+                ensure!(nodes().ids().len() > 1, "node {id} is the last node; add another one first");
+                let words = ["remove", &id.to_string()];
+                self.changes.remove(id, || members::attempt(view::raftctl(&self.report()), &words)).await?;
+                nodes().remove(id)?;
+                format!("node {id} removed and stopped; its data is deleted")
             }
-            Request::Status => Ok(Reply::Status(self.report())),
-            Request::Detach => {
-                self.attached = false;
-                Ok(done("the nodes keep running"))
-            }
-            Request::Kill { id } => self.kill(id),
-            Request::Pause { id } => self.nodes.pause(id).map(|()| done(format!("node {id} paused"))),
-            Request::Resume { id } => self.nodes.resume(id).map(|()| done(format!("node {id} resumed"))),
-            Request::Cut { ref cut } => self.cut(cut),
-            Request::Heal { ref links } => self.heal(links.as_ref()),
-            Request::Delay { ms, ref links } => self.delay(ms, links.as_ref()),
-            Request::Drop { message, link } => self.nodes.drop_next(link, message).map(|()| {
-                done(format!("the next {message} from node {} to node {} will be dropped", link.from, link.to))
-            }),
-            Request::Add => self.add(),
         };
-        self.respond(&caller, result);
-        None
+        Ok(done(message))
     }
 
-    fn respond(&self, caller: &Caller, result: Result<Reply>) {
-        let reply = result.unwrap_or_else(|error| Reply::Failed { message: format!("{error:#}") });
-        if caller.request != Request::Status {
-            self.log(&format!("{:?}: {reply:?}", caller.request));
-        }
-        // If the front has left, its request was carried out all the same.
-        let _ = control::write_line(&caller.stream, &reply);
-    }
-
-    fn watch(&mut self, stream: UnixStream) {
-        if self.watchers.len() < MAX_WATCHERS && stream.set_nonblocking(true).is_ok() {
-            self.watchers.push(stream);
-        }
-    }
-
-    fn kill(&mut self, id: u64) -> Result<Reply> {
-        let end = self.nodes.kill(id)?;
-        self.handle_end(id, end);
-        let flag = self.folder.name_flag();
-        Ok(done(format!("node {id} killed; restart it on its data with `cargo xtask cluster restart {id}{flag}`")))
-    }
-
-    fn begin_restart(&mut self, id: u64, caller: Caller) {
-        match self.nodes.server(id) {
-            Err(error) => self.respond(&caller, Err(error)),
-            Ok(server) if server.stop_deadline().is_some() => {
-                self.respond(&caller, Err(anyhow!("node {id} is restarting already; wait for that")));
+    /// Stops servers at the same time, and waits for that.
+    async fn stop(&self, ids: &[u64]) -> Result<()> {
+        let mut children = signal(SignalKind::child())?;
+        let deadline = Instant::now() + STOP_TIMEOUT;
+        self.nodes.borrow_mut().reap()?;
+        ids.iter().try_for_each(|id| self.nodes.borrow_mut().request_stop(*id))?;
+        for &id in ids {
+            while self.nodes.borrow().is_stopping(id) {
+                if timeout_at(deadline, children.recv()).await.is_err() {
+                    self.log(&format!("node {id} did not stop in time: killing it"));
+                    self.nodes.borrow_mut().kill(id)?;
+                }
+                self.nodes.borrow_mut().reap()?;
             }
-            Ok(server) if server.has_process() => {
-                server.request_stop();
-                self.restarts.insert(id, caller);
-            }
-            Ok(_) => self.finish_restart(id, &caller),
         }
+        Ok(())
     }
 
-    fn finish_restart(&mut self, id: u64, caller: &Caller) {
-        let started = self.nodes.start_again(id);
-        self.respond(caller, started.map(|()| done(format!("node {id} started"))));
-    }
-
-    fn cut(&mut self, cut: &Selection) -> Result<Reply> {
-        self.nodes.change_links(Some(cut), LinkChange::Cut)?;
-        ensure!(self.nodes.formation().nodes.len() > 1, "nothing to cut: the cluster has only one node");
-        let flag = self.folder.name_flag();
-        Ok(done(format!("{}; restore all links with `cargo xtask cluster heal{flag}`", cut.effect_of_cut())))
-    }
-
-    fn heal(&mut self, links: Option<&Selection>) -> Result<Reply> {
-        self.nodes.change_links(links, LinkChange::Heal)?;
-        Ok(done(if links.is_some() { "link restored" } else { "all links restored" }))
-    }
-
-    fn delay(&mut self, ms: u32, links: Option<&Selection>) -> Result<Reply> {
-        self.nodes.change_links(links, LinkChange::Delay { ms })?;
+    fn delay(&self, ms: u32, links: Option<&Selection>) -> Result<String> {
+        self.nodes.borrow_mut().change_links(links, LinkChange::Delay { ms })?;
         let which = if links.is_some() { "that link" } else { "all links" };
         let flag = self.folder.name_flag();
-        Ok(done(match ms {
+        Ok(match ms {
             0 => format!("no delay on {which}"),
             _ => format!("messages on {which} arrive {ms} ms later; end that with `cargo xtask cluster heal{flag}`"),
-        }))
-    }
-
-    fn add(&mut self) -> Result<Reply> {
-        let id = self.nodes.add()?;
-        let address = self.nodes.formation().address(id)?;
-        self.gateway.allow_page_of(address);
-        self.changes.add(id, address);
-        Ok(Reply::Added {
-            id,
-            message: format!("node {id} started at {address}; it becomes a voter once it has caught up"),
         })
     }
 
-    fn begin_removal(&mut self, id: u64, caller: Caller) {
-        if let Err(error) = self.validate_removal(id) {
-            return self.respond(&caller, Err(error));
-        }
-        self.changes.remove(id, Instant::now());
-        self.removal = Some(caller);
+    fn add(&self) -> Result<Reply> {
+        let mut nodes = self.nodes.borrow_mut();
+        let id = nodes.add()?;
+        let address = nodes.formation.address(id)?;
+        self.gateway.guards.allow_page_of(address);
+        let message = format!("node {id} started at {address}; it becomes a voter once it has caught up");
+        Ok(Reply::Added { id, message })
     }
 
-    fn validate_removal(&self, id: u64) -> Result<()> {
-        self.nodes.formation().address(id)?;
-        ensure!(self.nodes.formation().nodes.len() > 1, "node {id} is the last node; add another one first");
-        ensure!(self.removal.is_none(), "another removal is in progress; retry when it is done");
-        Ok(())
-    }
-
-    fn finish_removal(&mut self, id: u64) -> Result<Reply> {
-        let had_process = self.nodes.server(id)?.has_process();
-        let removed = self.nodes.remove(id);
-        if had_process {
-            self.handle_end(id, End { how: "removed".to_owned(), requested: true });
-        }
-        removed.map(|()| done(format!("node {id} removed and stopped; its data is deleted")))
+    /// Makes an added node a voter, unless it is removed first.
+    async fn promote(self: Rc<Self>, id: u64) {
+        let mut obstacle = String::new();
+        let attempt = async || {
+            let Some(address) = self.nodes.borrow().formation.nodes.get(&id).cloned() else { return Ok(()) };
+            let words = ["add", &format!("{id}={address}"), "--wait"];
+            members::attempt(view::raftctl(&self.report()), &words).await.inspect_err(|failure| {
+                if failure.message != obstacle {
+                    obstacle.clone_from(&failure.message);
+                    self.log(&format!("retrying the membership change of node {id}: {obstacle}"));
+                }
+            })?;
+            match self.nodes.borrow_mut().note_voter(id) {
+                Ok(()) => self.log(&format!("node {id} is a voter")),
+                Err(error) => self.log(&format!("node {id} is a voter, but {error:#}")),
+            }
+            Ok(())
+        };
+        self.changes.add(attempt).await;
     }
 
     fn report(&self) -> Report {
+        let nodes = self.nodes.borrow();
         Report {
             certificates: self.folder.certificates(),
             raftctl: self.raftctl.clone(),
-            nodes: self.nodes.reports(),
-            cut: self.nodes.links().all_cut(),
-            delayed: self.nodes.links().all_delayed(),
-            dropping: self.nodes.links().all_dropping(),
-            faults: self.nodes.faults(),
-            controls: Some(self.gateway.controls()),
+            nodes: nodes.reports(),
+            cut: nodes.links.all_cut(),
+            delayed: nodes.links.all_delayed(),
+            dropping: nodes.links.all_dropping(),
+            faults: nodes.faults.events(),
+            controls: Some(self.gateway.guards.controls.clone()),
         }
-    }
-
-    fn stop_all(&mut self) -> Result<()> {
-        control::remove_socket(&self.folder);
-        // Kills the current attempt. The next supervisor resumes the additions.
-        self.changes = Changes::default();
-        self.nodes.stop_all()?;
-        self.log("stopped");
-        Ok(())
     }
 
     /// Standard error is the supervisor's log file. Times are relative to its start.

@@ -11,7 +11,7 @@ use anyhow::{Context, Result, anyhow};
 use raftd_local::cargo::{cargo, target_directory, workspace_root};
 use toml::{Table, Value};
 
-use crate::program::succeed;
+use crate::program::{remove_folder, succeed};
 
 /// The crates, and their names in a registry.
 const NAMES: [(&str, &str); 20] = [
@@ -44,9 +44,7 @@ const NAMES: [(&str, &str); 20] = [
 pub(super) fn package(verify: bool) -> Result<()> {
     let target = target_directory()?;
     let copy = target.join("package-source");
-    if copy.exists() {
-        fs::remove_dir_all(&copy).with_context(|| format!("cannot empty {}", copy.display()))?;
-    }
+    remove_folder(&copy)?;
     fs::create_dir_all(&copy).with_context(|| format!("cannot create {}", copy.display()))?;
     // Copies the licences, which are links in the workspace.
     succeed(Command::new("cp").arg("-rL").arg(workspace_root().join("crates")).arg(&copy))?;
@@ -56,9 +54,7 @@ pub(super) fn package(verify: bool) -> Result<()> {
         let folder = copy.join("crates").join(name);
         // These depend on other parts of the workspace.
         for left_out in ["benches", "examples", "tests"].map(|part| folder.join(part)) {
-            if left_out.exists() {
-                fs::remove_dir_all(&left_out).with_context(|| format!("cannot remove {}", left_out.display()))?;
-            }
+            remove_folder(&left_out)?;
         }
         let manifest = folder.join("Cargo.toml");
         rewrite(&manifest, &manifest, |parts| rename_package(parts, name, registry_name))?;

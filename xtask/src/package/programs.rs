@@ -8,7 +8,7 @@ use std::process::Command;
 use anyhow::{Context, Result};
 use raftd_local::cargo::{Profile, build, build_programs, cargo, target_directory, workspace_root};
 
-use crate::program::succeed;
+use crate::program::{remove_folder, succeed};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 const PROGRAMS: [&str; 2] = ["raftd", "raftctl"];
@@ -34,9 +34,7 @@ pub(super) fn package(is_debug: bool) -> Result<()> {
     // Apart, so that the tests replace no package that was meant for users.
     let target = if is_debug { target_directory()?.join("debug") } else { target_directory()? };
     let (work, packages) = (target.join("package-programs"), target.join("package"));
-    if work.exists() {
-        fs::remove_dir_all(&work).with_context(|| format!("cannot empty {}", work.display()))?;
-    }
+    remove_folder(&work)?;
     create_folder(&packages)?;
     let root = work.join("root");
     install(&root, is_debug)?;

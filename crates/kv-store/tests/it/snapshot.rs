@@ -90,7 +90,8 @@ fn long_chain_of_versions_is_split_into_pieces() {
     const SMALLEST_BYTES: usize = 29 + 4;
     let mut shop = Shop::new();
     shop.set("a", "").unwrap();
-    for number in 0..10_000 {
+    let versions = test_share::share(10_000) as usize;
+    for number in 0..versions {
         shop.set("k", &format!("{number:04}")).unwrap();
     }
     shop.set("z", "").unwrap();
@@ -105,7 +106,7 @@ fn long_chain_of_versions_is_split_into_pieces() {
         let limit = budget.max(1) + LARGEST_BYTES;
         assert!(rest.iter().all(|size| *size > 0 && *size < limit), "{budget}: {:?}", rest.iter().max());
         assert!(*last < limit + 16, "the checksum too");
-        assert!(sizes.len() >= 10_000 * SMALLEST_BYTES / limit, "{budget}: {}", sizes.len());
+        assert!(sizes.len() >= versions * SMALLEST_BYTES / limit, "{budget}: {}", sizes.len());
     }
 }
 

@@ -17,7 +17,7 @@ use crate::cluster::{Cluster, member_on, n};
 use crate::safety::Safety;
 
 /// The number of runs and their length.
-const SEEDS: u64 = 1_000;
+const SEEDS: u32 = 1_000;
 const STEPS: usize = 3_000;
 
 /// In this run entries were lost repeatedly before the faults ended.
@@ -537,8 +537,9 @@ fn run(seed: u64) -> Outcome {
 
 #[test]
 fn many_seeds() {
+    let seeds = u64::from(test_share::share(SEEDS));
     let mut total = Outcome::default();
-    for seed in (0..SEEDS).chain(LATE_TO_AGREE) {
+    for seed in (0..seeds).chain(LATE_TO_AGREE) {
         let outcome = run(seed);
         total.leaders_elected += outcome.leaders_elected;
         total.committed.0 += outcome.committed.0;
@@ -549,15 +550,16 @@ fn many_seeds() {
         total.switches += outcome.switches;
         total.states_lost += outcome.states_lost;
     }
-    // Runs without events would prove nothing.
-    assert!(total.leaders_elected as u64 > 2 * SEEDS, "{total:?}");
-    assert!(total.committed.0 > 20 * SEEDS, "{total:?}");
-    assert!(total.reads_answered > 10 * SEEDS, "{total:?}");
-    assert!(total.snapshots_installed > SEEDS / 4, "{total:?}");
-    assert!(total.changes_accepted > 2 * SEEDS, "{total:?}");
-    assert!(total.disks_wiped > SEEDS / 4, "{total:?}");
-    assert!(total.switches > SEEDS, "{total:?}");
-    assert!(total.states_lost > SEEDS, "{total:?}");
+    // Runs without events would prove nothing. A few seeds need not reach the average of all.
+    let scale = if seeds == u64::from(SEEDS) { seeds } else { seeds / 2 };
+    assert!(total.leaders_elected as u64 > 2 * scale, "{total:?}");
+    assert!(total.committed.0 > 20 * scale, "{total:?}");
+    assert!(total.reads_answered > 10 * scale, "{total:?}");
+    assert!(total.snapshots_installed > scale / 4, "{total:?}");
+    assert!(total.changes_accepted > 2 * scale, "{total:?}");
+    assert!(total.disks_wiped > scale / 4, "{total:?}");
+    assert!(total.switches > scale, "{total:?}");
+    assert!(total.states_lost > scale, "{total:?}");
 }
 
 #[test]

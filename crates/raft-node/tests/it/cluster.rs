@@ -256,6 +256,15 @@ pub(crate) trait WithLists {
         self.answer(request).unwrap().clone()
     }
 
+    /// Writes commands at the leader, and waits until each is applied.
+    #[track_caller]
+    fn write(&mut self, count: usize) {
+        for _ in 0..count {
+            let request = self.propose(self.current_leader().expect("there is a leader"));
+            applied_at(&self.wait_for_answer(request));
+        }
+    }
+
     /// Waits for a successful change, and returns the members.
     #[track_caller]
     fn wait_for_members(&mut self, request: Request) -> Members {

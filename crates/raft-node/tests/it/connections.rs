@@ -193,7 +193,7 @@ async fn clients_beyond_the_limit_are_rejected_until_a_slot_is_free() {
     let ConnectError::Refused { refusal, .. } = refused else { panic!("{refused}") };
     assert_eq!(refusal, HandshakeRefusal::TooManyConnections { limit: 1 });
     drop(first);
-    while connect(&address, Role::Client).await.is_err() {}
+    crate::trio::eventually(async || connect(&address, Role::Client).await.is_ok()).await;
     node.shutdown().await.unwrap();
 }
 

@@ -29,13 +29,6 @@ fn restart_with(cluster: &mut Cluster, id: NodeId, levels: FeatureLevels) {
     cluster.settle();
 }
 
-fn write(cluster: &mut Cluster, count: usize) {
-    for _ in 0..count {
-        let request = cluster.propose(cluster.leader());
-        assert!(matches!(cluster.wait_for_answer(request), Answer::Applied(_)), "{:?}", cluster.answer(request));
-    }
-}
-
 /// Whether every running server has applied the raise to `level`.
 fn is_at(cluster: &Cluster, level: u32) -> bool {
     let running = cluster.ids().into_iter().filter(|&id| cluster.is_running(id));
@@ -55,11 +48,11 @@ fn level_rises_once_the_last_member_is_upgraded() {
         cluster.run_for(ROUNDS);
         assert!(is_at(&cluster, 0));
         restart_with(&mut cluster, n(id), FeatureLevels::up_to(2));
-        write(&mut cluster, 3);
+        cluster.write(3);
     }
     assert!(cluster.run_until(|cluster| is_at(cluster, 2)));
     assert_eq!(blocked(&cluster), []);
-    write(&mut cluster, 3);
+    cluster.write(3);
     cluster.run_for(ROUNDS);
     let numbers = cluster.replica(n(1)).machine().numbers.clone();
     let of_level_0 = numbers.iter().take_while(|&&number| number & OF_LEVEL_1 == 0).count();
@@ -72,7 +65,7 @@ fn level_rises_once_the_last_member_is_upgraded() {
     for id in 1..=3 {
         restart_with(&mut cluster, n(id), FeatureLevels::up_to(2));
     }
-    write(&mut cluster, 1);
+    cluster.write(1);
     cluster.run_for(ROUNDS);
     assert!(is_at(&cluster, 2));
     assert_eq!(cluster.replica(n(3)).machine().numbers[..numbers.len()], numbers);
@@ -124,7 +117,7 @@ fn holding_a_level_that_is_passed_has_no_effect() {
     for id in [1, 3] {
         restart_with(&mut cluster, n(id), FeatureLevels::up_to(2));
     }
-    write(&mut cluster, 3);
+    cluster.write(3);
     cluster.run_for(ROUNDS);
     assert!(is_at(&cluster, 1));
     assert_eq!(blocked(&cluster), [(n(2), LevelBlockedReason::Held)]);
@@ -153,7 +146,7 @@ fn level_does_not_rise_while_a_member_is_down() {
 #[test]
 fn level_does_not_rise_while_states_differ() {
     let mut cluster = formed(&[0, 1, 1]);
-    write(&mut cluster, 1);
+    cluster.write(1);
     cluster.crash(n(1));
     cluster.program.levels.insert(n(1), FeatureLevels::up_to(1));
     cluster.program.memory_faults.insert(n(1), 0xBAD);
@@ -209,18 +202,18 @@ fn snapshot_restores_the_level() {
     cluster.start_all();
     cluster.settle();
     assert!(cluster.run_until(|cluster| is_at(cluster, 1)));
-    write(&mut cluster, 100);
+    cluster.write(100);
     // Lets the snapshots be taken and the logs be compacted.
     cluster.run_for(ROUNDS);
     // These entries are between the snapshot and the next configuration, which names the level again.
-    write(&mut cluster, 3);
+    cluster.write(3);
     cluster.add_joining_node(n(4), &[n(1), n(2), n(3)]);
     cluster.program.levels.insert(n(4), FeatureLevels::up_to(1));
     cluster.start(n(4));
     let added = cluster.add(n(4), true);
     assert!(matches!(cluster.wait_for_answer(added), Answer::Members(_)), "{:?}", cluster.answer(added));
     assert!(cluster.replica(n(4)).counters().snapshots_installed > 0);
-    write(&mut cluster, 3);
+    cluster.write(3);
     cluster.run_for(ROUNDS);
     assert_eq!(cluster.replica(n(4)).machine().numbers, cluster.replica(n(1)).machine().numbers);
     assert_eq!(cluster.replica(n(4)).counters().quarantines, 0, "not restored by the state check");

@@ -11,18 +11,10 @@ use crate::cluster::{Cluster, Step, WithLists, n};
 
 const SECTOR: usize = 512;
 
-/// Writes commands one after the other, each applied before the next.
-fn write(cluster: &mut Cluster, count: usize) {
-    for _ in 0..count {
-        let request = cluster.propose(cluster.leader());
-        assert!(matches!(cluster.wait_for_answer(request), Answer::Applied(_)));
-    }
-}
-
 /// Three stopped servers whose disks all hold the same log of many entries in several segments.
 fn stopped_after_writes(seed: u64) -> (Cluster, usize) {
     let mut cluster = Cluster::formed(3, seed);
-    write(&mut cluster, 60);
+    cluster.write(60);
     cluster.settle();
     let count = cluster.replica(cluster.leader()).machine().numbers.len();
     for id in cluster.ids() {
@@ -179,11 +171,11 @@ fn recovering_candidate_appends_entries_that_follow_its_log() {
         cluster.settle();
     }
     cluster.crash(n(1));
-    write(&mut cluster, 30);
+    cluster.write(30);
     cluster.run_for(Duration::from_secs(10));
     let taken = [n(2), n(3)].map(|id| cluster.replica(id).status().counters.snapshots_taken);
     assert_eq!(taken, [1, 0]);
-    write(&mut cluster, 1);
+    cluster.write(1);
     cluster.run_for(Duration::from_millis(50));
     let count = cluster.replica(n(3)).machine().numbers.len();
     cluster.crash_keeping(n(3), |versions| versions);
@@ -210,7 +202,7 @@ fn entries_that_do_not_help_a_candidate_are_sent_once() {
         let mut cluster = Cluster::formed(3, 10);
         cluster.crash(n(2));
         assert!(cluster.run_until(|cluster| cluster.agreed_leader().is_some_and(|leader| leader != n(2))));
-        write(&mut cluster, 60);
+        cluster.write(60);
         cluster.run_for(Duration::from_secs(1));
         for id in [n(1), n(3)] {
             cluster.crash_keeping(id, |versions| versions);
@@ -239,7 +231,7 @@ fn entries_that_do_not_help_a_candidate_are_sent_once() {
 #[test]
 fn lost_entries_that_were_never_replicated_do_not_block_an_election() {
     let mut cluster = Cluster::formed(3, 11);
-    write(&mut cluster, 20);
+    cluster.write(20);
     cluster.settle();
     let count = cluster.replica(cluster.leader()).machine().numbers.len();
     let mut leaders = Vec::new();
@@ -343,7 +335,7 @@ fn scrubbing_repairs_corruption_while_the_server_runs() {
     (cluster.config.scrub_interval, cluster.config.snapshot_threshold_bytes) = (Duration::from_secs(2), 1_000);
     cluster.start_all();
     assert!(cluster.run_until(|cluster| cluster.agreed_leader().is_some()));
-    write(&mut cluster, 60);
+    cluster.write(60);
     // Snapshots compact the log first; after that there are no writes.
     cluster.run_for(Duration::from_secs(1));
     let disk = cluster.server(n(2)).disk.clone();
@@ -373,7 +365,7 @@ fn corrupt_log_is_rewritten_with_all_its_entries() {
     cluster.config.scrub_interval = Duration::from_secs(2);
     cluster.start_all();
     assert!(cluster.run_until(|cluster| cluster.agreed_leader().is_some()));
-    write(&mut cluster, 20);
+    cluster.write(20);
     cluster.run_for(Duration::from_secs(1));
     let end = |cluster: &Cluster| cluster.replica(n(2)).raft().unwrap().log().last_position();
     let had = end(&cluster);
@@ -392,7 +384,7 @@ fn corrupt_log_is_rewritten_while_its_leader_appends() {
     cluster.config.scrub_interval = Duration::from_secs(2);
     cluster.start_all();
     cluster.settle();
-    write(&mut cluster, 20);
+    cluster.write(20);
     cluster.server(n(1)).disk.flip_bits("log-00000000000000000001", 600, 1);
     let limit = cluster.now.after(Duration::from_secs(60));
     while corruption_found(&cluster, n(1)) == 0 {
@@ -423,7 +415,7 @@ fn rejected_snapshot_is_scrubbed_and_replaced() {
     assert!(cluster.run_until(|cluster| cluster.agreed_leader().is_some()));
     let behind = cluster.follower();
     cluster.crash(behind);
-    write(&mut cluster, 60);
+    cluster.write(60);
     cluster.run_for(Duration::from_secs(1));
     let leader = cluster.leader();
     let disk = cluster.server(leader).disk.clone();

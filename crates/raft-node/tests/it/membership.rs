@@ -16,20 +16,10 @@ fn refused(refusal: ChangeRefusal) -> Answer {
     Answer::Failed(Failure::ChangeRefused(refusal))
 }
 
-/// Commits `count` commands.
-#[track_caller]
-fn write(cluster: &mut Cluster, count: usize) {
-    for _ in 0..count {
-        let leader = cluster.current_leader().expect("there is a leader");
-        let request = cluster.propose(leader);
-        assert!(matches!(cluster.wait_for_answer(request), Answer::Applied(_)), "{request}");
-    }
-}
-
 #[test]
 fn joining_node_becomes_a_learner_then_a_voter() {
     let mut cluster = Cluster::formed(3, 1);
-    write(&mut cluster, 5);
+    cluster.write(5);
     cluster.add_joining_node(n(4), &[n(2)]);
     cluster.start(n(4));
     cluster.run_for(Duration::from_secs(2));
@@ -47,7 +37,7 @@ fn joining_node_becomes_a_learner_then_a_voter() {
     // Now a majority is three of four, and n4 is one of them.
     let silent = cluster.ids().into_iter().find(|&id| id != leader && id != n(4)).unwrap();
     cluster.crash(silent);
-    write(&mut cluster, 1);
+    cluster.write(1);
     cluster.crash(n(4));
     let request = cluster.propose(leader);
     assert_ne!(cluster.wait_for_answer(request), Answer::Applied(Default::default()), "two of four commit nothing");
@@ -56,7 +46,7 @@ fn joining_node_becomes_a_learner_then_a_voter() {
 #[test]
 fn member_can_be_added_as_a_voter_with_one_request() {
     let mut cluster = Cluster::formed(1, 2);
-    write(&mut cluster, 20);
+    cluster.write(20);
     for id in [2, 3] {
         cluster.add_joining_node(n(id), &[n(1)]);
         cluster.start(n(id));
@@ -68,7 +58,7 @@ fn member_can_be_added_as_a_voter_with_one_request() {
 
     cluster.crash(n(1));
     cluster.wait_for_other_leader(n(1));
-    write(&mut cluster, 1);
+    cluster.write(1);
 }
 
 #[test]
@@ -109,13 +99,13 @@ fn only_the_leader_changes_the_members_one_change_at_a_time() {
 #[test]
 fn removed_leader_answers_the_request_and_steps_down() {
     let mut cluster = Cluster::formed(3, 5);
-    write(&mut cluster, 3);
+    cluster.write(3);
     let leader = cluster.leader();
     let removed = cluster.change(leader, MemberRequest::Remove { id: leader });
     let left = cluster.wait_for_members(removed);
     assert!(!left.voters.contains(&leader) && left.voters.len() == 2, "{left:?}");
     cluster.wait_for_other_leader(leader);
-    write(&mut cluster, 2);
+    cluster.write(2);
     cluster.run_for(Duration::from_secs(2));
     assert!(cluster.servers[&leader].events.contains(&NodeEvent::Removed), "{}", cluster.logged(leader));
     assert!(cluster.replica(leader).is_removed());
@@ -136,7 +126,7 @@ fn removed_leader_answers_the_request_and_steps_down() {
 fn member_with_a_wiped_disk_rejoins_as_a_learner_then_votes() {
     for wiped in [1, 2, 3].map(n) {
         let mut cluster = Cluster::formed(3, 6);
-        write(&mut cluster, 10);
+        cluster.write(10);
         let old = cluster.disk_id(wiped);
         cluster.crash(wiped);
         cluster.wipe(wiped);
@@ -158,7 +148,7 @@ fn member_with_a_wiped_disk_rejoins_as_a_learner_then_votes() {
         let leader = cluster.current_leader().unwrap();
         let other = cluster.ids().into_iter().find(|&id| id != leader && id != wiped).unwrap();
         cluster.crash(other);
-        write(&mut cluster, 1);
+        cluster.write(1);
     }
 }
 
@@ -166,7 +156,7 @@ fn member_with_a_wiped_disk_rejoins_as_a_learner_then_votes() {
 #[test]
 fn all_disks_can_be_replaced_one_after_the_other() {
     let mut cluster = Cluster::formed(3, 11);
-    write(&mut cluster, 5);
+    cluster.write(5);
     for _ in 0..2 {
         for wiped in [1, 2, 3].map(n) {
             cluster.crash(wiped);
@@ -183,7 +173,7 @@ fn all_disks_can_be_replaced_one_after_the_other() {
             cluster.wait_until_caught_up(wiped);
         }
     }
-    write(&mut cluster, 1);
+    cluster.write(1);
 }
 
 /// The next leader would wait for the old disk all over again.
@@ -220,7 +210,7 @@ fn disk_does_not_replace_a_member_that_is_alive() {
     cluster.run_for(Duration::from_secs(5));
     assert!(!cluster.configuration(leader).has(follower, DiskId(99)));
     assert_eq!(cluster.leader(), leader, "the leader is not disturbed");
-    write(&mut cluster, 1);
+    cluster.write(1);
 }
 
 /// §4.1: a server with an old configuration answers a candidate that it does not know.
@@ -233,7 +223,7 @@ fn voter_with_an_old_configuration_elects_a_newer_member() {
     cluster.crash(asleep);
     let added = cluster.add(n(4), true);
     cluster.wait_for_members(added);
-    write(&mut cluster, 3);
+    cluster.write(3);
 
     // A majority is three of four. Only n4 reaches both others, and the restarted server has an older log.
     let third = cluster.ids().into_iter().find(|&id| ![leader, asleep, n(4)].contains(&id)).unwrap();
@@ -242,14 +232,14 @@ fn voter_with_an_old_configuration_elects_a_newer_member() {
     cluster.start(asleep);
     assert!(!cluster.configuration(asleep).members().any(|(id, _)| id == n(4)), "it does not know n4");
     assert_eq!(cluster.wait_for_other_leader(leader), n(4));
-    write(&mut cluster, 1);
+    cluster.write(1);
 }
 
 #[test]
 fn joining_node_may_crash_at_any_step() {
-    for moment in 0..60 {
+    for moment in (0..60).step_by(test_share::stride()) {
         let mut cluster = Cluster::formed(3, 9);
-        write(&mut cluster, 5);
+        cluster.write(5);
         cluster.add_joining_node(n(4), &[n(1)]);
         cluster.start(n(4));
         let added = cluster.add(n(4), true);
@@ -296,7 +286,7 @@ fn address_can_change_and_a_removed_id_can_return_with_a_new_disk() {
 #[test]
 fn member_whose_volume_is_mounted_late_is_not_replaced() {
     let mut cluster = Cluster::formed(3, 12);
-    write(&mut cluster, 5);
+    cluster.write(5);
     let id = cluster.follower();
     let mounted = cluster.disk_id(id);
     cluster.crash(id);
@@ -318,7 +308,7 @@ fn member_whose_volume_is_mounted_late_is_not_replaced() {
 #[test]
 fn displaced_disk_reports_it_and_rejoins() {
     let mut cluster = Cluster::formed(3, 13);
-    write(&mut cluster, 5);
+    cluster.write(5);
     let id = cluster.follower();
     let old = cluster.disk_id(id);
     cluster.crash(id);
@@ -346,7 +336,7 @@ fn displaced_disk_reports_it_and_rejoins() {
     let leader = cluster.current_leader().unwrap();
     let other = cluster.ids().into_iter().find(|&other| other != leader && other != id).unwrap();
     cluster.crash(other);
-    write(&mut cluster, 1);
+    cluster.write(1);
 }
 
 /// An operator who adds the address of the new disk thereby replaces the old one.
@@ -380,5 +370,5 @@ fn address_is_rejected_unless_its_server_responds_there() {
     let other = ChangeRefusal::AnotherServer { id: follower, found: leader };
     assert_eq!(move_to(address_of(leader)), refused(other));
     assert_eq!(cluster.configuration(leader).member(follower).unwrap().address, address_of(follower));
-    write(&mut cluster, 1);
+    cluster.write(1);
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use raft_core::{DiskId, NodeId};
-use raft_node::{Answer, PeerIdentity, PeerMessage};
+use raft_node::{PeerIdentity, PeerMessage};
 
 use crate::cluster::{Cluster, WithLists, address_of, n};
 
@@ -24,12 +24,6 @@ fn addresses(cluster: &Cluster, at: NodeId) -> BTreeMap<NodeId, String> {
     cluster.configuration(at).members().map(|(id, member)| (id, member.address.clone())).collect()
 }
 
-#[track_caller]
-fn write(cluster: &mut Cluster) {
-    let request = cluster.propose(cluster.leader());
-    assert!(matches!(cluster.wait_for_answer(request), Answer::Applied(_)));
-}
-
 #[test]
 fn all_members_can_move_at_once_with_a_new_list() {
     let mut cluster = Cluster::formed(3, 1);
@@ -41,11 +35,11 @@ fn all_members_can_move_at_once_with_a_new_list() {
     cluster.start_all();
     assert!(cluster.logged(n(1)).contains("`NodeConfig::cluster` lists 1=elsewhere1:1"), "{}", cluster.logged(n(1)));
     cluster.settle();
-    write(&mut cluster);
+    cluster.write(1);
     assert!(cluster.run_until(|cluster| ids.iter().all(|&id| addresses(cluster, id) == listed)));
     let leader = cluster.leader();
     assert!(cluster.logged(leader).contains(&format!("{leader} has moved from {leader}:1 to {}", elsewhere(leader))));
-    write(&mut cluster);
+    cluster.write(1);
 }
 
 /// The others do not know the new address, so none of their messages reach it.
@@ -63,7 +57,7 @@ fn moved_member_announces_its_new_address() {
     assert_eq!(cluster.replica(leader).leader(), Some(leader), "the leader is not disturbed");
     cluster.heal();
     cluster.settle();
-    write(&mut cluster);
+    cluster.write(1);
 }
 
 #[test]
@@ -78,7 +72,7 @@ fn outdated_list_changes_no_address() {
     }
     cluster.start_all();
     cluster.settle();
-    write(&mut cluster);
+    cluster.write(1);
     cluster.run_for(Duration::from_secs(10));
     for &id in &ids {
         assert_eq!(addresses(&cluster, id), ids.iter().map(|&id| (id, address_of(id))).collect());

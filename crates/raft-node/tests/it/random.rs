@@ -272,8 +272,8 @@ fn result_of(run: &Run) -> RunResult {
 
 #[test]
 fn acknowledged_commands_survive_random_faults() {
-    const SEEDS: usize = 400;
     const THREADS: usize = 4;
+    let seeds = test_share::share(400) as usize;
     let run_seed = |seed: usize| {
         std::panic::catch_unwind(|| result_of(&play(seed as u64))).unwrap_or_else(|cause| {
             eprintln!("seed {seed} failed");
@@ -282,7 +282,7 @@ fn acknowledged_commands_survive_random_faults() {
     };
     // This is the crate's longest test by far, so it shares its seeds among threads.
     let results: Vec<RunResult> = std::thread::scope(|scope| {
-        let share = |first| scope.spawn(move || (first..SEEDS).step_by(THREADS).map(run_seed).collect::<Vec<_>>());
+        let share = |first| scope.spawn(move || (first..seeds).step_by(THREADS).map(run_seed).collect::<Vec<_>>());
         let threads: Vec<_> = (0..THREADS).map(share).collect();
         threads.into_iter().flat_map(|thread| thread.join().unwrap()).collect()
     });
@@ -292,8 +292,12 @@ fn acknowledged_commands_survive_random_faults() {
         total.snapshots_taken += result.snapshots_taken;
         total.snapshots_installed += result.snapshots_installed;
     }
-    assert!(total.acknowledged > SEEDS * 10, "the runs do something: {total:?}");
-    assert!(total.snapshots_taken > SEEDS && total.snapshots_installed > SEEDS / 10, "{total:?}");
+    assert!(total.acknowledged > seeds * 10, "the runs do something: {total:?}");
+    // A few seeds need not reach the average of all.
+    assert!(
+        total.snapshots_taken > seeds && total.snapshots_installed > seeds / 10 / test_share::stride(),
+        "{total:?}"
+    );
 }
 
 #[test]

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use raft_core::NodeId;
-use raft_node::{Answer, NoClients, NodeConfig, NodeEvent, Randomness, Server};
+use raft_node::{NoClients, NodeConfig, NodeEvent, Randomness, Server};
 use raft_storage::{Identity, Snapshots};
 
 use crate::cluster::{Cluster, WithLists, n};
@@ -22,15 +22,8 @@ fn without_n3(count: usize) -> Cluster {
         cluster.settle();
     }
     cluster.crash(n(3));
-    write(&mut cluster, count);
+    cluster.write(count);
     cluster
-}
-
-fn write(cluster: &mut Cluster, count: usize) {
-    for _ in 0..count {
-        let request = cluster.propose(cluster.leader());
-        assert!(matches!(cluster.wait_for_answer(request), Answer::Applied(_)));
-    }
 }
 
 fn has_all(cluster: &Cluster, id: NodeId, count: usize) -> bool {

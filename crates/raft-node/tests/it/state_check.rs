@@ -52,13 +52,6 @@ fn is_healed(cluster: &Cluster, id: NodeId) -> bool {
             .all(|other| numbers(other) == numbers(id))
 }
 
-fn write(cluster: &mut Cluster, count: usize) {
-    for _ in 0..count {
-        let request = cluster.propose(cluster.leader());
-        assert!(matches!(cluster.wait_for_answer(request), Answer::Applied(_)), "{:?}", cluster.answer(request));
-    }
-}
-
 fn has_logged(cluster: &Cluster, id: NodeId, what: &str) -> bool {
     cluster.logged(id).contains(what)
 }
@@ -66,7 +59,7 @@ fn has_logged(cluster: &Cluster, id: NodeId, what: &str) -> bool {
 #[test]
 fn diverged_follower_is_quarantined_and_restored() {
     let mut cluster = with_faulty_memory(3, &[(3, FAULT)]);
-    write(&mut cluster, 5);
+    cluster.write(5);
     assert!(cluster.replica(n(3)).machine().numbers.contains(&FAULT), "not detected yet");
     assert!(cluster.run_until(|cluster| is_quarantined(cluster, n(3))));
     assert!(cluster.run_until(|cluster| is_healed(cluster, n(3))), "{}", cluster.logged(n(3)));
@@ -82,7 +75,7 @@ fn diverged_follower_is_quarantined_and_restored() {
 #[test]
 fn quarantined_server_serves_no_reads_and_still_acknowledges_entries() {
     let mut cluster = with_faulty_memory(3, &[(3, FAULT)]);
-    write(&mut cluster, 1);
+    cluster.write(1);
     assert!(cluster.run_until(|cluster| is_quarantined(cluster, n(3))));
     let refused = Some(&Answer::Failed(Failure::NoLeader));
     let (read, local) = (cluster.read(n(3)), cluster.read_local(n(3), 0));
@@ -92,7 +85,7 @@ fn quarantined_server_serves_no_reads_and_still_acknowledges_entries() {
     assert!(matches!(cluster.wait_for_answer(request), Answer::Applied(_)));
     // Its log and the leader's form a majority.
     cluster.crash(n(2));
-    write(&mut cluster, 3);
+    cluster.write(3);
     assert!(cluster.run_until(|cluster| is_healed(cluster, n(3))), "{}", cluster.logged(n(3)));
 }
 
@@ -100,7 +93,7 @@ fn quarantined_server_serves_no_reads_and_still_acknowledges_entries() {
 fn diverged_leader_transfers_leadership_and_is_restored() {
     let mut cluster = with_faulty_memory(3, &[(3, FAULT)]);
     lead(&mut cluster, n(3));
-    write(&mut cluster, 2);
+    cluster.write(2);
     assert!(cluster.run_until(|cluster| is_quarantined(cluster, n(3))));
     // It rejects commands, as it could not return their replies.
     if cluster.replica(n(3)).status().leader == Some(n(3)) && !cluster.replica(n(3)).is_transferring() {
@@ -109,7 +102,7 @@ fn diverged_leader_transfers_leadership_and_is_restored() {
     }
     assert!(cluster.run_until(|cluster| is_healed(cluster, n(3))), "{}", cluster.logged(n(3)));
     assert_ne!(cluster.leader(), n(3));
-    write(&mut cluster, 2);
+    cluster.write(2);
 }
 
 #[test]
@@ -119,7 +112,7 @@ fn snapshots_of_a_diverged_server_are_replaced() {
     cluster.program.memory_faults.insert(n(3), FAULT);
     cluster.start_all();
     cluster.settle();
-    write(&mut cluster, 12);
+    cluster.write(12);
     assert!(cluster.run_until(|cluster| cluster.replica(n(3)).status().counters.snapshots_taken > 0));
     assert!(cluster.run_until(|cluster| is_healed(cluster, n(3))), "{}", cluster.logged(n(3)));
     // It starts from the snapshot that restored it.
@@ -127,7 +120,7 @@ fn snapshots_of_a_diverged_server_are_replaced() {
     cluster.crash(n(3));
     cluster.start(n(3));
     cluster.settle();
-    write(&mut cluster, 1);
+    cluster.write(1);
     let request = cluster.read(n(3));
     cluster.wait_for_answer(request);
     assert!(!cluster.read_result(request).contains(&FAULT));
@@ -144,9 +137,9 @@ fn leader_with_an_invalid_snapshot_transfers_leadership_and_is_restored() {
     cluster.settle();
     lead(&mut cluster, n(1));
     cluster.crash(n(3));
-    write(&mut cluster, 30);
+    cluster.write(30);
     assert!(cluster.run_until(|cluster| cluster.replica(n(1)).status().counters.snapshots_taken > 0));
-    write(&mut cluster, 30);
+    cluster.write(30);
     cluster.start(n(3));
     assert!(cluster.run_until(|cluster| is_healed(cluster, n(1))), "{}", cluster.logged(n(1)));
     assert!(has_logged(&cluster, n(1), "cannot be restored (invalid number)"), "{}", cluster.logged(n(1)));
@@ -160,7 +153,7 @@ fn leader_with_an_invalid_snapshot_transfers_leadership_and_is_restored() {
 #[test]
 fn diverged_server_is_quarantined_again_after_a_restart() {
     let mut cluster = with_faulty_memory(3, &[(3, FAULT)]);
-    write(&mut cluster, 1);
+    cluster.write(1);
     assert!(cluster.run_until(|cluster| is_quarantined(cluster, n(3))));
     cluster.crash(n(3));
     cluster.start(n(3));
@@ -174,7 +167,7 @@ fn disagreement_without_a_majority_only_raises_an_alarm() {
         [(2, [(2, FAULT)].as_slice()), (3, &[(2, FAULT), (3, FAULT + 1)]), (4, &[(3, FAULT), (4, FAULT)])]
     {
         let mut cluster = with_faulty_memory(count, faulty);
-        write(&mut cluster, 3);
+        cluster.write(3);
         cluster.run_for(ROUNDS);
         for id in cluster.ids() {
             assert!(!is_quarantined(&cluster, id), "{id} of {count}: {}", cluster.logged(id));
@@ -185,7 +178,7 @@ fn disagreement_without_a_majority_only_raises_an_alarm() {
             );
         }
         // It is unknown which state is right, so the cluster continues.
-        write(&mut cluster, 1);
+        cluster.write(1);
     }
 }
 
@@ -193,7 +186,7 @@ fn disagreement_without_a_majority_only_raises_an_alarm() {
 fn divergence_is_detected_once_a_majority_can_compare() {
     let mut cluster = with_faulty_memory(3, &[(3, FAULT)]);
     cluster.crash(n(2));
-    write(&mut cluster, 1);
+    cluster.write(1);
     cluster.run_for(ROUNDS);
     // One hash against one.
     assert!(!is_quarantined(&cluster, n(3)));
@@ -226,7 +219,7 @@ fn comparison_counts_only_messages_of_members_and_the_leader() {
     let mut cluster = Cluster::formed(3, 7);
     let (leader, follower) = (cluster.leader(), cluster.follower());
     let others: Vec<NodeId> = cluster.ids().into_iter().filter(|&id| id != follower).collect();
-    write(&mut cluster, 1);
+    cluster.write(1);
     // The links are down, so only the messages of this test arrive.
     cluster.isolate(follower);
     let index = cluster.replica(follower).applied_index();
@@ -269,7 +262,7 @@ fn hashes_are_ignored_while_the_state_is_being_replaced() {
         cluster.with(n(3), |replica, now| replica.handle_peer(now, from, message, &mut || 1));
     };
     say(&mut cluster, 1, PeerMessage::CompareState { index: old });
-    write(&mut cluster, 20);
+    cluster.write(20);
     // A snapshot is in flight to it, as the others' logs are compacted. The round is still open.
     cluster.heal();
     let is_restoring = |cluster: &Cluster| cluster.replica(n(3)).status().is_restoring;
@@ -285,7 +278,7 @@ fn hashes_are_ignored_while_the_state_is_being_replaced() {
     assert!(!is_quarantined(&cluster, n(3)));
     // It still takes snapshots of its own.
     let taken = cluster.replica(n(3)).status().counters.snapshots_taken;
-    write(&mut cluster, 40);
+    cluster.write(40);
     assert!(cluster.run_until(|cluster| cluster.replica(n(3)).status().counters.snapshots_taken > taken));
     assert!(!has_logged(&cluster, n(3), "ALARM"), "{}", cluster.logged(n(3)));
 }

@@ -6,8 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use clap::{Parser, Subcommand, ValueEnum};
-use serde::Serialize;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::closed_loop::{self, Data, Plan};
 use crate::etcd::Etcd;
@@ -97,45 +96,49 @@ enum What {
 /// # Errors
 /// If the cluster is unreachable, or no request succeeds.
 pub fn main() -> Result<()> {
-    let Arguments { what, protocol, endpoints, servers } = Arguments::parse();
-    if let What::Floor { folder } = &what {
-        let floor = Echoes::start()?.measure(folder)?;
-        let us = |time: Duration| u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
-        return print(&json!({
-            "round_trip_us": us(floor.round_trip),
-            "on_one_core_us": us(floor.on_one_core),
-            "fdatasync_us": us(floor.sync),
-            "floor_us": us(floor.total()),
-        }));
+    let result =
+        tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(run(Arguments::parse()))?;
+    if !result.is_null() {
+        writeln!(std::io::stdout(), "{result}").context("cannot write to standard output")?;
     }
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    Ok(())
+}
+
+/// Runs a command line of the load generator in this process, and returns what it would print.
+pub async fn load(endpoints: &[String], line: &str) -> Result<Value> {
+    let line = format!("raftd-load --endpoints {} {line}", endpoints.join(","));
+    run(Arguments::try_parse_from(line.split_whitespace())?).await
+}
+
+async fn run(Arguments { what, protocol, endpoints, servers }: Arguments) -> Result<Value> {
     match protocol {
-        Protocol::Native => runtime.block_on(execute::<Raftd>(what, &endpoints, &servers)),
-        Protocol::Etcd => runtime.block_on(execute::<Etcd>(what, &endpoints, &servers)),
-        Protocol::Redis => runtime.block_on(execute::<Redis<false>>(what, &endpoints, &servers)),
-        Protocol::RedisWaitaof => runtime.block_on(execute::<Redis<true>>(what, &endpoints, &servers)),
+        Protocol::Native => execute::<Raftd>(what, &endpoints, &servers).await,
+        Protocol::Etcd => execute::<Etcd>(what, &endpoints, &servers).await,
+        Protocol::Redis => execute::<Redis<false>>(what, &endpoints, &servers).await,
+        Protocol::RedisWaitaof => execute::<Redis<true>>(what, &endpoints, &servers).await,
     }
 }
 
-async fn execute<T: Target>(what: What, endpoints: &[String], servers: &[Server]) -> Result<()> {
-    match what {
-        What::Run(plan) => print(&closed_loop::run::<T>(endpoints, plan, servers).await?),
-        What::Fill { data, at_once } => closed_loop::fill::<T>(endpoints, data, at_once).await,
-        What::Leader => print(&json!({ "leader": moments::until_elected::<T>(endpoints).await? })),
-        What::Gap { window_ms } => {
-            print(&moments::longest_gap::<T>(endpoints, Duration::from_millis(window_ms)).await?)
+async fn execute<T: Target>(what: What, endpoints: &[String], servers: &[Server]) -> Result<Value> {
+    Ok(match what {
+        What::Run(plan) => json!(closed_loop::run::<T>(endpoints, plan, servers).await?),
+        What::Fill { data, at_once } => closed_loop::fill::<T>(endpoints, data, at_once).await?.into(),
+        What::Leader => json!({ "leader": moments::until_elected::<T>(endpoints).await? }),
+        What::Gap { window_ms } => json!(moments::longest_gap::<T>(endpoints, Duration::from_millis(window_ms)).await?),
+        What::Mark { value } => moments::mark::<T>(endpoints, value).await?.into(),
+        What::UntilServed { served, value } => moments::until_served::<T>(endpoints, served, value).await?.into(),
+        What::BackUp => json!(moments::back_up::<T>(endpoints, servers).await?),
+        What::DeleteAll => T::connect(endpoints).await?.delete_all().await?.into(),
+        What::Compact => T::connect(endpoints).await?.compact().await?.into(),
+        What::Usage => json!(Usage::of(servers).map(|now| now.since(&now, 1))?),
+        What::Floor { folder } => {
+            let floor = tokio::task::spawn_blocking(move || Echoes::start()?.measure(&folder)).await??;
+            json!({
+                "round_trip_us": floor.round_trip.as_micros(),
+                "on_one_core_us": floor.on_one_core.as_micros(),
+                "fdatasync_us": floor.sync.as_micros(),
+                "floor_us": floor.total().as_micros(),
+            })
         }
-        What::Mark { value } => moments::mark::<T>(endpoints, value).await,
-        What::UntilServed { served, value } => moments::until_served::<T>(endpoints, served, value).await,
-        What::BackUp => print(&moments::back_up::<T>(endpoints, servers).await?),
-        What::DeleteAll => T::connect(endpoints).await?.delete_all().await,
-        What::Compact => T::connect(endpoints).await?.compact().await,
-        What::Usage => print(&Usage::of(servers).map(|now| now.since(&now, 1))?),
-        What::Floor { .. } => Ok(()),
-    }
-}
-
-fn print(line: &impl Serialize) -> Result<()> {
-    let text = serde_json::to_string(line)?;
-    writeln!(std::io::stdout(), "{text}").context("cannot write to standard output")
+    })
 }

@@ -29,7 +29,7 @@ use std::future::Future;
 use anyhow::{Result, bail};
 use bytes::Bytes;
 
-pub use command::main;
+pub use command::{load, main};
 pub use raftd::Raftd;
 pub use writers::Writers;
 

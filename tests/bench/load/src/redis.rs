@@ -13,6 +13,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use anyhow::{Context, Result, bail, ensure};
 use bytes::Bytes;
+use redis_resp::encode_request;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
 use tokio::sync::{mpsc, oneshot};
@@ -118,14 +119,14 @@ async fn serve(mut stream: BufReader<TcpStream>, mut waiting: mpsc::Receiver<Req
     let (mut batch, mut out) = (Vec::new(), Vec::new());
     while waiting.recv_many(&mut batch, usize::MAX).await > 0 {
         let needs_waitaof = batch.iter().any(|request| request.needs_waitaof);
-        batch.iter().for_each(|request| encode(&request.words, &mut out));
+        batch.iter().for_each(|request| encode_request(&request.words, &mut out));
         let mut reply_count = batch.len();
         if needs_waitaof {
             if WRITING.fetch_add(1, Ordering::Relaxed) == 0 {
-                encode(&["WAIT", "1", "0"].map(Bytes::from), &mut out);
+                encode_request(&["WAIT", "1", "0"], &mut out);
                 reply_count += 1;
             }
-            encode(&["WAITAOF", "1", "1", "0"].map(Bytes::from), &mut out);
+            encode_request(&["WAITAOF", "1", "1", "0"], &mut out);
             reply_count += 1;
         }
         stream.write_all(&out).await?;
@@ -138,16 +139,6 @@ async fn serve(mut stream: BufReader<TcpStream>, mut waiting: mpsc::Receiver<Req
         batch.drain(..).zip(replies).for_each(|(request, reply)| _ = request.reply.send(reply));
     }
     Ok(())
-}
-
-fn encode(words: &[Bytes], out: &mut Vec<u8>) {
-    let head = |kind: char, count: usize, out: &mut Vec<u8>| out.extend(format!("{kind}{count}\r\n").bytes());
-    head('*', words.len(), out);
-    for word in words {
-        head('$', word.len(), out);
-        out.extend_from_slice(word);
-        out.extend_from_slice(b"\r\n");
-    }
 }
 
 /// Reads a reply, and returns it if it is a string of any length. The items of a list must be numbers or statuses, and are skipped.

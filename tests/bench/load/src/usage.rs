@@ -9,10 +9,8 @@ use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
 use anyhow::{Context, Result};
+use raftd_local::usage::{cpu_time, number_after, peak_resident_bytes, resident_bytes};
 use serde::Serialize;
-
-/// A tick of `/proc/PID/stat` in µs: `USER_HZ` is 100 on all common architectures.
-const TICK_US: u64 = 10_000;
 
 /// A server process.
 #[derive(Clone, Debug)]
@@ -67,16 +65,14 @@ impl Usage {
         let mut usage = Self::default();
         for server in servers {
             let process = PathBuf::from(format!("/proc/{}", server.pid));
-            usage.cpu_us += cpu(&process)?;
+            usage.cpu_us += cpu_us(server.pid)?;
             usage
                 .loops_us
-                .push(of_threads(&process, "raft-node", |thread| number_after(&thread.join("schedstat"), ""))? / 1_000);
+                .push(of_threads(&process, "raft-node", |thread| number_after(thread.join("schedstat"), ""))? / 1_000);
             usage.snapshot_bytes +=
-                of_threads(&process, "snapshot", |thread| number_after(&thread.join("io"), "write_bytes:"))?;
-            let resident = number_after(&process.join("status"), "VmRSS:")? * 1_024;
-            usage.resident_bytes = usage.resident_bytes.max(resident);
-            let peak = number_after(&process.join("status"), "VmHWM:")? * 1_024;
-            usage.peak_resident_bytes = usage.peak_resident_bytes.max(peak);
+                of_threads(&process, "snapshot", |thread| number_after(thread.join("io"), "write_bytes:"))?;
+            usage.resident_bytes = usage.resident_bytes.max(resident_bytes(server.pid)?);
+            usage.peak_resident_bytes = usage.peak_resident_bytes.max(peak_resident_bytes(server.pid)?);
         }
         if let Some(server) = servers.first() {
             usage.disk_bytes = written_to_device(&server.folder)?;
@@ -109,21 +105,11 @@ pub(crate) fn per(part: u64, whole: u64) -> f64 {
 
 /// The CPU time of this process in µs.
 pub(crate) fn own_cpu() -> Result<u64> {
-    cpu(Path::new("/proc/self"))
+    cpu_us(std::process::id())
 }
 
-/// User and system time of a process in µs.
-fn cpu(process: &Path) -> Result<u64> {
-    let path = process.join("stat");
-    let text = fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))?;
-    cpu_in(&text).with_context(|| format!("{} has no times: {text}", path.display()))
-}
-
-fn cpu_in(stat: &str) -> Option<u64> {
-    // The name, in parentheses, may contain spaces. utime and stime are the 14th and 15th field, the 12th and 13th after it.
-    let (_, fields) = stat.rsplit_once(") ")?;
-    let mut times = fields.split(' ').skip(11).map(str::parse::<u64>);
-    Some((times.next()?.ok()? + times.next()?.ok()?) * TICK_US)
+fn cpu_us(pid: u32) -> Result<u64> {
+    Ok(cpu_time(pid)?.as_micros().try_into()?)
 }
 
 /// The sum of a count over the threads whose name contains `name`.
@@ -145,25 +131,9 @@ fn written_to_device(folder: &Path) -> Result<u64> {
     Ok(sectors * 512)
 }
 
-/// The number in the line that starts with `name`.
-fn number_after(path: &Path, name: &str) -> Result<u64> {
-    let text = fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
-    let line = text.lines().find_map(|line| line.strip_prefix(name));
-    let number = line.and_then(|rest| rest.split_whitespace().next()?.parse().ok());
-    number.with_context(|| format!("{} has no {name}", path.display()))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn the_name_of_a_process_may_contain_anything() {
-        let stat = "7 (a) (b c) S 1 7 7 0 -1 4194560 100 0 0 0 21 4 0 0 20 0 3 0 100 1 1";
-        assert_eq!(cpu_in(stat), Some(250_000));
-        assert_eq!(cpu_in("7 (x) S"), None);
-        assert!(own_cpu().is_ok());
-    }
 
     #[test]
     fn a_server_is_a_process_id_and_a_folder() {

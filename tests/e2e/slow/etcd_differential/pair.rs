@@ -60,9 +60,9 @@ impl Pair {
         // etcd gives up on a request after five seconds and two election timeouts, which is too soon for the full size on a busy
         // machine. A longer election timeout also delays its start, so the usual run keeps the default.
         let flags: &[&str] = if setting("ETCD_KEYS").is_some() { &["--election-timeout", "15000"] } else { &[] };
-        let (etcd, cluster) = (Etcd::start_program(version.program(), 1, flags)?, Cluster::start(1));
+        let (etcd, cluster) = (Etcd::start(version.program(), flags)?, Cluster::start(1));
         Some(Self {
-            etcd: Server::connect("etcd", etcd.endpoints().remove(0)).await,
+            etcd: Server::connect("etcd", etcd.address()).await,
             raftd: Server::connect("raftd", cluster.address(1)).await,
             protocol: Protocol::Grpc,
             revision: 1,

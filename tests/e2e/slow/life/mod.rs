@@ -8,10 +8,10 @@ mod site;
 
 use std::ops::Range;
 
+use raftd_local::System;
 use rand_core::{Rng, SeedableRng};
 use rand_pcg::Pcg64;
 
-use self::member::Flags;
 use self::site::Site;
 
 #[derive(Clone, Copy, Debug)]
@@ -34,7 +34,7 @@ fn seeds() -> Range<u64> {
     first.parse().unwrap()..end.parse().unwrap()
 }
 
-fn live(flags: Flags, seed: u64) {
+fn live(flags: System, seed: u64) {
     let mut random = Pcg64::seed_from_u64(seed);
     let mut steps = STEPS;
     steps.sort_by_cached_key(|_| random.next_u64());
@@ -64,10 +64,10 @@ fn live(flags: Flags, seed: u64) {
 
 #[test]
 fn a_cluster_with_its_own_flags_stays_one_and_loses_nothing() {
-    seeds().for_each(|seed| live(Flags::Native, seed));
+    seeds().for_each(|seed| live(System::Raftd, seed));
 }
 
 #[test]
 fn a_cluster_with_the_flags_of_etcd_stays_one_and_loses_nothing() {
-    seeds().for_each(|seed| live(Flags::Etcd, seed));
+    seeds().for_each(|seed| live(System::Etcd, seed));
 }

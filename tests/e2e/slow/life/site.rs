@@ -3,17 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use raftd_local::ports::Ports;
+use raftd_local::{Peers, Ports, System};
 use raftd_tests::patience::until;
 use raftd_tests::programs::{folder, output_of};
 use raftd_tests::{Ctl, raftd};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use super::member::{Flags, List, Member};
+use super::member::Member;
 
 pub(super) struct Site {
-    flags: Flags,
+    flags: System,
     members: BTreeMap<u64, Member>,
     /// The keys that were acknowledged, in base64.
     keys: BTreeSet<String>,
@@ -26,7 +26,7 @@ pub(super) struct Site {
 
 impl Site {
     /// Starts a first member that lists only itself, as kubeadm does.
-    pub(super) fn found(flags: Flags) -> Self {
+    pub(super) fn found(flags: System) -> Self {
         let (ports, folder) = (Ports::reserve().unwrap(), folder());
         let mut first = Member::new(flags, 1, &ports, folder.path());
         first.start();
@@ -50,11 +50,11 @@ impl Site {
     }
 
     fn add(&mut self, mut member: Member) {
-        if self.flags == Flags::Etcd {
+        if self.flags == System::Etcd {
             self.first().call("cluster/member/add", &json!({"peerURLs": [format!("http://{}", member.peers)]}));
         }
         member.start();
-        if self.flags == Flags::Native {
+        if self.flags == System::Raftd {
             self.add_and_wait(member.slot, &member);
         }
         self.members.insert(member.slot, member);
@@ -79,7 +79,7 @@ impl Site {
         self.add_and_wait(id, &self.members[&slot]);
 
         let other = self.slots().into_iter().find(|other| *other != slot).unwrap();
-        self.member(other).kill();
+        self.member(other).node.kill();
         self.check(&self.members[&slot]);
         self.member(other).start();
     }
@@ -89,7 +89,7 @@ impl Site {
         self.host += 1;
         let host = self.host;
         for &slot in slots {
-            self.member(slot).kill();
+            self.member(slot).node.kill();
             self.member(slot).move_to(host);
         }
 
@@ -97,10 +97,10 @@ impl Site {
         for &slot in slots {
             let member = self.member(slot);
             member.list.clone_from(&list);
-            member.joins &= flags == Flags::Etcd;
+            member.joins &= flags == System::Etcd;
             member.start();
         }
-        let lists_all = |listed: &String| list.iter().all(|(_, address)| listed.contains(address));
+        let lists_all = |listed: &String| list.values().all(|address| listed.contains(address));
         until(|| self.ctl().run(&["member", "list"]).json().to_string(), lists_all);
     }
 
@@ -110,8 +110,8 @@ impl Site {
         let remove = || self.ctl().run(&["member", "remove", &id.to_string()]);
         // A removal that has timed out may have taken place.
         until(remove, |answer| answer.code == 0 || !self.voters().contains(&json!(id)));
-        if self.flags == Flags::Etcd {
-            member.wait_for_its_exit();
+        if self.flags == System::Etcd {
+            assert!(member.node.wait().success());
         }
         member.lose_disk();
     }
@@ -125,14 +125,14 @@ impl Site {
         for member in &mut members {
             member.lose_disk();
             member.list.clone_from(&list);
-            member.joins = self.flags == Flags::Etcd;
+            member.joins = self.flags == System::Etcd;
         }
 
         let mut first = members.remove(0);
         let (id, cluster) = (first.slot.to_string(), format!("{}={}", first.slot, first.peers));
         let mut restore = raftd();
         restore.args(["restore", "--id", &id, "--cluster", &cluster]);
-        output_of(restore.arg("--from").arg(&backup).arg("--data-dir").arg(&first.data));
+        output_of(restore.arg("--from").arg(&backup).arg("--data-dir").arg(first.node.data()));
         first.joins = false;
         first.start();
         self.members.insert(first.slot, first);
@@ -181,7 +181,7 @@ impl Site {
         members["voters"].as_array().unwrap().clone()
     }
 
-    fn list(&self) -> List {
+    fn list(&self) -> Peers {
         self.members.values().map(|member| (member.slot, member.peers.clone())).collect()
     }
 

@@ -47,7 +47,7 @@ pub fn cargo() -> Command {
 pub enum Profile {
     /// As quickly as possible: unoptimised, and without optional features.
     Dev,
-    /// As `cargo test --workspace` builds, so that neither recompiles what the other has built.
+    /// As [`build_as_tested`].
     Test,
     /// As users build a release.
     Release,
@@ -62,17 +62,32 @@ pub fn build_programs(names: &[&str], profile: Profile) -> Result<Built> {
     let mut command = cargo();
     command.arg("build");
     match profile {
-        Profile::Dev => command.args(each_with("-p")),
-        // Cargo adds the features of the tests only if a test is among the targets.
-        Profile::Test => {
-            command.args(["--profile", "test", "--workspace", "--test", "process"]).args(each_with("--bin"))
-        }
+        // With the features of xtask, so that its dependencies are not compiled again.
+        Profile::Dev => command.args(each_with("-p")).args(["-p", "xtask"]),
+        Profile::Test => return build_as_tested("--bin", names),
         Profile::Release => command.arg("--release").args(each_with("-p")),
     };
     if crate::IS_PORTABLE {
         command.args(["--features", "portable"]);
     }
     build(&mut command)
+}
+
+/// Builds targets of a kind, such as `--bin`, in the profile of the running program and with the features of the tests. So neither
+/// this build nor `cargo test` compiles again what the other has built.
+pub fn build_as_tested(kind: &str, names: &[&str]) -> Result<Built> {
+    let this = std::env::current_exe()?;
+    let folder = this.ancestors().skip(1).find(|folder| !folder.ends_with("deps"));
+    let mut command = cargo();
+    // Cargo adds the features of the tests only if a test is among the targets.
+    command.args(["build", "--workspace", "--test", "process"]).args(names.iter().flat_map(|name| [kind, name]));
+    match folder.and_then(Path::file_name).and_then(|name| name.to_str()) {
+        // A benchmark measures the programs as users build them.
+        Some("release") if kind == "--bin" => return build_programs(names, Profile::Release),
+        Some("slow") => command.args(["--profile=slow", "--features=raftd/s3"]),
+        _ => command.arg("--profile=test"),
+    };
+    build(command.args(crate::IS_PORTABLE.then_some("--features=portable")))
 }
 
 /// Runs a `cargo build`, which prints its progress on standard error.

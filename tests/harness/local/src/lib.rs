@@ -1,31 +1,29 @@
 //! Servers and clients as processes on this machine: what `cargo xtask cluster`, the benches and the tests share.
 //!
-//! | module | does |
-//! |---|---|
-//! | [`cargo`] | builds the programs |
-//! | [`certificates`] | creates CAs and certificates |
-//! | [`hosts`] | creates hosts with a slow or faulty network between them |
-//! | [`log`] | reads the end of a log |
-//! | [`ports`] | reserves ports that no other cluster takes |
-//! | [`process`] | starts a process, waits for its `ready` line, signals it, and kills it when dropped |
-//! | [`skips`] | records the tests that this machine cannot run |
-//! | [`wait`] | waits for file descriptors, with a timeout |
+//! [`Server`] launches every real node, with the flags of its [`System`].
 //!
 //! The programs are run, never linked, so that `cargo xtask` compiles quickly.
 
 pub mod cargo;
 pub mod certificates;
+pub mod child;
 pub mod hosts;
 pub mod log;
+pub mod patience;
 mod platform;
 pub mod ports;
 pub mod process;
+mod server;
 pub mod skips;
+mod system;
+pub mod usage;
 pub mod wait;
 
 pub use hosts::Hosts;
 pub use ports::Ports;
 pub use process::Process;
+pub use server::Server;
+pub use system::{Peers, System};
 
 /// Whether the programs are built with their portable forms, although the system may have more.
 pub const IS_PORTABLE: bool = cfg!(feature = "portable");

@@ -9,7 +9,6 @@ mod system {
     use std::os::fd::{AsFd as _, BorrowedFd, OwnedFd};
     use std::process::Command;
 
-    use rustix::process::{Pid, PidfdFlags, pidfd_open};
     use rustix::thread::{LinkNameSpaceType, UnshareFlags, move_into_link_name_space};
     use tappers::Interface;
     use tappers::linux::Tun;
@@ -19,11 +18,6 @@ mod system {
         if std::env::var_os("MALLOC_CONF").is_none() {
             build.env("MALLOC_CONF", "thp:always");
         }
-    }
-
-    /// Returns a descriptor that is readable once the child has ended.
-    pub(crate) fn watch_end(child: Pid) -> io::Result<OwnedFd> {
-        Ok(pidfd_open(child, PidfdFlags::empty())?)
     }
 
     /// Moves this thread into a new network namespace.
@@ -55,24 +49,9 @@ mod system {
     use std::io;
     use std::os::fd::{BorrowedFd, OwnedFd};
     use std::process::Command;
-    use std::time::Duration;
-
-    use rustix::io::Errno;
-    use rustix::process::{Pid, WaitId, WaitIdOptions, waitid};
-
-    const STOPPED_INTERVAL: Duration = Duration::from_millis(20);
 
     /// Only Linux has transparent huge pages.
     pub(crate) fn compile_with_huge_pages(_build: &mut Command) {}
-
-    pub(crate) fn watch_end(child: Pid) -> io::Result<OwnedFd> {
-        let (end, running) = io::pipe()?;
-        std::thread::Builder::new().spawn(move || {
-            wait_without_reaping(child);
-            drop(running);
-        })?;
-        Ok(end.into())
-    }
 
     pub(crate) fn enter_new_namespace() -> io::Result<()> {
         Err(no_namespaces())
@@ -92,16 +71,5 @@ mod system {
 
     fn no_namespaces() -> io::Error {
         io::Error::new(io::ErrorKind::Unsupported, "only Linux has network namespaces")
-    }
-
-    fn wait_without_reaping(child: Pid) {
-        loop {
-            match waitid(WaitId::Pid(child), WaitIdOptions::EXITED | WaitIdOptions::NOWAIT) {
-                // macOS also reports a child that is merely stopped, and Linux one that is traced.
-                Ok(Some(status)) if status.stopped() || status.trapped() => std::thread::park_timeout(STOPPED_INTERVAL),
-                Err(Errno::INTR) => {}
-                Ok(_) | Err(_) => return,
-            }
-        }
     }
 }

@@ -9,6 +9,8 @@ use std::net::TcpListener;
 
 use anyhow::{Context, Result, bail};
 
+use crate::system::Peers;
+
 const FIRST_PORT: u16 = 12_000;
 const LAST_PORT: u16 = 32_000;
 /// Ports in a block: two for each node of the largest cluster.
@@ -48,6 +50,11 @@ impl Ports {
     pub fn address(&self, number: u64) -> String {
         let offset = u16::try_from(number).ok().filter(|offset| *offset < BLOCK);
         format!("127.0.0.1:{}", self.first + offset.expect("a block has ports for every node"))
+    }
+
+    /// The addresses of these nodes for their peers, each with the number ID + `offset`.
+    pub fn peers(&self, ids: impl IntoIterator<Item = u64>, offset: u64) -> Peers {
+        ids.into_iter().map(|id| (id, self.address(id + offset))).collect()
     }
 }
 

@@ -1,23 +1,20 @@
 //! One process, which ends with its owner.
 
 use std::io::{self, Read as _};
-use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
+use std::os::fd::AsFd;
 use std::process::{Child, ChildStdout, Command, ExitStatus};
 use std::time::Duration;
 
 use rustix::io::Errno;
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::platform::watch_end;
+use crate::patience::within;
 use crate::wait::wait_readable;
 
 /// A running process. Dropping it kills it with SIGKILL and waits for its end.
-///
-/// Its file descriptor is readable once the process has ended.
 #[derive(Debug)]
 pub struct Process {
     child: Child,
-    end: OwnedFd,
     /// From then on, its ID may belong to another process.
     is_reaped: bool,
 }
@@ -26,13 +23,9 @@ impl Process {
     /// Starts `command`.
     ///
     /// # Errors
-    /// If the program cannot be executed, or its end cannot be watched (Linux before 5.4).
+    /// If the program cannot be executed.
     pub fn start(command: &mut Command) -> io::Result<Self> {
-        let mut child = command.spawn()?;
-        let end = watch_end(Pid::from_child(&child)).inspect_err(|_| {
-            let _ = child.kill().and_then(|()| child.wait());
-        })?;
-        Ok(Self { child, end, is_reaped: false })
+        Ok(Self { child: command.spawn()?, is_reaped: false })
     }
 
     /// The process ID.
@@ -79,8 +72,9 @@ impl Process {
     /// # Errors
     /// If the system cannot wait for it.
     pub fn wait(&mut self, timeout: Duration) -> io::Result<Option<ExitStatus>> {
-        let has_ended = wait_readable(&[self.as_fd()], Some(timeout))?.contains(&true);
-        if has_ended { self.reap().map(Some) } else { Ok(None) }
+        let ended = within(timeout, || self.child.try_wait(), |status| !matches!(status, Ok(None)));
+        self.is_reaped |= ended.is_ok();
+        ended.unwrap_or(Ok(None))
     }
 
     /// Kills it with SIGKILL, unless it has ended already, and returns how it ended.
@@ -99,12 +93,6 @@ impl Process {
     pub fn reap(&mut self) -> io::Result<ExitStatus> {
         self.is_reaped = true;
         self.child.wait()
-    }
-}
-
-impl AsFd for Process {
-    fn as_fd(&self) -> BorrowedFd<'_> {
-        self.end.as_fd()
     }
 }
 

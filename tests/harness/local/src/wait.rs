@@ -12,20 +12,9 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 /// If the system cannot wait for one of them.
 pub fn wait_readable(sources: &[BorrowedFd<'_>], timeout: Option<Duration>) -> io::Result<Vec<bool>> {
     let mut polled: Vec<PollFd<'_>> = sources.iter().map(|source| PollFd::new(source, PollFlags::IN)).collect();
-    wait_ready(&mut polled, timeout)
-}
-
-/// Waits until one of `polled` is ready for what it is polled for, or broken, or until the timeout; returns which of them are.
-///
-/// # Errors
-/// If the system cannot wait for one of them.
-///
-/// # Panics
-/// If the timeout is longer than the system can express.
-pub fn wait_ready(polled: &mut [PollFd<'_>], timeout: Option<Duration>) -> io::Result<Vec<bool>> {
     let timeout = timeout.map(|timeout| Timespec::try_from(timeout).expect("timeouts are far below 2^63 seconds"));
     loop {
-        match poll(polled, timeout.as_ref()) {
+        match poll(&mut polled, timeout.as_ref()) {
             Ok(_) => return Ok(polled.iter().map(|source| !source.revents().is_empty()).collect()),
             Err(rustix::io::Errno::INTR) => {}
             Err(error) => return Err(error.into()),

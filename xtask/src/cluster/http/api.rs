@@ -1,13 +1,17 @@
 //! The JSON of `POST /control` (`xtask/README.md`), translated to and from the messages of the control socket.
 
+use hyper::StatusCode;
 use serde::Deserialize;
 use serde_json::{Value, json};
+use tokio::sync::{mpsc, oneshot};
 
-use super::Ask;
-use super::message::{Response, Status};
+use super::guards::Refusal;
 use crate::cluster::control::{NodeReport, ProcessState, Reply, Report, Request};
 use crate::cluster::links::{Link, Selection};
 use crate::cluster::sieve::MessageKind;
+
+/// A request for the supervisor, and the way back for its reply.
+pub(crate) type Call = (Request, oneshot::Sender<Reply>);
 
 /// The body of a request. Unknown fields are errors: with a misspelt `links`, `heal` and `delay` would apply to all links.
 #[derive(Deserialize)]
@@ -45,23 +49,24 @@ impl From<Action> for Request {
     }
 }
 
-/// Carries out a request, and responds with the state of the cluster after it.
-pub(super) fn respond(body: &[u8], ask: &Ask) -> Response {
-    let mut request = match serde_json::from_slice::<Action>(body) {
-        Ok(action) => Request::from(action),
-        Err(error) => {
-            let message = format!(r#"invalid request: {error}; send an object such as {{"do":"kill","id":2}}"#);
-            return Response::error(Status::BadRequest, &message);
-        }
-    };
+/// Carries out a request, and returns the state of the cluster after it.
+pub(super) async fn execute(body: &[u8], supervisor: &mpsc::Sender<Call>) -> Result<Value, Refusal> {
+    let action: Action = serde_json::from_slice(body).map_err(|error| {
+        let message = format!(r#"invalid request: {error}; send an object such as {{"do":"kill","id":2}}"#);
+        Refusal::new(StatusCode::BAD_REQUEST, message)
+    })?;
+    let mut request = Request::from(action);
     let mut added = None;
     loop {
-        match ask(&request) {
-            Ok(Reply::Status(report)) => return Response::Ok(state(&report, added)),
+        let (caller, reply) = oneshot::channel();
+        // A failure drops the caller, which the reply shows.
+        let _ = supervisor.send((request, caller)).await;
+        match reply.await {
+            Ok(Reply::Status(report)) => return Ok(state(&report, added)),
             Ok(Reply::Done { .. }) => {}
             Ok(Reply::Added { id, .. }) => added = Some(id),
-            Ok(Reply::Failed { message }) => return Response::error(Status::Conflict, &message),
-            Err(error) => return Response::error(Status::Unavailable, &format!("{error:#}")),
+            Ok(Reply::Failed { message }) => return Err(Refusal::new(StatusCode::CONFLICT, message)),
+            Err(_) => return Err(Refusal::new(StatusCode::SERVICE_UNAVAILABLE, "the cluster is stopping")),
         }
         request = Request::Status;
     }

@@ -10,24 +10,28 @@ use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use anyhow::{Result, anyhow};
+use hyper::{HeaderMap, Method, StatusCode};
 use subtle::ConstantTimeEq;
 
-use super::message::{HttpRequest, Response, Status};
 use crate::cluster::control::Controls;
 
 /// What a request must match.
-pub(super) struct Guards {
-    controls: Controls,
+pub(crate) struct Guards {
+    pub(crate) controls: Controls,
     scheme: &'static str,
     origins: Mutex<BTreeSet<String>>,
 }
 
-/// What to do with a request.
-pub(super) struct Verdict {
-    /// The page that may read the response, also an error.
-    pub(super) origin: Option<String>,
-    /// `None` if the request is to be carried out.
-    pub(super) response: Option<Response>,
+/// An error response. Its message says what to do.
+pub(super) struct Refusal {
+    pub(super) status: StatusCode,
+    pub(super) message: String,
+}
+
+impl Refusal {
+    pub(super) fn new(status: StatusCode, message: impl ToString) -> Self {
+        Self { status, message: message.to_string() }
+    }
 }
 
 impl Guards {
@@ -42,11 +46,8 @@ impl Guards {
         Ok(Self { controls, scheme: if uses_tls { "https" } else { "http" }, origins: Mutex::default() })
     }
 
-    pub(super) fn controls(&self) -> &Controls {
-        &self.controls
-    }
-
-    pub(super) fn allow_page_of(&self, address: &str) {
+    /// Accepts the page of the node at `address` from now on, also after its removal: the page stays open.
+    pub(crate) fn allow_page_of(&self, address: &str) {
         self.origins().extend(spellings(address).map(|address| format!("{}://{address}", self.scheme)));
     }
 
@@ -54,43 +55,40 @@ impl Guards {
         self.origins.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(super) fn validate(&self, request: &HttpRequest) -> Verdict {
-        let forbidden =
-            |message: &str| Verdict { origin: None, response: Some(Response::error(Status::Forbidden, message)) };
+    /// Returns the page that may read the response, also an error.
+    pub(super) fn check_origin(&self, headers: &HeaderMap) -> Result<Option<String>, Refusal> {
         let own = format!("127.0.0.1:{}", self.controls.port);
-        let host = request.header("host").unwrap_or_default();
+        let host = header(headers, "host").unwrap_or_default();
         if !spellings(&own).iter().any(|own| own.eq_ignore_ascii_case(&host)) {
-            return forbidden(&format!("unknown Host; send the request to {own}"));
+            return Err(Refusal::new(StatusCode::FORBIDDEN, format!("unknown Host; send the request to {own}")));
         }
-        let origin = request.header("origin");
+        let origin = header(headers, "origin");
         if origin.as_ref().is_some_and(|origin| !self.origins().contains(origin)) {
-            return forbidden("foreign Origin; open the address that `cargo xtask cluster status` prints");
+            let message = "foreign Origin; open the address that `cargo xtask cluster status` prints";
+            return Err(Refusal::new(StatusCode::FORBIDDEN, message));
         }
-        Verdict { origin, response: self.response_instead(request) }
+        Ok(origin)
     }
 
-    /// The response to a request that is not carried out.
-    fn response_instead(&self, request: &HttpRequest) -> Option<Response> {
-        let (status, message) = match (request.method.as_str(), request.path == "/control") {
-            (_, false) => (Status::NotFound, "unknown path; send POST /control"),
-            // A browser sends no token with it.
-            ("OPTIONS", true) => return Some(Response::Preflight),
-            ("POST", true) if !self.has_token(request) => (
-                Status::Unauthorized,
-                "the token is missing or wrong; each start of a cluster has a new one: open the address that \
-                 `cargo xtask cluster status` prints",
-            ),
-            ("POST", true) if !is_json(request) => {
-                (Status::UnsupportedMediaType, "send Content-Type: application/json")
-            }
-            ("POST", true) => return None,
-            (_, true) => (Status::MethodNotAllowed, "unsupported method; send POST /control"),
-        };
-        Some(Response::error(status, message))
+    pub(super) fn check_post(&self, method: &Method, headers: &HeaderMap) -> Result<(), Refusal> {
+        if method != Method::POST {
+            return Err(Refusal::new(StatusCode::METHOD_NOT_ALLOWED, "unsupported method; send POST /control"));
+        }
+        if !self.has_token(headers) {
+            let message = "the token is missing or wrong; each start of a cluster has a new one: open the address that \
+                           `cargo xtask cluster status` prints";
+            return Err(Refusal::new(StatusCode::UNAUTHORIZED, message));
+        }
+        let content_type = header(headers, "content-type").unwrap_or_default();
+        let media_type = content_type.split(';').next().unwrap_or_default();
+        if !media_type.trim().eq_ignore_ascii_case("application/json") {
+            return Err(Refusal::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "send Content-Type: application/json"));
+        }
+        Ok(())
     }
 
-    fn has_token(&self, request: &HttpRequest) -> bool {
-        request.header("authorization").unwrap_or_default().split_once(' ').is_some_and(|(scheme, token)| {
+    fn has_token(&self, headers: &HeaderMap) -> bool {
+        header(headers, "authorization").unwrap_or_default().split_once(' ').is_some_and(|(scheme, token)| {
             scheme.eq_ignore_ascii_case("bearer") && token.as_bytes().ct_eq(self.controls.token.as_bytes()).into()
         })
     }
@@ -101,7 +99,8 @@ fn spellings(address: &str) -> [String; 2] {
     [address.to_owned(), address.replace("127.0.0.1:", "localhost:")]
 }
 
-fn is_json(request: &HttpRequest) -> bool {
-    let content_type = request.header("content-type").unwrap_or_default();
-    content_type.split(';').next().is_some_and(|media_type| media_type.trim().eq_ignore_ascii_case("application/json"))
+/// Repeated headers are joined with commas (RFC 9110, 5.3), so that no guard accepts them.
+fn header(headers: &HeaderMap, name: &str) -> Option<String> {
+    let values = headers.get_all(name).iter().map(|value| String::from_utf8_lossy(value.as_bytes()).into_owned());
+    values.reduce(|all, value| format!("{all}, {value}"))
 }

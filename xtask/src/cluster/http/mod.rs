@@ -1,187 +1,156 @@
 //! The controls of the live view: `POST /control` on a loopback port of the supervisor.
 //!
-//! This is a gateway. It translates a page's requests into those of a terminal and sends them to the control socket ([`api`]), if they
-//! pass its [`guards`].
-//!
-//! One thread reads the requests of all connections without blocking, so that a silent one costs only its slot. A request that has
-//! passed the guards gets a thread, as the supervisor may take seconds to respond. A connection carries one request ([`message`]).
+//! If a page's request passes the [`guards`], it is translated into the request that a terminal would send ([`api`]). A connection
+//! carries one request.
 
 mod api;
 mod guards;
-mod message;
 #[cfg(test)]
 mod tests;
 
 use std::collections::VecDeque;
-use std::io::{self, Read, Write};
-use std::net::{Ipv4Addr, Shutdown, TcpListener, TcpStream};
-use std::os::fd::AsFd;
-use std::sync::Arc;
-use std::thread::JoinHandle;
-use std::time::{Duration, Instant};
+use std::pin::pin;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 use anyhow::{Context, Result};
-use raftd_local::wait::wait_readable;
+use http_body_util::BodyExt;
+use hyper::body::{Body, Incoming};
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper::{Method, Request, Response, StatusCode};
+use hyper_util::rt::TokioIo;
+use serde_json::{Value, json};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 
-use super::control::{Controls, Reply, Request};
-use guards::{Guards, Verdict};
-use message::{HttpRequest, Response, Status};
+use super::accept::{accept, listen};
+pub(crate) use api::Call;
+use guards::{Guards, Refusal};
 
-/// The most connections whose request is incomplete. A browser opens six; at the limit the oldest is closed.
-const MAX_READING: usize = 64;
+/// A browser opens six connections. At this limit the oldest is closed, unless its request is in progress.
+const MAX_CONNECTIONS: usize = 64;
 /// The most requests that wait for the supervisor.
 const MAX_SERVING: usize = 32;
-/// How long a client may take to send its request, and to accept the response.
+/// How long a client may take to send its request.
 const CLIENT_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long the thread pauses when the process is out of file descriptors.
-const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
+/// Browsers send under 2 KiB, plus the cookies of other programs on this host if a page asks for that.
+const MAX_HEAD_BYTES: usize = 16 * 1024;
+/// The longest request names 72 links, in under 1 KiB.
+const MAX_BODY_BYTES: u64 = 8 * 1024;
+/// How long a browser may reuse the response to a preflight. Chromium allows no more.
+const PREFLIGHT_MAX_AGE_SECONDS: u32 = 7200;
 
-/// Sends a request to the supervisor.
-type Ask = dyn Fn(&Request) -> Result<Reply> + Send + Sync;
+/// Filled once the request of a connection has been passed to the supervisor.
+type Slot = OnceLock<OwnedSemaphorePermit>;
 
-/// The supervisor's end of the gateway, which runs until the process ends.
+/// The server of the controls, which runs as long as the runtime.
 pub(crate) struct Gateway {
-    guards: Arc<Guards>,
+    pub(crate) guards: Guards,
+    supervisor: mpsc::Sender<Call>,
+    slots: Arc<Semaphore>,
 }
 
 impl Gateway {
-    /// Listens on a free port, with a new token. `ask` sends a request to the supervisor.
-    ///
-    /// # Errors
-    /// If the system has no port, thread or random bytes.
-    pub(crate) fn open(
-        uses_tls: bool,
-        ask: impl Fn(&Request) -> Result<Reply> + Send + Sync + 'static,
-    ) -> Result<Self> {
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).context("no port is free for the controls")?;
-        listener.set_nonblocking(true).context("cannot set up a listener")?;
-        let port = listener.local_addr().context("a listener has no address")?.port();
-        let guards = Arc::new(Guards::new(port, uses_tls)?);
-        let reader = Reader {
-            listener,
-            guards: Arc::clone(&guards),
-            ask: Arc::new(ask),
-            reading: VecDeque::new(),
-            serving: Vec::new(),
-        };
-        let run = move || {
-            let Err(error) = reader.run();
-            eprintln!("the controls of the live view ended: {error}");
-        };
-        std::thread::Builder::new().name("controls".to_owned()).spawn(run).context("cannot start a thread")?;
-        Ok(Self { guards })
+    /// Listens on a free port, with a new token. Also returns the requests for the supervisor.
+    pub(crate) async fn open(uses_tls: bool) -> Result<(Arc<Self>, mpsc::Receiver<Call>)> {
+        let listener = listen().await.context("no port is free for the controls")?;
+        let guards = Guards::new(listener.local_addr()?.port(), uses_tls)?;
+        let (supervisor, calls) = mpsc::channel(MAX_SERVING);
+        let gateway = Arc::new(Self { guards, supervisor, slots: Arc::new(Semaphore::new(MAX_SERVING)) });
+        tokio::spawn(Arc::clone(&gateway).accept_all(listener));
+        Ok((gateway, calls))
     }
 
-    /// Accepts the page of the node at `address` from now on, also after its removal: the page stays open.
-    pub(crate) fn allow_page_of(&self, address: &str) {
-        self.guards.allow_page_of(address);
-    }
-
-    /// What a page needs to reach the gateway.
-    pub(crate) fn controls(&self) -> Controls {
-        self.guards.controls().clone()
-    }
-}
-
-/// The thread that reads requests.
-struct Reader {
-    listener: TcpListener,
-    guards: Arc<Guards>,
-    ask: Arc<Ask>,
-    /// Oldest first.
-    reading: VecDeque<Connection>,
-    serving: Vec<JoinHandle<()>>,
-}
-
-struct Connection {
-    stream: TcpStream,
-    /// The request so far; `None` once it is answered. The rest is then discarded: closing with unread bytes resets the connection,
-    /// and the client may lose the response.
-    received: Option<Vec<u8>>,
-    deadline: Instant,
-}
-
-impl Reader {
-    fn run(mut self) -> io::Result<std::convert::Infallible> {
+    async fn accept_all(self: Arc<Self>, listener: TcpListener) {
+        let mut places: VecDeque<oneshot::Sender<()>> = VecDeque::new();
         loop {
-            let mut sources = vec![self.listener.as_fd()];
-            sources.extend(self.reading.iter().map(|connection| connection.stream.as_fd()));
-            let timeout = self.reading.front().map(|oldest| oldest.deadline.saturating_duration_since(Instant::now()));
-            let mut ready = wait_readable(&sources, timeout)?.into_iter();
-            let has_new = ready.next().unwrap_or(false);
-            for (connection, is_ready) in std::mem::take(&mut self.reading).into_iter().zip(ready) {
-                let open = if is_ready { self.read(connection) } else { Some(connection) };
-                self.reading.extend(open.filter(|connection| Instant::now() < connection.deadline));
+            let stream = accept(&listener).await;
+            places.retain(|place| !place.is_closed());
+            if places.len() == MAX_CONNECTIONS {
+                places.pop_front();
             }
-            if has_new {
-                self.accept();
-            }
+            let (place, evicted) = oneshot::channel();
+            places.push_back(place);
+            tokio::spawn(Arc::clone(&self).serve(stream, evicted));
         }
     }
 
-    fn accept(&mut self) {
-        match self.listener.accept().and_then(|(stream, _)| stream.set_nonblocking(true).map(|()| stream)) {
-            Ok(stream) => {
-                if self.reading.len() == MAX_READING {
-                    self.reading.pop_front();
-                }
-                let deadline = Instant::now() + CLIENT_TIMEOUT;
-                self.reading.push_back(Connection { stream, received: Some(Vec::new()), deadline });
-            }
-            Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
-            Err(error) => {
-                eprintln!("the controls accept no connections for {} ms: {error}", ACCEPT_PAUSE.as_millis());
-                std::thread::sleep(ACCEPT_PAUSE);
-            }
-        }
-    }
-
-    /// Reads once, and handles the request if it is complete. Returns the connection if there is more to read.
-    fn read(&mut self, mut connection: Connection) -> Option<Connection> {
-        let mut buffer = [0; 4096];
-        let count = match connection.stream.read(&mut buffer) {
-            Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Some(connection),
-            Ok(0) | Err(_) => return None,
-            Ok(count) => count,
-        };
-        let Some(received) = &mut connection.received else { return Some(connection) };
-        received.extend(buffer.iter().take(count));
-        match HttpRequest::parse(received) {
-            Ok(None) => Some(connection),
-            Ok(Some(request)) => self.handle(connection, request),
-            Err(response) => connection.respond_at_once(&response, None),
-        }
-    }
-
-    fn handle(&mut self, connection: Connection, request: HttpRequest) -> Option<Connection> {
-        let Verdict { origin, response } = self.guards.validate(&request);
-        self.serving.retain(|thread| !thread.is_finished());
-        let busy = || Response::error(Status::Unavailable, "too many requests are in progress; retry in a moment");
-        if let Some(response) = response.or_else(|| (self.serving.len() >= MAX_SERVING).then(busy)) {
-            return connection.respond_at_once(&response, origin.as_deref());
-        }
-        let (ask, mut stream) = (Arc::clone(&self.ask), connection.stream);
-        let serve = move || {
-            let response = api::respond(&request.body, &*ask).to_bytes(origin.as_deref());
+    async fn serve(self: Arc<Self>, mut stream: TcpStream, evicted: oneshot::Receiver<()>) {
+        let slot = Slot::new();
+        let mut exchange = pin!(async {
+            let mut http = http1::Builder::new();
+            http.keep_alive(false).half_close(true).title_case_headers(true).max_buf_size(MAX_HEAD_BYTES);
+            let service = service_fn(|request| self.respond(request, &slot));
             // If the page has left, its request was carried out all the same.
-            let _ = stream
-                .set_nonblocking(false)
-                .and_then(|()| stream.set_write_timeout(Some(CLIENT_TIMEOUT)))
-                .and_then(|()| stream.write_all(&response));
-        };
-        match std::thread::Builder::new().name("control".to_owned()).spawn(serve) {
-            Ok(thread) => self.serving.push(thread),
-            Err(error) => eprintln!("dropped a request of the live view: cannot start a thread: {error}"),
+            let _ = http.serve_connection(TokioIo::new(&mut stream), service).await;
+            if slot.get().is_none() {
+                // Closing with unread bytes resets the connection, and the client may lose the response.
+                let _ = tokio::io::copy(&mut stream, &mut tokio::io::sink()).await;
+            }
+        });
+        tokio::select! {
+            () = &mut exchange => return,
+            _ = tokio::time::timeout(CLIENT_TIMEOUT, evicted) => {}
         }
-        None
+        if slot.get().is_some() {
+            exchange.await;
+        }
     }
-}
 
-impl Connection {
-    /// Sends a response that is short enough for the socket's empty buffer. Returns the connection unless it is broken.
-    fn respond_at_once(mut self, response: &Response, origin: Option<&str>) -> Option<Self> {
-        self.received = None;
-        self.stream.write_all(&response.to_bytes(origin)).and_then(|()| self.stream.shutdown(Shutdown::Write)).ok()?;
-        Some(self)
+    async fn respond(&self, request: Request<Incoming>, slot: &Slot) -> hyper::http::Result<Response<String>> {
+        let mut response = Response::builder().header("vary", "Origin").header("x-content-type-options", "nosniff");
+        let origin = self.guards.check_origin(request.headers());
+        if let Ok(Some(origin)) = &origin {
+            response = response.header("access-control-allow-origin", origin);
+        }
+        let outcome = match origin {
+            Err(refusal) => Err(refusal),
+            Ok(_) if request.uri() != "/control" => {
+                Err(Refusal::new(StatusCode::NOT_FOUND, "unknown path; send POST /control"))
+            }
+            // A browser sends no token with a preflight.
+            Ok(_) if request.method() == Method::OPTIONS => {
+                return response
+                    .status(StatusCode::NO_CONTENT)
+                    .header("access-control-allow-methods", "POST")
+                    .header("access-control-allow-headers", "Authorization, Content-Type")
+                    .header("access-control-max-age", PREFLIGHT_MAX_AGE_SECONDS)
+                    .body(String::new());
+            }
+            Ok(_) => self.execute(request, slot).await,
+        };
+        let (status, body) = match outcome {
+            Ok(state) => (StatusCode::OK, state),
+            Err(Refusal { status, message }) => (status, json!({ "error": message })),
+        };
+        let response = match status {
+            StatusCode::UNAUTHORIZED => response.header("www-authenticate", "Bearer"),
+            StatusCode::METHOD_NOT_ALLOWED => response.header("allow", "POST, OPTIONS"),
+            _ => response,
+        };
+        response.status(status).header("content-type", "application/json").body(format!("{body}\n"))
+    }
+
+    async fn execute(&self, request: Request<Incoming>, slot: &Slot) -> Result<Value, Refusal> {
+        self.guards.check_post(request.method(), request.headers())?;
+        let Some(size_bytes) = request.size_hint().exact() else {
+            return Err(Refusal::new(
+                StatusCode::LENGTH_REQUIRED,
+                "send the body with a Content-Length, not in chunks",
+            ));
+        };
+        if size_bytes > MAX_BODY_BYTES {
+            let message = format!("send a body of at most {MAX_BODY_BYTES} bytes");
+            return Err(Refusal::new(StatusCode::PAYLOAD_TOO_LARGE, message));
+        }
+        let body = request.collect().await.map_err(|error| Refusal::new(StatusCode::BAD_REQUEST, error))?;
+
+        let Ok(permit) = Arc::clone(&self.slots).try_acquire_owned() else {
+            let message = "too many requests are in progress; retry in a moment";
+            return Err(Refusal::new(StatusCode::SERVICE_UNAVAILABLE, message));
+        };
+        slot.get_or_init(|| permit);
+        api::execute(&body.to_bytes(), &self.supervisor).await
     }
 }

@@ -1,13 +1,14 @@
 //! The gateway on a real socket, in front of a supervisor that only lists its requests.
 
+use std::io::{Read, Write};
+use std::net::{Ipv4Addr, TcpStream};
 use std::sync::Mutex;
 use std::sync::mpsc::sync_channel;
 
-use anyhow::bail;
-use serde_json::{Value, json};
+use tokio::runtime::Runtime;
 
 use super::*;
-use crate::cluster::control::{NodeReport, ProcessState, Report};
+use crate::cluster::control::{Controls, NodeReport, ProcessState, Reply, Report, Request};
 use crate::cluster::links::{Link, Selection};
 use crate::cluster::sieve::MessageKind;
 
@@ -15,7 +16,8 @@ const PAGE: &str = "http://127.0.0.1:7001";
 const STATUS: &str = r#"{"do":"status"}"#;
 
 struct Setup {
-    gateway: Gateway,
+    gateway: Arc<Gateway>,
+    _runtime: Runtime,
     /// What has reached the supervisor.
     requests: Arc<Mutex<Vec<Request>>>,
 }
@@ -28,9 +30,9 @@ struct Received {
     body: Value,
 }
 
-fn reply_to(request: &Request) -> Result<Reply> {
+fn reply_to((request, caller): Call) {
     let node = |id, process| NodeReport { id, address: format!("127.0.0.1:700{id}"), process };
-    Ok(if *request == Request::Status {
+    let reply = if request == Request::Status {
         Reply::Status(Report {
             raftctl: "raftctl".into(),
             certificates: None,
@@ -41,15 +43,16 @@ fn reply_to(request: &Request) -> Result<Reply> {
             faults: Vec::new(),
             controls: None,
         })
-    } else if *request == Request::Add {
+    } else if request == Request::Add {
         Reply::Added { id: 4, message: String::new() }
-    } else if *request == (Request::Kill { id: 8 }) {
+    } else if request == (Request::Kill { id: 8 }) {
         Reply::Failed { message: "unknown node 8".to_owned() }
-    } else if *request == (Request::Kill { id: 9 }) {
-        bail!("not running")
+    } else if request == (Request::Kill { id: 9 }) {
+        return;
     } else {
         Reply::Done { message: String::new() }
-    })
+    };
+    caller.send(reply).unwrap();
 }
 
 impl Setup {
@@ -57,21 +60,24 @@ impl Setup {
         Self::with(false, reply_to)
     }
 
-    fn with(uses_tls: bool, reply: impl Fn(&Request) -> Result<Reply> + Send + Sync + 'static) -> Self {
+    fn with(uses_tls: bool, reply: impl Fn(Call) + Send + 'static) -> Self {
+        let runtime = Runtime::new().unwrap();
+        let (gateway, mut calls) = runtime.block_on(Gateway::open(uses_tls)).unwrap();
+        gateway.guards.allow_page_of("127.0.0.1:7001");
         let requests = Arc::new(Mutex::new(Vec::new()));
         let list = Arc::clone(&requests);
-        let ask = move |request: &Request| {
-            list.lock().unwrap().push(request.clone());
-            reply(request)
-        };
-        let gateway = Gateway::open(uses_tls, ask).unwrap();
-        gateway.allow_page_of("127.0.0.1:7001");
-        Self { gateway, requests }
+        runtime.spawn(async move {
+            while let Some(call) = calls.recv().await {
+                list.lock().unwrap().push(call.0.clone());
+                reply(call);
+            }
+        });
+        Self { gateway, _runtime: runtime, requests }
     }
 
     /// The request of a page.
     fn request(&self, body: &str) -> String {
-        let Controls { port, token } = self.gateway.controls();
+        let Controls { port, token } = &self.gateway.guards.controls;
         format!(
             "POST /control HTTP/1.1\r\nHost: 127.0.0.1:{port}\r\nOrigin: {PAGE}\r\nAuthorization: Bearer {token}\r\n\
              Content-Type: application/json\r\nContent-Length: {}\r\n\r\n{body}",
@@ -80,7 +86,7 @@ impl Setup {
     }
 
     fn begin(&self, text: &str) -> TcpStream {
-        let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, self.gateway.controls().port)).unwrap();
+        let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, self.gateway.guards.controls.port)).unwrap();
         // Only to fail instead of hanging.
         stream.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
         stream.write_all(text.as_bytes()).unwrap();
@@ -109,8 +115,9 @@ fn receive(mut stream: TcpStream) -> Received {
     stream.read_to_string(&mut text).unwrap();
     let (head, body) = text.split_once("\r\n\r\n").unwrap();
     let status = head.split(' ').nth(1).unwrap().parse().unwrap();
+    let is_from_hyper = [400, 431].contains(&status) && !head.contains("Vary");
     let body: Value = serde_json::from_str(body).unwrap_or_default();
-    assert_eq!(status >= 400, body["error"].is_string(), "{text}");
+    assert_eq!(status >= 400 && !is_from_hyper, body["error"].is_string(), "{text}");
     Received { status, head: head.to_owned(), body }
 }
 
@@ -187,10 +194,10 @@ fn invalid_bodies_do_not_reach_the_supervisor() {
 #[test]
 fn only_the_whole_token_is_accepted() {
     let (setup, other) = (Setup::new(), Setup::new());
-    let token = setup.gateway.controls().token;
+    let token = setup.gateway.guards.controls.token.clone();
     assert!(token.len() == 32 && token.chars().all(|digit| digit.is_ascii_hexdigit()), "{token}");
-    assert!(!format!("{:?}", setup.gateway.controls()).contains(&token));
-    for wrong in ["", &token[..31], &format!("{token}0"), &other.gateway.controls().token] {
+    assert!(!format!("{:?}", setup.gateway.guards.controls).contains(&token));
+    for wrong in ["", &token[..31], &format!("{token}0"), &other.gateway.guards.controls.token] {
         assert_eq!(setup.post_changed(&token, wrong).status_and_reader(), (401, Some(PAGE)), "{wrong}");
     }
     assert_eq!(setup.post_changed("Authorization", "Other").status, 401);
@@ -213,7 +220,7 @@ fn only_pages_of_the_nodes_and_the_own_host_are_accepted() {
     }
     assert_eq!(setup.take_requests(), []);
 
-    setup.gateway.allow_page_of("127.0.0.1:7002");
+    setup.gateway.guards.allow_page_of("127.0.0.1:7002");
     for own in [PAGE, "http://localhost:7001", second] {
         assert_eq!(setup.post_changed(PAGE, own).status_and_reader(), (200, Some(own)));
     }
@@ -227,7 +234,7 @@ fn only_pages_of_the_nodes_and_the_own_host_are_accepted() {
 #[test]
 fn a_preflight_needs_no_token_but_a_known_origin() {
     let setup = Setup::new();
-    let port = setup.gateway.controls().port;
+    let port = setup.gateway.guards.controls.port;
     let preflight = |origin: &str| {
         receive(
             setup.begin(&format!("OPTIONS /control HTTP/1.1\r\nHost: 127.0.0.1:{port}\r\nOrigin: {origin}\r\n\r\n")),
@@ -262,18 +269,9 @@ fn invalid_and_oversized_requests_are_rejected() {
 }
 
 #[test]
-fn a_request_may_arrive_in_any_pieces() {
-    let request = Setup::new().request(STATUS);
-    for length in 0..request.len() {
-        assert!(matches!(HttpRequest::parse(&request.as_bytes()[..length]), Ok(None)), "{length}");
-    }
-    assert!(matches!(HttpRequest::parse(request.as_bytes()), Ok(Some(request)) if request.body == STATUS.as_bytes()));
-}
-
-#[test]
 fn silent_and_slow_connections_delay_no_other() {
     let setup = Setup::new();
-    let silent: Vec<TcpStream> = (0..MAX_READING).map(|_| setup.begin("")).collect();
+    let silent: Vec<TcpStream> = (0..MAX_CONNECTIONS).map(|_| setup.begin("")).collect();
     let request = setup.request(STATUS);
     let (first, rest) = request.split_at(request.len() - 3);
     let mut slow = setup.begin(first);
@@ -286,22 +284,12 @@ fn silent_and_slow_connections_delay_no_other() {
 #[test]
 fn requests_that_wait_for_the_supervisor_delay_no_other_and_are_bounded() {
     let (arrival, arrivals) = sync_channel(MAX_SERVING);
-    let gate = Arc::new(Mutex::new(()));
-    let (closed, own_gate) = (gate.lock().unwrap(), Arc::clone(&gate));
-    let setup = Setup::with(false, move |request| {
-        if *request != Request::Status {
-            arrival.send(()).unwrap();
-            drop(own_gate.lock());
-        }
-        reply_to(request)
-    });
-    let begin = |_| {
-        let stream = setup.begin(&setup.request(r#"{"do":"remove","id":2}"#));
-        arrivals.recv_timeout(Duration::from_secs(60)).unwrap();
-        stream
-    };
-    let waiting: Vec<TcpStream> = (0..MAX_SERVING).map(begin).collect();
+    let hold = move |call: Call| if call.0 == Request::Status { reply_to(call) } else { arrival.send(call).unwrap() };
+    let setup = Setup::with(false, hold);
+    let begin = |_| (setup.begin(&setup.request(r#"{"do":"remove","id":2}"#)), arrivals.recv().unwrap());
+    let (waiting, held): (Vec<TcpStream>, Vec<Call>) = (0..MAX_SERVING).map(begin).unzip();
+    let _silent: Vec<TcpStream> = (0..MAX_CONNECTIONS).map(|_| setup.begin("")).collect();
     assert_eq!(setup.post(STATUS).status_and_reader(), (503, Some(PAGE)));
-    drop(closed);
+    held.into_iter().for_each(reply_to);
     assert!(waiting.into_iter().all(|stream| receive(stream).status == 200));
 }

@@ -1,3 +1,8 @@
+use std::io::{self, Read, Write};
+use std::net::{TcpListener, TcpStream};
+
+use tokio::runtime::{Builder, Runtime};
+
 use super::*;
 
 const HEALTHY: Condition = Condition { is_cut: false, delay_ms: 0 };
@@ -8,22 +13,26 @@ const ENDLESS_DELAY: Condition = Condition { is_cut: false, delay_ms: u32::MAX }
 /// A proxy and its target.
 struct Setup {
     target: TcpListener,
-    proxy: Proxy,
+    proxy: Arc<Proxy>,
+    runtime: Runtime,
 }
 
 impl Setup {
     fn new() -> Self {
         let target = TcpListener::bind("127.0.0.1:0").unwrap();
-        let proxy = Proxy::open("test".to_owned(), target.local_addr().unwrap()).unwrap();
-        Self { target, proxy }
+        let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
+        let proxy = runtime.block_on(Proxy::open(target.local_addr().unwrap())).unwrap();
+        Self { target, proxy, runtime }
     }
 
-    fn set(&mut self, condition: Condition) {
-        self.proxy.request(condition).and_then(|()| self.proxy.confirm()).unwrap();
+    /// Runs on the thread of the proxy, as in the supervisor.
+    fn set(&self, condition: Condition) {
+        let proxy = Arc::clone(&self.proxy);
+        self.runtime.block_on(self.runtime.spawn(async move { proxy.set(condition).unwrap() })).unwrap();
     }
 
     fn dial(&self) -> TcpStream {
-        patient(TcpStream::connect(self.proxy.address()).unwrap())
+        patient(TcpStream::connect(self.proxy.address).unwrap())
     }
 
     /// A connection through the proxy: the dialer's end and the target's.
@@ -91,7 +100,7 @@ fn a_delayed_link_delivers_everything_in_order() {
 /// Sends more than all buffers between them hold, in writes and reads of different sizes.
 fn transfer(condition: Condition) {
     const WORDS: u32 = 8 << 20;
-    let mut setup = Setup::new();
+    let setup = Setup::new();
     setup.set(condition);
     let (mut near, mut far) = setup.connect();
     let writer = std::thread::spawn(move || {
@@ -113,11 +122,11 @@ fn transfer(condition: Condition) {
 
 #[test]
 fn an_unreachable_target_closes_the_new_connection_only() {
-    let Setup { target, proxy } = Setup::new();
+    let Setup { target, proxy, runtime } = Setup::new();
     let address = target.local_addr().unwrap();
     drop(target);
-    assert_eq!(rest(&TcpStream::connect(proxy.address()).unwrap()), "");
-    let setup = Setup { target: TcpListener::bind(address).unwrap(), proxy };
+    assert_eq!(rest(&TcpStream::connect(proxy.address).unwrap()), "");
+    let setup = Setup { target: TcpListener::bind(address).unwrap(), proxy, runtime };
     let (near, far) = setup.connect();
     send(&near, "back again");
     receive(&far, "back again");
@@ -134,7 +143,7 @@ fn receive_nothing(mut stream: &TcpStream) {
 
 #[test]
 fn bytes_sent_during_a_cut_are_lost_and_their_connections_stay_silent() {
-    let mut setup = Setup::new();
+    let setup = Setup::new();
     let (near, far) = setup.connect();
     send(&near, "before");
     receive(&far, "before");
@@ -142,7 +151,7 @@ fn bytes_sent_during_a_cut_are_lost_and_their_connections_stay_silent() {
     setup.set(CUT);
     send(&near, "lost");
     send(&far, "lost as well");
-    let address = setup.proxy.address();
+    let address = setup.proxy.address;
     let dialled = std::thread::spawn(move || patient(TcpStream::connect(address).unwrap()));
 
     setup.set(HEALTHY);
@@ -157,7 +166,7 @@ fn bytes_sent_during_a_cut_are_lost_and_their_connections_stay_silent() {
 /// As between servers: the process at one side ends, and the other one does not notice.
 #[test]
 fn an_end_during_a_cut_is_not_noticed() {
-    let mut setup = Setup::new();
+    let setup = Setup::new();
     let (near, far) = setup.connect();
     setup.set(CUT);
     drop(near);
@@ -169,7 +178,7 @@ fn an_end_during_a_cut_is_not_noticed() {
 
 #[test]
 fn a_delay_holds_back_what_the_dialler_sends_and_its_end() {
-    let mut setup = Setup::new();
+    let setup = Setup::new();
     let (near, far) = setup.connect();
     setup.set(ENDLESS_DELAY);
     send(&near, "late");
@@ -187,7 +196,7 @@ fn a_delay_holds_back_what_the_dialler_sends_and_its_end() {
 
 #[test]
 fn a_cut_loses_the_delayed_bytes() {
-    let mut setup = Setup::new();
+    let setup = Setup::new();
     let (near, far) = setup.connect();
     setup.set(ENDLESS_DELAY);
     send(&near, "lost");
@@ -195,4 +204,18 @@ fn a_cut_loses_the_delayed_bytes() {
     setup.set(HEALTHY);
     let _later = setup.connect();
     receive_nothing(&far);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_link_carries_one_window_per_delay() {
+    let proxy = Proxy::open(([127, 0, 0, 1], 0).into()).await.unwrap();
+    proxy.set(Condition { is_cut: false, delay_ms: 40 }).unwrap();
+    for (virtual_ms, windows) in [(39, 0), (41, 1), (81, 2)] {
+        let (chunks, delayed) = mpsc::channel(WINDOW_CHUNKS);
+        let mut written = Vec::new();
+        let reading = proxy.read_chunks(tokio::io::repeat(7), chunks);
+        let both = async { tokio::join!(reading, proxy.write_chunks(delayed, &mut written)) };
+        timeout(Duration::from_millis(virtual_ms), both).await.unwrap_err();
+        assert_eq!(written.len() / WINDOW_BYTES, windows, "after {virtual_ms} ms");
+    }
 }

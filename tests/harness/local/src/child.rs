@@ -8,28 +8,23 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::LazyLock;
 
-use crate::platform::this_executable;
-
 /// The kernel sends SIGHUP to an orphaned group in which a process is paused.
 const GUARD_SCRIPT: &str = "trap '' HUP; read -r _; kill -s KILL 0";
 
 static GUARD: LazyLock<Child> = LazyLock::new(|| {
     let mut shell = Command::new("/bin/sh");
-    shell.args(["-c", GUARD_SCRIPT]).process_group(0);
+    shell.args(["-c", GUARD_SCRIPT]).current_dir("/").process_group(0);
     shell.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
     shell.spawn().expect("every Unix has a shell")
 });
 
 /// A command that runs `program` for no longer than this process lives.
-pub(crate) fn bound_to_us(program: &Path) -> Command {
+pub fn bound_to_us(program: &Path) -> Command {
     let mut command = Command::new(program);
-    command.process_group(GUARD.id().cast_signed());
+    bind_to_us(&mut command);
     command
 }
 
-/// A command that runs this very program.
-pub(crate) fn itself() -> Command {
-    let mut command = Command::new(this_executable());
-    command.arg0("xtask");
-    command
+pub(crate) fn bind_to_us(command: &mut Command) -> &mut Command {
+    command.process_group(GUARD.id().cast_signed())
 }
