@@ -1,12 +1,8 @@
 //! `history` and `revert`.
 
-use std::io::{BufRead, BufReader};
-
 use raftd_tests::shorthand::{done, ended, text};
 use raftd_tests::{Cluster, Ctl};
 use serde_json::{Value, json};
-
-use super::set;
 
 /// Runs a command that prints several lines of JSON.
 fn lines(ctl: &Ctl, line: &str) -> Vec<Value> {
@@ -88,35 +84,5 @@ fn revert_makes_no_key_immortal() {
     for key in ["held", "ended", "own", "renewed"] {
         let got = done(&ctl, &format!("get {key}"));
         assert!(got["value"] == "1" && got["expires_in_ms"].is_u64(), "{got}");
-    }
-}
-
-/// Its plan is more than a pipe holds, so the command waits for its reader before it writes.
-#[test]
-fn a_large_revert_leaves_alone_what_has_changed_since_it_looked() {
-    for flags in
-        [&[][..], &["--max-feature-level", "3"], &["--max-request-bytes", "64KiB", "--max-value-bytes", "1KiB"]]
-    {
-        let cluster = Cluster::start_with(1, flags);
-        let ctl = cluster.ctl().with("--timeout", "60s");
-        let long = |number| format!("a/{number:02}{}", "k".repeat(4_000));
-        let keys = (0..20).map(long).chain((0..11_000).map(|number| format!("b/{number:05}")));
-        let file: String = keys.map(|key| json!({"key": key, "value": "good"}).to_string()).collect();
-        let good = ctl.run_with_input(&["import", "file", "-"], file.as_bytes()).done()["revision"].to_string();
-        text(&ctl, "del --prefix a/\ndel --prefix b/\nset c/new 1");
-
-        let mut revert =
-            ctl.clone().with("--output", "text").command(&["revert", "--all", "--to", &good]).spawn().unwrap();
-        let mut plan = BufReader::with_capacity(16, revert.stdout.take().unwrap());
-        assert!(plan.fill_buf().unwrap().starts_with(b"set a/00"));
-        ["b/10999", "c/new"].into_iter().for_each(|key| _ = set(&ctl, key, "later"));
-        let last = plan.lines().last().unwrap().unwrap();
-        let output = revert.wait_with_output().unwrap();
-        assert!(last.starts_with("set 11019 and deleted 0, "), "{last} {output:?}");
-        assert_eq!(
-            (output.status.code(), &*String::from_utf8_lossy(&output.stderr)),
-            (Some(1), "left 2 keys alone that changed meanwhile, starting with b/10999\n")
-        );
-        assert_eq!(text(&ctl, "get b/10998\nget b/10999\nget c/new\ncount"), "good\nlater\nlater\n11021\n");
     }
 }

@@ -2,6 +2,8 @@
 //!
 //! `kv/etcd_api/any_size.rs` has the quick cases, and `etcd_differential` compares large requests with etcd.
 
+use std::io::{BufRead, BufReader};
+
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use bytes::Bytes;
@@ -12,7 +14,9 @@ use raftd_tests::etcd_bulk::*;
 use raftd_tests::etcd_calls::*;
 use raftd_tests::http::post;
 use raftd_tests::noise::noise;
-use serde_json::Value;
+use raftd_tests::shorthand::text;
+use serde_json::{Value, json};
+use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
 const LEASE: i64 = 0x7f;
@@ -177,4 +181,92 @@ async fn every_watch_of_a_stream_gets_a_large_deletion() {
     assert!(served.into_iter().eq(0..WATCHES as i64), "each watch gets the revision once");
     let growth_bytes = cluster.node(node).peak_resident_bytes().saturating_sub(before_bytes);
     assert!(growth_bytes < MAX_GROWTH_BYTES, "the node has grown by {} MiB", growth_bytes >> 20);
+}
+
+#[tokio::test]
+async fn reads_and_deletions_are_not_limited_to_one_native_page() {
+    const KEYS: i64 = 45_000;
+    let cluster = Cluster::start(1);
+    let client = connect(&cluster.address(1)).await;
+    fill(&client, KEYS as usize).await;
+    let first = range(&client, RangeRequest { limit: 1, ..all_keys() }).await;
+    assert_eq!((first.kvs.len(), first.more, first.count), (1, true, KEYS));
+    let last = range(&client, RangeRequest { limit: 1, sort_order: sort_order::DESCEND, ..all_keys() }).await;
+    assert_eq!(last.kvs[0].key, "44999");
+
+    let read = RequestOp {
+        request_range: Some(Box::new(RangeRequest { key: "30".into(), ..all_keys() })),
+        ..Default::default()
+    };
+    let write = |key| RequestOp { request_put: Some(Box::new(put_of(key, "new"))), ..RequestOp::default() };
+    let txn = TxnRequest { success: vec![read.clone(), write("44998")], ..TxnRequest::default() };
+    let seen = client.call::<TxnResponse>(Method::Txn, &txn).await.unwrap().responses.remove(0).response_range.unwrap();
+    assert!(seen.kvs.len() == 15_000 && seen.kvs.iter().all(|kv| kv.value == "v"), "it reads before it writes");
+    let txn = TxnRequest { success: vec![write("44997"), read, write("44996")], ..TxnRequest::default() };
+    let seen = client.call::<TxnResponse>(Method::Txn, &txn).await.unwrap().responses.remove(1).response_range.unwrap();
+    let new = seen.kvs.iter().filter(|kv| kv.value == "new").map(|kv| &kv.key);
+    assert!(seen.kvs.len() == 15_000 && new.eq(["44997", "44998"]), "it reads between its writes");
+
+    let delete = DeleteRangeRequest { key: ALL, range_end: "12".into(), prev_kv: true };
+    let deleted: DeleteRangeResponse = client.call(Method::DeleteRange, &delete).await.unwrap();
+    assert_eq!((deleted.deleted, deleted.prev_kvs.len()), (12_000, 12_000));
+    let revision = deleted.header.unwrap().revision;
+    client.call::<HeaderResponse>(Method::Compact, &CompactionRequest { revision, physical: false }).await.unwrap();
+    assert_eq!(range(&client, RangeRequest { count_only: true, revision, ..all_keys() }).await.count, KEYS - 12_000);
+    let before =
+        client.call::<RangeResponse>(Method::Range, &RangeRequest { revision: revision - 1, ..all_keys() }).await;
+    assert_eq!(before.unwrap_err().message, "etcdserver: mvcc: required revision has been compacted");
+}
+
+#[tokio::test]
+async fn busy_keep_alive_streams_share_a_connection() {
+    let cluster = Cluster::start(1);
+    let client = connect(&cluster.address(1)).await;
+    let grant = LeaseGrantRequest { ttl: 600, id: i64::MAX };
+    client.call::<LeaseResponse>(Method::LeaseGrant, &grant).await.unwrap();
+    // More requests than fit into the window of a stream; then more than one native client can have in flight.
+    for (stream_count, request_count) in [(5, 4_500), (500, 40)] {
+        let mut streams = JoinSet::new();
+        for client in std::iter::repeat_n(client.clone(), stream_count) {
+            streams.spawn(async move {
+                let (requests, receiver) = mpsc::channel(request_count);
+                (0..request_count).for_each(|_| requests.try_send(LeaseId { id: grant.id }).unwrap());
+                let mut responses = client.stream::<LeaseResponse>(Method::LeaseKeepAlive, receiver).await.unwrap();
+                for _ in 0..request_count {
+                    assert_eq!(responses.next().await.unwrap().unwrap().ttl, 600);
+                }
+            });
+        }
+        streams.join_all().await;
+    }
+}
+
+/// Its plan is more than a pipe holds, so the command waits for its reader before it writes.
+#[test]
+fn a_large_revert_leaves_alone_what_has_changed_since_it_looked() {
+    for flags in
+        [&[][..], &["--max-feature-level", "3"], &["--max-request-bytes", "64KiB", "--max-value-bytes", "1KiB"]]
+    {
+        let cluster = Cluster::start_with(1, flags);
+        let ctl = cluster.ctl().with("--timeout", "60s");
+        let long = |number| format!("a/{number:02}{}", "k".repeat(4_000));
+        let keys = (0..20).map(long).chain((0..11_000).map(|number| format!("b/{number:05}")));
+        let file: String = keys.map(|key| json!({"key": key, "value": "good"}).to_string()).collect();
+        let good = ctl.run_with_input(&["import", "file", "-"], file.as_bytes()).done()["revision"].to_string();
+        text(&ctl, "del --prefix a/\ndel --prefix b/\nset c/new 1");
+
+        let mut revert =
+            ctl.clone().with("--output", "text").command(&["revert", "--all", "--to", &good]).spawn().unwrap();
+        let mut plan = BufReader::with_capacity(16, revert.stdout.take().unwrap());
+        assert!(plan.fill_buf().unwrap().starts_with(b"set a/00"));
+        text(&ctl, "set b/10999 later\nset c/new later");
+        let last = plan.lines().last().unwrap().unwrap();
+        let output = revert.wait_with_output().unwrap();
+        assert!(last.starts_with("set 11019 and deleted 0, "), "{last} {output:?}");
+        assert_eq!(
+            (output.status.code(), &*String::from_utf8_lossy(&output.stderr)),
+            (Some(1), "left 2 keys alone that changed meanwhile, starting with b/10999\n")
+        );
+        assert_eq!(text(&ctl, "get b/10998\nget b/10999\nget c/new\ncount"), "good\nlater\nlater\n11021\n");
+    }
 }

@@ -1,4 +1,4 @@
-//! Keys and leases: what is too large for one native request, and what happens when the leader is killed.
+//! Keys and leases: large values, expiry, locks, and what happens when the leader is killed.
 
 use bytes::Bytes;
 use etcd_api::*;
@@ -27,41 +27,6 @@ async fn each_put_through_a_follower_succeeds_once_while_the_leader_is_killed() 
     assert_eq!(range(&client, all_keys()).await.kvs[0].version, 800);
     events.extend(watcher.events_until(801).await);
     assert!(events.iter().map(revision_of).eq(2..=801));
-}
-
-#[tokio::test]
-async fn reads_and_deletions_are_not_limited_to_one_native_page() {
-    const KEYS: i64 = 45_000;
-    let cluster = Cluster::start(1);
-    let client = connect(&cluster.address(1)).await;
-    fill(&client, KEYS as usize).await;
-    let first = range(&client, RangeRequest { limit: 1, ..all_keys() }).await;
-    assert_eq!((first.kvs.len(), first.more, first.count), (1, true, KEYS));
-    let last = range(&client, RangeRequest { limit: 1, sort_order: sort_order::DESCEND, ..all_keys() }).await;
-    assert_eq!(last.kvs[0].key, "44999");
-
-    let read = RequestOp {
-        request_range: Some(Box::new(RangeRequest { key: "30".into(), ..all_keys() })),
-        ..Default::default()
-    };
-    let write = |key| RequestOp { request_put: Some(Box::new(put_of(key, "new"))), ..RequestOp::default() };
-    let txn = TxnRequest { success: vec![read.clone(), write("44998")], ..TxnRequest::default() };
-    let seen = client.call::<TxnResponse>(Method::Txn, &txn).await.unwrap().responses.remove(0).response_range.unwrap();
-    assert!(seen.kvs.len() == 15_000 && seen.kvs.iter().all(|kv| kv.value == "v"), "it reads before it writes");
-    let txn = TxnRequest { success: vec![write("44997"), read, write("44996")], ..TxnRequest::default() };
-    let seen = client.call::<TxnResponse>(Method::Txn, &txn).await.unwrap().responses.remove(1).response_range.unwrap();
-    let new = seen.kvs.iter().filter(|kv| kv.value == "new").map(|kv| &kv.key);
-    assert!(seen.kvs.len() == 15_000 && new.eq(["44997", "44998"]), "it reads between its writes");
-
-    let delete = DeleteRangeRequest { key: ALL, range_end: "12".into(), prev_kv: true };
-    let deleted: DeleteRangeResponse = client.call(Method::DeleteRange, &delete).await.unwrap();
-    assert_eq!((deleted.deleted, deleted.prev_kvs.len()), (12_000, 12_000));
-    let revision = deleted.header.unwrap().revision;
-    client.call::<HeaderResponse>(Method::Compact, &CompactionRequest { revision, physical: false }).await.unwrap();
-    assert_eq!(range(&client, RangeRequest { count_only: true, revision, ..all_keys() }).await.count, KEYS - 12_000);
-    let before =
-        client.call::<RangeResponse>(Method::Range, &RangeRequest { revision: revision - 1, ..all_keys() }).await;
-    assert_eq!(before.unwrap_err().message, "etcdserver: mvcc: required revision has been compacted");
 }
 
 #[tokio::test]

@@ -74,29 +74,6 @@ async fn a_request_may_be_compressed_with_gzip() {
 }
 
 #[tokio::test]
-async fn busy_keep_alive_streams_share_a_connection() {
-    let cluster = Cluster::start(1);
-    let client = connect(&cluster.address(1)).await;
-    let grant = LeaseGrantRequest { ttl: 600, id: i64::MAX };
-    client.call::<LeaseResponse>(Method::LeaseGrant, &grant).await.unwrap();
-    // More requests than fit into the window of a stream; then more than one native client can have in flight.
-    for (stream_count, request_count) in [(5, 4_500), (500, 40)] {
-        let mut streams = tokio::task::JoinSet::new();
-        for client in std::iter::repeat_n(client.clone(), stream_count) {
-            streams.spawn(async move {
-                let (requests, receiver) = mpsc::channel(request_count);
-                (0..request_count).for_each(|_| requests.try_send(LeaseId { id: grant.id }).unwrap());
-                let mut responses = client.stream::<LeaseResponse>(Method::LeaseKeepAlive, receiver).await.unwrap();
-                for _ in 0..request_count {
-                    assert_eq!(responses.next().await.unwrap().unwrap().ttl, 600);
-                }
-            });
-        }
-        streams.join_all().await;
-    }
-}
-
-#[tokio::test]
 async fn the_health_of_the_server_can_be_watched_and_no_service_has_its_own() {
     let cluster = Cluster::start(1);
     let client = connect(&cluster.address(1)).await;
