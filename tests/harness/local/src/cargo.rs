@@ -80,7 +80,9 @@ pub fn build_as_tested(kind: &str, names: &[&str]) -> Result<Built> {
     let folder = this.ancestors().skip(1).find(|folder| !folder.ends_with("deps"));
     let mut command = cargo();
     // Cargo adds the features of the tests only if a test is among the targets.
-    command.args(["build", "--workspace", "--test", "process"]).args(names.iter().flat_map(|name| [kind, name]));
+    command.args(["build", "--workspace", "--test", "process"]);
+    // How a macro's dependencies are built depends on whether the server uses them too.
+    command.args(["--bin", "raftd"]).args(names.iter().flat_map(|name| [kind, name]));
     match folder.and_then(Path::file_name).and_then(|name| name.to_str()) {
         // A benchmark measures the programs as users build them.
         Some("release") if kind == "--bin" => return build_programs(names, Profile::Release),
