@@ -126,3 +126,13 @@ fn line(reply: &Reply) -> String {
         Reply::Map(pairs) => joined(pairs.iter().flat_map(|(key, value)| [key, value]).collect()),
     }
 }
+
+/// Repeats `request` on new connections until it is acknowledged.
+pub fn insist(redis: &mut Redis, address: &str, request: &str) -> String {
+    loop {
+        match redis.try_ask(request) {
+            Ok(reply) => return reply,
+            Err(_) => *redis = Redis::ready(address),
+        }
+    }
+}

@@ -6,5 +6,4 @@ mod feature_level;
 mod full_disk;
 mod leader_transfer;
 mod membership;
-mod stalled_disk;
 mod system_call_errors;

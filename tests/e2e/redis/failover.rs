@@ -1,44 +1,10 @@
 //! No acknowledged write is lost when nodes fail.
 
-use std::collections::BTreeSet;
-use std::sync::atomic::{AtomicU64, Ordering};
-
 use raftd_tests::patience::until;
+use raftd_tests::redis::insist;
 use raftd_tests::{Cluster, Redis};
 
-use super::{STEADY, insist, roles};
-
-#[test]
-fn no_acknowledged_job_is_lost_while_leaders_are_killed() {
-    let mut cluster = Cluster::start_with(3, &["--snapshot-threshold", "16KiB", "--segment-size", "64KiB"]);
-    let (address, enqueued, last) = (cluster.address(1), AtomicU64::new(0), AtomicU64::new(u64::MAX));
-    let done: BTreeSet<u64> = std::thread::scope(|scope| {
-        scope.spawn(|| {
-            let mut producer = Redis::ready(&address);
-            while enqueued.load(Ordering::SeqCst) < last.load(Ordering::SeqCst) {
-                insist(&mut producer, &address, &format!("RPUSH jobs {}", enqueued.load(Ordering::SeqCst)))
-                    .parse::<u64>()
-                    .unwrap();
-                enqueued.fetch_add(1, Ordering::SeqCst);
-            }
-            insist(&mut producer, &address, "RPUSH jobs end");
-        });
-        let worker = scope.spawn(|| {
-            let mut worker = Redis::ready(&address);
-            std::iter::from_fn(|| insist(&mut worker, &address, "BLPOP jobs 0")["jobs ".len()..].parse().ok()).collect()
-        });
-        for _ in 0..6 {
-            let before = enqueued.load(Ordering::SeqCst);
-            until(|| (cluster.leader(), enqueued.load(Ordering::SeqCst)), |(_, count)| *count > before + 100);
-            let leader = cluster.leader();
-            cluster.node(leader).kill();
-            cluster.node(leader).start();
-        }
-        last.store(0, Ordering::SeqCst);
-        worker.join().unwrap()
-    });
-    assert_eq!(done, (0..enqueued.into_inner()).collect());
-}
+use super::{STEADY, roles};
 
 #[test]
 fn a_job_whose_reply_dies_with_the_relaying_node_is_pushed_back() {

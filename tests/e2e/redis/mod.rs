@@ -15,7 +15,7 @@ mod serving;
 mod storage;
 mod tools;
 
-use raftd_tests::{Cluster, Redis};
+use raftd_tests::Cluster;
 
 /// An election closes the connections of Redis clients. Tests that do not expect one allow for a busy machine.
 pub(crate) const STEADY: [&str; 2] = ["--election-timeout", "1500ms..3s"];
@@ -24,14 +24,4 @@ pub(crate) const STEADY: [&str; 2] = ["--election-timeout", "1500ms..3s"];
 fn roles(cluster: &Cluster) -> (u64, u64) {
     let leader = cluster.leader();
     (leader, leader % 3 + 1)
-}
-
-/// Repeats `request` on new connections until it is acknowledged.
-fn insist(redis: &mut Redis, address: &str, request: &str) -> String {
-    loop {
-        match redis.try_ask(request) {
-            Ok(reply) => return reply,
-            Err(_) => *redis = Redis::ready(address),
-        }
-    }
 }

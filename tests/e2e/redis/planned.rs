@@ -4,9 +4,10 @@ use std::sync::Mutex;
 
 use raftd_tests::http::scrape;
 use raftd_tests::patience::until;
+use raftd_tests::redis::insist;
 use raftd_tests::{Cluster, Redis};
 
-use super::{STEADY, insist, roles};
+use super::{STEADY, roles};
 
 #[test]
 fn no_job_is_repeated_by_a_transfer_or_a_graceful_stop() {

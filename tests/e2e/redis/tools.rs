@@ -4,10 +4,11 @@ use std::path::Path;
 
 use raft_core::{Payload, Write, WriteNumber};
 use raft_storage::{FsDisk, Options, Storage, read_log};
+use raftd_tests::redis::insist;
 use raftd_tests::{Cluster, Redis};
 use serde_json::{Value, json};
 
-use super::{STEADY, insist, roles};
+use super::{STEADY, roles};
 use crate::security::users::{password_file, user};
 
 /// One node with four Redis keys in two databases.

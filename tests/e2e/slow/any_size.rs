@@ -1,6 +1,6 @@
 //! Requests that touch tens of thousands of keys, and responses of hundreds of megabytes.
 //!
-//! `kv/etcd_api/any_size.rs` has the quick cases, and `etcd_differential` compares large requests with etcd.
+//! `large_responses.rs` checks their consistency, and `etcd_differential` compares large requests with etcd.
 
 use std::io::{BufRead, BufReader};
 

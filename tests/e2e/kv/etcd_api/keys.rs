@@ -112,3 +112,13 @@ async fn a_lock_passes_to_the_next_contender_that_still_waits() {
     let held = patient.await.unwrap().unwrap();
     assert_eq!((held.key, held.header.unwrap().revision), ("l/c".into(), 6), "not before the first has released it");
 }
+
+#[tokio::test]
+async fn a_range_stream_returns_the_keys_of_a_range() {
+    let cluster = Cluster::start(1);
+    let client = connect(&cluster.address(1)).await;
+    fill(&client, 100).await;
+    let chunk: RangeStreamResponse = client.call(Method::RangeStream, &all_keys()).await.unwrap();
+    let streamed = chunk.range_response.unwrap();
+    assert_eq!((streamed.count, streamed.kvs), (100, range(&client, all_keys()).await.kvs));
+}

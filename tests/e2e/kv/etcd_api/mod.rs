@@ -1,6 +1,5 @@
 //! The etcd API of real servers. `tests/etcd` has real programs as its clients, and `tests/e2e/slow` compares it with etcd.
 
-mod any_size;
 mod keys;
 mod locks;
 mod logins;

@@ -1,6 +1,6 @@
 //! Large requests and responses are atomic, complete and consistent, through the leader and through a follower.
 //!
-//! `slow/any_size.rs` has the cases that need tens of thousands of keys or hundreds of megabytes.
+//! `any_size.rs` has the cases that need tens of thousands of keys or hundreds of megabytes.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, Read};
