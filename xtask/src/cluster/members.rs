@@ -1,4 +1,4 @@
-//! Membership changes: runs `raftctl member` until an added node is a voter, or a removed one is no member.
+//! Membership changes: runs `raftctl member` until an added node is a voter, or a removed one has left.
 
 use std::process::{Command, Stdio};
 use std::time::Duration;
