@@ -138,6 +138,7 @@ async fn start_at_any_node(
     let (mut backoff, mut attempts) = (BACKOFF, 0);
     let mut race = Race::new();
     let mut requests = 0;
+    let mut rejection = None;
     for address in state.endpoints_in_any_order() {
         let until = deadline.min(Instant::now() + state.config.connect_limit(attempts));
         let started = match pool.race_for_subscription(&mut race, address, until).await {
@@ -155,12 +156,16 @@ async fn start_at_any_node(
             Err(failure) if failure.is_final() => return Err(failure.into_error()),
             Err(failure) => failure,
         };
+        if let StartFailure::Rejected(reason) = &failure {
+            rejection = Some(reason.clone());
+        }
         attempts += 1;
         if attempts.is_multiple_of(state.config.endpoint_count()) {
             sleep(state.draw_pause(&mut backoff)).await;
         }
         if Instant::now() >= deadline {
-            return Err(failure.into_error());
+            // A node's own reason says more than the last attempt, which may have met a dead node, or had no time left.
+            return Err(rejection.map_or_else(|| failure.into_error(), watch_error));
         }
     }
     unreachable!("the endpoints repeat forever, and there is at least one")

@@ -53,6 +53,15 @@ async fn connection_that_rejects_a_watch_gets_no_more() {
     assert_eq!(server.handshakes(), 2);
 }
 
+#[tokio::test]
+async fn watch_fails_with_the_reason_of_a_node_although_later_attempts_get_no_response() {
+    let server = Cluster::new(1).server(1).await;
+    server.script([Reaction::Fail(RequestErrorKind::NoLeader)]);
+    server.script((0..100).map(|_| Reaction::BeSilent));
+    let failed = bounded([server.address.as_str()]).watch_keys(KeysWatchRequest::key("k")).await;
+    assert_eq!(failed.unwrap_err().kind(), ErrorKind::NoLeader);
+}
+
 async fn next_key(watch: &mut KeysWatch) -> bytes::Bytes {
     let KeysNotice::Change(change) = watch.next().await.unwrap() else { panic!("no change") };
     change.key
