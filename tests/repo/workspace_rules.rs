@@ -80,7 +80,6 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     ("raftd-local", &[]),
     ("raftd-manuals", &["raftd", "raftctl"]),
-    ("test-share", &[]),
     ("xtask", &["raftd-local"]),
 ];
 
@@ -95,7 +94,7 @@ fn only_allowed_dependencies_between_packages_exist() {
         for dependency in package.dependencies.iter().filter(|dependency| ours.contains(&dependency.name.as_str())) {
             let other = dependency.name.as_str();
             // A crate may be its own dev-dependency, to enable a feature for its tests.
-            let serves_tests = dependency.is_for_tests && [name, "test-share"].contains(&other);
+            let serves_tests = dependency.is_for_tests && other == name;
             assert!(serves_tests || allowed.contains(&other), "{name} must not depend on {other}");
         }
     }

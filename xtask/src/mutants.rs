@@ -182,9 +182,12 @@ impl TreeCopy {
     /// Builds and runs a test.
     fn test(&self, test: &NamedTest) -> Result<Fate> {
         let NamedTest { package, name } = test;
-        // Without `--bins`, cargo would leave out the tests of a program that has `test = false`.
-        let arguments = ["test", "--quiet", "--profile=slow", "--tests", "--bins", "-p", package];
-        let built = output_of(self.cargo().args(arguments).arg("--no-run"))?;
+        // `--tests` alone leaves out the targets that have `test = false`.
+        let mut arguments = vec!["test", "--quiet", "--profile=slow", "--tests", "--bins", "-p", package];
+        if self.tree.join("crates").join(package).join("tests").is_dir() {
+            arguments.push("--test=*");
+        }
+        let built = output_of(self.cargo().args(&arguments).arg("--no-run"))?;
         if !built.status.success() {
             return Ok(Fate::Broken(format!("it does not build: {}", first_error(&built))));
         }

@@ -67,7 +67,7 @@ fn mutations_of_the_corpora() {
     for (target, body) in TARGETS {
         let inputs = inputs(target);
         let mut random = Pcg64::new(1, 1);
-        for number in 0..test_share::share(MUTATIONS) {
+        for number in 0..MUTATIONS {
             let mut below = |limit: usize| usize::try_from(random.next_u64() % limit.max(1) as u64).unwrap();
             let mut bytes = inputs[below(inputs.len())].1.clone();
             bytes.truncate(MAX_MUTATED_BYTES);

@@ -22,7 +22,7 @@ fn memory_is_in_proportion_to_the_input() {
         for path in paths.filter(|path| path.file_name().unwrap().to_string_lossy().starts_with("seed-")) {
             let seed = fs::read(&path).unwrap();
             // Each four bytes in turn claim to be the largest size there is.
-            for at in (0..=seed.len().min(1_500)).step_by(3 * test_share::stride()) {
+            for at in (0..=seed.len().min(1_500)).step_by(3) {
                 let mut bytes = seed.clone();
                 bytes.iter_mut().skip(at).take(4).for_each(|byte| *byte = 0xff);
                 MEMORY.reset_peak_usage();

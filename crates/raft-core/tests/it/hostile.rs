@@ -191,7 +191,7 @@ fn run(events: Vec<Event>, elect_first: bool) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(test_share::share(2_000)))]
+    #![proptest_config(ProptestConfig::with_cases(crate::share::share(2_000)))]
 
     #[test]
     fn no_message_crashes_a_follower(events in prop::collection::vec(event(), 1..80)) {

@@ -333,9 +333,9 @@ const SCENARIOS: [Scenario; 18] = [
 /// for longer than [`ELECTION_MS`].
 fn check_all_with(servers: u64) {
     for scenario in
-        SCENARIOS.iter().filter(|scenario| scenario.servers.contains(&servers)).step_by(test_share::stride().min(3))
+        SCENARIOS.iter().filter(|scenario| scenario.servers.contains(&servers)).step_by(crate::share::stride().min(3))
     {
-        for seed in (0..SEEDS).step_by(test_share::stride()) {
+        for seed in (0..SEEDS).step_by(crate::share::stride()) {
             let mut run = Run::new(servers, seed, true);
             (scenario.play)(&mut run);
             let offered = MINUTE_MS / COMMAND_EVERY_MS;

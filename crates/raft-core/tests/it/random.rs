@@ -537,7 +537,7 @@ fn run(seed: u64) -> Outcome {
 
 #[test]
 fn many_seeds() {
-    let seeds = u64::from(test_share::share(SEEDS));
+    let seeds = u64::from(crate::share::share(SEEDS));
     let mut total = Outcome::default();
     for seed in (0..seeds).chain(LATE_TO_AGREE) {
         let outcome = run(seed);

@@ -107,7 +107,7 @@ fn assert_tolerated_at_every_step(disturb: &dyn Fn(&mut Cluster)) {
             break;
         }
         assert_serves(&mut cluster);
-        at += test_share::stride();
+        at += 1;
     }
     assert!(at > 30, "a formation and an election have more steps than {at}");
 }
@@ -169,7 +169,7 @@ fn formation_tolerates_a_crash_of_all_nodes_at_any_step() {
 #[test]
 fn formation_tolerates_a_disk_failure_at_any_call() {
     for id in [1, 2, 3].map(n) {
-        for calls in (0..40).step_by(test_share::stride()) {
+        for calls in 0..40 {
             let mut cluster = Cluster::stopped(3, 1);
             cluster.start_all();
             cluster.server(id).disk.fail_after(calls);

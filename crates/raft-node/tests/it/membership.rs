@@ -237,7 +237,7 @@ fn voter_with_an_old_configuration_elects_a_newer_member() {
 
 #[test]
 fn joining_node_may_crash_at_any_step() {
-    for moment in (0..60).step_by(test_share::stride()) {
+    for moment in 0..60 {
         let mut cluster = Cluster::formed(3, 9);
         cluster.write(5);
         cluster.add_joining_node(n(4), &[n(1)]);

@@ -273,7 +273,7 @@ fn result_of(run: &Run) -> RunResult {
 #[test]
 fn acknowledged_commands_survive_random_faults() {
     const THREADS: usize = 4;
-    let seeds = test_share::share(400) as usize;
+    let seeds = 400;
     let run_seed = |seed: usize| {
         std::panic::catch_unwind(|| result_of(&play(seed as u64))).unwrap_or_else(|cause| {
             eprintln!("seed {seed} failed");
@@ -294,10 +294,7 @@ fn acknowledged_commands_survive_random_faults() {
     }
     assert!(total.acknowledged > seeds * 10, "the runs do something: {total:?}");
     // A few seeds need not reach the average of all.
-    assert!(
-        total.snapshots_taken > seeds && total.snapshots_installed > seeds / 10 / test_share::stride(),
-        "{total:?}"
-    );
+    assert!(total.snapshots_taken > seeds && total.snapshots_installed > seeds / 10, "{total:?}");
 }
 
 #[test]

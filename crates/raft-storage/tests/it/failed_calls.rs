@@ -50,7 +50,7 @@ fn the_start_after_a_failed_sync_makes_the_batch_durable() {
 fn the_creation_of_a_directory_fails_at_each_call() {
     let whole = MemDisk::new();
     reopen(&whole, 1);
-    for calls in (0..whole.calls()).step_by(test_share::stride()) {
+    for calls in 0..whole.calls() {
         for keep in 0..4_usize {
             let disk = MemDisk::new();
             disk.fail_after(calls);

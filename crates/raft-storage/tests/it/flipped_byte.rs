@@ -12,7 +12,7 @@ use crate::helpers::{
 fn any_corrupt_byte_of_the_log_is_found() {
     let log = three_batches();
     let end = log.bounds[3];
-    for at in (0..log.image.len()).step_by(test_share::stride()) {
+    for at in 0..log.image.len() {
         let mut image = log.image.clone();
         image[at] ^= 1 << (at % 8);
         let disk = log.with_image(&image);
@@ -43,7 +43,7 @@ fn corrupt_bytes_of_a_log_in_blocks_are_found() {
     let image = disk.contents(SECOND_SEGMENT).unwrap();
     // The header, and batches of one, two and one blocks.
     let end = 5 * BLOCK;
-    for at in (0..image.len()).step_by(13 * test_share::stride()) {
+    for at in (0..image.len()).step_by(13) {
         let corrupted = disk.copy();
         let mut image = image.clone();
         image[at] ^= 1 << (at % 8);
@@ -138,7 +138,7 @@ fn a_lost_hard_state_changes_the_disk_id() {
         old_copy[slot + 508..slot + 512].copy_from_slice(&crc.to_le_bytes());
     }
     for bytes in [both_bad, old_copy] {
-        for calls in (0..60).step_by(test_share::stride()) {
+        for calls in 0..60 {
             let disk = log.disk.copy();
             disk.set_contents("hard-state", bytes.clone());
             // The power may fail at any moment of the repair.

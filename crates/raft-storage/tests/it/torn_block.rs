@@ -38,7 +38,7 @@ fn tear(disk: &MemDisk, at: usize, left: Left) {
 fn a_torn_block_never_loses_entries_silently() {
     let disk = MemDisk::new();
     let (mut storage, _) = Storage::open(disk.clone(), options(1)).unwrap();
-    for last in 1..=test_share::share(20).into() {
+    for last in 1..=20 {
         append(&mut storage, &[sized(last, 100)]);
         // After the header, each batch has a sector. This is the next one.
         let next = SECTOR * (1 + usize::try_from(last).unwrap());

@@ -10,7 +10,7 @@ use crate::helpers::{FIRST_SEGMENT, SECTOR, check_accepts_entries, corruption, r
 fn a_truncated_file_never_loses_entries_silently() {
     let log = three_batches();
     let needed = log.bounds[3] + SECTOR;
-    for size in (0..=log.image.len()).step_by(test_share::stride()) {
+    for size in 0..=log.image.len() {
         let disk = log.with_image(&log.image[..size]);
         if size < needed {
             let (path, offset) = corruption(&disk);

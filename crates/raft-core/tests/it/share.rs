@@ -1,14 +1,13 @@
 //! How much a test with many seeds or cases tries: a share under `cargo test`, and all if `ALL_CASES` is set, as by `cargo test-slow`.
 
-/// A prime, so that a sample of offsets meets every alignment.
 const STRIDE: usize = 23;
 
 /// The distance between the cases to try, for `step_by`.
-pub fn stride() -> usize {
+pub(crate) fn stride() -> usize {
     if std::env::var_os("ALL_CASES").is_some() { 1 } else { STRIDE }
 }
 
 /// How many of `all` cases to try; at least one.
-pub fn share(all: u32) -> u32 {
+pub(crate) fn share(all: u32) -> u32 {
     all.div_ceil(stride() as u32)
 }
