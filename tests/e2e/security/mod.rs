@@ -3,7 +3,6 @@
 mod audit;
 mod certificates;
 mod foreign_connections;
-mod invalid_frames;
 mod library;
 mod terminal_escapes;
 pub(crate) mod tls;

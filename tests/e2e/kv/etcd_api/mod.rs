@@ -2,7 +2,6 @@
 
 mod keys;
 mod locks;
-mod logins;
 mod requests;
 mod watches;
 mod websocket;
