@@ -2,7 +2,6 @@
 
 pub(crate) mod escape;
 pub(crate) mod json;
-pub(crate) mod progress;
 pub(crate) mod tally;
 pub(crate) mod text;
 pub(crate) mod units;

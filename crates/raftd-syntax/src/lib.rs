@@ -1,4 +1,4 @@
-//! Durations, sizes and addresses as people write them, for `raftd`, its tools and `raftctl`.
+//! Durations, sizes and addresses as people write them, and the progress line, for `raftd`, its tools and `raftctl`.
 //!
 //! ```
 //! assert_eq!(raftd_syntax::units::parse_bytes("64KiB"), Ok(65_536));
@@ -13,6 +13,8 @@ mod address;
 pub mod lists;
 #[cfg(feature = "settings")]
 mod problem;
+#[doc(hidden)]
+pub mod progress;
 pub mod units;
 
 #[cfg(feature = "settings")]

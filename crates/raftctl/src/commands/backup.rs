@@ -7,11 +7,11 @@ use std::path::{Path, PathBuf};
 use bytes::Bytes;
 use kv_store::protocol::AnnexStatus;
 use kv_store::{Limits, SnapshotCheck};
+use raftd_syntax::progress::Progress;
 
 use crate::arguments::Arguments;
 use crate::error::{CommandError, FailureKind};
 use crate::output::json::{Json, joined, json, optional};
-use crate::output::progress::Progress;
 use crate::output::text::Text;
 use crate::output::{Form, Report, Sink};
 use crate::part_file::{PartFile, unwritable};
@@ -144,7 +144,7 @@ async fn copy_unless_interrupted(session: &Session, form: Form, target: Target<'
 
 /// Copies all chunks, and verifies the checksum and the hashes of the whole. The result names `-` as its file.
 async fn copy(session: &Session, form: Form, mut target: Target<'_>) -> Result<BackedUp, CommandError> {
-    let mut progress = Progress::new();
+    let mut progress = Progress::begin();
     progress.show("waiting for a snapshot ..");
     let mut backup = session.client().backup(session.reads()).await?;
     let mut check = SnapshotCheck::new(Limits::default());
@@ -162,7 +162,7 @@ async fn copy(session: &Session, form: Form, mut target: Target<'_>) -> Result<B
         target.write(chunk.data).await?;
         let line = format!("{} of {} MiB from {address}", bytes >> 20, chunk.total_bytes >> 20);
         // A program may read the JSON result from standard error.
-        if form == Form::Text { progress.show_or_log(&line) } else { progress.show(&line) }
+        if form == Form::Text { progress.report(&line) } else { progress.show(&line) }
     }
 
     let index = check.applied_index();

@@ -6,13 +6,13 @@ use std::collections::BinaryHeap;
 use bytes::Bytes;
 use kv_client::{Keys, Revision};
 use kv_store::protocol::{AnnexCursor, AnnexListing, Direction, Wanted};
+use raftd_syntax::progress::Progress;
 
 use super::kv::REVISION;
 use crate::arguments::Arguments;
 use crate::error::CommandError;
 use crate::output::escape::escape;
 use crate::output::json::{Json, bytes_field, joined, json, optional};
-use crate::output::progress::Progress;
 use crate::output::text::{Text, counted, table};
 use crate::output::{Note, Report, Sink, units};
 use crate::redis_data::{self, NAMESPACE, Omitted};
@@ -65,7 +65,7 @@ impl Usage {
             session.client().pages(keys, self.revision.map(Revision), wanted, session.reads()).reading_ahead();
         let separator = self.separator.as_deref().unwrap_or(b"/");
         let mut tally = Tally { limit: self.limit, ..Tally::default() };
-        let mut progress = Progress::new();
+        let mut progress = Progress::begin();
         while let Some(page) = pages.next().await? {
             for listed in page {
                 let size_bytes = listed.item.key.len() as u64 + u64::from(listed.value_bytes);
@@ -80,7 +80,7 @@ impl Usage {
     async fn of_redis(&self, session: &Session) -> Result<Option<Sizes>, CommandError> {
         let separator = self.separator.as_deref().unwrap_or(b":");
         let mut tally = Tally { limit: self.limit, ..Tally::default() };
-        let mut progress = Progress::new();
+        let mut progress = Progress::begin();
         let mut next = Some(AnnexCursor::default());
         while let Some(cursor) = next {
             let listing = AnnexListing { prefix: self.prefix.clone(), cursor };

@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use etcd_api::{Event, KeyValue, event_type};
 use kv_client::{Client, Keys};
+use raftd_syntax::progress::Progress;
 use tokio::sync::Notify;
 
 use self::error::ImportError;
@@ -24,7 +25,6 @@ use super::redis_copy::{self, Direction};
 use super::transfer::import::ImportFile;
 use crate::error::CommandError;
 use crate::output::json::{Json, json};
-use crate::output::progress::Progress;
 use crate::output::text::{Text, counted};
 use crate::output::units;
 use crate::output::{Report, Sink};
@@ -186,7 +186,7 @@ impl Import<'_> {
             (true, Some(_)) => self.catch_up().await?,
             (true, None) => {}
             (false, _) => {
-                Progress::clear();
+                Progress::begin().show("");
                 copied(Imported { is_following: true, ..self.tally.read().imported });
                 self.follow(stop).await?;
             }

@@ -9,13 +9,13 @@ use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::time::Duration;
 
 use kv_client::Lock;
+use raftd_syntax::progress::Progress;
 
 use self::program::{Program, cannot_run};
 use self::signals::Signals;
 use crate::arguments::{Arguments, duration, time_to_live};
 use crate::error::{CommandError, Exit, FailureKind};
 use crate::output::json::{Json, json};
-use crate::output::progress::Progress;
 use crate::output::text::Text;
 use crate::output::{Report, Sink};
 use crate::session::Session;
@@ -79,7 +79,7 @@ impl Locked {
         let mut reason = format!("the lock {} is held by another client", printable(&self.name));
         // It is polled only while another client is ahead.
         let give_up = async {
-            let mut progress = Progress::new();
+            let mut progress = Progress::begin();
             progress.show(&format!("waiting for the lock {}", printable(&self.name)));
             tokio::select! {
                 () = tokio::time::sleep(self.wait.unwrap_or(Duration::MAX)) => {}

@@ -6,12 +6,12 @@ use std::pin::pin;
 use std::time::{Duration, Instant};
 
 use raft_view::{Detail, Event, Kind};
+use raftd_syntax::progress::Progress;
 
 use crate::arguments::Arguments;
 use crate::error::{CommandError, FailureKind};
 use crate::feed::{Feed, Polled};
 use crate::output::json::{Json, json};
-use crate::output::progress::Progress;
 use crate::output::text::{Text, counted};
 use crate::output::{Report, Sink};
 use crate::part_file::PartFile;
@@ -106,7 +106,7 @@ impl Report for Recorded {
 /// Returns the events of `length`, or until Ctrl-C. If there are none, fails with the last error of a node.
 async fn collect(feed: &mut Feed, length: Duration) -> Result<Vec<Event>, CommandError> {
     let (mut events, mut processes, mut error) = (Vec::new(), BTreeSet::new(), None);
-    let (mut progress, began) = (Progress::new(), Instant::now());
+    let (mut progress, began) = (Progress::begin(), Instant::now());
     let (mut over, mut interrupted) = (pin!(tokio::time::sleep(length)), pin!(interrupted()));
     while events.len() < MAX_EVENTS {
         let Polled { node, events: polled } = tokio::select! {

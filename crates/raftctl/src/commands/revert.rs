@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use kv_client::{Client, Keys, Revision};
+use raftd_syntax::progress::Progress;
 
 use self::steps::{Action, Scope, Step, Steps};
 use super::range::{FROM_KEY, PREFIX, TO_KEY, checked_selection};
@@ -16,7 +17,6 @@ use crate::arguments::{Arguments, duration, time_to_live};
 use crate::batches::{Batches, Done};
 use crate::error::{CommandError, FailureKind};
 use crate::output::json::{Json, bytes_field, joined, json, optional_bytes};
-use crate::output::progress::Progress;
 use crate::output::text::{Text, counted, tabbed};
 use crate::output::{Form, Report, Sink};
 use crate::redis_data;
@@ -162,7 +162,7 @@ impl Command for Apply {
     type Report = Reverted;
 
     async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Reverted, CommandError> {
-        let (mut batches, mut expired, mut progress) = (Batches::new(session.client()), 0, Progress::new());
+        let (mut batches, mut expired, mut progress) = (Batches::new(session.client()), 0, Progress::begin());
         let applied = async {
             let mut steps = Steps::start(session.client(), &self.0).await?;
             while let Some(step) = steps.next().await? {

@@ -4,10 +4,9 @@ use std::io::{self, Write};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use raftd_syntax::progress::Progress;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::time::sleep;
-
-use super::progress::Progress;
 
 /// The time between two progress lines: on a terminal, and in a log.
 const PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(10));
@@ -44,7 +43,7 @@ pub(crate) struct Supervisor {
 impl Supervisor {
     pub(crate) fn new() -> Self {
         let signals = [SignalKind::interrupt(), SignalKind::terminate()].map(|kind| signal(kind).ok());
-        Self { progress: Progress::new(), signals }
+        Self { progress: Progress::begin(), signals }
     }
 
     pub(crate) async fn wait(&mut self) -> Wakeup {

@@ -17,7 +17,7 @@ use super::name::{BaseName, Name};
 use super::objects::{DatedPage, Timeline};
 use super::time::WallTime;
 use crate::error::ToolError;
-use crate::offline::output::Progress;
+use crate::offline::output::{Progress, progress};
 
 /// So many commands are announced to the machine at once, as a node does it.
 const PREFETCHED_ENTRIES: usize = 32;
@@ -66,7 +66,7 @@ impl<'a> Replay<'a> {
     pub(super) fn of_base(timeline: &'a Timeline, name: BaseName) -> Result<Self, ToolError> {
         let base = timeline.base(name)?;
         check_level(base.label.feature_level)?;
-        let mut progress = Progress::begin();
+        let mut progress = progress();
         let mut failure = None;
         let mut pieces = timeline.pieces(name, base.pieces).zip(0..).map_while(|(piece, number)| {
             progress.report(format_args!("reading the base at index {}: {}%", name.index, number * 100 / base.pieces));

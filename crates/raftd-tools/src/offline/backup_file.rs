@@ -9,7 +9,7 @@ use kv_service::KvMachine;
 use raft_node::StateMachine;
 use tempfile::NamedTempFile;
 
-use super::output::Progress;
+use super::output::progress;
 use crate::error::ToolError;
 
 /// The same as in a node's snapshots, so that two backups of one state are equal byte for byte.
@@ -47,7 +47,7 @@ impl<'a> BackupFile<'a> {
 
     fn try_write(&self, machine: &mut KvMachine) -> io::Result<()> {
         let mut file = self.begin()?;
-        let mut progress = Progress::begin();
+        let mut progress = progress();
         let mut cursor = machine.begin_snapshot();
         let mut preface_bytes = None;
         let mut size_bytes = 0;

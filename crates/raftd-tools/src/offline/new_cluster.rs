@@ -16,7 +16,7 @@ use raft_storage::{FsDisk, FsFile, NewCluster, OpenError, Options, SnapshotError
 use raftd_syntax::lists::parse_members;
 use redis_state::usage::Summary;
 
-use super::output::Progress;
+use super::output::progress;
 use crate::error::ToolError;
 use crate::marker;
 
@@ -89,7 +89,7 @@ fn clock() -> u64 {
 }
 
 fn write_state(writer: &mut SnapshotWriter<FsFile>, machine: &mut KvMachine) -> Result<(), SnapshotError> {
-    let mut progress = Progress::begin();
+    let mut progress = progress();
     let mut written_bytes = 0;
     let mut cursor = machine.begin_snapshot();
     while let Some(chunk) = machine.snapshot_chunk(&mut cursor, CHUNK_BYTES) {

@@ -22,7 +22,7 @@ use self::merge::{Base, MergedLog, merge};
 use super::apply_entry;
 use super::flags::AllRecoverFlags;
 use super::new_cluster::{FirstNode, summary};
-use super::output::{Progress, note, to_stdout};
+use super::output::{note, progress, to_stdout};
 use crate::error::ToolError;
 
 /// Runs `raftd recover`.
@@ -74,7 +74,7 @@ struct Surveyed<'a> {
 impl<'a> Surveyed<'a> {
     fn read(path: &'a PathBuf) -> Result<Self, ToolError> {
         let disk = FsDisk::open_read_only(path)?;
-        Progress::begin().report(format_args!("reading {}", path.display()));
+        progress().report(format_args!("reading {}", path.display()));
         let found = survey(disk.clone())?;
         Ok(Self { path, disk, found })
     }

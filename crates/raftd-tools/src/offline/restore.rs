@@ -16,7 +16,7 @@ use raft_node::StateMachine;
 
 use super::flags::RestoreFlags;
 use super::new_cluster::{FirstNode, summary};
-use super::output::{Progress, to_stdout};
+use super::output::{progress, to_stdout};
 use crate::error::ToolError;
 
 const READ_BYTES: usize = 1 << 20;
@@ -73,7 +73,7 @@ impl Input {
         let Self { name, start, rest } = self;
         let mut bytes = start.as_slice().chain(rest.into_reader());
         let (mut buffer, mut read_bytes, mut failure) = (vec![0; READ_BYTES], 0, None);
-        let mut progress = Progress::begin();
+        let mut progress = progress();
         let restored = KvMachine::restore(&mut std::iter::from_fn(|| {
             let count =
                 bytes.read(&mut buffer).map_err(|error| failure = Some(error)).ok().filter(|count| *count > 0)?;

@@ -21,13 +21,13 @@ use redis_state::usage::Summary;
 
 use super::flags::VerifyFlags;
 use super::new_cluster::redis_fields;
-use super::output::{Progress, note, to_stdout};
+use super::output::{Progress, note, progress, to_stdout};
 use crate::error::ToolError;
 
 /// Runs `raftd verify`.
 pub(super) fn run(flags: &VerifyFlags) -> Result<(), ToolError> {
     let disk = FsDisk::open_read_only(&flags.data_dir)?;
-    let mut progress = Progress::begin();
+    let mut progress = progress();
     let mut verified = verify(disk.clone(), &mut |path| progress.report(format_args!("reading {path}")))?;
     let mut files = Snapshots::new(disk, verified.identity);
     let mut snapshots = Vec::new();

@@ -8,6 +8,7 @@ use std::io::{self, IsTerminal, Read, Seek, Write};
 use bytes::Bytes;
 use kv_client::{Get, KeyValue, Keys, LeaseId, Revision};
 use kv_store::{Limits, SnapshotError, SnapshotReader, SnapshotRest};
+use raftd_syntax::progress::Progress;
 
 use super::input::{Source, off_thread};
 use super::record::{INCOMPLETE, Record};
@@ -18,7 +19,6 @@ use crate::commands::redis_copy::{self, Direction};
 use crate::error::CommandError;
 use crate::output::escape::harmless_json;
 use crate::output::json::{Json, joined, json};
-use crate::output::progress::Progress;
 use crate::output::text::{Text, counted};
 use crate::output::{Report, Sink, units};
 use crate::redis_data::{self, BackupCheck, Omitted};
@@ -114,7 +114,7 @@ impl Export {
         let mut file = source
             .open(|start| SnapshotReader::new(Limits::default()).push(start).map(drop).map_err(unusable))
             .map_err(|error| source.error(error))?;
-        let (mut progress, mut checked) = (Progress::new(), 0);
+        let (mut progress, mut checked) = (Progress::begin(), 0);
         let mut redis = BackupCheck::new();
         let rest = read_backup(&mut file, source, None, &mut |block| redis.push(block), |keys| {
             checked += keys.len() as u64;
@@ -243,7 +243,7 @@ impl Writer {
     fn new(revision: u64) -> Self {
         Self {
             exported: Exported { keys: 0, size_bytes: 0, revision, is_read: true, redis: Omitted::Nothing },
-            progress: Progress::new(),
+            progress: Progress::begin(),
         }
     }
 

@@ -5,6 +5,7 @@ use std::io::{BufReader, Seek};
 
 use bytes::Bytes;
 use kv_client::Client;
+use raftd_syntax::progress::Progress;
 use tokio::sync::mpsc;
 
 use super::input::{Source, in_utf8, off_thread};
@@ -14,7 +15,6 @@ use super::writer::Writer;
 use crate::arguments::Arguments;
 use crate::error::CommandError;
 use crate::output::json::{Json, json};
-use crate::output::progress::Progress;
 use crate::output::text::{Text, counted};
 use crate::output::{Report, Sink, units};
 use crate::session::Session;
@@ -56,7 +56,7 @@ impl ImportFile {
     /// Reads the whole file. Returns it with what it holds.
     fn check(&self) -> Result<(File, Imported), CommandError> {
         let file = self.source.open(check_start).and_then(in_utf8).map_err(|error| self.source.error(error))?;
-        let (mut reader, mut progress) = (Reader::new(BufReader::new(&file)), Progress::new());
+        let (mut reader, mut progress) = (Reader::new(BufReader::new(&file)), Progress::begin());
         let mut found = Imported { is_dry_run: self.is_dry_run, ..Imported::default() };
         while let Some(record) = reader.next().map_err(|reason| self.source.error(reason))? {
             found.count(&record, self.reason_to_skip(&record));
@@ -105,7 +105,7 @@ impl ImportFile {
 
     async fn write(&self, file: File, total: u64, writer: &mut Writer) -> Result<(), CommandError> {
         let ((sender, mut chunks), this, mut progress) =
-            (mpsc::channel::<Vec<Record>>(8), self.clone(), Progress::new());
+            (mpsc::channel::<Vec<Record>>(8), self.clone(), Progress::begin());
         let write = async {
             while let Some(chunk) = chunks.recv().await {
                 for record in chunk {

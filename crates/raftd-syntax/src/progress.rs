@@ -1,5 +1,6 @@
 //! The progress line of a long command.
 
+use std::fmt;
 use std::io::{self, IsTerminal, Write};
 use std::time::{Duration, Instant};
 
@@ -10,45 +11,56 @@ const UPDATE_INTERVAL: Duration = Duration::from_millis(200);
 const LOG_INTERVAL: Duration = Duration::from_secs(10);
 
 /// A progress line on the terminal, removed on drop.
-pub(crate) struct Progress {
+#[derive(Debug)]
+pub struct Progress {
+    log_prefix: &'static str,
     is_terminal: bool,
     updated: Instant,
     is_shown: bool,
 }
 
 impl Progress {
-    pub(crate) fn new() -> Self {
-        Self { is_terminal: io::stderr().is_terminal(), updated: Instant::now(), is_shown: false }
+    #[must_use]
+    pub fn begin() -> Self {
+        Self::with_log_prefix("")
+    }
+
+    #[must_use]
+    pub fn with_log_prefix(log_prefix: &'static str) -> Self {
+        Self { log_prefix, is_terminal: io::stderr().is_terminal(), updated: Instant::now(), is_shown: false }
     }
 
     /// Removes the line, so that something else can be printed.
-    pub(crate) fn clear() {
-        Self::new().show("");
+    pub fn clear(&mut self) {
+        if self.is_shown {
+            self.show("");
+        }
     }
 
-    pub(crate) const fn is_terminal(&self) -> bool {
+    #[must_use]
+    pub const fn is_terminal(&self) -> bool {
         self.is_terminal
     }
 
     /// Shows a text, unless the last one is recent.
-    pub(crate) fn update(&mut self, text: impl FnOnce() -> String) {
+    pub fn update(&mut self, text: impl FnOnce() -> String) {
         if self.is_terminal && self.updated.elapsed() >= UPDATE_INTERVAL {
             self.updated = Instant::now();
             self.show(&text());
         }
     }
 
-    /// Shows a text on a terminal. Elsewhere it writes it as a line now and then, so that a log shows a slow command at work.
-    pub(crate) fn show_or_log(&mut self, text: &str) {
-        self.show(text);
+    /// Updates the line on a terminal. Elsewhere it writes a line now and then, so that a log shows a slow command at work.
+    pub fn report(&mut self, text: impl fmt::Display) {
+        self.update(|| text.to_string());
         if !self.is_terminal && self.updated.elapsed() >= LOG_INTERVAL {
             self.updated = Instant::now();
             // No command depends on its progress line.
-            let _ = writeln!(io::stderr(), "{text}");
+            let _ = writeln!(io::stderr(), "{}{text}", self.log_prefix);
         }
     }
 
-    pub(crate) fn show(&mut self, text: &str) {
+    pub fn show(&mut self, text: &str) {
         self.is_shown = !text.is_empty();
         if self.is_terminal {
             let mut stderr = io::stderr().lock();
@@ -60,8 +72,6 @@ impl Progress {
 
 impl Drop for Progress {
     fn drop(&mut self) {
-        if self.is_shown {
-            self.show("");
-        }
+        self.clear();
     }
 }
