@@ -95,6 +95,8 @@ pub use settings::{DEFAULT_HISTORY_AGE, ServiceLimits};
 #[doc(hidden)]
 pub use slow_log::{SlowLine, SlowPace};
 #[doc(hidden)]
+pub use users::REDIS_USER;
+#[doc(hidden)]
 pub use users::TokenLife;
 
 /// The README's example is compiled as a test.

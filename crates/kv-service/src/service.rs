@@ -190,6 +190,14 @@ impl ClientService {
         Self { audit_log, ..self }
     }
 
+    /// Refuses to remove the user that the daemon's Redis password would create again.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn with_redis_password(mut self) -> Self {
+        self.users.has_redis_password = true;
+        self
+    }
+
     /// Accepts passwords and tokens on connections without TLS.
     #[doc(hidden)]
     #[must_use]

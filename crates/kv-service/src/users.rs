@@ -46,6 +46,7 @@ use kv_store::protocol::{UserCall, disguise};
 #[derive(Debug, Default)]
 pub(crate) struct Users {
     pub(crate) callers: Callers,
+    pub(crate) has_redis_password: bool,
     unapplied: UnappliedChanges,
     initial_root: Option<InitialRoot>,
     /// `None` in a service that no thread hashes passwords for.
@@ -55,6 +56,9 @@ pub(crate) struct Users {
     running: Option<(Claim, Work)>,
     pub(crate) derived: Option<Result<DerivedKey, String>>,
 }
+
+/// The user of a Redis client that names none.
+pub const REDIS_USER: &str = "default";
 
 /// A request that waits for the hash of its password.
 #[derive(Debug)]

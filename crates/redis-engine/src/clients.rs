@@ -31,6 +31,6 @@ pub(crate) use self::outbox::Clients;
 pub(crate) use self::parcel::Parcel;
 pub use self::parcel::{Close, Delivery};
 pub(crate) use self::postponed::{Obstacle, Postponed};
-pub(crate) use self::tracking::{Copies, Scope, Tracker, Trackers};
+pub(crate) use self::tracking::{Copies, Rights, Scope, Tracker, Trackers};
 pub(crate) use self::waiters::{Waiter, Waiters};
 pub(crate) use self::watches::Watches;

@@ -56,6 +56,12 @@ pub trait User: Debug + Send + Sync {
     /// Whether a [`Standing::Restricted`] user has a right.
     fn has(&self, right: Right<'_>) -> bool;
 
+    /// A number that changes whenever its rights may have changed.
+    #[doc(hidden)]
+    fn rights_version(&self) -> u64 {
+        0
+    }
+
     /// Whether its cluster has a user of this name.
     fn knows(&self, _name: &[u8]) -> bool {
         false
@@ -139,6 +145,15 @@ impl Mode {
             Self::Sentinel => "sentinel",
         }
     }
+}
+
+/// What a server says about itself, for libraries that insist on certain answers.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Appearance {
+    /// The version to report in place of the one whose commands it has.
+    pub version: Option<String>,
+    /// Whether the clients of followers are told that they talk to a replica.
+    pub has_replica_role: bool,
 }
 
 /// What an operator sets.

@@ -181,8 +181,8 @@ impl Executor {
     pub fn handle_written(&mut self, id: ClientId, written_bytes: u64) {
         let server = &mut self.server;
         server.receipts.note_written(id, written_bytes, server.clock.monotonic());
-        // After `QUIT` the client will send nothing more.
-        if server.clients.all.get(&id).is_some_and(|client| client.is_closing) {
+        // After `QUIT` or the end of its input, the client will send nothing more.
+        if server.clients.all.get(&id).is_some_and(|client| client.is_closing || client.has_ended) {
             server.receipts.acknowledge(&mut server.db, &mut server.clients, id);
         }
         self.handle_written_in_doubt(id, written_bytes);

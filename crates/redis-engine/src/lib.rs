@@ -67,7 +67,7 @@ pub use clients::{Close, Delivery};
 pub use clients::{Closures, Reason};
 pub use environment::{Anybody, ClientId, Clock, Cluster, Peer, Right, Settings, Standing, User};
 #[doc(hidden)]
-pub use environment::{Host, Mode, Process};
+pub use environment::{Appearance, Host, Mode, Process};
 pub use executor::{Actions, Executor, Statistics};
 pub use limits::WINDOW_BYTES;
 #[doc(hidden)]

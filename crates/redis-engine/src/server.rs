@@ -27,7 +27,7 @@ use crate::command::{self, ADMIN, GROW, QUIET, READ, Run, SOURCES, Table, WRITE}
 use crate::counters::Counters;
 use crate::db::{Db, Effect};
 use crate::dependency::Dependency;
-use crate::environment::{ClientId, Clock, Cluster, Host, Mode, Right, Settings, Standing};
+use crate::environment::{Appearance, ClientId, Clock, Cluster, Host, Mode, Right, Settings, Standing};
 use crate::error::{DISK_FULL, Error, KEY_DENIED, OUT_OF_MEMORY, Result};
 use crate::limits::{MAX_ADDRESSED_MESSAGES, MAX_STALL};
 use crate::receipts::Receipts;
@@ -40,10 +40,11 @@ use crate::topology::Topology;
 pub(crate) type Command = command::Command<Server>;
 
 /// The version whose commands and replies these are. Libraries choose features by it.
-pub(crate) const REDIS_VERSION: &str = "7.2.4";
+const REDIS_VERSION: &str = "7.2.4";
 
 #[derive(Debug)]
 pub(crate) struct Server {
+    pub(crate) appearance: Appearance,
     pub(crate) mode: Mode,
     /// The commands of that mode.
     pub(crate) table: &'static Table<Self>,
@@ -149,6 +150,7 @@ impl Server {
     ) -> Self {
         let db = Db::new(draft, TimeLimit::new(Rc::clone(&clock)), seed);
         Self {
+            appearance: Appearance::default(),
             mode: Mode::default(),
             table,
             sources: Sources::new(&db),
@@ -210,6 +212,10 @@ impl Server {
         self.db.draft.open_bytes() + self.clients.open_bytes() + self.activity.open_bytes()
     }
 
+    pub(crate) fn version(&self) -> &str {
+        self.appearance.version.as_deref().unwrap_or(REDIS_VERSION)
+    }
+
     pub(crate) fn max_clients(&self) -> Option<usize> {
         self.host.as_ref()?.max_clients()
     }
@@ -259,6 +265,7 @@ impl Server {
     pub(crate) fn call(&mut self, command: &Command, request: &[Bytes]) -> Response {
         self.note_command(command, request);
         self.show(command, request, Moment::BeforeCall);
+        let shown_lines = self.monitors.line_count();
         let first_record = self.begin_audit(command);
         let (mark, args) = (self.db.mark(), &mut Args::new(command.name, request));
         self.db.is_reading = command.is(READ) && !command.is(QUIET);
@@ -269,7 +276,6 @@ impl Server {
             Run::Large(run) => run(&mut self.db, args),
             Run::ServerLarge(run) => run(self, args),
         };
-        self.show(command, request, Moment::AfterCall);
         self.db.room.free_to(used_bytes);
         self.db.is_reading = false;
         self.db.delete_empty_collections();
@@ -280,10 +286,12 @@ impl Server {
             }
             Err(error) => {
                 self.db.roll_back(mark);
+                self.monitors.truncate(shown_lines);
                 self.audit_rollback(command, request, first_record, &error);
                 error.into()
             }
         };
+        self.show(command, request, Moment::AfterCall);
         self.note_dependency(command, mark);
         self.note_cached_keys(command, request);
         response

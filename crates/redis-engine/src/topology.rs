@@ -102,6 +102,13 @@ impl Topology {
         self.master.as_ref()?.addresses.for_data(asked_at)
     }
 
+    /// The members other than the master that serve data, with their IDs and addresses.
+    pub(crate) fn followers(&self, asked_at: Port) -> impl Iterator<Item = (u64, &Member, &str)> {
+        let master = self.master.as_ref().map(|master| master.id);
+        let others = self.members.iter().filter(move |(id, _)| Some(**id) != master);
+        others.filter_map(move |(id, member)| Some((*id, member, member.addresses.for_data(asked_at)?)))
+    }
+
     pub(crate) fn voters(&self) -> impl Iterator<Item = &Member> {
         self.members.values().filter(|member| member.is_voter)
     }

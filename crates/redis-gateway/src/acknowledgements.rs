@@ -37,21 +37,26 @@ pub(crate) struct Acknowledgements<'a> {
     /// The oldest first. The socket's buffer bounds them.
     awaited: RefCell<VecDeque<Position>>,
     added: Notify,
-    /// `None` once the input has ended.
-    last_input: Cell<Option<Instant>>,
+    last_input: Cell<Instant>,
+    has_input_ended: Cell<bool>,
 }
 
 impl<'a> Acknowledgements<'a> {
     pub(crate) fn new(socket: &'a Socket, id: ClientId, upstream: &'a Upstream) -> Self {
-        let last_input = Cell::new(Some(Instant::now()));
-        Self { socket, id, upstream, awaited: RefCell::default(), added: Notify::new(), last_input }
+        let last_input = Cell::new(Instant::now());
+        Self {
+            socket,
+            id,
+            upstream,
+            awaited: RefCell::default(),
+            added: Notify::new(),
+            last_input,
+            has_input_ended: Cell::new(false),
+        }
     }
 
     /// Awaits the acknowledgement of all that is written, which is so many bytes of replies.
     pub(crate) fn expect(&self, reply_bytes: u64) {
-        if self.last_input.get().is_none() {
-            return;
-        }
         let position = Position { reply_bytes, socket_bytes: self.socket.written_bytes() };
         self.awaited.borrow_mut().push_back(position);
         self.added.notify_one();
@@ -71,27 +76,35 @@ impl<'a> Acknowledgements<'a> {
         while self.awaits_any() {
             sleep(pause).await;
             let has_progressed = self.report().await;
+            // A client that has closed both halves answers a reply with a reset, which disconnects the socket.
+            if !has_progressed && self.has_input_ended.get() && self.socket.peer_address().is_none() {
+                self.awaited.borrow_mut().clear();
+            }
             pause = if has_progressed { FIRST_PAUSE } else { LONGEST_PAUSE.min(2 * pause) };
         }
     }
 
     /// Input shows that the client has gone on, so the executor must know before which replies it had.
     pub(crate) async fn handle_input(&self) {
-        self.last_input.set(Some(Instant::now()));
+        self.last_input.set(Instant::now());
         self.report().await;
     }
 
-    /// What a client has not acknowledged when its input ends, it has not waited for.
+    /// A client that has closed only its own half still receives replies, so only an error ends the wait for them.
     pub(crate) async fn handle_end(&self, error: Option<&io::Error>) {
         // Some libraries close a connection by resetting it, which overtakes their acknowledgement. So does a restarted machine.
         let is_reset = error.is_some_and(|error| error.kind() == io::ErrorKind::ConnectionReset);
-        let was_just_there = self.last_input.take().is_some_and(|at| at.elapsed() < MIN_REBOOT);
+        let was_just_there = self.last_input.get().elapsed() < MIN_REBOOT;
         if is_reset && was_just_there {
             self.report_up_to(|| None).await;
         } else {
             self.report().await;
         }
-        self.awaited.borrow_mut().clear();
+        if error.is_some() {
+            self.awaited.borrow_mut().clear();
+        } else {
+            self.has_input_ended.set(true);
+        }
     }
 
     fn awaits_any(&self) -> bool {
@@ -178,8 +191,7 @@ mod tests {
             acknowledgements.handle_end(error.map(io::Error::from).as_ref()).await;
             tokio::time::resume();
             assert_eq!(!events.is_empty(), has_arrived || served.socket().acknowledged_bytes().is_none(), "{error:?}");
-            acknowledgements.expect(8);
-            assert!(!acknowledgements.awaits_any());
+            assert_eq!(acknowledgements.awaits_any(), error.is_none() && events.is_empty());
         }
     }
 }

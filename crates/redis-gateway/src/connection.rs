@@ -132,8 +132,9 @@ async fn write(
             return Ok(Ending::Upstream);
         }
         for delivery in deliveries {
-            // A write to a client that has left succeeds once, so that must be asked before.
-            let may_arrive = delivery.wants_report && !socket.has_peer_closed();
+            // A write to a client that has left succeeds once, so without acknowledgements that must be asked before.
+            let may_arrive =
+                delivery.wants_report && (socket.acknowledged_bytes().is_some() || !socket.has_peer_closed());
             writer.write_all(&delivery.bytes).await?;
             writer.flush().await?;
             bytes += delivery.bytes.len() as u64;

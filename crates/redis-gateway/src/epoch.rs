@@ -84,6 +84,7 @@ impl<N: Node> Epoch<N> {
             Executor::new(draft, settings.clone(), Box::new(clock), seed ^ epoch)
         };
         executor.set_mode(node.mode());
+        executor.set_appearance(node.appearance());
         executor.set_election_timeout(*node.election_timeout().start());
         executor.set_host(Box::new(NodeHost { node: Rc::clone(node), closed: Arc::clone(closed) }));
         let statistics = (Arc::clone(statistics), *statistics.lock().unwrap_or_else(PoisonError::into_inner));

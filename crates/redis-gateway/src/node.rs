@@ -9,7 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use raft_net::Stream;
 use redis_engine::topology::{Entrance, Topology};
-use redis_engine::{Cluster, Login, Mode, Process, Report, Reporting, Usage, User};
+use redis_engine::{Appearance, Cluster, Login, Mode, Process, Report, Reporting, Usage, User};
 use redis_state::{Draft, Progress};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
@@ -61,6 +61,12 @@ pub trait Node: Send + 'static {
     #[doc(hidden)]
     fn condition(&self) -> Condition {
         Condition::default()
+    }
+
+    /// What its executors say about themselves.
+    #[doc(hidden)]
+    fn appearance(&self) -> Appearance {
+        Appearance::default()
     }
 
     /// Which commands its executors serve.

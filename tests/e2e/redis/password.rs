@@ -55,6 +55,23 @@ fn a_variable_closes_an_open_cluster_and_a_narrower_role_stays() {
     assert!(redis.ask("SET key 1").starts_with("NOPERM"));
 }
 
+#[test]
+fn removing_the_roles_of_the_default_user_never_makes_it_root() {
+    let mut cluster = Cluster::new(1, &[]);
+    let password = password_file(&cluster, "own");
+    cluster.set_flags(&["--redis-password-file", &password]);
+    cluster.start_all();
+    Redis::ready(&cluster.address(1));
+    let ctl = cluster.ctl().with("--user", "default").with("--password-file", &password);
+    assert!(ended(&ctl, "user delete default", 2)["message"].to_string().contains("revoke its roles"));
+    done(&ctl, "user revoke default root");
+    cluster.kill_all();
+    cluster.start_all();
+    let mut redis = Redis::ready(&cluster.address(1));
+    assert_eq!(redis.ask(&format!("AUTH {SECRET}-own")), "OK");
+    assert!(redis.ask("GET key").starts_with("NOPERM"));
+}
+
 fn connect_from_afar(address: &str) -> TcpStream {
     let mut stream = TcpStream::connect(address).unwrap();
     stream.set_read_timeout(Some(PATIENCE)).unwrap();

@@ -28,7 +28,11 @@ fn master_at(address: &str) -> String {
 }
 
 fn others_at(address: &str) -> Vec<String> {
-    let reply = Redis::ready(address).ask("SENTINEL sentinels mymaster");
+    listed_at(address, "sentinels")
+}
+
+fn listed_at(address: &str, kind: &str) -> Vec<String> {
+    let reply = Redis::ready(address).ask(&format!("SENTINEL {kind} mymaster"));
     let words = Vec::from_iter(reply.split(' '));
     words.windows(4).filter(|words| words[0] == "ip").map(|words| format!("{}:{}", words[1], words[3])).collect()
 }
@@ -103,4 +107,17 @@ fn a_setting_leaves_the_command_to_the_sentinel() {
     start_node(&mut cluster, 1, &["--redis-sentinel-commands=false"]);
     assert!(Redis::ready(&cluster.address(1)).ask("SENTINEL masters").starts_with("ERR unknown command 'SENTINEL'"));
     until(|| master_at(&cluster.address(1 + SENTINEL)), |master| *master == cluster.address(1 + DEDICATED));
+}
+
+#[test]
+fn followers_are_offered_as_replicas_and_report_the_role_and_version_that_are_set() {
+    let cluster = start(&["--redis-replica-role", "--redis-version", "7.4.0"]);
+    let mut master = Redis::ready(&cluster.address(cluster.leader() + DEDICATED));
+    assert_eq!(master.ask("SET color green"), "OK");
+    assert!(master.ask("HELLO").contains("version 7.4.0") && master.ask("INFO").contains("role:master"));
+    for address in until(|| listed_at(&cluster.address(1 + SENTINEL), "replicas"), |replicas| replicas.len() == 2) {
+        let mut replica = Redis::ready(&address);
+        assert!(replica.ask("INFO").contains("role:slave") && replica.ask("ROLE").starts_with("slave"));
+        assert_eq!(replica.ask("GET color"), "green");
+    }
 }

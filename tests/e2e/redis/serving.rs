@@ -116,3 +116,35 @@ fn an_endless_script_and_a_large_deletion_cause_no_election() {
     }
     assert_eq!((redis.ask("DBSIZE"), &ctl.node_status(1)["term"]), ("0".into(), &term));
 }
+
+#[tokio::test]
+async fn a_job_is_either_received_or_pushed_back_however_its_worker_closes() {
+    use std::io::{Read, Write};
+    use std::net::{Shutdown, TcpStream};
+
+    let cluster = Cluster::start_with(3, &STEADY);
+    // Other systems do not tell what a client has received.
+    if raft_net::acknowledged_bytes(&tokio::net::TcpStream::connect(cluster.address(1)).await.unwrap()).is_none() {
+        return;
+    }
+    for address in cluster.endpoints() {
+        let mut redis = Redis::ready(&address);
+        redis.ask("RPUSH jobs a b c d");
+        let pop = || {
+            let mut worker = TcpStream::connect(&address).unwrap();
+            worker.write_all(b"*3\r\n$5\r\nBLPOP\r\n$4\r\njobs\r\n$1\r\n0\r\n").unwrap();
+            worker
+        };
+        for job in ["a", "b", "c", "d"] {
+            let mut worker = pop();
+            worker.shutdown(Shutdown::Write).unwrap();
+            let mut reply = String::new();
+            worker.read_to_string(&mut reply).unwrap();
+            assert_eq!(reply.lines().last(), Some(job));
+        }
+        drop(pop());
+        redis.ask("RPUSH jobs e");
+        assert_eq!(redis.ask("BLPOP jobs 0"), "jobs e");
+        assert_eq!(redis.ask("LLEN jobs"), "0");
+    }
+}

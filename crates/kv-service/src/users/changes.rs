@@ -9,7 +9,7 @@ use kv_store::auth::{AUTH_LEVEL, Change, Identity, PasswordHash};
 use kv_store::protocol::LogEntry;
 use raft_core::Instant;
 
-use super::{Purpose, Users, Work};
+use super::{Purpose, REDIS_USER, Users, Work};
 use crate::context::{Context, Node};
 use crate::errors::rejection;
 use crate::level::check_level;
@@ -43,6 +43,14 @@ impl Users {
         check_level(change.level(), "users", context.node)?;
         if matches!(change, Change::Enable { .. } | Change::EnableExisting) {
             check_peers(context.node)?;
+        }
+        // The next leader would take the user for a new one, and grant it the role root.
+        if let Change::DeleteUser { user } | Change::SetPassword { user, password: None } = &change
+            && self.has_redis_password
+            && user == REDIS_USER
+        {
+            let message = "the nodes' Redis password needs this user; revoke its roles, or first remove that setting";
+            return Err(rejection(RequestErrorKind::Invalid, message.to_owned()));
         }
         match change.password().cloned() {
             Some(password) => {

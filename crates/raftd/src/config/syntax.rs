@@ -215,6 +215,12 @@ pub(super) const MEMBER_NAME: Syntax<String> = word("NAME", |text| {
         .ok_or(Problem::Expected("a name of at most 256 bytes, without commas and equals signs"))
 });
 
+pub(super) const VERSION: Syntax<String> = word("X.Y.Z", |text| {
+    let is_number = |part: &str| !part.starts_with('+') && part.parse::<u8>().is_ok();
+    let is_version = text.split('.').count() == 3 && text.split('.').all(is_number);
+    is_version.then(|| text.to_owned()).ok_or(Problem::Expected("a version of three numbers, such as 7.4.0"))
+});
+
 pub(super) const URLS: Syntax<Vec<String>> = list("URL,..", |text| {
     let urls = parse_list(text, |url| {
         let address = ["http://", "https://"].iter().find_map(|scheme| url.strip_prefix(scheme));

@@ -69,6 +69,9 @@ pub(super) fn service(config: &Config, budget: Option<Budget>) -> ClientService 
     if budget.is_some() && settings.quota_bytes.is_none() {
         service = service.with_shared_quota();
     }
+    if settings.has_redis_password() {
+        service = service.with_redis_password();
+    }
     if settings.allow_plaintext_passwords {
         service = service.with_plaintext_passwords();
     }

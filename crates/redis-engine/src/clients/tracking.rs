@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
+use std::sync::Arc;
 
 use bytes::Bytes;
 
-use crate::environment::ClientId;
+use crate::environment::{ClientId, User};
 
 /// What an entry takes beside its name: its slot in a node that is half full, and the overhead of its allocation.
 const ENTRY_BYTES: usize = 112;
@@ -35,6 +36,27 @@ pub(crate) struct Tracker {
     pub(crate) ignores_own_writes: bool,
     /// Whether `CLIENT CACHING` applies to its next request.
     pub(crate) has_opted: bool,
+    /// Its rights when its cache was last empty. While it has these, it has cached no key that it may not read.
+    pub(crate) rights: Rights,
+}
+
+/// Stands for the rights that one login had at one moment.
+#[derive(Clone, Debug)]
+pub(crate) struct Rights {
+    user: Arc<dyn User>,
+    version: u64,
+}
+
+impl Rights {
+    pub(crate) fn of(user: &Arc<dyn User>) -> Self {
+        Self { user: Arc::clone(user), version: user.rights_version() }
+    }
+}
+
+impl PartialEq for Rights {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.user, &other.user) && self.version == other.version
+    }
 }
 
 impl Tracker {

@@ -11,7 +11,7 @@ use crate::clients::Replies;
 use crate::command::{IMMEDIATE, LEADER, LOCAL, NO_AUTH, NO_KEYS, SUBSCRIBER, data, server};
 use crate::environment::{Mode, Standing};
 use crate::error::{Error, Result};
-use crate::server::{Command, Login, REDIS_VERSION, Server};
+use crate::server::{Command, Login, Server};
 
 pub(super) const COMMANDS: &[Command] = &[
     server("ping", -1, SUBSCRIBER | LOCAL, NO_KEYS, ping),
@@ -104,13 +104,16 @@ fn hello(server: &mut Server, args: &mut Args<'_>) -> Result {
     new_name.into_iter().for_each(|name| client.name = name);
     let mut fields = vec![
         ("server", "redis".into()),
-        ("version", REDIS_VERSION.into()),
+        ("version", server.version().to_owned().into()),
         ("proto", Reply::Integer(if protocol == Protocol::Resp2 { 2 } else { 3 })),
         ("id", server.sender.0.into()),
         ("mode", server.mode.name().into()),
     ];
     if server.mode != Mode::Sentinel {
-        fields.push(("role", "master".into()));
+        fields.push((
+            "role",
+            if super::sentinel::master_of_replica(server).is_some() { "replica" } else { "master" }.into(),
+        ));
     }
     fields.push(("modules", Reply::Array(Vec::new())));
     Ok(Reply::map(fields))

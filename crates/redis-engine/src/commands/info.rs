@@ -11,7 +11,7 @@ use crate::counters::Calls;
 use crate::db::{DATABASES, Db};
 use crate::environment::{Mode, Process};
 use crate::error::Result;
-use crate::server::{Command, REDIS_VERSION, Server};
+use crate::server::{Command, Server};
 use crate::topology::{Port, host_and_port};
 
 pub(super) const COMMANDS: &[Command] =
@@ -31,10 +31,7 @@ const SECTIONS: &[Section] = &[
     ("Memory", memory),
     ("Persistence", persistence),
     ("Stats", stats),
-    (
-        "Replication",
-        |server| fields![role: "master", connected_slaves: 0, master_repl_offset: server.db.draft.sealed().parts],
-    ),
+    ("Replication", replication),
     ("CPU", cpu),
     ("Modules", |_| Fields::new()),
     ("Commandstats", commands),
@@ -67,7 +64,7 @@ fn of_process(server: &Server, fields: impl FnOnce(Process) -> Fields) -> Fields
 fn about_server(server: &mut Server) -> Fields {
     let uptime = server.clock.monotonic().saturating_sub(server.counters.started_at).as_secs();
     let own = fields![
-        redis_version: REDIS_VERSION,
+        redis_version: server.version(),
         redis_mode: server.mode.name(),
         raftd_version: env!("CARGO_PKG_VERSION"),
         raftd_epoch: server.db.draft.sealed().epoch,
@@ -85,6 +82,14 @@ fn about_server(server: &mut Server) -> Fields {
 /// That of the data changes whenever connections and scripts of `EVAL` are lost.
 fn run_id(server: &Server) -> String {
     sentinel::run_id(if server.mode == Mode::Sentinel { server.topology.own } else { server.db.draft.sealed().epoch })
+}
+
+fn replication(server: &mut Server) -> Fields {
+    let role = match sentinel::master_of_replica(server) {
+        Some((host, port)) => fields![role: "slave", master_host: host, master_port: port, master_link_status: "up"],
+        None => fields![role: "master"],
+    };
+    [role, fields![connected_slaves: 0, master_repl_offset: server.db.draft.sealed().parts]].concat()
 }
 
 fn about_master(server: &mut Server) -> Fields {
@@ -215,6 +220,11 @@ fn keyspace(server: &mut Server) -> Fields {
 fn role(server: &mut Server, _: &mut Args<'_>) -> Result {
     if server.mode == Mode::Sentinel {
         return Ok(Reply::Array(vec!["sentinel".into(), Reply::array([server.settings.master_name.clone()])]));
+    }
+    if let Some((host, port)) = sentinel::master_of_replica(server) {
+        let port: i64 = port.parse().unwrap_or_default();
+        let offset = server.db.draft.sealed().parts;
+        return Ok(Reply::Array(vec!["slave".into(), host.into(), port.into(), "connected".into(), offset.into()]));
     }
     Ok(Reply::Array(vec!["master".into(), server.db.draft.sealed().parts.into(), Reply::Array(Vec::new())]))
 }

@@ -88,7 +88,7 @@ fn describe_master(server: &Server) -> Option<Reply> {
     fields.extend([
         ("role-reported", "master".to_owned()),
         ("config-epoch", master.term.to_string()),
-        ("num-slaves", "0".to_owned()),
+        ("num-slaves", topology.followers(entrance(server).port).count().to_string()),
         ("num-other-sentinels", server.cluster.others.to_string()),
         ("quorum", topology.quorum().to_string()),
     ]);
@@ -100,12 +100,35 @@ pub(super) fn summary(server: &Server) -> Option<String> {
     let status = if server.topology.master.as_ref()?.is_down { "sdown" } else { "ok" };
     let (host, port) = host_and_port(server.topology.master_address(Port::Sentinel)?);
     let name = &server.settings.master_name;
-    Some(format!("name={name},status={status},address={host}:{port},slaves=0,sentinels={}", server.cluster.others + 1))
+    let followers = server.topology.followers(Port::Sentinel).count();
+    Some(format!(
+        "name={name},status={status},address={host}:{port},slaves={followers},sentinels={}",
+        server.cluster.others + 1
+    ))
 }
 
-/// A follower would only relay a read, so none is offered. Libraries then read from the master.
+/// The followers relay to the master, so their reads are as current as its own.
 fn replicas(server: &mut Server, args: &mut Args<'_>) -> Result {
-    check_name(server, args).map(|()| Reply::Array(Vec::new()))
+    check_name(server, args)?;
+    let port = entrance(server).port;
+    let (master_host, master_port) = server.topology.master_address(port).map(host_and_port).unwrap_or_default();
+    Ok(Reply::array(server.topology.followers(port).map(|(id, member, address)| {
+        let mut fields =
+            instance(address, address, id, if member.is_down { "s_down,slave,disconnected" } else { "slave" });
+        fields.extend([
+            ("master-link-status", if member.is_down { "err" } else { "ok" }.to_owned()),
+            ("master-host", master_host.clone()),
+            ("master-port", master_port.clone()),
+        ]);
+        Reply::map(fields)
+    })))
+}
+
+/// The host and the port of the master, if the client is told that it talks to a replica.
+pub(super) fn master_of_replica(server: &Server) -> Option<(String, String)> {
+    let asked = entrance(server);
+    let is_replica = server.appearance.has_replica_role && asked.node != server.topology.own;
+    server.topology.master_address(asked.port).filter(|_| is_replica).map(host_and_port)
 }
 
 fn sentinels(server: &mut Server, args: &mut Args<'_>) -> Result {

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use redis_resp::Reply;
 
 use crate::args::Args;
-use crate::clients::{Scope, Tracker};
+use crate::clients::{Rights, Scope, Tracker};
 use crate::command::{LOCAL, NO_KEYS, NO_SCRIPT, server};
 use crate::environment::ClientId;
 use crate::error::{Error, Result, SYNTAX};
@@ -67,6 +67,7 @@ fn receiver(server: &Server, id: i64) -> Result<ClientId> {
 
 /// A client that tracks already keeps its prefixes, and its other options are replaced.
 fn turn_on(server: &mut Server, options: Options) -> Result<()> {
+    let present_rights = Rights::of(&server.client().user);
     let trackers = &mut server.caches.trackers;
     let old = trackers.get(server.sender);
     let scope = scope(&options, old.map(|old| old.scope))?;
@@ -77,9 +78,11 @@ fn turn_on(server: &mut Server, options: Options) -> Result<()> {
         prefixes.push(Bytes::new());
     }
     let has_opted = old.is_some_and(|old| old.has_opted);
+    let rights = old.map_or(present_rights, |old| old.rights.clone());
     let old_prefixes = trackers.remove(server.sender).into_iter().flat_map(|old| old.prefixes);
     let prefixes = old_prefixes.chain(prefixes).collect();
-    let tracker = Tracker { scope, prefixes, redirect, is_redirect_broken: false, ignores_own_writes, has_opted };
+    let tracker =
+        Tracker { scope, prefixes, redirect, is_redirect_broken: false, ignores_own_writes, has_opted, rights };
     trackers.insert(server.sender, tracker);
     Ok(())
 }

@@ -26,6 +26,9 @@ use crate::time_limit::TimeLimit;
 /// The name of the only setting that is stored in the map.
 pub(crate) const NOTIFICATIONS: &str = "notify-keyspace-events";
 
+/// What an effect takes beside the bytes of its names, with their allocations.
+const EFFECT_BYTES: usize = size_of::<Effect>() + 48;
+
 #[derive(Debug)]
 pub(crate) struct Db {
     pub(crate) draft: Draft,
@@ -200,6 +203,10 @@ impl Db {
             return Err(KEY_DENIED);
         }
         self.room.check()?;
+        // The effects of other requests are bounded by their size.
+        if self.is_in_script {
+            self.room.check_for(self.effects.len() * EFFECT_BYTES)?;
+        }
         if self.is_disk_full && self.has_changed_since(mark) {
             return Err(DISK_FULL);
         }
@@ -217,9 +224,10 @@ impl Db {
         Ok(())
     }
 
-    /// Undoes all that has happened since `mark`, and returns the effects that it would have had.
+    /// Undoes all that has happened since `mark`, and returns its expiries and misses, which have happened all the same.
     pub(super) fn undo(&mut self, mark: Mark) -> Vec<Effect> {
-        let undone = self.effects.drain(mark.effects..).collect();
+        let has_happened = |effect: &Effect| matches!(effect, Effect::Expired(_) | Effect::Missed(_));
+        let undone = self.effects.drain(mark.effects..).filter(has_happened).collect();
         (self.database, self.effect_bytes) = (mark.database, mark.effect_bytes);
         if self.followed_effects > mark.effects {
             // A copy may have been forgotten silently, for a write of its own client that does not happen after all.

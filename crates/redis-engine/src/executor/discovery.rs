@@ -2,7 +2,7 @@
 
 use super::Executor;
 use crate::commands;
-use crate::environment::{ClientId, Cluster, Mode};
+use crate::environment::{Appearance, ClientId, Cluster, Mode};
 use crate::topology::{Entrance, Port, Topology, host_and_port};
 
 impl Executor {
@@ -15,6 +15,12 @@ impl Executor {
             // Any other executor is the master itself.
             self.server.topology.master = None;
         }
+    }
+
+    /// Chooses what it says about itself.
+    #[doc(hidden)]
+    pub fn set_appearance(&mut self, appearance: Appearance) {
+        self.server.appearance = appearance;
     }
 
     /// Notes what the node knows about the cluster.

@@ -40,7 +40,7 @@ impl Room {
     }
 
     /// Checks that so much more would fit.
-    pub(super) fn check_for(&self, bytes: usize) -> Result<()> {
+    pub(crate) fn check_for(&self, bytes: usize) -> Result<()> {
         if bytes <= self.max_bytes.get() - self.used_bytes.get() {
             return Ok(());
         }

@@ -11,7 +11,7 @@ use redis_state::layout::full_name;
 
 use super::{Command, Server, may_read};
 use crate::args::Args;
-use crate::clients::{Close, Copies, Reason, Scope, Tracker, Trackers};
+use crate::clients::{Close, Copies, Reason, Rights, Scope, Tracker, Trackers};
 use crate::command::READ;
 use crate::db::{DATABASES, Effect, Key};
 use crate::environment::ClientId;
@@ -151,20 +151,32 @@ impl Server {
         for prefix in std::mem::take(&mut self.caches.matched_prefixes) {
             for id in self.caches.trackers.ids_with(&prefix) {
                 let matching = changes.range(prefix.clone()..).take_while(|(name, _)| name.starts_with(&prefix));
-                let concerning = matching.filter(|(name, change)| self.concerns(id, name, change));
-                let names = Vec::from_iter(concerning.map(|(name, _)| name));
-                if !names.is_empty() {
-                    self.send_invalidation(id, Reply::array(names));
-                }
+                self.broadcast_to(id, matching);
             }
         }
     }
 
-    fn concerns(&self, id: ClientId, name: &[u8], change: &Change) -> bool {
-        let Some((tracker, client)) = self.caches.trackers.get(id).zip(self.clients.all.get(&id)) else { return false };
-        let knows_already = tracker.ignores_own_writes && change.last_writer == Some(id);
-        let mut databases = (0..DATABASES).filter(|database| change.databases & (1 << database) != 0);
-        !knows_already && databases.any(|database| may_read(client, || full_name(database, name)))
+    fn broadcast_to<'a>(&mut self, id: ClientId, changes: impl Iterator<Item = (&'a Bytes, &'a Change)>) {
+        let Some((tracker, client)) = self.caches.trackers.get_mut(id).zip(self.clients.all.get(&id)) else { return };
+        let mut names = Vec::new();
+        let mut has_hidden_change = false;
+        for (name, change) in changes {
+            let knows_already = tracker.ignores_own_writes && change.last_writer == Some(id);
+            let mut databases = (0..DATABASES).filter(|database| change.databases & (1 << database) != 0);
+            if !databases.any(|database| may_read(client, || full_name(database, name))) {
+                has_hidden_change = true;
+            } else if !knows_already {
+                names.push(name);
+            }
+        }
+        let rights = Rights::of(&client.user);
+        if has_hidden_change && tracker.rights != rights {
+            // It may have cached the key under its former rights, and must not learn the name.
+            tracker.rights = rights;
+            self.send_invalidation(id, Reply::Null);
+        } else if !names.is_empty() {
+            self.send_invalidation(id, Reply::array(names));
+        }
     }
 
     fn tell(&mut self, id: ClientId, names: Reply, sender: Option<ClientId>) {

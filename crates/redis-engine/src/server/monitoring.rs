@@ -26,6 +26,15 @@ pub(crate) struct Monitors {
 }
 
 impl Monitors {
+    pub(super) const fn line_count(&self) -> usize {
+        self.lines.len()
+    }
+
+    /// Forgets the lines of the commands of a script or a transaction that was undone.
+    pub(super) fn truncate(&mut self, line_count: usize) {
+        self.line_bytes -= self.lines.drain(line_count..).map(|line| size_of::<Bytes>() + line.len()).sum::<usize>();
+    }
+
     /// Forgets the lines of a request that will run again.
     pub(crate) fn discard_lines(&mut self) {
         self.lines = Vec::new();

@@ -144,3 +144,16 @@ fn a_copy_is_not_forgotten_for_an_own_write_that_is_undone() {
     let replies = bench.ask(id, &format!("GET key; MULTI; SET key 1; CLIENT TRACKING ON NOLOOP; {too_much}EXEC"));
     assert!(replies.contains("were undone") && replies.ends_with(">2 invalidate _"), "{replies}");
 }
+
+#[test]
+fn a_broadcast_cache_is_emptied_once_if_it_misses_a_change_for_a_lost_right() {
+    let mut bench = Bench::default();
+    let user = user(Standing::Restricted);
+    let id = bench.connect_as(user.clone());
+    bench.ask(id, "HELLO 3; CLIENT TRACKING ON BCAST");
+    user.is_revoked.store(true, std::sync::atomic::Ordering::Relaxed);
+    for expected in [">2 invalidate _ +PONG", "+PONG"] {
+        bench.run("INCR own");
+        assert_eq!(bench.ask(id, "PING"), expected);
+    }
+}

@@ -83,3 +83,15 @@ fn a_monitor_that_does_not_read_is_closed_and_delays_nobody() {
     assert_eq!(bench.closed, [stalled].into());
     assert_eq!(closures(bench), [("slow_subscriber", 1)]);
 }
+
+#[test]
+fn the_commands_of_a_request_that_was_undone_are_not_shown() {
+    let bench = &mut Bench::default();
+    let monitor = monitor_of(bench);
+    let script = "redis.call('incr', 'n') pcall(string.rep, 'x', 1e8)";
+    assert!(bench.run(&format!("EVAL \"{script}\" 0")).contains("undone"));
+    assert_eq!(shown(bench, monitor), [format!("EVAL {script} 0")]);
+    let too_much: String = (0..5).map(|key| format!("SETRANGE {key} {} x; ", 15 * MIB)).collect();
+    assert!(bench.run(&format!("MULTI; {too_much}EXEC")).contains("undone"));
+    assert_eq!(shown(bench, monitor), ["MULTI", "EXEC"]);
+}

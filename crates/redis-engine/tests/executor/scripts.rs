@@ -85,3 +85,11 @@ fn scripts_beyond_32_mib_are_only_cached() {
     bench.fail_over();
     assert_eq!(bench.run(&exists), "*2 :1 :0");
 }
+
+#[test]
+fn the_calls_of_a_script_count_towards_its_memory() {
+    let mut bench = crate::support::bench_with(|settings| settings.buffer_bytes = 1 << 20);
+    let reply = bench.run("EVAL \"for i = 1, 3e5 do redis.call('mset', 'a', 1, 'b', 1) end\" 0");
+    assert!(reply.starts_with("-ERR the request needs more than 64 MiB of memory"), "{reply}");
+    assert_eq!(stored(&bench), []);
+}

@@ -14,7 +14,7 @@ const DENIED: &str = "-NOPERM No permissions to access a key";
 #[derive(Debug)]
 pub(crate) struct Worker {
     standing: Standing,
-    is_revoked: AtomicBool,
+    pub(crate) is_revoked: AtomicBool,
 }
 
 pub(crate) fn user(standing: Standing) -> Arc<Worker> {
@@ -28,6 +28,10 @@ impl User for Worker {
 
     fn standing(&self) -> Standing {
         self.standing
+    }
+
+    fn rights_version(&self) -> u64 {
+        self.is_revoked.load(Ordering::Relaxed).into()
     }
 
     fn has(&self, right: Right<'_>) -> bool {

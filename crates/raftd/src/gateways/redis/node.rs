@@ -13,7 +13,7 @@ use raft_core::NodeId;
 use raft_net::Stream;
 use raft_node::Failure;
 use redis_engine::topology::Topology;
-use redis_engine::{Login, Mode, Process, Report, Reporting, User};
+use redis_engine::{Appearance, Login, Mode, Process, Report, Reporting, User};
 use redis_gateway::{Caller, Condition, Node, View};
 use redis_state::{Draft, Progress, State};
 use tokio::sync::watch;
@@ -43,6 +43,7 @@ pub(super) struct RedisNode {
     peers: PeerDialer,
     password: Option<Password>,
     mode: Mode,
+    appearance: Appearance,
     timers: Timers,
     has_lease_reads: bool,
     /// From the first lease read on.
@@ -69,6 +70,10 @@ impl RedisNode {
             peers,
             password,
             mode: if answers_sentinel { Mode::Combined } else { Mode::Standalone },
+            appearance: Appearance {
+                version: config.settings().redis_version.clone(),
+                has_replica_role: config.settings().redis_replica_role == Some(true),
+            },
             timers: config.timers(),
             has_lease_reads,
             lease: OnceCell::new(),
@@ -133,6 +138,10 @@ impl Node for RedisNode {
 
     fn condition(&self) -> Condition {
         *self.published.condition.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn appearance(&self) -> Appearance {
+        self.appearance.clone()
     }
 
     fn mode(&self) -> Mode {

@@ -3,15 +3,13 @@
 //! Backups and the data browser reach Redis keys too, so the password must guard every protocol. It is therefore that of an
 //! ordinary user. Each leader sets it before it serves: no two nodes race for it, and no connection is open that a change would revoke.
 
+use kv_service::REDIS_USER as USER;
 use kv_store::auth::{Change, Password, ROOT};
 use raft_node::Caller;
-use tracing::info;
+use tracing::{info, warn};
 
 use crate::clients::login::LoginError;
 use crate::clients::{Clients, LocalClientError};
-
-/// The user of a Redis client that names none.
-const USER: &str = "default";
 
 /// Enables users, and lets `default` log in with `password`. It writes nothing if that is so already.
 pub(super) async fn enforce(password: &Password, clients: &Clients) -> Result<(), LoginError> {
@@ -27,14 +25,18 @@ pub(super) async fn enforce(password: &Password, clients: &Clients) -> Result<()
         let has_root = find(ROOT).is_some_and(|root| root.roles.iter().any(|role| role == ROOT));
         change(if has_root { Change::EnableExisting } else { Change::Enable { password: None } }).await?;
     }
+    // The password comes last, so a user without one and without roles is what an interrupted leader has left.
+    let is_new = find(USER).is_none_or(|user| user.roles.is_empty() && !user.has_password);
     if find(USER).is_none() {
-        change(Change::AddUser { user: USER.to_owned(), password: Some(password.clone()) }).await?;
-    } else if !is_current(password, clients).await? {
-        change(Change::SetPassword { user: USER.to_owned(), password: Some(password.clone()) }).await?;
+        change(Change::AddUser { user: USER.to_owned(), password: None }).await?;
     }
-    // An operator may have given it a narrower role.
-    if find(USER).is_none_or(|user| user.roles.is_empty()) {
+    if is_new {
         change(Change::GrantRole { user: USER.to_owned(), role: ROOT.to_owned() }).await?;
+    } else if find(USER).is_some_and(|user| user.roles.is_empty()) {
+        warn!("the user {USER} has no role, so the Redis password permits nothing; see `raftctl user grant`");
+    }
+    if is_new || !is_current(password, clients).await? {
+        change(Change::SetPassword { user: USER.to_owned(), password: Some(password.clone()) }).await?;
     }
     Ok(())
 }

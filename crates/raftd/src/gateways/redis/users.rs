@@ -68,6 +68,10 @@ impl User for Account {
         }
     }
 
+    fn rights_version(&self) -> u64 {
+        self.cluster.auth().version()
+    }
+
     fn knows(&self, name: &[u8]) -> bool {
         str::from_utf8(name).is_ok_and(|name| self.cluster.auth().identity(name).is_some())
     }
