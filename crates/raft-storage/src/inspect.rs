@@ -2,9 +2,11 @@
 //!
 //! | function | read by | at corruption it |
 //! |---|---|---|
-//! | [`read_log`] | `raftd log`, `raftd replay` | fails |
+//! | [`read_log`], [`stream_log`] | `raftd log`, `raftd replay` | fails |
 //! | [`verify`] | `raftd verify` | reports it, and continues with the next file |
 //! | [`survey`] | `raftd recover` | reads past it |
+
+use std::ops::RangeInclusive;
 
 use raft_core::{Entry, HardState, Incarnation, LogIndex, LogPosition, NodeId, Snapshot};
 
@@ -16,10 +18,12 @@ use crate::hard_state::{self, Slot};
 use crate::identity::Identity;
 use crate::identity_file;
 use crate::log::fragment::{Fragment, LogFragment};
+use crate::log::lookup::LogReader;
 use crate::log::recovery::{self, TornTail};
 use crate::log::replay::ReplayedLog;
 use crate::log::salvage::{MAX_POSSIBLE_INDEX, SalvagedLog};
 use crate::log::segment;
+use crate::log::stream::{LOADED_BYTES, LogStream};
 use crate::snapshot::{DAMAGED_SUFFIX, Snapshots};
 
 /// What a stopped server's directory holds.
@@ -48,11 +52,27 @@ pub struct Contents {
 /// # Errors
 /// [`OpenError`]; [`OpenError::NotInitialised`] if no server has run on the directory.
 pub fn read_log<D: Disk>(mut disk: D) -> Result<Contents, OpenError> {
-    let Directory { identity, formation, slot, snapshot, log, last_segment, .. } = Directory::read(&mut disk, None)?;
+    let (contents, log) = read_contents(&mut disk, None)?;
+    Ok(Contents { entries: log.entries, ..contents })
+}
+
+/// The same for a log of any size: its entries are in the stream, and not in the contents.
+///
+/// # Errors
+/// As [`read_log`].
+pub fn stream_log<D: Disk>(mut disk: D) -> Result<(Contents, LogStream<D>), OpenError> {
+    let (contents, log) = read_contents(&mut disk, Some(LOADED_BYTES))?;
+    let reader = LogReader::new(disk, contents.identity);
+    Ok((contents, LogStream { reader, log }))
+}
+
+fn read_contents<D: Disk>(disk: &mut D, max_log_bytes: Option<usize>) -> Result<(Contents, ReplayedLog), OpenError> {
+    let Directory { identity, formation, slot, snapshot, log, last_segment, .. } =
+        Directory::read(disk, max_log_bytes)?;
     let Slot { hard_state, incarnation, .. } = slot;
-    let ReplayedLog { base, entries, .. } = log;
+    let base = log.base;
     let torn = last_segment.torn;
-    Ok(Contents { identity, formation, hard_state, incarnation, snapshot, base, entries, torn })
+    Ok((Contents { identity, formation, hard_state, incarnation, snapshot, base, entries: Vec::new(), torn }, log))
 }
 
 /// The feature level of a stopped server's directory ([`crate::Storage::feature_level`]); 0 if no server has run there,
@@ -115,12 +135,24 @@ pub struct Survey {
 ///
 /// # Errors
 /// If a call to the system fails, or nothing says whose directory it is.
-pub fn survey<D: Disk>(mut disk: D) -> Result<Survey, OpenError> {
+pub fn survey<D: Disk>(disk: D) -> Result<Survey, OpenError> {
+    survey_from(disk, LogIndex(0)).map(|(survey, _)| survey)
+}
+
+/// The same without the entries before `first_loaded`. Also returns the indices of all entries that can be read.
+///
+/// # Errors
+/// As [`survey`].
+pub fn survey_from<D: Disk>(
+    mut disk: D,
+    first_loaded: LogIndex,
+) -> Result<(Survey, Vec<RangeInclusive<LogIndex>>), OpenError> {
     let disk = &mut disk;
     let slot = if_readable(hard_state::read(disk))?.flatten();
     let identity = find_identity(disk, slot, slot.is_none())?;
     let formation = if_readable(formation::read(disk, identity))?.flatten();
-    let salvaged = SalvagedLog::read(disk, .., None)?;
+    let salvaged = SalvagedLog::read_from(disk, first_loaded)?;
+    let readable = salvaged.fragments.iter().filter_map(Fragment::indices).collect();
     let hard_state = slot.map(|slot| slot.hard_state);
     let has_all_segments = slot.is_some_and(|slot| salvaged.last_segment >= slot.last_segment.max(1));
     let term = hard_state.map_or(salvaged.latest_term(), |hard_state| hard_state.term);
@@ -129,22 +161,23 @@ pub fn survey<D: Disk>(mut disk: D) -> Result<Survey, OpenError> {
     let are_intact = files.newest_intact(None).is_ok_and(|(_, corrupt)| corrupt.is_empty());
     let covered = snapshots.iter().map(|last| last.index).max().unwrap_or_default();
     let floor = hard_state.and_then(|hard_state| hard_state.floor).unwrap_or_default();
-    let log = read_log(&mut *disk);
+    let log = read_contents(disk, Some(LOADED_BYTES));
     let may_end = match &log {
         // What an earlier repair could not read is below the floor, and the log is intact since.
-        Ok(contents) => contents.entries.last().map_or(contents.base, |entry| entry.position).max(floor),
+        Ok((_, log)) => log.last().max(floor),
         Err(_) => salvaged.floor(term, covered.max(floor.index)).max(floor),
     };
-    Ok(Survey {
+    let survey = Survey {
         identity,
         formation,
         hard_state,
-        is_whole: are_intact && log.is_ok_and(|contents| contents.hard_state.floor.is_none()),
+        is_whole: are_intact && log.is_ok_and(|(contents, _)| contents.hard_state.floor.is_none()),
         snapshots,
         set_aside,
         stretches: salvaged.fragments.into_iter().map(Fragment::into_loaded).collect(),
         may_end: Some(may_end).filter(|last| has_all_segments && last.index < MAX_POSSIBLE_INDEX),
-    })
+    };
+    Ok((survey, readable))
 }
 
 /// What [`verify`] has read of a directory. The data of its snapshots is still to be read, with
@@ -246,7 +279,7 @@ fn verify_log<D: Disk>(
 ) -> Result<(VerifiedLog, Vec<LogPosition>), OpenError> {
     let before = found.len();
     let mut read = VerifiedLog::default();
-    let mut log = ReplayedLog::default();
+    let mut log = ReplayedLog::keeping(Some(LOADED_BYTES), None);
     let known = slot.map_or(0, |slot| slot.last_segment);
     let numbers = match noted(recovery::find_segments(disk, names, known), found)? {
         Some(numbers) => Some(numbers),
@@ -269,14 +302,14 @@ fn verify_log<D: Disk>(
         match noted(torn, found)? {
             Some(torn) => read.torn = torn,
             None => {
-                read.entries += log.entries.len();
+                read.entries += log.len();
                 read.last = read.last.max(log.last());
                 // The next one is read as the first: where this one ends is not known.
-                log = ReplayedLog::default();
+                log = ReplayedLog::keeping(Some(LOADED_BYTES), None);
             }
         }
     }
-    read.entries += log.entries.len();
+    read.entries += log.len();
     read.last = read.last.max(log.last());
     let mut files = Snapshots::new(&mut *disk, identity);
     // Corruption in it is found when its data is read.

@@ -92,11 +92,15 @@ pub use former_names::{Damage, Scrubbed, Stretch, give_up_snapshot};
 pub use fs_disk::{FsDisk, FsFile};
 pub use identity::Identity;
 pub use inspect::{Contents, Survey, Verified, VerifiedLog, feature_level, is_formed, owner, read_log, survey, verify};
+#[doc(hidden)]
+pub use inspect::{stream_log, survey_from};
 pub use log::batch::{MAX_BATCH_BYTES, MAX_ENTRY_BYTES};
 pub use log::fragment::LogFragment;
 pub use log::lookup::LogReader;
 pub use log::recovery::TornTail;
 pub use log::scrub::{ScrubOutcome, Scrubber};
+#[doc(hidden)]
+pub use log::stream::LogStream;
 pub use log::writer::MIN_SEGMENT_BYTES;
 pub use mem_disk::{MemDisk, Unsynced};
 pub use options::{Options, RandomSource};

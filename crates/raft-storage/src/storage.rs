@@ -375,8 +375,17 @@ impl<D: Disk> Storage<D> {
     }
 
     fn log_and_context(&mut self) -> (&mut LogWriter<D::File>, WriterContext<'_, D>) {
-        let Self { disk, random, hard_state, log, is_always_aligned, .. } = self;
-        (log, WriterContext { disk, random, hard_state, is_always_aligned: *is_always_aligned })
+        let Self { disk, random, hard_state, log, is_always_aligned, ballast, .. } = self;
+        (
+            log,
+            WriterContext {
+                disk,
+                random,
+                hard_state,
+                is_always_aligned: *is_always_aligned,
+                has_ballast: ballast.is_there(),
+            },
+        )
     }
 
     /// Makes a change that may need more disk space. If there is none, frees the compacted segments, then the ballast, and tries again.

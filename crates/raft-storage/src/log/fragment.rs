@@ -1,6 +1,7 @@
 //! Entries that once followed each other in a corrupt log. The log may be larger than the memory, so only their positions must be known.
 
 use std::collections::VecDeque;
+use std::ops::RangeInclusive;
 
 use raft_core::{Entry, LogIndex, LogPosition};
 
@@ -34,6 +35,10 @@ impl Fragment {
 
     pub(crate) fn last(&self) -> Option<LogPosition> {
         self.terms.last().map(|(first, last)| LogPosition::new(first.term, *last))
+    }
+
+    pub(crate) fn indices(&self) -> Option<RangeInclusive<LogIndex>> {
+        Some(self.first()?.index..=self.last()?.index)
     }
 
     pub(crate) fn positions_after(&self, index: LogIndex) -> impl Iterator<Item = LogPosition> {

@@ -21,5 +21,6 @@ pub(crate) mod replay;
 pub(crate) mod salvage;
 pub(crate) mod scrub;
 pub(crate) mod segment;
+pub(crate) mod stream;
 mod window;
 pub(crate) mod writer;

@@ -56,12 +56,17 @@ impl SegmentEntries {
 
 impl ReplayedLog {
     /// An empty log that keeps about `max_bytes` of entries in memory, or all of them.
-    pub(super) fn keeping(max_bytes: Option<usize>, needed: Option<LogIndex>) -> Self {
+    pub(crate) fn keeping(max_bytes: Option<usize>, needed: Option<LogIndex>) -> Self {
         Self { max_bytes, needed, ..Self::default() }
     }
 
     pub(crate) fn last(&self) -> LogPosition {
         self.entries.last().map(|entry| entry.position).or(self.evicted).unwrap_or(self.base)
+    }
+
+    /// The number of its entries, evicted ones too.
+    pub(crate) fn len(&self) -> usize {
+        (self.last().index.0 - self.base.index.0) as usize
     }
 
     /// Whether a truncation has left only evicted entries.

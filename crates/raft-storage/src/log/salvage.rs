@@ -42,6 +42,8 @@ pub(crate) struct SalvagedLog {
     /// The size of their loaded entries, and its limit if there is one.
     loaded_bytes: usize,
     max_bytes: Option<usize>,
+    /// Earlier entries are not loaded.
+    first_loaded: LogIndex,
     /// The highest segment number; 0 if there is no segment.
     pub(crate) last_segment: u64,
     /// The highest batch number.
@@ -101,19 +103,32 @@ impl SalvagedLog {
         max_bytes: Option<usize>,
         visitor: Visitor<'_>,
     ) -> Result<Self, OpenError> {
+        Self { max_bytes, ..Self::default() }.read_segments(disk, wanted, visitor)
+    }
+
+    /// Reads all segments, and loads the entries from `first_loaded` on.
+    pub(crate) fn read_from<D: Disk>(disk: &mut D, first_loaded: LogIndex) -> Result<Self, OpenError> {
+        Self { first_loaded, ..Self::default() }.read_segments(disk, .., &mut |_| Ok(()))
+    }
+
+    fn read_segments<D: Disk>(
+        mut self,
+        disk: &mut D,
+        wanted: impl RangeBounds<u64>,
+        visitor: Visitor<'_>,
+    ) -> Result<Self, OpenError> {
         let names = disk.list().map_err(cannot_use("list", disk.describe("")))?;
-        let mut salvaged = Self { max_bytes, ..Self::default() };
         for &number in segment::numbers_in(&names).range(wanted) {
-            salvaged.last_segment = number;
+            self.last_segment = number;
             let name = segment::file_name(number);
             let path = disk.describe(&name);
             match disk.open(&name).map_err(cannot_open("open", path.clone()))? {
-                Some(file) => salvaged.read_segment(number, Window::lenient(file, path)?, visitor)?,
-                None => salvaged.record_gap(ANY_NUMBER),
+                Some(file) => self.read_segment(number, Window::lenient(file, path)?, visitor)?,
+                None => self.record_gap(ANY_NUMBER),
             }
         }
-        salvaged.record_suspect_sectors();
-        Ok(salvaged)
+        self.record_suspect_sectors();
+        Ok(self)
     }
 
     /// Returns the last position that this log may have had, in the order of elections: any log without it is less
@@ -273,7 +288,11 @@ impl SalvagedLog {
             self.begin_fragment(None);
         }
         self.loaded_bytes += entry.size_bytes();
-        self.fragments.last_mut().expect("one is open").push(entry);
+        let fragment = self.fragments.last_mut().expect("one is open");
+        fragment.push(entry);
+        if index < self.first_loaded {
+            self.loaded_bytes -= fragment.evict().unwrap_or(0);
+        }
     }
 
     /// Evicts the oldest entries. The newest matter most, since a repair works backwards from the end of the log.

@@ -46,6 +46,7 @@ pub(crate) struct WriterContext<'a, D: Disk> {
     pub(crate) random: &'a mut RandomSource,
     pub(crate) hard_state: &'a mut HardStateFile<D::File>,
     pub(crate) is_always_aligned: bool,
+    pub(crate) has_ballast: bool,
 }
 
 impl<D: Disk> WriterContext<'_, D> {
@@ -263,9 +264,15 @@ impl<F: DiskFile> LogWriter<F> {
         let SegmentHeader { unit, .. } = self.segment.header;
         let is_first = self.segment.end == unit.first_batch_at();
         let is_full = self.segment.end + self.segment.needed_for(&self.batch) > self.segment_bytes();
-        // The feature level was raised since the segment was created, or the directory is on another disk.
-        if unit != context.unit() || (is_full && !is_first) {
+        if is_full && !is_first {
             self.begin_segment(context)?;
+        } else if unit != context.unit() {
+            // The feature level was raised since the segment was created, or the directory is on another disk.
+            match self.begin_segment(context) {
+                // Reads may wait for this batch, so the old unit serves until there is space.
+                Err(WriteError::NoSpace { .. }) if !context.has_ballast && self.segment.header.unit == unit => {}
+                begun => begun?,
+            }
         }
         self.segment.make_filled(self.segment.needed_for(&self.batch), self.segment_bytes())?;
         let at = self.segment.end;

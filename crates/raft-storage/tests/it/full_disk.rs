@@ -342,3 +342,21 @@ fn a_restart_of_the_log_without_space_can_be_retried() {
     storage.append(std::slice::from_ref(&restart)).unwrap();
     storage.append(&[write(2, &[sized(502, 10)])]).unwrap();
 }
+
+/// Reads wait for the first entry of a term, so that must not need the segment that the new level prefers.
+#[test]
+fn a_raised_level_needs_no_new_segment_until_there_is_space() {
+    let disk = MemDisk::with_blocks();
+    crate::helpers::raise_feature_level(&mut reopen(&disk, 1).0);
+    disk.remove_durably(BALLAST);
+    fill(&disk);
+    let (mut storage, _) = reopen(&disk, 2);
+    append(&mut storage, &[sized(1, 10)]);
+    assert_eq!(disk.contents(SECOND_SEGMENT), None);
+
+    disk.set_capacity(None);
+    append(&mut storage, &[sized(2, 10)]);
+    assert!(disk.contents(SECOND_SEGMENT).is_some());
+    drop(storage);
+    assert_eq!(raft_storage::read_log(disk).unwrap().entries, [sized(1, 10), sized(2, 10)]);
+}

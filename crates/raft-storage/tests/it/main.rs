@@ -20,6 +20,7 @@ mod sizes;
 mod snapshot_helpers;
 mod snapshots;
 mod stale_tail;
+mod streaming;
 mod torn_block;
 mod torn_last_batch;
 mod truncated_file;
