@@ -8,18 +8,25 @@
 //! | `envelope` | an object's compression, and its checksum or encryption |
 //! | `name`, `objects` | the names and the contents of one cluster's objects |
 //! | `catalog` | which periods those cover |
+//! | `clocks`, `locate` | which readings of the archiver's clock to believe, and the index of a time |
+//! | `forks` | whether a clone of the cluster has written objects too |
+//! | `prune` | deletes what is too old, by cluster time |
 //! | `run` | the archiver |
 //! | `replay` | the state at an index, from a base and the entries after it |
 //! | `list`, `log`, `verify`, `extract` | the commands that read an archive |
 
 mod catalog;
+mod clocks;
 mod envelope;
 mod extract;
 mod flags;
+mod forks;
 mod list;
+mod locate;
 mod log;
 mod name;
 mod objects;
+mod prune;
 mod replay;
 mod run;
 mod storage;
@@ -44,7 +51,8 @@ pub fn run(ArchiveFlags { location, command }: &ArchiveFlags) -> Result<(), Tool
         Command::Run(flags) => run::run(&archive, flags),
         Command::List => list::run(&archive),
         Command::Log(flags) => log::run(&archive.choose(flags.cluster.id)?, flags),
-        Command::Verify(flags) => verify::run(&archive.choose(flags.cluster.id)?, flags.since),
+        Command::Verify(flags) => verify::run(&archive.choose(flags.cluster.id)?, flags),
+        Command::Prune(flags) => prune::run(&archive.choose(flags.cluster.id)?, flags),
         Command::Extract(flags) => extract::run(&archive.choose(flags.cluster.id)?, flags),
     };
     // Threads may still wait for a storage that does not respond. They end with the process, and need the runtime until then.

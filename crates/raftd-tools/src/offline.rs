@@ -16,7 +16,7 @@ use std::path::Path;
 use kv_service::KvMachine;
 use raft_core::{Entry, LogIndex, Payload};
 use raft_node::{SnapshotWorker, StateMachine};
-use raft_storage::{Contents, FsDisk, read_log};
+use raft_storage::{Contents, FsDisk, LogStream, stream_log};
 
 use self::flags::Tool;
 pub(crate) use self::log::SubjectField;
@@ -51,6 +51,7 @@ fn apply_entry(machine: &mut KvMachine, Entry { position, stamp, payload }: &Ent
 /// The data directory of a stopped node.
 struct StoppedNode {
     contents: Contents,
+    log: LogStream<FsDisk>,
     /// Restores the state of its snapshot.
     snapshots: SnapshotWorker<FsDisk>,
 }
@@ -59,7 +60,7 @@ impl StoppedNode {
     /// Reads the directory. A torn write is reported on standard error.
     fn read(path: &Path) -> Result<Self, ToolError> {
         let disk = FsDisk::open_read_only(path)?;
-        let contents = read_log(disk.clone())?;
+        let (contents, log) = stream_log(disk.clone())?;
         if let Some(torn) = &contents.torn {
             note(format_args!(
                 "omitting a torn write of {} bytes at offset {} of {}: a crash interrupted it, and it was never acknowledged",
@@ -67,11 +68,11 @@ impl StoppedNode {
             ));
         }
         let snapshots = SnapshotWorker::new(disk, contents.identity);
-        Ok(Self { contents, snapshots })
+        Ok(Self { contents, log, snapshots })
     }
 
     /// Returns the last index of the log, snapshot included; 0 if it is empty.
     fn last_index(&self) -> LogIndex {
-        self.contents.entries.last().map_or(self.contents.base.index, |entry| entry.position.index)
+        self.log.last().index
     }
 }

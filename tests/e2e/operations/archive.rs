@@ -93,8 +93,15 @@ fn deletions_are_found_with_their_author_and_both_keyspaces_come_back() {
     assert_eq!(text(&ctl, "get app/a"), "precious\n");
 
     assert_eq!(archiver.wait(PATIENCE).unwrap().unwrap().code(), Some(1), "it notices the other cluster");
-    let _archiver = archive.start("--user default");
+    let with_new_key = archive.clone().with_key("x");
+    let _archiver = with_new_key.start("--user default");
     archive.wait_for(&cluster);
+    for listed in [&archive, &with_new_key].map(|archive| archive.run("list")) {
+        assert!(
+            listed.code == 0 && listed.text().contains("period") && listed.stderr.contains("another key"),
+            "{listed:?}"
+        );
+    }
     archive.refuses("verify", 2, "pass --cluster-id");
     archive.done(&format!("verify --cluster-id {}", field(&first_cluster, "cluster")));
 }
@@ -207,4 +214,29 @@ fn a_replayed_log_becomes_a_backup_whose_history_can_be_exported() {
             .current_dir(cluster.folder()),
     );
     assert_eq!(fs::read(path(&cluster, "replayed")).unwrap(), fs::read(file).unwrap());
+}
+
+#[test]
+fn an_unmounted_folder_is_not_created_again_and_an_emptied_one_gets_a_new_base() {
+    let cluster = Cluster::start(1);
+    let archive = Archive::of(&cluster);
+    for place in ["s3:bucket/path", "s3:/bucket", "s3//bucket"] {
+        archive.refuses(&format!("run --archive {place}"), 2, "write s3://BUCKET/PREFIX");
+    }
+    let archiver = archive.start("--interval 20ms");
+    archive.wait_for(&cluster);
+    archiver.signal(rustix::process::Signal::HUP).unwrap();
+
+    archive.files("base").iter().for_each(|file| fs::remove_file(file).unwrap());
+    until(|| archive.run("extract --latest out"), |answer| answer.code == 0);
+    assert!(archive.log_text().contains("objects have vanished"));
+    archive.refuses("verify --max-age 1ms", 1, "is the archiver running?");
+    assert!(archive.done("verify --max-age 1h").contains("s old)"));
+
+    fs::rename(path(&cluster, "archive"), path(&cluster, "unmounted")).unwrap();
+    done(&cluster.ctl(), "set key 1");
+    until(|| archive.log_text(), |log| log.contains("mount their volume again"));
+    assert!(!cluster.folder().join("archive").exists());
+    fs::rename(path(&cluster, "unmounted"), path(&cluster, "archive")).unwrap();
+    until(|| archive.run("log").text(), |log| log.contains("key"));
 }

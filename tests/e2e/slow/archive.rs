@@ -9,8 +9,9 @@ use raftd_local::skips::has_or_skips;
 use raftd_local::{Ports, Process};
 use raftd_tests::archive::{Archive, field};
 use raftd_tests::patience::{PATIENCE, until};
+use raftd_tests::programs::output_of;
 use raftd_tests::shorthand::done;
-use raftd_tests::{Cluster, Load, Redis, http};
+use raftd_tests::{Cluster, Load, Redis, http, raftd};
 use rustix::process::Signal;
 
 /// `LEADER_KILLS=100 cargo test-slow archive::` is the long run.
@@ -88,7 +89,7 @@ fn killed_leaders_and_killed_or_doubled_archivers_leave_no_gap() {
 
 const S3_SECRET: &str = "only-for-this-test";
 
-fn start_minio(folder: &Path, address: &str) -> Process {
+fn spawn_minio(folder: &Path, address: &str) -> Process {
     fs::create_dir_all(folder.join("minio/backups")).unwrap();
     let mut minio = Command::new("minio");
     minio.args(["server", "minio", "--quiet", "--address", address]).current_dir(folder).env("HOME", folder);
@@ -98,7 +99,11 @@ fn start_minio(folder: &Path, address: &str) -> Process {
         ("MINIO_ROOT_USER", "test"),
         ("MINIO_ROOT_PASSWORD", S3_SECRET),
     ]);
-    let process = Process::start(minio.stdout(Stdio::null()).stderr(Stdio::null())).unwrap();
+    Process::start(minio.stdout(Stdio::null()).stderr(Stdio::null())).unwrap()
+}
+
+fn start_minio(folder: &Path, address: &str) -> Process {
+    let process = spawn_minio(folder, address);
     until(|| http::get(address, "/minio/health/cluster").ok(), |response| matches!(response, Some((200, _))));
     process
 }
@@ -138,7 +143,7 @@ fn outages_of_s3_cost_no_entry_and_old_objects_are_deleted() {
     assert_eq!(archive.done("log").lines().count().to_string(), revision);
 
     let first = field(&archive.done("list"), "first").to_owned();
-    let archiver = archive.start("--base-interval 100ms --keep 1ms");
+    let archiver = archive.start("--interval 50ms --base-interval 100ms --keep 1ms");
     until(|| (archive.wait_for(&cluster), archive.log_text()), |(_, log)| log.contains("deleted what is older"));
     // The first deletion may have covered only the log before the first base.
     until(|| archive.run("list"), |list| list.code == 0 && field(&list.text(), "first") != first);
@@ -146,4 +151,26 @@ fn outages_of_s3_cost_no_entry_and_old_objects_are_deleted() {
     archive.refuses(&format!("extract --index {first} first"), 2, "before the first complete base");
     assert_eq!(field(&archive.done("extract --latest latest"), "revision"), revision);
     assert!(!archive.log_text().contains(S3_SECRET));
+}
+
+#[test]
+fn the_certificate_of_a_private_ca_is_asked_for_and_then_trusted() {
+    if !has_or_skips("minio") {
+        return;
+    }
+    let cluster = Cluster::new(1, &[]);
+    let folder = cluster.folder();
+    output_of(raftd().args(["init", "pki", "--nodes", "127.0.0.1"]).current_dir(folder));
+    fs::create_dir_all(folder.join(".minio/certs")).unwrap();
+    for (ours, theirs) in [("server.pem", "public.crt"), ("server-key.pem", "private.key")] {
+        fs::copy(folder.join("pki/1").join(ours), folder.join(".minio/certs").join(theirs)).unwrap();
+    }
+    output_of(raftd().args(["init", "other", "--nodes", "127.0.0.1"]).current_dir(folder));
+    let _minio = spawn_minio(folder, &cluster.address(2));
+    let archive = Archive::of(&cluster).with("AWS_ENDPOINT_URL", &format!("https://{}", cluster.address(2)));
+    let archive = archive.with("AWS_ACCESS_KEY_ID", "test").with("AWS_SECRET_ACCESS_KEY", S3_SECRET);
+    let archive = archive.with("RAFTD_ARCHIVE", "s3://backups").with("SSL_CERT_FILE", "other/1/ca.pem");
+    let trusting = archive.clone().with("AWS_CA_BUNDLE", "pki/1/ca.pem");
+    until(|| trusting.run("list"), |answer| answer.stderr.contains("holds no archive"));
+    archive.refuses("list", 1, "AWS_CA_BUNDLE");
 }

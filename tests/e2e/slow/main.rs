@@ -5,6 +5,8 @@
 
 mod any_size;
 mod archive;
+mod archive_faults;
+mod archive_s3;
 mod crate_packages;
 mod durability;
 mod etcd_administration;
@@ -17,6 +19,7 @@ mod failing_disks;
 mod import;
 mod installation;
 mod invalid_frames;
+mod kept_log;
 mod large_responses;
 mod library;
 mod life;

@@ -114,6 +114,15 @@ impl Backup {
         Ok(self.ready.take())
     }
 
+    /// Requests the next piece and discards it, since a node drops a snapshot that nobody reads for half a minute.
+    #[doc(hidden)]
+    pub async fn keep_alive(&mut self) {
+        if let Some(part) = self.next {
+            // If the failure lasts, `next` reports it.
+            let _ = self.request(part).await;
+        }
+    }
+
     /// Requests `part` until it is there.
     async fn advance(&mut self, mut part: BackupPart) -> Result<(), Error> {
         let begun = Instant::now();

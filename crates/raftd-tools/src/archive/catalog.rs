@@ -1,7 +1,5 @@
 //! Which states an archive can restore, judging by the names of its objects.
 
-use std::fmt;
-
 use kv_store::protocol::EntryMark;
 
 use super::name::{BASE_FOLDER, BaseName, LOG_FOLDER, LogName, Name};
@@ -11,15 +9,15 @@ use super::time::WallTime;
 use crate::error::ToolError;
 use crate::offline::output::note;
 
-/// The objects of one cluster. The times are those of the storage's clock.
+/// The objects of one cluster.
 #[derive(Debug, Default)]
 pub(super) struct Catalog {
     /// In the order of their first entries. They may overlap.
     pub(super) logs: Vec<LogName>,
     /// In the order of their indices.
-    pub(super) bases: Vec<(BaseName, WallTime)>,
-    pub(super) pieces: Vec<(BaseName, u64, WallTime)>,
-    /// Writes that are in progress, or were interrupted.
+    pub(super) bases: Vec<BaseName>,
+    pub(super) pieces: Vec<(BaseName, u64)>,
+    /// Writes that are in progress, or were interrupted, with their times by the storage's clock.
     pub(super) unfinished: Vec<(String, WallTime)>,
     pub(super) size_bytes: u64,
 }
@@ -31,20 +29,27 @@ pub(super) struct Period {
     pub(super) last: u64,
 }
 
-/// An entry and its time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Moment {
-    pub(super) entry: EntryMark,
-    pub(super) time: WallTime,
-}
-
-impl fmt::Display for Moment {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "index={} time={}", self.entry.index, self.time)
-    }
-}
-
 impl Catalog {
+    /// Runs a reader. If that fails while the oldest objects are pruned, it runs again on those that are left.
+    pub(super) fn with_current<T>(
+        timeline: &Timeline,
+        mut reader: impl FnMut(&Self) -> Result<T, ToolError>,
+    ) -> Result<T, ToolError> {
+        let mut catalog = Self::read(timeline)?;
+        loop {
+            let result = reader(&catalog);
+            if !matches!(result, Err(ToolError::Damaged(_))) {
+                return result;
+            }
+            let current = Self::read(timeline)?;
+            if (current.bases.first(), current.logs.first()) == (catalog.bases.first(), catalog.logs.first()) {
+                return result;
+            }
+            note("the oldest objects were pruned meanwhile; going on with those that are left");
+            catalog = current;
+        }
+    }
+
     pub(super) fn read(timeline: &Timeline) -> Result<Self, ToolError> {
         let first = Self::list(timeline)?;
         if first.gaps().is_empty() {
@@ -54,19 +59,20 @@ impl Catalog {
         let end = first.last_index();
         let mut second = Self::list(timeline)?;
         second.logs.retain(|log| log.first <= end);
-        second.bases.retain(|(base, _)| base.index <= end);
+        second.bases.retain(|base| base.index <= end);
         Ok(second)
     }
 
     fn list(timeline: &Timeline) -> Result<Self, ToolError> {
         let mut catalog = Self::default();
-        for folder in [BASE_FOLDER, LOG_FOLDER] {
+        // Pruning deletes bases before their log. In this order, no base is listed whose log was pruned.
+        for folder in [LOG_FOLDER, BASE_FOLDER] {
             let listed =
                 timeline.archive.storage.list(&timeline.full_name(folder), &mut |object| catalog.add(folder, object));
             listed.map_err(|error| timeline.archive.failure("list", error))?;
         }
         catalog.logs.sort_unstable();
-        catalog.bases.sort_by_key(|(base, written_at)| (base.index, *written_at));
+        catalog.bases.sort_unstable();
         Ok(catalog)
     }
 
@@ -74,21 +80,17 @@ impl Catalog {
         let name = format!("{folder}/{name}");
         match Name::parse(&name) {
             Some(Name::Log(log)) => self.logs.push(log),
-            Some(Name::Base(base)) => self.bases.push((base, written_at)),
-            Some(Name::Piece(base, number)) => self.pieces.push((base, number, written_at)),
+            Some(Name::Base(base)) => self.bases.push(base),
+            Some(Name::Piece(base, number)) => self.pieces.push((base, number)),
             None if name.ends_with(UNFINISHED) => self.unfinished.push((name, written_at)),
             None => return,
         }
         self.size_bytes = self.size_bytes.saturating_add(size_bytes);
     }
 
-    pub(super) fn base_names(&self) -> impl DoubleEndedIterator<Item = BaseName> {
-        self.bases.iter().map(|(base, _)| *base)
-    }
-
     /// The highest index in any object, even if a gap precedes it; 0 if there is none.
     pub(super) fn last_index(&self) -> u64 {
-        self.logs.iter().map(|log| log.last).chain(self.base_names().map(|base| base.index)).max().unwrap_or(0)
+        self.logs.iter().map(|log| log.last).chain(self.bases.iter().copied().map(|base| base.index)).max().unwrap_or(0)
     }
 
     /// The objects that continue the state at `index` without a gap.
@@ -104,7 +106,7 @@ impl Catalog {
     /// The longest periods from the base at `index` on.
     pub(super) fn periods_from(&self, index: u64) -> Vec<Period> {
         let mut periods: Vec<Period> = Vec::new();
-        for base in self.base_names().filter(|base| base.index >= index) {
+        for base in self.bases.iter().copied().filter(|base| base.index >= index) {
             if periods.last().is_none_or(|period| period.last < base.index) {
                 let last = self.logs_after(base.index).map(|log| log.last).fold(base.index, u64::max);
                 periods.push(Period { base, last });
@@ -119,46 +121,25 @@ impl Catalog {
         self.periods_from(0).into_iter().map(|period| period.last).filter(|last| *last < end).collect()
     }
 
-    /// The latest base that has only entries from before `time`.
-    pub(super) fn base_before(&self, timeline: &Timeline, time: WallTime) -> Result<Option<BaseName>, ToolError> {
-        for name in self.base_names().rev() {
-            if timeline.base(name)?.taken_at <= time {
-                return Ok(Some(name));
-            }
-        }
-        Ok(None)
+    /// The latest base that is not after `index`.
+    pub(super) fn base_for(&self, index: u64) -> Option<BaseName> {
+        self.bases.iter().copied().rfind(|base| base.index <= index)
     }
 
-    /// The index of the base from which a replay covers all that has happened `since`. Prints a note if the archive begins later.
-    pub(super) fn start_for(&self, timeline: &Timeline, since: Option<WallTime>) -> Result<u64, ToolError> {
-        let Some(first) = self.base_names().next() else {
-            return Err(ToolError::damaged("the archive has no complete base; see the log of `raftd archive run`"));
-        };
-        let Some(since) = since else { return Ok(first.index) };
-        if let Some(base) = self.base_before(timeline, since)? {
-            return Ok(base.index);
-        }
-        let begin = timeline.base(first)?.taken_at;
-        note(format_args!("the archive has nothing from before {begin}"));
-        Ok(first.index)
+    /// The same, if the log continues it up to `index`.
+    pub(super) fn base_reaching(&self, index: u64) -> Option<BaseName> {
+        self.base_for(index)
+            .filter(|base| base.index == index || self.logs_after(base.index).any(|log| log.last >= index))
     }
 
-    /// The moment at `index`, where an object ends.
-    pub(super) fn moment_at(&self, timeline: &Timeline, index: u64) -> Result<Moment, ToolError> {
-        if let Some(name) = self.base_names().find(|base| base.index == index) {
-            return timeline.base(name).map(|base| Moment { entry: base.label.last, time: base.taken_at });
+    /// The entry at `index`, where an object ends, and the time with which that object labels it.
+    pub(super) fn entry_at(&self, timeline: &Timeline, index: u64) -> Result<(EntryMark, WallTime), ToolError> {
+        if let Some(name) = self.bases.iter().find(|base| base.index == index) {
+            return timeline.base(*name).map(|base| (base.label.last, base.taken_at));
         }
-        let names = Vec::from_iter(self.logs.iter().copied().find(|log| log.last == index));
-        let pages = timeline.logs(&names).next().expect("an object ends there")?;
+        let pages = timeline.log(*self.logs.iter().find(|log| log.last == index).expect("an object ends there"))?;
         let dated = pages.last().expect("an object has a page");
         let entry = dated.page.last();
-        Ok(Moment { entry, time: dated.time_of(entry.stamp) })
-    }
-
-    /// The first and the last moment of each period.
-    pub(super) fn bounds(&self, timeline: &Timeline) -> Result<Vec<[Moment; 2]>, ToolError> {
-        let bounds =
-            |Period { base, last }| Ok([self.moment_at(timeline, base.index)?, self.moment_at(timeline, last)?]);
-        self.periods_from(0).into_iter().map(bounds).collect()
+        Ok((entry, dated.time_of(entry.stamp)))
     }
 }

@@ -1,55 +1,82 @@
 //! `raftd archive extract`: a backup of the requested moment, and never of another one.
 
+use std::time::SystemTime;
+
 use super::catalog::Catalog;
+use super::clocks::Moment;
 use super::flags::ExtractFlags;
+use super::forks;
+use super::locate::{Calendar, Place};
 use super::objects::Timeline;
-use super::replay::{Replay, Stop};
+use super::replay::Replay;
+use super::time::WallTime;
 use crate::error::ToolError;
 use crate::offline::backup_file::BackupFile;
 use crate::offline::{summary, to_stdout};
 
-pub(super) fn run(timeline: &Timeline, flags: &ExtractFlags) -> Result<(), ToolError> {
-    let file = BackupFile::check(&flags.file)?;
-    let catalog = Catalog::read(timeline)?;
-    let stop = match flags.at {
-        Some(time) => Stop::Before(time),
-        None => Stop::After(flags.index.unwrap_or_else(|| catalog.last_index())),
-    };
-    let mut replay = replay_to(timeline, &catalog, stop)?;
-    file.write(&mut replay.machine)?;
-    to_stdout(|output| writeln!(output, "extracted {} {}", replay.moment, summary(&replay.machine)))
+/// The state that is asked for.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Target {
+    After(u64),
+    Before(WallTime),
+    Latest,
 }
 
-pub(super) fn replay_to<'a>(timeline: &'a Timeline, catalog: &Catalog, stop: Stop) -> Result<Replay<'a>, ToolError> {
-    let base = match stop {
-        Stop::After(index) => {
-            let is_covered =
-                catalog.periods_from(0).iter().any(|period| (period.base.index..=period.last).contains(&index));
-            catalog.base_names().rfind(|base| base.index <= index).filter(|_| is_covered)
-        }
-        Stop::Before(time) => catalog.base_before(timeline, time)?,
-    };
-    let Some(base) = base else { return Err(not_covered(timeline, catalog, stop)?) };
-    let mut replay = Replay::of_base(timeline, base)?;
-    replay.advance(catalog, stop, &mut |_, _| true)?;
+pub(super) fn run(timeline: &Timeline, flags: &ExtractFlags) -> Result<(), ToolError> {
+    let file = BackupFile::check(&flags.file)?;
+    let target = flags.at.map(Target::Before).or(flags.index.map(Target::After)).unwrap_or(Target::Latest);
+    let (mut replay, moment) = replay_to(timeline, target)?;
+    // The backup has no date inside, and `raftctl revert` needs one to let its keys expire in time.
+    let date = moment.latest.since(WallTime(0)).and_then(|age| SystemTime::UNIX_EPOCH.checked_add(age));
+    file.write(&mut replay.machine, date)?;
+    to_stdout(|output| writeln!(output, "extracted {moment} {}", summary(&replay.machine)))
+}
 
-    let has_arrived = match stop {
-        Stop::After(index) => replay.moment.entry.index == index,
-        // Only something later proves that no earlier entry is missing.
-        Stop::Before(time) => {
-            replay.has_stopped || catalog.moment_at(timeline, replay.moment.entry.index)?.time >= time
-        }
-    };
-    if has_arrived { Ok(replay) } else { Err(not_covered(timeline, catalog, stop)?) }
+pub(super) fn replay_to(timeline: &Timeline, target: Target) -> Result<(Replay<'_>, Moment), ToolError> {
+    Catalog::with_current(timeline, |catalog| {
+        let calendar = Calendar::read(timeline, catalog)?;
+        let (place, subject) = match target {
+            Target::After(index) => (Place::After(index), format!("index {index}")),
+            Target::Latest => (Place::After(catalog.last_index()), format!("index {}", catalog.last_index())),
+            Target::Before(time) => (only_place(&calendar, time)?, time.to_string()),
+        };
+        let index = place.index();
+        let Some(base) = catalog.base_reaching(index).filter(|_| place == Place::After(index)) else {
+            return Err(not_covered(&calendar, &subject, index)?);
+        };
+        // The entry after a time decides where that lies, so it must be of the same history.
+        forks::check(timeline, catalog, index + u64::from(matches!(target, Target::Before(_))))?;
+        let mut replay = Replay::of_base(timeline, base)?;
+        replay.advance(catalog, index, &mut |_, _| true)?;
+        assert_eq!(replay.last.index, index, "objects have the entries that their names promise");
+        let moment = calendar.clocks.moment(replay.last, replay.label);
+        Ok((replay, moment))
+    })
+}
+
+fn only_place(calendar: &Calendar<'_>, time: WallTime) -> Result<Place, ToolError> {
+    let places @ [first, last] = calendar.locate(time)?;
+    if first == last {
+        return Ok(first);
+    }
+    let [first, last] = places.map(|place| match place {
+        Place::After(index) => format!("--index {index}"),
+        Place::SomewhereBefore(index) => format!("a state before index {index} that is not archived"),
+        Place::End => "a state after the last entry".to_owned(),
+    });
+    Err(ToolError::Usage(format!(
+        "{time} is ambiguous, because the archiver's clock has jumped, or the cluster was down while it was not archived. The time \
+         means {first}, or {last}, or one between them; choose an index with `raftd archive log`"
+    )))
 }
 
 /// The refusal, with the nearest moments that are covered.
-fn not_covered(timeline: &Timeline, catalog: &Catalog, stop: Stop) -> Result<ToolError, ToolError> {
-    let bounds = catalog.bounds(timeline)?;
-    let before = bounds.iter().map(|[_, last]| *last).rfind(|last| !stop.excludes(*last));
-    let after = bounds.iter().map(|[first, _]| *first).find(|first| stop.excludes(*first));
+fn not_covered(calendar: &Calendar<'_>, subject: &str, index: u64) -> Result<ToolError, ToolError> {
+    let bounds = calendar.bounds()?;
+    let before = bounds.iter().map(|[_, last]| *last).rfind(|last| last.entry.index <= index);
+    let after = bounds.iter().map(|[first, _]| *first).find(|first| first.entry.index > index);
     let place = match before {
-        Some(before) if before.entry.index == catalog.last_index() => "after the last entry of the archive",
+        Some(before) if before.entry.index == calendar.catalog.last_index() => "after the last entry of the archive",
         Some(_) => "in a gap of the archive",
         None => "before the first complete base of the archive",
     };
@@ -60,8 +87,5 @@ fn not_covered(timeline: &Timeline, catalog: &Catalog, stop: Stop) -> Result<Too
     } else {
         format!("the nearest is {}", nearest.join(" or "))
     };
-    Ok(ToolError::Usage(match stop {
-        Stop::After(index) => format!("index {index} is {place}; {advice}"),
-        Stop::Before(time) => format!("{time} is {place}; {advice}"),
-    }))
+    Ok(ToolError::Usage(format!("{subject} is {place}; {advice}")))
 }

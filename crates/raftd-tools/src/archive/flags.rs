@@ -54,6 +54,8 @@ pub(super) enum Command {
     Verify(VerifyFlags),
     /// Write the state of one moment to a backup file, for `raftd restore` or `raftctl export`
     Extract(ExtractFlags),
+    /// Delete what is not needed to restore the last period of the archive
+    Prune(PruneFlags),
 }
 
 #[derive(Debug, Args)]
@@ -141,6 +143,21 @@ pub(super) struct VerifyFlags {
     /// Only what is needed to restore this time and later ones
     #[arg(long, value_name = "TIME")]
     pub(super) since: Option<WallTime>,
+    /// Exit with status 1 if the last entry is older than this, such as 10m
+    #[arg(long, value_name = "PERIOD", value_parser = parse_period)]
+    pub(super) max_age: Option<Duration>,
+    #[command(flatten)]
+    pub(super) cluster: ClusterChoice,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct PruneFlags {
+    /// The period before the last entry that stays restorable, such as 7d
+    #[arg(long, env = "RAFTD_ARCHIVE_KEEP", value_name = "PERIOD", value_parser = parse_period)]
+    pub(super) keep: Duration,
+    /// Only count the objects
+    #[arg(long)]
+    pub(super) dry_run: bool,
     #[command(flatten)]
     pub(super) cluster: ClusterChoice,
 }

@@ -17,10 +17,13 @@ use kv_store::{Reply, Revision};
 use redis_state::names::{Action, PartReader, Signature, Subject};
 use redis_state::{Entry, Part, Progress};
 
-use super::catalog::{Catalog, Moment};
+use super::catalog::Catalog;
+use super::clocks::{Clocks, Moment};
 use super::flags::LogFlags;
+use super::forks;
+use super::locate::Calendar;
 use super::objects::Timeline;
-use super::replay::{Applied, Replay, Stop};
+use super::replay::{Applied, Replay};
 use crate::error::ToolError;
 use crate::offline::output::note;
 use crate::offline::{SubjectField, to_stdout};
@@ -34,18 +37,28 @@ pub(super) fn run(timeline: &Timeline, flags: &LogFlags) -> Result<(), ToolError
     if let Some((since, until)) = flags.since.zip(flags.until).filter(|(since, until)| since > until) {
         return Err(ToolError::Usage(format!("--since ({since}) is later than --until ({until}); swap them")));
     }
-    let catalog = Catalog::read(timeline)?;
-    let stop = flags.until.map_or(Stop::After(u64::MAX), Stop::Before);
+    let mut shown = 0;
+    Catalog::with_current(timeline, |catalog| print_after(&mut shown, &Calendar::read(timeline, catalog)?, flags))
+}
+
+/// Prints the lines after the index `shown`, and advances that. If a time is ambiguous, all lines that it may cover are printed.
+fn print_after(shown: &mut u64, calendar: &Calendar<'_>, flags: &LogFlags) -> Result<(), ToolError> {
+    let Calendar { timeline, catalog, clocks } = calendar;
+    *shown = calendar.start_for(flags.since)?.max(*shown);
+    let until = flags.until.map(|until| calendar.locate(until)).transpose()?;
+    let limit = until.map_or(u64::MAX, |[_, last]| last.index());
+    forks::check(timeline, catalog, limit)?;
     let is_terminal = io::stdout().is_terminal();
-    for period in catalog.periods_from(catalog.start_for(timeline, flags.since)?) {
+    for period in catalog.periods_from(catalog.base_for(*shown).map_or(0, |base| base.index)) {
         let mut replay = Replay::of_base(timeline, period.base)?;
         let mut lines = Lines::after(&replay.machine, flags.deletions);
         let mut replayed = Ok(());
         to_stdout(|output| {
             let mut written = Ok(());
-            replayed = replay.advance(&catalog, stop, &mut |applied, progress| {
-                let is_wanted = flags.since.is_none_or(|since| applied.moment.time >= since);
-                if let Some(line) = lines.next(applied).filter(|_| is_wanted) {
+            replayed = replay.advance(catalog, limit, &mut |applied, progress| {
+                let is_wanted = applied.entry.index > *shown;
+                *shown = applied.entry.index.max(*shown);
+                if let Some(line) = lines.next(applied, clocks).filter(|_| is_wanted) {
                     progress.clear();
                     written =
                         writeln!(output, "{line}").and_then(|()| if is_terminal { output.flush() } else { Ok(()) });
@@ -55,11 +68,11 @@ pub(super) fn run(timeline: &Timeline, flags: &LogFlags) -> Result<(), ToolError
             written
         })?;
         replayed?;
-        if replay.has_stopped {
+        if replay.has_stopped || period.last > limit {
             break;
         }
         if period.last < catalog.last_index() {
-            note(format_args!("the archive has a gap after {}", replay.moment));
+            note(format_args!("the archive has a gap after {}", clocks.moment(replay.last, replay.label)));
         }
     }
     Ok(())
@@ -102,19 +115,20 @@ impl Lines {
         Self { only_deletions, versions: Versions::of(machine), parts: PartReader::default(), batch: None }
     }
 
-    fn next(&mut self, applied: Applied<'_>) -> Option<String> {
+    fn next(&mut self, applied: Applied<'_>, clocks: &Clocks) -> Option<String> {
         let before = std::mem::replace(&mut self.versions, Versions::of(applied.machine));
         if before == self.versions {
             return None;
         }
+        let moment = clocks.moment(applied.entry, applied.label);
         match Entry::decode(applied.command) {
             Some(Entry::Begin) => None,
-            Some(Entry::Part(part)) => self.of_redis(applied.moment, &part),
-            None => self.of_store(applied),
+            Some(Entry::Part(part)) => self.of_redis(moment, &part),
+            None => self.of_store(moment, applied),
         }
     }
 
-    fn of_store(&self, Applied { moment, command, reply, machine }: Applied<'_>) -> Option<String> {
+    fn of_store(&self, moment: Moment, Applied { command, reply, machine, .. }: Applied<'_>) -> Option<String> {
         let deleted = Reply::decode(&Bytes::from(reply)).ok()?.deleted_keys();
         if self.only_deletions && deleted == 0 {
             return None;

@@ -33,7 +33,34 @@ pub(super) enum Name {
     Piece(BaseName, u64),
 }
 
+/// One run of an archiver: the upper half of the random part of all its names.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Writer(pub(super) u32);
+
+impl Writer {
+    pub(super) const fn of(random: u64) -> Self {
+        Self((random >> 32) as u32)
+    }
+
+    pub(super) fn random_part(self, lower_half: [u8; 4]) -> u64 {
+        u64::from(self.0) << 32 | u64::from(u32::from_ne_bytes(lower_half))
+    }
+}
+
+impl fmt::Display for Writer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:08x}", self.0)
+    }
+}
+
 impl Name {
+    pub(super) const fn writer(self) -> Writer {
+        match self {
+            Self::Log(log) => Writer::of(log.random),
+            Self::Base(base) | Self::Piece(base, _) => Writer::of(base.random),
+        }
+    }
+
     /// Returns `None` for a file that is not ours, such as one that a file manager has left.
     pub(super) fn parse(text: &str) -> Option<Self> {
         let number = |digits: &str| digits.parse().ok().filter(|number| *number < MAX_INDEX);

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 use std::{fmt, io};
 
-use kv_store::protocol::{BackupLabel, LogPage};
+use kv_service::MachineCheck;
+use kv_store::protocol::{BackupLabel, EntryMark, LogPage};
 use raft_core::ClusterId;
 use serde::{Deserialize, Serialize};
 use tokio::runtime::Handle;
@@ -33,6 +34,12 @@ pub(super) struct DatedPage {
 }
 
 impl DatedPage {
+    /// The marks of its entries.
+    pub(super) fn marks(&self) -> impl Iterator<Item = EntryMark> {
+        let numbered = self.page.entries.iter().zip(self.page.previous.index + 1..);
+        numbered.map(|(entry, index)| EntryMark { index, term: entry.term, stamp: entry.stamp })
+    }
+
     /// When the entry with this stamp was written. Cluster time stops without a leader, so the result may be late, but not early.
     pub(super) fn time_of(&self, stamp: u64) -> WallTime {
         self.received_at.before(Duration::from_nanos(self.cluster_time.saturating_sub(stamp)))
@@ -182,6 +189,22 @@ impl Timeline {
         self.read_ahead((0..count).map(move |number| Name::Piece(name, number)))
     }
 
+    /// Reads the pieces of a base back, and checks them without building the state.
+    pub(super) fn check_base(&self, name: BaseName, base: &Base) -> Result<(), ToolError> {
+        let mut check = MachineCheck::default();
+        for number in 0..base.pieces {
+            check
+                .push(&self.read(Name::Piece(name, number))?)
+                .map_err(|error| self.damaged(Name::Base(name), error))?;
+        }
+        check.finish().map(drop).map_err(|error| self.damaged(Name::Base(name), error))
+    }
+
+    /// Returns the pages of an object. It has at least one.
+    pub(super) fn log(&self, name: LogName) -> Result<Vec<DatedPage>, ToolError> {
+        self.logs(&[name]).next().expect("each name has a result")
+    }
+
     /// Returns the pages of each of these objects. Each has at least one.
     pub(super) fn logs(&self, names: &[LogName]) -> impl Iterator<Item = Result<Vec<DatedPage>, ToolError>> {
         let contents = self.read_ahead(names.iter().copied().map(Name::Log));
@@ -201,6 +224,14 @@ impl Timeline {
             begun.extend(reads.by_ref().take(READ_AHEAD - begun.len()));
             Some(runtime.block_on(begun.pop_front()?).map_err(ToolError::failed).flatten())
         })
+    }
+}
+
+/// `None` for an object that is corrupt or missing, where others can stand in for it.
+pub(super) fn if_sound<T>(read: Result<T, ToolError>) -> Result<Option<T>, ToolError> {
+    match read {
+        Err(ToolError::Damaged(_)) => Ok(None),
+        read => read.map(Some),
     }
 }
 

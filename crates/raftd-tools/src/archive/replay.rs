@@ -12,7 +12,7 @@ use kv_store::protocol::{EntryContent, EntryMark};
 use raft_core::{ClusterTime, LogIndex};
 use raft_node::StateMachine;
 
-use super::catalog::{Catalog, Moment};
+use super::catalog::Catalog;
 use super::name::{BaseName, Name};
 use super::objects::{DatedPage, Timeline};
 use super::time::WallTime;
@@ -22,25 +22,11 @@ use crate::offline::output::{Progress, progress};
 /// So many commands are announced to the machine at once, as a node does it.
 const PREFETCHED_ENTRIES: usize = 32;
 
-/// Where a replay stops, unless the log ends first.
-#[derive(Clone, Copy, Debug)]
-pub(super) enum Stop {
-    After(u64),
-    Before(WallTime),
-}
-
-impl Stop {
-    pub(super) fn excludes(self, moment: Moment) -> bool {
-        match self {
-            Self::After(index) => moment.entry.index > index,
-            Self::Before(time) => moment.time >= time,
-        }
-    }
-}
-
 /// A command that was just applied.
 pub(super) struct Applied<'a> {
-    pub(super) moment: Moment,
+    pub(super) entry: EntryMark,
+    /// The time that its page gives it.
+    pub(super) label: WallTime,
     pub(super) command: &'a Bytes,
     pub(super) reply: Reply,
     pub(super) machine: &'a KvMachine,
@@ -52,8 +38,9 @@ type Observer<'a> = &'a mut dyn FnMut(Applied<'_>, &mut Progress) -> bool;
 pub(super) struct Replay<'a> {
     timeline: &'a Timeline,
     pub(super) machine: KvMachine,
-    /// That of the last applied entry.
-    pub(super) moment: Moment,
+    /// The last applied entry, and the time that its object gives it.
+    pub(super) last: EntryMark,
+    pub(super) label: WallTime,
     /// Whether it has met an entry that it must not apply.
     pub(super) has_stopped: bool,
     pub(super) compared_hashes: u64,
@@ -78,35 +65,31 @@ impl<'a> Replay<'a> {
 
         let mut machine = restored.map_err(|error| timeline.damaged(Name::Base(name), error))?;
         machine.raise_feature_level(base.label.feature_level);
-        let moment = Moment { entry: base.label.last, time: base.taken_at };
         Ok(Self {
             timeline,
             machine,
-            moment,
+            last: base.label.last,
+            label: base.taken_at,
             has_stopped: false,
             compared_hashes: 0,
-            recent: [moment.entry].into(),
+            recent: [base.label.last].into(),
             progress,
         })
     }
 
-    /// Applies the entries up to `stop`, a gap or the end.
-    pub(super) fn advance(&mut self, catalog: &Catalog, stop: Stop, observer: Observer<'_>) -> Result<(), ToolError> {
-        let limit = if let Stop::After(index) = stop { index } else { u64::MAX };
-        let names: Vec<_> = catalog.logs_after(self.moment.entry.index).take_while(|log| log.first <= limit).collect();
+    /// Applies the entries up to the index `limit`, a gap or the end.
+    pub(super) fn advance(&mut self, catalog: &Catalog, limit: u64, observer: Observer<'_>) -> Result<(), ToolError> {
+        let names: Vec<_> = catalog.logs_after(self.last.index).take_while(|log| log.first <= limit).collect();
         let last = names.last().map_or(0, |log| log.last.min(limit));
         for (&name, pages) in names.iter().zip(self.timeline.logs(&names)) {
             // Even after the stop, an object that repeats applied entries must agree with them.
-            if self.has_stopped && name.first > self.moment.entry.index {
+            if self.has_stopped && name.first > self.last.index {
                 break;
             }
             while self.recent.pop_front_if(|entry| entry.index + 1 < name.first).is_some() {}
             for dated in pages? {
-                self.apply_page(Name::Log(name), &dated, stop, observer)?;
-                self.progress.report(format_args!(
-                    "replaying: index {} of {last}, {}",
-                    self.moment.entry.index, self.moment.time
-                ));
+                self.apply_page(Name::Log(name), &dated, limit, observer)?;
+                self.progress.report(format_args!("replaying: index {} of {last}, {}", self.last.index, self.label));
             }
         }
         self.progress.clear();
@@ -117,7 +100,7 @@ impl<'a> Replay<'a> {
         &mut self,
         name: Name,
         dated: &DatedPage,
-        stop: Stop,
+        limit: u64,
         observer: Observer<'_>,
     ) -> Result<(), ToolError> {
         let page = &dated.page;
@@ -131,14 +114,13 @@ impl<'a> Replay<'a> {
             for copied in entries {
                 index += 1;
                 let entry = EntryMark { index, term: copied.term, stamp: copied.stamp };
-                let moment = Moment { entry, time: dated.time_of(entry.stamp) };
-                if index <= self.moment.entry.index {
+                if index <= self.last.index {
                     self.check_repeated(name, entry)?;
-                } else if self.has_stopped || stop.excludes(moment) {
+                } else if self.has_stopped || index > limit {
                     self.has_stopped = true;
                     return Ok(());
                 } else {
-                    self.apply(moment, &copied.content, observer)?;
+                    self.apply(entry, dated.time_of(entry.stamp), &copied.content, observer)?;
                 }
             }
         }
@@ -147,7 +129,7 @@ impl<'a> Replay<'a> {
             self.machine.sweep(1 << 16);
         }
 
-        if page.state_hash.is_some() && index == self.moment.entry.index {
+        if page.state_hash.is_some() && index == self.last.index {
             if page.state_hash != self.machine.state_hash() {
                 return Err(self
                     .timeline
@@ -158,7 +140,13 @@ impl<'a> Replay<'a> {
         Ok(())
     }
 
-    fn apply(&mut self, moment: Moment, content: &EntryContent, observer: Observer<'_>) -> Result<(), ToolError> {
+    fn apply(
+        &mut self,
+        entry: EntryMark,
+        label: WallTime,
+        content: &EntryContent,
+        observer: Observer<'_>,
+    ) -> Result<(), ToolError> {
         match content {
             EntryContent::Noop => {}
             EntryContent::FeatureLevel(level) => {
@@ -166,13 +154,14 @@ impl<'a> Replay<'a> {
                 self.machine.raise_feature_level(*level);
             }
             EntryContent::Command(command) => {
-                let reply = self.machine.apply(LogIndex(moment.entry.index), ClusterTime(moment.entry.stamp), command);
+                let reply = self.machine.apply(LogIndex(entry.index), ClusterTime(entry.stamp), command);
                 self.has_stopped =
-                    !observer(Applied { moment, command, reply, machine: &self.machine }, &mut self.progress);
+                    !observer(Applied { entry, label, command, reply, machine: &self.machine }, &mut self.progress);
             }
         }
-        self.moment = moment;
-        self.recent.push_back(moment.entry);
+        self.last = entry;
+        self.label = label;
+        self.recent.push_back(entry);
         Ok(())
     }
 

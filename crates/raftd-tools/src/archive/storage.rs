@@ -27,6 +27,11 @@ pub(super) struct Listed<'a> {
 }
 
 pub(super) trait Storage: Send + Sync {
+    /// Makes a folder ready for objects.
+    fn create_folder(&self, _folder: &str) -> io::Result<()> {
+        Ok(())
+    }
+
     /// Stores an object; durable on return. It may be repeated after a failure.
     fn put(&self, name: &str, object: &[u8]) -> io::Result<()>;
 
@@ -39,13 +44,17 @@ pub(super) trait Storage: Send + Sync {
     /// Returns the first parts of all names.
     fn folders(&self) -> io::Result<Vec<String>>;
 
-    /// Visits the objects in a folder, in any order. One that is written meanwhile may be left out.
+    /// Visits the objects in a folder but not in its subfolders, in any order. One that is written meanwhile may be left out.
     fn list(&self, folder: &str, visit: &mut dyn FnMut(Listed<'_>)) -> io::Result<()>;
 }
 
 #[cfg_attr(not(feature = "s3"), expect(unused_variables, reason = "a directory needs only its path"))]
 pub(super) fn open(place: &Path, may_ask_cloud: bool, runtime: &Handle) -> Result<Arc<dyn Storage>, String> {
     match place.to_str().and_then(|place| place.split_once("://")) {
+        None if resembles_url(&place.to_string_lossy()) => {
+            Err("--archive looks like a mistyped URL; write s3://BUCKET/PREFIX, or ./ before a directory of that name"
+                .to_owned())
+        }
         None => Ok(Arc::new(Directory(place.to_owned()))),
         #[cfg(feature = "s3")]
         Some(("s3", place)) => Ok(Arc::new(s3::Bucket::open(place, may_ask_cloud, runtime)?)),
@@ -58,4 +67,10 @@ pub(super) fn open(place: &Path, may_ask_cloud: bool, runtime: &Handle) -> Resul
                 .to_owned())
         }
     }
+}
+
+/// Other tools write `s3:bucket/path` or `remote:path`.
+fn resembles_url(place: &str) -> bool {
+    let is_scheme = |word: &str| word.starts_with(char::is_alphabetic) && word.chars().all(char::is_alphanumeric);
+    place.starts_with("s3//") || place.split_once(':').is_some_and(|(start, _)| is_scheme(start))
 }

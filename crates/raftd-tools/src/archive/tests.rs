@@ -1,11 +1,12 @@
 #![allow(clippy::unwrap_used)]
 
 mod formats;
+mod wrong_clocks;
 
-use std::fs::{self, File};
+use std::fs::{self};
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use kv_service::KvMachine;
 use kv_store::protocol::{BackupLabel, CopiedEntry, EntryContent, EntryMark, LogPage};
@@ -15,12 +16,11 @@ use raft_core::{ClusterId, ClusterTime, LogIndex};
 use raft_node::StateMachine;
 
 use super::catalog::Catalog;
-use super::extract::replay_to;
+use super::extract::{Target, replay_to};
 use super::flags::Location;
 use super::name::{BaseName, LogName, Name};
 use super::objects::{Archive, Base, DatedPage, Timeline, encode};
-use super::replay::Stop;
-use super::run::prune::prune;
+use super::prune::Pruning;
 use super::time::WallTime;
 
 const SECOND_NS: u64 = 1_000_000_000;
@@ -63,6 +63,7 @@ impl Fixture {
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
         let location = Location { archive: Some(folder.path().to_owned()), ..Location::default() };
         let timeline = Archive::open(&location, runtime.handle()).unwrap().timeline(ClusterId(7));
+        super::run::create_folders(&timeline).unwrap();
         let fixture = Self { timeline, folder, _runtime: runtime };
         bases.iter().for_each(|index| fixture.add_base(*index));
         logs.iter().for_each(|log| fixture.add_log(log.clone(), |_| {}));
@@ -78,43 +79,45 @@ impl Fixture {
         let base = Base { label, taken_at: second(index), pieces: 1, size_bytes: content.len() as u64 };
         self.timeline.write(Name::Piece(name, 0), &content).unwrap();
         self.timeline.write(Name::Base(name), &encode(&base)).unwrap();
-        self.set_written(Name::Base(name), index);
     }
 
     fn add_log(&self, indices: RangeInclusive<u64>, alter: impl FnOnce(&mut LogPage)) {
+        self.add_dated(indices, 0, |dated| alter(&mut dated.page));
+    }
+
+    fn add_dated(&self, indices: RangeInclusive<u64>, random: u64, alter: impl FnOnce(&mut DatedPage)) {
         let (first, last) = indices.clone().into_inner();
         let entry =
             |index| CopiedEntry { term: 1, stamp: mark(index).stamp, content: EntryContent::Command(command(index)) };
-        let mut page = LogPage {
+        let page = LogPage {
             previous: mark(first - 1),
             entries: indices.map(entry).collect(),
             state_hash: state(last).state_hash(),
         };
-        alter(&mut page);
-        let dated = DatedPage { received_at: second(100), cluster_time: 100 * SECOND_NS, page };
-        self.timeline.write(Name::Log(LogName { first, last, random: 0 }), &encode(&dated)).unwrap();
+        let mut dated = DatedPage { received_at: second(100), cluster_time: 100 * SECOND_NS, page };
+        alter(&mut dated);
+        self.timeline.write(Name::Log(LogName { first, last, random }), &encode(&dated)).unwrap();
     }
 
     fn path(&self, name: Name) -> PathBuf {
         self.folder.path().join(self.timeline.full_name(name))
     }
 
-    fn set_written(&self, name: Name, second: u64) {
-        File::open(self.path(name))
-            .unwrap()
-            .set_modified(SystemTime::UNIX_EPOCH + Duration::from_secs(second))
-            .unwrap();
+    fn prune(&self, now: u64, keep: u64) {
+        let catalog = Catalog::read(&self.timeline).unwrap();
+        let plan = Pruning::plan(&self.timeline, &catalog, now * SECOND_NS, Duration::from_secs(keep));
+        plan.unwrap().carry_out(&self.timeline).unwrap();
     }
 
     /// The revision there.
-    fn extract(&self, stop: Stop) -> Result<u64, String> {
-        let replayed = replay_to(&self.timeline, &Catalog::read(&self.timeline).unwrap(), stop);
-        replayed.map(|replay| replay.machine.revision()).map_err(|error| error.to_string())
+    fn extract(&self, target: Target) -> Result<u64, String> {
+        let replayed = replay_to(&self.timeline, target);
+        replayed.map(|(replay, _)| replay.machine.revision()).map_err(|error| error.to_string())
     }
 
     #[track_caller]
-    fn refuses(&self, stop: Stop, words: &str) {
-        let error = self.extract(stop).unwrap_err();
+    fn refuses(&self, target: Target, words: &str) {
+        let error = self.extract(target).unwrap_err();
         assert!(error.contains(words), "{error}");
     }
 }
@@ -131,7 +134,7 @@ proptest! {
         let is_logged = |index| logs.iter().any(|log| log.contains(&index));
         for index in 0..21 {
             let is_covered = bases.iter().any(|base| *base <= index && (base + 1..=index).all(is_logged));
-            prop_assert_eq!(archive.extract(Stop::After(index)).ok(), is_covered.then_some(index));
+            prop_assert_eq!(archive.extract(Target::After(index)).ok(), is_covered.then_some(index));
         }
     }
 }
@@ -139,7 +142,7 @@ proptest! {
 #[test]
 fn a_time_excludes_its_own_entry_and_is_refused_outside_the_periods() {
     let archive = Fixture::new(&[2, 10], &[3..=6, 11..=12]);
-    let before = |ms| Stop::Before(WallTime(ms));
+    let before = |ms| Target::Before(WallTime(ms));
     assert_eq!([2_000, 5_000, 5_001, 6_000, 11_500].map(|ms| archive.extract(before(ms))), [2, 4, 5, 5, 11].map(Ok));
     archive.refuses(before(1_999), "before the first complete base of the archive; the nearest is --index 2 (");
     archive.refuses(
@@ -154,11 +157,11 @@ fn entries_of_a_clone_are_refused_whichever_object_is_read_first() {
     for overlap in [2..=4, 2..=6] {
         let archive = Fixture::new(&[1], &[2..=5]);
         archive.add_log(overlap, |page| page.entries[1].stamp += 1);
-        archive.refuses(Stop::After(3), "a clone of the cluster");
+        archive.refuses(Target::After(3), "a clone of the cluster");
     }
     let archive = Fixture::new(&[1], &[2..=5]);
     archive.add_log(6..=7, |page| page.previous.stamp += 1);
-    archive.refuses(Stop::After(6), "a clone of the cluster");
+    archive.refuses(Target::After(6), "a clone of the cluster");
 }
 
 #[test]
@@ -169,7 +172,7 @@ fn a_replay_that_differs_or_meets_an_unknown_level_fails() {
     {
         let archive = Fixture::new(&[1], &[]);
         archive.add_log(2..=4, |page| page.entries[1].content = content);
-        archive.refuses(Stop::After(4), words);
+        archive.refuses(Target::After(4), words);
     }
 }
 
@@ -178,26 +181,62 @@ fn a_base_without_its_piece_is_named_and_an_earlier_one_replaces_it() {
     let archive = Fixture::new(&[1, 3], &[2..=5]);
     let base = BaseName { index: 3, random: 0 };
     fs::remove_file(archive.path(Name::Piece(base, 0))).unwrap();
-    archive
-        .refuses(Stop::After(4), &format!("it is missing; put a sound copy there, or move {} away", Name::Base(base)));
+    archive.refuses(
+        Target::After(4),
+        &format!("it is missing; put a sound copy there, or move {} away", Name::Base(base)),
+    );
     fs::remove_file(archive.path(Name::Base(base))).unwrap();
-    assert_eq!(archive.extract(Stop::After(4)), Ok(4));
+    assert_eq!(archive.extract(Target::After(4)), Ok(4));
 }
 
 #[test]
-fn pruning_keeps_the_newest_base_that_both_clocks_find_old() {
+fn pruning_keeps_the_newest_old_base_that_is_sound_whatever_the_dates() {
     let name = |index| BaseName { index, random: 0 };
-    // The storage's clock agrees, has jumped forwards, or shows that the archiver's has.
-    for (storage_now, first) in [(20, 8), (9_000, 8), (16, 4)] {
+    for (is_damaged, first) in [(false, 8), (true, 4)] {
         let archive = Fixture::new(&[1, 4, 8, 15, 20], &[2..=4, 5..=7, 8..=20]);
-        archive.set_written(Name::Base(name(20)), storage_now);
+        for (index, taken_at) in [(15, WallTime(-1 << 40)), (20, WallTime(1 << 40))] {
+            let base = Base { taken_at, ..archive.timeline.base(name(index)).unwrap() };
+            archive.timeline.write(Name::Base(name(index)), &encode(&base)).unwrap();
+        }
+        if is_damaged {
+            fs::write(archive.path(Name::Piece(name(8), 0)), "").unwrap();
+            let catalog = Catalog::read(&archive.timeline).unwrap();
+            let refusal =
+                Pruning::plan(&archive.timeline, &catalog, 20 * SECOND_NS, Duration::from_secs(10)).unwrap_err();
+            assert!(refusal.to_string().contains(&format!("move {} away", Name::Base(name(8)))));
+            for object in [Name::Base(name(8)), Name::Piece(name(8), 0)] {
+                fs::remove_file(archive.path(object)).unwrap();
+            }
+        }
         // Another archiver is taking this base.
-        archive.timeline.write(Name::Piece(name(3), 0), b"").unwrap();
-        prune(&archive.timeline, name(20), Duration::from_secs(10)).unwrap();
+        archive.timeline.write(Name::Piece(name(19), 0), b"").unwrap();
+        archive.prune(20, 10);
 
-        assert!((1..=20).filter_map(|index| archive.extract(Stop::After(index)).ok()).eq(first..=20));
         let left = Catalog::read(&archive.timeline).unwrap();
         assert!(left.logs.iter().all(|log| log.last > first));
         assert_eq!(left.pieces.len(), left.bases.len() + 1);
+        assert!((1..=20).filter_map(|index| archive.extract(Target::After(index)).ok()).eq(first..=20));
+    }
+}
+
+#[test]
+fn a_reader_goes_on_with_what_pruning_has_left() {
+    let archive = Fixture::new(&[1, 4], &[2..=4, 5..=7]);
+    let first_base = Catalog::with_current(&archive.timeline, |catalog| {
+        archive.prune(7, 1);
+        archive.timeline.base(catalog.bases[0])
+    });
+    assert_eq!(first_base.unwrap().label.last, mark(4));
+}
+
+#[test]
+fn a_later_base_of_a_clone_does_not_hide_the_fork() {
+    for shorter_history in [5..=5, 5..=6] {
+        let archive = Fixture::new(&[1, 9], &[2..=4, 5..=6, 7..=9]);
+        archive.add_dated(shorter_history, 1 << 32, |dated| {
+            dated.page.entries.iter_mut().for_each(|entry| entry.stamp += 1)
+        });
+        archive.refuses(Target::Latest, "-00000001");
+        assert_eq!(archive.extract(Target::After(4)), Ok(4));
     }
 }

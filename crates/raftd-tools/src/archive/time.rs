@@ -23,6 +23,11 @@ impl WallTime {
     pub(super) fn before(self, period: Duration) -> Self {
         Self(self.0.saturating_sub(period.as_millis().try_into().unwrap_or(i64::MAX)))
     }
+
+    /// The time that has passed since `earlier`; `None` if that is later.
+    pub(super) fn since(self, earlier: Self) -> Option<Duration> {
+        self.0.saturating_sub(earlier.0).try_into().ok().map(Duration::from_millis)
+    }
 }
 
 impl From<SystemTime> for WallTime {

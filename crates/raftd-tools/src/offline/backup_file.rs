@@ -3,6 +3,7 @@
 use std::fs::File;
 use std::io::{self, Write};
 use std::path::Path;
+use std::time::SystemTime;
 
 use bytes::Buf;
 use kv_service::KvMachine;
@@ -34,8 +35,8 @@ impl<'a> BackupFile<'a> {
         Ok(file)
     }
 
-    pub(crate) fn write(self, machine: &mut KvMachine) -> Result<(), ToolError> {
-        self.try_write(machine).map_err(|error| self.unwritable(error))
+    pub(crate) fn write(self, machine: &mut KvMachine, date: Option<SystemTime>) -> Result<(), ToolError> {
+        self.try_write(machine, date).map_err(|error| self.unwritable(error))
     }
 
     fn begin(&self) -> io::Result<NamedTempFile> {
@@ -45,7 +46,7 @@ impl<'a> BackupFile<'a> {
             .tempfile_in(folder_of(self.0))
     }
 
-    fn try_write(&self, machine: &mut KvMachine) -> io::Result<()> {
+    fn try_write(&self, machine: &mut KvMachine, date: Option<SystemTime>) -> io::Result<()> {
         let mut file = self.begin()?;
         let mut progress = progress();
         let mut cursor = machine.begin_snapshot();
@@ -59,6 +60,10 @@ impl<'a> BackupFile<'a> {
             chunk.advance(left_bytes.min(chunk.len() as u64) as usize);
             file.write_all(&chunk)?;
             progress.report(format_args!("writing the backup: {} MiB", size_bytes >> 20));
+        }
+        if let Some(date) = date {
+            // A file system that takes no dates must not prevent a recovery.
+            let _ = file.as_file().set_modified(date);
         }
         file.as_file().sync_all()?;
         file.persist_noclobber(self.0)?;

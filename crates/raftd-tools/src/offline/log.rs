@@ -26,8 +26,8 @@ pub(super) fn run(flags: &LogFlags) -> Result<(), ToolError> {
     if let Some(to) = flags.to.filter(|to| *to < flags.from) {
         return Err(ToolError::Usage(format!("--to {to} is before --from {}", flags.from)));
     }
-    let stopped = StoppedNode::read(&flags.data_dir)?;
-    let (last, contents) = (stopped.last_index(), stopped.contents);
+    let StoppedNode { contents, mut log, .. } = StoppedNode::read(&flags.data_dir)?;
+    let last = log.last().index;
     if let Some(snapshot) = contents.snapshot.filter(|_| flags.from <= contents.base.index.0) {
         let (base, covered) = (contents.base.index, snapshot.last.index);
         note(format_args!(
@@ -40,16 +40,17 @@ pub(super) fn run(flags: &LogFlags) -> Result<(), ToolError> {
         note(format_args!("the log ends at index {last}; its last entries may not be committed"));
     }
     let wanted = LogIndex(flags.from)..=LogIndex(flags.to.unwrap_or(u64::MAX));
-    to_stdout(|output| {
-        print_entries(output, contents.entries.iter().filter(|entry| wanted.contains(&entry.position.index)))
-    })
+    let mut read = Ok(());
+    let entries = log.entries(wanted).map_while(|entry| entry.map_err(|error| read = Err(error)).ok());
+    to_stdout(|output| print_entries(output, entries))?;
+    Ok(read?)
 }
 
 /// Writes entries, one per line.
-pub(crate) fn print_entries<'a>(output: &mut dyn Write, entries: impl Iterator<Item = &'a Entry>) -> io::Result<()> {
+pub(crate) fn print_entries(output: &mut dyn Write, entries: impl Iterator<Item = Entry>) -> io::Result<()> {
     let mut parts = PartReader::default();
     for entry in entries {
-        write!(output, "{}", EntryLine(entry))?;
+        write!(output, "{}", EntryLine(&entry))?;
         if let Payload::Command(bytes) = &entry.payload
             && let Some(redis_state::Entry::Part(part)) = redis_state::Entry::decode(bytes)
         {

@@ -11,12 +11,13 @@ mod model_tests;
 mod report;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
 use kv_service::KvMachine;
-use raft_core::{ClusterId, Configuration, Entry, LogPosition, NodeId, Payload, Snapshot, Term};
+use raft_core::{ClusterId, Configuration, Entry, LogIndex, LogPosition, NodeId, Payload, Snapshot, Term};
 use raft_node::{RestoreFailure, StateMachine, restore_machine};
-use raft_storage::{FsDisk, Snapshots, Survey, survey};
+use raft_storage::{FsDisk, Snapshots, Survey, survey_from};
 
 use self::merge::{Base, MergedLog, merge};
 use super::apply_entry;
@@ -36,9 +37,15 @@ pub(super) fn run(request: &AllRecoverFlags) -> Result<(), ToolError> {
     if named.len() < flags.data_dir.len() {
         return Err(ToolError::Usage("a --data-dir is given twice; pass each node's directory once".to_owned()));
     }
-    let directories = flags.data_dir.iter().map(Surveyed::read).collect::<Result<Vec<_>, _>>()?;
+    let mut directories = flags.data_dir.iter().map(Surveyed::read).collect::<Result<Vec<_>, _>>()?;
     let cluster = common_cluster(&directories)?;
-    let (found, base_state) = Recovered::from_all(&directories);
+    let snapshot = latest_snapshot(&directories);
+    // What the snapshot covers may be larger than the memory.
+    let covered = snapshot.as_ref().map_or(LogIndex(0), |(_, snapshot, _)| snapshot.last.index);
+    for directory in &mut directories {
+        (directory.found, _) = survey_from(directory.disk.clone(), covered)?;
+    }
+    let (found, base_state) = Recovered::from_all(&directories, snapshot);
     to_stdout(|output| report::write_holdings(output, cluster, &directories))?;
     let Some(log) = found.choose(*branch)? else {
         to_stdout(|output| report::write_branches(output, &found, &base_state))?;
@@ -69,14 +76,17 @@ struct Surveyed<'a> {
     path: &'a Path,
     disk: FsDisk,
     found: Survey,
+    /// The indices of its entries, loaded or not.
+    readable: Vec<RangeInclusive<LogIndex>>,
 }
 
 impl<'a> Surveyed<'a> {
+    /// Loads no entries yet.
     fn read(path: &'a PathBuf) -> Result<Self, ToolError> {
         let disk = FsDisk::open_read_only(path)?;
         progress().report(format_args!("reading {}", path.display()));
-        let found = survey(disk.clone())?;
-        Ok(Self { path, disk, found })
+        let (found, readable) = survey_from(disk.clone(), LogIndex(u64::MAX))?;
+        Ok(Self { path, disk, found, readable })
     }
 }
 
@@ -128,11 +138,11 @@ struct State {
 
 impl<'a> Recovered<'a> {
     /// Also returns the state at the base.
-    fn from_all(directories: &'a [Surveyed<'a>]) -> (Self, KvMachine) {
+    fn from_all(directories: &'a [Surveyed<'a>], snapshot: Option<(NodeId, Snapshot, KvMachine)>) -> (Self, KvMachine) {
         let formations = directories.iter().filter_map(|directory| directory.found.formation.as_ref());
         let most = formations.max_by_key(|formation| formation.configuration.voters().count());
         let configuration = most.map(|formation| formation.configuration.clone()).unwrap_or_default();
-        let (snapshot_of, base, machine) = match latest_snapshot(directories) {
+        let (snapshot_of, base, machine) = match snapshot {
             None => (None, Base { last: LogPosition::ORIGIN, configuration }, KvMachine::new()),
             Some((node, Snapshot { last, configuration, .. }, mut machine)) => {
                 machine.raise_feature_level(configuration.feature_level());

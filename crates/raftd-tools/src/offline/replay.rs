@@ -55,7 +55,7 @@ pub(super) fn run(AllReplayFlags { flags, backup }: &AllReplayFlags) -> Result<(
             let to = chosen_index(flags.to, stopped.last_index());
             let mut state = State::at(&flags.data_dir, stopped, to)?;
             if let Some(backup) = backup {
-                backup.write(&mut state.machine)?;
+                backup.write(&mut state.machine, None)?;
             }
             let has_redis_keys = state.machine.redis().summary().is_some_and(|redis| redis.keys > 0);
             if flags.show.is_some() && has_redis_keys {
@@ -99,9 +99,8 @@ impl<'a> State<'a> {
             )));
         }
         let mut state = Self::beginning(directory, &mut stopped, to)?;
-        let after = state.position.index;
-        let entries = stopped.contents.entries.into_iter().filter(|entry| entry.position.index > after);
-        for entry in entries.take_while(|entry| entry.position.index <= to) {
+        for entry in stopped.log.entries(state.position.index.next()..=to) {
+            let entry = entry?;
             state.position = entry.position;
             apply_entry(&mut state.machine, &entry);
         }

@@ -4,13 +4,12 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use kv_client::{Backup, Client, Consistency};
-use kv_service::MachineCheck;
-use tracing::{info, warn};
+use tokio::time::timeout;
+use tracing::info;
 
 use super::coverage::SharedCoverage;
 use super::outage::Outage;
-use super::prune::prune;
-use crate::archive::name::{BaseName, Name};
+use crate::archive::name::{BaseName, Name, Writer};
 use crate::archive::objects::{Base, FULL_OBJECT_BYTES, Timeline, encode, random};
 use crate::archive::time::WallTime;
 use crate::error::ToolError;
@@ -22,13 +21,17 @@ const LOG_TARGET: &str = "raftd::archive::run::base";
 const LONGEST_PAUSE: Duration = Duration::from_secs(600);
 /// The time between two log lines about a base that is slow.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
+/// While a piece is uploaded, its node hears so often that the snapshot is still needed.
+const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(10);
+/// With their pauses, they take at least twenty seconds.
+const PIECE_RETRIES: u32 = 14;
 
 pub(super) struct Bases {
     pub(super) timeline: Timeline,
     pub(super) client: Client,
     pub(super) coverage: Arc<SharedCoverage>,
     pub(super) interval: Duration,
-    pub(super) keep: Option<Duration>,
+    pub(super) writer: Writer,
 }
 
 impl Bases {
@@ -39,17 +42,10 @@ impl Bases {
             let (name, base) = Outage::of("taking a base", LONGEST_PAUSE).outlast(|| self.take());
             // Otherwise readers would see a gap before it, and the next start would leave one.
             self.coverage.wait_until(|coverage| coverage.stored >= name.index);
-            self.write(Name::Base(name), &encode(&base));
+            Outage::of("storing a base", Duration::from_secs(2))
+                .outlast(|| self.timeline.write(Name::Base(name), &encode(&base)));
             self.coverage.update(|coverage| coverage.add_base(base));
             info!(target: LOG_TARGET, index = name.index, bytes = base.size_bytes, "stored a base");
-
-            match self.keep.map(|keep| prune(&self.timeline, name, keep)) {
-                Some(Ok(0)) | None => {}
-                Some(Ok(objects)) => info!(target: LOG_TARGET, objects, "deleted what is older than --keep"),
-                Some(Err(error)) => {
-                    warn!(target: LOG_TARGET, "old objects stay until the next base: {}", crate::error::error_line(&error))
-                }
-            }
         }
     }
 
@@ -61,10 +57,10 @@ impl Bases {
             ToolError::failed(format!("{} does not label its backups; upgrade it to 0.1.3 or later", backup.address()))
         };
         let label = backup.label().ok_or_else(too_old)?;
-        let name = BaseName { index: label.last.index, random: u64::from_ne_bytes(random()?) };
+        let name = BaseName { index: label.last.index, random: self.writer.random_part(random()?) };
         let mut base = Base { label, taken_at: WallTime::now(), pieces: 0, size_bytes: 0 };
 
-        let stored = self.copy(backup, name, &mut base).and_then(|()| self.check(name, &base));
+        let stored = self.copy(backup, name, &mut base).and_then(|()| self.timeline.check_base(name, &base));
         if stored.is_err() {
             let pieces = (0..base.pieces).map(|number| self.timeline.full_name(Name::Piece(name, number)));
             // If they stay, they are pruned later.
@@ -90,21 +86,35 @@ impl Bases {
             if content.is_empty() {
                 return Ok(());
             }
-            self.write(Name::Piece(name, base.pieces), &content);
-            base.pieces += 1;
             base.size_bytes += content.len() as u64;
+            self.upload(Name::Piece(name, base.pieces), content, &mut backup)?;
+            base.pieces += 1;
         }
     }
 
-    fn check(&self, name: BaseName, base: &Base) -> Result<(), ToolError> {
-        let mut check = MachineCheck::default();
-        for number in 0..base.pieces {
-            check.push(&self.timeline.read(Name::Piece(name, number))?).map_err(ToolError::failed)?;
-        }
-        check.finish().map(drop).map_err(ToolError::failed)
+    fn upload(&self, name: Name, content: Vec<u8>, backup: &mut Backup) -> Result<(), ToolError> {
+        let runtime = &self.timeline.archive.runtime;
+        let timeline = self.timeline.clone();
+        let mut writing = runtime.spawn_blocking(move || write_piece(&timeline, name, &content));
+        runtime.block_on(async {
+            loop {
+                match timeout(KEEP_ALIVE_INTERVAL, &mut writing).await {
+                    Ok(written) => return written.map_err(ToolError::failed)?,
+                    Err(_elapsed) => backup.keep_alive().await,
+                }
+            }
+        })
     }
+}
 
-    fn write(&self, name: Name, content: &[u8]) {
-        Outage::of("storing a base", Duration::from_secs(2)).outlast(|| self.timeline.write(name, content));
+/// Gives up after a while, so that the pieces so far do not take the last space from the log.
+fn write_piece(timeline: &Timeline, name: Name, content: &[u8]) -> Result<(), ToolError> {
+    let mut outage = Outage::of("storing a base", Duration::from_secs(2));
+    for _ in 0..PIECE_RETRIES {
+        match timeline.write(name, content) {
+            Err(error) => outage.pause_after(&error),
+            written => return written.inspect(|()| outage.end()),
+        }
     }
+    timeline.write(name, content)
 }

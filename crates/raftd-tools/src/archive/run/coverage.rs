@@ -4,7 +4,6 @@ use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use crate::archive::objects::Base;
-use crate::archive::time::WallTime;
 
 /// A base is due after log of so many times its size, as a node's snapshot is. That bounds the time of a replay.
 const EXPANSION_FACTOR: u64 = 3;
@@ -23,11 +22,34 @@ pub(super) struct Coverage {
     log_bytes: u64,
     /// The latest index whose state the archive can restore.
     pub(super) restorable: u64,
+    /// Whether a clone has written to the archive. Readers then refuse the latest state.
+    pub(super) is_forked: bool,
+    /// The latest that the cluster has told, in nanoseconds. Unlike the wall clock, it never jumps.
+    pub(super) cluster_time: u64,
+    /// The cluster time from which the age of the base counts.
+    base_time: u64,
 }
 
 impl Coverage {
     pub(super) fn resumed(stored: u64, base: Option<Base>) -> Self {
-        Self { start: Some(stored), stored, base, log_bytes: 0, restorable: base.map_or(0, |_| stored) }
+        let base_time = base.map_or(0, |base| base.label.last.stamp);
+        Self { start: Some(stored), stored, base, base_time, restorable: base.map_or(0, |_| stored), ..Self::default() }
+    }
+
+    pub(super) const fn has_base(&self) -> bool {
+        self.base.is_some()
+    }
+
+    /// What the cluster is told. If it stays behind, the alert fires.
+    pub(super) const fn reported_index(&self) -> u64 {
+        if self.is_forked { 0 } else { self.restorable }
+    }
+
+    /// Notes that the storage has lost the base, or a part of the log after it.
+    pub(super) const fn forget_base(&mut self) {
+        self.start = Some(self.stored);
+        self.base = None;
+        self.restorable = 0;
     }
 
     /// Notes that the entries after `after` are stored up to `last`.
@@ -47,6 +69,7 @@ impl Coverage {
         // A gap may have opened while it was taken.
         if self.start <= Some(base.label.last.index) {
             self.base = Some(base);
+            self.base_time = self.cluster_time;
             self.log_bytes = 0;
             self.restorable = self.stored;
         }
@@ -55,9 +78,7 @@ impl Coverage {
     pub(super) fn needs_base(&self, interval: Duration) -> bool {
         let Some(base) = self.base else { return self.start.is_some() };
         let has_grown = self.log_bytes >= LEAST_LOG_BYTES.max(base.size_bytes.saturating_mul(EXPANSION_FACTOR));
-        // A base from the future was taken by a wrong clock, and must not prevent the next one.
-        let age_ms = WallTime::now().0.abs_diff(base.taken_at.0);
-        has_grown || Duration::from_millis(age_ms) >= interval
+        has_grown || Duration::from_nanos(self.cluster_time.saturating_sub(self.base_time)) >= interval
     }
 }
 
@@ -81,13 +102,8 @@ impl SharedCoverage {
         self.changed.notify_all();
     }
 
-    /// The condition may also depend on the time.
     pub(super) fn wait_until(&self, condition: impl Fn(&Coverage) -> bool) {
-        let mut coverage = self.lock();
-        while !condition(&coverage) {
-            coverage =
-                self.changed.wait_timeout(coverage, Duration::from_secs(1)).unwrap_or_else(PoisonError::into_inner).0;
-        }
+        drop(self.changed.wait_while(self.lock(), |coverage| !condition(coverage)));
     }
 
     fn lock(&self) -> MutexGuard<'_, Coverage> {

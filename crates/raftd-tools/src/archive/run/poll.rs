@@ -72,7 +72,8 @@ impl Poller {
 
     /// Asks the leader. If that has caught up by a snapshot, or has given up its old segments, another node may still have the entries.
     fn ask_cluster(&mut self) -> Result<LogReply, kv_client::Error> {
-        let request = LogRequest { after: self.last.map(|last| last.index), stored: self.coverage.get().restorable };
+        let request =
+            LogRequest { after: self.last.map(|last| last.index), stored: self.coverage.get().reported_index() };
         let runtime = &self.timeline.archive.runtime;
         let began = Instant::now();
         loop {
@@ -118,11 +119,12 @@ impl Poller {
 
     fn take(&mut self, page: LogPage, leader_time: Option<u64>) -> Result<(), ToolError> {
         let last = page.last();
+        // A follower's estimate of cluster time may be ahead, which would date entries too early. So would a clock that is rounded down.
+        let cluster_time = last.stamp.max(leader_time.unwrap_or(0));
+        self.coverage.update(|coverage| coverage.cluster_time = cluster_time);
         if self.last.replace(last) == Some(last) {
             return Ok(());
         }
-        // A follower's estimate of cluster time may be ahead, which would date entries too early. So would a clock that is rounded down.
-        let cluster_time = last.stamp.max(leader_time.unwrap_or(0));
         let received_at = WallTime(WallTime::now().0 + 1);
         self.buffer.push(&DatedPage { received_at, cluster_time, page })
     }

@@ -9,7 +9,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::coverage::SharedCoverage;
 use super::outage::Outage;
-use crate::archive::name::{LogName, Name};
+use crate::archive::name::{LogName, Name, Writer};
 use crate::archive::objects::{DatedPage, FULL_OBJECT_BYTES, Timeline, encode, random};
 use crate::error::ToolError;
 
@@ -54,6 +54,7 @@ impl Buffer {
 pub(super) struct Uploader {
     timeline: Timeline,
     coverage: Arc<SharedCoverage>,
+    writer: Writer,
     interval: Duration,
     pages: Receiver<Pages>,
     /// What follows a gap, and begins the next object.
@@ -61,20 +62,25 @@ pub(super) struct Uploader {
 }
 
 impl Uploader {
-    pub(super) fn new(timeline: Timeline, coverage: Arc<SharedCoverage>, interval: Duration) -> (Buffer, Self) {
+    pub(super) fn new(
+        timeline: Timeline,
+        coverage: Arc<SharedCoverage>,
+        writer: Writer,
+        interval: Duration,
+    ) -> (Buffer, Self) {
         let (sender, pages) = sync_channel(MAX_BUFFERED_PAGES);
         let buffer = Buffer {
             pages: sender,
             room: Arc::new(Semaphore::new(MAX_BUFFERED_BYTES)),
             runtime: timeline.archive.runtime.clone(),
         };
-        (buffer, Self { timeline, coverage, interval, pages, held: None })
+        (buffer, Self { timeline, coverage, writer, interval, pages, held: None })
     }
 
     pub(super) fn run(mut self) -> Result<(), ToolError> {
         while let Some(Pages { after, last, content, .. }) = self.gather() {
             if last > after {
-                let name = Name::Log(LogName { first: after + 1, last, random: u64::from_ne_bytes(random()?) });
+                let name = Name::Log(LogName { first: after + 1, last, random: self.writer.random_part(random()?) });
                 Outage::of("storing the log", Duration::from_secs(2)).outlast(|| self.timeline.write(name, &content));
             }
             self.coverage.update(|coverage| coverage.add_log(after, last, content.len() as u64));

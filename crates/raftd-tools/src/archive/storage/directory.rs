@@ -11,11 +11,18 @@ use crate::offline::backup_file::{folder_of, sync_folder};
 pub(super) struct Directory(pub(super) PathBuf);
 
 impl Storage for Directory {
+    fn create_folder(&self, folder: &str) -> io::Result<()> {
+        create_durably(&self.0.join(folder))
+    }
+
     fn put(&self, name: &str, object: &[u8]) -> io::Result<()> {
         let path = self.0.join(name);
         let folder = folder_of(&path);
-        create_durably(folder)?;
-        let mut file = tempfile::Builder::new().suffix(UNFINISHED).tempfile_in(folder)?;
+        let Some(mut file) = if_found(tempfile::Builder::new().suffix(UNFINISHED).tempfile_in(folder))? else {
+            return Err(io::Error::other(
+                "its folders have vanished; mount their volume again, or restart the archiver to begin a new archive",
+            ));
+        };
         file.write_all(object)?;
         file.as_file().sync_all()?;
         file.persist(&path)?;

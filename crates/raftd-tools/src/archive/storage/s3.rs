@@ -1,21 +1,44 @@
 //! Objects in an S3-compatible storage, which the usual `AWS_*` variables describe.
+//!
+//! No transfer has a fixed time. A download fails if it stays silent, and resumes where it broke off. The progress of an upload
+//! is known only to the kernel, which ends one that has stalled.
 
+mod settings;
+
+use std::error::Error;
 use std::io;
-use std::time::Duration;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
 
 use futures_util::{StreamExt, TryStreamExt, stream};
-use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey};
+use object_store::aws::{AmazonS3, AmazonS3Builder};
 use object_store::path::Path;
 use object_store::prefix::PrefixStore;
-use object_store::{ObjectStore, ObjectStoreExt, RetryConfig};
-use reqwest::Url;
+use object_store::{ClientOptions, GetOptions, GetRange, ObjectStore, ObjectStoreExt, PutPayload, RetryError};
 use tokio::runtime::Handle;
+use tokio::time::{sleep, timeout};
 
+use self::settings::{from_environment, with_cure};
 use super::{Listed, Storage};
 use crate::archive::time::WallTime;
 
+/// A server that sends nothing for so long is asked again.
+const SILENCE_LIMIT: Duration = Duration::from_secs(30);
+/// Once the storage has answered, a reader outlasts so long without progress.
+const OUTAGE_LIMIT: Duration = Duration::from_secs(120);
+const RETRY_PAUSE: Duration = Duration::from_millis(500);
+/// The first attempt of an upload gets the time that this rate needs. Each further one gets twice as much.
+const SLOW_BYTES_PER_SECOND: u64 = 16 << 10;
+/// The last of so many attempts allows half a kibibyte per second.
+const UPLOAD_ATTEMPTS: u32 = 6;
+
 pub(super) struct Bucket {
     store: PrefixStore<AmazonS3>,
+    /// Without the limit on silence, towards which the library would count the whole upload.
+    uploads: PrefixStore<AmazonS3>,
+    /// For providers that cannot delete many objects with one request.
+    single_deletions: PrefixStore<AmazonS3>,
+    has_answered: AtomicBool,
     runtime: Handle,
 }
 
@@ -30,9 +53,9 @@ impl Bucket {
             );
         }
         let prefix = Path::parse(prefix).map_err(|error| format!("--archive has an invalid prefix: {error}"))?;
-        // A person should not wait minutes for an error, and the archiver has retries of its own.
-        let retry = RetryConfig { max_retries: 3, retry_timeout: Duration::from_secs(10), ..RetryConfig::default() };
-        let builder = from_environment(may_ask_cloud)?.with_bucket_name(bucket).with_retry(retry);
+        let options = ClientOptions::new().with_timeout_disabled();
+        let patient = from_environment(options.clone(), may_ask_cloud)?;
+        let usual = from_environment(options.with_read_timeout(SILENCE_LIMIT), may_ask_cloud)?;
 
         // It fails only if the process has chosen one already.
         #[allow(
@@ -40,76 +63,109 @@ impl Bucket {
             reason = "as for the server's TLS: the alternative needs a second library for cryptography"
         )]
         let _ = rustls::crypto::ring::default_provider().install_default();
-        let store = builder.build().map_err(|error| format!("cannot use the AWS_* variables: {error}"))?;
-        Ok(Self { store: PrefixStore::new(store, prefix), runtime: runtime.clone() })
+        let build = |builder: AmazonS3Builder| match builder.with_bucket_name(bucket).build() {
+            Ok(store) => Ok(PrefixStore::new(store, prefix.clone())),
+            Err(error) => Err(format!("cannot use S3: {}", with_cure(error))),
+        };
+        Ok(Self {
+            store: build(usual.clone())?,
+            uploads: build(patient)?,
+            single_deletions: build(usual.with_disable_bulk_delete(true))?,
+            has_answered: AtomicBool::new(false),
+            runtime: runtime.clone(),
+        })
     }
 
-    fn wait<T>(&self, request: impl Future<Output = object_store::Result<T>>) -> io::Result<T> {
-        Ok(self.runtime.block_on(request)?)
+    /// Repeats `attempt` through an outage. It notes the moment of each progress in its argument.
+    fn outlast<T>(&self, mut attempt: impl AsyncFnMut(&mut Instant) -> object_store::Result<T>) -> io::Result<T> {
+        let mut progressed_at = Instant::now();
+        let result = self.runtime.block_on(async {
+            loop {
+                let result = attempt(&mut progressed_at).await;
+                let has_answered = self.has_answered.fetch_or(result.is_ok(), Ordering::Relaxed);
+                let may_pass = has_answered && result.as_ref().is_err_and(is_transient);
+                if !may_pass || progressed_at.elapsed() > OUTAGE_LIMIT {
+                    return result;
+                }
+                sleep(RETRY_PAUSE).await;
+            }
+        });
+        result.map_err(with_cure)
     }
 }
 
-/// Checks the variables first, since the library panics on a value that does not fit into a URL or a header.
-fn from_environment(may_ask_cloud: bool) -> Result<AmazonS3Builder, String> {
-    use AmazonS3ConfigKey::{AccessKeyId, Endpoint, Region, S3Endpoint, SecretAccessKey, Token};
-    let builder = AmazonS3Builder::from_env();
-    let value = |key| builder.get_config_value(&key);
-    // Without a key, the library would turn to the metadata service.
-    if value(AccessKeyId).is_none() && !may_ask_cloud {
-        return Err(
-            "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or pass --cloud-credentials to use this machine's role"
-                .to_owned(),
-        );
-    }
-    for key in [AccessKeyId, SecretAccessKey, Token, Region, Endpoint, S3Endpoint] {
-        if value(key).is_some_and(|text| !text.bytes().all(|byte| byte.is_ascii_graphic())) {
-            return Err(format!("{} has a space or an invisible character; remove it", key.as_ref().to_uppercase()));
-        }
-    }
-    let Some(endpoint) = value(S3Endpoint).or_else(|| value(Endpoint)) else { return Ok(builder) };
-    match Url::parse(&endpoint).as_ref().map(Url::scheme) {
-        Ok("https") => Ok(builder),
-        Ok("http") => Ok(builder.with_allow_http(true)),
-        Ok(_) | Err(_) => Err("AWS_ENDPOINT_URL must be https://HOST[:PORT] or http://HOST[:PORT]".to_owned()),
-    }
+fn is_transient(error: &object_store::Error) -> bool {
+    let mut causes = std::iter::successors(error.source(), |&cause| cause.source());
+    let status = causes.find_map(|cause| cause.downcast_ref::<RetryError>()?.status());
+    let is_refusal = status.is_some_and(|status| !matches!(status.as_u16(), 408 | 429 | 500 | 502..));
+    matches!(error, object_store::Error::Generic { .. }) && !is_refusal
 }
 
 impl Storage for Bucket {
     fn put(&self, name: &str, object: &[u8]) -> io::Result<()> {
-        self.wait(self.store.put(&name.into(), object.to_vec().into())).map(drop)
+        let payload = PutPayload::from(object.to_vec());
+        // This is for a server that takes all bytes, and never answers.
+        let mut limit = SILENCE_LIMIT + Duration::from_secs(object.len() as u64 / SLOW_BYTES_PER_SECOND);
+        let may_be_slow = object.len() as u64 > SLOW_BYTES_PER_SECOND;
+        for _ in 0..if may_be_slow { UPLOAD_ATTEMPTS } else { 1 } {
+            let attempt = async { timeout(limit, self.uploads.put(&name.into(), payload.clone())).await };
+            match self.runtime.block_on(attempt) {
+                Ok(answer) => return answer.map(drop).map_err(with_cure),
+                Err(_elapsed) => limit *= 2,
+            }
+        }
+        Err(io::Error::new(io::ErrorKind::TimedOut, "the server does not answer"))
     }
 
     fn get(&self, name: &str, max_bytes: u64) -> io::Result<Vec<u8>> {
-        let mut chunks = self.wait(self.store.get(&name.into()))?.into_stream();
         let mut object = Vec::new();
-        while (object.len() as u64) < max_bytes
-            && let Some(chunk) = self.wait(chunks.try_next())?
-        {
-            object.extend_from_slice(&chunk);
-        }
+        self.outlast(async |progressed_at| {
+            let range = (!object.is_empty()).then_some(GetRange::Offset(object.len() as u64));
+            let response = self.store.get_opts(&name.into(), GetOptions { range, ..GetOptions::default() }).await?;
+            let mut chunks = response.into_stream();
+            while (object.len() as u64) < max_bytes
+                && let Some(chunk) = chunks.try_next().await?
+            {
+                object.extend_from_slice(&chunk);
+                *progressed_at = Instant::now();
+            }
+            Ok(())
+        })?;
         Ok(object)
     }
 
     fn delete(&self, names: Vec<String>) -> io::Result<()> {
-        let paths = stream::iter(names).map(|name| Ok(name.into())).boxed();
-        self.wait(self.store.delete_stream(paths).try_for_each(async |_| Ok(())))
+        let delete = |store: &PrefixStore<AmazonS3>| {
+            let results = store.delete_stream(stream::iter(names.clone()).map(|name| Ok(name.into())).boxed());
+            let failures = results
+                .filter(|result| std::future::ready(!matches!(result, Err(object_store::Error::NotFound { .. }))));
+            self.runtime.block_on(failures.try_for_each(async |_| Ok(())))
+        };
+        delete(&self.store).or_else(|_| delete(&self.single_deletions)).map_err(with_cure)
     }
 
     fn folders(&self) -> io::Result<Vec<String>> {
-        let listing = self.wait(self.store.list_with_delimiter(None))?;
+        let listing = self.outlast(async |_| self.store.list_with_delimiter(None).await)?;
         Ok(listing.common_prefixes.into_iter().map(String::from).collect())
     }
 
     fn list(&self, folder: &str, visit: &mut dyn FnMut(Listed<'_>)) -> io::Result<()> {
-        let mut objects = self.store.list(Some(&folder.into()));
-        while let Some(object) = self.wait(objects.try_next())? {
-            let name = object.location.filename().unwrap_or_default();
-            visit(Listed {
-                name,
-                size_bytes: object.size,
-                written_at: WallTime(object.last_modified.timestamp_millis()),
-            });
-        }
-        Ok(())
+        let path = Path::from(folder);
+        let mut last = None;
+        self.outlast(async |progressed_at| {
+            let mut objects = match &last {
+                Some(last) => self.store.list_with_offset(Some(&path), last),
+                None => self.store.list(Some(&path)),
+            };
+            while let Some(object) = objects.try_next().await? {
+                if let Some((_, name)) = object.location.as_ref().rsplit_once('/').filter(|(own, _)| *own == folder) {
+                    let written_at = WallTime(object.last_modified.timestamp_millis());
+                    visit(Listed { name, size_bytes: object.size, written_at });
+                }
+                last = Some(object.location);
+                *progressed_at = Instant::now();
+            }
+            Ok(())
+        })
     }
 }

@@ -24,7 +24,7 @@ pub(super) fn write_holdings(
 }
 
 /// Describes one directory on one line.
-fn holdings(Surveyed { path, found, .. }: &Surveyed<'_>) -> String {
+fn holdings(Surveyed { path, found, readable, .. }: &Surveyed<'_>) -> String {
     let mut line = format!("node {} in {}: ", found.identity.node.as_u64(), path.display());
     line.push_str(if found.is_whole { "intact" } else { "CORRUPT" });
     match found.hard_state {
@@ -34,11 +34,7 @@ fn holdings(Surveyed { path, found, .. }: &Surveyed<'_>) -> String {
     if let Some(last) = found.snapshots.last() {
         _ = write!(line, ", snapshot up to {last}");
     }
-    let ranges = found.stretches.iter().filter_map(|stretch| {
-        let (first, last) = (stretch.entries.first()?, stretch.entries.last()?);
-        Some(format!("{} to {}", first.position.index, last.position.index))
-    });
-    let ranges: Vec<String> = ranges.collect();
+    let ranges: Vec<String> = readable.iter().map(|range| format!("{} to {}", range.start(), range.end())).collect();
     let ranges = if ranges.is_empty() { "none".to_owned() } else { ranges.join(", ") };
     _ = write!(line, ", entries {ranges}");
     line
@@ -184,7 +180,7 @@ pub(super) fn write_next_steps(
         let chosen = found.log.branches.iter().find(|log| found.end_of(log) == *branch);
         let common = last_common(found);
         writeln!(output, "\nwrites after entry {common} that only this branch has:")?;
-        print_entries(output, after(chosen.map_or(&[], Vec::as_slice), common).iter())?;
+        print_entries(output, after(chosen.map_or(&[], Vec::as_slice), common).iter().cloned())?;
     }
     writeln!(output, "\nNothing was changed. To create a new cluster with this state:\n  {survey} {TO_BEGIN}")
 }
