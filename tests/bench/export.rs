@@ -44,7 +44,11 @@ fn main() -> Result<()> {
     run(&["du"])?;
     run(&["del", "--all"])?;
     run(&["revert", "--all", "--to", &revision.to_string()])?;
-    export(&["export"])
+    export(&["export"])?;
+
+    // As the import, this begins with an empty cluster.
+    let empty = Cluster::start_with(3, &["--history-bytes", "8GiB"]);
+    measure(&empty.ctl().with("--timeout", "60s"), &["revert", "--from-backup", &backup, "--all"], Path::new(&output))
 }
 
 /// Runs a command, and prints its time and its peak memory.

@@ -77,6 +77,13 @@ impl Client {
         self.shared.pool.connected().iter().map(|(_, connection)| connection.round_trip).min()
     }
 
+    /// An estimate of cluster time, which is zero before the first request.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn cluster_time(&self) -> kv_store::Stamp {
+        self.shared.state.cluster().time(now())
+    }
+
     /// Returns the deadline of an operation that starts now.
     pub(crate) fn deadline(&self) -> Instant {
         // A timeout beyond the clock's range is as good as one of a year.

@@ -24,10 +24,8 @@ pub(crate) struct Batches<'a> {
 pub(crate) struct Done {
     pub(crate) set: u64,
     pub(crate) deleted: u64,
-    /// The conditional operations whose comparison failed.
-    pub(crate) unmet: u64,
-    /// The key that the first of those has compared.
-    pub(crate) first_unmet: Option<Bytes>,
+    /// The keys of the conditional operations whose comparison failed.
+    pub(crate) unmet: Vec<Bytes>,
     /// The store's revision after the last one.
     pub(crate) revision: Option<u64>,
 }
@@ -77,9 +75,7 @@ impl Done {
         // The first result is that of the transaction around all.
         for result in results.iter().skip(1) {
             if let OpResult::Txn { succeeded } = result {
-                let unmet = compared.next().filter(|_| !succeeded);
-                self.unmet += u64::from(unmet.is_some());
-                self.first_unmet = self.first_unmet.take().or(unmet);
+                self.unmet.extend(compared.next().filter(|_| !succeeded));
             }
             self.set += u64::from(*result == OpResult::Put);
             self.deleted += if let OpResult::Deleted { keys, .. } = result { *keys } else { 0 };

@@ -37,7 +37,7 @@ impl Region {
     }
 
     /// The region that has this first byte, with its database.
-    pub(crate) fn at(first_byte: u8) -> Option<(Self, u8)> {
+    pub fn at(first_byte: u8) -> Option<(Self, u8)> {
         const ALL: [Region; 4] = [Region::Heads, Region::Elements, Region::Deadlines, Region::Receipts];
         let offset = first_byte.checked_sub(FIRST_REGION).filter(|offset| offset / 4 < DATABASES)?;
         Some((*ALL.get(usize::from(offset % 4))?, offset / 4))
@@ -75,7 +75,7 @@ pub enum Kind {
 }
 
 impl Kind {
-    const ALL: [Self; 6] = [Self::String, Self::List, Self::Hash, Self::Set, Self::SortedSet, Self::Stream];
+    pub const ALL: [Self; 6] = [Self::String, Self::List, Self::Hash, Self::Set, Self::SortedSet, Self::Stream];
 
     /// As `TYPE` reports it.
     pub const fn name(self) -> &'static str {
@@ -104,8 +104,14 @@ impl Number {
 
     /// Reads the number that `bytes` begin with.
     pub fn decode(bytes: &[u8]) -> Option<Self> {
+        Self::split(bytes).map(|(number, _)| number)
+    }
+
+    /// Also returns what follows it.
+    pub fn split(bytes: &[u8]) -> Option<(Self, &[u8])> {
         let (length, rest) = bytes.split_first()?;
-        Some(Self(rest.get(..(*length).into())?.iter().fold(0, |number, byte| number << 8 | u64::from(*byte))))
+        let (digits, rest) = rest.split_at_checked((*length).into())?;
+        Some((Self(digits.iter().fold(0, |number, byte| number << 8 | u64::from(*byte))), rest))
     }
 
     /// The key of an element of this collection.

@@ -20,11 +20,13 @@
 //! | `level` | what a writer may do at which feature level |
 //! | `snapshot` | the bytes in a snapshot |
 //! | `layout` | how the executor stores databases in the map; applying an entry does not depend on it |
-//! | `usage`, `names` | for tools: the number and the sizes of keys, and the keys that an entry changes |
+//! | `usage`, `names`, `elements` | for tools: the number and the sizes of keys, the keys that an entry changes, and what a collection holds |
 //! | `tree` | the map: a B+ tree that counts, and whose clones share their memory |
 
 mod change;
 mod draft;
+#[doc(hidden)]
+pub mod elements;
 mod encoding;
 mod entry;
 #[doc(hidden)]

@@ -104,11 +104,17 @@ impl Restoring {
     /// # Errors
     /// Whatever the bytes, a [`SnapshotError`] and never a panic.
     pub fn push(&mut self, block: &[u8]) -> Result<(), SnapshotError> {
+        self.push_visiting(block, &mut |_, _| {})
+    }
+
+    /// The same, and `visit` sees each pair. They can be trusted only once [`Self::finish`] has succeeded.
+    #[doc(hidden)]
+    pub fn push_visiting(&mut self, block: &[u8], visit: &mut impl FnMut(&[u8], &[u8])) -> Result<(), SnapshotError> {
         let (is_valid, problem) = match (&mut self.expected, block) {
             (None, [FIRST_VERSION..=VERSION, head @ ..]) => (self.take_head(head).is_some(), "its head cannot be read"),
             (None, _) => return Err(SnapshotError::UnknownVersion(block.first().copied().unwrap_or_default())),
             (Some(Expected { pairs: 1.., .. }), _) => {
-                (self.take_pairs(block).is_some(), "its keys are cut off, out of order or too many")
+                (self.take_pairs(block, visit).is_some(), "its keys are cut off, out of order or too many")
             }
             (Some(Expected { parts: 0, .. }), _) => (false, "it has too many blocks"),
             (Some(Expected { parts, .. }), _) => {
@@ -131,11 +137,12 @@ impl Restoring {
         Some(())
     }
 
-    fn take_pairs(&mut self, mut block: &[u8]) -> Option<()> {
+    fn take_pairs(&mut self, mut block: &[u8], visit: &mut impl FnMut(&[u8], &[u8])) -> Option<()> {
         let (expected, mut last_key) = (self.expected.as_mut()?, self.last_key.as_deref());
         while !block.is_empty() {
             let (key, value) = (take_bytes(&mut block).filter(|key| last_key < Some(key))?, take_bytes(&mut block)?);
             (expected.pairs, last_key) = (expected.pairs.checked_sub(1)?, Some(key));
+            visit(key, value);
             let region = key.first().copied().and_then(Region::at);
             self.keys += u64::from(matches!(region, Some((Region::Heads, _))));
             match &mut self.checked {

@@ -157,3 +157,18 @@ fn what_etcdctl_prints_is_imported_and_what_is_left_out_is_named() {
         assert!(refused.code == 2 && refused.text().contains(advice), "{refused:?}");
     }
 }
+
+#[test]
+fn existing_keys_can_be_kept_and_namespaces_of_consul_do_not_mix() {
+    let cluster = Cluster::start(1);
+    let ctl = cluster.ctl();
+    text(&ctl, "set a new");
+    let file = |namespace| {
+        let second =
+            format!(r#"{{"key":"b","flags":0,"value":"b2xk","namespace":"{namespace}","partition":"default"}}"#);
+        format!(r#"[{{"key":"a","flags":0,"value":"b2xk"}},{second}]"#).into_bytes()
+    };
+    assert!(import(&ctl, &[], &file("other")).text().contains("export one at a time"));
+    assert_eq!(import(&ctl, &["--keep-existing"], &file("default")).done()["kept"], 1);
+    assert_eq!(text(&ctl, "get a\nget b"), "new\nold\n");
+}

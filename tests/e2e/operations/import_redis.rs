@@ -13,7 +13,7 @@ use crate::security::users::user;
 
 /// Sends the commands in one pipeline, and returns their replies, of which none may be an error.
 #[track_caller]
-fn redis(cluster: &Cluster, commands: &str) -> Vec<Reply> {
+pub(super) fn redis(cluster: &Cluster, commands: &str) -> Vec<Reply> {
     let address = cluster.address(cluster.leader());
     Redis::ready(&address);
     let (mut stream, mut bytes) = (TcpStream::connect(address).unwrap(), Vec::new());
@@ -31,35 +31,44 @@ fn redis(cluster: &Cluster, commands: &str) -> Vec<Reply> {
     commands.split(';').map(&mut next).collect()
 }
 
-#[test]
-fn every_type_is_copied_with_its_deadline_and_only_into_empty_databases() {
-    let (source, target) = (Cluster::start(1), Cluster::start_with(3, &STEADY));
-    let ctl = target.ctl().with("--timeout", "60s");
-    let import = format!("import redis redis://{}", source.address(1));
+pub(super) fn fill_with_every_type(cluster: &Cluster) {
     let pairs: String = (0..1_200).map(|number| format!(" {number} v{number}")).collect();
-    redis(&source, &format!("RPUSH list{pairs}; HSET hash{pairs}; SADD set{pairs}; ZADD sorted -inf low{pairs}"));
+    redis(cluster, &format!("RPUSH list{pairs}; HSET hash{pairs}; SADD set{pairs}; ZADD sorted -inf low{pairs}"));
     redis(
-        &source,
+        cluster,
         "SET text a PXAT 99000000000123; PEXPIREAT list 99000000000456; XGROUP CREATE empty waiting $ MKSTREAM;
         XADD stream 1-1 a 1; XADD stream 2-1 b 2; XADD stream 3-1 c 3; XGROUP CREATE stream group 0;
         XREADGROUP GROUP group ada COUNT 2 STREAMS stream >; XGROUP CREATECONSUMER stream group bob; XDEL stream 1-1 3-1;
         SELECT 15; SET text b",
     );
-    let reads = "GET text; PEXPIRETIME text; PEXPIRETIME list; LRANGE list 0 -1; HGETALL hash; SMEMBERS set;
-        ZRANGE sorted 0 -1 WITHSCORES; XINFO GROUPS empty; XINFO GROUPS stream; XINFO STREAM stream;
-        XPENDING stream group; XRANGE stream - +; DBSIZE; SELECT 15; GET text; DBSIZE";
+}
+
+/// Shows all of that data.
+pub(super) const READS: &str =
+    "GET text; PEXPIRETIME text; PEXPIRETIME list; LRANGE list 0 -1; HGETALL hash; SMEMBERS set;
+    ZRANGE sorted 0 -1 WITHSCORES; XINFO GROUPS empty; XINFO GROUPS stream; XINFO STREAM stream;
+    XPENDING stream group; XRANGE stream - +; DBSIZE; SELECT 15; GET text; DBSIZE";
+
+#[test]
+fn every_type_is_copied_with_its_deadline_and_only_into_empty_databases() {
+    let (source, target) = (Cluster::start(1), Cluster::start_with(3, &STEADY));
+    let ctl = target.ctl().with("--timeout", "60s");
+    let import = format!("import redis redis://{}", source.address(1));
+    fill_with_every_type(&source);
 
     done(&ctl, "set native stays");
     let report = done(&ctl, &import);
     assert_eq!(report["databases"], json!([{"database": 0, "keys": 7}, {"database": 15, "keys": 1}]));
-    assert!(redis(&target, reads) == redis(&source, reads));
+    assert!(redis(&target, READS) == redis(&source, READS));
 
     redis(&target, "SET surplus x; SELECT 15; SET surplus x");
     assert_eq!(ended(&ctl, &import, 6)["maybe_applied"], false);
     assert_eq!(done(&ctl, &format!("{import}/15 --replace"))["keys"], 1);
     assert_eq!(redis(&target, "EXISTS surplus; SELECT 15; EXISTS surplus"), [true.into(), Reply::OK, false.into()]);
-    done(&ctl, &format!("{import} --replace"));
-    assert!(redis(&target, reads) == redis(&source, reads));
+    redis(&target, "SELECT 4; SET foreign x");
+    assert!(done(&ctl, &format!("{import} --replace")).to_string().contains("database 4 has keys only in the cluster"));
+    assert_eq!(redis(&target, "SELECT 4; EXISTS foreign")[1], true.into());
+    assert!(redis(&target, READS) == redis(&source, READS));
     done(&ctl, "get native");
 
     for (url, wanted) in [(target.address(2), "the cluster itself"), (source.address(1) + "/3", "only delete")] {

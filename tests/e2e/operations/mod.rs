@@ -22,6 +22,7 @@ mod offline_tools;
 mod probes_and_metrics;
 mod repairs;
 mod resource_limits;
+mod revert_from_backup;
 mod shared_port;
 mod signals;
 mod sites;

@@ -22,6 +22,7 @@ const MISTAKE: &str = r#"
 tls=(--cacert "$RAFTCTL_CACERT" --cert "$RAFTCTL_CERT" --key "$RAFTCTL_KEY")
 redis() { redis-cli -u rediss://10.0.0.1:7001 "${tls[@]}" "$@"; }
 until raftd archive verify 2> /dev/null; do kill -0 $!; done
+redis LPUSH queue:default old
 redis FLUSHALL
 raftctl del --prefix app/
 test "$(redis DBSIZE)" = 0
@@ -49,8 +50,7 @@ fn the_manual_leads_to_a_secured_cluster_and_back_from_a_flushall() {
         return;
     }
     let (home, ports) = (folder(), Ports::reserve().unwrap());
-    let wait_for_ready = "> started &\nuntil grep -qs ^ready started; do kill -0 $!; done\n";
-    let undo = commands("undo", "From the archive").replace("446", "$((index - 1))").replace("&\n", wait_for_ready);
+    let undo = commands("undo", "From the archive").replace("446", "$((index - 1))");
     let steps = [
         &commands("deploy", "Start the cluster"),
         "export RAFTCTL_TIMEOUT=60s\n",

@@ -31,7 +31,7 @@ const COMMANDS: &str = r#"
     raftd --id 1 --data-dir d --listen 127.0.0.1:7001 --cert-file server.pem --key-file server-key.pem --trusted-ca-file ca.pem --client-cert-auth --client-tls accept --peer-cert-file peer.pem --peer-key-file peer-key.pem --peer-trusted-ca-file peer-ca.pem --peer-cert-allowed-name peer --peer-tls dial --http-listen 127.0.0.1:7501 --protocols view --allowed-hosts db --trusted-proxies 127.0.0.9 --initial-root-password-file password --audit-log --check-config > secured.toml; settings < secured.toml
     raftd --config secured.toml --check-config | settings
     raftd --id 1 --data-dir d --listen 127.0.0.1:7001 --also-listen 127.0.0.1:7601 --leader-priority 3 --cert-file server.pem --key-file server-key.pem --trusted-ca-file ca.pem --peer-cert-file server.pem --peer-key-file server-key.pem --peer-trusted-ca-file ca.pem --allow-shared-ca --etcd-name a --etcd-client-urls https://a:2379 --etcd-peer-urls https://a:2380 --etcd-metrics --slow-request-threshold 2s --check-config | settings
-    raftd --id 1 --data-dir d --listen 127.0.0.1:7001 --redis-listen 127.0.0.1:7701 --redis-quota 1GiB --redis-receipts=false --redis-master-name jobs --check-config | settings
+    raftd --id 1 --data-dir d --listen 127.0.0.1:7001 --redis-listen 127.0.0.1:7701 --redis-quota 1GiB --redis-receipts=false --redis-master-name jobs --redis-version 7.4.0 --redis-replica-role --check-config | settings
     raftd --id 1 --data-dir d --listen 127.0.0.1:7001 --peer-also-listen 127.0.0.1:7102 --http-listen 127.0.0.1:7501 --http-also-listen 127.0.0.1:7502 --exit-when-removed --etcd-max-txn-ops 1024 --token-ttl 1d --token-ttl-fixed --read-lease 100ms --redis-lease-reads --sentinel-listen 127.0.0.1:7801 --redis-sentinel-commands=false --redis-password-file password --allow-plaintext-passwords --check-config | settings
     raftd etcd --name a --data-dir d --listen-client-urls http://127.0.0.1:7001 --listen-peer-urls http://127.0.0.1:7101 --check-config | settings
     raftctl --cacert ca.pem --cert root.pem --key root-key.pem --endpoints $NOBODY --timeout 1s get a
@@ -97,6 +97,8 @@ const COMMANDS: &str = r#"
     export RAFTD_ARCHIVE=a RAFTD_ARCHIVE_KEY_FILE=archive.key; shaped raftd archive list; shaped raftd archive log --since 1h --until 2999-01-01T00:00Z --deletions; shaped raftd archive extract --latest latest.raftd --cluster-id $(ls a)
     raftd archive extract --archive a --key-file archive.key --index 999999 never.raftd
     raftd archive extract --archive a --key-file archive.key --at '1h ago' never.raftd
+    raftd archive verify --archive a --key-file archive.key --max-age 1ms > /dev/null
+    raftd archive prune --archive a --key-file archive.key --keep 7d --dry-run
     raftd archive --cloud-credentials --help > /dev/null
     shaped raftctl health
     raftctl no-such-command
@@ -139,6 +141,8 @@ const COMMANDS: &str = r#"
     R=$(raftctl set u/1 y | sed 's/.*"revision"://; s/}//'); raftctl del u/1 > /dev/null; raftctl revert u/1 --to $R --dry-run | shape; shaped raftctl revert --prefix u/ --to $R --yes --ttl 240h
     shaped raftctl revert --all --ago 0s
     raftctl export --prefix u/ 2> /dev/null | tee keys.jsonl; shaped raftctl import file keys.jsonl
+    shaped raftctl import file keys.jsonl --keep-existing
+    raftctl backup undo.raftd > /dev/null; shaped raftctl revert --prefix u/ --from-backup undo.raftd --overwrite
     raftctl export --from-backup monday.raftd --prefix a 2> /dev/null
     shaped raftctl du u --separator /
     raftctl clients --limit 1 | shape

@@ -6,7 +6,7 @@ use super::SnapshotError;
 use super::checked_keys::CheckedKeys;
 use super::restore::RestoringStore;
 use crate::auth::Auth;
-use crate::model::{ImportedLease, KeyChange, LeaseId, Limits, Revision};
+use crate::model::{ImportedLease, KeyChange, LeaseId, Limits, Revision, Stamp};
 
 /// Reads a snapshot as [`SnapshotCheck`](super::SnapshotCheck) does, and hands out its keys.
 pub struct SnapshotReader(RestoringStore);
@@ -59,16 +59,16 @@ impl SnapshotReader {
     /// # Errors
     /// As [`RestoringStore::finish`].
     pub fn finish(self) -> Result<SnapshotRest, SnapshotError> {
-        self.finish_with_oldest().map(|(rest, _)| rest)
+        self.finish_with_extent().map(|(rest, ..)| rest)
     }
 
-    /// Also returns the oldest revision in the history.
+    /// Also returns the oldest revision in the history, and the cluster time from which the leases count their time left.
     #[doc(hidden)]
-    pub fn finish_with_oldest(self) -> Result<(SnapshotRest, Revision), SnapshotError> {
+    pub fn finish_with_extent(self) -> Result<(SnapshotRest, Revision, Stamp), SnapshotError> {
         let machine = self.0.finish()?;
         let leases = machine.store().leases().iter().map(|(id, lease)| (id, lease.exported(machine.latest_stamp())));
         let rest =
             SnapshotRest { revision: machine.revision(), leases: leases.collect(), auth: machine.auth().clone() };
-        Ok((rest, machine.oldest_revision()))
+        Ok((rest, machine.oldest_revision(), machine.latest_stamp()))
     }
 }

@@ -33,7 +33,7 @@ use crate::spec::{Command, FlagSpec, Mode, Spec};
 
 pub(super) const COMMANDS: &[Spec] = &[Spec {
     name: "import",
-    usage: "etcd ENDPOINT [--prefix P] [--once] [--replace] [--merge] [--from REV] | redis SOURCE [--replace] [--dry-run] | file FILE [--prefix P] [--replace] [--dry-run]",
+    usage: "etcd ENDPOINT [--prefix P] [--once] [--replace] [--merge] [--from REV] | redis SOURCE [--replace] [--dry-run] | file FILE [--prefix P] [--replace] [--keep-existing] [--dry-run]",
     summary: "copy the keys of a running etcd and follow its changes, or those of a Redis or a file",
     words: (2, 2),
     flags: &[
@@ -41,6 +41,7 @@ pub(super) const COMMANDS: &[Spec] = &[Spec {
         FlagSpec::switch("--once", "stop after the copy; with --from, after catching up"),
         FlagSpec::switch("--replace", "first delete the keys here that begin with P, or all keys"),
         FlagSpec::switch("--merge", "keep the keys here, unless etcd has the same ones"),
+        FlagSpec::switch("--keep-existing", "import only the keys of FILE that do not exist here"),
         FlagSpec::valued("--from", "REV", "resume an import: skip the copy, and follow from etcd's revision REV"),
         FlagSpec::switch("--dry-run", "only check the file, or name what would not work of a Redis"),
         FlagSpec::valued("--etcd-user", "NAME", "authenticate to etcd as this user"),
@@ -64,8 +65,8 @@ pub(super) const COMMANDS: &[Spec] = &[Spec {
                 Each revision of etcd is applied atomically, up to 1,024 keys and 2 MiB.\n\
                 Without --replace, --merge or --from, no key here may begin with P.\n\n\
                 SOURCE is redis://[[USER:]PASSWORD@]HOST[:PORT][/DB], or rediss:// for TLS, of Redis 6.2\n\
-                or later. Stop its writers first. All databases are copied, or only the one named, with\n\
-                deadlines and consumer groups; then both sides are compared. These databases must be empty\n\
+                or later. Stop its writers first. All databases that have keys are copied, or only the one named,\n\
+                with deadlines and consumer groups; then both sides are compared. These databases must be empty\n\
                 here, unless --replace empties them. Other keys than those of Redis are not touched.\n\n\
                 FILE is the output of `export`, `consul kv export` or `etcdctl get -w json`, also\n\
                 compressed with gzip; - is standard input.\n\
@@ -83,6 +84,7 @@ pub(super) const COMMANDS: &[Spec] = &[Spec {
         (b"redis", _) => Ok(Box::new(redis_copy::Plan::parse(Direction::Import, arguments)?)),
         (_, Some(flag)) => Err(format!("{flag} applies only to `import redis`")),
         (b"file", None) => ImportFile::parse(arguments),
+        _ if arguments.has("--keep-existing") => Err("--keep-existing applies only to `import file`".to_owned()),
         _ => Ok(Box::new(Plan::parse(arguments)?)),
     },
     ..Spec::DEFAULT

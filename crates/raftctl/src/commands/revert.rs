@@ -3,6 +3,7 @@
 //! It compares two revisions twice: once to show what it will do, and once to do it. So it needs little memory for any number
 //! of keys. Each write is conditional on the key's state at the second of those revisions, the one that the user has seen.
 
+mod from_backup;
 mod steps;
 
 use std::time::Duration;
@@ -11,6 +12,7 @@ use bytes::Bytes;
 use kv_client::{Client, Keys, Revision};
 use raftd_syntax::progress::Progress;
 
+use self::from_backup::FromBackup;
 use self::steps::{Action, Scope, Step, Steps};
 use super::range::{FROM_KEY, PREFIX, TO_KEY, checked_selection};
 use crate::arguments::{Arguments, duration, time_to_live};
@@ -31,7 +33,7 @@ const SHOWN_VALUE_BYTES: usize = 200;
 
 pub(super) const COMMANDS: &[Spec] = &[Spec {
     name: "revert",
-    usage: "KEY | --prefix P | --from-key KEY [--to-key END] | --all (--to REV | --ago TIME) [--dry-run] [--yes] [--ttl TIME]",
+    usage: "KEY | --prefix P | --from-key KEY [--to-key END] | --all (--to REV | --ago TIME | --from-backup FILE) [--dry-run] [--yes] [--ttl TIME]",
     summary: "put keys back as they were, as a new change",
     words: (0, 1),
     flags: &[
@@ -41,6 +43,18 @@ pub(super) const COMMANDS: &[Spec] = &[Spec {
         FlagSpec::switch("--all", "all keys"),
         FlagSpec::valued("--to", "REV", "as they were at revision REV"),
         FlagSpec::valued("--ago", "TIME", "as they were that long ago (30s, 10m, 2h)"),
+        FlagSpec::valued(
+            "--from-backup",
+            "FILE",
+            "bring back the keys of this backup that are missing, Redis keys too",
+        ),
+        FlagSpec::switch("--overwrite", "with a backup: also replace the keys that differ now"),
+        FlagSpec::valued(
+            "--merge",
+            "left|right",
+            "with a backup: add old elements to Redis collections; to lists at this end",
+        ),
+        FlagSpec::valued("--into-database", "N", "with a backup: put the keys of one Redis database into this one"),
         FlagSpec::switch("--dry-run", "list every step, and change nothing"),
         FlagSpec::switch("--yes", "do not ask on a terminal"),
         FlagSpec::valued("--ttl", "TIME", "also restore keys whose expiry has ended since, with this TTL"),
@@ -49,8 +63,16 @@ pub(super) const COMMANDS: &[Spec] = &[Spec {
             It shows its first steps, and asks on a terminal. A key that changes after that is\n\
             left alone. So is one that was to expire, if its TTL or lease has ended since.\n\
             The exit code is 1 in both cases. Up to 10,000 keys and 1 MiB are one revision.\n\
-            To undo the change of revision 13, revert to 12; `history` shows the revisions.",
-    examples: &["revert config/color --to 12", "revert --prefix config/ --ago 10m --dry-run"],
+            To undo the change of revision 13, revert to 12; `history` shows the revisions.\n\n\
+            With --from-backup it deletes nothing. It names each key that it leaves alone: `keep` if\n\
+            it differs now, `skip` if it has expired. The exit code is 0 then. A Redis key is named\n\
+            redis/DB/KEY. For a queue with new jobs, give --merge the end from which workers pop.",
+    examples: &[
+        "revert config/color --to 12",
+        "revert --prefix config/ --ago 10m --dry-run",
+        "revert --all --from-backup good.raftd",
+        "revert --prefix redis/0/queue: --from-backup good.raftd --merge right",
+    ],
     writes: true,
     parse: Revert::parse,
     ..Spec::DEFAULT
@@ -84,6 +106,12 @@ impl Revert {
             (_, _) => return Err("expected revert KEY | --prefix P | --from-key KEY [--to-key END] | --all".to_owned()),
         };
         arguments.at_most_one_of(&["--to", "--ago"])?;
+        if let Some(file) = arguments.value("--from-backup") {
+            return Ok(Box::new(FromBackup::parse(keys, file, arguments)?));
+        }
+        if let Some(flag) = ["--overwrite", "--merge", "--into-database"].into_iter().find(|flag| arguments.has(flag)) {
+            return Err(format!("{flag} needs --from-backup FILE"));
+        }
         let to = match (arguments.optional_number("--to", 0, u64::MAX)?, arguments.value("--ago")) {
             (Some(revision), _) => Moment::Revision(Revision(revision)),
             (None, Some(text)) => {
@@ -135,7 +163,13 @@ impl Command for Revert {
             sink.send(&Omitted(count - SHOWN_STEPS));
         }
         if count == 0 || redis_data::may_be_meant(&self.keys) {
-            redis_data::note_omitted(session, sink, "revert", "only a backup has their earlier values").await;
+            redis_data::note_omitted(
+                session,
+                sink,
+                "revert",
+                "only a backup has their earlier values; see --from-backup",
+            )
+            .await;
         }
         if !self.is_dry_run && plan.done.set + plan.done.deleted > 0 {
             plan.rest = Some((Apply(Scope { seen: Some(seen), ..scope }), self.asks));
@@ -242,7 +276,7 @@ struct Reverted {
 
 impl Report for Reverted {
     fn text(&self, _: bool) -> Text {
-        let Self { to, done: Done { set, deleted, unmet, first_unmet, revision }, expired, .. } = self;
+        let Self { to, done: Done { set, deleted, unmet, revision }, expired, .. } = self;
         let line = match (set + deleted, self.is_dry_run) {
             (0, _) => format!("nothing to revert to revision {to}"),
             (_, true) => format!("would set {set} and delete {deleted}, as at revision {to}"),
@@ -251,8 +285,12 @@ impl Report for Reverted {
                 revision.unwrap_or_default()
             ),
         };
-        let changed = first_unmet.as_ref().map(|key| {
-            format!("left {} alone that changed meanwhile, starting with {}", counted(*unmet, "key"), printable(key))
+        let changed = unmet.first().map(|key| {
+            format!(
+                "left {} alone that changed meanwhile, starting with {}",
+                counted(unmet.len() as u64, "key"),
+                printable(key)
+            )
         });
         let expired = (*expired > 0).then(|| {
             format!("skipped {} whose TTL or lease has ended; --ttl TIME restores such keys", counted(*expired, "key"))
@@ -261,15 +299,15 @@ impl Report for Reverted {
     }
 
     fn json(&self) -> Json {
-        let Done { set, deleted, unmet, revision, .. } = self.done;
+        let Done { set, deleted, unmet, revision } = &self.done;
         json!({
             "ok": true, "op": "revert", "dry_run": self.is_dry_run, "to": self.to.0, "set": set, "deleted": deleted,
-            "changed": unmet, "expired": self.expired, "revision": revision.unwrap_or_default(),
+            "changed": unmet.len(), "expired": self.expired, "revision": revision.unwrap_or_default(),
         })
     }
 
     fn is_negative(&self) -> bool {
-        self.done.unmet + self.expired > 0
+        !self.done.unmet.is_empty() || self.expired > 0
     }
 }
 
@@ -281,6 +319,9 @@ mod tests {
     fn it_needs_some_keys_and_one_moment() {
         assert_usage("revert k", "pass --to REV or --ago TIME");
         assert_usage("revert k --to 1 --ago 1m", "not both");
+        assert_usage("revert k --to 1 --merge left", "needs --from-backup");
+        assert_usage("revert k --to 1 --from-backup f", "not both");
+        assert_usage("revert k --from-backup f --merge up", "left or right");
         assert_usage("revert k --ago 10", "invalid --ago 10");
         assert_usage("revert --prefix '' --to 1", "`revert --all`");
         assert_usage("revert --from-key '' --to 1", "`revert --all`");

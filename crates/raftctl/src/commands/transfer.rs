@@ -6,10 +6,12 @@
 //! | `record` | one key in JSON: ours, and Consul's |
 //! | `reader` | finding the records of a file, with their lines |
 //! | `input` | a file or a pipe that can be read twice |
+//! | `backup_file`, `writer` | the keys of a backup, and transactions in flight; `revert` uses them too |
 
+pub(super) mod backup_file;
 pub(super) mod export;
 pub(super) mod import;
-mod input;
+pub(super) mod input;
 mod reader;
 mod record;
-mod writer;
+pub(super) mod writer;

@@ -8,7 +8,7 @@ use redis_resp::Reply;
 use super::batch::{Batch, Batches, Selection, read_ahead};
 use super::endpoint::Endpoint;
 use super::error::{CopyError, Findings};
-use super::head::Head;
+use super::head::{Head, length_request};
 use super::link::{Request, Scan, integer, is_gone};
 use super::piece::{Piece, chunked};
 use super::source::Source;
@@ -82,7 +82,7 @@ impl Comparison<'_, '_> {
     }
 
     async fn compare_heads(&mut self, group: &[Head]) -> Result<BTreeSet<usize>, CopyError> {
-        let ask = |Head { key, kind, .. }: &Head| [Request::on("PEXPIRETIME", key), kind.length_request(key)];
+        let ask = |Head { key, kind, .. }: &Head| [Request::on("PEXPIRETIME", key), length_request(*kind, key)];
         let requests = Vec::from_iter(group.iter().flat_map(ask));
         let numbers = numbers(self.target, &requests).await?;
         let mut differing = BTreeSet::new();

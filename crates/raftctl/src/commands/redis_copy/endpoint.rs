@@ -18,7 +18,7 @@ const MAX_ATTEMPTS: u32 = 10;
 /// Without INFO, databases are tried until SELECT fails. A proxy may accept any number.
 const MAX_TRIED_DATABASES: usize = 1 << 16;
 
-pub(super) struct Endpoint<'a> {
+pub(crate) struct Endpoint<'a> {
     link: Link,
     /// Present for the cluster.
     dialer: Option<ClusterDialer<'a>>,
@@ -31,7 +31,7 @@ impl<'a> Endpoint<'a> {
         Self { link, dialer: None, database: 0, tally }
     }
 
-    pub(super) async fn of_cluster(session: &'a Session, tally: &'a SharedTally) -> Result<Self, CopyError> {
+    pub(crate) async fn of_cluster(session: &'a Session, tally: &'a SharedTally) -> Result<Self, CopyError> {
         let dialer = ClusterDialer::new(session).await?;
         Ok(Self { link: dialer.open(0).await?, dialer: Some(dialer), database: 0, tally })
     }
@@ -40,7 +40,7 @@ impl<'a> Endpoint<'a> {
         self.link.side
     }
 
-    pub(super) const fn database(&self) -> u32 {
+    pub(crate) const fn database(&self) -> u32 {
         self.database
     }
 
@@ -66,8 +66,18 @@ impl<'a> Endpoint<'a> {
         Ok(true)
     }
 
+    /// Sends requests once, as a transaction. Returns a reply for each, which may be an error.
+    pub(crate) async fn transact(&mut self, requests: &[Request]) -> Result<Vec<Reply>, CopyError> {
+        let all = [&[Request::new("MULTI")], requests, &[Request::new("EXEC")]].concat();
+        let mut last = Reply::Null;
+        for (request, reply) in all.iter().zip(self.link.send(&all).await?) {
+            last = request.checked(self.side(), reply)?;
+        }
+        if let Reply::Array(replies) = last { Ok(replies) } else { Err(CopyError::Unexpected(self.side())) }
+    }
+
     /// Sends requests that can be repeated. Returns a reply for each, which may be an error.
-    pub(super) async fn send(&mut self, requests: &[Request]) -> Result<Vec<Reply>, CopyError> {
+    pub(crate) async fn send(&mut self, requests: &[Request]) -> Result<Vec<Reply>, CopyError> {
         let mut attempt = 1;
         loop {
             if let Some(replies) = self.attempt(requests, attempt).await? {
@@ -77,7 +87,7 @@ impl<'a> Endpoint<'a> {
         }
     }
 
-    pub(super) async fn ask<T>(
+    pub(crate) async fn ask<T>(
         &mut self,
         request: Request,
         read: impl FnOnce(&Reply) -> Option<T>,
@@ -119,11 +129,11 @@ impl<'a> Endpoint<'a> {
         Ok(is_selected)
     }
 
-    pub(super) async fn time_ms(&mut self) -> Result<i64, CopyError> {
+    pub(crate) async fn time_ms(&mut self) -> Result<i64, CopyError> {
         Ok(self.ask_if_allowed(Request::new("TIME"), time_ms).await?.unwrap_or_else(local_time_ms))
     }
 
-    pub(super) async fn select(&mut self, database: u32) -> Result<(), CopyError> {
+    pub(crate) async fn select(&mut self, database: u32) -> Result<(), CopyError> {
         // Some hosted servers have one database, and no SELECT.
         if database != self.database {
             self.ask(Request::new("SELECT").text(database), string).await?;

@@ -11,7 +11,7 @@ const MAX_LISTED: usize = 1_000;
 
 /// One of the two servers, as messages name it. The cluster keeps its name in both directions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Side {
+pub(crate) enum Side {
     Source,
     Target,
     Cluster,
@@ -29,7 +29,7 @@ impl fmt::Display for Side {
 
 /// Keys with what is wrong with them: the first few, and their number.
 #[derive(Debug)]
-pub(super) struct Findings {
+pub(crate) struct Findings {
     max_named: usize,
     named: Vec<String>,
     count: usize,
@@ -69,7 +69,7 @@ impl fmt::Display for Findings {
 }
 
 #[derive(Debug, thiserror::Error)]
-pub(super) enum CopyError {
+pub(crate) enum CopyError {
     #[error("{0}")]
     Usage(String),
     #[error("{0} has Redis keys; pass --replace to delete them first")]
@@ -93,6 +93,12 @@ pub(super) enum CopyError {
     Cluster(#[from] kv_client::Error),
     #[error("interrupted")]
     Interrupted,
+}
+
+impl From<CopyError> for CommandError {
+    fn from(error: CopyError) -> Self {
+        error.into_command_error(false)
+    }
 }
 
 impl CopyError {

@@ -1,6 +1,7 @@
 //! What is known of a key before it is read, and the sizes of pages and groups that follow from it.
 
 use bytes::Bytes;
+pub(super) use redis_state::layout::Kind;
 
 use super::link::Request;
 
@@ -15,41 +16,21 @@ const GROUP_BYTES: u64 = 4 << 20;
 /// The assumed size of an element if the source does not answer MEMORY USAGE.
 const ASSUMED_ELEMENT_BYTES: u64 = 4 << 10;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Kind {
-    String,
-    List,
-    Hash,
-    Set,
-    SortedSet,
-    Stream,
+/// The kind that TYPE names; `None` for a missing key and for the types of modules.
+pub(super) fn kind_named(name: &[u8]) -> Option<Kind> {
+    Kind::ALL.into_iter().find(|kind| kind.name().as_bytes() == name)
 }
 
-impl Kind {
-    /// The kind that TYPE names; `None` for a missing key and for the types of modules.
-    pub(super) fn named(name: &[u8]) -> Option<Self> {
-        Some(match name {
-            b"string" => Self::String,
-            b"list" => Self::List,
-            b"hash" => Self::Hash,
-            b"set" => Self::Set,
-            b"zset" => Self::SortedSet,
-            b"stream" => Self::Stream,
-            _ => return None,
-        })
-    }
-
-    pub(super) fn length_request(self, key: &Bytes) -> Request {
-        let name = match self {
-            Self::String => "STRLEN",
-            Self::List => "LLEN",
-            Self::Hash => "HLEN",
-            Self::Set => "SCARD",
-            Self::SortedSet => "ZCARD",
-            Self::Stream => "XLEN",
-        };
-        Request::on(name, key)
-    }
+pub(crate) fn length_request(kind: Kind, key: &Bytes) -> Request {
+    let name = match kind {
+        Kind::String => "STRLEN",
+        Kind::List => "LLEN",
+        Kind::Hash => "HLEN",
+        Kind::Set => "SCARD",
+        Kind::SortedSet => "ZCARD",
+        Kind::Stream => "XLEN",
+    };
+    Request::on(name, key)
 }
 
 #[derive(Clone, Debug)]

@@ -59,11 +59,6 @@ impl Scope {
     fn routes(self, source: &Info) -> BTreeMap<u32, u32> {
         source.databases().into_keys().filter_map(|from| Some((from, self.target_of(from)?))).collect()
     }
-
-    /// Those that have keys in the target, with the number of these.
-    fn filled_in(self, target: &Info) -> BTreeMap<u32, u64> {
-        target.databases().into_iter().filter(|(database, _)| self.source_of(*database).is_some()).collect()
-    }
 }
 
 pub(super) struct Job<'a> {
@@ -117,15 +112,18 @@ impl<'a> Job<'a> {
         if let Some(obstacle) = self.obstacles().into_iter().next() {
             return Err(obstacle);
         }
-        let concerns = match self.plan.direction {
+        let mut concerns = match self.plan.direction {
             Direction::Import => self.check_import().await?,
             Direction::Export => self.check_export().await?,
         };
+        concerns.extend(self.left_alone().into_iter().map(|database| {
+            Concern::new("untouched", format!("database {database} has keys only in {}; they stay", self.target.side()))
+        }));
         warn(concerns.iter().map(|concern| &concern.text));
         self.copy().await?;
         self.compare().await?;
 
-        let keys = self.scope.filled_in(&self.target.info().await?);
+        let keys = self.filled_now().await?;
         let tally = self.tally.read();
         let direction = self.plan.direction;
         Ok(Outcome::Copied(Copied {
@@ -135,6 +133,25 @@ impl<'a> Job<'a> {
             reconnects: tally.reconnects,
             concerns,
         }))
+    }
+
+    /// The databases that are copied into and have keys in `target`, with the number of these.
+    fn filled_in(&self, target: &Info) -> BTreeMap<u32, u64> {
+        let mut filled = target.databases();
+        filled.retain(|database, _| self.routes.values().any(|into| into == database));
+        filled
+    }
+
+    async fn filled_now(&mut self) -> Result<BTreeMap<u32, u64>, CopyError> {
+        let target = self.target.info().await?;
+        Ok(self.filled_in(&target))
+    }
+
+    /// The databases in the scope that only the target has keys in. They may belong to another application.
+    fn left_alone(&self) -> Vec<u32> {
+        let has_no_source =
+            |into: &u32| self.scope.source_of(*into).is_some_and(|from| !self.routes.contains_key(&from));
+        self.target_info.databases().into_keys().filter(has_no_source).collect()
     }
 
     fn begin(&self, phase: Phase) {
@@ -161,7 +178,7 @@ impl<'a> Job<'a> {
         if self.plan.replaces && self.routes.is_empty() {
             reasons.push(format!("{} has no keys to copy, so --replace would only delete", self.source.server.side()));
         }
-        let would_mix = !self.plan.replaces && !self.scope.filled_in(&self.target_info).is_empty();
+        let would_mix = !self.plan.replaces && !self.filled_in(&self.target_info).is_empty();
         reasons
             .into_iter()
             .map(CopyError::Usage)
@@ -195,7 +212,7 @@ impl<'a> Job<'a> {
                 "the source allows neither INFO nor SELECT, so only database 0 is read",
             ));
         }
-        let replaces_all = self.scope.filled_in(&self.target_info) == self.target_info.databases();
+        let replaces_all = self.filled_in(&self.target_info) == self.target_info.databases();
         let staying_bytes = self.target_info.number("used_memory").filter(|_| !replaces_all).unwrap_or(0);
         let room_bytes = self.target_info.number("maxmemory").unwrap_or(u64::MAX).saturating_sub(staying_bytes);
         all.extend(concerns::of_size(inventory.stored_bytes, room_bytes));
@@ -223,7 +240,7 @@ impl<'a> Job<'a> {
     async fn copy(&mut self) -> Result<(), CopyError> {
         self.begin(Phase::Copying);
         if self.plan.replaces {
-            for database in self.scope.filled_in(&self.target.info().await?).into_keys() {
+            for database in self.filled_now().await?.into_keys() {
                 self.target.flush(database).await?;
             }
         }
@@ -239,7 +256,8 @@ impl<'a> Job<'a> {
         self.begin(Phase::Comparing);
         // A writer may have filled another database on either side.
         let mut routes = self.scope.routes(&self.source.server.info().await?);
-        let in_target = self.target.info().await?.databases().into_keys();
+        let left_alone = self.left_alone();
+        let in_target = self.target.info().await?.databases().into_keys().filter(|into| !left_alone.contains(into));
         routes.extend(in_target.filter_map(|into| Some((self.scope.source_of(into)?, into))));
 
         let mut differences = Findings::default();

@@ -27,29 +27,29 @@ const SCAN_KEYS: usize = 1_000;
 
 /// A command with its arguments. A copy sends tens of millions, so each is encoded as it is built, in one allocation.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Request {
+pub(crate) struct Request {
     count: usize,
     encoded_words: Vec<u8>,
 }
 
 impl Request {
-    pub(super) fn new(name: &'static str) -> Self {
+    pub(crate) fn new(name: &'static str) -> Self {
         Self { count: 0, encoded_words: Vec::with_capacity(USUAL_REQUEST_BYTES) }.all([name])
     }
 
-    pub(super) fn on(name: &'static str, key: &Bytes) -> Self {
+    pub(crate) fn on(name: &'static str, key: &Bytes) -> Self {
         Self::new(name).bytes(key)
     }
 
-    pub(super) fn bytes(self, argument: &Bytes) -> Self {
+    pub(crate) fn bytes(self, argument: &Bytes) -> Self {
         self.all([argument])
     }
 
-    pub(super) fn text(self, argument: impl ToString) -> Self {
+    pub(crate) fn text(self, argument: impl ToString) -> Self {
         self.all([argument.to_string()])
     }
 
-    pub(super) fn all(mut self, arguments: impl IntoIterator<Item = impl AsRef<[u8]>>) -> Self {
+    pub(crate) fn all(mut self, arguments: impl IntoIterator<Item = impl AsRef<[u8]>>) -> Self {
         for argument in arguments {
             self.count += 1;
             put_bulk(argument.as_ref(), &mut self.encoded_words);
@@ -57,7 +57,7 @@ impl Request {
         self
     }
 
-    pub(super) const fn size_bytes(&self) -> usize {
+    pub(crate) const fn size_bytes(&self) -> usize {
         self.encoded_words.len()
     }
 
@@ -70,7 +70,7 @@ impl Request {
     }
 
     /// Turns a reply that is an error into one. Of the request it shows the name and the first argument.
-    pub(super) fn checked(&self, side: Side, reply: Reply) -> Result<Reply, CopyError> {
+    pub(crate) fn checked(&self, side: Side, reply: Reply) -> Result<Reply, CopyError> {
         let Reply::Error(reason) = reply else { return Ok(reply) };
         let reason = String::from_utf8_lossy(&reason).trim_end_matches(['.', ' ']).to_owned();
         let request = self.words().iter().take(2).map(|word| printable(word)).collect::<Vec<_>>().join(" ");
@@ -230,11 +230,11 @@ pub(super) fn string(reply: &Reply) -> Option<Bytes> {
     if let Reply::Bulk(bytes) | Reply::Status(bytes) = reply { Some(bytes.clone()) } else { None }
 }
 
-pub(super) fn strings(reply: &Reply) -> Option<Vec<Bytes>> {
+pub(crate) fn strings(reply: &Reply) -> Option<Vec<Bytes>> {
     array(reply)?.iter().map(string).collect()
 }
 
-pub(super) const fn integer(reply: &Reply) -> Option<i64> {
+pub(crate) const fn integer(reply: &Reply) -> Option<i64> {
     if let Reply::Integer(number) = reply { Some(*number) } else { None }
 }
 
@@ -245,7 +245,7 @@ pub(super) fn field<'a>(reply: &'a Reply, name: &str) -> Option<&'a Reply> {
 }
 
 /// Whether a reply says that a key differs from what its head described: it has expired, or a writer has replaced it.
-pub(super) fn is_gone(reply: &Reply) -> bool {
+pub(crate) fn is_gone(reply: &Reply) -> bool {
     let codes: [&[u8]; 3] = [b"WRONGTYPE", b"NOGROUP", b"ERR no such key"];
     *reply == Reply::Null || matches!(reply, Reply::Error(text) if codes.iter().any(|code| text.starts_with(code)))
 }

@@ -204,6 +204,13 @@ mod tests {
     }
 
     #[test]
+    fn a_stream_has_had_as_many_entries_as_a_group_has_read_before_that_is_created() {
+        let group = Group { name: "g".into(), last_delivered: "5-0".into(), entries_read: Some(20) };
+        let writes = lines(&Piece::Groups(vec![group]).writes(&"k".into()));
+        assert_eq!(writes[3..], ["XSETID k 0-0 ENTRIESADDED 20", "XGROUP CREATE k g 5-0 ENTRIESREAD 20"]);
+    }
+
+    #[test]
     fn a_stream_of_redis_6_keeps_a_pending_entry_that_was_deleted() {
         let replies = [
             one(["name".into(), "g".into(), "last-delivered-id".into(), "5-0".into()]),

@@ -10,7 +10,7 @@ use super::stream::{self, Counters, Entry, Group, Pending};
 const COMMAND_BYTES: usize = 1 << 20;
 
 #[derive(Clone, Debug, PartialEq)]
-pub(super) enum Piece {
+pub(crate) enum Piece {
     /// The key has expired or changed its type.
     Gone,
     Value(Bytes),
@@ -46,7 +46,7 @@ impl Piece {
     }
 
     /// The commands that add it to the pieces before it.
-    pub(super) fn writes(&self, key: &Bytes) -> Vec<Request> {
+    pub(crate) fn writes(&self, key: &Bytes) -> Vec<Request> {
         match self {
             Self::Gone => vec![Request::on("DEL", key)],
             Self::Value(value) => vec![Request::on("SET", key).bytes(value)],
@@ -57,7 +57,7 @@ impl Piece {
                 let pairs = scores.iter().map(|(member, score)| [format_double(*score).into(), member.clone()]);
                 chunked(&Request::on("ZADD", key), pairs)
             }
-            Self::Groups(groups) => stream::create(key).chain(groups.iter().map(|group| group.write(key))).collect(),
+            Self::Groups(groups) => stream::create(key, groups),
             Self::Consumers { group, names } => {
                 names.iter().map(|name| Request::new("XGROUP").text("CREATECONSUMER").all([key, group, name])).collect()
             }
@@ -70,7 +70,7 @@ impl Piece {
     }
 
     /// For a piece in an order of the server's own: a request that looks it up in another, and the right reply.
-    pub(super) fn lookup(&self, key: &Bytes) -> Option<(Request, Reply)> {
+    pub(crate) fn lookup(&self, key: &Bytes) -> Option<(Request, Reply)> {
         // These commands need an argument, and a step of a scan may find nothing.
         let nothing = || (Request::new("PING"), Reply::status("PONG"));
         if let Self::Fields(fields) = self {
@@ -87,7 +87,7 @@ impl Piece {
 }
 
 /// As many commands that begin with `start` as the elements need.
-pub(super) fn chunked<const WORDS: usize>(
+pub(crate) fn chunked<const WORDS: usize>(
     start: &Request,
     elements: impl Iterator<Item = [impl AsRef<[u8]>; WORDS]>,
 ) -> Vec<Request> {

@@ -5,7 +5,7 @@ use redis_resp::Reply;
 
 use super::endpoint::{Endpoint, local_time_ms};
 use super::error::{CopyError, Findings};
-use super::head::{Head, Kind, MAX_VALUE_BYTES};
+use super::head::{Head, Kind, MAX_VALUE_BYTES, kind_named, length_request};
 use super::info::Info;
 use super::link::{Request, integer, is_gone, string, time_ms};
 use crate::output::units;
@@ -47,7 +47,7 @@ impl<'a> Source<'a> {
         let side = self.server.side();
         let collections = heads.iter().filter(|head| head.kind != Kind::String);
         let for_memory = collections.map(|head| Request::new("MEMORY").text("USAGE").bytes(&head.key));
-        let requests = Vec::from_iter(heads.iter().map(|head| head.kind.length_request(&head.key)).chain(for_memory));
+        let requests = Vec::from_iter(heads.iter().map(|head| length_request(head.kind, &head.key)).chain(for_memory));
         let mut lengths = self.server.send(&requests).await?;
         let memories = lengths.split_off(heads.len());
 
@@ -90,7 +90,7 @@ impl<'a> Source<'a> {
                 -1 => None,
                 after_ms => Some(origin_ms.saturating_add(after_ms)),
             };
-            match Kind::named(&name) {
+            match kind_named(&name) {
                 Some(kind) => heads.push(Head { key: key.clone(), kind, deadline_ms, length: 0, memory_bytes: None }),
                 None if name == "none" => {}
                 None => {

@@ -10,10 +10,10 @@ use redis_resp::Reply;
 use super::link::{Request, array, field, integer, string, strings};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Group {
-    pub(super) name: Bytes,
-    last_delivered: Bytes,
-    entries_read: Option<i64>,
+pub(crate) struct Group {
+    pub(crate) name: Bytes,
+    pub(crate) last_delivered: Bytes,
+    pub(crate) entries_read: Option<i64>,
 }
 
 impl Group {
@@ -33,11 +33,11 @@ impl Group {
 
 /// An entry that a consumer has not acknowledged.
 #[derive(Clone, Debug)]
-pub(super) struct Pending {
-    pub(super) id: Bytes,
-    consumer: Bytes,
-    idle_ms: i64,
-    deliveries: i64,
+pub(crate) struct Pending {
+    pub(crate) id: Bytes,
+    pub(crate) consumer: Bytes,
+    pub(crate) idle_ms: i64,
+    pub(crate) deliveries: i64,
 }
 
 /// The idle time is left out, as it grows between two readings.
@@ -62,10 +62,10 @@ impl Pending {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Entry {
-    pub(super) id: Bytes,
+pub(crate) struct Entry {
+    pub(crate) id: Bytes,
     /// Each field, followed by its value.
-    pub(super) fields: Vec<Bytes>,
+    pub(crate) fields: Vec<Bytes>,
 }
 
 impl Entry {
@@ -80,10 +80,10 @@ impl Entry {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Counters {
-    last_id: Bytes,
-    entries_added: i64,
-    max_deleted_id: Bytes,
+pub(crate) struct Counters {
+    pub(crate) last_id: Bytes,
+    pub(crate) entries_added: i64,
+    pub(crate) max_deleted_id: Bytes,
 }
 
 impl Counters {
@@ -102,9 +102,13 @@ impl Counters {
     }
 }
 
-/// Creates an empty stream.
-pub(super) fn create(key: &Bytes) -> impl Iterator<Item = Request> {
-    [placeholder(key, &"0-1".into())].into_iter().chain(rewind(key))
+/// Creates an empty stream with these groups.
+pub(super) fn create(key: &Bytes, groups: &[Group]) -> Vec<Request> {
+    // Newer versions of Redis let no group have read more entries than its stream has had.
+    let most_read = groups.iter().filter_map(|group| group.entries_read).max();
+    let count = most_read.map(|read| Request::on("XSETID", key).text("0-0").text("ENTRIESADDED").text(read));
+    let empty = [placeholder(key, &"0-1".into())].into_iter().chain(rewind(key));
+    empty.chain(count).chain(groups.iter().map(|group| group.write(key))).collect()
 }
 
 /// Removes the placeholders, and lets the stream accept every ID again.

@@ -13,7 +13,7 @@ pub(super) enum Phase {
 }
 
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Tally {
+pub(crate) struct Tally {
     phase: Phase,
     /// The keys that the phase has passed, and those that the source had at the start.
     pub(super) keys: u64,
@@ -36,7 +36,7 @@ impl Tally {
     }
 }
 
-pub(super) type SharedTally = Shared<Tally>;
+pub(crate) type SharedTally = Shared<Tally>;
 
 impl SharedTally {
     pub(super) fn begin(&self, phase: Phase, total_keys: u64) {

@@ -76,7 +76,7 @@ impl<'a> Steps<'a> {
 
     /// The store's revision when the comparison began.
     pub(super) const fn seen(&self) -> Revision {
-        self.now.range.revision()
+        self.now.revision()
     }
 
     pub(super) async fn next(&mut self) -> Result<Option<Step>, Error> {
@@ -145,13 +145,13 @@ impl Step {
 }
 
 /// The keys at one revision, one at a time.
-struct Reader {
+pub(super) struct Reader {
     range: Range,
     page: VecDeque<KeyValue>,
 }
 
 impl Reader {
-    async fn start(client: &Client, keys: &Keys, at: Option<Revision>) -> Result<Self, Error> {
+    pub(super) async fn start(client: &Client, keys: &Keys, at: Option<Revision>) -> Result<Self, Error> {
         Ok(Self {
             range: client.range(Get::all(keys.clone()), at, Consistency::Linearizable).await?,
             page: VecDeque::new(),
@@ -165,6 +165,18 @@ impl Reader {
             self.page = page.into();
         }
         Ok(self.page.front().map(|item| item.key.clone()))
+    }
+
+    pub(super) const fn revision(&self) -> Revision {
+        self.range.revision()
+    }
+
+    /// Passes the keys before `key`, and takes that if it exists.
+    pub(super) async fn seek(&mut self, key: &Bytes) -> Result<Option<KeyValue>, Error> {
+        while self.peek().await?.is_some_and(|next| next < key) {
+            self.page.pop_front();
+        }
+        Ok(self.take(key))
     }
 
     /// Takes the next key if it is this one.

@@ -2,14 +2,14 @@
 //! `redis_copy/`.
 
 use std::collections::BTreeMap;
-use std::fs::File;
-use std::io::{self, IsTerminal, Read, Seek, Write};
+use std::io::{self, IsTerminal, Write};
 
 use bytes::Bytes;
 use kv_client::{Get, KeyValue, Keys, LeaseId, Revision};
-use kv_store::{Limits, SnapshotError, SnapshotReader, SnapshotRest};
+use kv_store::SnapshotRest;
 use raftd_syntax::progress::Progress;
 
+use super::backup_file::{open_backup, read_backup};
 use super::input::{Source, off_thread};
 use super::record::{INCOMPLETE, Record};
 use crate::arguments::Arguments;
@@ -37,7 +37,7 @@ pub(in crate::commands) const COMMANDS: &[Spec] = &[Spec {
         PREFIX,
         REVISION,
         FlagSpec::valued("--from-backup", "FILE", "read this backup instead of the cluster; - for standard input"),
-        FlagSpec::switch("--replace", "first delete the keys in the databases of TARGET"),
+        FlagSpec::switch("--replace", "first empty those databases of TARGET that are copied into"),
         redis_copy::INTO_DATABASE,
         redis_copy::PASSWORD_FILE,
         redis_copy::CA,
@@ -51,8 +51,8 @@ pub(in crate::commands) const COMMANDS: &[Spec] = &[Spec {
             If it fails, its last line is one that `import file` refuses.\n\n\
             Redis keys are not among those lines. `export redis` copies them to TARGET, which is\n\
             redis://[[USER:]PASSWORD@]HOST[:PORT][/DB], or rediss:// for TLS, of Redis 7.0 or later or\n\
-            of Valkey. Stop the writers first. All databases are copied, or only the one named; then both\n\
-            sides are compared. These databases must be empty there, unless --replace empties them.",
+            of Valkey. Stop the writers first. All databases that have keys are copied, or only the one named;\n\
+            then both sides are compared. These databases must be empty there, unless --replace empties them.",
     examples: &[
         "export --prefix config/",
         "export --from-backup monday.raftd --prefix config/",
@@ -111,9 +111,7 @@ impl Export {
 
     /// Reads the backup twice: its checksum and its leases follow its keys.
     fn of_backup(&self, source: &Source) -> Result<Exported, CommandError> {
-        let mut file = source
-            .open(|start| SnapshotReader::new(Limits::default()).push(start).map(drop).map_err(unusable))
-            .map_err(|error| source.error(error))?;
+        let mut file = open_backup(source)?;
         let (mut progress, mut checked) = (Progress::begin(), 0);
         let mut redis = BackupCheck::new();
         let rest = read_backup(&mut file, source, None, &mut |block| redis.push(block), |keys| {
@@ -122,7 +120,7 @@ impl Export {
             Ok(true)
         })?;
         drop(progress);
-        let (SnapshotRest { revision, leases, .. }, oldest) = rest.expect("it was read to its end");
+        let (SnapshotRest { revision, leases, .. }, oldest, _) = rest.expect("it was read to its end");
         let past = self.revision.map(Revision);
         if let Some(past) = past.filter(|past| !(oldest..=revision).contains(past)) {
             return Err(source
@@ -135,7 +133,11 @@ impl Export {
         let end = Keys::Prefix(self.prefix.clone()).end();
         read_backup(&mut file, source, past, &mut |_| {}, |keys| {
             let is_past_the_end = keys.last().zip(end.as_ref()).is_some_and(|(last, end)| last.key >= end);
-            out.write(keys.into_iter().filter(|item| item.key.starts_with(&self.prefix)).map(record))?;
+            let records =
+                Vec::from_iter(keys.into_iter().filter(|item| item.key.starts_with(&self.prefix)).map(record));
+            out.exported.expiring +=
+                records.iter().filter(|record| record.ttl_ms.is_some_and(|ms| ms > 0)).count() as u64;
+            out.write(records)?;
             Ok(out.exported.is_read && !is_past_the_end)
         })?;
         if self.may_mislead(&out.exported) {
@@ -198,41 +200,6 @@ async fn times_left(items: &[KeyValue], session: &Session) -> Result<BTreeMap<By
     Ok(keys.into_iter().zip(states).filter_map(|(key, state)| Some((key.clone(), state?.left_ms))).collect())
 }
 
-/// Passes the keys of a backup to `take` for as long as that returns true. If it reaches the end, it returns the rest and the
-/// oldest revision.
-fn read_backup(
-    file: &mut File,
-    source: &Source,
-    past: Option<Revision>,
-    take_annex: &mut dyn FnMut(&[u8]),
-    mut take: impl FnMut(Vec<KeyValue>) -> Result<bool, CommandError>,
-) -> Result<Option<(SnapshotRest, Revision)>, CommandError> {
-    let (mut reader, mut chunk) = (SnapshotReader::at(Limits::default(), past), Vec::new());
-    file.rewind().map_err(|error| source.error(error))?;
-    loop {
-        chunk.clear();
-        if (&mut *file).take(256 << 10).read_to_end(&mut chunk).map_err(|error| source.error(error))? == 0 {
-            return reader.finish_with_oldest().map(Some).map_err(|error| source.error(unusable(error)));
-        }
-        let changes = reader.push_with_annex(&chunk, take_annex).map_err(|error| source.error(unusable(error)))?;
-        if !take(changes.into_iter().filter_map(|change| change.current).collect())? {
-            return Ok(None);
-        }
-    }
-}
-
-/// The store's messages end in advice for a server.
-fn unusable(error: SnapshotError) -> String {
-    let text = error.to_string();
-    let is_foreign = matches!(error, SnapshotError::UnknownVersion { .. });
-    let reason = if is_foreign {
-        "it is another kind of file, or from a later release"
-    } else {
-        text.split("; ").next().unwrap_or_default()
-    };
-    format!("it is not an intact backup of `raftctl backup`: {reason}")
-}
-
 /// Standard output.
 struct Writer {
     exported: Exported,
@@ -242,7 +209,14 @@ struct Writer {
 impl Writer {
     fn new(revision: u64) -> Self {
         Self {
-            exported: Exported { keys: 0, size_bytes: 0, revision, is_read: true, redis: Omitted::Nothing },
+            exported: Exported {
+                keys: 0,
+                expiring: 0,
+                size_bytes: 0,
+                revision,
+                is_read: true,
+                redis: Omitted::Nothing,
+            },
             progress: Progress::begin(),
         }
     }
@@ -273,6 +247,8 @@ impl Writer {
 #[derive(Clone, Copy)]
 struct Exported {
     keys: u64,
+    /// Those from a backup that have time left.
+    expiring: u64,
     size_bytes: u64,
     revision: u64,
     /// `false` once the reader is gone, as in `raftctl export | head`.
@@ -283,7 +259,7 @@ struct Exported {
 
 impl Report for Exported {
     fn text(&self, _: bool) -> Text {
-        let Self { keys, size_bytes, revision, is_read, redis } = *self;
+        let Self { keys, expiring, size_bytes, revision, is_read, redis } = *self;
         if !is_read {
             return Text::line("the reader has closed the pipe before the end".to_owned());
         }
@@ -291,7 +267,11 @@ impl Report for Exported {
         let note = redis
             .note("export", "`backup` and `raftd restore` cover both, and `export redis` copies the latter")
             .map(|note| format!("note: {note}"));
-        Text { note: note.unwrap_or_default(), ..Text::line(line) }
+        let revived = (expiring > 0).then(|| {
+            let keys = counted(expiring, "key");
+            format!("note: an import gives {keys} the TTL that was left at the backup; `revert --from-backup` lets them expire in time")
+        });
+        Text { note: Vec::from_iter(note.into_iter().chain(revived)).join("\n"), ..Text::line(line) }
     }
 
     fn json(&self) -> Json {

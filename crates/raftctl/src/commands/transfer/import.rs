@@ -4,14 +4,14 @@ use std::fs::File;
 use std::io::{BufReader, Seek};
 
 use bytes::Bytes;
-use kv_client::Client;
+use kv_client::{Client, Compare};
 use raftd_syntax::progress::Progress;
 use tokio::sync::mpsc;
 
 use super::input::{Source, in_utf8, off_thread};
 use super::reader::{EXPECTED, Reader, is_filler};
 use super::record::{Lease, Record};
-use super::writer::Writer;
+use super::writer::{KeyWrite, Writer};
 use crate::arguments::Arguments;
 use crate::error::CommandError;
 use crate::output::json::{Json, json};
@@ -21,7 +21,7 @@ use crate::session::Session;
 use crate::spec::{Command, Mode, Parsed};
 
 /// The flags of `import` that apply to a file.
-const FLAGS: [&str; 4] = ["--prefix", "--replace", "--merge", "--dry-run"];
+const FLAGS: [&str; 5] = ["--keep-existing", "--prefix", "--replace", "--merge", "--dry-run"];
 /// How many records the reading thread passes on at once, and how many bytes end such a chunk early.
 const CHUNK: (usize, usize) = (1_000, 256 << 10);
 
@@ -30,6 +30,7 @@ pub(in crate::commands) struct ImportFile {
     source: Source,
     prefix: Bytes,
     replaces: bool,
+    keeps_existing: bool,
     is_dry_run: bool,
 }
 
@@ -38,7 +39,7 @@ impl ImportFile {
         if let Some(flag) = arguments.flags.keys().find(|flag| !FLAGS.contains(flag)) {
             return Err(format!("{flag} applies only to `import etcd`"));
         }
-        arguments.at_most_one_of(&["--replace", "--merge"])?;
+        arguments.at_most_one_of(&["--replace", "--merge", "--keep-existing"])?;
         if arguments.has("--replace") && arguments.value("--prefix") == Some(b"") {
             // As in `--prefix "$APP"` with APP unset.
             return Err(
@@ -49,6 +50,7 @@ impl ImportFile {
             source: if arguments.is_dash(1) { Source::StandardInput } else { Source::file(arguments.required(1)) },
             prefix: Bytes::copy_from_slice(arguments.value("--prefix").unwrap_or_default()),
             replaces: arguments.has("--replace"),
+            keeps_existing: arguments.has("--keep-existing"),
             is_dry_run: arguments.has("--dry-run"),
         }))
     }
@@ -58,7 +60,13 @@ impl ImportFile {
         let file = self.source.open(check_start).and_then(in_utf8).map_err(|error| self.source.error(error))?;
         let (mut reader, mut progress) = (Reader::new(BufReader::new(&file)), Progress::begin());
         let mut found = Imported { is_dry_run: self.is_dry_run, ..Imported::default() };
+        let mut tenant = None;
         while let Some(record) = reader.next().map_err(|reason| self.source.error(reason))? {
+            if *tenant.get_or_insert_with(|| record.tenant.clone()) != record.tenant {
+                return Err(self.source.error(
+                    "it has several namespaces or partitions of Consul, whose keys would mix; export one at a time",
+                ));
+            }
             found.count(&record, self.reason_to_skip(&record));
             progress.update(|| format!("checked {}", counted(found.keys, "key")));
         }
@@ -109,8 +117,10 @@ impl ImportFile {
         let write = async {
             while let Some(chunk) = chunks.recv().await {
                 for record in chunk {
-                    writer.push(record).await?;
+                    let condition = self.keeps_existing.then(|| Compare::absent(record.key.clone()));
+                    writer.push(KeyWrite { put: record.put(), condition }).await?;
                 }
+                writer.unmet.clear();
                 progress.update(|| format!("imported {} of {}", writer.keys, counted(total, "key")));
             }
             Ok(writer.flush().await?)
@@ -147,7 +157,13 @@ impl Command for ImportFile {
         let deleted = self.delete_old(session.client()).await?;
         let mut writer = Writer::new(session.client());
         match self.write(file, found.keys, &mut writer).await {
-            Ok(()) => Ok(Imported { keys: writer.keys, deleted, revision: writer.revision, ..found }),
+            Ok(()) => Ok(Imported {
+                keys: writer.keys,
+                kept: found.keys.saturating_sub(writer.keys),
+                deleted,
+                revision: writer.revision,
+                ..found
+            }),
             Err(error) => {
                 let is_in_doubt = writer.wait_for_all().await.is_err_and(|later| later.maybe_applied());
                 let message = format!(
@@ -184,6 +200,8 @@ pub(in crate::commands) struct Imported {
     expired: u64,
     /// The keys that are skipped because they belong to a lease of etcd.
     leased: u64,
+    /// The keys that `--keep-existing` has left alone.
+    kept: u64,
     outside_prefix: u64,
     with_flags: u64,
     /// The keys that are imported without their lease or session.
@@ -214,6 +232,7 @@ impl Imported {
     /// What the import leaves out, and why.
     fn notes(&self) -> String {
         let notes = [
+            ("kept the present values of", self.kept, "(--keep-existing)"),
             ("skipped", self.outside_prefix, "outside --prefix"),
             ("skipped", self.expired, "with \"ttl_ms\":0"),
             ("skipped", self.leased, "with a lease: the file does not say when it ends; `import etcd` copies leases"),
@@ -242,7 +261,7 @@ impl Report for Imported {
         json!({
             "ok": true, "op": "import", "dry_run": self.is_dry_run, "keys": self.keys, "bytes": self.size_bytes,
             "expired": self.expired, "deleted": self.deleted.unwrap_or(0), "revision": self.revision,
-            "leased": self.leased, "outside_prefix": self.outside_prefix, "made_permanent": self.made_permanent,
+            "kept": self.kept, "leased": self.leased, "outside_prefix": self.outside_prefix, "made_permanent": self.made_permanent,
         })
     }
 }

@@ -15,18 +15,18 @@ use crate::words::printable;
 
 /// Where the bytes come from.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Source {
+pub(crate) enum Source {
     File(PathBuf),
     StandardInput,
 }
 
 impl Source {
-    pub(super) fn file(name: &[u8]) -> Self {
+    pub(crate) fn file(name: &[u8]) -> Self {
         Self::File(OsStr::from_bytes(name).into())
     }
 
     /// An error about its contents.
-    pub(super) fn error(&self, reason: impl std::fmt::Display) -> CommandError {
+    pub(crate) fn error(&self, reason: impl std::fmt::Display) -> CommandError {
         let name = if let Self::File(path) = self {
             printable(path.as_os_str().as_bytes())
         } else {
@@ -130,15 +130,15 @@ pub(super) fn in_utf8(mut file: File) -> io::Result<File> {
 }
 
 /// A file without a name, which only this process can read.
-fn temporary() -> io::Result<File> {
+pub(crate) fn temporary() -> io::Result<File> {
     tempfile::tempfile().map_err(no_room)
 }
 
-fn no_room(error: io::Error) -> io::Error {
+pub(crate) fn no_room(error: io::Error) -> io::Error {
     io::Error::other(format!("cannot copy it to a temporary file: {error}; TMPDIR says where that is"))
 }
 
 /// Runs work that blocks, so that Ctrl-C and the connections are served meanwhile.
-pub(super) async fn off_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+pub(crate) async fn off_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
     tokio::task::spawn_blocking(work).await.expect("the work neither panics nor is it aborted")
 }

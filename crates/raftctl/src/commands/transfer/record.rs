@@ -28,6 +28,8 @@ pub(super) struct Record {
     pub(super) lease: Lease,
     /// Whether etcd has left out the value, as it does if that is empty and with `--keys-only`.
     pub(super) lacks_value: bool,
+    /// Its partition and its namespace in Consul, unless they are the default.
+    pub(super) tenant: [Option<String>; 2],
 }
 
 /// The lease or session to which a key belonged. A record does not say when that ends.
@@ -86,6 +88,10 @@ struct Fields {
     version: Option<Value>,
     #[serde(alias = "Session")]
     lease: Option<Value>,
+    #[serde(alias = "Namespace")]
+    namespace: Option<String>,
+    #[serde(alias = "Partition")]
+    partition: Option<String>,
 }
 
 impl Fields {
@@ -132,7 +138,8 @@ impl Fields {
 
     fn record(self, place: Place) -> Result<Record, String> {
         let lease = if self.has_lease() && self.ttl_ms.is_none() { Lease::Dropped } else { Lease::None };
-        let Self { key, key_b64, value, value_b64, ttl_ms, flags, .. } = self;
+        let Self { key, key_b64, value, value_b64, ttl_ms, flags, partition, namespace, .. } = self;
+        let tenant = [partition, namespace].map(|name| name.filter(|name| !matches!(&**name, "" | "default")));
         let value = match (value, value_b64, flags) {
             (Some(value), None, Some(_)) => decoded("value", &value.unwrap_or_default())?,
             // Text may happen to be valid base64, so a guess could store garbage.
@@ -146,7 +153,12 @@ impl Fields {
             (value, value_b64, _) => either("value", value.flatten(), value_b64)?,
         };
         let key = either("key", key, key_b64)?;
-        Ok(Record { has_flags: flags.is_some_and(|flags| flags != 0), lease, ..Record::new(key, value, ttl_ms) })
+        Ok(Record {
+            has_flags: flags.is_some_and(|flags| flags != 0),
+            lease,
+            tenant,
+            ..Record::new(key, value, ttl_ms)
+        })
     }
 }
 
@@ -156,7 +168,7 @@ fn present<'de, D: Deserializer<'de>>(field: D) -> Result<Option<Option<String>>
 
 impl Record {
     pub(super) const fn new(key: Bytes, value: Bytes, ttl_ms: Option<u64>) -> Self {
-        Self { key, value, ttl_ms, has_flags: false, lease: Lease::None, lacks_value: false }
+        Self { key, value, ttl_ms, has_flags: false, lease: Lease::None, lacks_value: false, tenant: [None, None] }
     }
 
     /// Adds its line.
@@ -183,13 +195,13 @@ impl Record {
         if record.ttl_ms.is_some_and(|ttl_ms| ttl_ms > MAX_OP_TTL_MS) {
             return Err(format!("\"ttl_ms\" is too high; the limit is {MAX_OP_TTL_MS}"));
         }
-        record.put().validate().map_err(|refusal| refusal.to_string())?;
+        Op::Put(record.put()).validate().map_err(|refusal| refusal.to_string())?;
         Ok(record)
     }
 
-    pub(super) fn put(&self) -> Op {
+    pub(super) fn put(&self) -> Put {
         let lease = self.ttl_ms.map_or(PutLease::None, |ttl_ms| PutLease::Own { ttl_ms });
-        Op::Put(Put { key: self.key.clone(), value: Some(self.value.clone()), lease })
+        Put { key: self.key.clone(), value: Some(self.value.clone()), lease }
     }
 
     pub(super) fn size_bytes(&self) -> usize {

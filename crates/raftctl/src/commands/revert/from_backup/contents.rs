@@ -1,0 +1,140 @@
+//! The selected keys of a backup. All of it is checked before any key is used.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::time::SystemTime;
+
+use kv_client::{KeyValue, Keys, LeaseId};
+use kv_store::Stamp;
+use kv_store::protocol::ImportedLease;
+use raftd_syntax::progress::Progress;
+use redis_state::Restoring;
+use redis_state::layout::{Head, Number, Region, full_name};
+
+use super::options::Options;
+use super::spool::{Records, Spool};
+use crate::commands::transfer::backup_file::{open_backup, read_backup};
+use crate::commands::transfer::input::Source;
+use crate::error::CommandError;
+use crate::output::units;
+use crate::redis_data;
+
+#[derive(Debug)]
+pub(super) struct Contents {
+    /// Each key of the store, its value, and the ID of its lease if it has one.
+    pub(super) store: Spool<3>,
+    pub(super) leases: BTreeMap<LeaseId, ImportedLease>,
+    /// The cluster time from which the leases count their time left.
+    pub(super) stamp: Stamp,
+    /// That of the file. The backup is at least so old.
+    pub(super) date: Option<SystemTime>,
+    pub(super) redis: RedisContents,
+    /// Whether it has Redis keys, and none is selected.
+    pub(super) omits_redis: bool,
+}
+
+impl Contents {
+    pub(super) fn read(Options { keys, source, into_database, .. }: &Options) -> Result<Self, CommandError> {
+        let mut file = open_backup(source)?;
+        let mut store = Spool::new()?;
+        let mut redis = RedisContents::new()?;
+        let mut restoring = Restoring::checking();
+        let mut checked = Ok(());
+        let selects_redis = redis_data::may_be_meant(keys);
+        let mut take_annex = |block: &[u8]| {
+            let mut add = |key: &[u8], value: &[u8]| _ = selects_redis.then(|| redis.add(keys, key, value));
+            checked = checked.and_then(|()| restoring.push_visiting(block, &mut add));
+        };
+        let mut progress = Progress::begin();
+        let end = read_backup(&mut file, source, None, &mut take_annex, |items| {
+            for KeyValue { key, value, lease, .. } in items.iter().filter(|item| keys.contains(&item.key)) {
+                store.push([key, value, lease.map(|id| id.0.get().to_le_bytes()).as_slice().as_flattened()]);
+            }
+            progress.update(|| format!("reading the backup: {} of the store selected", units::size(store.size_bytes)));
+            Ok(true)
+        })?;
+        let (rest, _, stamp) = end.expect("it was read to its end");
+        let omits_redis = redis.databases.is_empty() && restoring.summary().is_some_and(|summary| summary.keys > 0);
+        checked.and_then(|()| restoring.finish()).map_err(|error| source.error(error))?;
+
+        if store.size_bytes == 0 && redis.databases.is_empty() {
+            let hint = if omits_redis { "; its Redis keys are named redis/DB/KEY" } else { "" };
+            return Err(
+                source.error(format!("it has none of these keys; check that it is from before the mistake{hint}"))
+            );
+        }
+        if into_database.is_some() && redis.databases.len() != 1 {
+            return Err(
+                source.error("--into-database needs the keys of one database; select them with --prefix redis/DB/")
+            );
+        }
+        let metadata = if let Source::File(path) = source { path.metadata() } else { file.metadata() };
+        let date = metadata.and_then(|metadata| metadata.modified()).ok();
+        let redis = RedisContents { heads: redis.heads.finish()?, elements: redis.elements.finish()?, ..redis };
+        Ok(Self { store: store.finish()?, leases: rest.leases, stamp, date, redis, omits_redis })
+    }
+}
+
+/// A backup has the names of a database first, and then the elements of its collections in the order of their numbers.
+#[derive(Debug)]
+pub(super) struct RedisContents {
+    /// The database, the name and the head of each key.
+    pub(super) heads: Spool<3>,
+    /// Each element and its value.
+    elements: Spool<2>,
+    /// Where the elements of each collection lie, by its database and number.
+    places: Vec<((u8, Number), Range<u64>)>,
+    is_sorted: bool,
+    databases: BTreeSet<u8>,
+}
+
+impl RedisContents {
+    fn new() -> Result<Self, CommandError> {
+        Ok(Self {
+            heads: Spool::new()?,
+            elements: Spool::new()?,
+            places: Vec::new(),
+            is_sorted: true,
+            databases: BTreeSet::new(),
+        })
+    }
+
+    /// Returns `None` for a pair that is not needed.
+    fn add(&mut self, selected: &Keys, key: &[u8], value: &[u8]) -> Option<()> {
+        let (first_byte, rest) = key.split_first()?;
+        match Region::at(*first_byte)? {
+            (Region::Heads, database) if selected.contains(&full_name(database, rest)) => {
+                self.databases.insert(database);
+                self.heads.push([&[database], rest, value]);
+                let (head, _) = Head::decode(value)?;
+                self.places.push(((database, head.number?), 0..0));
+                self.is_sorted = false;
+            }
+            (Region::Elements, database) => {
+                if !std::mem::replace(&mut self.is_sorted, true) {
+                    self.places.sort_unstable_by_key(|(collection, _)| *collection);
+                }
+                let (number, element) = Number::split(rest)?;
+                let found = self.find(database, number)?;
+                let (_, place) = self.places.get_mut(found)?;
+                if place.is_empty() {
+                    place.start = self.elements.size_bytes;
+                }
+                self.elements.push([element, value]);
+                place.end = self.elements.size_bytes;
+            }
+            // A head has its deadline too, and the job of a receipt was on its way to a worker.
+            (Region::Heads | Region::Deadlines | Region::Receipts, _) => {}
+        }
+        Some(())
+    }
+
+    fn find(&self, database: u8, number: Number) -> Option<usize> {
+        self.places.binary_search_by_key(&(database, number), |(collection, _)| *collection).ok()
+    }
+
+    pub(super) fn elements_of(&self, database: u8, head: Head) -> Records<'_, 2> {
+        let place = head.number.and_then(|number| self.places.get(self.find(database, number)?));
+        self.elements.records(place.map_or(0..0, |(_, place)| place.clone()))
+    }
+}

@@ -1,0 +1,212 @@
+//! One Redis key of the backup, a page at a time.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use bytes::Bytes;
+use redis_state::elements::{StreamPart, scored_member};
+use redis_state::layout::{Head, Kind, full_name};
+
+use super::contents::Contents;
+use super::options::{End, Options};
+use super::spool::Records;
+use crate::commands::redis_copy::piece::Piece;
+use crate::commands::redis_copy::stream::{Counters, Entry, Group, Pending};
+use crate::error::CommandError;
+
+const PAGE_ELEMENTS: usize = 1_000;
+const PAGE_BYTES: u64 = 1 << 20;
+
+pub(super) struct RedisKey<'a> {
+    /// The one that it is written to.
+    pub(super) database: u8,
+    pub(super) name: Bytes,
+    pub(super) kind: Kind,
+    /// With `--ttl`, one that had passed is replaced.
+    pub(super) deadline_ms: Option<i64>,
+    /// A string that is not in chunks.
+    short_string: Option<Bytes>,
+    elements: Records<'a, 2>,
+}
+
+impl<'a> RedisKey<'a> {
+    pub(super) fn of(
+        record: [Bytes; 3],
+        contents: &'a Contents,
+        options: &Options,
+        now_ms: i64,
+    ) -> Result<Self, CommandError> {
+        let [database, name, stored] = record;
+        let unknown = || options.source.error("it has a Redis key of an unknown type; upgrade raftctl");
+        let ((head, string), &database) = Head::decode(&stored).zip(database.first()).ok_or_else(unknown)?;
+        let renewed_ms =
+            options.ttl_ms.filter(|_| head.has_expired(now_ms)).map(|ttl_ms| now_ms.saturating_add_unsigned(ttl_ms));
+        Ok(Self {
+            database: options.into_database.unwrap_or(database),
+            name,
+            kind: head.kind,
+            deadline_ms: renewed_ms.or(head.deadline_ms),
+            short_string: head.number.is_none().then(|| stored.slice_ref(string)),
+            elements: contents.redis.elements_of(database, head),
+        })
+    }
+
+    pub(super) fn full_name(&self) -> Vec<u8> {
+        full_name(self.database, &self.name)
+    }
+
+    pub(super) fn has_expired(&self, now_ms: i64) -> bool {
+        self.deadline_ms.is_some_and(|deadline_ms| deadline_ms < now_ms)
+    }
+
+    /// `None` unless it is merged. Elements that were to expire would outlast their deadline in another key, and a stream takes no
+    /// entry before its last.
+    pub(super) fn merge_at(&self, options: &Options) -> Option<End> {
+        options.merge_at.filter(|_| self.deadline_ms.is_none() && !matches!(self.kind, Kind::String | Kind::Stream))
+    }
+
+    /// The bytes of a string, or the elements of a collection.
+    pub(super) fn length(&self) -> Result<i64, CommandError> {
+        let mut length = self.short_string.as_ref().map_or(0, Bytes::len);
+        let mut elements = self.elements.clone();
+        while let Some([element, value]) = elements.next()? {
+            length += match self.kind {
+                Kind::String => value.len(),
+                Kind::List | Kind::Hash | Kind::Set => 1,
+                Kind::SortedSet => scored_member(&element).is_some().into(),
+                Kind::Stream => entry(&[element, value]).is_some().into(),
+            };
+        }
+        Ok(length as i64)
+    }
+
+    pub(super) fn string(&self) -> Result<Bytes, CommandError> {
+        let mut string = Vec::new();
+        let mut chunks = self.elements.clone();
+        while let Some([_, chunk]) = chunks.next()? {
+            string.extend_from_slice(&chunk);
+        }
+        Ok(self.short_string.clone().unwrap_or_else(|| string.into()))
+    }
+
+    /// The elements of a collection; of a stream, only the entries.
+    pub(super) fn pages(&self) -> Pages<'a> {
+        Pages { kind: self.kind, elements: self.elements.clone() }
+    }
+
+    /// The rest of a stream.
+    pub(super) fn stream_frame(&self, now_ms: i64) -> Result<StreamFrame<'a>, CommandError> {
+        let mut frame = StreamFrame {
+            ready: VecDeque::new(),
+            elements: self.elements.clone(),
+            groups: BTreeMap::new(),
+            consumers: BTreeMap::new(),
+            now_ms,
+            counters: None,
+        };
+        let mut groups = Vec::new();
+        let mut elements = self.elements.clone();
+        while let Some([element, value]) = elements.next()? {
+            match StreamPart::decode(&element, &value) {
+                Some(StreamPart::Counters { last_id, entries_added, max_deleted_id }) => {
+                    frame.counters = Some(Piece::Counters(Counters { last_id, entries_added, max_deleted_id }));
+                }
+                Some(StreamPart::Group { number, name, last_delivered, entries_read }) => {
+                    frame.groups.insert(number, name.clone());
+                    groups.push(Group { name, last_delivered, entries_read });
+                }
+                Some(StreamPart::Consumer { group, number, name }) => {
+                    frame.consumers.insert((group, number), name.clone());
+                    frame.ready.push_back(Piece::Consumers { group: frame.name_of(group), names: vec![name] });
+                }
+                Some(StreamPart::Entry { .. }) => frame.elements = elements.bookmark(),
+                Some(StreamPart::Pending { .. }) | None => {}
+            }
+        }
+        frame.ready.push_front(Piece::Groups(groups));
+        Ok(frame)
+    }
+}
+
+pub(super) struct Pages<'a> {
+    kind: Kind,
+    elements: Records<'a, 2>,
+}
+
+impl Pages<'_> {
+    /// A piece may be empty.
+    pub(super) fn next(&mut self) -> Result<Option<Piece>, CommandError> {
+        let Some(pairs) = next_page(&mut self.elements)? else { return Ok(None) };
+        Ok(Some(match self.kind {
+            Kind::String => return Ok(None),
+            Kind::List => Piece::Elements(pairs.into_iter().map(|[_, element]| element).collect()),
+            Kind::Hash => Piece::Fields(pairs),
+            Kind::Set => Piece::Members(pairs.into_iter().map(|[member, _]| member).collect()),
+            Kind::SortedSet => Piece::Scores(pairs.iter().filter_map(|[element, _]| scored_member(element)).collect()),
+            Kind::Stream => Piece::Entries(pairs.iter().filter_map(entry).collect()),
+        }))
+    }
+
+    /// The start of each page, so that they can be read in another order.
+    pub(super) fn starts(mut self) -> Result<Vec<Self>, CommandError> {
+        let mut starts = Vec::new();
+        while !self.elements.unread.is_empty() {
+            starts.push(Self { kind: self.kind, elements: self.elements.bookmark() });
+            next_page(&mut self.elements)?;
+        }
+        Ok(starts)
+    }
+}
+
+fn next_page(elements: &mut Records<'_, 2>) -> Result<Option<Vec<[Bytes; 2]>>, CommandError> {
+    let end = elements.unread.start + PAGE_BYTES;
+    let mut pairs = Vec::new();
+    while pairs.len() < PAGE_ELEMENTS
+        && elements.unread.start < end
+        && let Some(pair) = elements.next()?
+    {
+        pairs.push(pair);
+    }
+    Ok(Some(pairs).filter(|pairs| !pairs.is_empty()))
+}
+
+fn entry([element, value]: &[Bytes; 2]) -> Option<Entry> {
+    if let StreamPart::Entry { id, fields } = StreamPart::decode(element, value)? {
+        Some(Entry { id, fields })
+    } else {
+        None
+    }
+}
+
+/// What is written before the entries of a stream, and after them.
+pub(super) struct StreamFrame<'a> {
+    ready: VecDeque<Piece>,
+    elements: Records<'a, 2>,
+    /// Their names, by their numbers.
+    groups: BTreeMap<u64, Bytes>,
+    consumers: BTreeMap<(u64, u64), Bytes>,
+    now_ms: i64,
+    pub(super) counters: Option<Piece>,
+}
+
+impl StreamFrame<'_> {
+    /// Returns the groups, then the consumers, and then the pending entries.
+    pub(super) fn next(&mut self) -> Result<Option<Piece>, CommandError> {
+        while self.ready.is_empty()
+            && let Some(pairs) = next_page(&mut self.elements)?
+        {
+            let mut by_group: BTreeMap<Bytes, Vec<Pending>> = BTreeMap::new();
+            for part in pairs.iter().filter_map(|[element, value]| StreamPart::decode(element, value)) {
+                let StreamPart::Pending { group, consumer, id, delivered_ms, deliveries } = part else { continue };
+                let consumer = self.consumers.get(&(group, consumer)).cloned().unwrap_or_default();
+                let idle_ms = self.now_ms.saturating_sub(delivered_ms).max(0);
+                by_group.entry(self.name_of(group)).or_default().push(Pending { id, consumer, idle_ms, deliveries });
+            }
+            self.ready.extend(by_group.into_iter().map(|(group, entries)| Piece::Pending { group, entries }));
+        }
+        Ok(self.ready.pop_front())
+    }
+
+    fn name_of(&self, group: u64) -> Bytes {
+        self.groups.get(&group).cloned().unwrap_or_default()
+    }
+}
