@@ -20,6 +20,8 @@ const FIRST_PAUSE: Duration = Duration::from_millis(25);
 const LONGEST_PAUSE: Duration = Duration::from_millis(400);
 /// No machine vanishes and starts again within this time.
 const MIN_REBOOT: Duration = Duration::from_secs(2);
+/// How long acknowledgements are awaited after the end of the input. That also ends when this node gives up on a silent host.
+const HALF_CLOSED_LIMIT: Duration = Duration::from_secs(5);
 
 /// Where a reply ends.
 #[derive(Clone, Copy, Debug)]
@@ -38,7 +40,7 @@ pub(crate) struct Acknowledgements<'a> {
     awaited: RefCell<VecDeque<Position>>,
     added: Notify,
     last_input: Cell<Instant>,
-    has_input_ended: Cell<bool>,
+    input_ended_at: Cell<Option<Instant>>,
 }
 
 impl<'a> Acknowledgements<'a> {
@@ -51,7 +53,7 @@ impl<'a> Acknowledgements<'a> {
             awaited: RefCell::default(),
             added: Notify::new(),
             last_input,
-            has_input_ended: Cell::new(false),
+            input_ended_at: Cell::new(None),
         }
     }
 
@@ -76,8 +78,7 @@ impl<'a> Acknowledgements<'a> {
         while self.awaits_any() {
             sleep(pause).await;
             let has_progressed = self.report().await;
-            // A client that has closed both halves answers a reply with a reset, which disconnects the socket.
-            if !has_progressed && self.has_input_ended.get() && self.socket.peer_address().is_none() {
+            if !has_progressed && self.has_client_left() {
                 self.awaited.borrow_mut().clear();
             }
             pause = if has_progressed { FIRST_PAUSE } else { LONGEST_PAUSE.min(2 * pause) };
@@ -103,8 +104,14 @@ impl<'a> Acknowledgements<'a> {
         if error.is_some() {
             self.awaited.borrow_mut().clear();
         } else {
-            self.has_input_ended.set(true);
+            self.input_ended_at.set(Some(Instant::now()));
         }
+    }
+
+    /// A client that has closed both halves answers a reply with a reset, which disconnects the socket.
+    fn has_client_left(&self) -> bool {
+        let Some(ended_at) = self.input_ended_at.get() else { return false };
+        self.socket.peer_address().is_none() || ended_at.elapsed() > HALF_CLOSED_LIMIT
     }
 
     fn awaits_any(&self) -> bool {
