@@ -152,7 +152,7 @@ impl Mode {
 pub struct Appearance {
     /// The version to report in place of the one whose commands it has.
     pub version: Option<String>,
-    /// Whether the clients of followers are told that they talk to a replica.
+    /// Whether followers report the role of a replica.
     pub has_replica_role: bool,
 }
 

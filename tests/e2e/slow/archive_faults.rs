@@ -159,7 +159,7 @@ impl Trial {
         }
     }
 
-    /// The clone's archiver must give way, and production's state must be back once the clone's objects are gone.
+    /// The clone's archiver must exit, and production's state must be back once the clone's objects are gone.
     fn meet_clone(&mut self) {
         let folder = self.cluster.folder().join("clone");
         fs::create_dir(&folder).unwrap();

@@ -186,7 +186,7 @@ impl Sample {
             let last_stamp = self.last_stamps.entry(entry.term).or_default();
             *last_stamp = entry.stamp.max(*last_stamp);
         }
-        // A follower tells no cluster time, and the page then has its last stamp.
+        // A follower reports no cluster time, and the page then has its last stamp.
         let last = dated.page.last();
         if dated.cluster_time > last.stamp {
             self.readings.push((Reading::new(last.term, dated.cluster_time, dated.received_at), dated.cluster_time));

@@ -124,7 +124,7 @@ fn replicas(server: &mut Server, args: &mut Args<'_>) -> Result {
     })))
 }
 
-/// The host and the port of the master, if the client is told that it talks to a replica.
+/// The host and the port of the master, if the node of this client reports the role of a replica.
 pub(super) fn master_of_replica(server: &Server) -> Option<(String, String)> {
     let asked = entrance(server);
     let is_replica = server.appearance.has_replica_role && asked.node != server.topology.own;

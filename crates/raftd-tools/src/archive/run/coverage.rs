@@ -24,7 +24,7 @@ pub(super) struct Coverage {
     pub(super) restorable: u64,
     /// Whether a clone has written to the archive. Readers then refuse the latest state.
     pub(super) is_forked: bool,
-    /// The latest that the cluster has told, in nanoseconds. Unlike the wall clock, it never jumps.
+    /// The latest that the cluster has reported, in nanoseconds. Unlike the wall clock, it never jumps.
     pub(super) cluster_time: u64,
     /// The cluster time from which the age of the base counts.
     base_time: u64,
@@ -40,7 +40,7 @@ impl Coverage {
         self.base.is_some()
     }
 
-    /// What the cluster is told. If it stays behind, the alert fires.
+    /// The index that is reported to the cluster. If it stays behind, the alert fires.
     pub(super) const fn reported_index(&self) -> u64 {
         if self.is_forked { 0 } else { self.restorable }
     }

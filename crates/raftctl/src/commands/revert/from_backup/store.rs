@@ -120,7 +120,7 @@ impl<'a> Expiries<'a> {
         left_ms.filter(|left_ms| *left_ms > 0).or(self.fallback_ttl_ms).map(|ttl_ms| PutLease::Own { ttl_ms })
     }
 
-    /// Cluster time tells the age of a backup of this cluster, and only the file's date that of another.
+    /// Cluster time gives the age of a backup of this cluster, and only the file's date that of another.
     fn age(&self) -> Duration {
         let by_cluster = Duration::from_nanos(self.client.cluster_time().0.saturating_sub(self.contents.stamp.0));
         let by_date = self.contents.date.and_then(|date| date.elapsed().ok());
