@@ -168,7 +168,7 @@ impl Gateway {
         if encoding == Encoding::Json && may_be_half_duplex(request) {
             Box::pin(requests.read_ahead()).await?;
         }
-        let exchange = Exchange { encoding, requests, connection, needs_leader };
+        let mut exchange = Exchange { encoding, requests, connection, needs_leader };
         let call = Call {
             // A client that authenticates again still sends its old token.
             identity: if method == Method::Authenticate {
@@ -186,11 +186,11 @@ impl Gateway {
         }
         // Each future is boxed, so that a frequent method does not pay for the size of another's.
         let responding: Pin<Box<dyn Future<Output = _> + Send>> = if method == Method::Range {
-            Box::pin(exchange.unary_with_reads(call, kv::range))
+            Box::pin(exchange.unary_with_reads(&call, kv::range))
         } else if method == Method::Put {
-            Box::pin(exchange.unary_with_reads(call, kv::put))
+            Box::pin(exchange.unary_with_reads(&call, kv::put))
         } else if method == Method::Txn {
-            Box::pin(exchange.unary_with_reads(call, kv::txn))
+            Box::pin(exchange.unary_with_reads(&call, kv::txn))
         } else {
             Box::pin(dispatch(method, call, exchange))
         };
@@ -198,9 +198,9 @@ impl Gateway {
     }
 }
 
-async fn dispatch(method: Method, call: Call, exchange: Exchange<'_>) -> Result<Response<ResponseBody>, Status> {
+async fn dispatch(method: Method, call: Call, mut exchange: Exchange<'_>) -> Result<Response<ResponseBody>, Status> {
     match method {
-        Method::DeleteRange => exchange.unary_with_reads(call, kv::delete_range).await,
+        Method::DeleteRange => exchange.unary_with_reads(&call, kv::delete_range).await,
         Method::RangeStream => Ok(exchange.stream(call, kv::range_stream)),
         Method::Compact => exchange.unary(call, kv::compact).await,
         Method::Watch => Ok(exchange.stream(call, watch::serve)),
@@ -310,12 +310,15 @@ impl Exchange<'_> {
     }
 
     /// The same for a response that may be too long to be in memory. Then a task of its own sends it.
+    ///
+    /// These are the frequent calls, so all arguments are borrowed: a future has room for two copies of each one that it owns.
     async fn unary_with_reads<Q: Message, R: WithReads>(
-        mut self,
-        call: Call,
-        handle: impl AsyncFnOnce(&Call, Q) -> Result<Answer<R>, Status>,
+        &mut self,
+        call: &Call,
+        handle: impl AsyncFnOnce(&Call, &Q) -> Result<Answer<R>, Status>,
     ) -> Result<Response<ResponseBody>, Status> {
-        let Answer { message, long_reads, has_written } = handle(&call, self.requests.only().await?).await?;
+        let request = self.requests.only().await?;
+        let Answer { message, long_reads, has_written } = handle(call, &request).await?;
         if long_reads.iter().all(Option::is_none) {
             return self.encoding.success(&message, &self.connection.account);
         }
@@ -323,6 +326,7 @@ impl Exchange<'_> {
         message.check_size().map_err(|status| call.read_failure(status.into(), has_written))?;
         let (end, result) = tokio::sync::oneshot::channel();
         let (sink, response) = self.encoding.stream(result, &call.account);
+        let call = call.clone();
         tokio::spawn(async move {
             let sent = message.send(sink, &call.account).await;
             // The client may have left.

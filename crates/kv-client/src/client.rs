@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use kv_store::api::{RequestBody, Response, ResponseBody};
 use tokio::time::sleep_until;
+use tokio_util::either::Either;
 
 use crate::call::handshake::Greeting;
 use crate::call::request::CallRequest;
@@ -126,10 +127,13 @@ impl Client {
                                 Arc::clone(address),
                                 PooledConnection { connection, greeting: Greeting::default() },
                             )),
-                            // Boxed, so that the future of every request stays small.
-                            None => Box::pin(pool.race_for_connection(&mut race, address, until.into())).await,
+                            None => {
+                                // Boxed, so that the future of every request stays small.
+                                let raced = Box::pin(pool.race_for_connection(&mut race, address, until.into())).await;
+                                at = now();
+                                raced
+                            }
                         };
-                        at = now();
                         match pooled {
                             Ok((_, pooled)) if has_password && !pooled.connection.is_confidential => {
                                 call.fail(Error::denied(NOT_CONFIDENTIAL))
@@ -171,17 +175,19 @@ impl Client {
     }
 
     /// Sends one request as this client's user.
-    pub(crate) async fn send(
+    pub(crate) fn send(
         &self,
         connection: &Connection,
         body: &RequestBody,
         payload: &Bytes,
         limits: Limits,
-    ) -> Result<(Response, Bytes), ConnectionError> {
+    ) -> impl Future<Output = Result<(Response, Bytes), ConnectionError>> {
         let limits = self.adapt(limits, connection);
         match &self.shared.credentials {
-            Some(credentials) => credentials.request(connection, body, payload, self.origin.as_ref(), limits).await,
-            None => connection.request_with_payload(body, payload, self.origin.as_ref(), limits).await,
+            Some(credentials) => {
+                Either::Left(credentials.request(connection, body, payload, self.origin.as_ref(), limits))
+            }
+            None => Either::Right(connection.request_with_payload(body, payload, self.origin.as_ref(), limits)),
         }
     }
 

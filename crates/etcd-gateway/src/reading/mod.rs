@@ -26,6 +26,7 @@ use kv_store::protocol::{Direction, LISTED_BYTES, ListedItem, Wanted};
 use self::pass::Pass;
 use crate::memory::{Account, Charge};
 use crate::translate::range::Selection;
+use crate::translate::results::WantedRead;
 use crate::translate::{errors, item_bytes, key_value};
 use crate::transport::Sink;
 use crate::transport::pieces::{self, Elements};
@@ -66,17 +67,31 @@ pub(crate) struct LongRead {
 /// The result of a read, which lacks its keys if it is a long one.
 pub(crate) type Found = (RangeResponse, Option<Box<LongRead>>);
 
-/// Does the reads of one response. Each of `pages` lists what the selection at its place [wants](Selection::wanted).
+/// Does the only read of a response. `pages` lists what the selection [wants](Selection::wanted).
+pub(crate) async fn read_one(
+    pages: &mut Pages,
+    keys: &Keys,
+    selection: &Selection,
+    account: &Arc<Account>,
+) -> Result<Found, Failure> {
+    let pages = std::slice::from_mut(pages);
+    Pages::begin(pages).await?;
+    let mut room_bytes = COLLECTED_BYTES;
+    read(pages, keys, selection, &mut room_bytes, account).await
+}
+
+/// Does the reads of a transaction. Each of `pages` belongs to the read at its place.
 pub(crate) async fn read_all(
-    pages: &mut [Pages],
-    reads: impl IntoIterator<Item = (Keys, Selection)>,
+    mut pages: &mut [Pages],
+    reads: &[&WantedRead],
     account: &Arc<Account>,
 ) -> Result<Vec<Found>, Failure> {
     Pages::begin(pages).await?;
-    let (mut rest, mut room_bytes, mut all) = (pages, COLLECTED_BYTES, Vec::new());
-    for (keys, selection) in reads {
-        all.push(read(rest, keys, selection, &mut room_bytes, account).await?);
-        rest.split_off_first_mut();
+    let mut room_bytes = COLLECTED_BYTES;
+    let mut all = Vec::with_capacity(reads.len());
+    for wanted in reads {
+        all.push(read(pages, &wanted.keys, &wanted.selection, &mut room_bytes, account).await?);
+        pages.split_off_first_mut();
     }
     Ok(all)
 }
@@ -84,35 +99,51 @@ pub(crate) async fn read_all(
 /// Does the first of the reads that are left: collects its keys if there is room, and else measures them.
 async fn read(
     pages: &mut [Pages],
-    keys: Keys,
-    selection: Selection,
+    keys: &Keys,
+    selection: &Selection,
     room_bytes: &mut usize,
     account: &Arc<Account>,
 ) -> Result<Found, Failure> {
-    let mut pass = Pass::new(pages, &keys, selection.clone(), account.charge());
-    let (mut collected, mut collected_bytes, mut size_bytes) = (Some(Vec::new()), 0, 0);
-    let mut last_key = None;
-    while let Some(batch) = pass.next().await? {
-        size_bytes += measured(&batch);
-        last_key = batch.last().map(|listed| listed.item.key.clone()).or(last_key);
-        let Some(items) = &mut collected else { continue };
+    let mut pass = Pass::new(pages, keys, selection.clone(), account.charge());
+    let mut collected = Vec::new();
+    let mut collected_bytes = 0;
+    let mut is_short = true;
+    while is_short && let Some(batch) = pass.next().await? {
         collected_bytes += batch.iter().map(|listed| item_bytes(&listed.item)).sum::<usize>();
-        if collected_bytes <= *room_bytes && batch.iter().all(ListedItem::is_whole) {
-            items.extend(batch.into_iter().map(|listed| key_value(listed.item)));
+        is_short = collected_bytes <= *room_bytes && batch.iter().all(ListedItem::is_whole);
+        if collected.is_empty() {
+            collected = batch;
         } else {
-            collected = None;
-            size_bytes = if pass.measure_the_rest() { 0 } else { size_bytes };
+            collected.extend(batch);
         }
     }
-    let summary = pass.summary();
-    if let Some(kvs) = collected {
+    if is_short {
         *room_bytes -= collected_bytes;
-        return Ok((RangeResponse { kvs, ..summary }, None));
+        let kvs = collected.into_iter().map(|listed| key_value(listed.item)).collect();
+        return Ok((RangeResponse { kvs, ..pass.summary() }, None));
     }
+
+    let (size_bytes, last_key) = Box::pin(measure_all(&mut pass, collected)).await?;
+    let summary = pass.summary();
     let measured = pages.first().ok_or(errors::FOREIGN_RESULTS)?.again([], selection.wanted());
-    // The key would keep its whole page in memory.
-    let last_key = last_key.map(|key| Bytes::copy_from_slice(&key));
-    Ok((summary, Some(Box::new(LongRead { measured, keys, selection, size_bytes, last_key }))))
+    let long = LongRead { measured, keys: keys.clone(), selection: selection.clone(), size_bytes, last_key };
+    Ok((summary, Some(Box::new(long))))
+}
+
+/// Ends a pass that has returned `collected` so far. Returns the size of all its keys in protobuf, and the last key.
+async fn measure_all(pass: &mut Pass<'_>, collected: Vec<ListedItem>) -> Result<(usize, Option<Bytes>), Failure> {
+    // A copy, because the key would keep its whole page in memory.
+    let last_of = |batch: &[ListedItem]| batch.last().map(|listed| Bytes::copy_from_slice(&listed.item.key));
+    let begins_again = pass.measure_the_rest();
+    let mut size_bytes = if begins_again { 0 } else { measured(&collected) };
+    let mut last_key = last_of(&collected);
+    drop(collected);
+
+    while let Some(batch) = pass.next().await? {
+        size_bytes += measured(&batch);
+        last_key = last_of(&batch).or(last_key);
+    }
+    Ok((size_bytes, last_key))
 }
 
 /// The size of `batch` in protobuf with whole values.

@@ -16,18 +16,17 @@ use crate::translate::results::{self, WantedRead};
 use crate::translate::{errors, key_value, keys, lease_id, revision, txn};
 use crate::transport::{RequestStream, Sink};
 
-pub(crate) async fn range(call: &Call, request: RangeRequest) -> Result<Answer<RangeResponse>, Status> {
-    let (selection, keys) = (Selection::of(&request)?, keys(&request.key, &request.range_end));
+pub(crate) async fn range(call: &Call, request: &RangeRequest) -> Result<Answer<RangeResponse>, Status> {
+    let (selection, keys) = (Selection::of(request)?, keys(&request.key, &request.range_end));
     let (at, consistency) = (revision(request.revision), consistency(request.serializable));
     let known_count = at.filter(|_| selection.is_page()).and_then(|at| call.node.remainders().count(at, &keys));
     let wanted = Wanted { count: known_count.is_none(), ..selection.wanted() };
-    let mut pages = [call.client().await?.pages(keys.clone(), at, wanted, consistency)];
-    let found = reading::read_all(&mut pages, [(keys.clone(), selection.clone())], &call.account).await;
-    let (mut found, long) = found.map_err(|failure| call.read_failure(failure, false))?.pop().unwrap_or_default();
+    let mut pages = call.client().await?.pages(keys.clone(), at, wanted, consistency);
+    let found = reading::read_one(&mut pages, &keys, &selection, &call.account).await;
+    let (mut found, long) = found.map_err(|failure| call.read_failure(failure, false))?;
     if let Some(count) = known_count {
         found = RangeResponse { kvs: found.kvs, ..selection.summary(count, 0) };
     }
-    let [pages] = pages;
     let last_key = long.as_ref().map_or(found.kvs.last().map(|item| &item.key), |long| long.last_key.as_ref());
     if let Some(last_key) = last_key.filter(|_| found.more && selection.is_page()) {
         let remaining = found.count.unsigned_abs() - selection.limit;
@@ -69,7 +68,7 @@ pub(crate) async fn range_stream(call: Call, mut requests: RequestStream, mut si
     Ok(())
 }
 
-pub(crate) async fn put(call: &Call, request: PutRequest) -> Result<Answer<PutResponse>, Status> {
+pub(crate) async fn put(call: &Call, request: &PutRequest) -> Result<Answer<PutResponse>, Status> {
     let lease = lease_id(request.lease);
     match (write(call, request).await, lease) {
         // Outside a transaction, etcd looks for the lease before the key.
@@ -81,13 +80,13 @@ pub(crate) async fn put(call: &Call, request: PutRequest) -> Result<Answer<PutRe
     }
 }
 
-async fn write(call: &Call, request: PutRequest) -> Result<Answer<PutResponse>, Status> {
+async fn write(call: &Call, request: &PutRequest) -> Result<Answer<PutResponse>, Status> {
     if request.prev_kv {
-        let op = RequestOp { request_put: Some(Box::new(request)), ..RequestOp::default() };
+        let op = RequestOp { request_put: Some(Box::new(request.clone())), ..RequestOp::default() };
         let part = |header, op: ResponseOp| PutResponse { header, ..*op.response_put.unwrap_or_default() };
         return Box::pin(alone(call, op, part)).await;
     }
-    let (put, client) = (txn::put(&request)?, call.client().await?);
+    let (put, client) = (txn::put(request)?, call.client().await?);
     let revision = match put {
         // Most puts are plain ones, for which `set` uses the cheaper command of the first release if the value fits.
         Put { key, value: Some(value), lease: PutLease::None } if key.len() <= kv_store::MAX_KEY_BYTES => {
@@ -101,9 +100,9 @@ async fn write(call: &Call, request: PutRequest) -> Result<Answer<PutResponse>, 
 
 pub(crate) async fn delete_range(
     call: &Call,
-    request: DeleteRangeRequest,
+    request: &DeleteRangeRequest,
 ) -> Result<Answer<DeleteRangeResponse>, Status> {
-    let op = RequestOp { request_delete_range: Some(Box::new(request)), ..RequestOp::default() };
+    let op = RequestOp { request_delete_range: Some(Box::new(request.clone())), ..RequestOp::default() };
     alone(call, op, |header, op| DeleteRangeResponse { header, ..*op.response_delete_range.unwrap_or_default() }).await
 }
 
@@ -114,28 +113,28 @@ async fn alone<R>(
     part: impl FnOnce(Option<ResponseHeader>, ResponseOp) -> R,
 ) -> Result<Answer<R>, Status> {
     let Answer { message: TxnResponse { header, mut responses, .. }, long_reads, has_written } =
-        txn(call, TxnRequest { success: vec![op], ..TxnRequest::default() }).await?;
+        txn(call, &TxnRequest { success: vec![op], ..TxnRequest::default() }).await?;
     Ok(Answer { message: part(header, responses.pop().unwrap_or_default()), long_reads, has_written })
 }
 
-pub(crate) async fn txn(call: &Call, request: TxnRequest) -> Result<Answer<TxnResponse>, Status> {
+pub(crate) async fn txn(call: &Call, request: &TxnRequest) -> Result<Answer<TxnResponse>, Status> {
     let max_operations = call.node.max_txn_operations.get().copied().unwrap_or(txn::MAX_OPERATIONS);
-    let op = txn::operation(&request, max_operations)?;
+    let op = txn::operation(request, max_operations)?;
     let client = call.client().await?;
-    let ran = client.run(&op, consistency(txn::is_serializable(&request))).await;
+    let ran = client.run(&op, consistency(txn::is_serializable(request))).await;
     let mut ran = ran.map_err(|error| call.failure(error))?;
     let has_written = ran.has_changed;
     let before = if has_written { ran.revision.previous() } else { ran.revision };
     let after = finish_deletions(&client, &mut ran).await.map_err(|error| call.read_failure(error.into(), true))?;
 
-    let response = results::response(&request, ran.steps.iter().map(|(_, result)| result), (before, after));
+    let response = results::response(request, ran.steps.iter().map(|(_, result)| result), (before, after));
     let (mut message, parts) = response.ok_or(errors::FOREIGN_RESULTS)?;
     let pages_of = |read: &WantedRead| ran.pages(read.place, read.keys.clone(), read.selection.wanted());
     let mut pages: Vec<_> = parts.iter().flatten().filter_map(pages_of).collect();
     let mut long_reads = Vec::new();
     if !pages.is_empty() {
-        let reads: Vec<_> = parts.iter().flatten().map(|read| (read.keys.clone(), read.selection.clone())).collect();
-        let found = Box::pin(reading::read_all(&mut pages, reads, &call.account)).await;
+        let reads: Vec<_> = parts.iter().flatten().collect();
+        let found = Box::pin(reading::read_all(&mut pages, &reads, &call.account)).await;
         let mut found = found.map_err(|failure| call.read_failure(failure, has_written))?.into_iter();
         let found = parts.iter().map(|part| part.as_ref().and_then(|_| found.next()).unwrap_or_default());
         let short: Vec<_>;

@@ -26,6 +26,7 @@ use crate::translate::errors;
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
 /// One call of an etcd method, with everything that its handler needs except the request itself.
+#[derive(Clone)]
 pub(crate) struct Call {
     pub(crate) node: Arc<LocalNode>,
     pub(crate) view: NodeView,

@@ -67,7 +67,8 @@ impl Encoding {
     fn response(self, content: Content) -> Response<ResponseBody> {
         let mut response = Response::new(ResponseBody { content, meter: None });
         let media_type = if self == Self::Grpc { grpc::CONTENT_TYPE } else { "application/json" };
-        response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
+        // An insertion would allocate room for six headers.
+        *response.headers_mut() = HeaderMap::from_iter([(CONTENT_TYPE, HeaderValue::from_static(media_type))]);
         response
     }
 }

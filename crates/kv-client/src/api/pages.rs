@@ -222,11 +222,10 @@ impl Pages {
         let is_all = listings.len() == all.len() && room.0 > 0 && room.1 > 0;
         let read = Read::List { listings, pin: pin.id, keeps_pin: keeps_pin || !is_all };
         let request = CallRequest::ReadOp(read, pin.consistency);
-        let (body, payload) = match (pin.client.call(request, deadline).await, &mut *all) {
-            (Ok(response), _) => response,
-            (Err(error), [only]) if error.is_unknown_request() => return only.fetch_from_old_server(error).await,
-            (Err(error), [first, ..]) => return Err(first.explained(error)),
-            (Err(error), []) => return Err(error),
+        let (body, payload) = match pin.client.call(request, deadline).await {
+            Ok(response) => response,
+            // Boxed, so that the future of every read stays small.
+            Err(error) => return Box::pin(Self::recover(all, error)).await,
         };
         let listed = Listed::from_payload(&payload).filter(|listed| !listed.is_empty());
         let (current, listed) = disguise::acknowledged_at(&body).zip(listed).ok_or_else(|| unexpected(&body))?;
@@ -238,6 +237,15 @@ impl Pages {
         }
         pin.set_held(is_held);
         Ok(())
+    }
+
+    /// Reads the pages in another way, or explains the `error` of their request.
+    async fn recover(all: &mut [Self], error: Error) -> Result<(), Error> {
+        match all {
+            [only] if error.is_unknown_request() => only.fetch_from_old_server(error).await,
+            [first, ..] => Err(first.explained(error)),
+            [] => Err(error),
+        }
     }
 
     /// The request for its next page, if the request has `room` for more spans and bytes.
