@@ -8,7 +8,7 @@
 //! visits earlier versions, which are not in the cache, only once in sixteen.
 
 use super::block::{BlockRef, Links, Record};
-use super::undo_log::UndoLog;
+use super::undo_log::{Place, UndoLog};
 use super::version::{Present, Version};
 use crate::model::Revision;
 
@@ -113,16 +113,18 @@ impl<'a> KeyHistory<'a> {
     }
 }
 
-/// Reads the earlier versions of several keys in turns, at most `versions` of them. Each is elsewhere in memory, and a processor
+/// Reads these latest `blocks` and those before them in turns, about `versions` in all. Each is elsewhere in memory, and a processor
 /// can wait for several cache misses at once, but not if one address comes from another.
-pub(super) fn prefetch<'a>(histories: impl Iterator<Item = KeyHistory<'a>>, log: &UndoLog, versions: usize) {
-    let mut positions: Vec<u64> = histories.map(|history| history.latest.links.previous).collect();
-    let (mut blocks, mut visited) = (Vec::with_capacity(positions.len()), 0);
-    while !positions.is_empty() && visited < versions {
-        visited += positions.len();
-        blocks.extend(positions.drain(..).filter_map(|position| log.get(position)));
+/// It also looks only a few hundred instructions ahead, so each kind of load has a short loop of its own.
+pub(super) fn prefetch<'a>(mut blocks: Vec<BlockRef<'a>>, log: &'a UndoLog, versions: usize) {
+    let mut places = Vec::with_capacity(blocks.len());
+    let mut visited = 0;
+    while !blocks.is_empty() && visited < versions {
+        visited += blocks.len();
         blocks.iter().for_each(|block| block.prefetch());
-        positions.extend(blocks.drain(..).map(|block| block.record().links.previous));
+        places.extend(blocks.drain(..).filter_map(|block| log.place(block.record().links.previous)));
+        places.iter().for_each(|place| place.prefetch());
+        blocks.extend(places.drain(..).filter_map(Place::block));
     }
 }
 

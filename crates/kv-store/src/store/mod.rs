@@ -181,13 +181,7 @@ impl Store {
         self.history_bytes
     }
 
-    /// Loads the histories of the next `keys` from `key` on into the processor's caches, or the last `versions` of them: to load them
-    /// together takes a quarter of the time.
-    pub(crate) fn prefetch_histories(&self, key: &[u8], base: Revision, keys: usize, versions: usize) {
-        history::prefetch(self.histories(Bound::Included(key), base).take(keys), &self.log, versions);
-    }
-
-    /// Likewise loads what a write of each of these keys touches.
+    /// Loads what a write of each of these keys touches into the processor's caches.
     pub(crate) fn prefetch_keys<'a>(&self, keys: impl Iterator<Item = &'a [u8]>) {
         self.table.prefetch(keys);
     }

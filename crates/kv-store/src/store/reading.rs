@@ -8,7 +8,7 @@ use std::ops::Bound;
 use bytes::Bytes;
 
 use super::Store;
-use super::history::KeyHistory;
+use super::history::{self, KeyHistory};
 use super::index::{Entries, Wanted};
 use super::version::{Present, Value};
 use crate::model::{Direction, KeyValue, Keys, LeaseId, Revision};
@@ -119,6 +119,15 @@ impl Store {
     ) -> impl Iterator<Item = KeyHistory<'a>> + use<'a> {
         self.entries(start, Direction::Ascending, Wanted::ExistingSince(revision))
             .map(|entry| self.history_of(entry.row))
+    }
+
+    /// Loads the histories of the next `keys` from `key` on into the processor's caches, or the last `versions` of them: to load them
+    /// together takes a quarter of the time.
+    pub(crate) fn prefetch_histories(&self, key: &[u8], base: Revision, keys: usize, versions: usize) {
+        let entries = self.entries(Bound::Included(key), Direction::Ascending, Wanted::ExistingSince(base));
+        let rows: Vec<u32> = entries.take(keys).map(|entry| entry.row).collect();
+        let latest = rows.into_iter().map(|row| self.table.row(row).as_ref()).collect();
+        history::prefetch(latest, &self.log, versions);
     }
 
     /// How many keys have a readable history: the existing ones, and deleted ones that are not compacted.

@@ -9,6 +9,7 @@
 //! replaced a tombstone of revision 0.
 
 use std::collections::VecDeque;
+use std::hint::black_box;
 use std::ops::Range;
 
 use super::block::{BlockRef, LargeBlock, MAX_SMALL_BLOCK_BYTES, Record};
@@ -73,6 +74,25 @@ struct Chunk {
 enum Change {
     Small { deletes: bool, size: u16, offset: u32 },
     Large { deletes: bool, number: u32 },
+}
+
+/// A change that was found, and not read yet.
+#[derive(Clone, Copy)]
+pub(super) struct Place<'a> {
+    chunk: &'a Chunk,
+    change: &'a Change,
+}
+
+impl<'a> Place<'a> {
+    /// Loads the change into the processor's caches.
+    pub(super) const fn prefetch(self) {
+        black_box(*self.change);
+    }
+
+    /// The block that the change has replaced.
+    pub(super) fn block(self) -> Option<BlockRef<'a>> {
+        self.chunk.block(*self.change)
+    }
 }
 
 /// A block that a change replaces.
@@ -160,13 +180,19 @@ impl UndoLog {
     /// The block that the change at `position` has replaced, unless it is swept.
     #[inline]
     pub(super) fn get(&self, position: u64) -> Option<BlockRef<'_>> {
+        self.place(position)?.block()
+    }
+
+    /// Where the change at `position` is, unless it is swept. Unlike its block, that is found without a cache miss.
+    #[inline]
+    pub(super) fn place(&self, position: u64) -> Option<Place<'_>> {
         if !self.kept.contains(&position) {
             return None;
         }
         let stride = usize::try_from(position / STRIDE - self.kept.start / STRIDE).ok()?;
         let first = self.strides.get(stride)?.saturating_sub(self.swept_chunks);
         let chunk = (first..).map_while(|place| self.chunks.get(place)).find(|chunk| position < chunk.end())?;
-        chunk.block(chunk.change(position))
+        Some(Place { chunk, change: chunk.change(position) })
     }
 
     /// The key of the change at `position`, which is not swept.
@@ -213,7 +239,7 @@ impl UndoLog {
     /// key, and the position of the change.
     pub(super) fn pop(&mut self, on_deletion: impl FnOnce(&[u8], u64)) {
         let chunk = self.chunks.front_mut().expect("a revision has a change");
-        let change = chunk.change(self.kept.start);
+        let change = *chunk.change(self.kept.start);
         let block = chunk.block(change).expect("the change is kept");
         if let Change::Small { deletes: true, .. } | Change::Large { deletes: true, .. } = change {
             on_deletion(block.key(), self.kept.start);
@@ -265,9 +291,9 @@ impl Chunk {
         self.start + self.changes.len() as u64
     }
 
-    fn change(&self, position: u64) -> Change {
+    fn change(&self, position: u64) -> &Change {
         let place = usize::try_from(position - self.start).unwrap_or(usize::MAX);
-        *self.changes.get(place).expect("the position is in this chunk")
+        self.changes.get(place).expect("the position is in this chunk")
     }
 
     fn block(&self, change: Change) -> Option<BlockRef<'_>> {
