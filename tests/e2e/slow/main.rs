@@ -32,3 +32,4 @@ mod redis_exporter;
 mod redis_jobs;
 mod snapshots;
 mod stalled_disk;
+mod training;

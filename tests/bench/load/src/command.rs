@@ -13,6 +13,7 @@ use crate::etcd::Etcd;
 use crate::floor::Echoes;
 use crate::moments::{self, Served};
 use crate::redis::Redis;
+use crate::training::Training;
 use crate::usage::{Server, Usage};
 use crate::{Raftd, Target};
 
@@ -84,6 +85,8 @@ enum What {
     Compact,
     /// Print the memory of the servers
     Usage,
+    /// Start clusters and put a mixed load on them, for a profile-guided build
+    Train(Training),
     /// Measure the lower bound of a durable write on this machine, without a cluster
     Floor {
         /// A folder on the disk to measure
@@ -131,6 +134,7 @@ async fn execute<T: Target>(what: What, endpoints: &[String], servers: &[Server]
         What::DeleteAll => T::connect(endpoints).await?.delete_all().await?.into(),
         What::Compact => T::connect(endpoints).await?.compact().await?.into(),
         What::Usage => json!(Usage::of(servers).map(|now| now.since(&now, 1))?),
+        What::Train(training) => training.run().await?.into(),
         What::Floor { folder } => {
             let floor = tokio::task::spawn_blocking(move || Echoes::start()?.measure(&folder)).await??;
             json!({

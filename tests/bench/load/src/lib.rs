@@ -11,6 +11,7 @@
 //! | `moments` | measures single events: a failover, a restart, a backup |
 //! | [`writers`] | measures how long a change of leader stalls writes |
 //! | [`floor`] | measures the lower bound of a replicated durable write on this machine |
+//! | `training` | runs clusters under a mixed load, for the profile that guides the packaged build |
 //! | `raftd`, `etcd`, `redis` | implement [`Target`] for each protocol |
 
 mod closed_loop;
@@ -21,6 +22,7 @@ mod moments;
 mod raftd;
 mod redis;
 mod snapshots;
+mod training;
 mod usage;
 pub mod writers;
 
@@ -31,6 +33,7 @@ use bytes::Bytes;
 
 pub use command::{load, main};
 pub use raftd::Raftd;
+pub use training::Training;
 pub use writers::Writers;
 
 /// The consistency of a read.
