@@ -5,8 +5,11 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::OnceLock;
 
-use raftd_local::cargo::build_as_tested;
+use raftd_local::cargo::{Built, build_as_tested, workspace_root};
 use tempfile::TempDir;
+
+/// The variable that names a directory with other programs of this tree, such as those of the packages.
+const TESTED_PROGRAMS: &str = "TESTED_PROGRAMS";
 
 /// Where the programs of a release are.
 #[derive(Clone, Debug)]
@@ -17,14 +20,20 @@ pub struct Programs {
     pub raftctl: PathBuf,
 }
 
-/// The programs of this tree, built by cargo on the first call in the profile of the tests.
+/// The programs of this tree, built by cargo on the first call in the profile of the tests, unless `TESTED_PROGRAMS` is set.
 ///
 /// # Panics
-/// If the build fails.
+/// If the build fails, or that directory lacks a program.
 pub fn programs() -> &'static Programs {
     static PROGRAMS: OnceLock<Programs> = OnceLock::new();
     PROGRAMS.get_or_init(|| {
-        let [raftd, raftctl] = build("--bin", ["raftd", "raftctl"]);
+        let names = ["raftd", "raftctl"];
+        let built = match std::env::var_os(TESTED_PROGRAMS) {
+            Some(directory) => Built::in_directory(&workspace_root().join(directory), &names),
+            None => build_as_tested("--bin", &names),
+        };
+        let built = built.expect("the programs under test exist");
+        let [raftd, raftctl] = names.map(|name| built.find(name).expect("it was asked for"));
         Programs { raftd, raftctl }
     })
 }
