@@ -5,11 +5,13 @@ ARG BUILD_IMAGE=rust:1.95-bookworm
 ARG RUN_IMAGE=debian:bookworm-slim
 
 FROM $BUILD_IMAGE AS build
+# For profile-guided optimisation. Without it the build warns, and makes slower programs.
+RUN rustup component add llvm-tools || true
 WORKDIR /source
 COPY . .
 RUN --mount=type=cache,target=/source/target \
-    cargo build --locked --profile dist -p raftd -p raftctl --features raftd/s3 && \
-    install -D -t /programs target/dist/raftd target/dist/raftctl
+    cargo run --locked -p xtask -- package --only binaries && \
+    install -D -t /programs target/package/bin/raftd target/package/bin/raftctl
 
 FROM $RUN_IMAGE
 COPY --from=build /programs/ /usr/bin/

@@ -12,6 +12,7 @@ mod package;
 mod platform;
 mod program;
 mod sim;
+mod tuning;
 mod upgrade;
 
 use std::process::ExitCode;

@@ -11,6 +11,7 @@
 //! | `curves` | measures raftd alone while one quantity grows |
 //! | `results`, `setting` | the stored results, with machine and versions |
 //! | `page`, `sections`, `table`, `plot` | `docs/reference/benchmarks.md`, its tables and its charts |
+//! | `readme` | the README's table |
 //!
 //! The load comes from separate programs, mostly from `tests/bench/load`: no client is linked here.
 
@@ -22,6 +23,7 @@ mod nodes;
 mod page;
 mod part;
 mod plot;
+mod readme;
 mod recovery;
 mod redis;
 mod results;
@@ -46,9 +48,10 @@ use results::{Point, Results, Section};
 use setting::Setting;
 use system::{System, Tuning};
 
+use crate::tuning::{self, LOADER, PROGRAMS};
+
 /// The exit status if a program is not installed.
 const MISSING_PROGRAM: u8 = 3;
-const PROGRAMS: [&str; 3] = ["raftd", "raftctl", "raftd-load"];
 
 /// The arguments of `cargo xtask bench`.
 #[derive(clap::Args)]
@@ -62,10 +65,10 @@ pub(crate) struct Arguments {
     /// Number of rounds; in each, every system is measured once
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u64).range(1..=20))]
     rounds: u64,
-    /// Measure one short round with little data, as a check; the page goes to target/bench
+    /// Measure one short round of a plain release build, as a check; the page goes to target/bench
     #[arg(long)]
     quick: bool,
-    /// Build nothing: measure the raftd, raftctl and raftd-load in this directory, which must be of the present commit
+    /// Measure the raftd and raftctl in this directory, which must be of the present commit; raftd-load is built unless it is there too
     #[arg(long, value_name = "DIR")]
     programs: Option<PathBuf>,
     /// Write the page from the stored results
@@ -113,6 +116,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
             page::write(&results, &pages)
         })?;
     }
+    if !arguments.quick {
+        readme::write(&results, &workspace_root().join("README.md"))?;
+    }
     eprintln!("written: {}", pages.join("benchmarks.md").display());
     Ok(ExitCode::SUCCESS)
 }
@@ -124,14 +130,18 @@ fn measure(arguments: &Arguments, folder: &Path, mut keep: impl FnMut(Part, Sect
     if parts.contains(&Part::Redis) {
         tools::install_bullmq(&bullmq)?;
     }
-    let built = match &arguments.programs {
-        Some(directory) => Built::in_directory(directory, &PROGRAMS)?,
-        None => build_programs(&PROGRAMS, Profile::Release)?,
+    let directory = match &arguments.programs {
+        Some(directory) => directory.clone(),
+        None if arguments.quick => build_programs(&PROGRAMS, Profile::Release)?.find("raftd")?.with_file_name(""),
+        None => tuning::build_shipped()?,
     };
+    let built = Built::in_directory(&directory, &PROGRAMS)?;
+    let given_loader = arguments.programs.as_ref().and_then(|given| Built::in_directory(given, &[LOADER]).ok());
+    let loader = given_loader.map_or_else(|| build_programs(&[LOADER], Profile::Release), Ok)?.find(LOADER)?;
     // raftd goes last, because it takes a snapshot some seconds after it was filled, which would disturb the next system.
     let systems = arguments.against.iter().copied().chain([System::Raftd]);
-    let programs = systems.map(|system| system.programs(&built)).collect::<Result<Vec<_>>>()?;
-    let setting = Setting::of_this_run(&programs, command())?;
+    let programs = systems.map(|system| system.programs(&built, &loader)).collect::<Result<Vec<_>>>()?;
+    let setting = Setting::of_this_run(&programs, command(), tuning::method_of(&directory))?;
     let effort = if arguments.quick { Effort::QUICK } else { Effort::full(arguments.rounds) };
     let bench = Bench { programs, folder: folder.join("data"), bullmq, effort };
     // An interrupted run leaves its data.

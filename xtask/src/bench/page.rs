@@ -14,7 +14,7 @@ pub(crate) const FOLDER: &str = "benchmarks";
 
 const HEAD: &str = "# Benchmarks
 
-This page compares raftd with etcd and Valkey. `cargo xtask bench --against etcd,valkey` takes the measurements and writes the page; `--only PART`
+This page compares raftd with etcd and Valkey. `cargo xtask bench --against etcd,valkey` builds the programs of the packages, measures them and writes the page; `--only PART`
 repeats one part, and `--render` rewrites the page from the [stored results](benchmarks/results.json), which have every round and more figures.
 [Performance](../internals/performance.md) explains the limits.
 
@@ -67,10 +67,11 @@ fn write_file(path: &Path, text: &str) -> Result<()> {
 
 /// Where and how a part was measured.
 fn describe(setting: &Setting) -> String {
-    let Setting { machine, kernel, file_system, commit, versions, command, begun } = setting;
+    let Setting { machine, kernel, file_system, commit, versions, command, begun, .. } = setting;
     let versions: Vec<String> = versions.iter().map(|(system, version)| format!("{system} {version}")).collect();
     let versions = versions.join(", ");
-    format!("`{command}` at commit {commit}, {begun}.\nIt had {machine}; {file_system}, {kernel}; {versions}.")
+    let build = setting.describe_build();
+    format!("`{command}` at commit {commit}, {begun}.\nIt had {machine}; {file_system}, {kernel}; {versions}.\n{build}")
 }
 
 /// A sentence for each system that has failed requests.

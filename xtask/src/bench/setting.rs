@@ -24,11 +24,14 @@ pub(crate) struct Setting {
     /// When the run began, which tells two runs of one command apart.
     #[serde(default)]
     pub(crate) begun: String,
+    /// How raftd was built, if that is known.
+    #[serde(default)]
+    pub(crate) build: Option<String>,
 }
 
 impl Setting {
     /// Describes this machine and these programs.
-    pub(crate) fn of_this_run(programs: &[Programs], command: String) -> Result<Self> {
+    pub(crate) fn of_this_run(programs: &[Programs], command: String, build: Option<String>) -> Result<Self> {
         let processor = line_of("/proc/cpuinfo", "model name").unwrap_or_else(|| "unknown processor".to_owned());
         let memory_kib: u64 = line_of("/proc/meminfo", "MemTotal")
             .and_then(|text| text.split_whitespace().next()?.parse().ok())
@@ -47,7 +50,15 @@ impl Setting {
             versions: programs.iter().map(|each| (each.system.title().to_owned(), each.version.clone())).collect(),
             command,
             begun: output_of("date", &["-u", "+%F %T UTC"]),
+            build,
         })
+    }
+
+    pub(crate) fn describe_build(&self) -> String {
+        match &self.build {
+            Some(method) => format!("raftd was {method}."),
+            None => "How raftd was built is not recorded.".to_owned(),
+        }
     }
 }
 

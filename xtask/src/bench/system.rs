@@ -115,13 +115,13 @@ impl System {
     }
 
     /// Its programs: ours are among `built`, and the others on the `PATH`.
-    pub(crate) fn programs(self, built: &Built) -> Result<Programs> {
+    pub(crate) fn programs(self, built: &Built, loader: &Path) -> Result<Programs> {
         let (server, client) = match self {
             Self::Raftd => (built.find("raftd")?, built.find("raftctl")?),
             Self::Etcd => ("etcd".into(), "etcdctl".into()),
             Self::Valkey => ("valkey-server".into(), "valkey-cli".into()),
         };
-        Ok(Programs { system: self, version: version_of(&server)?, server, client, loader: built.find("raftd-load")? })
+        Ok(Programs { system: self, version: version_of(&server)?, server, client, loader: loader.to_owned() })
     }
 
     /// Whose flags it takes.

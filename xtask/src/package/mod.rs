@@ -6,7 +6,7 @@ mod programs;
 
 use std::process::ExitCode;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 
 #[derive(clap::Args)]
 pub(crate) struct Arguments {
@@ -21,10 +21,12 @@ pub(crate) struct Arguments {
     debug: bool,
 }
 
-#[derive(Clone, Copy, PartialEq, clap::ValueEnum)]
+#[derive(Clone, Copy, clap::ValueEnum)]
 enum Part {
     /// The .deb and the .tar.gz
     Programs,
+    /// Just raftd and raftctl, as those have them, in target/package/bin
+    Binaries,
     /// The sources, for a registry
     Crates,
 }
@@ -34,11 +36,17 @@ enum Part {
 /// # Errors
 /// If the build or a tool fails.
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
-    if arguments.only != Some(Part::Programs) {
-        crates::package(arguments.verify)?;
-    }
-    if arguments.only != Some(Part::Crates) {
-        programs::package(arguments.debug)?;
+    match arguments.only {
+        Some(Part::Programs) => programs::package(arguments.debug)?,
+        Some(Part::Binaries) => {
+            ensure!(!arguments.debug, "--only binaries always optimises; `cargo build` makes unoptimised programs");
+            println!("{}", crate::tuning::build_shipped()?.display());
+        }
+        Some(Part::Crates) => crates::package(arguments.verify)?,
+        None => {
+            crates::package(arguments.verify)?;
+            programs::package(arguments.debug)?;
+        }
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -6,12 +6,12 @@ use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context, Result};
-use raftd_local::cargo::{Profile, build, build_programs, cargo, target_directory, workspace_root};
+use raftd_local::cargo::{Built, Profile, build_programs, target_directory, workspace_root};
 
 use crate::program::{remove_folder, succeed};
+use crate::tuning::{PROGRAMS, build_shipped};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
-const PROGRAMS: [&str; 2] = ["raftd", "raftctl"];
 /// The program that writes man pages and completions.
 const MANUALS: &str = "raftd-manuals";
 
@@ -66,15 +66,11 @@ pub(super) fn package(is_debug: bool) -> Result<()> {
 
 /// Builds the programs, and installs all files below `root`.
 fn install(root: &Path, is_debug: bool) -> Result<()> {
-    let names = [&PROGRAMS[..], &[MANUALS]].concat();
     let built = match is_debug {
-        true => build_programs(&names, Profile::Test)?,
-        false => build(
-            cargo()
-                .args(["build", "--locked", "--profile", "dist", "--features", "raftd/s3"])
-                .args(names.iter().flat_map(|name| ["-p", name])),
-        )?,
+        true => build_programs(&PROGRAMS, Profile::Test)?,
+        false => Built::in_directory(&build_shipped()?, &PROGRAMS)?,
     };
+    let manuals = build_programs(&[MANUALS], if is_debug { Profile::Test } else { Profile::Dev })?;
     create_folder(&root.join("usr/bin"))?;
     for name in PROGRAMS {
         succeed(Command::new("strip").arg(built.find(name)?).arg("-o").arg(root.join("usr/bin").join(name)))?;
@@ -83,7 +79,7 @@ fn install(root: &Path, is_debug: bool) -> Result<()> {
         copy(&workspace_root().join(source), &root.join(place))?;
     }
     let share = root.join("usr/share");
-    succeed(Command::new(built.find(MANUALS)?).arg(&share))?;
+    succeed(Command::new(manuals.find(MANUALS)?).arg(&share))?;
     succeed(Command::new("gzip").current_dir(share).args(["-9nr", "man", "doc/raftd/changelog"]))
 }
 
