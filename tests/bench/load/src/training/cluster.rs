@@ -117,7 +117,7 @@ impl Cluster {
         self.servers.iter_mut().find(|server| server.id == id).context("unknown node")
     }
 
-    /// Whoever builds a package may have the settings of a real cluster in the environment.
+    /// The environment is cleared, because it may hold the settings of a real cluster.
     fn command(&self, program: &str) -> Command {
         let mut command = Command::new(self.programs.join(program));
         command.current_dir(&self.folder).env_clear();
