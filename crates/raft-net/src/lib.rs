@@ -34,39 +34,61 @@
 //! TLS is a layer below the frames: a [`Stream`] carries them, and an [`Encryption`] wraps it. The contents of client
 //! requests are defined elsewhere.
 
+// Frames and messages also compile for WebAssembly, where the test cluster of `raft-node` uses them.
+#![cfg_attr(not(unix), allow(dead_code, unused_imports, reason = "the Unix parts use them"))]
+
 mod backoff;
+#[cfg(unix)]
 mod dial;
 mod former_names;
 mod frame;
 mod handshake;
+#[cfg(unix)]
 mod in_process;
+#[cfg(unix)]
 mod names;
 #[cfg(feature = "peer")]
 pub mod peer;
+#[cfg(unix)]
 mod platform;
+#[cfg(unix)]
 mod progress;
+#[cfg(unix)]
 mod resolver;
+#[cfg(unix)]
 mod socket;
+#[cfg(unix)]
 mod stream;
+#[cfg(unix)]
 mod unix;
 mod workers;
 
 pub use backoff::Backoff;
+#[cfg(unix)]
 pub use dial::{Dialer, connect, connect_announcing, host_of};
 pub use frame::{Frame, FrameCodec, FrameError, FrameKind, PREFIX_BYTES};
 pub use handshake::{
-    AcceptError, AcceptLimits, Announcement, ConnectError, Connection, HandshakeError, HandshakeRefusal, Hello,
-    LinkKind, MAGIC, OtherProtocol, PROTOCOL_VERSIONS, PeerHello, Role, StreamConnection, VersionRange, Welcome,
-    accept, accept_announcing, accept_stream,
+    AcceptError, AcceptLimits, Announcement, ConnectError, HandshakeError, HandshakeRefusal, Hello, LinkKind, MAGIC,
+    OtherProtocol, PROTOCOL_VERSIONS, PeerHello, Role, VersionRange, Welcome, accept_stream,
 };
+#[cfg(unix)]
+pub use handshake::{Connection, StreamConnection, accept, accept_announcing};
+#[cfg(unix)]
 pub use in_process::InProcess;
+#[cfg(unix)]
 pub use names::Lookup;
+#[cfg(unix)]
 pub use progress::{acknowledged_bytes, unacknowledged_for, write_out};
+#[cfg(unix)]
 pub use resolver::{resolve, start_resolver};
+#[cfg(unix)]
 pub use socket::{BACKLOG, allow_slow_reader, listen, listen_on_ipv6_only};
 #[doc(hidden)]
+#[cfg(unix)]
 pub use stream::WeakSocket;
+#[cfg(unix)]
 pub use stream::{Encrypting, Encryption, Socket, Stream, Writer};
+#[cfg(unix)]
 pub use unix::{listen_privately, socket_path};
 #[doc(hidden)]
 pub use workers::Workers;

@@ -58,7 +58,11 @@
 //! A node runs on threads of its own, so its handle works with any async runtime. It needs a Unix system. A number like §6.3 is a
 //! section of Diego Ongaro's dissertation, *Consensus: Bridging Theory and Practice*.
 
+// The replica and the test cluster also compile for WebAssembly, which has no sockets, files or threads.
+#![cfg_attr(not(unix), allow(dead_code, unused_imports, reason = "the Unix parts use them"))]
+
 mod answer;
+#[cfg(unix)]
 mod backup;
 mod caller;
 mod committed;
@@ -69,6 +73,7 @@ mod durable_machine;
 mod durable_snapshot;
 mod error;
 mod event;
+#[cfg(unix)]
 mod event_loop;
 mod feature_levels;
 mod former_names;
@@ -82,6 +87,7 @@ mod machine;
 pub mod metrics;
 mod metrics_collector;
 mod monotonic_clock;
+#[cfg(unix)]
 mod node;
 mod open_session;
 mod os_random;
@@ -92,6 +98,7 @@ mod replica;
 mod server;
 mod service;
 mod small;
+#[cfg(unix)]
 mod startup;
 pub mod testing;
 mod typed;
@@ -102,6 +109,7 @@ mod typed;
 struct Readme;
 
 pub use answer::{Answer, CopyCursor, Failure, Leadership, MAX_COMMAND_BYTES, Members, StateCopy};
+#[cfg(unix)]
 pub use backup::{BackupError, Recovery, recover, restore};
 pub use caller::Caller;
 pub use committed::Committed;
@@ -115,9 +123,12 @@ pub use feature_levels::FeatureLevels;
 pub use handle::Handle;
 pub use handshake_rules::{ConnectionId, Serves};
 pub use io::client_handle::{ClientSlot, ClientSlots};
+#[cfg(unix)]
 pub use io::listeners::Listeners;
+#[cfg(unix)]
 pub use io::network::{Gate, Incoming, Network, Routed, Router};
 pub use machine::{RestoreError, StateMachine};
+#[cfg(unix)]
 pub use node::Node;
 pub use raft_core::{ChangeRefusal, ClusterTime, Effect, LogIndex, LogPosition, MemberRole, NodeId, RoleName, Term};
 #[doc(hidden)]

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use raft_core::Instant;
+#[cfg(unix)]
 use rustix::time::{ClockId, clock_gettime};
 
 /// `Instant` of the standard library stops while a Linux machine is suspended. A leader would resume with a lease that
@@ -10,7 +11,7 @@ use rustix::time::{ClockId, clock_gettime};
 #[cfg(target_os = "linux")]
 const CLOCK: ClockId = ClockId::Boottime;
 /// On other systems this clock counts while suspended.
-#[cfg(not(target_os = "linux"))]
+#[cfg(all(unix, not(target_os = "linux")))]
 const CLOCK: ClockId = ClockId::Monotonic;
 
 /// A clock that started at 0.
@@ -25,6 +26,7 @@ impl MonotonicClock {
     }
 
     /// The Unix time of instant 0. It lets viewers align the recordings of servers; no decision depends on it.
+    #[cfg(unix)]
     pub(crate) fn unix_origin(&self) -> Duration {
         let unix = Duration::try_from(clock_gettime(ClockId::Realtime)).unwrap_or_default();
         unix.saturating_sub(self.now().since(Instant::default()))
@@ -35,6 +37,12 @@ impl MonotonicClock {
     }
 }
 
+#[cfg(unix)]
 fn read() -> Duration {
     Duration::try_from(clock_gettime(CLOCK)).unwrap_or_default()
+}
+
+#[cfg(not(unix))]
+fn read() -> Duration {
+    unreachable!("only a node starts a clock, and a node needs Unix")
 }

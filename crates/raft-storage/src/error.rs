@@ -4,7 +4,8 @@ use std::path::Path;
 use std::{fmt, io};
 
 use raft_core::{ClusterId, LogPosition, NodeId};
-use rustix::io::Errno;
+
+use crate::platform::Errno;
 
 use crate::identity::Identity;
 

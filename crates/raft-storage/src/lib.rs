@@ -56,24 +56,32 @@
 //! - It has no threads: its calls block. `raft-node` runs the log on one thread and the snapshots ([`Snapshots`]) on
 //!   another.
 
+// On a `MemDisk`, the storage also compiles for WebAssembly, where the test cluster of `raft-node` uses it.
+#![cfg_attr(not(unix), allow(dead_code, unused_imports, reason = "the Unix parts use them"))]
+
+#[cfg(unix)]
 mod backup;
 mod ballast;
 mod codec;
 mod configuration;
+#[cfg(unix)]
 mod direct;
 mod directory;
 mod disk;
 mod error;
 mod formation;
 mod former_names;
+#[cfg(unix)]
 mod fs_disk;
 mod hard_state;
 mod identity;
 mod identity_file;
 mod inspect;
+#[cfg(unix)]
 mod lock;
 mod log;
 pub mod mem_disk;
+#[cfg(unix)]
 mod new_cluster;
 mod options;
 mod platform;
@@ -89,6 +97,7 @@ pub use error::{Corruption, OpenError, SnapshotError, WriteError};
 pub use formation::Formation;
 #[allow(deprecated, reason = "they are for earlier programs")]
 pub use former_names::{Damage, Scrubbed, Stretch, give_up_snapshot};
+#[cfg(unix)]
 pub use fs_disk::{FsDisk, FsFile};
 pub use identity::Identity;
 pub use inspect::{Contents, Survey, Verified, VerifiedLog, feature_level, is_formed, owner, read_log, survey, verify};
@@ -115,6 +124,7 @@ pub use voted_disk::VotedDisks;
 
 // For backups and restores, in `raft-node` and `raftd`.
 #[doc(hidden)]
+#[cfg(unix)]
 pub use {
     backup::{open_snapshot_copy, snapshot_path},
     fs_disk::sync_directory,

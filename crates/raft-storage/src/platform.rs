@@ -3,6 +3,9 @@
 //! Syncing needs no form of its own. On macOS `fsync` leaves the data in the drive's cache, but the standard library calls
 //! `fcntl(F_FULLFSYNC)` there, for both `File::sync_data` and `File::sync_all`.
 
+#[cfg(unix)]
+pub(crate) use rustix::io::Errno;
+
 pub(crate) use self::system::*;
 
 #[cfg(all(target_os = "linux", not(feature = "portable")))]
@@ -67,7 +70,7 @@ mod system {
     }
 }
 
-#[cfg(any(not(target_os = "linux"), feature = "portable"))]
+#[cfg(all(unix, any(not(target_os = "linux"), feature = "portable")))]
 mod system {
     //! These answer as Linux does on a file system without the feature, which the callers handle anyway.
 
@@ -99,5 +102,29 @@ mod system {
 
     pub(crate) fn reopen_direct(_: &File, _: usize) -> io::Result<(File, MmapMut)> {
         Err(io::ErrorKind::Unsupported.into())
+    }
+}
+
+/// WebAssembly has no files. Only the disk in memory reports errors there, with the numbers of Unix.
+#[cfg(not(unix))]
+mod system {
+    pub(crate) const DATA_LOSSES: [Errno; 1] = [Errno::IO];
+
+    pub(crate) struct Errno(i32);
+
+    impl Errno {
+        pub(crate) const IO: Self = Self(5);
+        pub(crate) const NFILE: Self = Self(23);
+        pub(crate) const MFILE: Self = Self(24);
+
+        pub(crate) const fn raw_os_error(&self) -> i32 {
+            self.0
+        }
+    }
+
+    impl From<Errno> for std::io::Error {
+        fn from(Errno(number): Errno) -> Self {
+            Self::from_raw_os_error(number)
+        }
     }
 }

@@ -15,6 +15,7 @@ use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+#[cfg(unix)]
 use tokio::net::TcpStream;
 use tokio_util::codec::{Framed, FramedParts};
 
@@ -22,8 +23,8 @@ pub use self::announcement::Announcement;
 pub use self::error::{AcceptError, ConnectError, HandshakeError, OtherProtocol};
 pub use self::message::{HandshakeRefusal, Hello, LinkKind, PROTOCOL_VERSIONS, PeerHello, Role, VersionRange, Welcome};
 use crate::frame::{Frame, FrameCodec, FrameKind};
-use crate::socket;
-use crate::stream::Stream;
+#[cfg(unix)]
+use crate::{socket, stream::Stream};
 
 /// The first bytes of every connection. The line break shows whether anything in between rewrites text.
 pub const MAGIC: [u8; 8] = *b"raftd\r\n\x01";
@@ -33,8 +34,10 @@ const MAX_HANDSHAKE_BYTES: usize = 4 << 10;
 const REJECTION_LIMITS: (Duration, usize) = (Duration::from_secs(1), 64 << 10);
 
 /// A connection over any stream, after its handshake.
+#[cfg(unix)]
 pub type StreamConnection = Framed<Stream, FrameCodec>;
 /// A connection over plain TCP, after its handshake.
+#[cfg(unix)]
 pub type Connection = Framed<TcpStream, FrameCodec>;
 
 /// The limits for an accepted connection.
@@ -131,6 +134,7 @@ fn recognise(error: HandshakeError, answer: &[u8]) -> HandshakeError {
 /// # Errors
 /// If the handshake is late, invalid or rejected. The connection is then closed. A rejected dialer has up to a second
 /// to read the reason.
+#[cfg(unix)]
 pub async fn accept(
     stream: TcpStream,
     limits: &AcceptLimits,
@@ -146,6 +150,7 @@ pub async fn accept(
 ///
 /// # Errors
 /// Those of [`accept`].
+#[cfg(unix)]
 pub async fn accept_announcing(
     stream: TcpStream,
     limits: &AcceptLimits,

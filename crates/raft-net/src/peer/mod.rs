@@ -3,9 +3,11 @@
 mod config;
 mod decode;
 mod encode;
+#[cfg(unix)]
 mod link;
 mod pauses;
 mod queue;
+#[cfg(unix)]
 mod silence;
 mod wire;
 
@@ -14,6 +16,7 @@ pub use crate::former_names::SendRefused;
 pub use config::{AnnouncementCheck, LinkAnnouncements, LinkConfig, LinkEvent, LinkOptions, WelcomeCheck};
 pub use decode::{DecodeError, decode};
 pub use encode::{encode, link_of};
+#[cfg(unix)]
 pub use link::{
     SHORTEST_SILENCE_LIMIT, WRITE_TIMEOUT, open_link, open_link_announcing, open_link_through, open_link_with,
 };

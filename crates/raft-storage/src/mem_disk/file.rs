@@ -6,8 +6,7 @@ use std::io;
 use std::ops::Range;
 use std::sync::Arc;
 
-use rustix::io::Errno;
-
+use crate::platform::Errno;
 use crate::{BLOCK, SECTOR, SECTOR_BYTES};
 
 /// An unsynced change.
