@@ -43,6 +43,15 @@ impl std::fmt::Debug for Randomness {
     }
 }
 
+/// What the driver of a server chooses, beside the settings of the node.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct StartOptions {
+    pub(crate) is_log_on_disk: bool,
+    pub(crate) now: Instant,
+    /// Replaces the default of [`Config::max_append_bytes`].
+    pub(crate) max_append_bytes: Option<usize>,
+}
+
 /// What [`Server::recover`] returns.
 #[derive(Debug)]
 pub struct RecoveredServer<D: Disk, M: StateMachine, S: Service<M>> {
@@ -131,7 +140,7 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         machine: M,
         service: S,
     ) -> Result<RecoveredServer<D, M, S>, StartError> {
-        Self::recover_as(config, disk, randomness, machine, service, false, Instant::default())
+        Self::recover_as(config, disk, randomness, machine, service, StartOptions::default())
     }
 
     /// Like [`Server::recover`], for a driver that also reads the log back, so that only its tail stays in memory
@@ -146,7 +155,8 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         machine: M,
         service: S,
     ) -> Result<RecoveredServer<D, M, S>, StartError> {
-        Self::recover_as(config, disk, randomness, machine, service, true, Instant::default())
+        let options = StartOptions { is_log_on_disk: true, ..StartOptions::default() };
+        Self::recover_as(config, disk, randomness, machine, service, options)
     }
 
     pub(crate) fn recover_as<D: Disk + Clone>(
@@ -155,8 +165,7 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         randomness: Randomness,
         machine: M,
         service: S,
-        is_log_on_disk: bool,
-        now: Instant,
+        StartOptions { is_log_on_disk, now, max_append_bytes }: StartOptions,
     ) -> Result<RecoveredServer<D, M, S>, StartError> {
         let (Randomness { seed, ids }, levels) = (randomness, machine.feature_levels());
         let limits = LoadLimits {
@@ -174,6 +183,7 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         protocol.election_timeout_min = config.election_timeout_min;
         protocol.election_timeout_max = config.election_timeout_max;
         protocol.heartbeat_interval = config.heartbeat_interval;
+        protocol.max_append_bytes = max_append_bytes.unwrap_or(protocol.max_append_bytes);
         protocol.max_uncommitted_bytes = config.max_uncommitted_bytes;
         protocol.max_unsynced_bytes = config.max_unsynced_bytes;
         // Where the log is in memory, a threshold this high implies that there is room for it, and for the entries that come

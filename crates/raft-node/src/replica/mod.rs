@@ -3,7 +3,7 @@
 //! The driver (the event loop, or a simulator) reports events, such as a message, a completed write or a request, and
 //! executes the resulting [`Outputs`] without interpreting them. It supplies network, disk, clock and clients.
 //!
-//! Each topic is a module that owns its state and receives the state that all share (`shared`). No topic knows another:
+//! Each topic is a module that owns its state and receives the state that all share (`shared`). Few topics call another:
 //! what concerns several is here, in `consequences` and in `state_machine`.
 //!
 //! Requests and messages are taken one by one. [`Replica::flush`] makes one batch of those that arrived together: one

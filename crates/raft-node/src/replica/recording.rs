@@ -28,6 +28,11 @@ impl<M: StateMachine, W> Replica<M, W> {
         recorder.read(subject, request.after, header)
     }
 
+    /// The time of the latest event, by this server's clock.
+    pub(crate) const fn now(&self) -> Instant {
+        self.shared.now
+    }
+
     /// Leaves no events out, whatever the load.
     #[doc(hidden)]
     pub const fn record_everything(&mut self) {

@@ -10,8 +10,9 @@ use raft_view::{Cursor, Detail, Event, Fault, Kind, Request};
 use crate::machine::StateMachine;
 use crate::replica::Replica;
 
+/// The events of all nodes, on one clock.
 #[derive(Debug, Default)]
-pub(super) struct Recording {
+pub struct Recording {
     events: Vec<Event>,
     /// How far the events of each node are taken; `None` after a crash.
     cursors: BTreeMap<NodeId, Option<Cursor>>,
@@ -19,7 +20,7 @@ pub(super) struct Recording {
 
 impl Recording {
     /// Takes the new events of a node.
-    pub(super) fn follow<M: StateMachine, W>(&mut self, now: Instant, replica: &mut Replica<M, W>) {
+    pub fn follow<M: StateMachine, W>(&mut self, now: Instant, replica: &mut Replica<M, W>) {
         let id = replica.id();
         let known = self.cursors.get(&id).copied();
         if known == Some(None) {
@@ -29,7 +30,7 @@ impl Recording {
         let mut has_more = true;
         replica.record_everything();
         while has_more {
-            for Event { kind, .. } in replica.read_events(now, Request::new(cursor, Detail::Values)) {
+            for Event { kind, .. } in replica.read_events(replica.now(), Request::new(cursor, Detail::Values)) {
                 if let Kind::Header(header) = &kind {
                     has_more = header.more;
                     // The page needs only the first header of a process.
@@ -43,12 +44,14 @@ impl Recording {
         self.cursors.insert(id, cursor);
     }
 
-    pub(super) fn note_crash(&mut self, now: Instant, id: NodeId) {
+    /// Notes that a node is killed. Its next events are those of a restart.
+    pub fn note_crash(&mut self, now: Instant, id: NodeId) {
         self.cursors.insert(id, None);
         self.push_fault(now, id, Fault::Kill, None);
     }
 
-    pub(super) fn push_fault(&mut self, now: Instant, id: NodeId, fault: Fault, peer: Option<NodeId>) {
+    /// Notes a fault of a node, or of its link to `peer`.
+    pub fn push_fault(&mut self, now: Instant, id: NodeId, fault: Fault, peer: Option<NodeId>) {
         self.push(now, id, Kind::Fault { fault, peer: peer.map(NodeId::as_u64), ms: None });
     }
 
@@ -65,7 +68,13 @@ impl Recording {
         file.into_temp_path().keep().map_err(|failed| failed.error)
     }
 
-    fn push(&mut self, now: Instant, id: NodeId, kind: Kind) {
+    /// Removes and returns the events so far.
+    pub fn take_events(&mut self) -> Vec<Event> {
+        std::mem::take(&mut self.events)
+    }
+
+    /// Adds an event that the node has not recorded itself.
+    pub fn push(&mut self, now: Instant, id: NodeId, kind: Kind) {
         self.events.push(Event { t: now.0 / 1_000, node: id.as_u64(), kind });
     }
 }

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use bytes::BytesMut;
-use raft_core::{NodeId, PeerIdentity};
+use raft_core::{Instant, NodeId, PeerIdentity};
 use raft_net::peer::SendError;
 use raft_net::{Announcement, FrameCodec, LinkKind};
 use tokio_util::codec::{Decoder, Encoder};
@@ -39,8 +39,8 @@ enum Item {
 
 #[derive(Default)]
 pub(super) struct Links {
-    /// No queue is empty.
-    in_flight: BTreeMap<Link, VecDeque<Item>>,
+    /// Each item with the time at which it was sent. No queue is empty.
+    in_flight: BTreeMap<Link, VecDeque<(Instant, Item)>>,
     /// Broken links that their senders have not noticed yet.
     pub(super) broken: VecDeque<Link>,
     /// The current connection between two servers.
@@ -53,13 +53,13 @@ impl Links {
         Link { from, to, kind, epoch: self.epochs.get(&(from, to)).copied().unwrap_or_default() }
     }
 
-    fn push(&mut self, link: Link, item: Item) {
-        self.in_flight.entry(link).or_default().push_back(item);
+    fn push(&mut self, link: Link, now: Instant, item: Item) {
+        self.in_flight.entry(link).or_default().push_back((now, item));
     }
 
     fn pop(&mut self, link: Link) -> Option<Item> {
         let items = self.in_flight.get_mut(&link)?;
-        let item = items.pop_front();
+        let item = items.pop_front().map(|(_, item)| item);
         if items.is_empty() {
             self.in_flight.remove(&link);
         }
@@ -94,7 +94,7 @@ impl<P: Program> Rig<P> {
         for other in self.ids() {
             for kind in KINDS {
                 if self.is_running(other) {
-                    self.links.push(self.links.current(id, other, kind), Item::Closed);
+                    self.links.push(self.links.current(id, other, kind), self.now, Item::Closed);
                     self.links.broken.push_back(self.links.current(other, id, kind));
                 }
             }
@@ -110,7 +110,7 @@ impl<P: Program> Rig<P> {
                 let link = self.links.current(from, to, kind);
                 self.links.in_flight.remove(&link);
                 if self.is_running(to) {
-                    self.links.push(link, Item::Closed);
+                    self.links.push(link, self.now, Item::Closed);
                 }
                 if self.is_running(from) {
                     self.links.broken.push_back(link);
@@ -144,7 +144,7 @@ impl<P: Program> Rig<P> {
             self.is_running(to) && !self.cut.contains(&(from, to)) && self.running(from).peers.contains(&to);
         if !is_connected || self.full.contains(&(from, to)) {
             let why = if is_connected { SendError::Full } else { SendError::NotConnected };
-            let now = self.now;
+            let now = self.clock(from);
             return self.running_mut(from).server.handle_send_failed(now, to, message, why);
         }
         let mut bytes = BytesMut::new();
@@ -152,7 +152,7 @@ impl<P: Program> Rig<P> {
             .encode(message.to_frame(), &mut bytes)
             .expect("a message fits into a frame");
         let item = Item::Frame(self.running(from).identity, bytes);
-        self.links.push(self.links.current(from, to, message.link()), item);
+        self.links.push(self.links.current(from, to, message.link()), self.now, item);
     }
 
     /// The connections with an item that can arrive.
@@ -160,9 +160,15 @@ impl<P: Program> Rig<P> {
         self.links.in_flight.keys().copied().filter(|link| !self.paused.contains(&link.to)).collect()
     }
 
+    /// The connections that have items, and when each item was sent.
+    pub fn in_flight(&self) -> impl Iterator<Item = (Link, impl ExactSizeIterator<Item = Instant>)> {
+        self.links.in_flight.iter().map(|(link, items)| (*link, items.iter().map(|(sent, _)| *sent)))
+    }
+
     /// The next item of a connection, if it is a message.
     pub fn peek(&self, link: Link) -> Option<PeerMessage> {
-        match self.links.in_flight.get(&link)?.front()? {
+        let (_, item) = self.links.in_flight.get(&link)?.front()?;
+        match item {
             Item::Frame(_, bytes) => Some(decode(bytes.clone())),
             Item::Closed => None,
         }
@@ -180,15 +186,15 @@ impl<P: Program> Rig<P> {
 
     /// Drops the next message of a connection.
     pub fn lose(&mut self, link: Link) {
-        if matches!(self.links.in_flight.get(&link).and_then(VecDeque::front), Some(Item::Frame(..))) {
+        if matches!(self.links.in_flight.get(&link).and_then(VecDeque::front), Some((_, Item::Frame(..)))) {
             self.links.pop(link);
         }
     }
 
     /// Reports a broken link to its sender, if there is one.
     pub(super) fn report_broken_link(&mut self) {
-        let now = self.now;
         if let Some(link) = self.links.broken.pop_front().filter(|link| self.is_running(link.from)) {
+            let now = self.clock(link.from);
             self.running_mut(link.from).server.handle_link_lost(now, link.to, link.kind);
             self.flush(link.from);
         }

@@ -20,6 +20,7 @@ pub use self::links::Link;
 pub use self::probe::Probe;
 pub use self::steps::Step;
 use super::host::Host;
+pub use super::recording::Recording;
 use crate::config::NodeConfig;
 use crate::error::NodeError;
 use crate::event::NodeEvent;
@@ -106,6 +107,8 @@ pub struct Running<P: Program> {
     pub jobs: Vec<DiskJob>,
     /// Those that wait for space.
     pub queue: DiskQueue,
+    /// How far its clock is ahead of [`Rig::now`].
+    clock_lead: Duration,
     storage: Storage<MemDisk>,
     done: VecDeque<DiskCompletion>,
     snapshots: SnapshotWorker<MemDisk>,
@@ -121,12 +124,14 @@ pub struct Running<P: Program> {
 pub struct Rig<P: Program> {
     /// What runs on the servers.
     pub program: P,
-    /// The clock of all servers.
+    /// The clock of all servers, unless [`Rig::advance_clock`] has put one ahead.
     pub now: Instant,
     /// The settings of the servers that start from now on, except for their IDs and addresses.
     pub config: NodeConfig,
     /// Whether they evict entries from memory, as a real node does.
     pub is_log_on_disk: bool,
+    /// How many bytes of entries they put into one message, if not the default.
+    pub max_append_bytes: Option<usize>,
     /// The servers.
     pub servers: BTreeMap<NodeId, Site<P>>,
     /// Directed pairs that cannot reach each other: sending fails.
@@ -162,6 +167,7 @@ impl<P: Program> Rig<P> {
             now: Instant(0),
             config,
             is_log_on_disk: true,
+            max_append_bytes: None,
             servers: BTreeMap::new(),
             cut: BTreeSet::new(),
             full: BTreeSet::new(),
@@ -247,7 +253,7 @@ impl<P: Program> Rig<P> {
 
     /// Calls `act` with a replica, and executes the actions that follow.
     pub fn with<R>(&mut self, id: NodeId, act: impl FnOnce(&mut ReplicaOf<P>, Instant) -> R) -> R {
-        let now = self.now;
+        let now = self.clock(id);
         let replica = self.running_mut(id).server.replica_mut();
         replica.begin_iteration();
         let result = act(replica, now);
@@ -258,7 +264,7 @@ impl<P: Program> Rig<P> {
     /// Sends a server's messages and queues its jobs, until it has none left.
     pub fn flush(&mut self, id: NodeId) {
         while let Some(Site { running: Some(running), events: logged, .. }) = self.servers.get_mut(&id) {
-            let actions = running.server.flush(self.now);
+            let actions = running.server.flush(self.now.after(running.clock_lead));
             self.program.handle_actions(self.now, &mut running.server, &actions);
             let is_done = actions.is_empty();
             let Actions { peers, messages, jobs, snapshot_jobs, replies, events } = actions;
@@ -296,7 +302,7 @@ impl<P: Program> Rig<P> {
             let there = self.moved.get(&inquiry.address).copied();
             let there = there.or_else(|| self.ids().into_iter().find(|id| address_of(*id) == inquiry.address));
             let welcome = there.filter(|there| self.is_running(*there)).map(|there| self.welcome_of(there));
-            let now = self.now;
+            let now = self.clock(id);
             self.running_mut(id).server.handle_inquired(now, inquiry, welcome.as_ref());
         }
         has_inquired
@@ -318,7 +324,7 @@ impl<P: Program> Rig<P> {
 
     /// Calls `act` with a running server, the time, and a source of numbers that never repeat.
     fn with_draws(&mut self, id: NodeId, act: impl FnOnce(&mut ServerOf<P>, Instant, &mut dyn FnMut() -> u128)) {
-        let (now, mut draws) = (self.now, self.draws);
+        let (now, mut draws) = (self.clock(id), self.draws);
         act(&mut self.running_mut(id).server, now, &mut || {
             draws += 1;
             draws

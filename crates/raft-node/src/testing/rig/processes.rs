@@ -1,6 +1,7 @@
 //! How the processes of the servers begin and end.
 
 use std::collections::{BTreeSet, VecDeque};
+use std::time::Duration;
 
 use raft_core::{NodeId, PeerIdentity};
 use raft_storage::MemDisk;
@@ -9,7 +10,7 @@ use super::{Program, Rig, Running, address_of};
 use crate::config::NodeConfig;
 use crate::error::{NodeError, StartError};
 use crate::io::log_writer::DiskQueue;
-use crate::server::{Randomness, RecoveredServer, Server};
+use crate::server::{Randomness, RecoveredServer, Server, StartOptions};
 
 impl<P: Program> Rig<P> {
     /// Starts a server on its disk.
@@ -33,8 +34,13 @@ impl<P: Program> Rig<P> {
         let config = NodeConfig { id, listen: address_of(id), cluster, join, ..self.config.clone() };
         let (machine, service) = self.program.launch(id, &host);
 
+        let options = StartOptions {
+            is_log_on_disk: self.is_log_on_disk,
+            now: self.now,
+            max_append_bytes: self.max_append_bytes,
+        };
         let RecoveredServer { storage, snapshots, mut server, .. } =
-            Server::recover_as(&config, disk, randomness, machine, service, self.is_log_on_disk, self.now)?;
+            Server::recover_as(&config, disk, randomness, machine, service, options)?;
         server.set_own_address(address_of(id));
         server.make_inquiries();
         self.program.handle_start(self.now, &mut server);
@@ -45,6 +51,7 @@ impl<P: Program> Rig<P> {
             frames: Vec::new(),
             jobs: Vec::new(),
             queue: DiskQueue::new(&storage),
+            clock_lead: Duration::ZERO,
             storage,
             done: VecDeque::new(),
             snapshots,

@@ -144,7 +144,7 @@ impl<P: Program> Rig<P> {
 
     /// Gives the server the next result of the kind that `step` names, and does not flush it.
     pub fn report(&mut self, id: NodeId, step: Step) {
-        let (now, disk) = (self.now, self.server(id).disk.clone());
+        let (now, disk) = (self.clock(id), self.server(id).disk.clone());
         let running = self.running_mut(id);
         let replica = running.server.replica_mut();
         if let Some(done) = running.done.pop_front_if(|_| step == Step::DiskReport(id)) {
@@ -169,17 +169,38 @@ impl<P: Program> Rig<P> {
         assert!((0..MAX_STEPS_AT_ONCE).any(|_| !self.step()), "still busy after {MAX_STEPS_AT_ONCE} steps");
     }
 
+    /// The time on a running server.
+    pub(super) fn clock(&self, id: NodeId) -> Instant {
+        self.now.after(self.running(id).clock_lead)
+    }
+
+    /// When the first timer of a server is due, by [`Rig::now`]. `None` if none is awake.
+    pub fn next_wakeup(&self) -> Option<Instant> {
+        let waits = self.awake().map(|id| self.running(id).server.next_wakeup().since(self.clock(id)));
+        waits.min().map(|wait| self.now.after(wait))
+    }
+
     /// Advances the clock to `until`, or to the next wakeup if that is earlier.
     pub fn pass_time_to(&mut self, until: Instant) {
-        let awake: Vec<NodeId> = self.awake().collect();
-        let next = awake.iter().map(|id| self.running(*id).server.next_wakeup()).min().unwrap_or(until);
+        let next = self.next_wakeup().unwrap_or(until);
         self.now = self.now.max(next.min(until));
-        for id in awake {
-            if self.running(id).server.next_wakeup() <= self.now {
-                self.with_draws(id, |server, now, draw| server.tick(now, draw));
-                self.find_members(id);
-                self.flush(id);
-            }
+        for id in self.awake().collect::<Vec<_>>() {
+            self.tick_if_due(id);
+        }
+    }
+
+    /// Lets the clock of one running server jump to `time`. It stays ahead of the others until the process ends.
+    pub fn advance_clock(&mut self, id: NodeId, time: Instant) {
+        let jump = time.since(self.clock(id));
+        self.running_mut(id).clock_lead += jump;
+        self.tick_if_due(id);
+    }
+
+    fn tick_if_due(&mut self, id: NodeId) {
+        if self.running(id).server.next_wakeup() <= self.clock(id) {
+            self.with_draws(id, |server, now, draw| server.tick(now, draw));
+            self.find_members(id);
+            self.flush(id);
         }
     }
 
