@@ -80,6 +80,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     ("raftd-local", &[]),
     ("raftd-manuals", &["raftd", "raftctl"]),
+    ("raftd-playground", &["kv-service", "kv-store", "raft-core", "raft-net", "raft-node", "raft-view"]),
     ("xtask", &["raftd-local"]),
 ];
 

@@ -10,40 +10,12 @@ import { after, before, beforeEach, describe, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { launch, NEEDS_BROWSER, Reader } from './support/browser.js';
 import { Cluster } from './support/cluster.js';
+import { HOLDS, STORIES } from './support/stories.js';
 
 const HEALTHY = /^n(\d) leads term (\d+)\. Its heartbeats/;
 const HOSTILE = '</script><!--<img src=x>';
 
 const LAPTOP = { width: 1366, height: 768 };
-
-const STORIES = {
-  'A write': /have the same log again, and so the same value, B/,
-  'An election': /came back in term \d+, learned of a later one/,
-  'A split vote': /Term \d+ never had a leader/,
-  'A minority refuses': /a read through it returns C/,
-  'A log is repaired': /replaced everything after the last entry on which both logs agreed/,
-  'A member is added': /has 3 voters again/,
-};
-
-/** What the page must show where a story holds its replay, by the button that continues it. */
-const HOLDS = {
-  async 'Let it arrive'({ page }) {
-    const count = (name) => page.getByRole('button', { name }).count();
-    assert.equal(await page.locator('#client').getAttribute('aria-label'), 'client, waiting');
-    assert.equal(await count(/^n\d, (leader|follower|paused), .*, story=A$/), 3);
-    assert.equal(await count(/^n\d, entry \d+, term \d+, story=B(, unsynced)?$/), 1);
-    assert.equal(await page.locator('#servers .paused .pause-sign').count(), 1);
-    assert.equal(
-      await page.locator('#sentence .tile.committed, #traffic rect.shape:not(.hollow, .client *)').count(),
-      0,
-    );
-  },
-
-  async 'Replace the entry'(reader) {
-    assert.match(await reader.text('#sentence'), /^The logs conflict/);
-    assert.match(await reader.page.locator('#logs .struck').first().getAttribute('aria-label'), /story=D, struck out$/);
-  },
-};
 
 describe('the page', NEEDS_BROWSER, () => {
   const cluster = new Cluster();
@@ -171,6 +143,19 @@ describe('the page', NEEDS_BROWSER, () => {
     const moment = await player.text('#clock');
     const link = await player.page.getByRole('link', { name: 'Link to this moment' }).evaluate(({ href }) => href);
     await (await Reader.open(t, browser, link)).sees('#clock', new RegExp(moment));
+  });
+
+  test('reads a key through another server', async (t) => {
+    const reader = await openLive(t);
+    await reader.write('colour', 'green', 'n1');
+    await reader.page.getByLabel('Server', { exact: true }).selectOption('n3');
+    // An election may come in between.
+    for (let attempt = 1; ; attempt++) {
+      await reader.click(/^Read$/);
+      const [outcome] = await reader.sees('#remark', /n3 has read colour: it is green|failed/);
+      if (outcome !== 'failed') break;
+      assert.ok(attempt < 20, await reader.text('#remark'));
+    }
   });
 
   test('plays what raftctl has recorded', async (t) => {

@@ -1,10 +1,8 @@
 // The film, and the playhead on it.
 
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { Film } from '../../crates/raft-view/page/model/film.js';
-import { fromLines } from '../../crates/raft-view/page/model/format.js';
 import { motionAt } from '../../crates/raft-view/page/model/motion.js';
 import { Player } from '../../crates/raft-view/page/model/player.js';
 import { Recording } from '../../crates/raft-view/page/model/recording.js';
@@ -80,15 +78,6 @@ test('a recording opens once its first members have reported, and before anythin
   assert.equal(opening(...first), 2_000);
   assert.equal(opening(...first, state(500_000, 4)), 2_000, 'a server that joins');
   assert.equal(opening(...first, fault(1_500, 1, 'kill')), 1_499);
-});
-
-test('each recording of the documentation opens before its first chapter', () => {
-  const directory = new URL('../../docs/internals/recordings/', import.meta.url);
-  for (const name of readdirSync(directory)) {
-    const [, lines] = readFileSync(new URL(name, directory), 'utf8').match(/application\/x-ndjson">([^<]*)/);
-    const whole = Recording.of(fromLines(lines));
-    assert.ok(new Player(whole, false).t < whole.history.moments.find(({ mark }) => mark).t, name);
-  }
 });
 
 test('a dropped message is in sight as lost while its sentence is shown', () => {

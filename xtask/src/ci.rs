@@ -59,6 +59,11 @@ pub(crate) fn run(Arguments { unavailable }: &Arguments) -> Result<ExitCode> {
 fn run_steps(record: &Path, times: &mut Vec<(String, Duration)>) -> Result<Option<(&'static str, ExitStatus)>> {
     let mut background = Vec::new();
     for &(name, ref step) in STEPS {
+        if let Some(program) = step.missing_program() {
+            let skip = Skip { need: program.into(), test: name.into(), reason: skips::NOT_INSTALLED.into() };
+            skip.append_to(record).with_context(|| format!("cannot write {}", record.display()))?;
+            continue;
+        }
         let mut command = step.command()?;
         command.env(skips::RECORD, record);
         let words: Vec<_> = command.get_args().map(|word| word.to_string_lossy()).collect();
@@ -70,11 +75,7 @@ fn run_steps(record: &Path, times: &mut Vec<(String, Duration)>) -> Result<Optio
                 let running = Background::start(&mut command, log).with_context(cannot_start)?;
                 background.push((name, running));
             }
-            Step::Npm(_) if !skips::is_installed("npm") => {
-                let skip = Skip { need: "npm".into(), test: name.into(), reason: skips::NOT_INSTALLED.into() };
-                skip.append_to(record).with_context(|| format!("cannot write {}", record.display()))?;
-            }
-            Step::Cargo(_) | Step::Npm(_) => {
+            Step::Cargo(_) | Step::Npm(_) | Step::Playground => {
                 let begin = Instant::now();
                 let status = command.status().with_context(cannot_start)?;
                 times.push((name.to_owned(), begin.elapsed()));

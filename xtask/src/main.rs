@@ -10,6 +10,7 @@ mod mutants;
 mod node;
 mod package;
 mod platform;
+mod playground;
 mod program;
 mod sim;
 mod tuning;
@@ -52,6 +53,8 @@ enum Task {
     Bench(bench::Arguments),
     /// Build a .deb, a .tar.gz and the crates for a registry, in target/package; publishes nothing
     Package(package::Arguments),
+    /// Build docs/playground.html: the live view with a cluster in WebAssembly
+    Playground(playground::Arguments),
     /// Internal: runs one server for the scripts in `tests`
     #[command(hide = true)]
     Node(node::Arguments),
@@ -75,6 +78,7 @@ fn main() -> ExitCode {
         Task::Fuzz(arguments) => fuzz::run(&arguments),
         Task::Bench(arguments) => bench::run(&arguments),
         Task::Package(arguments) => package::run(&arguments),
+        Task::Playground(arguments) => playground::run(&arguments),
         Task::Node(arguments) => node::run(arguments),
         Task::Supervise(arguments) => cluster::supervise(&arguments),
         Task::Prompt(arguments) => cluster::run_line(&arguments),

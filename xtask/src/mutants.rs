@@ -29,7 +29,7 @@ struct Catalogue {
 /// One known bug.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Mutant {
+pub(crate) struct Mutant {
     name: String,
     /// Its description in `docs/internals/rules.md`: `B1` or `rule 5`.
     fault: String,
@@ -139,6 +139,12 @@ fn chosen(mutants: Vec<Mutant>, names: &[String]) -> Result<Vec<Mutant>> {
 }
 
 impl Mutant {
+    /// Looks a mutant up in the catalogue.
+    pub(crate) fn named(name: &str) -> Result<Self> {
+        let found = read_catalogue()?.into_iter().find(|mutant| mutant.name == name);
+        found.with_context(|| format!("{CATALOGUE} has no mutant {name}"))
+    }
+
     /// Applies the mutant to the text of its file.
     fn apply(&self, text: &str) -> Result<String> {
         let count = text.matches(&self.find).count();
@@ -151,14 +157,14 @@ impl Mutant {
 // --- the copy ----------------------------------------------------------------------------------------------------
 
 /// A copy of the tree for the mutants, with a build directory of its own.
-struct TreeCopy {
+pub(crate) struct TreeCopy {
     tree: PathBuf,
     build: PathBuf,
 }
 
 impl TreeCopy {
     /// Creates or updates the copy in `directory`. Equal files stay untouched, so that cargo rebuilds only what has changed.
-    fn update(directory: &Path) -> Result<Self> {
+    pub(crate) fn update(directory: &Path) -> Result<Self> {
         let (tree, build) = (directory.join("tree"), directory.join("build"));
         let files = tracked_files()?;
         for file in &files {
@@ -169,14 +175,14 @@ impl TreeCopy {
     }
 
     /// Runs `work` while the mutant is in the tree.
-    fn with(&self, mutant: &Mutant, work: impl FnOnce() -> Result<Fate>) -> Result<Fate> {
+    pub(crate) fn with<T>(&self, mutant: &Mutant, work: impl FnOnce() -> Result<T>) -> Result<T> {
         let path = self.tree.join(&mutant.file);
         let text = fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))?;
         fs::write(&path, mutant.apply(&text)?)?;
-        let fate = work();
+        let result = work();
         // An interrupted run leaves the mutant; the next one copies the file again.
         fs::write(&path, text)?;
-        fate
+        result
     }
 
     /// Builds and runs a test.
@@ -194,7 +200,7 @@ impl TreeCopy {
         Ok(if passed { Fate::Missed(test.clone()) } else { Fate::Found(test.clone()) })
     }
 
-    fn cargo(&self) -> Command {
+    pub(crate) fn cargo(&self) -> Command {
         let mut command = cargo();
         command.current_dir(&self.tree).env("CARGO_TARGET_DIR", &self.build).env("ALL_CASES", "1");
         command

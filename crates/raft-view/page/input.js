@@ -20,7 +20,10 @@ export function listen(view) {
   });
   // These bubble up after the listeners that change something.
   for (const type of ['click', 'input', 'keydown', 'pointerdown'])
-    document.addEventListener(type, () => view.refresh());
+    document.addEventListener(type, ({ timeStamp }) => {
+      view.lastInput = timeStamp;
+      view.refresh();
+    });
 }
 
 /** @param {View} view @param {string} pick */

@@ -1,4 +1,4 @@
-// Starts the page: it plays the events in it, or else those of the cluster that served it.
+// Starts the page: it plays the events in it, runs the cluster in it, or else shows the cluster that served it.
 
 import { showContents } from '#draw/contents';
 import { element } from '#draw/dom';
@@ -13,8 +13,9 @@ const lines = element('events').textContent;
 const isLive = lines === '';
 const recording = isLive ? new Recording() : Recording.of(fromLines(lines));
 const view = new View(recording, new Player(recording, isLive));
-if (isLive) goLive(view);
-else openRecording();
+if (!isLive) openRecording();
+else if (document.getElementById('cluster')) import('#playground/page').then((page) => page.openPlayground(view));
+else goLive(view);
 listen(view);
 
 function openRecording() {

@@ -1,6 +1,7 @@
 // Draws the page for the player's time, and again whenever something changes or moves.
 
 /** @import {Followed} from '#model/following' */
+/** @import {Message} from '#model/messages' */
 /** @import {Player} from '#model/player' */
 /** @import {Recording} from '#model/recording' */
 /** @import {World} from '#model/world' */
@@ -11,7 +12,7 @@ import { drawServers, drawTimers } from '#draw/ring';
 import { Timeline } from '#draw/timeline';
 import { drawTraffic } from '#draw/traffic';
 import { callAt } from '#model/following';
-import { motionAt, Stroboscope } from '#model/motion';
+import { motionAt, queued, Stroboscope } from '#model/motion';
 import { explain, explainKey } from '#text/explanations';
 import { html } from '#text/markup';
 import { summary } from '#text/summary';
@@ -29,6 +30,8 @@ export class View {
   picked = '';
   /** The key whose entries, values and client are drawn. @type {Followed | undefined} */
   followed;
+  /** The messages on their way at the end, while the cluster is stopped. @type {Message[] | undefined} */
+  undelivered;
   /** Draws the parts that only a live page has. */
   drawExtras = () => {};
   /** When the reader last did something, by `performance.now`. */
@@ -88,7 +91,12 @@ export class View {
 
   /** Whether the live samples stand still. @param {number} now */
   #isStill(now) {
-    return this.player.jumps || now - this.lastInput > REST_AFTER_MS;
+    return this.player.jumps || this.isUnattended(now);
+  }
+
+  /** @param {number} now */
+  isUnattended(now) {
+    return now - this.lastInput > REST_AFTER_MS;
   }
 
   /** @param {World} world */
@@ -110,6 +118,7 @@ export class View {
       player.mode === 'live'
         ? this.#stroboscope.motion(recording, cycles)
         : motionAt(recording, world, player.t, player.mode === 'playing' && !player.jumps);
+    if (this.undelivered && player.t === recording.history.end) motion.flights = queued(this.undelivered);
     show('timers', drawTimers(motion.timers, layout));
     const hasLabels = element('labels', HTMLInputElement).checked;
     const client = followed && { call: callAt(followed, recording.history, player.t) };

@@ -34,6 +34,8 @@ const MODULES: &[(&str, &str)] = modules![
     "live/nodes",
     "live/offers",
     "live/page",
+    "live/panel",
+    "live/remote",
     "live/save",
     "live/source",
     "live/write",
@@ -71,6 +73,31 @@ const MODULES: &[(&str, &str)] = modules![
     "view",
 ];
 
+/// The modules that only the playground has.
+const PLAYGROUND_MODULES: &[(&str, &str)] = modules![
+    "playground/damage",
+    "playground/engine",
+    "playground/link",
+    "playground/page",
+    "playground/rules",
+    "playground/simulation",
+];
+
+/// A file has no secret for a nonce. The policy still keeps the page from loading or sending anything.
+const PLAYGROUND_NONCE: &str = "playground";
+
+/// What differs between the pages.
+#[derive(Default)]
+struct Parts<'a> {
+    title: &'a str,
+    nonce: &'a str,
+    /// Markup for the head, and for the place beside the title.
+    head: &'a str,
+    link: &'a str,
+    events: &'a str,
+    more_modules: &'a [(&'a str, &'a str)],
+}
+
 /// Returns the page that shows the cluster of the server that serves it. Serve it with the
 /// [`content_security_policy`] for the same `nonce`.
 #[must_use]
@@ -85,7 +112,8 @@ pub fn live_page_with_link(nonce: &str, link: Option<(&str, &str)>) -> String {
     let anchor = |(name, address)| {
         format!("<a class=\"soft\" href=\"{}\" target=\"_blank\">{}</a>", escape_html(address), escape_html(name))
     };
-    document("Raft in slow motion", nonce, &link.map(anchor).unwrap_or_default(), "")
+    let link = &link.map(anchor).unwrap_or_default();
+    document(&Parts { title: "Raft in slow motion", nonce, link, ..Parts::default() })
 }
 
 /// Returns the `Content-Security-Policy` of [`live_page`]. `nonce` is base64, and random for each response.
@@ -104,13 +132,32 @@ pub fn content_security_policy(nonce: &str) -> String {
 /// A note that begins with `VIOLATION ` gets a shortcut beside the title.
 #[must_use]
 pub fn recording_page(title: &str, events: &[Event]) -> String {
-    // JSON has a `<` only in strings. Without one, nothing can end the element or start a comment. The line break tells
-    // a recording without events from a live page.
-    document(title, "", "", &format!("\n{}", to_lines(events).replace('<', "\\u003c")))
+    // The line break distinguishes a recording without events from a live page.
+    let events = &format!("\n{}", escape_json(&to_lines(events)));
+    document(&Parts { title, events, ..Parts::default() })
+}
+
+/// Returns a self-contained page that runs a cluster itself. `page/playground/page.js` describes `cluster`.
+#[must_use]
+pub fn playground_page(cluster: &serde_json::Value) -> String {
+    let nonce = PLAYGROUND_NONCE;
+    let head = &format!(
+        "\n<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; \
+         script-src 'nonce-{nonce}' 'wasm-unsafe-eval' data:; style-src 'nonce-{nonce}'; img-src data:; \
+         base-uri 'none'; form-action 'none'\">\n\
+         <script id=\"cluster\" type=\"application/json\">{}</script>",
+        escape_json(&cluster.to_string())
+    );
+    document(&Parts { title: "Raft playground", nonce, head, more_modules: PLAYGROUND_MODULES, ..Parts::default() })
+}
+
+/// JSON has a `<` only in strings. Without one, nothing can end a script element or start a comment.
+fn escape_json(json: &str) -> String {
+    json.replace('<', "\\u003c")
 }
 
 /// Fills the template in one pass, so that a value is never searched for placeholders.
-fn document(title: &str, nonce: &str, link: &str, events: &str) -> String {
+fn document(&Parts { title, nonce, head, link, events, more_modules }: &Parts<'_>) -> String {
     let (title, nonce) = (escape_html(title), escape_html(nonce));
     let sources: usize = MODULES.iter().map(|(_, source)| source.len()).sum();
     // A server makes one for each request, so it is allocated once. Escapes add less than a quarter to the sources.
@@ -120,9 +167,10 @@ fn document(title: &str, nonce: &str, link: &str, events: &str) -> String {
         match name {
             "title" => document.push_str(&title),
             "nonce" => document.push_str(&nonce),
+            "head" => document.push_str(head),
             "link" => document.push_str(link),
             "style" => document.push_str(STYLE),
-            "imports" => write_import_map(&mut document),
+            "imports" => write_import_map(more_modules, &mut document),
             "events" => document.push_str(events),
             _ => assert!(name.is_empty(), "the template has the unknown placeholder {name}"),
         }
@@ -131,9 +179,9 @@ fn document(title: &str, nonce: &str, link: &str, events: &str) -> String {
     document
 }
 
-fn write_import_map(out: &mut String) {
+fn write_import_map(more_modules: &[(&str, &str)], out: &mut String) {
     out.push_str("{\"imports\":{");
-    for (place, (name, source)) in MODULES.iter().enumerate() {
+    for (place, (name, source)) in MODULES.iter().chain(more_modules).enumerate() {
         out.extend([if place == 0 { "\n\"#" } else { ",\n\"#" }, name, "\":\""]);
         write_data_url(source, out);
         out.push('"');
@@ -188,13 +236,15 @@ mod tests {
     fn every_module_is_embedded() {
         let mut files = scripts_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join("page"), "");
         files.sort();
-        assert_eq!(files, MODULES.iter().map(|(name, _)| *name).collect::<Vec<_>>());
+        let mut embedded: Vec<_> = MODULES.iter().chain(PLAYGROUND_MODULES).map(|(name, _)| *name).collect();
+        embedded.sort_unstable();
+        assert_eq!(files, embedded);
     }
 
     #[test]
     fn the_import_map_is_json_that_cannot_end_its_element() {
         let (mut text, mut url) = (String::new(), String::new());
-        write_import_map(&mut text);
+        write_import_map(&[], &mut text);
         let map: serde_json::Value = serde_json::from_str(&text).unwrap();
         assert_eq!(map["imports"].as_object().unwrap().len(), MODULES.len());
         assert!(!text.contains('<'));

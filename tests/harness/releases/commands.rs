@@ -186,6 +186,7 @@ const COMMANDS: &str = r#"
     xtask bench --against etcd --only put,get --rounds 2 --quick --programs . --render --help > /dev/null
     xtask fuzz log --minutes 5 --help > /dev/null
     xtask package --only crates --verify --debug --help > /dev/null
+    xtask playground --output page.html --rustc rustc --help > /dev/null
     xtask ci --help > /dev/null
 "#;
 

@@ -4,6 +4,10 @@ use std::process::Command;
 
 use anyhow::Result;
 use raftd_local::cargo::{cargo, target_directory, workspace_root};
+use raftd_local::skips::is_installed;
+
+/// A `rustc` that has the target of the playground. `.ci/run` provides it.
+const WASM_COMPILER: &str = "rustc-wasm";
 
 /// The steps that fail most often come first. Those that leave a core idle run beside the simulator.
 pub(super) const STEPS: &[(&str, Step)] = &[
@@ -25,6 +29,7 @@ pub(super) const STEPS: &[(&str, Step)] = &[
     ("lints and types of the page", Step::Npm("run check")),
     ("tests", Step::Cargo("test --workspace")),
     ("slow tests", Step::Cargo("test-slow")),
+    ("build of the playground", Step::Playground),
     ("tests of the page", Step::Npm("test")),
 ];
 
@@ -36,10 +41,23 @@ pub(super) enum Step {
     Background(&'static str, &'static str),
     /// In the folder of the live view's tests. Skipped without npm, which nothing else needs.
     Npm(&'static str),
+    /// Builds the playground for the tests of the page. Without [`WASM_COMPILER`], they take the committed file.
+    Playground,
 }
 
 impl Step {
+    /// The program without which the step is skipped, if it is not installed.
+    pub(super) fn missing_program(&self) -> Option<&'static str> {
+        let program = match self {
+            Self::Npm(_) => "npm",
+            Self::Playground => WASM_COMPILER,
+            Self::Cargo(_) | Self::Background(..) => return None,
+        };
+        (!is_installed(program)).then_some(program)
+    }
+
     pub(super) fn command(&self) -> Result<Command> {
+        let playground = target_directory()?.join("playground.html");
         let (mut command, arguments) = match self {
             Self::Cargo(arguments) => {
                 let mut command = cargo();
@@ -57,7 +75,15 @@ impl Step {
             Self::Npm(arguments) => {
                 let mut command = Command::new("npm");
                 command.current_dir(workspace_root().join("tests/view"));
+                if Self::Playground.missing_program().is_none() {
+                    command.env("PLAYGROUND", playground);
+                }
                 (command, arguments)
+            }
+            Self::Playground => {
+                let mut command = cargo();
+                command.args(["xtask", "playground", "--rustc", WASM_COMPILER, "--output"]).arg(playground);
+                return Ok(command);
             }
         };
         command.args(arguments.split(' '));

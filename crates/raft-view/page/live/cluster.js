@@ -1,23 +1,39 @@
 // The live cluster as the fault buttons, the write box and the stories use it: act, wait for the outcome, replay it.
 
-/** @import {Action, Control} from '#live/control' */
-/** @import {Feed} from '#live/feed' */
-/** @import {Nodes} from '#live/nodes' */
+/** @import {Action, Status} from '#live/control' */
 /** @import {Event, EventOf} from '#model/format' */
 /** @import {View} from '#view' */
 import { Failure } from '#live/nodes';
 import { between } from '#model/sorted';
 
+/** @typedef {'real' | 'virtual' | 'stopped'} Time only virtual time can be stopped */
+/**
+ * Where the events come from and the actions go: real servers, or the playground's simulated ones.
+ * @typedef {object} Backend
+ * @property {Time} time
+ * @property {Status | undefined} status absent without fault controls
+ * @property {number | undefined} [home] the server that has served the page
+ * @property {boolean} [isEncrypted] whether TLS hides single messages from the fault controls
+ * @property {number[]} writable the servers through which the reader may write
+ * @property {() => Promise<void>} catchUp resolves when the recording has everything that has happened
+ * @property {() => Promise<void>} next resolves after a round, in which some time passes
+ * @property {(action: Action) => Promise<Status>} act
+ * @property {(id: number, key: string, value: string, timeoutMs: number) => Promise<void>} write
+ * @property {(id: number, key: string) => Promise<string | null>} read
+ */
+
 /** How long a replay goes on after its last sentence begins, in units of the film. */
 const TAIL = 3;
 
 export class Cluster {
-  /** @param {View} view @param {Feed} feed @param {Nodes} nodes @param {Control | undefined} control */
-  constructor(view, feed, nodes, control) {
+  /** @param {View} view @param {Backend} backend */
+  constructor(view, backend) {
     this.view = view;
-    this.feed = feed;
-    this.nodes = nodes;
-    this.control = control;
+    this.backend = backend;
+  }
+
+  get isStopped() {
+    return this.backend.time === 'stopped';
   }
 
   get history() {
@@ -32,7 +48,7 @@ export class Cluster {
   /** Returns the present time. A server that is killed next takes hardly any unread events with it. */
   async now() {
     this.view.player.goToEnd();
-    await this.feed.catchUp();
+    await this.backend.catchUp();
     return this.history.end;
   }
 
@@ -48,16 +64,8 @@ export class Cluster {
   }
 
   /** @param {Action} action */
-  async act(action) {
-    if (!this.control) throw new Failure('this cluster has no fault controls');
-    return this.control.send(action);
-  }
-
-  /** @param {number} id */
-  addressOf(id) {
-    const address = this.feed.sources.get(id)?.address;
-    if (address === undefined) throw new Failure(`n${id} has no known address`, 0);
-    return address;
+  act(action) {
+    return this.backend.act(action);
   }
 
   /**
@@ -68,14 +76,8 @@ export class Cluster {
    * @param {number} timeoutMs
    */
   async write(id, key, value, timeoutMs) {
-    // A browser does not reveal whether a failed request was ever sent, so none goes to a server that is gone.
-    const source = this.feed.sources.get(id);
-    if (source && this.control?.processOf(source.address) === 'down')
-      return new Failure(`n${id} is down`, undefined, false);
-    if (source?.failure && source.failure.status === undefined)
-      return new Failure(`n${id} is unreachable`, undefined, false);
     try {
-      await this.nodes.write(this.addressOf(id), key, value, timeoutMs);
+      await this.backend.write(id, key, value, timeoutMs);
       return undefined;
     } catch (error) {
       if (error instanceof Failure) return error;
@@ -84,14 +86,15 @@ export class Cluster {
   }
 
   /**
-   * Waits until `find` returns something. Patience is counted in rounds, so it grows on a slow machine.
+   * Waits until `find` returns something. Patience is counted in rounds, so it grows on a slow machine. Nothing
+   * is to be expected of a cluster that is stopped.
    * @template Found
    * @param {() => Found | undefined | false} find
    * @param {number} rounds
    */
   async until(find, rounds) {
-    await this.feed.catchUp();
-    for (let round = 0; round < rounds && !find(); round++) await this.feed.next();
+    await this.backend.catchUp();
+    for (let round = 0; round < rounds && !this.isStopped && !find(); round++) await this.backend.next();
     return find() || undefined;
   }
 
@@ -117,7 +120,9 @@ export class Cluster {
   replay(from, to = Infinity) {
     const { film, moments } = this.history;
     const told = between(moments, from, to).filter(({ isRoutine }) => !isRoutine);
-    if (told.length > 0) this.view.player.replay(told[0].t, film.timeAt(film.at(told[told.length - 1].t) + TAIL));
+    // The reader of a stopped cluster sees each step as it happens.
+    if (this.isStopped) this.view.player.goToEnd();
+    else if (told.length > 0) this.view.player.replay(told[0].t, film.timeAt(film.at(told[told.length - 1].t) + TAIL));
     this.view.refresh();
   }
 

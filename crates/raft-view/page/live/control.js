@@ -6,19 +6,21 @@ import { post } from '#live/nodes';
 /** @typedef {[from: number, to: number]} Link */
 /** @typedef {'heartbeat' | 'append' | 'ack'} MessageKind */
 /**
+ * Only the playground has `timeout`, `transfer` and `snapshot`.
  * @typedef {{do: 'status' | 'add'}
  *   | {do: 'kill' | 'restart' | 'pause' | 'resume' | 'remove', id: number}
+ *   | {do: 'timeout' | 'transfer' | 'snapshot', id: number}
  *   | {do: 'cut' | 'heal', links?: Link[]}
  *   | {do: 'delay', ms: number, links?: Link[]}
  *   | {do: 'drop', message: MessageKind, link: Link}} Action
  */
 /**
  * @typedef {object} Status
- * @property {{id: number, address: string, process: 'running' | 'paused' | 'down'}[]} nodes
+ * @property {{id: number, address?: string, process: 'running' | 'paused' | 'down'}[]} nodes
  * @property {Link[]} cut
  * @property {[from: number, to: number, ms: number][]} delayed
  * @property {[from: number, to: number, message: MessageKind][]} [dropping] absent with an older supervisor
- * @property {Event[]} faults the latest, also those made from a terminal
+ * @property {Event[]} [faults] the latest, also those made from a terminal
  * @property {number} [added]
  */
 
@@ -78,7 +80,7 @@ export class Control {
   /** @param {string} address */
   processOf(address) {
     const port = new URL(`http://${address}`).port;
-    return this.status?.nodes.find((node) => node.address.endsWith(`:${port}`))?.process;
+    return this.status?.nodes.find((node) => node.address?.endsWith(`:${port}`))?.process;
   }
 
   /**
@@ -87,7 +89,7 @@ export class Control {
    */
   takeFaults(start) {
     if (!this.status) return [];
-    const [{ faults }, known] = [this.status, this.#known];
+    const [{ faults = [] }, known] = [this.status, this.#known];
     // Responses can overtake each other, so a fault is remembered for longer than a status lists it.
     this.#known = new Set([
       ...[...(known ?? [])].slice(-2 * faults.length),

@@ -27,10 +27,10 @@ export class Faults {
 
   /** @param {boolean} isOffered */
   draw(isOffered) {
-    const { control, world, view, feed } = this.#cluster;
-    const status = isOffered ? control?.status : undefined;
-    const [home, isEncrypted] = [feed.home.header?.node, location.protocol === 'https:'];
-    const buttons = (status ? offersIn({ status, world, picked: view.picked, home, isEncrypted }) : []).map(
+    const { world, view, backend } = this.#cluster;
+    const { status, home, isEncrypted, time } = backend;
+    const offers = isOffered && status ? offersIn({ status, world, picked: view.picked, home, isEncrypted, time }) : [];
+    const buttons = offers.map(
       ([title, choice]) =>
         html`<button type="button" data-choice="${JSON.stringify(choice)}"
           aria-disabled="${String(this.#isBusy)}">${title}</button>`,
@@ -42,11 +42,12 @@ export class Faults {
   async #choose(choice) {
     const { view } = this.#cluster;
     this.#isBusy = true;
-    view.followed = undefined;
+    // The reader of a stopped cluster may be in the middle of a write.
+    if (!this.#cluster.isStopped) view.followed = undefined;
     show('remark', html``);
     try {
       if (choice.do === 'pick') view.picked = choice.pick;
-      else if (choice.do === 'timeout') await this.#replayAftermath(() => this.#withhold(choice.links));
+      else if (choice.do === 'withhold') await this.#replayAftermath(() => this.#withhold(choice.links));
       else if (choice.do === 'drop' && choice.message !== 'heartbeat') await this.#awaitWrite(choice);
       else await this.#replayAftermath(async () => (await this.#cluster.act(choice)).added);
     } catch (error) {
@@ -74,7 +75,7 @@ export class Faults {
   }
 
   /**
-   * Nothing can set a server's timer from outside, so this withholds the leader's messages until the timers run out.
+   * Nothing can set the timer of a real server, so this withholds the leader's messages until the timers run out.
    * @param {Link[]} links from the leader to followers
    */
   async #withhold(links) {

@@ -10,8 +10,6 @@ import { Source } from '#live/source';
 const INTERVAL_MS = 200;
 /** How long a round waits for a response. */
 const PATIENCE_MS = 1_500;
-/** Some minutes of an idle cluster, or half a minute of a busy one. Beyond it, the older half is discarded. */
-const MAX_EVENTS = 100_000;
 
 /** @type {(ms: number) => Promise<void>} */
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
@@ -53,7 +51,7 @@ export class Feed {
         await new Promise((resolve) => document.addEventListener('visibilitychange', resolve, { once: true }));
       const waiting = this.#waiting.splice(0);
       this.#isHurried = false;
-      this.isFull = !this.#makeRoom();
+      this.isFull = !this.#recording.makeRoom(this.#player.t);
       if (!this.isFull) await this.#round();
       // The first round only finds the members, and would flash a cluster of one.
       if (!this.#isHurried) onRound();
@@ -81,15 +79,6 @@ export class Feed {
 
   #all() {
     return [...new Set([this.home, ...this.sources.values()])];
-  }
-
-  #makeRoom() {
-    const { events } = this.#recording.history;
-    if (events.length < MAX_EVENTS) return true;
-    const { t } = events[events.length - MAX_EVENTS / 2];
-    if (this.#player.t < t) return false;
-    this.#recording.discardUpTo(t);
-    return true;
   }
 
   async #round() {

@@ -14,6 +14,11 @@ export class Failure extends Error {
     this.status = status;
     this.maybeApplied = maybeApplied;
   }
+
+  /** The failure of a request that has reached no server. @param {string} message */
+  static unsent(message) {
+    return new Failure(message, undefined, false);
+  }
 }
 
 /**

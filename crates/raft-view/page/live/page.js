@@ -1,18 +1,17 @@
-// What a live page has beyond a recording: the feed, the login, faults, writes and stories.
+// The page of real servers: their feed, the login, and what to say when they do not respond.
 
+/** @import {World} from '#model/world' */
 /** @import {View} from '#view' */
-import { attributeAt, element, show } from '#draw/dom';
+import { element, show } from '#draw/dom';
 import { Cluster } from '#live/cluster';
 import { Control } from '#live/control';
-import { Faults } from '#live/faults';
 import { Feed } from '#live/feed';
 import { home, Nodes } from '#live/nodes';
-import { save } from '#live/save';
-import { WriteBox } from '#live/write';
+import { Panel } from '#live/panel';
+import { Remote } from '#live/remote';
 import { SECOND } from '#model/format';
-import { between } from '#model/sorted';
 import { idsOf } from '#model/world';
-import { Guide } from '#stories/guide';
+import { STORIES } from '#stories/guide';
 import { html } from '#text/markup';
 import { duration } from '#text/words';
 
@@ -23,15 +22,13 @@ const SILENCE_SECONDS = 2;
 export function goLive(view) {
   const [nodes, control] = [new Nodes(), Control.of(location.hash)];
   const feed = new Feed(view.recording, view.player, nodes, control);
-  const cluster = new Cluster(view, feed, nodes, control);
-  const [faults, writeBox, guide] = [new Faults(cluster), new WriteBox(cluster), new Guide(cluster)];
+  const remote = new Remote(feed, nodes, control);
+  const cluster = new Cluster(view, remote);
+  const panel = new Panel(cluster, [STORIES]);
   view.drawExtras = () => {
-    // A fault or a write from elsewhere would spoil a story, whose panel also needs their room.
-    faults.draw(!guide.isOpen);
-    writeBox.draw(!guide.isOpen);
-    guide.draw();
-    drawLogin(cluster);
-    show('trouble', html`${troubleOf(cluster)}`);
+    panel.draw();
+    drawLogin(remote);
+    show('trouble', html`${troubleOf(remote, cluster.world)}`);
   };
 
   // A proxy may serve the page at a path without a closing slash.
@@ -39,13 +36,6 @@ export function goLive(view) {
     link.setAttribute('href', new URL(link.getAttribute('href') ?? '', home()).href);
   }
   element('link').hidden = true;
-  element('live').hidden = false;
-  element('save').hidden = false;
-  element('save').addEventListener('click', () => save(view.recording));
-  element('source').addEventListener(
-    'click',
-    (event) => attributeAt(event, 'data-election') === '' && replayElection(cluster),
-  );
   const login = element('login', HTMLFormElement);
   login.addEventListener('submit', (event) => {
     event.preventDefault();
@@ -60,7 +50,7 @@ export function goLive(view) {
   feed.run(() => view.refresh());
 }
 
-/** @param {Cluster} cluster */
+/** @param {Remote} remote */
 function drawLogin({ feed, nodes }) {
   const sources = [feed.home, ...feed.sources.values()];
   const refusal = sources.find((source) => source.refusal)?.refusal;
@@ -72,8 +62,8 @@ function drawLogin({ feed, nodes }) {
   show('login-prompt', html`${prompt}`);
 }
 
-/** Says why the page shows less than it could. @param {Cluster} cluster */
-function troubleOf({ feed, control, world }) {
+/** Says why the page shows less than it could. @param {Remote} remote @param {World} world */
+function troubleOf({ feed, control }, world) {
   if (feed.isFull) return 'Recording is suspended, to keep what you are looking at. Live resumes it.';
   const { failure, header } = feed.home;
   if (failure?.status === 401) return undefined;
@@ -94,16 +84,4 @@ function troubleOf({ feed, control, world }) {
   }
   if (!control || control.status) return undefined;
   return 'The fault controls do not respond. Open the address that “cargo xtask cluster” printed last.';
-}
-
-/** Replays from what came just before the leader's candidacy, which is usually its cause. @param {Cluster} cluster */
-function replayElection(cluster) {
-  const leader = cluster.world.leader();
-  if (!leader?.candidacy) return;
-  const { max } = cluster.view.recording.timing;
-  const { t } = leader.candidacy;
-  const won = between(cluster.history.moments, t - 1, Infinity).find(
-    ({ mark }) => mark === `n${leader.id} leads term ${leader.term}`,
-  );
-  cluster.replay(t - 1.5 * max, (won?.t ?? t) + max);
 }

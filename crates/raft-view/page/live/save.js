@@ -9,6 +9,8 @@ const blank = /** @type {Element} */ (document.documentElement.cloneNode(true));
 /** @param {Recording} recording */
 export function save(recording) {
   const page = /** @type {Element} */ (blank.cloneNode(true));
+  // A recording of the playground needs no cluster.
+  page.querySelector('#cluster')?.remove();
   // A file is passed on, so it gets keys but no values, like that of `raftctl record`.
   const events = JSON.parse(
     JSON.stringify(recording.toEvents(), (name, field) => (name === 'value' ? undefined : field)),

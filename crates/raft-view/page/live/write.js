@@ -1,4 +1,4 @@
-// The write box: sets a key through any server, and replays that write from the request to the last follower.
+// The write box: sets or reads a key through any server, and replays what follows from that request.
 
 /** @import {Cluster} from '#live/cluster' */
 import { element, show } from '#draw/dom';
@@ -21,22 +21,38 @@ export class WriteBox {
       event.preventDefault();
       if (this.#isBusy) return;
       const [key, value, node] = ['key', 'value', 'node'].map((name) => String(new FormData(this.#form).get(name)));
-      this.#isBusy = true;
-      await this.#write(Number(node), key, value);
+      // A stopped cluster answers only after many steps, and takes other requests meanwhile.
+      this.#isBusy = !cluster.isStopped;
+      if (event.submitter?.getAttribute('value') === 'read') await this.#read(Number(node), key);
+      else await this.#write(Number(node), key, value);
       this.#isBusy = false;
     });
   }
 
   /** @param {boolean} isOffered */
   draw(isOffered) {
-    const { sources, home } = this.#cluster.feed;
-    const reached = [...sources].filter(([, source]) => !source.isRelayed);
-    this.#form.hidden = !isOffered || !reached.some(([, { header }]) => header?.may_write);
-    const ids = reached.map(([id]) => id).sort((a, b) => a - b);
+    const { writable: ids, home } = this.#cluster.backend;
+    this.#form.hidden = !isOffered || ids.length === 0;
     const select = element('through', HTMLSelectElement);
     if (ids.join() === [...select.options].map(({ value }) => value).join()) return;
-    const chosen = ids.includes(Number(select.value)) ? Number(select.value) : home.header?.node;
+    const chosen = ids.includes(Number(select.value)) ? Number(select.value) : home;
     select.replaceChildren(...ids.map((id) => new Option(`n${id}`, String(id), false, id === chosen)));
+  }
+
+  /** @param {number} id @param {string} key */
+  async #read(id, key) {
+    const cluster = this.#cluster;
+    Object.assign(cluster.view, { picked: '', followed: undefined });
+    show('remark', html`<p>Reading through n${id}…</p>`);
+    const from = await cluster.now();
+    const outcome = await cluster.backend.read(id, key).then(
+      (value) =>
+        html`n${id} has read ${quoted(key)}: it ${value === null ? 'does not exist' : html`is ${quoted(value)}`}.`,
+      (failure) => html`The read through n${id} failed: “${failure.message}”.`,
+    );
+    await cluster.now();
+    show('remark', html`<p>${outcome}</p>`);
+    cluster.replay(from);
   }
 
   /** @param {number} id @param {string} key @param {string} value */

@@ -4,6 +4,7 @@
 /** @import {Event, EventOf, Run} from '#model/format' */
 /** @import {Message} from '#model/messages' */
 /** @import {Look, Server} from '#model/world' */
+/** @import {Narration} from '#text/narrator' */
 import { Film } from '#model/film';
 import { direction, isHeartbeat, SECOND } from '#model/format';
 import { endOf, runAt } from '#model/log';
@@ -47,10 +48,10 @@ export class History {
   /** The time of the last message in each direction. @type {Map<string, number>} */
   #sends = new Map();
 
-  /** @param {number} start */
-  constructor(start) {
+  /** @param {number} start @param {Narration} [narration] */
+  constructor(start, narration) {
     this.film = new Film(start);
-    this.#narrator = new Narrator(start);
+    this.#narrator = new Narrator(start, narration);
   }
 
   get start() {

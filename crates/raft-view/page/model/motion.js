@@ -72,6 +72,19 @@ export function motionAt({ history, timing }, world, t, isPlaying) {
 }
 
 /**
+ * Lines up the messages that a stopped cluster has not delivered yet, the oldest of each link in front.
+ * @param {Message[]} undelivered in the order of sending
+ * @returns {Flight[]}
+ */
+export function queued(undelivered) {
+  const shown = undelivered.slice(0, MAX_FLIGHTS);
+  return shown.map((message) => {
+    const queue = shown.filter(({ from, to }) => from === message.from && to === message.to);
+    return { message, progress: 1 - (queue.indexOf(message) + 1) / (queue.length + 1) };
+  });
+}
+
+/**
  * The present is too fast to watch. Like a stroboscope, this takes the latest message on each link and shows it slowly:
  * first the requests, then the replies.
  */

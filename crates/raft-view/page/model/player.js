@@ -23,6 +23,10 @@ export class Player {
   slowdown = 0;
   /** Whether to jump from sentence to sentence instead of moving. */
   jumps = false;
+  /** Whether the recording grows by itself. */
+  isLive;
+  /** Called for a step forward from the very end. */
+  onStepBeyond = () => {};
   #t = 0;
   /** Where playing ends. */
   #until = Infinity;
@@ -30,12 +34,11 @@ export class Player {
   #holds = false;
   #sinceJump = 0;
   #recording;
-  #isLive;
 
-  /** @param {Recording} recording @param {boolean} isLive whether the recording grows */
+  /** @param {Recording} recording @param {boolean} isLive */
   constructor(recording, isLive) {
     this.#recording = recording;
-    this.#isLive = isLive;
+    this.isLive = isLive;
     this.mode = isLive ? 'live' : 'paused';
     this.#t = recording.history.opening;
   }
@@ -58,7 +61,7 @@ export class Player {
 
   /** Goes to the present, or to the end of a recording that is complete. */
   goToEnd() {
-    if (this.#isLive) this.mode = 'live';
+    if (this.isLive) this.mode = 'live';
     else this.seek(this.#recording.history.end);
   }
 
@@ -72,18 +75,19 @@ export class Player {
     if (this.mode !== 'paused') this.seek(this.t);
     else if (this.t < Math.min(end, this.#until)) this.replay(this.t, this.#until, this.#holds);
     else if (this.t < end) this.replay(this.t, Infinity);
-    else if (this.#isLive) this.goToEnd();
+    else if (this.isLive) this.goToEnd();
     else this.replay(opening, Infinity);
   }
 
   /** Pauses at the next or the previous sentence. @param {1 | -1} direction */
   step(direction) {
-    const { moments, opening } = this.#recording.history;
+    const { moments, opening, end } = this.#recording.history;
     const current = countUntil(moments, this.t) - 1;
     const isPastIt = current in moments && this.#stopAt(current) < this.t;
     const target = direction < 0 && isPastIt ? current : current + direction;
     if (target in moments) this.seek(this.#stopAt(target));
     else if (direction < 0) this.seek(opening);
+    else if (this.t === end) this.onStepBeyond();
     else this.goToEnd();
   }
 

@@ -1,10 +1,14 @@
 // Merges the events of all servers into one history, on one clock, within a bounded memory.
 
 /** @import {Event, EventOf} from '#model/format' */
+/** @import {Narration} from '#text/narrator' */
 import { Clocks } from '#model/clocks';
 import { MILLISECOND } from '#model/format';
 import { History } from '#model/history';
 import { countUntil } from '#model/sorted';
+
+/** Some minutes of an idle cluster, or half a minute of a busy one. Beyond it, the older half is discarded. */
+const MAX_EVENTS = 100_000;
 
 /** @type {(a: Event, b: Event) => number} */
 const byTime = (a, b) => a.t - b.t;
@@ -22,6 +26,8 @@ export class Recording {
   /** The time of each server's last event, by its own clock. @type {Map<number, number>} */
   #latest = new Map();
   #discarded = -Infinity;
+  /** @type {Narration | undefined} */
+  #narration;
 
   /** Creates a recording that is complete. @param {Event[]} events */
   static of(events) {
@@ -29,6 +35,18 @@ export class Recording {
     recording.add(events);
     recording.release(Infinity);
     return recording;
+  }
+
+  /** Forgets everything, to record another cluster. @param {Narration} [narration] */
+  clear(narration) {
+    this.history = new History(0);
+    this.origin = undefined;
+    this.headers.clear();
+    this.#clocks = new Clocks();
+    this.#held = [];
+    this.#latest.clear();
+    this.#discarded = -Infinity;
+    this.#narration = narration;
   }
 
   /** The servers' timer settings, or the defaults if no header names them. */
@@ -80,6 +98,16 @@ export class Recording {
     if (Number.isFinite(until)) this.history.extendTo(until);
   }
 
+  /** Discards old events if there are too many. Returns false if some after `kept` would go. @param {number} kept */
+  makeRoom(kept) {
+    const { events } = this.history;
+    if (events.length < MAX_EVENTS) return true;
+    const { t } = events[events.length - MAX_EVENTS / 2];
+    if (kept < t) return false;
+    this.discardUpTo(t);
+    return true;
+  }
+
   /** Replaces the events up to a time with the state that they add up to. @param {number} t */
   discardUpTo(t) {
     this.#discarded = t;
@@ -101,7 +129,7 @@ export class Recording {
   /** @param {Event[]} events */
   #rebuild(events) {
     events.sort(byTime);
-    this.history = new History(events[0]?.t ?? 0);
+    this.history = new History(events[0]?.t ?? 0, this.#narration);
     for (const event of events) this.history.push(event);
   }
 }

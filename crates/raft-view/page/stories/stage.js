@@ -141,12 +141,12 @@ export class Stage {
 
   /** Writes until it succeeds. @param {number} id @param {string} key @param {string} value */
   async write(id, key, value) {
-    await this.retry(() => this.cluster.nodes.write(this.cluster.addressOf(id), key, value, 5_000));
+    await this.retry(() => this.cluster.backend.write(id, key, value, 5_000));
   }
 
   /** @param {number} id @param {string} key */
   read(id, key) {
-    return this.retry(() => this.cluster.nodes.read(this.cluster.addressOf(id), key));
+    return this.retry(() => this.cluster.backend.read(id, key));
   }
 
   /**
@@ -161,7 +161,7 @@ export class Stage {
         return await request();
       } catch (error) {
         if (attempt === MAX_ATTEMPTS) throw error;
-        await this.cluster.feed.next();
+        await this.cluster.backend.next();
       }
     }
   }

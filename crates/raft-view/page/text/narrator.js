@@ -24,6 +24,8 @@ import { chip } from '#text/words';
  * @property {string} [replaces] it replaces a sentence with the same value just before it
  */
 /** @typedef {Sentence & {t: number}} Moment */
+/** @typedef {(event: Event, scene: Scene) => Sentence | undefined} Commentary sentences that replace the usual ones */
+/** @typedef {{commentary?: Commentary, tellsEveryRequest?: boolean}} Narration */
 
 /** The circumstances of an event. */
 export class Scene {
@@ -46,12 +48,18 @@ export class Narrator {
   /** @type {Moment[]} */
   moments = [];
   #start;
+  #commentary;
   /** @type {Set<string>} */
   #told = new Set();
-  #requests = new Requests();
+  #requests;
 
-  /** @param {number} start what happens at this time only describes the beginning */
-  constructor(start) {
+  /**
+   * @param {number} start what happens at this time only describes the beginning
+   * @param {Narration} [narration]
+   */
+  constructor(start, { commentary, tellsEveryRequest = false } = {}) {
+    this.#requests = new Requests(tellsEveryRequest);
+    this.#commentary = commentary;
     this.#start = start;
   }
 
@@ -76,7 +84,8 @@ export class Narrator {
   tell(event, before, world) {
     if (event.type === 'fault' && event.t === this.#start) return undefined;
     if (event.type === 'fault' && event.fault !== 'heal') this.#told.clear();
-    const sentence = this.#sentence(event, new Scene(before, world));
+    const scene = new Scene(before, world);
+    const sentence = this.#commentary?.(event, scene) ?? this.#sentence(event, scene);
     if (!sentence || (sentence.once && this.#told.has(sentence.once))) return undefined;
     if (sentence.once) this.#told.add(sentence.once);
     if (sentence.mark) this.#requests.resetExamples();

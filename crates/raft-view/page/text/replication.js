@@ -13,7 +13,7 @@ import { chip, entries, names, struckTile, tile } from '#text/words';
 const BACKLOG = SECOND;
 
 /** Returns the first entry that an append replaces. @param {EventOf<'append'>} event @param {Server} before */
-function replacedBy({ entries: [run] }, before) {
+export function replacedBy({ entries: [run] }, before) {
   const own = run && runAt(before, run.index);
   return own && own.term !== run.term ? { index: run.index, term: own.term } : undefined;
 }

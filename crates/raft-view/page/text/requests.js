@@ -34,6 +34,12 @@ export class Requests {
   #examples = new Map();
   /** Since when the rate is measured, the log's end then, and the rate told last. */
   #rate = { t: -Infinity, index: 0, told: 0 };
+  #tellsAll;
+
+  /** @param {boolean} tellsAll whether requests are told however closely they follow each other */
+  constructor(tellsAll) {
+    this.#tellsAll = tellsAll;
+  }
 
   /** Something notable has happened, after which requests are worth seeing again. */
   resetExamples() {
@@ -46,7 +52,7 @@ export class Requests {
     const [pause, examples] = [t - (this.#seen.get(kind) ?? -Infinity), this.#examples.get(kind) ?? 0];
     this.#seen.set(kind, t);
     const isExample = examples < EXAMPLES && pause >= OVERLAP && t - this.#lastTold >= EXAMPLE_SPACING;
-    if (pause < CALM && !isExample) return false;
+    if (pause < CALM && !isExample && !this.#tellsAll) return false;
     this.#examples.set(kind, examples + 1);
     this.#lastTold = t;
     return true;

@@ -1,0 +1,48 @@
+// What the reader can do with any running cluster: faults, writes, stories, replays and saving.
+
+/** @import {Cluster} from '#live/cluster' */
+/** @import {Shelf} from '#stories/guide' */
+import { attributeAt, element } from '#draw/dom';
+import { Faults } from '#live/faults';
+import { save } from '#live/save';
+import { WriteBox } from '#live/write';
+import { between } from '#model/sorted';
+import { Guide } from '#stories/guide';
+
+export class Panel {
+  #faults;
+  #writeBox;
+
+  /** @param {Cluster} cluster @param {Shelf[]} shelves */
+  constructor(cluster, shelves) {
+    this.#faults = new Faults(cluster);
+    this.#writeBox = new WriteBox(cluster);
+    this.guide = new Guide(cluster, shelves);
+    element('live').hidden = false;
+    element('save').hidden = false;
+    element('save').addEventListener('click', () => save(cluster.view.recording));
+    element('source').addEventListener(
+      'click',
+      (event) => attributeAt(event, 'data-election') === '' && replayElection(cluster),
+    );
+  }
+
+  draw() {
+    // A fault or a write from elsewhere would spoil a story, whose text also needs their room.
+    this.#faults.draw(!this.guide.isOpen);
+    this.#writeBox.draw(!this.guide.isOpen);
+    this.guide.draw();
+  }
+}
+
+/** Replays from what came just before the leader's candidacy, which is usually its cause. @param {Cluster} cluster */
+function replayElection(cluster) {
+  const leader = cluster.world.leader();
+  if (!leader?.candidacy) return;
+  const { max } = cluster.view.recording.timing;
+  const { t } = leader.candidacy;
+  const won = between(cluster.history.moments, t - 1, Infinity).find(
+    ({ mark }) => mark === `n${leader.id} leads term ${leader.term}`,
+  );
+  cluster.replay(t - 1.5 * max, (won?.t ?? t) + max);
+}

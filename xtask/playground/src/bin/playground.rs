@@ -1,0 +1,40 @@
+//! The steps of `cargo xtask playground` that need the workspace's crates, which xtask does not link.
+
+use std::io::{Write, stdout};
+use std::{env, fs};
+
+use anyhow::{Context, Result, bail};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use raftd_playground::Experiment;
+use serde_json::{Value, json};
+
+fn main() -> Result<()> {
+    let arguments: Vec<String> = env::args().skip(1).collect();
+    let output = match arguments.as_slice() {
+        [command, setup, actions] if command == "record" => record(setup, actions)?,
+        [command, module, mutants] if command == "page" => page(module, mutants)?,
+        _ => bail!("usage: playground record SETUP ACTION,ACTION.. | playground page MODULE.wasm MUTANTS.json"),
+    };
+    Ok(stdout().write_all(output.as_bytes())?)
+}
+
+/// Returns the events of an experiment, as JSON.
+fn record(setup: &str, actions: &str) -> Result<String> {
+    let mut experiment = Experiment::new(setup)?;
+    for action in actions.split(',') {
+        experiment.act(action).with_context(|| format!("cannot do {action}"))?;
+    }
+    Ok(serde_json::to_string(&experiment.report().events)?)
+}
+
+/// Returns the page with these two files in it.
+fn page(module: &str, mutants: &str) -> Result<String> {
+    let read = |path| fs::read(path).with_context(|| format!("cannot read {path}"));
+    let mut compressed = GzEncoder::new(Vec::new(), Compression::best());
+    compressed.write_all(&read(module)?)?;
+    let mutants: Value = serde_json::from_slice(&read(mutants)?)?;
+    Ok(raft_view::playground_page(&json!({ "module": STANDARD.encode(compressed.finish()?), "mutants": mutants })))
+}

@@ -1,0 +1,171 @@
+//! The faults of the links, and the time that a message takes.
+//!
+//! A cut link loses its messages in silence, as a broken cable does: neither server sees an error.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use anyhow::Result;
+use raft_core::{Body, Instant, NodeId};
+use raft_net::LinkKind;
+use raft_node::PeerMessage;
+use raft_node::testing::rig::Link;
+use raft_view::{Fault, Kind};
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
+use crate::action::{Direction, MessageKind};
+use crate::servers::{Servers, ensure_exists};
+
+/// A message takes this long, and up to [`JITTER_US`] more.
+const LATENCY: Duration = Duration::from_micros(400);
+const JITTER_US: u64 = 200;
+/// A connection takes no more messages than these. They pile up while their receiver is paused.
+const MAX_IN_FLIGHT: usize = 256;
+
+#[derive(Default)]
+pub(crate) struct Network {
+    seed: u64,
+    pub(crate) cut: BTreeSet<Direction>,
+    pub(crate) delays_ms: BTreeMap<Direction, u64>,
+    /// The kind of message of which a link loses the next.
+    pub(crate) dropping: BTreeMap<Direction, MessageKind>,
+    /// How many of the messages that the page draws have arrived.
+    pub(crate) arrivals: u64,
+}
+
+impl Network {
+    pub(crate) fn new(seed: u64) -> Self {
+        Self { seed, ..Self::default() }
+    }
+
+    pub(crate) fn cut(&mut self, servers: &mut Servers, directions: Vec<Direction>) -> Result<()> {
+        for direction in existing(servers, directions)? {
+            self.cut.insert(direction);
+            record(servers, direction, Fault::Cut, None);
+        }
+        self.lose_cut_messages(servers);
+        Ok(())
+    }
+
+    pub(crate) fn delay(&mut self, servers: &mut Servers, ms: u64, directions: Vec<Direction>) -> Result<()> {
+        for direction in existing(servers, directions)? {
+            self.delays_ms.insert(direction, ms);
+            record(servers, direction, Fault::Delay, Some(ms));
+        }
+        Ok(())
+    }
+
+    pub(crate) fn drop_next(&mut self, servers: &Servers, kind: MessageKind, directions: Vec<Direction>) -> Result<()> {
+        let directions = existing(servers, directions)?;
+        self.dropping.extend(directions.into_iter().map(|direction| (direction, kind)));
+        Ok(())
+    }
+
+    /// Without any direction, heals all.
+    pub(crate) fn heal(&mut self, servers: &mut Servers, directions: Vec<Direction>) -> Result<()> {
+        let mut directions = BTreeSet::from_iter(existing(servers, directions)?);
+        if directions.is_empty() {
+            directions.extend(self.cut.iter().chain(self.delays_ms.keys()).chain(self.dropping.keys()));
+        }
+        for direction in directions {
+            self.cut.remove(&direction);
+            self.delays_ms.remove(&direction);
+            self.dropping.remove(&direction);
+            record(servers, direction, Fault::Heal, None);
+        }
+        Ok(())
+    }
+
+    /// Reports to the others that the process of `id` has ended, as the kernel of its host would.
+    pub(crate) fn refuse_connections(&self, servers: &mut Servers, id: NodeId) {
+        for other in self.neighbours(servers, id) {
+            servers.with(other, |replica, now| replica.handle_gone(now, id));
+        }
+    }
+
+    /// Reports to the others that their links to the new process of `id` are up.
+    pub(crate) fn accept_connections(&self, servers: &mut Servers, id: NodeId) {
+        for other in self.neighbours(servers, id) {
+            for kind in [LinkKind::Control, LinkKind::Bulk] {
+                servers.with(other, |replica, now| replica.handle_link_up(now, id, kind, String::new()));
+            }
+        }
+    }
+
+    fn neighbours(&self, servers: &Servers, id: NodeId) -> Vec<NodeId> {
+        let is_linked = |other| !self.cut.contains(&(id, other)) && !self.cut.contains(&(other, id));
+        servers.awake().filter(|other| *other != id && is_linked(*other)).collect()
+    }
+
+    /// Handles what the servers have sent since the last call.
+    pub(crate) fn take_over(&self, servers: &mut Servers) {
+        self.lose_cut_messages(servers);
+        let full = servers.in_flight().filter(|(_, sent)| sent.len() >= MAX_IN_FLIGHT);
+        servers.full = full.map(|(link, _)| (link.from, link.to)).collect();
+    }
+
+    fn lose_cut_messages(&self, servers: &mut Servers) {
+        let links = servers.in_flight().map(|(link, _)| link);
+        let cut: Vec<Link> = links.filter(|link| self.cut.contains(&(link.from, link.to))).collect();
+        for link in cut {
+            while servers.peek(link).is_some() {
+                servers.lose(link);
+            }
+        }
+    }
+
+    /// When the first item of each connection arrives.
+    pub(crate) fn next_arrivals(&self, servers: &Servers) -> impl Iterator<Item = (Instant, Link)> {
+        let open = servers.in_flight().filter(|(link, _)| !servers.paused.contains(&link.to));
+        open.filter_map(|(link, mut sent)| Some((self.arrival(link, sent.next()?), link)))
+    }
+
+    fn arrival(&self, link: Link, sent: Instant) -> Instant {
+        // A hash gives the same answer however often it is asked.
+        let message = [link.from.as_u64(), link.to.as_u64(), sent.0].map(u64::to_le_bytes);
+        let jitter_us = xxh3_64_with_seed(message.as_flattened(), self.seed) % JITTER_US;
+        let delay_ms = self.delays_ms.get(&(link.from, link.to)).copied().unwrap_or(0);
+        sent.after(LATENCY + Duration::from_micros(jitter_us) + Duration::from_millis(delay_ms))
+    }
+
+    /// Delivers the first item of a connection, unless it is to be dropped.
+    pub(crate) fn deliver(&mut self, servers: &mut Servers, link: Link) {
+        let direction = (link.from, link.to);
+        let message = servers.peek(link);
+        let dropped = self.dropping.get(&direction).zip(message.as_ref());
+        if let Some(fault) = dropped.and_then(|(kind, message)| fault_of_dropping(*kind, message)) {
+            self.dropping.remove(&direction);
+            record(servers, direction, fault, None);
+            return servers.lose(link);
+        }
+        let is_drawn = matches!(
+            message,
+            Some(PeerMessage::Raft(_) | PeerMessage::Forward { .. } | PeerMessage::ForwardReply { .. })
+        );
+        self.arrivals += u64::from(is_drawn);
+        servers.deliver(link);
+    }
+}
+
+/// `None` unless the message is of that kind.
+fn fault_of_dropping(kind: MessageKind, message: &PeerMessage) -> Option<Fault> {
+    let PeerMessage::Raft(message) = message else { return None };
+    match (kind, &message.body) {
+        (MessageKind::Heartbeat, Body::Heartbeat { .. }) => Some(Fault::DropHeartbeat),
+        (MessageKind::Append, Body::AppendEntries { entries, .. }) if !entries.is_empty() => Some(Fault::DropAppend),
+        (MessageKind::Ack, Body::AppendEntriesReply(_)) => Some(Fault::DropAck),
+        _ => None,
+    }
+}
+
+fn existing(servers: &Servers, directions: Vec<Direction>) -> Result<Vec<Direction>> {
+    for (from, to) in &directions {
+        ensure_exists(servers, *from)?;
+        ensure_exists(servers, *to)?;
+    }
+    Ok(directions)
+}
+
+fn record(servers: &mut Servers, (from, to): Direction, fault: Fault, ms: Option<u64>) {
+    servers.program.recording.push(servers.now, from, Kind::Fault { fault, peer: Some(to.as_u64()), ms });
+}
