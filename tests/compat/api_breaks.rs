@@ -25,6 +25,7 @@ pub trait Codec: std::fmt::Debug { fn hint<'a>(&self, _names: impl Iterator<Item
 pub struct Empty {}
 impl From<&Entry> for Empty { fn from(_: &Entry) -> Self { Self {} } }
 pub fn open(path: &str) -> Option<Log<u8>> { let _ = path; None }
+pub fn restore<D: Disk>(_path: impl AsRef<str>) {}
 pub mod limits { pub const MOST: u64 = 7; }
 pub use limits::MOST;
 "#;
@@ -34,6 +35,7 @@ const BREAKS: &[(&str, &str)] = &[
     ("pub fn open(", "pub fn open_log("),
     ("pub fn open(path: &str)", "pub fn open(path: &str, _: u8)"),
     ("pub fn range(&self, from: usize", "pub fn range(&self, from: u32"),
+    ("restore<D: Disk>", "restore"),
     ("pub const fn new", "pub fn new"),
     ("pub term: u64 }", "pub term: u64, pub size: u64 }"),
     ("Leader,", "Leader, Candidate,"),

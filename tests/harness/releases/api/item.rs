@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rustdoc_types::{
-    Attribute, Crate, Enum, Function, GenericParamDef, Generics, Id, Impl, Item, ItemEnum, Struct, StructKind, Trait,
-    Type, Variant, VariantKind, Visibility,
+    Attribute, Crate, Enum, Function, GenericParamDef, GenericParamDefKind, Generics, Id, Impl, Item, ItemEnum, Struct,
+    StructKind, Trait, Type, Variant, VariantKind, Visibility,
 };
 
 use super::names::{Names, Public, public};
@@ -222,7 +222,7 @@ impl<'a> Keep<'a> {
         });
         let inputs = inputs.collect::<Option<Vec<_>>>()?.join(", ");
         let arguments: Vec<String> = (0..sig.inputs.len()).map(|place| format!("a{place}")).collect();
-        let body = format!("{callee}({})", arguments.join(", "));
+        let body = format!("{callee}{}({})", turbofish(generics), arguments.join(", "));
         let line = line(&scope, &format!("({inputs}) -> {output}"), &body);
         Some(if header.is_const { format!("const {line}") } else { line })
     }
@@ -373,6 +373,18 @@ impl<'a> Keep<'a> {
              impl<{declared}> {name} for Mine<{associated}> where Self: {supertraits} {{ {items}}} }};"
         ))
     }
+}
+
+/// The generic arguments of a call. A program may write them, and must if the signature does not determine them.
+fn turbofish(generics: &Generics) -> String {
+    let can_be_written = |parameter: &&GenericParamDef| match parameter.kind {
+        GenericParamDefKind::Lifetime { .. } => false,
+        GenericParamDefKind::Type { is_synthetic, .. } => !is_synthetic,
+        GenericParamDefKind::Const { .. } => true,
+    };
+
+    let names: Vec<&str> = generics.params.iter().filter(can_be_written).map(|parameter| &*parameter.name).collect();
+    if names.is_empty() { String::new() } else { format!("::<{}>", names.join(", ")) }
 }
 
 /// A path with its own parameters as arguments.
