@@ -15,3 +15,7 @@ mod release_8fe6092;
 #[rustfmt::skip]
 #[path = "releases/87efcc7/api.rs"]
 mod release_87efcc7;
+
+#[rustfmt::skip]
+#[path = "releases/aa91de5/api.rs"]
+mod release_aa91de5;
