@@ -4,3 +4,4 @@
 mod api;
 mod api_breaks;
 mod data_and_commands;
+mod machines;

@@ -8,7 +8,7 @@ use std::process::{Command, ExitCode, Output, Stdio};
 use anyhow::{Context, Result, bail, ensure};
 use raftd_local::cargo::{build, cargo, target_directory, workspace_root};
 
-use crate::program::{remove_folder, run_program};
+use crate::program::{remove_folder, run_program, succeed};
 
 /// The folder of the recorded releases. Each has a folder in it that is named after its commit.
 const RELEASES: &str = "tests/compat/releases";
@@ -20,6 +20,9 @@ const PROGRAMS: [&str; 2] = ["raftd", "raftctl"];
 
 /// The files that record a release's formats: the fixtures of its tests, and the seeds of its fuzz targets.
 const FORMATS: [&str; 2] = ["crates/*/tests/it/golden/*", "tests/fuzz/corpus/*/seed-*"];
+
+/// The program that records a typed and a durable machine with the `raft-node` of a release.
+const MACHINES: &str = "tests/compat/machines";
 
 #[derive(clap::Args)]
 pub(crate) struct Arguments {
@@ -57,14 +60,39 @@ fn record(from: &str) -> Result<ExitCode> {
     ensure!(!has_programs(from), "--record needs a commit, which names the folder of the release");
     let commit = resolve(from)?;
     let name: String = commit.chars().take(NAME_DIGITS).collect();
-    let (programs, documented) = (build_release(&commit)?, document(&commit)?);
-    let arguments = ["record".to_owned(), argument(&programs)?, name.clone(), argument(&documented.join("build/doc"))?];
+    let folder = workspace_root().join(RELEASES).join(&name);
+
+    let programs = build_release(&commit)?;
+    let scratch = document(&commit)?;
+    let arguments = ["record".to_owned(), argument(&programs)?, name, argument(&scratch.join("build/doc"))?];
     let code = run_program("test", "raftd-tests", "upgrade", &arguments)?;
-    if code == ExitCode::SUCCESS {
-        remove_folder(&documented)?;
-        extract(&commit, &FORMATS, &workspace_root().join(RELEASES).join(name).join("formats"))?;
+    if code != ExitCode::SUCCESS {
+        return Ok(code);
     }
-    Ok(code)
+
+    extract(&commit, &FORMATS, &folder.join("formats"))?;
+    record_machines(&commit, &scratch, &folder.join("machines"))?;
+    remove_folder(&scratch)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Lets [`MACHINES`] write `folder`, unless it exists: recorded data never changes.
+fn record_machines(commit: &str, scratch: &Path, folder: &Path) -> Result<()> {
+    if folder.exists() {
+        return Ok(());
+    }
+
+    // As a program of the release's own crate, it needs no manifest and gets the release's locked dependencies.
+    let mut command = cargo_of(commit, scratch)?;
+    let programs = scratch.join("source/crates/raft-node/src/bin");
+    fs::create_dir_all(&programs).with_context(|| format!("cannot create {}", programs.display()))?;
+    succeed(Command::new("cp").arg("-R").arg(workspace_root().join(MACHINES)).arg(programs))?;
+
+    // An interrupted run must not pass for a recording.
+    let unfinished = folder.with_extension("unfinished");
+    remove_folder(&unfinished)?;
+    succeed(command.args(["run", "--locked", "-p", "raft-node", "--bin", "machines", "--"]).arg(&unfinished))?;
+    fs::rename(&unfinished, folder).with_context(|| format!("cannot rename {}", unfinished.display()))
 }
 
 /// The commits of the recorded releases.
@@ -181,7 +209,7 @@ mod tests {
     #[test]
     fn upgrades_start_from_every_release() {
         let releases = recorded_releases().unwrap();
-        for commit in ["6d72e9b", "ed48b78", "8fe6092", "87efcc7"] {
+        for commit in ["6d72e9b", "ed48b78", "8fe6092", "87efcc7", "aa91de5"] {
             assert!(releases.iter().any(|name| name == commit), "{commit} is not among {releases:?}");
         }
     }

@@ -23,7 +23,7 @@ use crate::programs::Programs;
 
 pub use commands::untried_flags;
 pub use scenarios::record;
-pub use session::{Session, run_shell};
+pub use session::{Session, copy, run_shell};
 pub use transcript::{Output, Transcript};
 
 /// The file beside the data, with the commands and their output.

@@ -223,7 +223,10 @@ pub fn run_shell(programs: &Programs, endpoints: &str, folder: &Path, command: &
 }
 
 /// Copies the files and folders in `from` into the folder `to`.
-pub(super) fn copy(from: &Path, to: &Path) {
+///
+/// # Panics
+/// If one cannot be copied.
+pub fn copy(from: &Path, to: &Path) {
     std::fs::create_dir_all(to).unwrap_or_else(|error| panic!("{}: {error}", to.display()));
     for path in super::entries(from) {
         let copied = to.join(path.file_name().expect("a listed file has a name"));
