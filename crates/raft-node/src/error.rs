@@ -5,8 +5,8 @@ use std::io;
 use raft_core::{ClusterId, LogIndex, LogPosition};
 use raft_storage::{OpenError, SnapshotError, WriteError};
 
-use crate::durable_machine::MachineError;
 use crate::machine::RestoreError;
+use crate::machine::durable::machine::MachineError;
 
 /// Why a node cannot start.
 #[derive(Debug, thiserror::Error)]

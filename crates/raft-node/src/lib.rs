@@ -61,75 +61,48 @@
 // The replica and the test cluster also compile for WebAssembly, which has no sockets, files or threads.
 #![cfg_attr(not(unix), allow(dead_code, unused_imports, reason = "the Unix parts use them"))]
 
-mod answer;
-#[cfg(unix)]
-mod backup;
-mod caller;
-mod committed;
+mod api;
+mod compat;
 mod config;
-mod counters;
-mod durable;
-mod durable_machine;
-mod durable_snapshot;
+mod disk;
 mod error;
-mod event;
-#[cfg(unix)]
-mod event_loop;
-mod feature_levels;
-mod former_names;
-mod handle;
-mod handshake_rules;
 mod io;
-mod jobs;
-mod leadership;
-mod logging;
 mod machine;
-pub mod metrics;
-mod metrics_collector;
-mod monotonic_clock;
-#[cfg(unix)]
-mod node;
-mod open_session;
-mod os_random;
-mod peer_message;
-mod read_queue;
-mod recorder;
+mod messages;
+mod observe;
 mod replica;
 mod server;
-mod service;
-mod small;
-#[cfg(unix)]
-mod startup;
 pub mod testing;
-mod typed;
 
 /// Runs the example of the README as a test.
 #[cfg(doctest)]
 #[doc = include_str!("../README.md")]
 struct Readme;
 
-pub use answer::{Answer, CopyCursor, Failure, Leadership, MAX_COMMAND_BYTES, Members, StateCopy};
 #[cfg(unix)]
-pub use backup::{BackupError, Recovery, recover, restore};
-pub use caller::Caller;
-pub use committed::Committed;
+pub use api::backup::{BackupError, Recovery, recover, restore};
+pub use api::call::RequestId;
+pub use api::handle::Handle;
+#[cfg(unix)]
+pub use api::node::Node;
 pub use config::{Limits, NodeConfig};
-pub use counters::Counters;
-pub use durable::Durable;
-pub use durable_machine::{DurableMachine, MachineError, Mark};
 pub use error::{NodeError, RestoreFailure, StartError};
-pub use event::{CatchUp, NodeEvent};
-pub use feature_levels::FeatureLevels;
-pub use handle::Handle;
-pub use handshake_rules::{ConnectionId, Serves};
-pub use io::client_handle::{ClientSlot, ClientSlots};
+pub use io::net::client_handle::{ClientSlot, ClientSlots};
 #[cfg(unix)]
-pub use io::listeners::Listeners;
+pub use io::net::listeners::Listeners;
 #[cfg(unix)]
-pub use io::network::{Gate, Incoming, Network, Routed, Router};
+pub use io::net::network::{Gate, Incoming, Network, Routed, Router};
+pub use machine::committed::Committed;
+pub use machine::durable::Durable;
+pub use machine::durable::machine::{DurableMachine, MachineError, Mark};
+pub use machine::feature_levels::FeatureLevels;
+pub use machine::small::{Small, SmallMachine};
+pub use machine::typed::{App, CallError, Typed};
 pub use machine::{RestoreError, StateMachine};
-#[cfg(unix)]
-pub use node::Node;
+pub use messages::answer::{Answer, CopyCursor, Failure, Leadership, MAX_COMMAND_BYTES, Members, StateCopy};
+pub use observe::counters::Counters;
+pub use observe::event::{CatchUp, NodeEvent};
+pub use observe::metrics;
 pub use raft_core::{ChangeRefusal, ClusterTime, Effect, LogIndex, LogPosition, MemberRole, NodeId, RoleName, Term};
 #[doc(hidden)]
 pub use replica::LeadershipHold;
@@ -139,30 +112,30 @@ pub use replica::{
     IMMEDIATELY, LeaderChange, LevelBlocked, LevelBlockedReason, LogRead, LogReadDone, MemberRequest, MemberStatus,
     Replica, Status,
 };
-pub use service::{Access, NoClients, Replies, Service};
-pub use small::{Small, SmallMachine};
-pub use typed::{App, CallError, RequestId, Typed};
+pub use server::caller::Caller;
+pub use server::handshake_rules::{ConnectionId, Serves};
+pub use server::service::{Access, NoClients, Replies, Service};
 
 // Only for drivers that supply their own I/O, such as the simulator, and for tools that read a stopped node's files.
 #[doc(hidden)]
 pub use {
-    durable_machine::SharedMachine,
-    handshake_rules::HandshakeView,
-    io::log_writer::DiskQueue,
-    io::snapshot_worker::{SnapshotWorker, restore_machine},
-    jobs::{DiskCompletion, DiskJob, SnapshotDone, SnapshotJob},
+    disk::jobs::{DiskCompletion, DiskJob, SnapshotDone, SnapshotJob},
+    disk::queue::DiskQueue,
+    disk::snapshot_worker::{SnapshotWorker, restore_machine},
+    machine::durable::machine::SharedMachine,
+    machine::typed::EncodedReply,
     machine::{Need, check_covered},
-    peer_message::{FormationRecord, FormationState, ForwardRefusal, PeerMessage, PeerMessageError},
+    messages::peer::{FormationRecord, FormationState, ForwardRefusal, PeerMessage, PeerMessageError},
     replica::{Inquiry, Outputs, PeerIdentity, ReplicaConfig},
+    server::handshake_rules::HandshakeView,
+    server::service::Waiter,
     server::{Actions, Randomness, RecoveredServer, Server},
-    service::Waiter,
-    typed::EncodedReply,
 };
 
 // Names of earlier releases.
 #[allow(deprecated, reason = "they are for earlier programs")]
 #[doc(hidden)]
 pub use {
-    former_names::{DiskDone, Orders, StatePlace, View},
+    compat::former_names::{DiskDone, Orders, StatePlace, View},
     raft_core::Standing,
 };

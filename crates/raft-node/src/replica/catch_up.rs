@@ -7,7 +7,7 @@ use std::time::Duration;
 use raft_core::{Instant, LogIndex, LogPosition, NodeId, Raft, Term};
 
 use super::shared::Shared;
-use crate::event::{CatchUp, NodeEvent};
+use crate::observe::event::{CatchUp, NodeEvent};
 
 /// How often a leader looks at its followers. One that lacks what was committed at the last look is behind.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);

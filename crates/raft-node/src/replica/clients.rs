@@ -8,9 +8,9 @@ use raft_core::{Input, Instant, LogIndex, LogPosition, NodeId, Term};
 use super::pending::{self, Kind, NEVER, RequestId, Requester};
 use super::requests::Route;
 use super::{MemberRequest, Replica};
-use crate::answer::{Answer, CopyCursor, Failure};
 use crate::machine::StateMachine;
-use crate::recorder::Observation;
+use crate::messages::answer::{Answer, CopyCursor, Failure};
+use crate::observe::recorder::Observation;
 
 /// How often deadlines are checked.
 const EXPIRY_INTERVAL: Duration = Duration::from_millis(50);

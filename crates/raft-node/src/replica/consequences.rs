@@ -4,10 +4,10 @@ use raft_core::{Effect, Message, NodeId, Raft, Term, Write};
 
 use super::Replica;
 use super::shared::{Consequence, LeadershipState};
-use crate::event::NodeEvent;
-use crate::jobs::{DiskJob, SnapshotJob};
+use crate::disk::jobs::{DiskJob, SnapshotJob};
 use crate::machine::StateMachine;
-use crate::peer_message::PeerMessage;
+use crate::messages::peer::PeerMessage;
+use crate::observe::event::NodeEvent;
 
 impl<M: StateMachine, W> Replica<M, W> {
     /// Handles the results of the steps so far, and of the steps that follow from them.

@@ -13,9 +13,9 @@ use std::time::Duration;
 use raft_core::{Configuration, Input, Instant, NodeId};
 
 use super::shared::Shared;
-use crate::answer::Failure;
-use crate::event::NodeEvent;
-use crate::peer_message::PeerMessage;
+use crate::messages::answer::Failure;
+use crate::messages::peer::PeerMessage;
+use crate::observe::event::NodeEvent;
 
 /// How often a full disk is announced.
 const ANNOUNCE_INTERVAL: Duration = Duration::from_secs(1);

@@ -15,12 +15,12 @@ use raft_core::{Configuration, Entry, Instant, LogIndex, LogPosition, NodeId, Pa
 
 use super::Replica;
 use super::shared::{Formed, Shared};
-use crate::committed::Committed;
-use crate::durable_machine::Mark;
+use crate::disk::jobs::{MachineDone, MachineJob, Resumption, SnapshotDone};
 use crate::error::StartError;
-use crate::event::NodeEvent;
-use crate::jobs::{MachineDone, MachineJob, Resumption, SnapshotDone};
 use crate::machine::StateMachine;
+use crate::machine::committed::Committed;
+use crate::machine::durable::machine::Mark;
+use crate::observe::event::NodeEvent;
 
 /// The most entries in a batch, and the size at which it ends. Readers wait for the batch that is being applied.
 const MAX_BATCH_ENTRIES: usize = 1_024;

@@ -12,8 +12,8 @@ use raft_storage::{Disk, LogReader, OpenError};
 use super::Replica;
 use super::log_copy::MAX_COPY_READS;
 use super::shared::{Formed, Shared};
-use crate::event::NodeEvent;
 use crate::machine::StateMachine;
+use crate::observe::event::NodeEvent;
 
 /// The usual size of a read.
 const READ_BYTES: usize = 1 << 20;

@@ -3,7 +3,7 @@
 use raft_core::{NodeId, Reason, RoleName, Term};
 
 use super::shared::Shared;
-use crate::peer_message::PeerMessage;
+use crate::messages::peer::PeerMessage;
 
 /// The last change of leader.
 #[derive(Clone, Debug, PartialEq, Eq)]

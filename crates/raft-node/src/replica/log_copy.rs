@@ -10,7 +10,7 @@ use raft_storage::Retention;
 
 use super::Replica;
 use super::shared::Shared;
-use crate::jobs::DiskJob;
+use crate::disk::jobs::DiskJob;
 use crate::machine::StateMachine;
 
 /// An answer ends with the entry that makes it this large.

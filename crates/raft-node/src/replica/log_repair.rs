@@ -26,7 +26,7 @@ use raft_core::{Body, Entry, Input, Instant, LogIndex, LogPosition, Message, Nod
 
 use super::evicted::Evicted;
 use super::shared::Shared;
-use crate::peer_message::{MAX_HEADER_BYTES, PeerMessage};
+use crate::messages::peer::{MAX_HEADER_BYTES, PeerMessage};
 
 /// How often a server asks for preceding entries, or for the commit index.
 const ASK_INTERVAL: Duration = Duration::from_millis(200);

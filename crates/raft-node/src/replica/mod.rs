@@ -68,13 +68,13 @@ use self::shared::{Formed, Shared};
 use self::snapshot::Snapshots;
 use self::state_check::StateCheck;
 pub use self::status::{MemberStatus, Status};
-use crate::answer::{Answer, Failure};
+use crate::disk::jobs::{DiskCompletion, DiskJob, SnapshotDone, SnapshotJob};
 use crate::error::StartError;
-use crate::event::NodeEvent;
-use crate::jobs::{DiskCompletion, DiskJob, SnapshotDone, SnapshotJob};
 use crate::machine::{Need, StateMachine};
-use crate::peer_message::PeerMessage;
-use crate::recorder::{Observation, Recorder};
+use crate::messages::answer::{Answer, Failure};
+use crate::messages::peer::PeerMessage;
+use crate::observe::event::NodeEvent;
+use crate::observe::recorder::{Observation, Recorder};
 
 /// How much work a slice of a command does ([`StateMachine::last_effort`]), and how much is read in one iteration of the
 /// event loop: a few milliseconds each.

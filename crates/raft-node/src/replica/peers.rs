@@ -10,11 +10,11 @@ use super::pending::Requester;
 use super::requests::Route;
 use super::shared::Formed;
 use super::{Claim, Inquiry, PeerIdentity, Replica, formation};
-use crate::answer::{Answer, Failure};
-use crate::feature_levels::FeatureLevels;
 use crate::machine::StateMachine;
-use crate::peer_message::PeerMessage;
-use crate::recorder::Observation;
+use crate::machine::feature_levels::FeatureLevels;
+use crate::messages::answer::{Answer, Failure};
+use crate::messages::peer::PeerMessage;
+use crate::observe::recorder::Observation;
 
 impl<M: StateMachine, W> Replica<M, W> {
     /// Handles a message from a peer. The handshake has checked that the peer is of this cluster or may want to join.

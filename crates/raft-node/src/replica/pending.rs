@@ -6,8 +6,8 @@
 use raft_core::{Instant, NodeId};
 use slotmap::{Key, KeyData, SlotMap};
 
-use crate::answer::Answer;
-use crate::peer_message::PeerMessage;
+use crate::messages::answer::Answer;
+use crate::messages::peer::PeerMessage;
 
 /// The maximum number of pending reads.
 pub(crate) const MAX_PENDING_READS: usize = 65_536;

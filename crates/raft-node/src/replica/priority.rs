@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use raft_core::{Instant, LogIndex, Member, MemberRole, NodeId, Raft, Term};
 
 use super::shared::Shared;
-use crate::event::NodeEvent;
+use crate::observe::event::NodeEvent;
 
 /// The priority of a server that is given none, and of one whose version has none.
 const DEFAULT_PRIORITY: u8 = 1;

@@ -10,8 +10,8 @@ use raft_core::{Instant, LogIndex, LogPosition};
 use raft_storage::{Corruption, ScrubOutcome};
 
 use super::shared::Shared;
-use crate::event::NodeEvent;
-use crate::jobs::DiskJob;
+use crate::disk::jobs::DiskJob;
+use crate::observe::event::NodeEvent;
 
 /// The maximum read rate.
 const BYTES_PER_SECOND: u64 = 4 << 20;

@@ -16,12 +16,12 @@ use super::ReplicaConfig;
 use super::cluster_clock::ClusterClock;
 use super::hold::{Delayed, Holds};
 use super::pending::RequestId;
-use crate::answer::{Answer, Failure, Leadership};
-use crate::counters::Counters;
-use crate::event::NodeEvent;
-use crate::jobs::DiskJob;
-use crate::peer_message::PeerMessage;
-use crate::recorder::{Describe, Observation, Recorder, Subject};
+use crate::disk::jobs::DiskJob;
+use crate::messages::answer::{Answer, Failure, Leadership};
+use crate::messages::peer::PeerMessage;
+use crate::observe::counters::Counters;
+use crate::observe::event::NodeEvent;
+use crate::observe::recorder::{Describe, Observation, Recorder, Subject};
 
 /// A formed cluster (rule 2).
 #[derive(Debug)]

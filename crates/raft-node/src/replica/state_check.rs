@@ -21,8 +21,8 @@ use std::time::Duration;
 use raft_core::{Configuration, Input, Instant, LogIndex, NodeId, PeerIdentity};
 
 use super::shared::Shared;
-use crate::event::NodeEvent;
-use crate::peer_message::PeerMessage;
+use crate::messages::peer::PeerMessage;
+use crate::observe::event::NodeEvent;
 
 /// How long a leader without a usable state waits between two attempts to transfer its leadership.
 const TRANSFER_PAUSE: Duration = Duration::from_secs(1);

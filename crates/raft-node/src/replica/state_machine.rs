@@ -9,12 +9,12 @@ use super::durable::DurableState;
 use super::shared::Formed;
 use super::state_check::Finding;
 use super::{REPLY_BYTES_PER_EFFORT, Replica, snapshot};
-use crate::answer::Failure;
-use crate::event::NodeEvent;
-use crate::jobs::{SnapshotDone, SnapshotJob};
+use crate::disk::jobs::{SnapshotDone, SnapshotJob};
 use crate::machine::StateMachine;
-use crate::peer_message::{PeerMessage, STREAMED_CHUNKS_VERSION};
-use crate::recorder::Observation;
+use crate::messages::answer::Failure;
+use crate::messages::peer::{PeerMessage, STREAMED_CHUNKS_VERSION};
+use crate::observe::event::NodeEvent;
+use crate::observe::recorder::Observation;
 
 /// More than the cache misses that a processor waits for at once; few enough for their memory to stay in its nearest cache.
 const PREFETCHED_ENTRIES: u64 = 32;

@@ -11,12 +11,12 @@ use super::hold::LeadershipHold;
 use super::membership::is_unconfigured;
 use super::shared::Formed;
 use super::{LeaderChange, LevelBlocked, MAX_PENDING_READS, Replica, log_repair};
-use crate::answer::Members;
-use crate::counters::Counters;
-use crate::event::CatchUp;
-use crate::feature_levels::FeatureLevels;
 use crate::machine::StateMachine;
-use crate::metrics::Limit;
+use crate::machine::feature_levels::FeatureLevels;
+use crate::messages::answer::Members;
+use crate::observe::counters::Counters;
+use crate::observe::event::CatchUp;
+use crate::observe::metrics::Limit;
 
 /// The status of a member.
 #[derive(Clone, Debug, PartialEq, Eq)]

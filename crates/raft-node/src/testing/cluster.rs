@@ -14,9 +14,9 @@ use super::observer::{Observer, departure};
 use super::oracle::NewMachine;
 use super::rig::Rig;
 use super::violation::{Finding, Violation, ViolationKind};
-use crate::answer::{Answer, Failure};
 use crate::machine::StateMachine;
-use crate::service::Waiter;
+use crate::messages::answer::{Answer, Failure};
+use crate::server::service::Waiter;
 
 /// The timeout of a proposal.
 const TIMEOUT: Duration = Duration::from_secs(5);

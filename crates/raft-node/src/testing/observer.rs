@@ -10,10 +10,10 @@ use super::oracle::{NewMachine, Oracle, shown};
 use super::recording::Recording;
 use super::rig::{Probe, Program, ReplicaOf, ServerOf};
 use super::violation::{Finding, ViolationKind};
-use crate::answer::Answer;
 use crate::error::NodeError;
-use crate::event::NodeEvent;
 use crate::machine::StateMachine;
+use crate::messages::answer::Answer;
+use crate::observe::event::NodeEvent;
 use crate::server::Actions;
 
 pub(super) struct Observer<M> {

@@ -11,8 +11,8 @@ use raft_core::{ClusterId, Entry, LogIndex, Payload};
 use super::host::Host;
 use super::specimen::{self, Fingerprint, Item};
 use super::violation::{Finding, ViolationKind};
-use crate::durable_machine::{MachineError, Mark};
 use crate::machine::StateMachine;
+use crate::machine::durable::machine::{MachineError, Mark};
 
 /// A snapshot is restored after so many entries.
 const SNAPSHOT_INTERVAL: u64 = 7;
@@ -197,7 +197,7 @@ fn are_different(one: Fingerprint, other: Fingerprint) -> bool {
 /// The values of a typed machine are decoded.
 pub(super) fn shown(bytes: &Bytes) -> String {
     let cut = || format!("{:?}", bytes.slice(..bytes.len().min(SHOWN_BYTES)));
-    crate::typed::describe(bytes).filter(|text| text.len() <= SHOWN_BYTES).unwrap_or_else(cut)
+    crate::machine::typed::describe(bytes).filter(|text| text.len() <= SHOWN_BYTES).unwrap_or_else(cut)
 }
 
 fn failed(error: MachineError) -> Finding {

@@ -4,9 +4,9 @@ use bytes::Bytes;
 use raft_core::{Entry, Payload};
 use xxhash_rust::xxh3::Xxh3;
 
-use crate::committed::Committed;
-use crate::durable_machine::{Export, MachineError, Mark, SharedMachine};
-use crate::durable_snapshot::{export_chunks, import_chunks};
+use crate::machine::committed::Committed;
+use crate::machine::durable::machine::{Export, MachineError, Mark, SharedMachine};
+use crate::machine::durable::snapshot::{export_chunks, import_chunks};
 use crate::machine::{Need, StateMachine, check_covered};
 
 /// Small, so that a small state takes several chunks.

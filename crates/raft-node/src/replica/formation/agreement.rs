@@ -21,7 +21,7 @@ use std::collections::BTreeMap;
 use raft_core::{ClusterId, Configuration, DiskId, Member, NodeId};
 use raft_storage::Formation;
 
-use crate::peer_message::{FormationRecord, FormationState};
+use crate::messages::peer::{FormationRecord, FormationState};
 
 /// A server's part in the agreement.
 #[derive(Debug)]

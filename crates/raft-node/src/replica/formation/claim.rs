@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use raft_core::{ClusterId, Instant, NodeId};
 
-use crate::event::NodeEvent;
+use crate::observe::event::NodeEvent;
 use crate::replica::shared::{Formed, Shared};
 
 /// The least of [`claim_wait`]. Former peers that are near dial a server several times in this period.

@@ -17,9 +17,9 @@ pub(super) use self::claim::Contest;
 pub(crate) use self::claim::TERM_JUMP;
 pub use self::claim::{CLAIM_WAIT, Claim, claim_wait};
 use super::shared::{Formed, Shared};
-use crate::event::NodeEvent;
-use crate::jobs::DiskJob;
-use crate::peer_message::{FormationRecord, FormationState, PeerMessage};
+use crate::disk::jobs::DiskJob;
+use crate::messages::peer::{FormationRecord, FormationState, PeerMessage};
+use crate::observe::event::NodeEvent;
 
 /// How often a server that has not formed sends its state.
 const ANNOUNCE_INTERVAL: Duration = Duration::from_millis(50);

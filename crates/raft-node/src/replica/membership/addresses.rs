@@ -14,7 +14,7 @@ use raft_core::{Member, MemberChange, NodeId, RoleName};
 
 use super::Membership;
 use super::inquiry::Found;
-use crate::event::NodeEvent;
+use crate::observe::event::NodeEvent;
 use crate::replica::shared::Shared;
 
 /// What this server knows about addresses besides the configuration and its list.

@@ -16,7 +16,7 @@ use raft_core::{
 
 use super::Membership;
 use super::inquiry::Found;
-use crate::answer::{Answer, Failure, Members};
+use crate::messages::answer::{Answer, Failure, Members};
 use crate::replica::pending::RequestId;
 use crate::replica::shared::Shared;
 

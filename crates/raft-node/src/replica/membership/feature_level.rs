@@ -18,8 +18,8 @@ use raft_core::{
 use raft_net::Announcement;
 
 use super::Membership;
-use crate::event::NodeEvent;
-use crate::feature_levels::FeatureLevels;
+use crate::machine::feature_levels::FeatureLevels;
+use crate::observe::event::NodeEvent;
 use crate::replica::shared::Shared;
 
 /// The maximum number of disks whose announcements are kept: those of the largest configuration, and as many others.

@@ -14,8 +14,8 @@ use std::time::Duration;
 use raft_core::{Configuration, Member, MemberChange, NodeId, PeerIdentity, Raft, RoleName};
 
 use super::Membership;
-use crate::event::NodeEvent;
-use crate::peer_message::PeerMessage;
+use crate::messages::peer::PeerMessage;
+use crate::observe::event::NodeEvent;
 use crate::replica::shared::{Formed, Shared};
 
 /// How long a member must have been silent before another disk with its node ID replaces it automatically. A volume

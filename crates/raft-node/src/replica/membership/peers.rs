@@ -11,8 +11,8 @@ use std::time::Duration;
 use raft_core::{DiskId, Instant, NodeId, PeerIdentity};
 
 use super::Membership;
-use crate::event::NodeEvent;
-use crate::peer_message::PeerMessage;
+use crate::messages::peer::PeerMessage;
+use crate::observe::event::NodeEvent;
 use crate::replica::shared::Shared;
 
 /// How often a server introduces itself. A lost introduction costs this long.

@@ -10,9 +10,9 @@ use raft_core::{Instant, LogIndex, LogPosition, NodeId, ProposalRefusal, Raft, T
 
 use super::forwards::{Forwards, milliseconds};
 use super::load::Load;
-use crate::answer::{Answer, Failure};
-use crate::metrics::Limit;
-use crate::peer_message::PeerMessage;
+use crate::messages::answer::{Answer, Failure};
+use crate::messages::peer::PeerMessage;
+use crate::observe::metrics::Limit;
 use crate::replica::pending::RequestId;
 use crate::replica::shared::Shared;
 

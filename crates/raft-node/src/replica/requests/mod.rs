@@ -19,8 +19,8 @@ use self::reads::Reads;
 use self::transfer::Transfers;
 use super::pending::RequestId;
 use super::shared::{LeadershipState, Shared};
-use crate::answer::{Answer, Failure, Leadership, MAX_COMMAND_BYTES};
-use crate::peer_message::PeerMessage;
+use crate::messages::answer::{Answer, Failure, Leadership, MAX_COMMAND_BYTES};
+use crate::messages::peer::PeerMessage;
 
 /// The requests that this server has in progress.
 #[derive(Debug)]

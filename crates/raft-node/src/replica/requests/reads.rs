@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use raft_core::{LogIndex, ReadFailure, ReadId};
 
-use crate::answer::{Answer, Failure};
+use crate::messages::answer::{Answer, Failure};
 use crate::replica::pending::RequestId;
 use crate::replica::shared::Shared;
 

@@ -5,7 +5,7 @@
 
 use raft_core::{Instant, NodeId, Term, TransferFailure};
 
-use crate::answer::{Answer, Failure, Leadership};
+use crate::messages::answer::{Answer, Failure, Leadership};
 use crate::replica::pending::RequestId;
 use crate::replica::shared::Shared;
 

@@ -10,11 +10,11 @@ use raft_core::{Instant, LogIndex, LogPosition};
 use raft_storage::{SnapshotPiece, SnapshotPlace};
 
 use super::Snapshots;
-use crate::answer::{Answer, CopyCursor, Failure, StateCopy};
-use crate::event::NodeEvent;
-use crate::jobs::SnapshotJob;
+use crate::disk::jobs::SnapshotJob;
 use crate::machine::StateMachine;
-use crate::metrics::Limit;
+use crate::messages::answer::{Answer, CopyCursor, Failure, StateCopy};
+use crate::observe::event::NodeEvent;
+use crate::observe::metrics::Limit;
 use crate::replica::pending::RequestId;
 use crate::replica::shared::Shared;
 

@@ -12,7 +12,7 @@ use raft_core::{Instant, LogIndex, LogPosition, Raft, Snapshot};
 use self::copy::Copies;
 use super::IMMEDIATELY;
 use super::shared::Shared;
-use crate::jobs::SnapshotJob;
+use crate::disk::jobs::SnapshotJob;
 use crate::machine::StateMachine;
 
 /// The size of the chunk that the machine writes in one iteration of the event loop, within a fraction of a

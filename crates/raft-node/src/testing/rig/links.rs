@@ -12,8 +12,8 @@ use raft_net::{Announcement, FrameCodec, LinkKind};
 use tokio_util::codec::{Decoder, Encoder};
 
 use super::{Program, Rig};
-use crate::io::context::MAX_PEER_FRAME_BYTES;
-use crate::peer_message::PeerMessage;
+use crate::io::net::context::MAX_PEER_FRAME_BYTES;
+use crate::messages::peer::PeerMessage;
 
 const KINDS: [LinkKind; 2] = [LinkKind::Control, LinkKind::Bulk];
 

@@ -22,18 +22,18 @@ pub use self::steps::Step;
 use super::host::Host;
 pub use super::recording::Recording;
 use crate::config::NodeConfig;
+use crate::disk::jobs::{DiskCompletion, DiskJob, MachineDone, MachineJob, SnapshotDone, SnapshotJob};
+use crate::disk::machine_worker::SnapshotFile;
+use crate::disk::queue::DiskQueue;
+use crate::disk::snapshot_worker::SnapshotWorker;
 use crate::error::NodeError;
-use crate::event::NodeEvent;
-use crate::handshake_rules::ConnectionId;
-use crate::io::log_writer::DiskQueue;
-use crate::io::machine_worker::SnapshotFile;
-use crate::io::snapshot_worker::SnapshotWorker;
-use crate::jobs::{DiskCompletion, DiskJob, MachineDone, MachineJob, SnapshotDone, SnapshotJob};
 use crate::machine::StateMachine;
-use crate::peer_message::{PeerMessage, STREAMED_CHUNKS_VERSION};
+use crate::messages::peer::{PeerMessage, STREAMED_CHUNKS_VERSION};
+use crate::observe::event::NodeEvent;
 use crate::replica::{LogRead, Replica};
+use crate::server::handshake_rules::ConnectionId;
+use crate::server::service::{Service, Waiter};
 use crate::server::{Actions, Server};
-use crate::service::{Service, Waiter};
 
 /// What runs on the servers of a rig, and observes them.
 pub trait Program: Sized {

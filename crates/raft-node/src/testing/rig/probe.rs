@@ -3,10 +3,10 @@
 use raft_core::Instant;
 use raft_net::Frame;
 
-use crate::answer::Answer;
-use crate::handshake_rules::ConnectionId;
 use crate::machine::StateMachine;
-use crate::service::{Access, Replies, Service};
+use crate::messages::answer::Answer;
+use crate::server::handshake_rules::ConnectionId;
+use crate::server::service::{Access, Replies, Service};
 
 /// Collects answers. Requests are made at the replica, with [`Waiter::Service`](crate::Waiter::Service) and a number.
 #[derive(Debug, Default)]

@@ -8,8 +8,8 @@ use raft_storage::MemDisk;
 
 use super::{Program, Rig, Running, address_of};
 use crate::config::NodeConfig;
+use crate::disk::queue::DiskQueue;
 use crate::error::{NodeError, StartError};
-use crate::io::log_writer::DiskQueue;
 use crate::server::{Randomness, RecoveredServer, Server, StartOptions};
 
 impl<P: Program> Rig<P> {

@@ -6,8 +6,8 @@ use raft_core::{Instant, NodeId};
 use raft_storage::LogReader;
 
 use super::{Link, Program, Rig};
+use crate::disk::machine_worker::{MachineWorker, Progress};
 use crate::error::NodeError;
-use crate::io::machine_worker::{MachineWorker, Progress};
 use crate::machine::StateMachine;
 
 /// So many steps at one instant are a loop.

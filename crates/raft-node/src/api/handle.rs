@@ -1,0 +1,262 @@
+//! The program's interface to the node that it runs.
+//!
+//! A node without a leader fails requests at once. The handle retries them when there is a new leader, until their
+//! deadline. The node's own timer ends the wait, so the caller needs no particular runtime.
+
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use raft_core::{NodeId, Term};
+use tokio::sync::{broadcast, oneshot};
+
+use crate::api::open_session::SessionSlot;
+use crate::io::remote::{HandleRequest, Remote};
+use crate::machine::StateMachine;
+use crate::messages::answer::{Failure, Leadership, Members};
+use crate::observe::event::NodeEvent;
+use crate::observe::metrics::Metrics;
+use crate::replica::{MemberRequest, Replica, Status};
+use crate::server::service::{NoClients, Service, Waiter};
+
+/// The longest timeout of a request.
+const MAX_TIMEOUT: Duration = Duration::from_secs(31_536_000);
+/// The timeout of one attempt to confirm the leader, and the pause after a failed one.
+pub(crate) const CONFIRMATION: (Duration, Duration) = (Duration::from_secs(1), Duration::from_millis(10));
+
+/// The pause before a request is repeated whose leader is known, but was not reachable.
+const RETRY_PAUSE: Duration = Duration::from_millis(50);
+
+/// A handle to a node. Cheap to clone.
+#[derive(Debug)]
+pub struct Handle<M: StateMachine, S: Service<M> = NoClients> {
+    pub(super) node: Remote<M, S>,
+    /// For typed commands.
+    pub(super) session: Arc<SessionSlot>,
+}
+
+impl<M: StateMachine, S: Service<M>> Clone for Handle<M, S> {
+    fn clone(&self) -> Self {
+        Self { node: self.node.clone(), session: Arc::clone(&self.session) }
+    }
+}
+
+impl<M: StateMachine, S: Service<M>> Handle<M, S> {
+    /// Proposes `command` and returns the state machine's reply once it is committed and applied. Any node takes
+    /// proposals. During an election the command waits for the new leader.
+    ///
+    /// # Errors
+    /// If the command was not applied within `timeout`; [`Failure::maybe_applied`] tells whether it may have been, or
+    /// may be yet.
+    pub async fn propose(&self, command: Bytes, timeout: Duration) -> Result<Bytes, Failure> {
+        self.propose_until(&command, deadline_after(timeout)).await
+    }
+
+    pub(crate) async fn propose_until(&self, command: &Bytes, deadline: Instant) -> Result<Bytes, Failure> {
+        loop {
+            let leader = *self.node.leader.borrow();
+            let outcome = self.propose_once(None, command.clone(), deadline).await;
+            let is_retried = outcome.as_ref().is_err_and(|failure| is_leader_missing(*failure));
+            if !is_retried || !self.wait_to_retry(leader, deadline).await {
+                return outcome;
+            }
+        }
+    }
+
+    pub(crate) async fn propose_once(
+        &self,
+        term: Option<Term>,
+        command: Bytes,
+        deadline: Instant,
+    ) -> Result<Bytes, Failure> {
+        let (sender, receiver) = oneshot::channel();
+        let request =
+            HandleRequest::Propose { waiter: Waiter::Propose(sender), term, command, timeout: remaining(deadline) };
+        self.node.requests.send(request).await.map_err(|_| Failure::Stopping)?;
+        receiver.await.unwrap_or(Err(Failure::LeaderChanged))
+    }
+
+    /// Reads the state machine linearizably (§6.4): it reflects every command that any node acknowledged before this
+    /// call. `read` runs on the node's thread and must be quick. During an election the read waits for the new leader.
+    ///
+    /// # Errors
+    /// If no majority confirmed the read within `timeout`.
+    ///
+    /// # Panics
+    /// If `read` does. The node goes on, unless panics abort the process.
+    pub async fn read<R: Send + 'static>(
+        &self,
+        timeout: Duration,
+        mut read: impl FnOnce(&M) -> R + Send + 'static,
+    ) -> Result<R, Failure> {
+        let deadline = deadline_after(timeout);
+        loop {
+            let (sender, receiver) = oneshot::channel();
+            let leader = *self.node.leader.borrow();
+            let waiter = Waiter::Read(Box::new(move |machine: Result<&M, Failure>| {
+                let outcome = match machine {
+                    // A reader cannot have changed the state, so its panic concerns only its caller.
+                    Ok(machine) => Ok(catch_unwind(AssertUnwindSafe(|| read(machine)))),
+                    // Returns the closure for the next attempt.
+                    Err(failure) => Err((failure, read)),
+                };
+                // The caller may have stopped waiting.
+                let _ = sender.send(outcome);
+            }));
+            let request = HandleRequest::Read { waiter, timeout: remaining(deadline) };
+            self.node.requests.send(request).await.map_err(|_| Failure::Stopping)?;
+            match receiver.await.map_err(|_| Failure::Stopping)? {
+                Ok(Ok(result)) => return Ok(result),
+                Ok(Err(panic)) => resume_unwind(panic),
+                Err((failure, unused)) => {
+                    if !is_leader_missing(failure) || !self.wait_to_retry(leader, deadline).await {
+                        return Err(failure);
+                    }
+                    read = unused;
+                }
+            }
+        }
+    }
+
+    /// Waits until a request may reach a leader, which it did not with the `known` one. Returns `false` if that is not by `deadline`.
+    async fn wait_to_retry(&self, known: Option<Leadership>, deadline: Instant) -> bool {
+        let mut leader = self.node.leader.clone();
+        // A link may come back without a change of leader.
+        let may_reconnect = known.is_some() && remaining(deadline) > 2 * RETRY_PAUSE;
+        let patience = if may_reconnect { RETRY_PAUSE } else { remaining(deadline) };
+        tokio::select! {
+            biased;
+            found = leader.wait_for(|leader| leader.is_some() && *leader != known) => found.is_ok(),
+            () = self.sleep(patience) => may_reconnect,
+        }
+    }
+
+    /// Waits for `future`, until `deadline` at most.
+    pub(crate) async fn until<T>(&self, deadline: Instant, future: impl Future<Output = T>) -> Result<T, Failure> {
+        tokio::select! {
+            biased;
+            output = future => Ok(output),
+            () = self.sleep(remaining(deadline)) => {
+                Err(if self.node.requests.is_closed() { Failure::Stopping } else { Failure::Timeout })
+            }
+        }
+    }
+
+    /// Returns after `time`, or when the node has stopped.
+    pub(crate) async fn sleep(&self, time: Duration) {
+        let (sender, is_over) = oneshot::channel();
+        if self.node.requests.send(HandleRequest::Wake { after: time, sender }).await.is_ok() {
+            // Nothing is sent: the node drops its end.
+            let _ = is_over.await;
+        }
+    }
+
+    /// Transfers leadership to `to`, or to the most up-to-date follower (§3.10), whichever node leads. Returns the new
+    /// leader. Commands wait during the transfer.
+    ///
+    /// # Errors
+    /// If the transfer was not completed within `timeout`; [`Failure::maybe_applied`] tells whether it may have been,
+    /// or may be yet.
+    pub async fn transfer(&self, to: Option<NodeId>, timeout: Duration) -> Result<Leadership, Failure> {
+        let (sender, receiver) = oneshot::channel();
+        let request = HandleRequest::Transfer { waiter: Waiter::Transfer(sender), to, timeout };
+        self.node.requests.send(request).await.map_err(|_| Failure::Stopping)?;
+        receiver.await.unwrap_or(Err(Failure::LeaderChanged))
+    }
+
+    /// Changes the membership (§4) and returns the new members. Only the leader takes changes; [`Handle::status`] names
+    /// it.
+    ///
+    /// # Errors
+    /// If the change was not completed within `timeout`; [`Failure::maybe_applied`] tells whether it may have been, or
+    /// may be yet.
+    pub async fn change_membership(&self, request: MemberRequest, timeout: Duration) -> Result<Members, Failure> {
+        let (sender, receiver) = oneshot::channel();
+        let request = HandleRequest::Change { waiter: Waiter::Change(sender), request, timeout };
+        self.node.requests.send(request).await.map_err(|_| Failure::Stopping)?;
+        receiver.await.unwrap_or(Err(Failure::LeaderChanged))
+    }
+
+    /// Returns the status of the node and the cluster; `None` if the node has stopped.
+    pub async fn status(&self) -> Option<Status> {
+        self.with_service(|_, replica| replica.status()).await
+    }
+
+    /// Returns what the node has measured, and its limits; `None` if it has stopped.
+    pub async fn metrics(&self) -> Option<Metrics> {
+        let (sender, receiver) = oneshot::channel();
+        self.node.requests.send(HandleRequest::Metrics(sender)).await.ok()?;
+        receiver.await.ok()
+    }
+
+    /// Returns whether the node responds to nothing because the queue of its disk is full. It continues with the disk.
+    #[must_use]
+    pub fn is_waiting_for_disk(&self) -> bool {
+        self.node.is_waiting_for_disk.load(Ordering::Relaxed)
+    }
+
+    /// Reads the node's clock.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn now(&self) -> raft_core::Instant {
+        self.node.clock.now()
+    }
+
+    /// Runs `function` on the node's thread, so it must be quick. A [`Service::turn`] follows. Returns `None` if the
+    /// node has stopped.
+    pub async fn with_service<R: Send + 'static>(
+        &self,
+        function: impl FnOnce(&mut S, &Replica<M, Waiter<M, S::Waiter>>) -> R + Send + 'static,
+    ) -> Option<R> {
+        let (sender, receiver) = oneshot::channel();
+        // The caller may have stopped waiting.
+        let call = HandleRequest::Call(Box::new(|service, replica| drop(sender.send(function(service, replica)))));
+        self.node.requests.send(call).await.ok()?;
+        receiver.await.ok()
+    }
+
+    /// Waits until a majority confirms a leader, and returns its ID; `None` if the node has stopped. A leader that has
+    /// just crashed is therefore not returned. The leader may change at any time.
+    pub async fn wait_for_leader(&self) -> Option<NodeId> {
+        let (limit, pause) = CONFIRMATION;
+        loop {
+            let is_confirmed = self.read(limit, |_| ()).await.is_ok();
+            match self.status().await?.leader {
+                Some(leader) if is_confirmed => return Some(leader),
+                Some(_) | None => self.sleep(pause).await,
+            }
+        }
+    }
+
+    /// Subscribes to the node's events: elections, step-downs, rejections, each with its reason. The stream ends with
+    /// the node. A subscriber that lags more than 256 events behind misses the oldest.
+    #[must_use]
+    pub fn events(&self) -> broadcast::Receiver<NodeEvent> {
+        match self.node.events.upgrade() {
+            Some(events) => events.subscribe(),
+            // The node has stopped: returns a stream that has ended.
+            None => broadcast::channel(1).1,
+        }
+    }
+
+    /// Requests the node to stop, without waiting for it.
+    pub async fn stop(&self) {
+        // The node may have stopped already.
+        let _ = self.node.requests.send(HandleRequest::Stop).await;
+    }
+}
+
+pub(crate) fn deadline_after(timeout: Duration) -> Instant {
+    Instant::now() + timeout.min(MAX_TIMEOUT)
+}
+
+pub(crate) fn remaining(deadline: Instant) -> Duration {
+    deadline.saturating_duration_since(Instant::now())
+}
+
+/// Whether the request was certainly not applied, and only because there was no leader.
+const fn is_leader_missing(failure: Failure) -> bool {
+    matches!(failure, Failure::NoLeader | Failure::NotLeader | Failure::Overwritten)
+}

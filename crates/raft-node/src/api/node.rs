@@ -1,0 +1,123 @@
+//! A node in this process.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use raft_net::Stream;
+use tokio_util::sync::DropGuard;
+
+use crate::api::handle::Handle;
+use crate::config::NodeConfig;
+use crate::error::{NodeError, StartError};
+use crate::io::net::handshake::LoopEntry;
+use crate::io::net::listeners::Listeners;
+use crate::io::net::network::Network;
+use crate::io::startup::{self, Ended, Started};
+use crate::machine::StateMachine;
+use crate::server::caller::Caller;
+use crate::server::service::{NoClients, Service};
+
+/// A running server in this process: the threads, sockets and disk around a [`Replica`](crate::Replica) and its [`Service`].
+///
+/// Dropping it stops the node like [`Node::shutdown`], but without waiting.
+#[derive(Debug)]
+pub struct Node<M: StateMachine, S: Service<M> = NoClients> {
+    handle: Handle<M, S>,
+    address: SocketAddr,
+    entry: LoopEntry,
+    ended: Ended,
+    _stop_on_drop: DropGuard,
+}
+
+impl<M: StateMachine> Node<M> {
+    /// Starts a node without network clients: the program uses it through its [`Handle`] alone.
+    ///
+    /// `machine` is the state before the first command. The node replaces it by its latest snapshot, and applies the log after that.
+    /// Only a [`Durable`](crate::Durable) machine keeps its state, and is resumed.
+    ///
+    /// # Errors
+    /// If the data directory, the addresses or the settings are unusable.
+    pub fn start(config: NodeConfig, machine: M) -> Result<Self, StartError> {
+        Self::start_with_service(config, machine, NoClients)
+    }
+
+    /// Like [`Node::start`], on bound sockets. [`NodeConfig::listen`] and [`NodeConfig::peer_listen`] are ignored.
+    ///
+    /// # Errors
+    /// Like [`Node::start`].
+    pub fn start_on(listeners: impl Into<Listeners>, config: NodeConfig, machine: M) -> Result<Self, StartError> {
+        Self::start_with_service_on(listeners, config, machine, NoClients)
+    }
+}
+
+impl<M: StateMachine, S: Service<M>> Node<M, S> {
+    /// Starts a node that serves network clients with `service`. When this returns, the node has recovered its state
+    /// from disk and listens.
+    ///
+    /// # Errors
+    /// If the data directory, the addresses or the settings are unusable.
+    pub fn start_with_service(config: NodeConfig, machine: M, service: S) -> Result<Self, StartError> {
+        Self::start_behind(Network::default(), config, machine, service)
+    }
+
+    /// Like [`Node::start_with_service`], on bound sockets. [`NodeConfig::listen`] and [`NodeConfig::peer_listen`] are
+    /// ignored.
+    ///
+    /// # Errors
+    /// Like [`Node::start_with_service`].
+    pub fn start_with_service_on(
+        listeners: impl Into<Listeners>,
+        config: NodeConfig,
+        machine: M,
+        service: S,
+    ) -> Result<Self, StartError> {
+        startup::start(Some(listeners.into()), Network::default(), config, machine, service).map(Self::new)
+    }
+
+    /// Like [`Node::start_with_service`], with TLS or other protocols as `network` provides them.
+    ///
+    /// # Errors
+    /// Like [`Node::start_with_service`].
+    pub fn start_behind(network: Network, config: NodeConfig, machine: M, service: S) -> Result<Self, StartError> {
+        startup::start(None, network, config, machine, service).map(Self::new)
+    }
+
+    fn new(Started { remote, address, entry, ended, dropped }: Started<M, S>) -> Self {
+        let handle = Handle { node: remote, session: Arc::default() };
+        Self { handle, address, entry, ended, _stop_on_drop: dropped.drop_guard() }
+    }
+
+    /// Serves a client that the program has accepted itself, and vouches for.
+    pub fn serve_client(&self, stream: Stream, caller: Caller) {
+        self.entry.serve_client(stream, caller);
+    }
+
+    /// Returns a handle to this node.
+    #[must_use]
+    pub fn handle(&self) -> Handle<M, S> {
+        self.handle.clone()
+    }
+
+    /// The address where the node listens for clients.
+    #[must_use]
+    pub const fn address(&self) -> SocketAddr {
+        self.address
+    }
+
+    /// Waits until the node has stopped, on request or because its disk failed.
+    ///
+    /// # Errors
+    /// The failure that stopped the node.
+    pub async fn ended(&mut self) -> Result<(), NodeError> {
+        (&mut self.ended).await.unwrap_or(Err(NodeError::Panicked))
+    }
+
+    /// Stops the node and waits: rejects new requests, answers pending ones (for a second at most) and syncs the disk.
+    ///
+    /// # Errors
+    /// The failure that stopped the node before.
+    pub async fn shutdown(mut self) -> Result<(), NodeError> {
+        self.handle.stop().await;
+        self.ended().await
+    }
+}

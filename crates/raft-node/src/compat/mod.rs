@@ -1,0 +1,3 @@
+//! The forms of earlier releases.
+
+pub(crate) mod former_names;

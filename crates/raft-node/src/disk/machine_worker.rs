@@ -1,0 +1,87 @@
+//! Runs the jobs of a durable machine: batches, imports, and the files of its snapshots.
+
+use std::io;
+
+use raft_core::Snapshot;
+use raft_storage::{Disk, Identity, Snapshots};
+
+use crate::disk::jobs::{MachineDone, MachineJob};
+use crate::machine::durable::machine::{AnyMachine, Export, MachineError, SharedMachine};
+use crate::machine::durable::snapshot::{export_chunks, import_file};
+
+/// Runs the [`MachineJob`]s of one server.
+#[derive(Clone, Debug)]
+pub(crate) struct MachineWorker<D> {
+    pub(crate) machine: SharedMachine,
+    pub(crate) disk: D,
+    pub(crate) identity: Identity,
+}
+
+/// The result of a job, or what remains of it.
+pub(crate) enum Progress {
+    Done(MachineDone),
+    Synced(SnapshotFile),
+}
+
+/// A snapshot whose state is synced, and whose file is still to be written.
+pub(crate) struct SnapshotFile {
+    snapshot: Snapshot,
+    /// `None` for a checkpoint.
+    data: Option<Result<Export, MachineError>>,
+}
+
+impl<D: Disk + Clone> MachineWorker<D> {
+    /// Runs one job.
+    ///
+    /// # Errors
+    /// If the machine fails, or the snapshot that it needs is unreadable. The server must stop.
+    pub(crate) fn work(&self, job: MachineJob) -> Result<Progress, MachineError> {
+        self.machine.with(|machine| self.work_with(machine, job))
+    }
+
+    fn work_with(&self, machine: &mut dyn AnyMachine, job: MachineJob) -> Result<Progress, MachineError> {
+        match job {
+            MachineJob::Apply { batch, mark } => {
+                let replies = machine.apply_batch(&batch, mark)?;
+                let replies = batch.iter().map(|(entry, _)| entry.index).zip(replies).collect();
+                Ok(Progress::Done(MachineDone::Applied { last: mark.last, hash: machine.hash(), replies }))
+            }
+            MachineJob::Snapshot { snapshot, has_data } => {
+                machine.sync_state()?;
+                Ok(Progress::Synced(SnapshotFile { snapshot, data: has_data.then(|| machine.begin_export()) }))
+            }
+            MachineJob::Import(mark) => {
+                import_file(machine, &mut self.files(), mark)??;
+                Ok(Progress::Done(MachineDone::Imported { last: mark.last, hash: machine.hash() }))
+            }
+        }
+    }
+
+    /// Writes the file of a snapshot, for as long as it `is_wanted`. An error costs only this snapshot.
+    pub(crate) fn write(
+        &self,
+        SnapshotFile { snapshot, data }: SnapshotFile,
+        is_wanted: impl Fn() -> bool,
+    ) -> MachineDone {
+        let write = || -> Result<u64, MachineError> {
+            let export = data.transpose()?;
+            let mut files = self.files();
+            let mut writer = files.begin(&snapshot)?;
+            let append = |chunk: &[u8]| match is_wanted() {
+                true => writer.append(chunk).map_err(io::Error::other),
+                false => Err(io::Error::other("the node is stopping")),
+            };
+            if let Some(Err(error)) = export.map(|export| export_chunks(export, append)) {
+                files.abandon(writer);
+                return Err(error);
+            }
+            Ok(files.finish(writer)?)
+        };
+        let written = write();
+        MachineDone::Written(written.map(|size_bytes| (snapshot, size_bytes)).map_err(|error| error.to_string()))
+    }
+
+    fn files(&self) -> Snapshots<D> {
+        Snapshots::new(self.disk.clone(), self.identity)
+    }
+}

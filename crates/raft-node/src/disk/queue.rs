@@ -1,0 +1,178 @@
+//! Runs the jobs for the log, and keeps those that wait for space.
+
+use std::collections::VecDeque;
+
+use raft_core::Write;
+use raft_storage::{Disk, Storage, WriteError};
+
+use crate::disk::jobs::{DiskCompletion, DiskJob};
+
+/// The jobs of one disk. Jobs that find no space wait here, in order, and hold up only the jobs behind them.
+#[derive(Debug)]
+pub struct DiskQueue {
+    waiting: VecDeque<DiskJob>,
+    is_full: bool,
+    /// Why the disk became full, until the caller takes it.
+    space_error: Option<String>,
+}
+
+impl DiskQueue {
+    /// Creates an empty queue for the disk of `storage`.
+    pub const fn new<D: Disk>(storage: &Storage<D>) -> Self {
+        Self { waiting: VecDeque::new(), is_full: !storage.has_space(), space_error: None }
+    }
+
+    /// Whether the disk is full, as last reported. While it is, [`DiskQueue::retry`] must be called about once a
+    /// second.
+    #[must_use]
+    pub const fn is_full(&self) -> bool {
+        self.is_full
+    }
+
+    /// Takes the error that made jobs wait. The cause may be a quota or a limit of the process, not the disk.
+    pub(crate) const fn take_space_error(&mut self) -> Option<String> {
+        self.space_error.take()
+    }
+
+    /// How many jobs wait for space.
+    #[must_use]
+    pub fn waiting(&self) -> usize {
+        self.waiting.len()
+    }
+
+    /// Runs `jobs` in order, consecutive writes as one batch with one `fdatasync` (group commit). While earlier jobs
+    /// wait for space, these wait behind them.
+    ///
+    /// # Errors
+    /// If the disk fails. Completed jobs are not reported either: the server must stop at once (rule 1).
+    pub fn run_jobs<D: Disk>(
+        &mut self,
+        storage: &mut Storage<D>,
+        jobs: Vec<DiskJob>,
+    ) -> Result<Vec<DiskCompletion>, WriteError> {
+        let is_blocked = !self.waiting.is_empty();
+        self.waiting.extend(jobs);
+        let mut done = Vec::new();
+        if is_blocked {
+            self.compact(storage)?;
+        } else {
+            self.work(storage, &mut done)?;
+        }
+        self.note_space(storage, &mut done);
+        Ok(done)
+    }
+
+    /// Retries the jobs that wait for space, then recreates the ballast file.
+    ///
+    /// # Errors
+    /// Like [`DiskQueue::run_jobs`].
+    pub fn retry<D: Disk>(&mut self, storage: &mut Storage<D>) -> Result<Vec<DiskCompletion>, WriteError> {
+        let mut done = Vec::new();
+        self.work(storage, &mut done)?;
+        if self.waiting.is_empty() {
+            storage.mark_idle()?;
+            storage.recreate_ballast()?;
+        }
+        self.note_space(storage, &mut done);
+        Ok(done)
+    }
+
+    /// Marks the log as idle, in a quiet moment or at the end: see [`Storage::mark_idle`].
+    ///
+    /// # Errors
+    /// Like [`DiskQueue::run_jobs`].
+    pub fn mark_idle<D: Disk>(&mut self, storage: &mut Storage<D>) -> Result<Vec<DiskCompletion>, WriteError> {
+        let mut done = Vec::new();
+        storage.mark_idle()?;
+        self.note_space(storage, &mut done);
+        Ok(done)
+    }
+
+    fn work<D: Disk>(&mut self, storage: &mut Storage<D>, done: &mut Vec<DiskCompletion>) -> Result<(), WriteError> {
+        match self.run_in_order(storage, done) {
+            Err(error @ WriteError::NoSpace { .. }) => {
+                if !self.is_full {
+                    self.space_error = Some(error.to_string());
+                }
+                self.compact(storage)
+            }
+            outcome => outcome,
+        }
+    }
+
+    /// Runs the jobs in order. The job that finds no space stays in the queue, with all behind it.
+    fn run_in_order<D: Disk>(
+        &mut self,
+        storage: &mut Storage<D>,
+        done: &mut Vec<DiskCompletion>,
+    ) -> Result<(), WriteError> {
+        while let Some(job) = self.waiting.pop_front() {
+            match job {
+                DiskJob::Write(write) => self.append(storage, write, done)?,
+                DiskJob::Formation(formation) => match storage.write_formation(formation.clone()) {
+                    Ok(()) => done.push(DiskCompletion::FormationSynced),
+                    Err(error) => {
+                        self.waiting.push_front(DiskJob::Formation(formation));
+                        return Err(error);
+                    }
+                },
+                DiskJob::Compact { through } => storage.compact(through)?,
+                DiskJob::RewriteLog { base, entries } => {
+                    let rewritten = storage.rewrite_log(base, &entries);
+                    // Without space, scrubbing finds the corruption again in its next round.
+                    if !matches!(rewritten, Err(WriteError::NoSpace { .. })) {
+                        rewritten?;
+                    }
+                }
+                DiskJob::CheckSmallFiles => match storage.check_small_files() {
+                    Ok(()) | Err(WriteError::NoSpace { .. }) => {}
+                    Err(error) => return Err(error),
+                },
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes `first` together with the writes that directly follow it.
+    fn append<D: Disk>(
+        &mut self,
+        storage: &mut Storage<D>,
+        first: Write,
+        done: &mut Vec<DiskCompletion>,
+    ) -> Result<(), WriteError> {
+        let mut number = first.number;
+        let mut batch = vec![first];
+        while let Some(DiskJob::Write(write)) = self.waiting.pop_front_if(|job| matches!(job, DiskJob::Write(_))) {
+            number = write.number;
+            batch.push(write);
+        }
+        let appended = storage.append(&batch);
+        match appended {
+            Ok(()) => done.push(DiskCompletion::Persisted(number)),
+            Err(_) => batch.into_iter().rev().for_each(|write| self.waiting.push_front(DiskJob::Write(write))),
+        }
+        appended
+    }
+
+    /// Compaction frees space, so it overtakes the jobs that wait for space. That is safe: a snapshot on disk covers
+    /// what it discards.
+    fn compact<D: Disk>(&mut self, storage: &mut Storage<D>) -> Result<(), WriteError> {
+        let mut through = None;
+        self.waiting.retain(|job| match job {
+            DiskJob::Compact { through: index } => {
+                through = through.max(Some(*index));
+                false
+            }
+            DiskJob::Write(_) | DiskJob::Formation(_) | DiskJob::RewriteLog { .. } | DiskJob::CheckSmallFiles => true,
+        });
+        through.map_or(Ok(()), |through| storage.compact(through))
+    }
+
+    fn note_space<D: Disk>(&mut self, storage: &Storage<D>, done: &mut Vec<DiskCompletion>) {
+        let is_full = !storage.has_space();
+        if is_full != self.is_full {
+            self.is_full = is_full;
+            done.push(if is_full { DiskCompletion::Full } else { DiskCompletion::HasSpace });
+        }
+    }
+}

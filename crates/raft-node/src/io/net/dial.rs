@@ -1,0 +1,163 @@
+//! Dials peers, and finds the members at the addresses that a node was given to join.
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use raft_core::NodeId;
+use raft_net::peer::{LinkAnnouncements, LinkConfig, LinkEvent, LinkOptions, LinkSender, Recipient, open_link_through};
+use raft_net::{Announcement, ConnectError, Dialer, Encryption, HandshakeRefusal, Hello, LinkKind, Welcome};
+use tokio::sync::mpsc;
+
+use super::context::MAX_PEER_FRAME_BYTES;
+use super::event::PeerEvent;
+use super::peer_links::PeerLinkRegistry;
+use crate::io::logging::{Logger, Subject};
+use crate::io::os_random::draw;
+use crate::server::handshake_rules::HandshakeView;
+
+/// How often a joining node asks the addresses it was given.
+const INQUIRE_INTERVAL: Duration = Duration::from_secs(1);
+/// How long a server has to respond, beside the round trips of the handshake.
+const INQUIRE_TIMEOUT: Duration = Duration::from_secs(2);
+
+#[derive(Clone)]
+pub(crate) struct PeerDialer {
+    pub(crate) encryption: Option<Arc<dyn Encryption>>,
+    /// This node's identity and the members.
+    pub(crate) view: Arc<Mutex<HandshakeView>>,
+    /// The links that peers have open to this node.
+    pub(crate) peer_links: PeerLinkRegistry,
+    /// How links detect a broken network.
+    pub(crate) options: LinkOptions,
+    /// The queue for changes of the links' state.
+    pub(crate) events: mpsc::Sender<LinkEvent>,
+}
+
+/// The links that this node has opened to one peer.
+pub(crate) struct PeerLinks {
+    /// The addresses that the links dial, separated by commas.
+    address: String,
+    pub(crate) control: LinkSender,
+    /// The process that the control link reaches, as the server knows it. Control messages are meant for that process:
+    /// no vote may reach another one (rule 2).
+    pub(crate) reached: Option<Recipient>,
+    pub(crate) bulk: LinkSender,
+}
+
+impl PeerLinks {
+    /// Whether they may stay if `addresses` are to be dialled from now on.
+    ///
+    /// Links that work are not replaced for having an address to spare. The peer would drop this server's introduction, and
+    /// with it an address, and replace its own links in turn; the two could go on forever.
+    pub(crate) fn suffice_for(&self, addresses: &str) -> bool {
+        let is_dialled = |address| self.address.split(',').any(|dialled| dialled == address);
+        self.address == addresses || (self.control.is_up() && addresses.split(',').all(is_dialled))
+    }
+
+    pub(crate) const fn of(&self, link: LinkKind) -> &LinkSender {
+        match link {
+            LinkKind::Control => &self.control,
+            LinkKind::Bulk => &self.bulk,
+        }
+    }
+}
+
+impl PeerDialer {
+    /// Opens the control and the bulk link to a peer. Must be called within the loop's runtime.
+    pub(crate) fn open_links(&self, peer: NodeId, address: String) -> PeerLinks {
+        let control = self.open(peer, &address, LinkKind::Control);
+        let bulk = self.open(peer, &address, LinkKind::Bulk);
+        PeerLinks { address, control, reached: None, bulk }
+    }
+
+    fn open(&self, peer: NodeId, address: &str, link: LinkKind) -> LinkSender {
+        let view = || Arc::clone(&self.view);
+        let (hello_view, check_view, announced_view, level_view) = (view(), view(), view(), view());
+        let peer_links = self.peer_links.clone();
+        let announcements = LinkAnnouncements {
+            ours: Box::new(move || announced_view.lock().unwrap_or_else(PoisonError::into_inner).announcement_to(peer)),
+            check: Box::new(move |welcome, announced| {
+                let view = level_view.lock().unwrap_or_else(PoisonError::into_inner);
+                view.check_announcement(welcome.id, announced).map_err(|refusal| refusal.to_string())
+            }),
+        };
+        let config = LinkConfig {
+            peer: peer.as_u64(),
+            address: address.to_owned(),
+            link,
+            max_frame_bytes: MAX_PEER_FRAME_BYTES,
+            hello: Box::new(move || hello_view.lock().unwrap_or_else(PoisonError::into_inner).hello(peer, link)),
+            check: Box::new(move |welcome| {
+                let view = check_view.lock().unwrap_or_else(PoisonError::into_inner);
+                // Same rule as for incoming links: while the member is connected, another process with its ID is
+                // rejected.
+                let member_on_other_disk = view.member_on_other_disk(welcome.id, welcome.disk);
+                let refusal = match member_on_other_disk.filter(|&(id, disk)| peer_links.is_open(id, disk)) {
+                    Some((id, _)) => Err(HandshakeRefusal::ForeignDisk { id: id.as_u64() }),
+                    None => view.check_welcome(peer, welcome),
+                };
+                refusal.map_err(|refusal| refusal.to_string())
+            }),
+            events: self.events.clone(),
+            seed: u64::try_from(draw() >> 64).expect("64 bits are left"),
+        };
+        open_link_through(self.encryption.clone(), config, announcements, self.options)
+    }
+
+    /// Runs a handshake, and closes the connection.
+    async fn ask(&self, dialer: &Dialer, hello: &Hello) -> Result<Welcome, ConnectError> {
+        let (encryption, nothing) = (self.encryption.as_deref(), Announcement::default());
+        let (_, welcome, _) = dialer.open(encryption, hello, &nothing, INQUIRE_TIMEOUT, MAX_PEER_FRAME_BYTES).await?;
+        Ok(welcome)
+    }
+}
+
+/// Returns which server responds at `address`; `None` if none does that accepts peers.
+pub(crate) async fn inquire(address: String, peers: &PeerDialer, logger: &Logger) -> Option<Welcome> {
+    let dialer = Dialer::new(&address).allowing_for_distance();
+    let (inquiry, clients_only_probe) = {
+        let view = peers.view.lock().unwrap_or_else(PoisonError::into_inner);
+        (view.inquiry(), view.clients_only_probe())
+    };
+    // An address for clients alone answers inquiries too. An address for peers rejects this hello because it names
+    // another node.
+    let (probed, answer) = tokio::join!(peers.ask(&dialer, &clients_only_probe), peers.ask(&dialer, &inquiry));
+    if let Err(ConnectError::Refused { refusal: HandshakeRefusal::PeersNotServedHere, .. }) = probed {
+        let text = format!("{address} accepts only clients, not peers (see `NodeConfig::peer_listen`)");
+        logger.info(Subject::Node, text);
+        return None;
+    }
+    match answer {
+        Ok(welcome) => Some(welcome),
+        Err(error) => {
+            logger.info(Subject::Node, format!("no member reachable: {error}"));
+            None
+        }
+    }
+}
+
+/// Asks which servers respond at `addresses`, repeatedly, until the receiver is dropped.
+pub(crate) async fn find_members(
+    addresses: Vec<String>,
+    peers: PeerDialer,
+    logger: Logger,
+    found: mpsc::Sender<PeerEvent>,
+) {
+    let dialers: Vec<Dialer> =
+        addresses.into_iter().map(|address| Dialer::new(address).allowing_for_distance()).collect();
+    loop {
+        for dialer in &dialers {
+            let hello = peers.view.lock().unwrap_or_else(PoisonError::into_inner).inquiry();
+            match peers.ask(dialer, &hello).await {
+                Ok(welcome) => {
+                    let found_one = PeerEvent::MemberFound { address: dialer.address().to_owned(), welcome };
+                    if found.send(found_one).await.is_err() {
+                        return;
+                    }
+                }
+                Err(error) => logger.info(Subject::Node, format!("no member found: {error}")),
+            }
+        }
+        tokio::time::sleep(INQUIRE_INTERVAL).await;
+    }
+}

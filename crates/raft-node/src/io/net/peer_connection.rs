@@ -1,0 +1,63 @@
+//! The links that peers open to this node. The peer sends, this node receives.
+
+use raft_core::PeerIdentity;
+use raft_net::{LinkKind, PeerHello, StreamConnection};
+
+use super::context::{AcceptContext, MAX_PEER_FRAME_BYTES};
+use super::event::PeerEvent;
+use super::frame_reader::Reader;
+use crate::io::logging::Subject;
+use crate::messages::peer::PeerMessage;
+use crate::server::handshake_rules;
+
+pub(super) async fn serve(connection: StreamConnection, hello: &PeerHello, context: &AcceptContext) {
+    let Some(from) = handshake_rules::identity_of_dialer(hello) else { return };
+    let (id, link) = (from.id, hello.link);
+    let replaced = match context.peer_links.register(from, link) {
+        Ok(replaced) => replaced,
+        Err(reason) => {
+            let text = format!("closed the {link:?} link of {id}: {reason}");
+            context.logger.warn(Subject::Peer(id), text);
+            return;
+        }
+    };
+    // Reported before any message of the new link: responses on the old link are lost, and so are those that were due
+    // while there was none.
+    if context.peers.send(PeerEvent::LinkLost { peer: id, link }).await.is_err() {
+        return;
+    }
+    let met = PeerEvent::Connected { from, client_address: hello.client_address.clone() };
+    if context.peers.send(met).await.is_err() {
+        return;
+    }
+    tokio::select! {
+        () = listen(connection, from, link, context) => {
+            context.peer_links.unregister(from, link);
+            // The loop may have ended.
+            let _ = context.peers.send(PeerEvent::LinkLost { peer: id, link }).await;
+        }
+        // The task of the newer link has reported the loss.
+        () = replaced.cancelled() => {}
+    }
+}
+
+/// Passes the peer's messages to the event loop until the link ends.
+async fn listen(connection: StreamConnection, from: PeerIdentity, link: LinkKind, context: &AcceptContext) {
+    let (mut reader, _writer) = Reader::split(connection, MAX_PEER_FRAME_BYTES, &context.logger);
+    while let Some(frame) = reader.next_frame(&from.id).await {
+        let size_bytes = frame.size_bytes();
+        match PeerMessage::from_frame(frame) {
+            Ok(message) => {
+                if context.peers.send(PeerEvent::Message { from, message, size_bytes }).await.is_err() {
+                    return;
+                }
+            }
+            Err(error) => {
+                let id = from.id;
+                let text = format!("closed the {link:?} link from {id}: {error}; is it running another version?");
+                context.logger.warn(Subject::Peer(id), text);
+                return;
+            }
+        }
+    }
+}

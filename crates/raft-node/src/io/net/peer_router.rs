@@ -1,0 +1,59 @@
+//! The router of a node that encrypts the connections to its peers, and was given no other.
+
+use std::io;
+use std::pin::Pin;
+use std::sync::Arc;
+
+use raft_net::{Encryption, HandshakeRefusal, MAGIC, Role};
+
+use super::network::{Gate, Incoming, Network, Routed, Router};
+use crate::error::StartError;
+use crate::server::caller::Caller;
+
+/// Gives a network that only dials with encryption the other half. Behind a proxy, that is the proxy's task.
+///
+/// # Errors
+/// If its encryption cannot accept connections.
+pub(crate) fn complete(mut network: Network) -> Result<Network, StartError> {
+    let needs_router = network.router.is_none() && !network.is_behind_proxy;
+    let Some(encryption) = network.peer_encryption.clone().filter(|_| needs_router) else { return Ok(network) };
+    if !encryption.accepts_peers() {
+        return Err(StartError::CannotAcceptPeers);
+    }
+    network.router = Some(Arc::new(PeerRouter(encryption)));
+    network.authenticates_peers = true;
+    Ok(network)
+}
+
+/// Admits peers only through the encryption. The clients of a service connect without it.
+struct PeerRouter(Arc<dyn Encryption>);
+
+impl PeerRouter {
+    async fn try_route(&self, Incoming { mut stream, from, .. }: Incoming) -> io::Result<Routed> {
+        let is_plaintext = stream.peek(1).await?.first() == MAGIC.first();
+        if !is_plaintext {
+            stream = self.0.accept_peer(stream).await?;
+        }
+        let gate: Gate = Box::new(move |role| match role {
+            Role::Peer(_) | Role::Inquiry if is_plaintext => Err(HandshakeRefusal::PeerCertificateRequired),
+            Role::Peer(_) | Role::Inquiry | Role::Client => {
+                Ok(Caller { is_encrypted: !is_plaintext, ..Caller::at(from) })
+            }
+        });
+        Ok(Routed::Native(stream, gate))
+    }
+}
+
+impl Router for PeerRouter {
+    fn route(self: Arc<Self>, incoming: Incoming) -> Pin<Box<dyn Future<Output = Routed> + Send>> {
+        Box::pin(async move {
+            let from = incoming.from;
+            match self.try_route(incoming).await {
+                Ok(routed) => routed,
+                Err(error) if error.kind() == io::ErrorKind::InvalidData => Routed::Rejected(from, error.to_string()),
+                // The other side has hung up, as a port scanner or a probe does.
+                Err(_) => Routed::Done,
+            }
+        })
+    }
+}

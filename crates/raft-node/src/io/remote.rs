@@ -1,0 +1,86 @@
+//! How other threads reach the event loop.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::time::Duration;
+
+use bytes::Bytes;
+use raft_core::{LogIndex, LogPosition, NodeId, Term};
+use tokio::sync::{broadcast, mpsc, oneshot, watch};
+
+use super::monotonic_clock::MonotonicClock;
+use crate::machine::StateMachine;
+use crate::messages::answer::{Failure, Leadership};
+use crate::observe::event::NodeEvent;
+use crate::observe::metrics::Metrics;
+use crate::replica::{MemberRequest, Replica};
+use crate::server::service::{Service, Waiter};
+
+/// A function that runs on the node's own thread.
+type ServiceFunction<M, S> = Box<dyn FnOnce(&mut S, &Replica<M, Waiter<M, <S as Service<M>>::Waiter>>) + Send>;
+
+/// A request through a [`crate::Handle`].
+pub(crate) enum HandleRequest<M: StateMachine, S: Service<M>> {
+    Propose {
+        waiter: Waiter<M, S::Waiter>,
+        /// The term that the command is bound to.
+        term: Option<Term>,
+        command: Bytes,
+        timeout: Duration,
+    },
+    Read {
+        waiter: Waiter<M, S::Waiter>,
+        timeout: Duration,
+    },
+    Transfer {
+        waiter: Waiter<M, S::Waiter>,
+        to: Option<NodeId>,
+        timeout: Duration,
+    },
+    Change {
+        waiter: Waiter<M, S::Waiter>,
+        request: MemberRequest,
+        timeout: Duration,
+    },
+    Call(ServiceFunction<M, S>),
+    Metrics(oneshot::Sender<Metrics>),
+    KeepSnapshot {
+        covers: LogIndex,
+        sender: oneshot::Sender<Result<Option<LogPosition>, Failure>>,
+    },
+    /// Drops `sender` after this time.
+    Wake {
+        after: Duration,
+        sender: oneshot::Sender<()>,
+    },
+    Stop,
+}
+
+/// The other ends of the queues between the event loop and the handles.
+#[derive(Debug)]
+pub(crate) struct Remote<M: StateMachine, S: Service<M>> {
+    pub(crate) id: NodeId,
+    pub(crate) data_dir: Arc<Path>,
+    pub(crate) requests: mpsc::Sender<HandleRequest<M, S>>,
+    /// Weak, so that the stream of events ends with the event loop, which holds the strong sender.
+    pub(crate) events: broadcast::WeakSender<NodeEvent>,
+    /// The leader known to the node.
+    pub(crate) leader: watch::Receiver<Option<Leadership>>,
+    pub(crate) is_waiting_for_disk: Arc<AtomicBool>,
+    pub(crate) clock: MonotonicClock,
+}
+
+impl<M: StateMachine, S: Service<M>> Clone for Remote<M, S> {
+    fn clone(&self) -> Self {
+        Self {
+            id: self.id,
+            data_dir: Arc::clone(&self.data_dir),
+            requests: self.requests.clone(),
+            events: self.events.clone(),
+            leader: self.leader.clone(),
+            is_waiting_for_disk: Arc::clone(&self.is_waiting_for_disk),
+            clock: self.clock,
+        }
+    }
+}

@@ -1,0 +1,154 @@
+//! The thread that writes the log. No other thread but the event loop is on the path of a write.
+//!
+//! All waiting jobs are done as one batch (group commit), so a slower disk gets larger batches. After a few idle
+//! milliseconds the thread marks the end of the log, off the path of any acknowledgement (rule 4). While the disk is
+//! full, it retries once a second (F8).
+
+use std::io;
+use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
+use std::thread::JoinHandle;
+use std::time::{Duration, Instant};
+
+use raft_storage::{Disk, Storage, WriteError};
+use tokio::sync::mpsc;
+
+use crate::disk::jobs::{DiskCompletion, DiskJob};
+use crate::disk::queue::DiskQueue;
+use crate::io::logging::{Logger, Subject};
+
+/// How many jobs may wait for the disk. The protocol stays below this (`Config::max_unsynced_writes`), except for a few
+/// writes that it cannot defer. At the limit the event loop blocks, so a leader sends no heartbeats and is replaced.
+pub(crate) const MAX_WAITING_JOBS: usize = 8_192;
+/// How many reports may wait for the event loop. They have their own channel, so that the two threads cannot block each
+/// other.
+const MAX_WAITING_REPORTS: usize = 1_024;
+/// How long the disk is idle before the end of the log is marked.
+const IDLE: Duration = Duration::from_millis(5);
+
+/// How often a full disk is retried.
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
+
+/// A completed job with the duration of its batch, or the error that ended the thread.
+pub(crate) type Report = Result<(DiskCompletion, Duration), WriteError>;
+
+/// The event loop's end of the disk thread.
+#[derive(Debug)]
+pub(crate) struct DiskThread {
+    pub(crate) jobs: SyncSender<DiskJob>,
+    /// Closed when the thread has ended.
+    pub(crate) reports: mpsc::Receiver<Report>,
+    pub(crate) thread: JoinHandle<()>,
+}
+
+/// Starts the thread. It ends when the disk fails, or when the loop has dropped `jobs` and all jobs are done.
+pub(crate) fn start<D>(mut storage: Storage<D>, logger: Logger) -> io::Result<DiskThread>
+where
+    D: Disk + Send + 'static,
+    D::File: Send,
+{
+    let (jobs, waiting) = sync_channel(MAX_WAITING_JOBS);
+    let (report, reports) = mpsc::channel(MAX_WAITING_REPORTS);
+    let body = move || {
+        if let Err(error) = work(&mut storage, &waiting, &report, &logger) {
+            // The loop may have ended; then nothing more is acknowledged anyway.
+            let _ = report.blocking_send(Err(error));
+        }
+    };
+    let thread = std::thread::Builder::new().name("raft-disk".to_owned()).spawn(body)?;
+    Ok(DiskThread { jobs, reports, thread })
+}
+
+fn work<D: Disk>(
+    storage: &mut Storage<D>,
+    jobs: &Receiver<DiskJob>,
+    report: &mpsc::Sender<Report>,
+    logger: &Logger,
+) -> Result<(), WriteError> {
+    let mut queue = DiskQueue::new(storage);
+    let mut is_marked = false;
+    // Set only while the disk is full.
+    let mut retry_at = None;
+    loop {
+        if queue.is_full() {
+            retry_at.get_or_insert_with(|| Instant::now() + RETRY_INTERVAL);
+        } else {
+            retry_at = None;
+        }
+        let wakeup = wait(jobs, &queue, is_marked, retry_at);
+        let began = Instant::now();
+        let done = match wakeup {
+            Wakeup::Job(first) => {
+                is_marked = false;
+                let mut batch = vec![first];
+                batch.extend(jobs.try_iter().take(MAX_WAITING_JOBS));
+                queue.run_jobs(storage, batch)?
+            }
+            Wakeup::Idle => {
+                is_marked = true;
+                queue.mark_idle(storage)?
+            }
+            Wakeup::RetryDue => {
+                retry_at = None;
+                queue.retry(storage)?
+            }
+            Wakeup::Closed => break,
+        };
+        if let Some(error) = queue.take_space_error() {
+            logger.warn(Subject::Space, format!("{error}; writes are waiting for space"));
+        }
+        for done in done {
+            // The jobs are done even if the loop has ended and takes no reports.
+            let _ = report.blocking_send(Ok((done, began.elapsed())));
+        }
+    }
+    if queue.waiting() > 0 { queue.retry(storage).map(drop) } else { storage.mark_idle() }
+}
+
+enum Wakeup {
+    Job(DiskJob),
+    /// No job for a while.
+    Idle,
+    /// The full disk is to be retried.
+    RetryDue,
+    /// The loop has ended.
+    Closed,
+}
+
+fn wait(jobs: &Receiver<DiskJob>, queue: &DiskQueue, is_marked: bool, retry_at: Option<Instant>) -> Wakeup {
+    let Some(retry_at) = retry_at else {
+        let next = if is_marked { jobs.recv().map_err(RecvTimeoutError::from) } else { jobs.recv_timeout(IDLE) };
+        return match next {
+            Ok(job) => Wakeup::Job(job),
+            Err(RecvTimeoutError::Timeout) => Wakeup::Idle,
+            Err(RecvTimeoutError::Disconnected) => Wakeup::Closed,
+        };
+    };
+    let left = retry_at.saturating_duration_since(Instant::now());
+    if left.is_zero() {
+        return Wakeup::RetryDue;
+    }
+    if queue.waiting() >= MAX_WAITING_JOBS {
+        // New jobs wait in the channel; once that is full, the loop blocks.
+        std::thread::sleep(left);
+        return Wakeup::RetryDue;
+    }
+    match jobs.recv_timeout(left) {
+        Ok(job) => Wakeup::Job(job),
+        Err(RecvTimeoutError::Timeout) => Wakeup::RetryDue,
+        Err(RecvTimeoutError::Disconnected) => Wakeup::Closed,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use raft_core::{Config, DiskId, Incarnation, NodeId};
+
+    use super::*;
+
+    #[test]
+    fn stalled_disk_does_not_block_the_event_loop() {
+        let config = Config::new(NodeId::new(1).expect("not 0"), DiskId(1), Incarnation(1), 1);
+        // Besides writes, the queue has to hold compactions, the formation record and a new term or two.
+        assert!(config.max_unsynced_writes + 100 < MAX_WAITING_JOBS);
+    }
+}

@@ -1,0 +1,4 @@
+//! What a replica exchanges with others: the answers to its clients, and the messages of its peers.
+
+pub(crate) mod answer;
+pub(crate) mod peer;

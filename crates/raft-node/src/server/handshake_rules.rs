@@ -1,0 +1,285 @@
+//! Admission of connections (rules 2 and 3), decided from a view of the node. Does no I/O.
+//!
+//! The handshake keeps clusters apart, not members and non-members: a server of a later configuration must reach those
+//! that have not received it yet (§4.1), and a joining node must be able to ask. The protocol decides whose messages
+//! count, by the node ID and the disk that the handshake has shown.
+
+use raft_core::{ClusterId, ClusterTime, DiskId, Incarnation, LogIndex, NodeId};
+use raft_net::{Announcement, HandshakeRefusal, Hello, LinkKind, PROTOCOL_VERSIONS, PeerHello, Role, Welcome};
+
+use crate::machine::feature_levels::FeatureLevels;
+use crate::messages::peer::STREAMED_CHUNKS_VERSION;
+use crate::replica::{Claim, PeerIdentity, Replica, Status};
+
+/// What a node shows in handshakes, and checks them against. Updated by the event loop.
+#[derive(Clone, Debug)]
+pub struct HandshakeView {
+    id: NodeId,
+    disk: DiskId,
+    incarnation: Incarnation,
+    /// The address advertised to clients.
+    client_address: String,
+    cluster: Option<ClusterId>,
+    /// While the cluster is forming: its listed members. Empty for a joining node, which does not know them.
+    listed: Vec<NodeId>,
+    /// The index of the configuration, and its members with their disks.
+    members: (LogIndex, Vec<(NodeId, DiskId)>),
+    /// The servers that this leader has been asked to add.
+    invited: Vec<NodeId>,
+    /// The leader and its client address.
+    leader: Option<(NodeId, String)>,
+    cluster_time: ClusterTime,
+    /// The feature levels that this node supports.
+    levels: FeatureLevels,
+    /// The feature level of its log.
+    level: u32,
+    accepts_plaintext: bool,
+    leader_priority: Option<u8>,
+}
+
+/// The identity that a dialling peer claims; `None` if its node ID is 0.
+pub(crate) fn identity_of_dialer(hello: &PeerHello) -> Option<PeerIdentity> {
+    let (disk, incarnation) = (DiskId(hello.disk), Incarnation(hello.incarnation));
+    Some(PeerIdentity { id: NodeId::new(hello.id)?, disk, incarnation })
+}
+
+/// The identity that an accepting peer claims; `None` if its node ID is 0.
+pub(crate) fn identity_of_acceptor(welcome: &Welcome) -> Option<PeerIdentity> {
+    let (disk, incarnation) = (DiskId(welcome.disk), Incarnation(welcome.incarnation));
+    Some(PeerIdentity { id: NodeId::new(welcome.id)?, disk, incarnation })
+}
+
+/// Identifies a client's connection within one start of the server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct ConnectionId(pub u64);
+
+/// The kinds of connections that an address accepts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Serves {
+    /// Clients.
+    pub clients: bool,
+    /// Peers.
+    pub peers: bool,
+}
+
+impl HandshakeView {
+    pub(crate) fn new(status: &Status, disk: DiskId, incarnation: Incarnation, client_address: String) -> Self {
+        Self {
+            id: status.id,
+            disk,
+            incarnation,
+            client_address,
+            cluster: status.cluster,
+            listed: status.members.iter().map(|member| member.id).collect(),
+            members: (LogIndex(0), Vec::new()),
+            invited: Vec::new(),
+            leader: None,
+            cluster_time: status.cluster_time,
+            levels: FeatureLevels::default(),
+            level: 0,
+            accepts_plaintext: false,
+            leader_priority: None,
+        }
+    }
+
+    pub(crate) fn renew<M: crate::StateMachine, W>(&mut self, replica: &Replica<M, W>) {
+        self.cluster_time = replica.cluster_time();
+        self.accepts_plaintext = replica.accepts_plaintext();
+        self.leader_priority = replica.leader_priority();
+        (self.levels, self.level) = (replica.supported_feature_levels(), replica.feature_level());
+        let leader = replica.leader().and_then(|id| Some((id, replica.client_address(id)?)));
+        if self.leader.as_ref().map(|(id, address)| (*id, address.as_str())) != leader {
+            self.leader = leader.map(|(id, address)| (id, address.to_owned()));
+        }
+        self.invited.clear();
+        self.invited.extend(replica.awaited_servers());
+        if self.cluster.is_none() && replica.cluster().is_some() {
+            self.cluster = replica.cluster();
+        }
+        if let Some(raft) = replica.raft()
+            && (self.members.0 != raft.configuration_index() || self.members.1.is_empty())
+        {
+            let members = raft.configuration().members().map(|(id, member)| (id, member.disk)).collect();
+            self.members = (raft.configuration_index(), members);
+        }
+    }
+
+    /// Accepts or rejects a connection.
+    ///
+    /// # Errors
+    /// Why it is rejected.
+    pub fn admit(&self, hello: &Hello, serves: Serves) -> Result<Welcome, HandshakeRefusal> {
+        if let (Some(theirs), Some(ours)) = (hello.cluster, self.cluster)
+            && theirs != ours.0
+        {
+            return Err(HandshakeRefusal::WrongCluster { ours: ours.0, theirs });
+        }
+        match &hello.role {
+            Role::Client if !serves.clients => return Err(HandshakeRefusal::ClientsNotServedHere),
+            Role::Peer(_) if !serves.peers => return Err(HandshakeRefusal::PeersNotServedHere),
+            Role::Client | Role::Inquiry => {}
+            Role::Peer(peer) => {
+                if peer.to != self.id.as_u64() {
+                    return Err(HandshakeRefusal::WrongNode { wanted: peer.to, here: self.id.as_u64() });
+                }
+                self.check_peer(peer.id, hello.cluster)?;
+            }
+        }
+        Ok(self.welcome())
+    }
+
+    /// The claim of a dialler that belongs to another cluster, and has a member with another disk at this address.
+    pub(crate) fn claim_in(&self, hello: &Hello, announced: &Announcement) -> Option<Claim> {
+        let Role::Peer(peer) = &hello.role else { return None };
+        let cluster = ClusterId(hello.cluster?);
+        let id = NodeId::new(peer.to)?;
+        let is_other_disk = announced.to_disk? != self.disk.0;
+        (is_other_disk && self.cluster != Some(cluster)).then_some(Claim { cluster, id })
+    }
+
+    /// The member with this node ID, if its disk is another one. While that member is connected, a process with this
+    /// disk uses the ID by mistake (rule 2).
+    pub(crate) fn member_on_other_disk(&self, id: u64, disk: u128) -> Option<(NodeId, DiskId)> {
+        let is_on_other_disk = |(member, of_member): &&(NodeId, DiskId)| member.as_u64() == id && of_member.0 != disk;
+        self.members.1.iter().find(is_on_other_disk).copied()
+    }
+
+    /// Checks that server `id` may exchange messages with this one. `theirs` is its cluster, if it has one.
+    fn check_peer(&self, id: u64, theirs: Option<u128>) -> Result<(), HandshakeRefusal> {
+        let id = NodeId::new(id).ok_or(HandshakeRefusal::UnknownPeer { id })?;
+        if id == self.id {
+            return Err(HandshakeRefusal::ForeignDisk { id: id.as_u64() });
+        }
+        let may_speak = match self.cluster {
+            // Servers of this cluster, and those without one, which may want to join.
+            Some(_) => true,
+            // A joining node accepts any server that belongs to a cluster. A listed member accepts the others.
+            None => self.listed.contains(&id) || (self.listed.is_empty() && theirs.is_some()),
+        };
+        if may_speak { Ok(()) } else { Err(HandshakeRefusal::UnknownPeer { id: id.as_u64() }) }
+    }
+
+    fn welcome(&self) -> Welcome {
+        Welcome {
+            version: PROTOCOL_VERSIONS.max,
+            cluster: self.cluster.map(|cluster| cluster.0),
+            id: self.id.as_u64(),
+            disk: self.disk.0,
+            incarnation: self.incarnation.0,
+            client_address: self.client_address.clone(),
+            cluster_time_ns: self.cluster_time.0,
+            leader: self.leader.as_ref().map(|(id, address)| (id.as_u64(), address.clone())),
+        }
+    }
+
+    /// The hello that asks which server answers at an address.
+    #[must_use]
+    pub fn inquiry(&self) -> Hello {
+        Hello { versions: PROTOCOL_VERSIONS, cluster: self.cluster.map(|cluster| cluster.0), role: Role::Inquiry }
+    }
+
+    /// A hello that every address for peers rejects, as it names node 0. So an address for clients alone can be told
+    /// from one for peers.
+    pub(crate) fn clients_only_probe(&self) -> Hello {
+        let mut hello = self.hello(self.id, LinkKind::Control);
+        if let Role::Peer(peer) = &mut hello.role {
+            peer.to = 0;
+        }
+        hello
+    }
+
+    /// The hello for a link to peer `to`.
+    #[must_use]
+    pub fn hello(&self, to: NodeId, link: LinkKind) -> Hello {
+        let peer = PeerHello {
+            link,
+            id: self.id.as_u64(),
+            to: to.as_u64(),
+            disk: self.disk.0,
+            incarnation: self.incarnation.0,
+            client_address: self.client_address.clone(),
+        };
+        Hello { versions: PROTOCOL_VERSIONS, cluster: self.cluster.map(|cluster| cluster.0), role: Role::Peer(peer) }
+    }
+
+    /// The announcement to a peer that connects to this node.
+    #[must_use]
+    pub fn announcement(&self) -> Announcement {
+        let mut announcement = Announcement::of_level(self.levels.supported).with_raise_to(self.levels.raise_to);
+        announcement.accepts_plaintext = self.accepts_plaintext;
+        announcement.leader_priority = self.leader_priority;
+        announcement.link_version = STREAMED_CHUNKS_VERSION;
+        announcement
+    }
+
+    /// The announcement to peer `to` when this node connects to it. Names the disk that it expects there, once it knows
+    /// the members.
+    #[must_use]
+    pub fn announcement_to(&self, to: NodeId) -> Announcement {
+        let disk = self.members.1.iter().find(|(id, _)| *id == to).map(|(_, disk)| disk.0);
+        let mut announcement = self.announcement().with_to_disk(disk);
+        announcement.is_invitation = self.invited.contains(&to);
+        announcement
+    }
+
+    /// Checks the feature level that server `id` announces, on a link in either direction: a server that cannot read
+    /// the log gets no links (rule 14).
+    ///
+    /// # Errors
+    /// If it has to be upgraded.
+    pub fn check_announcement(&self, id: u64, announced: &Announcement) -> Result<(), HandshakeRefusal> {
+        let (supported, level) = (announced.feature_level, self.level);
+        if supported < level { Err(HandshakeRefusal::BelowFeatureLevel { id, supported, level }) } else { Ok(()) }
+    }
+
+    /// Checks the response to this node's hello.
+    ///
+    /// # Errors
+    /// Why it is not the expected server.
+    pub fn check_welcome(&self, expected: NodeId, welcome: &Welcome) -> Result<(), HandshakeRefusal> {
+        if welcome.id != expected.as_u64() {
+            return Err(HandshakeRefusal::WrongNode { wanted: expected.as_u64(), here: welcome.id });
+        }
+        if let (Some(theirs), Some(ours)) = (welcome.cluster, self.cluster)
+            && theirs != ours.0
+        {
+            return Err(HandshakeRefusal::WrongCluster { ours: ours.0, theirs });
+        }
+        self.check_peer(welcome.id, welcome.cluster)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn dialler_announces_the_disk_it_expects() {
+        let id = |id| NodeId::new(id).unwrap();
+        let view = HandshakeView {
+            id: id(1),
+            disk: DiskId(0xA),
+            incarnation: Incarnation(1),
+            client_address: "h1:1".to_owned(),
+            cluster: Some(ClusterId(7)),
+            listed: Vec::new(),
+            members: (LogIndex(1), vec![(id(1), DiskId(0xA)), (id(2), DiskId(0xB))]),
+            invited: vec![id(4)],
+            leader: None,
+            cluster_time: ClusterTime(0),
+            levels: FeatureLevels::up_to(2).held_at(Some(1)),
+            level: 1,
+            accepts_plaintext: false,
+            leader_priority: None,
+        };
+        assert_eq!(view.announcement_to(id(2)).to_disk, Some(0xB));
+        assert_eq!(view.announcement_to(id(3)).to_disk, None, "no member");
+        assert_eq!([2, 3, 4].map(|to| view.announcement_to(id(to)).is_invitation), [false, false, true]);
+        let mut of_acceptor = Announcement::of_level(2).with_raise_to(Some(1));
+        of_acceptor.link_version = 1;
+        assert_eq!(view.announcement(), of_acceptor);
+        assert_eq!(view.check_announcement(2, &Announcement::of_level(1)), Ok(()));
+        let refusal = HandshakeRefusal::BelowFeatureLevel { id: 2, supported: 0, level: 1 };
+        assert_eq!(view.check_announcement(2, &Announcement::default()), Err(refusal));
+    }
+}
