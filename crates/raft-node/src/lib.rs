@@ -65,6 +65,8 @@ mod api;
 mod compat;
 mod config;
 mod disk;
+#[doc(hidden)]
+pub mod driver;
 mod error;
 mod io;
 mod machine;
@@ -107,14 +109,15 @@ pub use raft_core::{ChangeRefusal, ClusterTime, Effect, LogIndex, LogPosition, M
 #[doc(hidden)]
 pub use replica::LeadershipHold;
 #[doc(hidden)]
-pub use replica::{CLAIM_WAIT, Claim, EntryId, LogCopy, claim_wait};
+pub use replica::{CLAIM_WAIT, EntryId, LogCopy, claim_wait};
 pub use replica::{
     IMMEDIATELY, LeaderChange, LevelBlocked, LevelBlockedReason, LogRead, LogReadDone, MemberRequest, MemberStatus,
     Replica, Status,
 };
+pub use server::access::Access;
 pub use server::caller::Caller;
 pub use server::handshake_rules::{ConnectionId, Serves};
-pub use server::service::{Access, NoClients, Replies, Service};
+pub use server::service::{NoClients, Replies, Service};
 
 // Only for drivers that supply their own I/O, such as the simulator, and for tools that read a stopped node's files.
 #[doc(hidden)]
@@ -127,9 +130,10 @@ pub use {
     machine::{Need, check_covered},
     messages::peer::{FormationRecord, FormationState, ForwardRefusal, PeerMessage, PeerMessageError},
     replica::{Inquiry, Outputs, PeerIdentity, ReplicaConfig},
+    server::Server,
     server::handshake_rules::HandshakeView,
-    server::service::Waiter,
-    server::{Actions, Randomness, RecoveredServer, Server},
+    server::start::{Randomness, RecoveredServer},
+    server::waiter::Waiter,
 };
 
 // Names of earlier releases.
@@ -137,5 +141,6 @@ pub use {
 #[doc(hidden)]
 pub use {
     compat::former_names::{DiskDone, Orders, StatePlace, View},
+    compat::server::Actions,
     raft_core::Standing,
 };

@@ -9,7 +9,8 @@ use raft_core::{ClusterId, Configuration, DiskId, Incarnation, Instant, Member, 
 use raft_net::{Frame, LinkKind};
 use raft_node::testing::Host;
 use raft_node::testing::rig::{Program, ReplicaOf, Rig, ServerOf};
-use raft_node::{Actions, ConnectionId, NodeConfig, NodeError, PeerIdentity, PeerMessage};
+use raft_node::driver::{ClientEvent, Event, LogPlace, PeerEvent, Work};
+use raft_node::{ConnectionId, NodeConfig, NodeError, PeerIdentity, PeerMessage};
 use raft_storage::{Formation, MemDisk, Options, Storage};
 
 use crate::numbers::ids;
@@ -39,10 +40,10 @@ impl Program for Sent {
         (KvMachine::new(), ClientService::new(ServiceLimits::default()))
     }
 
-    fn handle_actions(&mut self, _: Instant, _: &mut ServerOf<Self>, actions: &Actions<KvMachine>) {
-        self.messages.extend_from_slice(&actions.messages);
-        self.replies.extend_from_slice(&actions.replies.frames);
-        self.closed.extend(actions.replies.closed.iter().map(|(connection, _)| connection));
+    fn handle_work(&mut self, _: Instant, _: &mut ServerOf<Self>, work: &Work<KvMachine>) {
+        self.messages.extend_from_slice(&work.messages);
+        self.replies.extend_from_slice(&work.replies.frames);
+        self.closed.extend(work.replies.closed.iter().map(|(connection, _)| connection));
     }
 
     /// A server may stop for a snapshot that it cannot restore.
@@ -97,7 +98,7 @@ impl LoneServer {
             snapshot_chunk_bytes: 1 << 10,
             ..NodeConfig::alone("")
         };
-        rig.is_log_on_disk = false;
+        rig.log_place = LogPlace::Memory;
         rig.played = (1..=members).map(node).collect();
         rig.add_joining_node(id, &[]);
         rig.server(id).disk = disk;
@@ -125,23 +126,22 @@ impl LoneServer {
     }
 
     pub(crate) fn hear(&mut self, from: PeerIdentity, message: PeerMessage) -> Sent {
-        self.act(|rig, id, _| rig.receive(id, from, message))
+        self.act(|rig, id, _| rig.give(id, PeerEvent::Message { from, message }))
     }
 
     /// What it has recently sent to `peer` may be lost.
     pub(crate) fn lose_links(&mut self, peer: NodeId) {
-        let now = self.rig.now;
         for link in [LinkKind::Control, LinkKind::Bulk] {
-            self.rig.running_mut(self.id).server.handle_link_lost(now, peer, link);
+            self.rig.give(self.id, PeerEvent::LinkDown { peer, link });
         }
     }
 
     pub(crate) fn ask(&mut self, connection: ConnectionId, frame: Frame) -> Sent {
-        self.act(|rig, id, now| rig.running_mut(id).server.handle_frame(now, connection, frame))
+        self.act(|rig, id, _| rig.give(id, Event::Client(connection, ClientEvent::Frame(frame))))
     }
 
     pub(crate) fn leave(&mut self, connection: ConnectionId) -> Sent {
-        self.act(|rig, id, _| rig.running_mut(id).server.handle_left(connection))
+        self.act(|rig, id, _| rig.give(id, Event::Client(connection, ClientEvent::Left)))
     }
 
     /// Gives the server an input, unless it has stopped, and runs all that follows from it.

@@ -39,6 +39,8 @@ counts! {
     BlockedLeader => "leaders whose large entries did not get out, for long",
     LinkReset => "connections reset",
     HandshakeRefused => "handshakes rejected",
+    Inquiry => "inquiries that a server answered",
+    Claim => "claims on a server with a new disk",
     Crash => "power losses of a server",
     CrashAll => "power losses of all servers at once",
     CrashInWrite => "power losses in the middle of the disk's work",

@@ -25,6 +25,28 @@ pub(crate) struct Link {
     pub(crate) is_stuck: bool,
 }
 
+/// The task that opens one link of a server to one peer, again and again.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Dialler {
+    /// The peer's addresses, beginning with the one that answered last.
+    pub(crate) addresses: Vec<String>,
+    /// When it dials next; other plans are void.
+    pub(crate) next_attempt: Option<Time>,
+    /// What it has last told its server, while the link is down.
+    pub(crate) reported: Option<DialError>,
+}
+
+/// Why an address gives no connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum DialError {
+    /// Nothing responds.
+    Silence,
+    /// The host responds that no process listens there.
+    Refused,
+    /// One side has ended the handshake.
+    Rejected,
+}
+
 /// A message that a link has taken.
 #[derive(Debug)]
 pub(crate) struct Packet {
@@ -68,6 +90,7 @@ pub(crate) struct Path {
 pub(crate) struct Network {
     nodes: usize,
     links: Vec<Link>,
+    diallers: Vec<Dialler>,
     /// How many partitions cut each directed pair.
     cuts: Vec<u32>,
     paths: Vec<Path>,
@@ -79,15 +102,37 @@ impl Network {
     pub(crate) fn new(nodes: usize) -> Self {
         let pairs = nodes * nodes;
         let paths = (0..pairs).map(|_| Path::default()).collect();
-        Self { nodes, links: vec![Link::default(); pairs * 2], cuts: vec![0; pairs], paths, storms: 0 }
+        Self {
+            nodes,
+            links: vec![Link::default(); pairs * 2],
+            diallers: vec![Dialler::default(); pairs * 2],
+            cuts: vec![0; pairs],
+            paths,
+            storms: 0,
+        }
     }
 
     const fn pair(&self, from: usize, to: usize) -> usize {
         from * self.nodes + to
     }
 
+    fn place(&self, from: usize, to: usize, kind: LinkKind) -> usize {
+        self.pair(from, to) * 2 + usize::from(kind == LinkKind::Bulk)
+    }
+
+    pub(crate) fn dialler(&mut self, from: usize, to: usize, kind: LinkKind) -> &mut Dialler {
+        let index = self.place(from, to, kind);
+        self.diallers.get_mut(index).expect("both ends are servers")
+    }
+
+    /// Whether `from` has a link of either kind to `to`.
+    pub(crate) fn has_link(&self, from: usize, to: usize) -> bool {
+        let mut links = KINDS.into_iter().filter_map(|kind| self.links.get(self.place(from, to, kind)));
+        links.any(|link| link.up.is_some())
+    }
+
     pub(crate) fn link(&mut self, from: usize, to: usize, kind: LinkKind) -> &mut Link {
-        let index = self.pair(from, to) * 2 + usize::from(kind == LinkKind::Bulk);
+        let index = self.place(from, to, kind);
         self.links.get_mut(index).expect("both ends are servers")
     }
 

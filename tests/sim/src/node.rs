@@ -5,13 +5,13 @@ use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
 use bytes::Bytes;
-use kv_service::{ClientService, DerivedKey, KvMachine, PasswordJob};
+use kv_service::{ClientService, DerivedKey, KvMachine, PasswordJob, Waiting};
 use kv_store::{KvStore, Revision};
 use raft_core::{DiskId, Instant, NodeId};
-use raft_net::{Announcement, Frame, LinkKind, Welcome};
+use raft_net::Frame;
+use raft_node::driver::{Event, Server, Settings};
 use raft_node::{
-    ConnectionId, DiskCompletion, DiskJob, DiskQueue, Failure, HandshakeView, LogRead, LogReadDone, NodeConfig,
-    PeerIdentity, Server, SnapshotDone, SnapshotJob, SnapshotWorker,
+    ConnectionId, DiskJob, DiskQueue, Failure, LogRead, NodeConfig, PeerIdentity, SnapshotJob, SnapshotWorker,
 };
 use raft_storage::{LogReader, MemDisk, Storage};
 use tokio::sync::oneshot;
@@ -27,12 +27,15 @@ const SCRUB_INTERVAL_MS: u64 = 8_000;
 
 /// The shipped server.
 pub(crate) type KvServer = Server<KvMachine, ClientService>;
+pub(crate) type KvEvent = Event<KvMachine, Waiting>;
 
 /// A machine.
 #[derive(Debug)]
 pub(crate) struct Node {
     pub(crate) id: NodeId,
     pub(crate) config: NodeConfig,
+    /// Where it listens for peers.
+    pub(crate) peer_address: String,
     /// The highest feature level of the program that starts next.
     pub(crate) supported_level: u32,
     pub(crate) leader_priority: Option<u8>,
@@ -111,9 +114,10 @@ pub(crate) struct Process {
     pub(crate) server: KvServer,
     pub(crate) storage: Storage<SimDisk>,
     pub(crate) password_jobs: Receiver<PasswordJob>,
-    pub(crate) view: HandshakeView,
     pub(crate) identity: PeerIdentity,
-    /// The peers it wants links to.
+    /// Where it searches for members.
+    pub(crate) search: Vec<String>,
+    /// The peers that it has links to, with the addresses that these dial.
     pub(crate) peers: BTreeMap<NodeId, String>,
     /// The processes that its control links reach, as far as it knows.
     pub(crate) reached: BTreeMap<NodeId, PeerIdentity>,
@@ -148,8 +152,6 @@ pub(crate) struct Process {
     pub(crate) held_clock: Option<Instant>,
     /// It shuts down gracefully, and starts again after so long.
     pub(crate) restart_after: Option<Time>,
-    /// While it shuts down: until when it waits for pending requests, by its clock.
-    pub(crate) stopping: Option<Instant>,
 }
 
 impl Process {
@@ -161,66 +163,24 @@ impl Process {
 
 /// What arrives at a process.
 #[derive(Debug)]
+#[expect(clippy::large_enum_variant, reason = "the whole event is boxed while it is in flight")]
 pub(crate) enum ProcessEvent {
-    Disk(DiskCompletion),
-    Snapshot(SnapshotDone<KvMachine>),
-    LogRead(LogReadDone),
+    /// An event that the server gets as it is.
+    Server(KvEvent),
+    /// A peer's message, which is still to be decoded.
+    Peer { from: PeerIdentity, frame: Frame },
+    /// A client's request. The first one of a connection also opens it.
+    Request { connection: ConnectionId, frame: Frame },
     /// A password was hashed.
     Derived(Result<DerivedKey, String>),
-    Peer {
-        from: PeerIdentity,
-        frame: Frame,
-    },
-    PeerMet {
-        from: PeerIdentity,
-        client_address: String,
-    },
-    /// What the peer supports.
-    Announced {
-        from: PeerIdentity,
-        announced: Announcement,
-    },
-    PeerLinkLost {
-        peer: NodeId,
-        link: LinkKind,
-    },
-    LinkUp {
-        peer: NodeId,
-        link: LinkKind,
-        welcome: Welcome,
-    },
-    SeedFound {
-        address: String,
-        welcome: Welcome,
-    },
-    LinkLost {
-        peer: NodeId,
-        link: LinkKind,
-    },
-    /// The peer refuses connections.
-    Gone {
-        peer: NodeId,
-    },
-    Request {
-        connection: ConnectionId,
-        frame: Frame,
-    },
-    /// Pushed frames were written to a client.
-    Pushed {
-        connection: ConnectionId,
-        frames: usize,
-        size_bytes: usize,
-    },
-    /// A client has closed its connection.
-    Left {
-        connection: ConnectionId,
-    },
     /// Its gateway for Redis clients proposes an entry, or reads if there is none. The answer is the state's progress.
-    Redis {
-        entry: Option<Bytes>,
-        answer: oneshot::Sender<Result<Bytes, Failure>>,
-    },
-    Stop,
+    Redis { entry: Option<Bytes>, answer: oneshot::Sender<Result<Bytes, Failure>> },
+}
+
+impl ProcessEvent {
+    pub(crate) fn of(event: impl Into<KvEvent>) -> Self {
+        Self::Server(event.into())
+    }
 }
 
 impl Node {
@@ -254,6 +214,7 @@ impl Node {
         Self {
             id,
             config,
+            peer_address: peer_address_of(index),
             supported_level: settings.supported_levels.get(index).copied().unwrap_or(LATEST_LEVEL),
             leader_priority: settings.leader_priorities.get(index).copied(),
             slice_keys: settings.slice_keys.get(index).copied().flatten(),
@@ -274,6 +235,23 @@ impl Node {
             restored_revision: Revision(0),
             will_start: false,
             is_off: is_twin,
+        }
+    }
+
+    /// What its next process starts with.
+    pub(crate) fn settings(&self, scenario: &Scenario) -> Settings {
+        Settings {
+            node: self.config.clone(),
+            peer_address: self.peer_address.clone(),
+            client_address: Some(address_of(index_of(self.id))),
+            accepts_plaintext: false,
+            waits_for_claims: true,
+            leader_priority: self.leader_priority,
+            kept_log_bytes: scenario.settings.kept_log_bytes,
+            max_append_bytes: None,
+            slice_effort: self.slice_keys,
+            stopwatch: None,
+            unix_origin: None,
         }
     }
 
@@ -323,8 +301,8 @@ impl Node {
     }
 }
 
-/// The address of a server for peers.
-pub(crate) fn peer_address_of(node: usize) -> String {
+/// The first address of a server for peers.
+fn peer_address_of(node: usize) -> String {
     format!("n{}:7002", node + 1)
 }
 

@@ -5,6 +5,7 @@
 
 use kv_store::Policy;
 use kv_store::ops::OPS_LEVEL;
+use raft_node::driver::LogPlace;
 
 use crate::random::Random;
 use crate::time::{MILLIS, SECONDS, Time};
@@ -75,8 +76,8 @@ pub(crate) struct Settings {
     pub(crate) has_large_values: bool,
     pub(crate) snapshot_threshold_bytes: u64,
     pub(crate) log_tail_bytes: usize,
-    /// Whether servers evict entries from memory, as a node does. Other drivers may keep the whole log there.
-    pub(crate) is_log_on_disk: bool,
+    /// Mostly the disk, as in a node. Drivers that were written for earlier releases keep the whole log in memory.
+    pub(crate) log_place: LogPlace,
     /// How much compacted log they keep for an archiver; 0 if there is none.
     pub(crate) kept_log_bytes: u64,
     pub(crate) snapshot_chunk_bytes: usize,
@@ -88,6 +89,8 @@ pub(crate) struct Settings {
     pub(crate) is_ordered: bool,
     /// Whether messages into a partition arrive when it ends (TCP's buffers), or are lost.
     pub(crate) holds_back: bool,
+    /// Whether an address without a process refuses connections. A host without power is silent instead.
+    pub(crate) are_hosts_up: bool,
     pub(crate) loss_per_mille: u64,
     pub(crate) duplicate_per_mille: u64,
     pub(crate) disk_latency: Time,
@@ -250,7 +253,8 @@ impl Scenario {
         let (mut of_snapshots, mut of_limits) = (Random::new(seed, 7), Random::new(seed, 8));
         let mut settings = Settings::draw(&mut random, &mut of_snapshots, &mut of_limits, nodes);
         settings.read_leases_ms = draw_leases(&mut Random::new(seed, 9), nodes, settings.election_timeout_ms);
-        settings.is_log_on_disk = Random::new(seed, 39).chance(850);
+        settings.log_place = if Random::new(seed, 39).chance(850) { LogPlace::Disk } else { LogPlace::Memory };
+        settings.are_hosts_up = Random::new(seed, 60).chance(700);
         settings.kept_log_bytes = Random::new(seed, 52).pick(&[0, 0, 0, 0, 0, 1, 32 << 10, 256 << 10]);
         let mut faults = draw_faults(&mut random);
         faults.extend(draw_operations(&mut Random::new(seed, 6)));
@@ -341,7 +345,7 @@ impl Settings {
             unwritten_bytes: of_snapshots.pick(&[256 << 10, 1_000, 100]),
             snapshot_threshold_bytes: of_snapshots.pick(&[1 << 40, 2 << 10, 4 << 10, 8 << 10, 32 << 10]),
             log_tail_bytes: of_snapshots.pick(&[0, 0, 500, 4 << 10, 64 << 10]),
-            is_log_on_disk: true,
+            log_place: LogPlace::Disk,
             kept_log_bytes: 0,
             snapshot_chunk_bytes: of_snapshots.pick(&[256, 1 << 10, 8 << 10, 1 << 20]),
             is_one_disk_slower: of_snapshots.chance(400),
@@ -349,6 +353,7 @@ impl Settings {
             jitter: latency * random.pick(&[0, 1, 4, 10]),
             is_ordered: random.chance(500),
             holds_back: random.chance(400),
+            are_hosts_up: true,
             loss_per_mille: random.pick(&[0, 0, 0, 10, 50, 150]),
             duplicate_per_mille: random.pick(&[0, 0, 10, 50]),
             disk_latency: random.pick(&[MILLIS / 10, MILLIS / 2, 2 * MILLIS, 10 * MILLIS]),

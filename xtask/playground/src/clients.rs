@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 use kv_store::{ClientId, Command, Envelope, Principal, Reply, SessionHeader, Stamp};
 use raft_core::{Instant, NodeId};
 use raft_node::testing::rig::address_of;
-use raft_node::{Answer, MemberRequest, Waiter};
+use raft_node::{Answer, MemberRequest, driver};
 use serde::Serialize;
 
 use crate::action::Request;
@@ -53,28 +53,24 @@ impl Clients {
         ensure_awake(servers, receiver)?;
 
         self.latest += 1;
-        let waiter = Waiter::Service(self.latest);
-        servers.with(receiver, |replica, now| {
-            let deadline = now.after(TIMEOUT);
-            match request.clone() {
-                Request::Set { key, value } => {
-                    let command = Command::Set { key: key.into(), value: value.into(), if_absent: false };
-                    let session = session(self.latest, Stamp(replica.cluster_time().0));
-                    let envelope = Envelope { session, principal: Principal::nobody(), command };
-                    replica.propose(waiter, envelope.encode(), deadline);
-                }
-                Request::Get { .. } => replica.read(waiter, deadline),
-                Request::Snapshot => replica.copy_state(now, waiter, None),
-                Request::Transfer => replica.transfer(now, waiter, Some(subject), deadline),
-                Request::Join => {
-                    let change = MemberRequest::Add { id: subject, address: address_of(subject), becomes_voter: true };
-                    replica.change_membership(now, waiter, change, deadline);
-                }
-                Request::Remove => {
-                    replica.change_membership(now, waiter, MemberRequest::Remove { id: subject }, deadline)
-                }
+        let wanted = match request.clone() {
+            Request::Set { key, value } => {
+                let command = Command::Set { key: key.into(), value: value.into(), if_absent: false };
+                let session = session(self.latest, Stamp(servers.replica(receiver).cluster_time().0));
+                let envelope = Envelope { session, principal: Principal::nobody(), command };
+                driver::Request::Propose(envelope.encode())
             }
-        });
+            Request::Get { .. } => driver::Request::Read,
+            Request::Snapshot => driver::Request::CopyState { covers: None },
+            Request::Transfer => driver::Request::Transfer { to: Some(subject) },
+            Request::Join => {
+                let change = MemberRequest::Add { id: subject, address: address_of(subject), becomes_voter: true };
+                driver::Request::ChangeMembership(change)
+            }
+            Request::Remove => driver::Request::ChangeMembership(MemberRequest::Remove { id: subject }),
+        };
+
+        servers.request(receiver, self.latest, wanted, servers.clock(receiver).after(TIMEOUT));
         self.waiting.insert(self.latest, Client { subject, request, gives_up_at: servers.now.after(PATIENCE) });
         Ok(())
     }

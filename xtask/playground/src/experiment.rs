@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use raft_core::{Instant, NodeId, Raft};
+use raft_node::driver::LogPlace;
 use raft_view::{Fault, Gap, Kind};
 
 use crate::action::{Action, MAX_SERVERS, Request, Setup};
@@ -44,10 +45,10 @@ impl Experiment {
     pub fn new(setup: &str) -> Result<Self> {
         let Setup { seed, servers: count, sends_single_entries } = setup.parse()?;
         let mut servers = Servers::of(Recorded::default(), count, seed);
-        servers.is_log_on_disk = false;
+        servers.log_place = LogPlace::Memory;
         servers.config.snapshot_threshold_bytes = SNAPSHOT_THRESHOLD_BYTES;
         servers.config.log_tail_bytes = 0;
-        servers.max_append_bytes = sends_single_entries.then_some(1);
+        servers.program.sends_single_entries = sends_single_entries;
         servers.start_all();
         let has_formed = servers.run_until(|servers| servers.awake().all(|id| servers.replica(id).raft().is_some()));
         assert!(has_formed, "a cluster without faults forms");

@@ -9,6 +9,7 @@ use anyhow::Result;
 use raft_core::{Body, Instant, NodeId};
 use raft_net::LinkKind;
 use raft_node::PeerMessage;
+use raft_node::driver::PeerEvent;
 use raft_node::testing::rig::Link;
 use raft_view::{Fault, Kind};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
@@ -79,7 +80,7 @@ impl Network {
     /// Reports to the others that the process of `id` has ended, as the kernel of its host would.
     pub(crate) fn refuse_connections(&self, servers: &mut Servers, id: NodeId) {
         for other in self.neighbours(servers, id) {
-            servers.with(other, |replica, now| replica.handle_gone(now, id));
+            servers.handle(other, PeerEvent::Gone { peer: id });
         }
     }
 
@@ -87,7 +88,7 @@ impl Network {
     pub(crate) fn accept_connections(&self, servers: &mut Servers, id: NodeId) {
         for other in self.neighbours(servers, id) {
             for kind in [LinkKind::Control, LinkKind::Bulk] {
-                servers.with(other, |replica, now| replica.handle_link_up(now, id, kind, String::new()));
+                servers.handle(other, PeerEvent::LinkUp { peer: id, link: kind, client_address: String::new() });
             }
         }
     }

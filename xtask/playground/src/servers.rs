@@ -3,7 +3,7 @@
 use anyhow::{Result, ensure};
 use kv_service::KvMachine;
 use raft_core::{Instant, NodeId};
-use raft_node::Actions;
+use raft_node::driver::{Settings, Work};
 use raft_node::testing::Host;
 use raft_node::testing::rig::{Probe, Program, Recording, Rig, ServerOf};
 
@@ -12,6 +12,7 @@ pub(crate) type Servers = Rig<Recorded>;
 #[derive(Default)]
 pub(crate) struct Recorded {
     pub(crate) recording: Recording,
+    pub(crate) sends_single_entries: bool,
 }
 
 impl Program for Recorded {
@@ -23,12 +24,18 @@ impl Program for Recorded {
         (KvMachine::new().held_at(Some(0)), Probe::default())
     }
 
-    fn handle_start(&mut self, now: Instant, server: &mut ServerOf<Self>) {
-        self.recording.follow(now, server.replica_mut());
+    fn configure(&mut self, settings: &mut Settings) {
+        settings.max_append_bytes = self.sends_single_entries.then_some(1);
+        // The page has no other cluster that could claim a server.
+        settings.waits_for_claims = false;
     }
 
-    fn handle_actions(&mut self, now: Instant, server: &mut ServerOf<Self>, _: &Actions<KvMachine>) {
-        self.recording.follow(now, server.replica_mut());
+    fn handle_start(&mut self, now: Instant, server: &mut ServerOf<Self>) {
+        self.recording.follow(now, server);
+    }
+
+    fn handle_work(&mut self, now: Instant, server: &mut ServerOf<Self>, _: &Work<KvMachine>) {
+        self.recording.follow(now, server);
     }
 }
 

@@ -1,4 +1,8 @@
 //! Users on a server without sockets and with a manual clock.
+#![cfg_attr(
+    clippy,
+    allow(deprecated, reason = "this driver is written as for an earlier release, which tests those methods")
+)]
 
 use std::collections::VecDeque;
 use std::time::Duration;

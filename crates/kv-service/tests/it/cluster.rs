@@ -6,6 +6,7 @@ use kv_store::api::{Request, RequestBody};
 use kv_store::{ClientId, Command, Principal, SessionHeader, Stamp};
 use raft_core::NodeId;
 use raft_net::{Frame, FrameKind};
+use raft_node::driver::{ClientEvent, Event};
 use raft_node::testing::Host;
 use raft_node::testing::rig::{Program, Rig};
 use raft_node::{ConnectionId, NodeConfig};
@@ -42,7 +43,8 @@ pub(crate) fn formed(size: u64, configure: impl FnOnce(NodeConfig) -> NodeConfig
 pub(crate) fn send(cluster: &mut Cluster, to: NodeId, connection: ConnectionId, body: RequestBody, payload: Bytes) {
     cluster.program.requests += 1;
     let (request, now) = (Request { id: cluster.program.requests, timeout_ms: 60_000, body }, cluster.now);
-    cluster.running_mut(to).server.handle_frame(now, connection, Frame::new(FrameKind::Request, &request, payload));
+    let frame = Frame::new(FrameKind::Request, &request, payload);
+    cluster.running_mut(to).server.step(now, Event::Client(connection, ClientEvent::Frame(frame)));
 }
 
 /// Increments the key `k` so many times, each in a revision of its own.

@@ -7,6 +7,7 @@ use kv_store::Revision;
 use kv_store::api::{Push, PushBody, RequestBody, WatchEvent, WatchTarget};
 use raft_core::NodeId;
 use raft_net::FrameKind;
+use raft_node::driver::{ClientEvent, Event};
 use raft_node::{ConnectionId, NodeConfig};
 
 use crate::cluster::{Cluster, formed, revision, send, write};
@@ -19,14 +20,13 @@ fn receive(cluster: &mut Cluster, node: NodeId) -> Vec<u64> {
     for _ in 0..200 {
         cluster.flush(node);
         cluster.run_for(Duration::from_millis(1));
-        let node = cluster.running_mut(node);
-        for (_, frame) in std::mem::take(&mut node.frames) {
+        for (_, frame) in std::mem::take(&mut cluster.running_mut(node).frames) {
             assert_eq!(frame.kind, FrameKind::Push, "the watch has ended");
             if postcard::from_bytes::<Push>(&frame.header).unwrap().body == PushBody::Events {
                 let events: Vec<WatchEvent> = postcard::from_bytes(&frame.payload).unwrap();
                 revisions.extend(events.iter().map(|event| event.revision.0));
             }
-            node.server.handle_pushed(WATCHER, 1, usize::MAX);
+            cluster.give(node, Event::Client(WATCHER, ClientEvent::Pushed { frames: 1, size_bytes: usize::MAX }));
         }
     }
     revisions

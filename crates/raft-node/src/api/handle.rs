@@ -18,8 +18,9 @@ use crate::machine::StateMachine;
 use crate::messages::answer::{Failure, Leadership, Members};
 use crate::observe::event::NodeEvent;
 use crate::observe::metrics::Metrics;
-use crate::replica::{MemberRequest, Replica, Status};
-use crate::server::service::{NoClients, Service, Waiter};
+use crate::replica::{MemberRequest, Replica, Request, Status};
+use crate::server::service::{NoClients, Service};
+use crate::server::waiter::Waiter;
 
 /// The longest timeout of a request.
 const MAX_TIMEOUT: Duration = Duration::from_secs(31_536_000);
@@ -72,10 +73,18 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
         deadline: Instant,
     ) -> Result<Bytes, Failure> {
         let (sender, receiver) = oneshot::channel();
-        let request =
-            HandleRequest::Propose { waiter: Waiter::Propose(sender), term, command, timeout: remaining(deadline) };
-        self.node.requests.send(request).await.map_err(|_| Failure::Stopping)?;
+        let request = match term {
+            Some(term) => Request::ProposeIn(term, command),
+            None => Request::Propose(command),
+        };
+
+        self.submit(Waiter::Propose(sender), request, remaining(deadline)).await?;
         receiver.await.unwrap_or(Err(Failure::LeaderChanged))
+    }
+
+    async fn submit(&self, waiter: Waiter<M, S::Waiter>, request: Request, timeout: Duration) -> Result<(), Failure> {
+        let sent = self.node.requests.send(HandleRequest::Submit { waiter, request, timeout }).await;
+        sent.map_err(|_| Failure::Stopping)
     }
 
     /// Reads the state machine linearizably (§6.4): it reflects every command that any node acknowledged before this
@@ -105,8 +114,8 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
                 // The caller may have stopped waiting.
                 let _ = sender.send(outcome);
             }));
-            let request = HandleRequest::Read { waiter, timeout: remaining(deadline) };
-            self.node.requests.send(request).await.map_err(|_| Failure::Stopping)?;
+
+            self.submit(waiter, Request::Read, remaining(deadline)).await?;
             match receiver.await.map_err(|_| Failure::Stopping)? {
                 Ok(Ok(result)) => return Ok(result),
                 Ok(Err(panic)) => resume_unwind(panic),
@@ -161,8 +170,7 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     /// or may be yet.
     pub async fn transfer(&self, to: Option<NodeId>, timeout: Duration) -> Result<Leadership, Failure> {
         let (sender, receiver) = oneshot::channel();
-        let request = HandleRequest::Transfer { waiter: Waiter::Transfer(sender), to, timeout };
-        self.node.requests.send(request).await.map_err(|_| Failure::Stopping)?;
+        self.submit(Waiter::Transfer(sender), Request::Transfer { to }, timeout).await?;
         receiver.await.unwrap_or(Err(Failure::LeaderChanged))
     }
 
@@ -174,8 +182,7 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     /// may be yet.
     pub async fn change_membership(&self, request: MemberRequest, timeout: Duration) -> Result<Members, Failure> {
         let (sender, receiver) = oneshot::channel();
-        let request = HandleRequest::Change { waiter: Waiter::Change(sender), request, timeout };
-        self.node.requests.send(request).await.map_err(|_| Failure::Stopping)?;
+        self.submit(Waiter::Change(sender), Request::ChangeMembership(request), timeout).await?;
         receiver.await.unwrap_or(Err(Failure::LeaderChanged))
     }
 

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use raft_core::{Entry, HardState, LogIndex};
+use raft_core::{Entry, HardState, LogIndex, Snapshot};
 use raft_storage::{Corruption, Disk, LoadLimits, Options, RandomSource, Recovered, SnapshotError, Snapshots, Storage};
 
 use crate::config::NodeConfig;
@@ -11,86 +11,167 @@ use crate::disk::resume::resume;
 use crate::disk::snapshot_worker::SnapshotWorker;
 use crate::error::{RestoreFailure, StartError};
 use crate::machine::StateMachine;
+use crate::machine::feature_levels::FeatureLevels;
 
-pub(crate) struct Opened<D: Disk, M> {
+/// Committed entries are evicted before they are applied if they have so many times the size of the tail.
+pub(crate) const UNAPPLIED_TAILS: usize = 4;
+
+/// Where the applied entries of the log are kept.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LogPlace {
+    /// On the disk, except for a tail. Every node does this, and reads them back when they are needed.
+    Disk,
+    /// In memory too, until they are compacted.
+    Memory,
+}
+
+/// A data directory after its recovery, with the state machine that it holds.
+pub struct DataDir<D: Disk, M> {
     pub(crate) storage: Storage<D>,
     pub(crate) recovered: Recovered,
+    pub(crate) log_place: LogPlace,
     /// Stands for the entries that were not loaded.
     pub(crate) outline: Vec<Entry>,
     pub(crate) snapshots: SnapshotWorker<D>,
     pub(crate) machine: M,
+    /// The levels of the program's own machine. One from a snapshot does not know what the operator has chosen.
+    pub(crate) levels: FeatureLevels,
     /// Present for a durable machine.
     pub(crate) resumption: Option<Resumption>,
 }
 
-/// Opens the data directory. `machine` is the initial state of a server without a snapshot. A corrupt snapshot is
-/// discarded: the state comes from the log or from a leader.
-///
-/// # Errors
-/// If the directory is unusable, or new without a configured cluster. Such a new directory stays unchanged.
-pub(crate) fn open<D: Disk + Clone, M: StateMachine>(
-    config: &NodeConfig,
-    disk: &D,
-    ids: RandomSource,
-    machine: M,
-    limits: LoadLimits,
-) -> Result<Opened<D, M>, StartError> {
-    let ids = Arc::new(Mutex::new(ids));
-    let options = || {
-        let ids = Arc::clone(&ids);
-        let random: RandomSource = Box::new(move || (*ids.lock().unwrap_or_else(PoisonError::into_inner))());
-        Options { node: config.id, segment_size_bytes: config.segment_size_bytes, random }
-    };
-    let (found, supported) = (raft_storage::feature_level(disk.clone())?, machine.feature_levels().supported);
-    if found > supported {
-        return Err(StartError::FeatureLevel { found, supported });
-    }
-    if !raft_storage::is_formed(disk.clone())? {
-        // A former member must not be advised to form or join a cluster: it has to get its formation record back.
-        check_cluster(config).map_err(|error| if was_member(disk) { StartError::FormationLost } else { error })?;
-    }
-    let (mut suspected, mut damage) = (None, None);
-    loop {
-        let (storage, mut recovered, outline) = Storage::open_within(disk.clone(), options(), limits)?;
-        damage = damage.or(recovered.damage.take());
-        let mut snapshots = SnapshotWorker::new(disk.clone(), storage.identity());
-        // Another version of the program may have taken a format that it did not know for corruption.
-        if suspected.is_none() && snapshots.reinstate::<M>()? {
-            continue;
-        }
-        let latest = recovered.snapshot.as_ref();
-        let state = match (machine.durable(), latest) {
-            (Some(durable), _) => {
-                let mut files = Snapshots::new(disk.clone(), storage.identity());
-                resume(&durable, &mut files, storage.formation(), latest).map(|found| (None, Some(found)))
-            }
-            (None, Some(latest)) => snapshots.restore(latest.last).map(|found| (Some(found), None)).map_err(Into::into),
-            (None, None) => check_empty(&machine).map(|()| (None, None)),
+/// The state with which a server begins.
+enum State<M> {
+    /// That of the program's machine, which is empty.
+    Initial,
+    Restored(M),
+    Durable(Resumption),
+}
+
+impl<D: Disk + Clone, M: StateMachine> DataDir<D, M> {
+    /// Recovers the directory on `disk`. `machine` is the state of a server without a snapshot, and `ids` the source of
+    /// disk and segment IDs. A corrupt snapshot is discarded: the state then comes from the log or from a leader.
+    ///
+    /// # Errors
+    /// If the directory is unusable, or new without a configured cluster. Such a new directory stays unchanged.
+    pub fn open(
+        config: &NodeConfig,
+        disk: &D,
+        ids: RandomSource,
+        machine: M,
+        log_place: LogPlace,
+    ) -> Result<Self, StartError> {
+        let levels = machine.feature_levels();
+        check_usable(config, disk, levels)?;
+
+        let limits = load_limits(config, log_place);
+        let ids = Arc::new(Mutex::new(ids));
+        let options = || {
+            let ids = Arc::clone(&ids);
+            let random: RandomSource = Box::new(move || (*ids.lock().unwrap_or_else(PoisonError::into_inner))());
+            Options { node: config.id, segment_size_bytes: config.segment_size_bytes, random }
         };
-        match (state, latest.map(|latest| latest.last)) {
-            (Ok((restored, resumption)), _) => {
-                recovered.damage = damage;
-                let machine = restored.unwrap_or(machine);
-                return Ok(Opened { storage, recovered, outline, snapshots, machine, resumption });
+
+        // The snapshot that could not be read in the attempt before.
+        let mut suspected = None;
+        let mut damage = None;
+        loop {
+            let (mut storage, mut recovered, outline) = Storage::open_within(disk.clone(), options(), limits)?;
+            damage = damage.or(recovered.damage.take());
+
+            // Another version of the program may have taken a format that it did not know for corruption.
+            let mut snapshots = SnapshotWorker::new(disk.clone(), storage.identity());
+            if suspected.is_none() && snapshots.reinstate::<M>()? {
+                continue;
             }
-            (
-                Err(StartError::Restore(RestoreFailure::File(SnapshotError::Damaged { path, offset, what }))),
-                Some(last),
-            ) => {
-                drop(storage);
-                // A read error may be transient, so the snapshot is read a second time.
-                if suspected.replace(last) == Some(last) {
-                    raft_storage::discard_snapshot(disk.clone(), options(), last)?;
-                    damage = damage.or(Some(Corruption { path, offset, what }));
+
+            let latest = recovered.snapshot.as_ref();
+            let state = read_state(&machine, disk, &storage, &mut snapshots, latest);
+            let (machine, resumption) = match (state, latest) {
+                (Ok(State::Initial), _) => (machine, None),
+                (Ok(State::Restored(restored)), _) => (restored, None),
+                (Ok(State::Durable(resumption)), _) => (machine, Some(resumption)),
+                (
+                    Err(StartError::Restore(RestoreFailure::File(SnapshotError::Damaged { path, offset, what }))),
+                    Some(snapshot),
+                ) => {
+                    drop(storage);
+
+                    // A read error may be transient, so the snapshot is read a second time.
+                    if suspected == Some(snapshot.last) {
+                        raft_storage::discard_snapshot(disk.clone(), options(), snapshot.last)?;
+                        damage = damage.or(Some(Corruption { path, offset, what }));
+                    }
+                    suspected = Some(snapshot.last);
+                    continue;
                 }
+                (Err(error), _) => return Err(error),
+            };
+
+            recovered.damage = damage;
+            if !M::may_return_to_first_release() {
+                storage.align_batches();
             }
-            (Err(error), _) => return Err(error),
+            return Ok(Self { storage, recovered, log_place, outline, snapshots, machine, levels, resumption });
         }
+    }
+
+    /// Whether the directory belongs to a cluster.
+    pub(crate) fn is_formed(&self) -> bool {
+        self.storage.formation().is_some_and(|formation| formation.formed)
     }
 }
 
+/// Checks what can be checked before anything is written.
+fn check_usable<D: Disk + Clone>(config: &NodeConfig, disk: &D, levels: FeatureLevels) -> Result<(), StartError> {
+    let found = raft_storage::feature_level(disk.clone())?;
+    if found > levels.supported {
+        return Err(StartError::FeatureLevel { found, supported: levels.supported });
+    }
+
+    if raft_storage::is_formed(disk.clone())? {
+        return Ok(());
+    }
+
+    // A former member must not be advised to form or join a cluster: it has to get its formation record back.
+    check_cluster(config).map_err(|error| if was_member(disk) { StartError::FormationLost } else { error })
+}
+
+const fn load_limits(config: &NodeConfig, log_place: LogPlace) -> LoadLimits {
+    match log_place {
+        LogPlace::Memory => LoadLimits { log_bytes: None, salvaged_bytes: None },
+        LogPlace::Disk => LoadLimits {
+            log_bytes: Some(config.log_tail_bytes.saturating_mul(UNAPPLIED_TAILS)),
+            // The repair holds a second copy of the last fragment.
+            salvaged_bytes: Some(config.max_log_bytes / 2),
+        },
+    }
+}
+
+fn read_state<D: Disk + Clone, M: StateMachine>(
+    machine: &M,
+    disk: &D,
+    storage: &Storage<D>,
+    snapshots: &mut SnapshotWorker<D>,
+    latest: Option<&Snapshot>,
+) -> Result<State<M>, StartError> {
+    if let Some(durable) = machine.durable() {
+        let mut files = Snapshots::new(disk.clone(), storage.identity());
+        let resumption = resume(&durable, &mut files, storage.formation(), latest)?;
+        return Ok(State::Durable(resumption));
+    }
+
+    if let Some(latest) = latest {
+        let restored = snapshots.restore(latest.last)?;
+        return Ok(State::Restored(restored));
+    }
+
+    check_empty(machine)?;
+    Ok(State::Initial)
+}
+
 /// Without a snapshot, the machine gets all commands from the first.
-pub(crate) fn check_empty<M: StateMachine>(machine: &M) -> Result<(), StartError> {
+fn check_empty<M: StateMachine>(machine: &M) -> Result<(), StartError> {
     match machine.applied_index() {
         None | Some(LogIndex(0)) => Ok(()),
         Some(applied) => Err(StartError::MachineNotEmpty { applied }),

@@ -181,7 +181,8 @@ pub enum SnapshotDone<M> {
 
 /// A job for a durable machine. Jobs are done in order.
 #[derive(Debug)]
-pub(crate) enum MachineJob {
+#[expect(missing_docs, reason = "other crates only pass it on")]
+pub enum MachineJob {
     /// Apply these commands, the last of which is at `mark` or before it.
     Apply { batch: Vec<(Committed, Bytes)>, mark: Mark },
     /// Sync the state, which is that of this snapshot, and write an export or a checkpoint.
@@ -192,7 +193,8 @@ pub(crate) enum MachineJob {
 
 /// The result of a job of a durable machine. `last` and `hash` describe its state afterwards.
 #[derive(Debug)]
-pub(crate) enum MachineDone {
+#[expect(missing_docs, reason = "other crates only pass it on")]
+pub enum MachineDone {
     Applied {
         last: LogPosition,
         hash: Option<u128>,

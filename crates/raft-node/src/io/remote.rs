@@ -5,8 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use bytes::Bytes;
-use raft_core::{LogIndex, LogPosition, NodeId, Term};
+use raft_core::{LogIndex, LogPosition, NodeId};
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
 use super::monotonic_clock::MonotonicClock;
@@ -14,33 +13,18 @@ use crate::machine::StateMachine;
 use crate::messages::answer::{Failure, Leadership};
 use crate::observe::event::NodeEvent;
 use crate::observe::metrics::Metrics;
-use crate::replica::{MemberRequest, Replica};
-use crate::server::service::{Service, Waiter};
+use crate::replica::{Replica, Request};
+use crate::server::service::Service;
+use crate::server::waiter::Waiter;
 
 /// A function that runs on the node's own thread.
 type ServiceFunction<M, S> = Box<dyn FnOnce(&mut S, &Replica<M, Waiter<M, <S as Service<M>>::Waiter>>) + Send>;
 
 /// A request through a [`crate::Handle`].
 pub(crate) enum HandleRequest<M: StateMachine, S: Service<M>> {
-    Propose {
+    Submit {
         waiter: Waiter<M, S::Waiter>,
-        /// The term that the command is bound to.
-        term: Option<Term>,
-        command: Bytes,
-        timeout: Duration,
-    },
-    Read {
-        waiter: Waiter<M, S::Waiter>,
-        timeout: Duration,
-    },
-    Transfer {
-        waiter: Waiter<M, S::Waiter>,
-        to: Option<NodeId>,
-        timeout: Duration,
-    },
-    Change {
-        waiter: Waiter<M, S::Waiter>,
-        request: MemberRequest,
+        request: Request,
         timeout: Duration,
     },
     Call(ServiceFunction<M, S>),

@@ -3,51 +3,75 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use raft_core::{Input, Instant, LogIndex, LogPosition, NodeId, Term};
+use raft_core::{Input, Instant, LogIndex, LogPosition, NodeId};
 
 use super::pending::{self, Kind, NEVER, RequestId, Requester};
 use super::requests::Route;
-use super::{MemberRequest, Replica};
+use super::{MemberRequest, Replica, Request};
 use crate::machine::StateMachine;
-use crate::messages::answer::{Answer, CopyCursor, Failure};
+use crate::messages::answer::{Answer, Failure};
 use crate::observe::recorder::Observation;
 
 /// How often deadlines are checked.
 const EXPIRY_INTERVAL: Duration = Duration::from_millis(50);
 
 impl<M: StateMachine, W> Replica<M, W> {
-    /// Proposes `command` for a client that waits until `deadline`.
-    pub fn propose(&mut self, waiter: W, command: Bytes, deadline: Instant) {
-        self.admit_command(Requester::Client(waiter), Route::ToLeader, command, deadline);
-    }
+    /// Takes the request of a client that waits until `deadline`.
+    #[inline]
+    pub(crate) fn handle_request(&mut self, waiter: W, request: Request, deadline: Instant) {
+        let client = Requester::Client(waiter);
 
-    /// Likewise, but only while this server leads in `term`.
-    pub fn propose_in(&mut self, waiter: W, term: Term, command: Bytes, deadline: Instant) {
-        self.admit_command(Requester::Client(waiter), Route::InTerm(term), command, deadline);
+        match request {
+            Request::Propose(command) => self.admit_command(client, Route::ToLeader, command, deadline),
+            Request::ProposeIn(term, command) => self.admit_command(client, Route::InTerm(term), command, deadline),
+            Request::Read => self.admit_read(client, deadline),
+            Request::ReadLocal { revision } => self.admit_local_read(client, revision, deadline),
+
+            // These two are in no batch: they step the protocol at once.
+            Request::Transfer { to } => {
+                self.admit_transfer(client, to, deadline);
+                self.settle();
+            }
+            Request::ChangeMembership(wanted) => {
+                self.admit_change(client, wanted, deadline);
+                self.settle();
+            }
+
+            Request::CopyState { covers } => {
+                if let Some(request) = self.admit(Kind::StateCopy, None, client, deadline) {
+                    self.snapshots.begin_copy(&mut self.shared, request, covers);
+                }
+            }
+            Request::ContinueCopy(place) => {
+                if let Some(request) = self.admit(Kind::StateCopy, None, client, deadline) {
+                    self.snapshots.continue_copy(&mut self.shared, request, place);
+                }
+            }
+        }
     }
 
     pub(super) fn admit_command(&mut self, requester: Requester<W>, route: Route, command: Bytes, deadline: Instant) {
         let Some(request) = self.admit(Kind::Command, Some(&command), requester, deadline) else { return };
+
         // A follower forwards the command and leaves it to the leader to estimate its cost.
         let effort = if self.shared.is_leader() { self.machine.expected_effort(&command) } else { 0 };
         self.requests.admit_command(&mut self.shared, request, command, effort, deadline, route);
     }
 
-    /// Requests a linearizable read for a client that waits until `deadline`.
-    pub fn read(&mut self, waiter: W, deadline: Instant) {
+    fn admit_read(&mut self, client: Requester<W>, deadline: Instant) {
         self.shared.counters.reads += 1;
-        let Some(request) = self.admit(Kind::Read, None, Requester::Client(waiter), deadline) else { return };
+        let Some(request) = self.admit(Kind::Read, None, client, deadline) else { return };
+
         match self.refusal_to_read() {
             Some(refusal) => self.shared.fail(request, refusal),
             None => self.requests.reads.admit(request),
         }
     }
 
-    /// Requests a local read for a client that waits until `deadline`: of this server's state machine, once it has
-    /// reached `revision`. No other server is involved.
-    pub fn read_local(&mut self, waiter: W, revision: u64, deadline: Instant) {
+    fn admit_local_read(&mut self, client: Requester<W>, revision: u64, deadline: Instant) {
         self.shared.counters.local_reads += 1;
-        let Some(request) = self.admit(Kind::Read, None, Requester::Client(waiter), deadline) else { return };
+        let Some(request) = self.admit(Kind::Read, None, client, deadline) else { return };
+
         if self.machine.revision() >= revision && self.shared.is_state_usable() {
             self.shared.answer(request, Answer::ReadReady);
         } else if let Some(refusal) = self.refusal_to_read() {
@@ -62,21 +86,8 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.answers.push((waiter, Answer::ReadReady));
     }
 
-    /// Notes when the next requests arrive.
-    pub(crate) const fn note_time(&mut self, now: Instant) {
-        self.shared.now = now;
-    }
-
     fn refusal_to_read(&self) -> Option<Failure> {
         if self.is_quarantined() { Some(Failure::NoLeader) } else { self.requests.refusal(&self.shared) }
-    }
-
-    /// Transfers leadership to `to`, or to the most up-to-date follower. Answered once the new leader is known, by
-    /// `deadline`.
-    pub fn transfer(&mut self, now: Instant, waiter: W, to: Option<NodeId>, deadline: Instant) {
-        self.shared.now = now;
-        self.admit_transfer(Requester::Client(waiter), to, deadline);
-        self.settle();
     }
 
     pub(super) fn admit_transfer(&mut self, requester: Requester<W>, to: Option<NodeId>, deadline: Instant) {
@@ -86,36 +97,16 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
     }
 
-    /// Requests a change of the membership by `deadline`.
-    pub fn change_membership(&mut self, now: Instant, waiter: W, wanted: MemberRequest, deadline: Instant) {
-        self.shared.now = now;
-        let Some(request) = self.admit(Kind::MemberChange, None, Requester::Client(waiter), deadline) else { return };
+    fn admit_change(&mut self, client: Requester<W>, wanted: MemberRequest, deadline: Instant) {
+        let Some(request) = self.admit(Kind::MemberChange, None, client, deadline) else { return };
+
         let refusal = self.disk_full.refusal(&self.shared);
         self.membership.request_change(&mut self.shared, request, wanted, refusal);
-        self.settle();
-    }
-
-    /// Starts a copy of the state as it is, or as it was at index `covers` or later. If the latest snapshot is older, a
-    /// new one is taken.
-    pub fn copy_state(&mut self, now: Instant, waiter: W, covers: Option<LogIndex>) {
-        self.shared.now = now;
-        if let Some(request) = self.admit(Kind::StateCopy, None, Requester::Client(waiter), NEVER) {
-            self.snapshots.begin_copy(&mut self.shared, request, covers);
-        }
     }
 
     /// Keeps the file of a snapshot at `covers` or later for a while. `None` if one has to be taken first.
-    pub(crate) fn keep_snapshot(&mut self, now: Instant, covers: LogIndex) -> Result<Option<LogPosition>, Failure> {
-        self.shared.now = now;
+    pub(crate) fn keep_snapshot(&mut self, covers: LogIndex) -> Result<Option<LogPosition>, Failure> {
         self.snapshots.keep_for_copy(&self.shared, covers)
-    }
-
-    /// Continues a copy at `place`.
-    pub fn continue_copy(&mut self, now: Instant, waiter: W, place: CopyCursor) {
-        self.shared.now = now;
-        if let Some(request) = self.admit(Kind::StateCopy, None, Requester::Client(waiter), NEVER) {
-            self.snapshots.continue_copy(&mut self.shared, request, place);
-        }
     }
 
     fn admit(
@@ -129,6 +120,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             self.reply(requester, Answer::Failed(Failure::NoLeader));
             return None;
         }
+
         let is_of_client = matches!(requester, Requester::Client(_));
         match self.pending.admit(kind, requester, deadline) {
             Ok(request) => {
@@ -175,6 +167,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     pub(super) fn expire_requests(&mut self) {
         self.expire_at = self.shared.now.after(EXPIRY_INTERVAL);
         self.answer_requests();
+
         let overdue = self.pending.overdue(self.shared.now);
         if !overdue.is_empty() {
             for (request, kind) in overdue {
@@ -188,6 +181,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             let pending = &self.pending;
             self.requests.drop_answered(|request| pending.has(request));
         }
+
         self.membership.try_changes(&mut self.shared);
     }
 
@@ -198,6 +192,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     pub fn stop(&mut self, now: Instant) {
         self.shared.now = now;
         self.shared.is_stopping = true;
+
         if self.shared.is_leader() && !self.is_transferring() {
             self.shared.step(Input::Transfer { to: None });
             self.settle();
@@ -219,6 +214,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.requests.commands.refuse_waiting(&mut self.shared, Failure::Stopping);
         self.membership.refuse_waiting(&mut self.shared);
         self.answer_requests();
+
         for (request, kind) in self.pending.overdue(NEVER) {
             self.shared.fail(request, if kind == Kind::StateCopy { Failure::Stopping } else { Failure::Timeout });
         }

@@ -11,7 +11,7 @@
 use std::collections::VecDeque;
 
 use bytes::Bytes;
-use raft_core::{Configuration, Entry, Instant, LogIndex, LogPosition, NodeId, Payload, Raft};
+use raft_core::{Configuration, Entry, LogIndex, LogPosition, NodeId, Payload, Raft};
 
 use super::Replica;
 use super::shared::{Formed, Shared};
@@ -102,7 +102,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         Ok(())
     }
 
-    /// Returns the jobs for a [`Durable`](crate::Durable) machine. To be called after each round of flushes.
+    /// Returns the jobs for a [`Durable`](crate::Durable) machine.
     pub(crate) fn take_machine_jobs(&mut self) -> Vec<MachineJob> {
         self.durable.as_mut().map(|durable| std::mem::take(&mut durable.jobs)).unwrap_or_default()
     }
@@ -162,8 +162,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     /// Handles the result of a job of the machine.
-    pub(crate) fn handle_machine(&mut self, now: Instant, done: MachineDone) {
-        self.shared.now = now;
+    pub(super) fn handle_machine_done(&mut self, done: MachineDone) {
         let Some(durable) = &mut self.durable else { return };
         match done {
             MachineDone::Applied { last, hash, replies } => {
@@ -188,7 +187,7 @@ impl<M: StateMachine, W> Replica<M, W> {
                         Ok((snapshot, size_bytes)) => SnapshotDone::Taken { snapshot, size_bytes },
                         Err(reason) => SnapshotDone::NotTaken { reason },
                     };
-                    self.handle_snapshot(now, done);
+                    self.handle_snapshot_done(done);
                 }
             }
         }

@@ -12,13 +12,12 @@ use raft_storage::{Disk, LogReader, OpenError};
 use super::Replica;
 use super::log_copy::MAX_COPY_READS;
 use super::shared::{Formed, Shared};
+use crate::disk::data_dir::UNAPPLIED_TAILS;
 use crate::machine::StateMachine;
 use crate::observe::event::NodeEvent;
 
 /// The usual size of a read.
 const READ_BYTES: usize = 1 << 20;
-/// Committed entries are evicted before they are applied if they have so many times the size of the tail.
-pub(crate) const UNAPPLIED_TAILS: usize = 4;
 /// How long a reader waits after a failed read.
 const RETRY_AFTER: Duration = Duration::from_millis(100);
 
@@ -210,8 +209,8 @@ impl Evicted {
 }
 
 impl<M: StateMachine, W> Replica<M, W> {
-    /// Evicts old entries from memory, and returns the reads of the log that are needed now. To be called after each round of
-    /// flushes by a driver that has used [`Server::recover_with_log_on_disk`](crate::Server::recover_with_log_on_disk).
+    /// Evicts old entries from memory, and returns the reads of the log that are needed now. To be called at the end
+    /// of an iteration. It does nothing if the whole log is kept in memory.
     pub fn take_log_reads(&mut self) -> Vec<LogRead> {
         let Shared { formed: Some(Formed { raft, .. }), applied, config, is_log_on_disk: true, .. } = &mut self.shared
         else {
@@ -229,8 +228,8 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     /// Handles the result of a read of the log.
-    pub fn handle_log_read(&mut self, now: Instant, done: LogReadDone) {
-        self.shared.now = now;
+    pub(super) fn handle_log_read_done(&mut self, done: LogReadDone) {
+        let now = self.shared.now;
         let LogReadDone { reader, first, entries } = done;
         let has_failed =
             matches!(self.evicted.readers.remove(&reader), Some(ReaderState::Reading { has_failed: true }));

@@ -112,7 +112,7 @@ impl LogCopies {
 #[doc(hidden)]
 impl<M: StateMachine, W> Replica<M, W> {
     /// Keeps `size_bytes` of compacted log on the disk. To be called at the start.
-    pub fn keep_log(&mut self, retention: Retention, size_bytes: u64) {
+    pub(super) fn keep_log(&mut self, retention: Retention, size_bytes: u64) {
         retention.set(size_bytes);
         self.log_copies.retention = retention;
         self.log_copies.kept_bytes = size_bytes;

@@ -1,7 +1,6 @@
 //! The node's logic without I/O: the protocol joined with the state machine and the requests of clients.
 //!
-//! The driver (the event loop, or a simulator) reports events, such as a message, a completed write or a request, and
-//! executes the resulting [`Outputs`] without interpreting them. It supplies network, disk, clock and clients.
+//! Its server gives it the [`PeerEvent`]s, [`Request`]s and [`Completion`]s of `inputs`, and takes its [`Outputs`].
 //!
 //! Each topic is a module that owns its state and receives the state that all share (`shared`). Few topics call another:
 //! what concerns several is here, in `consequences` and in `state_machine`.
@@ -18,6 +17,7 @@ mod durable;
 mod evicted;
 mod formation;
 mod hold;
+mod inputs;
 mod leader_changes;
 mod log_copy;
 mod log_repair;
@@ -28,8 +28,10 @@ mod priority;
 mod recording;
 mod requests;
 mod scrub;
+mod settings;
 mod shared;
 mod snapshot;
+mod start;
 mod state_check;
 mod state_machine;
 mod status;
@@ -38,20 +40,19 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 pub use raft_core::PeerIdentity;
-use raft_core::{ClusterTime, Config, DiskId, Entry, HardState, Input, Instant, LogIndex, NodeId, Raft, Restored};
-use raft_storage::{Formation, VotedDisks};
+use raft_core::{Input, Instant, LogIndex, NodeId, Raft};
+use raft_storage::VotedDisks;
 
 use self::catch_up::CatchUps;
-use self::cluster_clock::ClusterClock;
 use self::disk_full::DiskFull;
 use self::durable::DurableState;
 use self::evicted::Evicted;
-pub(crate) use self::evicted::UNAPPLIED_TAILS;
 pub use self::evicted::{LogRead, LogReadDone};
 pub(crate) use self::formation::TERM_JUMP;
 pub use self::formation::{CLAIM_WAIT, Claim, claim_wait};
 use self::formation::{Contest, Forming};
 pub use self::hold::LeadershipHold;
+pub use self::inputs::{Completion, PeerEvent, Request};
 pub use self::leader_changes::LeaderChange;
 use self::leader_changes::LeaderChanges;
 use self::log_copy::LogCopies;
@@ -59,17 +60,18 @@ pub use self::log_copy::{EntryId, LogCopy};
 use self::log_repair::LogRepair;
 use self::membership::Membership;
 pub use self::membership::{Inquiry, LevelBlocked, LevelBlockedReason, MemberRequest};
-pub(crate) use self::pending::MAX_PENDING_READS;
 use self::pending::Pending;
+pub(crate) use self::pending::{MAX_PENDING_READS, NEVER};
 use self::priority::Priorities;
 use self::requests::Requests;
 use self::scrub::Scrubbing;
-use self::shared::{Formed, Shared};
+pub use self::settings::{ReplicaConfig, Settings};
+use self::shared::Shared;
 use self::snapshot::Snapshots;
+pub(crate) use self::start::Stored;
 use self::state_check::StateCheck;
 pub use self::status::{MemberStatus, Status};
 use crate::disk::jobs::{DiskCompletion, DiskJob, SnapshotDone, SnapshotJob};
-use crate::error::StartError;
 use crate::machine::{Need, StateMachine};
 use crate::messages::answer::{Answer, Failure};
 use crate::messages::peer::PeerMessage;
@@ -86,26 +88,6 @@ const APPLY_BUDGET: usize = 256;
 pub(crate) const REPLY_BYTES_PER_EFFORT: usize = 4 << 10;
 /// The wakeup time of work that is due now.
 pub const IMMEDIATELY: Instant = Instant(0);
-
-/// The settings of a replica: the part of a [`NodeConfig`](crate::NodeConfig) that its decisions depend on.
-#[derive(Clone, Debug)]
-pub struct ReplicaConfig {
-    /// This server's disk.
-    pub disk: DiskId,
-    /// The listed members and their peer addresses. They form the cluster; later they are also dialled at these
-    /// addresses. Empty if this server joins a cluster.
-    pub listed: BTreeMap<NodeId, String>,
-    /// The address advertised to peers, until a configuration names one.
-    pub address: String,
-    /// The settings of the protocol, with node ID, incarnation and seed.
-    pub protocol: Config,
-    /// Minimum growth of the log, in bytes, that triggers a snapshot (§5.1).
-    pub snapshot_threshold_bytes: u64,
-    /// How often this server, as leader, compares the states (rule 10).
-    pub state_check_interval: Duration,
-    /// The pause between two rounds of scrubbing.
-    pub scrub_interval: Duration,
-}
 
 /// What a replica wants done, in order within each kind. The kinds are independent of each other.
 #[derive(Debug)]
@@ -154,7 +136,7 @@ pub struct Replica<M: StateMachine, W> {
     forming: Option<Box<Forming>>,
     contest: Contest,
     requests: Requests,
-    membership: Membership,
+    pub(crate) membership: Membership,
     snapshots: Snapshots<M>,
     catch_ups: CatchUps,
     state_check: StateCheck,
@@ -179,107 +161,24 @@ pub struct Replica<M: StateMachine, W> {
 }
 
 impl<M: StateMachine, W> Replica<M, W> {
-    /// Creates the replica from the recovered state. `formation` is the record that was prepared or formed before, if
-    /// any. `machine` is the state of the snapshot in `restored`, or an empty one if there is none. `remains` are the
-    /// salvaged entries ([`raft_storage::Recovered::remains`]).
-    ///
-    /// # Errors
-    /// If the settings contradict each other, or the restored state is impossible for a server.
-    pub fn new(
-        config: ReplicaConfig,
-        formation: Option<&Formation>,
-        restored: Restored,
-        remains: Vec<Vec<Entry>>,
-        machine: M,
-        now: Instant,
-    ) -> Result<Self, StartError> {
-        Self::start(config, formation, (restored, None), remains, machine, now)
-    }
-
-    /// The same. With an outline, the log is kept on disk.
-    pub(crate) fn start(
-        config: ReplicaConfig,
-        formation: Option<&Formation>,
-        (mut restored, outline): (Restored, Option<&[Entry]>),
-        remains: Vec<Vec<Entry>>,
-        mut machine: M,
-        now: Instant,
-    ) -> Result<Self, StartError> {
-        let log_repair = LogRepair::new(remains, restored.hard_state.floor);
-        restored.rest = log_repair.rest();
-        let snapshot = restored.snapshot.as_ref();
-        let covered = snapshot.map_or(LogIndex(0), |snapshot| snapshot.last.index);
-        let covered_stamp = snapshot.map_or(ClusterTime::default(), |snapshot| snapshot.stamp);
-        let last_stamp = restored.entries.last().map_or(covered_stamp, |entry| entry.stamp.max(covered_stamp));
-        let mut applied_level = 0;
-        let formed = match formation {
-            Some(Formation { cluster, configuration, formed: true }) => {
-                restored.initial = configuration.clone();
-                let at_start = restored.snapshot.as_ref().map_or(configuration, |snapshot| &snapshot.configuration);
-                applied_level = at_start.feature_level();
-                machine.raise_feature_level(applied_level);
-                let raft = Box::new(match outline {
-                    Some(outline) => Raft::with_outline(config.protocol.clone(), restored, outline, now)?,
-                    None => Raft::new(config.protocol.clone(), restored, now)?,
-                });
-                Some(Formed { cluster: *cluster, initial: configuration.clone(), raft })
-            }
-            Some(_) | None => {
-                let is_new = restored.entries.is_empty()
-                    && restored.snapshot.is_none()
-                    && restored.hard_state == HardState::default();
-                if !is_new {
-                    return Err(StartError::FormationLost);
-                }
-                // Checks the settings at the start, not only when the cluster has formed.
-                Raft::new(config.protocol.clone(), restored, now)?;
-                None
-            }
-        };
-        let mut shared =
-            Shared::new(config, formed, covered, ClusterClock::new(last_stamp, now), M::describe_command, now);
-        shared.applied_stamp = covered_stamp;
-        shared.applied_level = applied_level;
-        shared.is_log_on_disk = outline.is_some();
-        let ignored = list_ignored(&shared);
-        shared.events.extend(ignored);
-        let forming = if shared.formed.is_none() { Some(Box::new(Forming::new(&shared, formation))) } else { None };
-        Ok(Self {
-            machine,
-            durable: None,
-            pending: Pending::default(),
-            answers: Vec::new(),
-            forming,
-            contest: Contest::default(),
-            requests: Requests::new(&shared.config.protocol),
-            membership: Membership::new(now),
-            snapshots: Snapshots::new(now),
-            catch_ups: CatchUps::default(),
-            state_check: StateCheck::new(now, shared.config.state_check_interval),
-            disk_full: DiskFull::default(),
-            evicted: Evicted::default(),
-            log_copies: LogCopies::new(&shared),
-            log_repair,
-            scrubbing: Scrubbing::new(now, shared.config.scrub_interval),
-            leader_changes: LeaderChanges::default(),
-            priorities: Priorities::default(),
-            voted_disks: None,
-            apply_budget: APPLY_BUDGET,
-            stopwatch: None,
-            slice_effort: MAX_EFFORT_PER_ITERATION,
-            is_lease_used: false,
-            expire_at: now,
-            shared,
-        })
-    }
-
     // --- time ----------------------------------------------------------------------------------------------------
+
+    /// Sets the time of the inputs that follow.
+    pub(crate) const fn note_time(&mut self, now: Instant) {
+        self.shared.now = now;
+    }
+
+    /// The time of the latest input.
+    pub(crate) const fn now(&self) -> Instant {
+        self.shared.now
+    }
 
     /// When [`Replica::tick`] is next due.
     pub fn next_wakeup(&self) -> Instant {
         if self.can_apply() || self.can_sweep() || self.requests.has_batch() {
             return IMMEDIATELY;
         }
+
         let wakeups = [
             self.shared.raft().map(Raft::next_wakeup),
             self.forming.as_ref().map(|forming| forming.wakeup()),
@@ -300,6 +199,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     pub fn tick(&mut self, now: Instant, draw: &mut dyn FnMut() -> u128) {
         self.shared.now = now;
         self.begin_iteration();
+
         if let Some(forming) = &mut self.forming {
             forming.tick(&mut self.shared, draw);
         }
@@ -308,23 +208,29 @@ impl<M: StateMachine, W> Replica<M, W> {
             self.shared.step(Input::Tick);
             self.settle();
         }
+
         self.shared.begin_delayed_transfer();
         self.disk_full.tick(&mut self.shared);
+
         if self.machine.need() == Some(&Need::HigherLevel) {
             self.compare_states_soon();
         }
         if self.state_check.tick(&mut self.shared) {
             self.compare_states();
         }
+
         self.log_repair.tick(&mut self.shared);
         if self.scrubbing.is_due(now) {
             self.snapshots.submit(SnapshotJob::Scrub);
         }
+
         self.membership.tick(&mut self.shared);
+
         // Another leader would wait for the old disk all over again.
         let may_move = !self.membership.is_about_to_replace_a_disk(now);
         let is_sound = |id| may_move && !self.state_check.has_missed(id) && !self.disk_full.is_peer_full(now, id);
         self.priorities.tick(&mut self.shared, is_sound, |id, member| self.membership.leader_priority_of(id, member));
+
         self.sweep();
         if now >= self.expire_at {
             self.expire_requests();
@@ -344,6 +250,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.shared.now = now;
         let has_leader = self.shared.leader().is_some();
         self.shared.clock.advance(now, has_leader);
+
         let disk_full = &self.disk_full;
         self.requests.send_batches(&mut self.shared, M::completes_accepted_work, |shared| {
             // A quarantined leader's commands are applied on other servers only, so it could never answer them.
@@ -352,25 +259,30 @@ impl<M: StateMachine, W> Replica<M, W> {
         if std::mem::take(&mut self.is_lease_used) {
             self.shared.step(Input::LeaseUsed);
         }
+
         // A log is rewritten with all its entries, so their writes must come first.
         self.settle();
         if let Some(at_least) = self.scrubbing.replace_corrupt_log(&mut self.shared) {
             self.snapshots.require_unless_in_progress(at_least);
         }
         self.settle();
+
         // Disk and peers get their work first, and do it while this server applies committed entries.
         if self.shared.disk_jobs.is_empty() && self.shared.messages.is_empty() {
             self.apply_committed();
             self.settle();
         }
+
         if self.durable.is_some() {
             self.advance_durable();
         } else if let Err(error) = self.snapshots.advance(&mut self.shared, &mut self.machine) {
             let reason = format!("the state machine cannot read its state: {error}");
-            self.handle_snapshot(now, SnapshotDone::NotTaken { reason });
+            self.handle_snapshot_done(SnapshotDone::NotTaken { reason });
         }
+
         self.membership.log_state(&mut self.shared);
         self.answer_requests();
+
         Outputs {
             peers: self.membership.take_new_links(&self.shared),
             messages: self.shared.take_messages(),
@@ -381,16 +293,25 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
     }
 
-    // --- the disk ------------------------------------------------------------------------------------------------
+    // --- jobs ----------------------------------------------------------------------------------------------------
 
-    /// Handles the result of a disk job.
-    pub fn handle_disk(&mut self, now: Instant, done: DiskCompletion) {
-        self.shared.now = now;
+    pub(crate) fn handle_completion(&mut self, completion: Completion<M>) {
+        match completion {
+            Completion::Disk { done, took } => self.handle_disk_done(done, took),
+            Completion::Snapshot(done) => self.handle_snapshot_done(done),
+            Completion::LogRead(done) => self.handle_log_read_done(done),
+            Completion::Machine(done) => self.handle_machine_done(done),
+        }
+    }
+
+    fn handle_disk_done(&mut self, done: DiskCompletion, took: Option<Duration>) {
         match done {
             DiskCompletion::Persisted(number) => {
                 self.shared.counters.writes_confirmed = number.0;
                 self.snapshots.note_batch();
+                self.shared.recorder.sync_duration = took;
                 self.shared.record(Observation::Persisted(number));
+
                 self.shared.step(Input::Persisted(number));
                 self.settle();
                 self.snapshots.finish(&self.shared);
@@ -398,6 +319,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             DiskCompletion::FormationSynced => self.handle_formation_synced(),
             DiskCompletion::Full => {
                 self.disk_full.handle_full(&mut self.shared);
+
                 // The log may have filled the disk: a snapshot lets it be compacted.
                 let latest = self.shared.raft().and_then(Raft::snapshot);
                 let covered = latest.map_or(LogIndex(0), |latest| latest.last.index);
@@ -411,45 +333,15 @@ impl<M: StateMachine, W> Replica<M, W> {
     fn handle_formation_synced(&mut self) {
         let Some(forming) = &mut self.forming else { return };
         let Some(mut formed) = forming.handle_synced(&mut self.shared) else { return };
-        self.membership.linked_processes().for_each(|process| formed.raft.note_link(process));
+
+        for process in self.membership.linked_processes() {
+            formed.raft.note_link(process);
+        }
         self.shared.formed = Some(formed);
         self.forming = None;
+
         self.shared.with_running_recorder(Recorder::resume);
         self.membership.note_change();
         self.membership.introduce(&mut self.shared);
     }
-
-    /// Writes this server's votes with the disks in `voted_disks` ([`raft_storage::Storage::voted_disks`]). Without it
-    /// a server that restarts in a term in which it has voted denies all further votes of that term.
-    pub fn share_voted_disks(&mut self, voted_disks: VotedDisks) {
-        if let Some(Formed { raft, .. }) = &mut self.shared.formed
-            && let Some(disk) = voted_disks.of(raft.term())
-        {
-            raft.restore_voted_disk(disk);
-        }
-        self.voted_disks = Some(voted_disks);
-    }
-
-    /// Notes the size of the snapshot that this server started from.
-    pub fn note_snapshot_size(&mut self, size_bytes: u64) {
-        self.snapshots.note_size(size_bytes);
-        self.catch_ups.note_snapshot_size(size_bytes);
-    }
-
-    /// Logs corruption that was repaired at the start.
-    pub(crate) fn note_damage(&mut self, damage: raft_storage::Corruption) {
-        let floor = self.shared.raft().and_then(|raft| raft.hard_state().floor);
-        self.shared.events.push(NodeEvent::DamageMended { damage, floor });
-    }
-}
-
-/// The event for a list of members that differs from the cluster's members.
-fn list_ignored(shared: &Shared) -> Option<NodeEvent> {
-    let members = shared.configuration()?.members();
-    let configured: Vec<(NodeId, String)> = members.map(|(id, member)| (id, member.address.clone())).collect();
-    let listed: Vec<(NodeId, String)> =
-        shared.config.listed.iter().map(|(&id, address)| (id, address.clone())).collect();
-    // A joining node has no configuration yet.
-    let differs = !listed.is_empty() && !configured.is_empty() && listed != configured;
-    differs.then_some(NodeEvent::ListIgnored { listed, configured })
 }

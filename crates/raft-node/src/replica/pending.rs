@@ -12,7 +12,7 @@ use crate::messages::peer::PeerMessage;
 /// The maximum number of pending reads.
 pub(crate) const MAX_PENDING_READS: usize = 65_536;
 /// The deadline of a request without one.
-pub(super) const NEVER: Instant = Instant(u64::MAX);
+pub(crate) const NEVER: Instant = Instant(u64::MAX);
 
 slotmap::new_key_type! {
     /// Identifies a pending request.

@@ -28,28 +28,16 @@ impl<M: StateMachine, W> Replica<M, W> {
         recorder.read(subject, request.after, header)
     }
 
-    /// The time of the latest event, by this server's clock.
-    pub(crate) const fn now(&self) -> Instant {
-        self.shared.now
-    }
-
     /// Leaves no events out, whatever the load.
-    #[doc(hidden)]
-    pub const fn record_everything(&mut self) {
+    pub(crate) const fn record_everything(&mut self) {
         self.shared.recorder.lift_budget();
     }
 
     /// Records the first seconds, so that an open page sees how this server returns. `origin` is the Unix time of
     /// instant 0.
-    pub(crate) fn record_start(&mut self, now: Instant, origin: Duration) {
-        self.shared.now = now;
+    pub(super) fn record_start(&mut self, origin: Duration) {
         let (recorder, subject) = self.shared.recorder();
         recorder.set_origin(origin);
         recorder.run(subject);
-    }
-
-    /// Notes how long the disk took for the batch that it confirms next.
-    pub(crate) const fn note_sync_duration(&mut self, duration: Duration) {
-        self.shared.recorder.sync_duration = Some(duration);
     }
 }

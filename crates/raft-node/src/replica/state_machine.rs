@@ -116,18 +116,6 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.apply_budget = self.apply_budget.saturating_sub(effort + reply_bytes / REPLY_BYTES_PER_EFFORT);
     }
 
-    /// Lets the time that commands take end an iteration too.
-    #[doc(hidden)]
-    pub const fn set_stopwatch(&mut self, stopwatch: fn() -> std::time::Instant) {
-        self.stopwatch = Some(stopwatch);
-    }
-
-    /// Applies long commands in slices of this size. For tests, which want many slices from a few keys.
-    #[doc(hidden)]
-    pub const fn set_slice_effort(&mut self, effort: usize) {
-        self.slice_effort = effort;
-    }
-
     // --- leases --------------------------------------------------------------------------------------------------
 
     /// The term in which this server leads, if its lease holds at `now`.
@@ -242,8 +230,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     // --- snapshots -----------------------------------------------------------------------------------------------
 
     /// Handles the result of a snapshot job.
-    pub fn handle_snapshot(&mut self, now: Instant, done: SnapshotDone<M>) {
-        self.shared.now = now;
+    pub(super) fn handle_snapshot_done(&mut self, done: SnapshotDone<M>) {
         let shared = &mut self.shared;
         match done {
             SnapshotDone::Written => self.snapshots.handle_written(),

@@ -13,7 +13,7 @@ use super::shared::Formed;
 use super::{LeaderChange, LevelBlocked, MAX_PENDING_READS, Replica, log_repair};
 use crate::machine::StateMachine;
 use crate::machine::feature_levels::FeatureLevels;
-use crate::messages::answer::Members;
+use crate::messages::answer::{Leadership, Members};
 use crate::observe::counters::Counters;
 use crate::observe::event::CatchUp;
 use crate::observe::metrics::Limit;
@@ -78,9 +78,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         &self.machine
     }
 
-    /// The same, for tests that inspect it or plant a fault.
-    #[doc(hidden)]
-    pub const fn machine_mut(&mut self) -> &mut M {
+    pub(crate) const fn machine_mut(&mut self) -> &mut M {
         &mut self.machine
     }
 
@@ -117,6 +115,10 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.shared.leader()
     }
 
+    pub(crate) fn leadership(&self) -> Option<Leadership> {
+        self.shared.leadership()
+    }
+
     /// Whether this server leads and is transferring its leadership.
     pub fn is_transferring(&self) -> bool {
         self.shared.is_transferring()
@@ -136,8 +138,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     /// How long it waits for pending requests and a leadership transfer when it stops. They take a few round trips, so at least a
     /// second and the minimum election timeout; but only so long that a process can end within five seconds.
-    #[doc(hidden)]
-    pub fn drain_limit(&self) -> Duration {
+    pub(crate) fn drain_limit(&self) -> Duration {
         self.shared.config.protocol.election_timeout_min.clamp(Duration::from_secs(1), Duration::from_secs(3))
     }
 
@@ -207,6 +208,16 @@ impl<M: StateMachine, W> Replica<M, W> {
     /// Whether it has to find the members of its cluster: it is a joining node and knows no address of a member.
     pub fn seeks_members(&self) -> bool {
         self.shared.seeks_members()
+    }
+
+    /// Returns the members, this one included, that may accept peers without TLS on an address other than loopback:
+    /// those that announce it, and those that this server has not met since it started.
+    pub fn members_accepting_plaintext(&self) -> Vec<NodeId> {
+        self.membership.members_accepting_plaintext(&self.shared)
+    }
+
+    pub(crate) const fn leader_priority(&self) -> Option<u8> {
+        self.priorities.own
     }
 
     /// The feature levels that its program supports.

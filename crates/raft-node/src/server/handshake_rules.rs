@@ -4,14 +4,17 @@
 //! that have not received it yet (§4.1), and a joining node must be able to ask. The protocol decides whose messages
 //! count, by the node ID and the disk that the handshake has shown.
 
-use raft_core::{ClusterId, ClusterTime, DiskId, Incarnation, LogIndex, NodeId};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use raft_core::{ClusterId, ClusterTime, Configuration, DiskId, Incarnation, NodeId};
 use raft_net::{Announcement, HandshakeRefusal, Hello, LinkKind, PROTOCOL_VERSIONS, PeerHello, Role, Welcome};
 
+use crate::machine::StateMachine;
 use crate::machine::feature_levels::FeatureLevels;
 use crate::messages::peer::STREAMED_CHUNKS_VERSION;
-use crate::replica::{Claim, PeerIdentity, Replica, Status};
+use crate::replica::{Claim, PeerEvent, PeerIdentity, Replica};
 
-/// What a node shows in handshakes, and checks them against. Updated by the event loop.
+/// What a node shows in handshakes, and checks them against.
 #[derive(Clone, Debug)]
 pub struct HandshakeView {
     id: NodeId,
@@ -22,8 +25,8 @@ pub struct HandshakeView {
     cluster: Option<ClusterId>,
     /// While the cluster is forming: its listed members. Empty for a joining node, which does not know them.
     listed: Vec<NodeId>,
-    /// The index of the configuration, and its members with their disks.
-    members: (LogIndex, Vec<(NodeId, DiskId)>),
+    /// The members of its configuration, with their disks.
+    members: Vec<(NodeId, DiskId)>,
     /// The servers that this leader has been asked to add.
     invited: Vec<NodeId>,
     /// The leader and its client address.
@@ -37,16 +40,53 @@ pub struct HandshakeView {
     leader_priority: Option<u8>,
 }
 
-/// The identity that a dialling peer claims; `None` if its node ID is 0.
-pub(crate) fn identity_of_dialer(hello: &PeerHello) -> Option<PeerIdentity> {
-    let (disk, incarnation) = (DiskId(hello.disk), Incarnation(hello.incarnation));
-    Some(PeerIdentity { id: NodeId::new(hello.id)?, disk, incarnation })
+/// The view that a server renews in each iteration, and that the tasks of its connections read.
+#[derive(Clone, Debug)]
+pub struct SharedView(Arc<Mutex<HandshakeView>>);
+
+impl SharedView {
+    pub(super) fn new(view: HandshakeView) -> Self {
+        Self(Arc::new(Mutex::new(view)))
+    }
+
+    /// Returns the view, which must be dropped before the server is drained.
+    pub fn lock(&self) -> MutexGuard<'_, HandshakeView> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
 }
 
-/// The identity that an accepting peer claims; `None` if its node ID is 0.
-pub(crate) fn identity_of_acceptor(welcome: &Welcome) -> Option<PeerIdentity> {
-    let (disk, incarnation) = (DiskId(welcome.disk), Incarnation(welcome.incarnation));
-    Some(PeerIdentity { id: NodeId::new(welcome.id)?, disk, incarnation })
+/// The identity that a dialling peer claims; `None` if its node ID is 0.
+pub(crate) fn identity_of_dialer(hello: &PeerHello) -> Option<PeerIdentity> {
+    let id = NodeId::new(hello.id)?;
+    Some(PeerIdentity { id, disk: DiskId(hello.disk), incarnation: Incarnation(hello.incarnation) })
+}
+
+impl PeerEvent {
+    /// The events of a link that has come up, in their order: the server must know whom the link reaches before it
+    /// sends on it. `announced` is missing if the link has ended again.
+    #[must_use]
+    pub fn of_link_up(peer: NodeId, link: LinkKind, welcome: Welcome, announced: Option<Announcement>) -> Vec<Self> {
+        let process =
+            PeerIdentity { id: peer, disk: DiskId(welcome.disk), incarnation: Incarnation(welcome.incarnation) };
+        let mut events = Vec::new();
+
+        if let Some(announced) = announced {
+            events.push(Self::Announced { from: process, announced });
+        }
+        if link == LinkKind::Control {
+            events.push(Self::Reached(process));
+        }
+        events.push(Self::LinkUp { peer, link, client_address: welcome.client_address });
+
+        events
+    }
+
+    /// The event for a server that the search has found at `address`; `None` if its node ID is 0.
+    #[must_use]
+    pub fn of_found(address: String, welcome: &Welcome) -> Option<Self> {
+        let id = NodeId::new(welcome.id)?;
+        Some(Self::Found { id, address, cluster: welcome.cluster.map(ClusterId) })
+    }
 }
 
 /// Identifies a client's connection within one start of the server.
@@ -63,48 +103,103 @@ pub struct Serves {
 }
 
 impl HandshakeView {
-    pub(crate) fn new(status: &Status, disk: DiskId, incarnation: Incarnation, client_address: String) -> Self {
-        Self {
-            id: status.id,
+    pub(crate) fn of<M: StateMachine, W>(replica: &Replica<M, W>, disk: DiskId, client_address: String) -> Self {
+        let mut view = Self {
+            id: replica.id(),
             disk,
-            incarnation,
+            incarnation: replica.incarnation(),
             client_address,
-            cluster: status.cluster,
-            listed: status.members.iter().map(|member| member.id).collect(),
-            members: (LogIndex(0), Vec::new()),
+            cluster: None,
+            listed: replica.status().members.iter().map(|member| member.id).collect(),
+            members: Vec::new(),
             invited: Vec::new(),
             leader: None,
-            cluster_time: status.cluster_time,
+            cluster_time: ClusterTime::default(),
             levels: FeatureLevels::default(),
             level: 0,
             accepts_plaintext: false,
             leader_priority: None,
-        }
+        };
+
+        view.renew(replica);
+        view
     }
 
-    pub(crate) fn renew<M: crate::StateMachine, W>(&mut self, replica: &Replica<M, W>) {
+    /// Runs in every iteration, so it allocates only when something has changed.
+    pub(crate) fn renew<M: StateMachine, W>(&mut self, replica: &Replica<M, W>) {
+        self.cluster = replica.cluster();
         self.cluster_time = replica.cluster_time();
-        self.accepts_plaintext = replica.accepts_plaintext();
+
+        self.levels = replica.supported_feature_levels();
+        self.level = replica.feature_level();
+        self.accepts_plaintext = replica.membership.accepts_plaintext();
         self.leader_priority = replica.leader_priority();
-        (self.levels, self.level) = (replica.supported_feature_levels(), replica.feature_level());
+
         let leader = replica.leader().and_then(|id| Some((id, replica.client_address(id)?)));
-        if self.leader.as_ref().map(|(id, address)| (*id, address.as_str())) != leader {
+        let shown = self.leader.as_ref().map(|(id, address)| (*id, address.as_str()));
+        if shown != leader {
             self.leader = leader.map(|(id, address)| (id, address.to_owned()));
         }
+
+        let members = replica.configuration().into_iter().flat_map(Configuration::members);
+        self.members.clear();
+        self.members.extend(members.map(|(id, member)| (id, member.disk)));
+
         self.invited.clear();
-        self.invited.extend(replica.awaited_servers());
-        if self.cluster.is_none() && replica.cluster().is_some() {
-            self.cluster = replica.cluster();
-        }
-        if let Some(raft) = replica.raft()
-            && (self.members.0 != raft.configuration_index() || self.members.1.is_empty())
-        {
-            let members = raft.configuration().members().map(|(id, member)| (id, member.disk)).collect();
-            self.members = (raft.configuration_index(), members);
-        }
+        self.invited.extend(replica.membership.awaited_servers());
     }
 
-    /// Accepts or rejects a connection.
+    /// Decides on an incoming connection. `is_connected` says whether a disk has an incoming link open.
+    ///
+    /// The driver reports `events` to the server even if the connection is rejected: a claim comes from another
+    /// cluster, and an operator wants to know of a peer that is too old.
+    ///
+    /// # Errors
+    /// Why it is rejected.
+    pub fn accept(
+        &self,
+        hello: &Hello,
+        announced: &Announcement,
+        serves: Serves,
+        is_connected: impl Fn(NodeId, DiskId) -> bool,
+        events: &mut Vec<PeerEvent>,
+    ) -> Result<(Welcome, Announcement), HandshakeRefusal> {
+        if serves.peers
+            && let Some(claim) = self.claim_in(hello, announced)
+        {
+            events.push(PeerEvent::Claimed(claim));
+        }
+
+        let welcome = self.admit(hello, serves)?;
+
+        if let Role::Peer(peer) = &hello.role
+            && let Some(from) = identity_of_dialer(peer)
+        {
+            events.push(PeerEvent::Announced { from, announced: *announced });
+            self.check_announcement(peer.id, announced)?;
+            self.check_disk(peer.id, from.disk, is_connected)?;
+        }
+
+        Ok((welcome, self.announcement()))
+    }
+
+    /// Decides on the server that has accepted this node's link to `peer`, by the rules of [`Self::accept`].
+    ///
+    /// # Errors
+    /// Why the link is closed again.
+    pub fn check_acceptor(
+        &self,
+        peer: NodeId,
+        welcome: &Welcome,
+        announced: &Announcement,
+        is_connected: impl Fn(NodeId, DiskId) -> bool,
+    ) -> Result<(), HandshakeRefusal> {
+        self.check_disk(welcome.id, DiskId(welcome.disk), is_connected)?;
+        self.check_welcome(peer, welcome)?;
+        self.check_announcement(welcome.id, announced)
+    }
+
+    /// Accepts or rejects a connection by its hello alone.
     ///
     /// # Errors
     /// Why it is rejected.
@@ -114,6 +209,7 @@ impl HandshakeView {
         {
             return Err(HandshakeRefusal::WrongCluster { ours: ours.0, theirs });
         }
+
         match &hello.role {
             Role::Client if !serves.clients => return Err(HandshakeRefusal::ClientsNotServedHere),
             Role::Peer(_) if !serves.peers => return Err(HandshakeRefusal::PeersNotServedHere),
@@ -125,6 +221,7 @@ impl HandshakeView {
                 self.check_peer(peer.id, hello.cluster)?;
             }
         }
+
         Ok(self.welcome())
     }
 
@@ -133,15 +230,25 @@ impl HandshakeView {
         let Role::Peer(peer) = &hello.role else { return None };
         let cluster = ClusterId(hello.cluster?);
         let id = NodeId::new(peer.to)?;
+
         let is_other_disk = announced.to_disk? != self.disk.0;
         (is_other_disk && self.cluster != Some(cluster)).then_some(Claim { cluster, id })
     }
 
-    /// The member with this node ID, if its disk is another one. While that member is connected, a process with this
-    /// disk uses the ID by mistake (rule 2).
-    pub(crate) fn member_on_other_disk(&self, id: u64, disk: u128) -> Option<(NodeId, DiskId)> {
-        let is_on_other_disk = |(member, of_member): &&(NodeId, DiskId)| member.as_u64() == id && of_member.0 != disk;
-        self.members.1.iter().find(is_on_other_disk).copied()
+    /// While a member is connected, a process with another disk uses its node ID by mistake.
+    fn check_disk(
+        &self,
+        id: u64,
+        disk: DiskId,
+        is_connected: impl Fn(NodeId, DiskId) -> bool,
+    ) -> Result<(), HandshakeRefusal> {
+        let member = self.members.iter().find(|(member, _)| member.as_u64() == id);
+        let Some(&(member, of_member)) = member else { return Ok(()) };
+
+        if of_member != disk && is_connected(member, of_member) {
+            return Err(HandshakeRefusal::ForeignDisk { id });
+        }
+        Ok(())
     }
 
     /// Checks that server `id` may exchange messages with this one. `theirs` is its cluster, if it has one.
@@ -150,6 +257,7 @@ impl HandshakeView {
         if id == self.id {
             return Err(HandshakeRefusal::ForeignDisk { id: id.as_u64() });
         }
+
         let may_speak = match self.cluster {
             // Servers of this cluster, and those without one, which may want to join.
             Some(_) => true,
@@ -216,7 +324,7 @@ impl HandshakeView {
     /// the members.
     #[must_use]
     pub fn announcement_to(&self, to: NodeId) -> Announcement {
-        let disk = self.members.1.iter().find(|(id, _)| *id == to).map(|(_, disk)| disk.0);
+        let disk = self.members.iter().find(|(id, _)| *id == to).map(|(_, disk)| disk.0);
         let mut announcement = self.announcement().with_to_disk(disk);
         announcement.is_invitation = self.invited.contains(&to);
         announcement
@@ -228,7 +336,9 @@ impl HandshakeView {
     /// # Errors
     /// If it has to be upgraded.
     pub fn check_announcement(&self, id: u64, announced: &Announcement) -> Result<(), HandshakeRefusal> {
-        let (supported, level) = (announced.feature_level, self.level);
+        let supported = announced.feature_level;
+        let level = self.level;
+
         if supported < level { Err(HandshakeRefusal::BelowFeatureLevel { id, supported, level }) } else { Ok(()) }
     }
 
@@ -245,6 +355,7 @@ impl HandshakeView {
         {
             return Err(HandshakeRefusal::WrongCluster { ours: ours.0, theirs });
         }
+
         self.check_peer(welcome.id, welcome.cluster)
     }
 }
@@ -263,7 +374,7 @@ mod tests {
             client_address: "h1:1".to_owned(),
             cluster: Some(ClusterId(7)),
             listed: Vec::new(),
-            members: (LogIndex(1), vec![(id(1), DiskId(0xA)), (id(2), DiskId(0xB))]),
+            members: vec![(id(1), DiskId(0xA)), (id(2), DiskId(0xB))],
             invited: vec![id(4)],
             leader: None,
             cluster_time: ClusterTime(0),

@@ -16,7 +16,7 @@ use super::rig::Rig;
 use super::violation::{Finding, Violation, ViolationKind};
 use crate::machine::StateMachine;
 use crate::messages::answer::{Answer, Failure};
-use crate::server::service::Waiter;
+use crate::replica::Request;
 
 /// The timeout of a proposal.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -125,9 +125,9 @@ impl<M: StateMachine> Cluster<M> {
     /// Proposes a command at a node without waiting, so that a fault can meet it. Does nothing at a node that has crashed.
     pub fn submit(&mut self, node: NodeId, command: Bytes) {
         if self.rig.is_running(node) {
-            let waiter = Waiter::Service(self.rig.program.proposals.len() as u64);
+            let number = self.rig.program.proposals.len() as u64;
             self.rig.program.proposals.push((command.clone(), None));
-            self.rig.with(node, |replica, now| replica.propose(waiter, command, now.after(TIMEOUT)));
+            self.rig.request(node, number, Request::Propose(command), self.rig.now.after(TIMEOUT));
         }
     }
 
@@ -215,10 +215,10 @@ impl<M: StateMachine> Cluster<M> {
 
     fn check_state(&mut self, id: NodeId) {
         let Some(running) = self.rig.servers.get_mut(&id).and_then(|site| site.running.as_mut()) else { return };
-        let replica = running.server.replica_mut();
-        let index = replica.applied_index();
+        let server = &mut running.server;
+        let index = server.replica().applied_index();
         let finding = || departure(format!("the state of {id} at index {index} does not follow from the log"));
-        self.rig.program.verify(|observer| observer.oracle.check_state(replica.machine_mut(), index, finding));
+        self.rig.program.verify(|observer| observer.oracle.check_state(server.machine_mut(), index, finding));
     }
 
     pub(super) fn restart_all(&mut self) {

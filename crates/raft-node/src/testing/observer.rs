@@ -14,7 +14,7 @@ use crate::error::NodeError;
 use crate::machine::StateMachine;
 use crate::messages::answer::Answer;
 use crate::observe::event::NodeEvent;
-use crate::server::Actions;
+use crate::server::work::Work;
 
 pub(super) struct Observer<M> {
     new_machine: NewMachine<M>,
@@ -109,12 +109,13 @@ impl<M: StateMachine> Observer<M> {
     }
 
     /// Checks that a durable machine has the state that its mark names.
-    fn check_resumed(&mut self, replica: &mut ReplicaOf<Self>) -> Result<(), Finding> {
+    fn check_resumed(&mut self, server: &mut ServerOf<Self>) -> Result<(), Finding> {
+        let replica = server.replica();
         let Some(durable) = replica.machine().durable() else { return Ok(()) };
         let mark = durable.with(|machine| machine.stored_mark());
         let mark = mark.map_err(|error| ViolationKind::Failure.finding(format!("`mark` has failed: {error}")))?;
         let (id, index) = (replica.id(), mark.map_or(LogIndex(0), |mark| mark.last.index));
-        self.oracle.check_state(replica.machine_mut(), index, || {
+        self.oracle.check_state(server.machine_mut(), index, || {
             ViolationKind::Durability.finding(format!(
                 "after a crash, the machine of {id} has the mark of index {index}, but not that state; state and mark must change \
                  in one transaction"
@@ -138,16 +139,16 @@ impl<M: StateMachine> Program for Observer<M> {
     }
 
     fn handle_start(&mut self, now: Instant, server: &mut ServerOf<Self>) {
-        self.recording.follow(now, server.replica_mut());
-        self.verify(|observer| observer.check_resumed(server.replica_mut()));
+        self.recording.follow(now, server);
+        self.verify(|observer| observer.check_resumed(server));
     }
 
-    fn handle_actions(&mut self, now: Instant, server: &mut ServerOf<Self>, actions: &Actions<M>) {
+    fn handle_work(&mut self, now: Instant, server: &mut ServerOf<Self>, work: &Work<M>) {
         if self.finding.is_none() {
-            self.recording.follow(now, server.replica_mut());
+            self.recording.follow(now, server);
         }
         self.verify(|observer| observer.follow_commits(server.replica()));
-        for event in &actions.events {
+        for event in &work.events {
             self.verify(|observer| observer.check_event(server.replica().id(), event));
         }
         for (number, answer) in server.with_service(|probe, _| std::mem::take(&mut probe.answers)) {

@@ -8,7 +8,8 @@ use raft_core::{Instant, NodeId};
 use raft_view::{Cursor, Detail, Event, Fault, Kind, Request};
 
 use crate::machine::StateMachine;
-use crate::replica::Replica;
+use crate::server::Server;
+use crate::server::service::Service;
 
 /// The events of all nodes, on one clock.
 #[derive(Debug, Default)]
@@ -20,17 +21,16 @@ pub struct Recording {
 
 impl Recording {
     /// Takes the new events of a node.
-    pub fn follow<M: StateMachine, W>(&mut self, now: Instant, replica: &mut Replica<M, W>) {
-        let id = replica.id();
+    pub fn follow<M: StateMachine, S: Service<M>>(&mut self, now: Instant, server: &mut Server<M, S>) {
+        let id = server.replica().id();
         let known = self.cursors.get(&id).copied();
         if known == Some(None) {
             self.push_fault(now, id, Fault::Restart, None);
         }
         let mut cursor = known.flatten();
         let mut has_more = true;
-        replica.record_everything();
         while has_more {
-            for Event { kind, .. } in replica.read_events(replica.now(), Request::new(cursor, Detail::Values)) {
+            for Event { kind, .. } in server.read_all_events(Request::new(cursor, Detail::Values)) {
                 if let Kind::Header(header) = &kind {
                     has_more = header.more;
                     // The page needs only the first header of a process.

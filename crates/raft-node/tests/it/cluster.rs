@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::{ClusterId, Configuration, DiskId, Instant, MemberRole, NodeId};
+use raft_node::driver::{self, Event, LogPlace, Settings, Work};
 use raft_node::testing::Host;
 pub(crate) use raft_node::testing::rig::{Link, Step, address_of};
 use raft_node::testing::rig::{Probe, Program, Rig, ServerOf};
-use raft_node::{Actions, Answer, FeatureLevels, MemberRequest, Members, PeerMessage, Waiter};
+use raft_node::{Answer, FeatureLevels, MemberRequest, Members, PeerMessage, Waiter};
 
 use crate::machine::{List, command, costly_command, length_in};
 
@@ -41,6 +42,9 @@ pub(crate) struct Lists {
     pub(crate) levels: BTreeMap<NodeId, FeatureLevels>,
     /// Simulates faulty memory: this number is added to the list when the server starts.
     pub(crate) memory_faults: BTreeMap<NodeId, u64>,
+    /// The addresses that servers advertise explicitly.
+    pub(crate) advertised: BTreeMap<NodeId, String>,
+    pub(crate) stopwatch: Option<fn() -> std::time::Instant>,
     /// Pending requests, and the servers that took them.
     pub(crate) waiting: BTreeMap<Request, NodeId>,
     pub(crate) outcomes: BTreeMap<Request, Outcome>,
@@ -59,15 +63,23 @@ impl Program for Lists {
         (List::supporting(self.levels.get(&id).copied().unwrap_or_default()), Probe::default())
     }
 
-    fn handle_start(&mut self, _: Instant, server: &mut ServerOf<Self>) {
-        let replica = server.replica_mut();
-        let fault = self.memory_faults.get(&replica.id());
-        replica.machine_mut().numbers.extend(fault);
+    fn configure(&mut self, settings: &mut Settings) {
+        settings.stopwatch = self.stopwatch;
+
+        if let Some(address) = self.advertised.get(&settings.node.id) {
+            settings.node.advertise_peer = Some(address.clone());
+            settings.peer_address.clone_from(address);
+        }
     }
 
-    fn handle_actions(&mut self, _: Instant, server: &mut ServerOf<Self>, actions: &Actions<List>) {
+    fn handle_start(&mut self, _: Instant, server: &mut ServerOf<Self>) {
+        let fault = self.memory_faults.get(&server.replica().id());
+        server.machine_mut().numbers.extend(fault);
+    }
+
+    fn handle_work(&mut self, _: Instant, server: &mut ServerOf<Self>, work: &Work<List>) {
         let at = server.replica().id();
-        self.sent.extend(actions.messages.iter().map(|(to, message)| (at, *to, message.clone())));
+        self.sent.extend(work.messages.iter().map(|(to, message)| (at, *to, message.clone())));
         for (request, answer) in server.with_service(|probe, _| std::mem::take(&mut probe.answers)) {
             assert_eq!(
                 self.waiting.remove(&request),
@@ -95,7 +107,7 @@ pub(crate) trait WithLists {
     /// A cluster of `count` servers with empty disks. None is started.
     fn stopped(count: u64, seed: u64) -> Cluster {
         let mut cluster = Rig::of(Lists::default(), count, seed);
-        cluster.is_log_on_disk = false;
+        cluster.log_place = LogPlace::Memory;
         cluster.config.snapshot_threshold_bytes = u64::MAX;
         // Small, so that a snapshot takes several chunks and a lagging follower soon needs one.
         cluster.config.snapshot_chunk_bytes = 700;
@@ -161,15 +173,23 @@ pub(crate) trait WithLists {
         lists.requests
     }
 
+    fn ask(&mut self, at: NodeId, request: driver::Request) -> Request {
+        let number = self.note_request(at);
+        let deadline = self.rig().now.after(TIMEOUT);
+        self.rig_mut().request(at, number, request, deadline);
+        number
+    }
+
+    /// Makes a request without flushing.
+    fn queue(&mut self, at: NodeId, number: Request, request: driver::Request, timeout: Duration) {
+        let deadline = self.rig().now.after(timeout);
+        self.rig_mut().give(at, Event::Request { waiter: Waiter::Service(number), request, deadline });
+    }
+
     /// Proposes the command for a new request without flushing, so that several commands form one batch.
     fn propose_with(&mut self, at: NodeId, timeout: Duration, command: impl FnOnce(Request) -> Bytes) -> Request {
         let request = self.note_request(at);
-        let deadline = self.rig().now.after(timeout);
-        self.rig_mut().running_mut(at).server.replica_mut().propose(
-            Waiter::Service(request),
-            command(request),
-            deadline,
-        );
+        self.queue(at, request, driver::Request::Propose(command(request)), timeout);
         request
     }
 
@@ -199,33 +219,24 @@ pub(crate) trait WithLists {
 
     fn read(&mut self, at: NodeId) -> Request {
         let request = self.note_request(at);
-        let deadline = self.rig().now.after(TIMEOUT);
-        self.rig_mut().running_mut(at).server.replica_mut().read(Waiter::Service(request), deadline);
+        self.queue(at, request, driver::Request::Read, TIMEOUT);
         self.rig_mut().flush(at);
         request
     }
 
     /// Starts a local read that requires `revision`.
     fn read_local(&mut self, at: NodeId, revision: u64) -> Request {
-        let request = self.note_request(at);
-        self.rig_mut()
-            .with(at, |replica, now| replica.read_local(Waiter::Service(request), revision, now.after(TIMEOUT)));
-        request
+        self.ask(at, driver::Request::ReadLocal { revision })
     }
 
     /// Requests a leadership transfer.
     fn transfer(&mut self, at: NodeId, to: Option<NodeId>) -> Request {
-        let request = self.note_request(at);
-        self.rig_mut().with(at, |replica, now| replica.transfer(now, Waiter::Service(request), to, now.after(TIMEOUT)));
-        request
+        self.ask(at, driver::Request::Transfer { to })
     }
 
     /// Requests a change of the membership.
     fn change(&mut self, at: NodeId, wanted: MemberRequest) -> Request {
-        let request = self.note_request(at);
-        let waiter = Waiter::Service(request);
-        self.rig_mut().with(at, |replica, now| replica.change_membership(now, waiter, wanted, now.after(TIMEOUT)));
-        request
+        self.ask(at, driver::Request::ChangeMembership(wanted))
     }
 
     /// Adds a server at the leader, as a learner or as a voter.

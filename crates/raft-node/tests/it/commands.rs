@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use raft_core::{Body, Entry, LogPosition, Message, Payload};
-use raft_node::{Answer, Failure, ForwardRefusal, MAX_COMMAND_BYTES, PeerMessage, Waiter};
+use raft_node::driver::{self, Event, PeerEvent};
+use raft_node::{Answer, Failure, ForwardRefusal, MAX_COMMAND_BYTES, PeerMessage};
 
 use crate::cluster::{Cluster, Request, Step, TIMEOUT, WithLists, applied_at, followers, is_forward, link_with, n};
 use crate::machine::command;
@@ -51,7 +52,7 @@ fn forwarded_command_is_not_forwarded_again() {
     let from = cluster.running(other).identity;
     cluster.program.sent.clear();
     let message = PeerMessage::Forward { id: 77, timeout_ms: 1_000, command: command(99) };
-    cluster.with(follower, |replica, now| replica.handle_peer(now, from, message, &mut || 1));
+    cluster.handle(follower, PeerEvent::Message { from, message });
     let refusal = PeerMessage::ForwardReply { id: 77, outcome: Err(ForwardRefusal::NotLeader) };
     assert_eq!(cluster.program.sent, [(follower, other, refusal)], "rejected, not forwarded");
 }
@@ -96,7 +97,7 @@ fn overwritten_command_is_reported_as_not_applied() {
     assert_eq!(raft.log().last_index(), entry.position.index, "the command is at that index");
     let body = Body::AppendEntries { prev, commit: entry.position.index, entries: vec![entry] };
     let message = PeerMessage::Raft(Message { term, body });
-    cluster.with(leader, |replica, now| replica.handle_peer(now, from, message, &mut || 1));
+    cluster.handle(leader, PeerEvent::Message { from, message });
     assert_eq!(cluster.answer(request), Some(&Answer::Failed(Failure::Overwritten)));
     assert!(!Failure::Overwritten.maybe_applied());
 }
@@ -280,13 +281,13 @@ fn reads_beyond_the_limit_are_rejected() {
     let mut cluster = Cluster::formed(3, 1);
     let leader = cluster.leader();
     cluster.isolate(leader);
-    cluster.with(leader, |replica, now| {
-        for request in 0..65_537 {
-            replica.read(Waiter::Service(1_000_000 + request), now.after(TIMEOUT));
-        }
-        let answers = replica.flush(now).answers;
-        assert!(matches!(answers[..], [(Waiter::Service(1_065_536), Answer::Failed(Failure::Overloaded))]));
-    });
+    for request in 0..65_536 {
+        cluster.queue(leader, 1_000_000 + request, driver::Request::Read, TIMEOUT);
+    }
+
+    let refused = cluster.read(leader);
+    assert_eq!(cluster.answer(refused), Some(&Answer::Failed(Failure::Overloaded)));
+    assert_eq!(cluster.replica(leader).pending_requests(), 65_536);
 }
 
 // --- stopping ----------------------------------------------------------------------------------------------------
@@ -298,10 +299,15 @@ fn stopping_server_answers_all_pending_requests() {
     cluster.stalled = cluster.ids().into_iter().collect();
     let requests = [cluster.propose(leader), cluster.propose(follower), cluster.read(leader), cluster.read(follower)];
     for id in [leader, follower] {
-        cluster.with(id, |replica, now| {
-            replica.stop(now);
-            replica.abandon_requests();
-        });
+        cluster.handle(id, Event::Stop);
+        assert!(!cluster.running(id).has_exited, "it waits for its requests");
+    }
+
+    // Their time is over before any message arrives or any timer fires.
+    cluster.now = cluster.now.after(Duration::from_secs(1));
+    for id in [leader, follower] {
+        cluster.flush(id);
+        assert!(cluster.running(id).has_exited);
         assert_eq!(cluster.replica(id).pending_requests(), 0);
     }
     for request in requests {

@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use raft_core::{Entry, LogIndex, LogPosition, NodeId, Payload, Term, Write, WriteNumber};
+use raft_node::driver::{Completion, PeerEvent};
 use raft_node::{Answer, DiskCompletion, DiskJob, DiskQueue, Failure, PeerMessage, SnapshotDone};
 use raft_storage::{Disk as _, MIN_SEGMENT_BYTES, MemDisk, Options, Storage};
 
@@ -84,7 +85,7 @@ fn leader_that_cannot_take_snapshots_transfers_leadership_once() {
     let first = cluster.leader();
     let no_snapshot = |cluster: &mut Cluster, id| {
         let not_taken = SnapshotDone::NotTaken { reason: "no space".to_owned() };
-        cluster.with(id, |replica, now| replica.handle_snapshot(now, not_taken));
+        cluster.handle(id, Completion::Snapshot(not_taken));
         cluster.run_for(Duration::from_secs(1));
         cluster.leader()
     };
@@ -146,7 +147,7 @@ fn disk_full_announcement_expires_and_counts_only_from_members() {
     let (leader, [one, other]) = (cluster.leader(), followers(&cluster));
     for peer in [one, other] {
         let from = cluster.running(peer).identity;
-        cluster.with(leader, |replica, now| replica.handle_peer(now, from, PeerMessage::DiskFull, &mut || 1));
+        cluster.handle(leader, PeerEvent::Message { from, message: PeerMessage::DiskFull });
     }
     let request = cluster.propose(leader);
     assert_eq!(cluster.answer(request), Some(&REFUSED));
@@ -157,7 +158,7 @@ fn disk_full_announcement_expires_and_counts_only_from_members() {
     for peer in [one, other] {
         let mut from = cluster.running(peer).identity;
         from.disk = raft_core::DiskId(77);
-        cluster.with(leader, |replica, now| replica.handle_peer(now, from, PeerMessage::DiskFull, &mut || 1));
+        cluster.handle(leader, PeerEvent::Message { from, message: PeerMessage::DiskFull });
     }
     let request = cluster.propose(leader);
     applied_at(&cluster.wait_for_answer(request));

@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::{Instant, NodeId};
+use raft_node::driver::{self, Event, Work};
 use raft_node::testing::rig::{Probe, Program, Rig, ServerOf, Step};
 use raft_node::testing::{self, Cluster, File, Host};
-use raft_node::{Actions, Answer, Durable, NodeEvent, Waiter};
+use raft_node::{Answer, Durable, NodeEvent, Waiter};
 use redb::{BackendError, Database, StorageBackend};
 
 use crate::cluster::{TIMEOUT, n};
@@ -128,7 +129,7 @@ impl Program for Ledgers {
         (Durable::new(ledger), Probe::default())
     }
 
-    fn handle_actions(&mut self, _: Instant, server: &mut ServerOf<Self>, _: &Actions<Self::Machine>) {
+    fn handle_work(&mut self, _: Instant, server: &mut ServerOf<Self>, _: &Work<Self::Machine>) {
         server.with_service(|probe, _| self.answers.extend(probe.answers.drain(..).map(|(_, answer)| answer)));
     }
 }
@@ -145,9 +146,12 @@ fn formed() -> (Rig<Ledgers>, NodeId, NodeId) {
 }
 
 fn submit(rig: &mut Rig<Ledgers>, at: NodeId, count: u64) {
-    rig.with(at, |replica, now| {
-        (0..count).for_each(|number| replica.propose(Waiter::Service(0), command(number), now.after(TIMEOUT)))
-    });
+    let deadline = rig.now.after(TIMEOUT);
+    for number in 0..count {
+        let request = driver::Request::Propose(command(number));
+        rig.give(at, Event::Request { waiter: Waiter::Service(0), request, deadline });
+    }
+    rig.flush(at);
 }
 
 fn write(rig: &mut Rig<Ledgers>, at: NodeId, count: u64) {

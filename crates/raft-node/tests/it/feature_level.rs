@@ -233,13 +233,13 @@ fn downgraded_member_does_not_append_a_raise_and_loses_its_links() {
     assert!(cluster.run_until(|cluster| others.iter().all(|&id| cluster.replica(id).feature_level() == 1)));
     cluster.run_for(ROUNDS);
     assert_eq!(cluster.replica(old).feature_level(), 0);
-    assert!(cluster.running(n(1)).peers.contains(&old));
+    assert!(cluster.running(n(1)).peers.contains_key(&old));
 
     cluster.unannounced.clear();
     for other in others {
         cluster.announce(old, other);
         cluster.flush(other);
-        assert!(!cluster.running(other).peers.contains(&old));
+        assert!(!cluster.running(other).peers.contains_key(&old));
         assert!(cluster.logged(other).contains("not connecting to n3: it supports feature levels up to 0"));
     }
     write_at(&mut cluster, n(1));
@@ -268,7 +268,7 @@ fn new_server_closes_its_links_to_a_downgraded_member() {
     cluster.unannounced.insert((old, new));
     cluster.add(new, false);
     assert!(cluster.run_until(|cluster| cluster.replica(new).feature_level() == 1));
-    assert!(!cluster.running(new).peers.contains(&old));
+    assert!(!cluster.running(new).peers.contains_key(&old));
 }
 
 /// Only the leader need have met the upgraded process: the others know an earlier one, whose configuration may not name them.
@@ -281,7 +281,7 @@ fn member_that_was_upgraded_before_it_was_added_has_links_to_all() {
     assert!(cluster.run_until(|cluster| others.iter().all(|&id| cluster.replica(id).feature_level() == 1)));
     let leader = cluster.current_leader().unwrap();
     let follower = others.into_iter().find(|id| *id != leader).unwrap();
-    assert!(!cluster.running(follower).peers.contains(&upgraded));
+    assert!(!cluster.running(follower).peers.contains_key(&upgraded));
 
     cluster.unannounced.insert((upgraded, follower));
     cluster.crash(upgraded);
@@ -289,7 +289,7 @@ fn member_that_was_upgraded_before_it_was_added_has_links_to_all() {
     cluster.start(upgraded);
     let added = cluster.add(upgraded, false);
     assert!(matches!(cluster.wait_for_answer(added), Answer::Members(_)), "{:?}", cluster.answer(added));
-    assert!(cluster.run_until(|cluster| cluster.running(follower).peers.contains(&upgraded)));
+    assert!(cluster.run_until(|cluster| cluster.running(follower).peers.contains_key(&upgraded)));
 }
 
 /// Writes at a given server, while not all follow one leader.

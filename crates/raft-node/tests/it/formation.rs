@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use raft_core::{AppendResult, Body, Message, NodeId};
+use raft_node::driver::PeerEvent;
 use raft_node::{Answer, FormationState, NodeEvent, PeerMessage, StartError};
 use raft_storage::MemDisk;
 
@@ -308,9 +309,7 @@ fn record_for_another_list_is_not_prepared() {
     let mut cluster = Cluster::stopped(3, 1);
     cluster.start(n(2));
     let from = raft_node::PeerIdentity { id: n(1), disk: raft_core::DiskId(7), incarnation: raft_core::Incarnation(1) };
-    cluster.with(n(2), |replica, now| {
-        replica.handle_peer(now, from, prepared.unwrap().clone(), &mut || 1);
-    });
+    cluster.handle(n(2), PeerEvent::Message { from, message: prepared.unwrap().clone() });
     assert!(!cluster.can(Step::DiskJobs(n(2))), "nothing is written");
     assert!(cluster.logged(n(2)).contains("listing [1, 2], this node with [1, 2, 3]"), "{}", cluster.logged(n(2)));
 }
@@ -323,7 +322,7 @@ fn unlisted_server_is_ignored_during_formation() {
         raft_node::PeerIdentity { id: n(9), disk: raft_core::DiskId(9), incarnation: raft_core::Incarnation(1) };
     let waiting = PeerMessage::Formation(FormationState::Waiting { listed: vec![1, 2, 3] });
     for id in cluster.ids() {
-        cluster.with(id, |replica, now| replica.handle_peer(now, unlisted, waiting.clone(), &mut || 1));
+        cluster.handle(id, PeerEvent::Message { from: unlisted, message: waiting.clone() });
     }
     assert_serves(&mut cluster);
 }
@@ -371,7 +370,7 @@ fn member_id_on_another_disk_is_ignored_and_logged_once() {
         let logged = Body::AppendEntriesReply(outcome);
         let acknowledgement = PeerMessage::Raft(Message { term, body: logged });
         for message in [introduction, acknowledgement] {
-            cluster.with(leader, |replica, now| replica.handle_peer(now, other_disk, message, &mut || 1));
+            cluster.handle(leader, PeerEvent::Message { from: other_disk, message });
         }
     }
     cluster.run_for(Duration::from_secs(1));

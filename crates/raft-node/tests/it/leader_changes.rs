@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use raft_core::{NodeId, RoleName, Term};
+use raft_node::driver::PeerEvent;
 use raft_node::{FormationState, PeerMessage};
 
 use crate::cluster::{Cluster, WithLists, n};
@@ -57,7 +58,7 @@ fn leader_is_replaced_early_when_its_host_refuses_connections() {
     let old = settle(&mut cluster);
     cluster.crash(old);
     for id in cluster.ids().into_iter().filter(|id| *id != old) {
-        cluster.with(id, |replica, now| replica.handle_gone(now, old));
+        cluster.handle(id, PeerEvent::Gone { peer: old });
     }
     cluster.run_for(Duration::from_millis(100));
     assert!(cluster.agreed_leader().is_some_and(|leader| leader != old));
@@ -131,14 +132,14 @@ fn oversized_and_outdated_reasons_are_ignored() {
     let from = cluster.running(leader).identity;
     for term in [Term(0), Term(u64::MAX)] {
         let elected = PeerMessage::Elected { term, reason: "noise".to_owned() };
-        cluster.with(follower, |replica, now| replica.handle_peer(now, from, elected, &mut || 1));
+        cluster.handle(follower, PeerEvent::Message { from, message: elected });
         assert_eq!(last_change(&cluster, follower), before);
     }
     // A server that has not formed ignores the message.
     let mut forming = Cluster::stopped(3, 1);
     forming.start(n(1));
     let elected = PeerMessage::Elected { term: Term(1), reason: "noise".to_owned() };
-    forming.with(n(1), |replica, now| replica.handle_peer(now, from, elected, &mut || 1));
+    forming.handle(n(1), PeerEvent::Message { from, message: elected });
     assert!(forming.replica(n(1)).status().last_change.is_none());
     let waiting = PeerMessage::Formation(FormationState::Waiting { listed: vec![1, 2, 3] });
     assert_eq!(waiting.link(), PeerMessage::Elected { term: Term(1), reason: String::new() }.link());

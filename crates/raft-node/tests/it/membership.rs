@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use raft_core::{ChangeRefusal, DiskId, Incarnation, MemberRole};
+use raft_node::driver::PeerEvent;
 use raft_node::{Answer, Failure, MemberRequest, Members, NodeEvent, PeerIdentity, PeerMessage};
 
 use crate::cluster::{Cluster, WithLists, address_of, n};
@@ -186,7 +187,10 @@ fn a_transfer_for_priority_waits_until_a_lost_disk_is_replaced() {
     cluster.start(wiped);
     let new = cluster.disk_id(wiped);
     cluster.run_for(Duration::from_secs(3));
-    cluster.with(leader, |replica, _| replica.set_leader_priority(Some(0)));
+    let preferred = cluster.ids().into_iter().find(|id| ![leader, wiped].contains(id)).unwrap();
+    let mut announced = cluster.running(preferred).server.handshakes().lock().announcement();
+    announced.leader_priority = Some(2);
+    cluster.handle(leader, PeerEvent::Announced { from: cluster.running(preferred).identity, announced });
 
     assert!(cluster.run_until(|cluster| cluster.configuration(leader).has(wiped, new)));
     assert_eq!(cluster.current_leader(), Some(leader));
@@ -200,7 +204,7 @@ fn disk_does_not_replace_a_member_that_is_alive() {
     let twin = PeerIdentity { id: follower, disk: DiskId(99), incarnation: Incarnation(1) };
     let asks = PeerMessage::Introduction { address: "elsewhere:1".to_owned(), is_newcomer: true };
     cluster.program.sent.clear();
-    cluster.with(leader, |replica, now| replica.handle_peer(now, twin, asks, &mut || unreachable!()));
+    cluster.handle(leader, PeerEvent::Message { from: twin, message: asks });
     let is_refusal = |(from, to, message): &(_, _, PeerMessage)| {
         let is_told =
             matches!(message, PeerMessage::NotAdmitted { reason } if reason.contains("is a member with disk"));

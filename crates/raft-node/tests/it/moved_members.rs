@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use raft_core::{DiskId, NodeId};
+use raft_node::driver::PeerEvent;
 use raft_node::{PeerIdentity, PeerMessage};
 
 use crate::cluster::{Cluster, WithLists, address_of, n};
@@ -87,16 +88,12 @@ fn member_is_also_dialled_at_its_introduced_address() {
     let introduce = |cluster: &mut Cluster, disk| {
         let from = PeerIdentity { disk, ..cluster.running(moved).identity };
         let introduction = PeerMessage::Introduction { address: elsewhere(moved), is_newcomer: false };
-        let mut dialled = None;
-        cluster.with(id, |replica, now| {
-            replica.handle_peer(now, from, introduction, &mut || 1);
-            dialled = replica.flush(now).peers.and_then(|mut peers| peers.remove(&moved));
-        });
-        dialled
+        cluster.handle(id, PeerEvent::Message { from, message: introduction });
+        cluster.running(id).peers[&moved].clone()
     };
     let disk = cluster.running(moved).identity.disk;
-    assert_eq!(introduce(&mut cluster, DiskId(7)), None, "the member has another disk");
-    assert_eq!(introduce(&mut cluster, disk), Some(format!("{},{}", address_of(moved), elsewhere(moved))));
+    assert_eq!(introduce(&mut cluster, DiskId(7)), address_of(moved), "the member has another disk");
+    assert_eq!(introduce(&mut cluster, disk), format!("{},{}", address_of(moved), elsewhere(moved)));
 }
 
 #[test]
@@ -107,8 +104,8 @@ fn member_can_move_again_right_after_it_was_found() {
     for address in [elsewhere(moved), "further:1".to_owned()] {
         cluster.crash(moved);
         cluster.moved.extend([(left, leader), (address.clone(), moved)]);
+        cluster.program.advertised.insert(moved, address.clone());
         cluster.start(moved);
-        cluster.with(moved, |replica, _| replica.advertise(address.clone()));
 
         assert!(cluster.run_until(|cluster| addresses(cluster, leader)[&moved] == address), "{address}");
         left = address;

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use raft_core::{Body, Message, NodeId, RoleName};
 use raft_net::LinkKind;
-use raft_node::{Answer, Failure, PeerMessage, Waiter};
+use raft_node::driver::{self, Event};
+use raft_node::{Answer, Failure, PeerMessage};
 
 use crate::cluster::{Cluster, Request, TIMEOUT, WithLists, applied_at, followers, n};
 
@@ -36,7 +37,10 @@ fn three_hundred_reads_take_at_most_three_heartbeat_rounds() {
     for id in cluster.ids() {
         let reads = 1_000 * id.as_u64()..1_000 * id.as_u64() + 100;
         cluster.program.waiting.extend(reads.clone().map(|read| (read, id)));
-        cluster.with(id, |replica, now| reads.for_each(|read| replica.read(Waiter::Service(read), now.after(TIMEOUT))));
+        for read in reads {
+            cluster.queue(id, read, driver::Request::Read, TIMEOUT);
+        }
+        cluster.flush(id);
     }
     cluster.drain();
     assert_eq!(
@@ -140,9 +144,10 @@ fn concurrent_reads_share_one_read_index_request() {
     let mut cluster = Cluster::formed(3, 1);
     let follower = cluster.follower();
     cluster.program.sent.clear();
-    cluster.with(follower, |replica, now| {
-        (0..50).for_each(|read| replica.read(Waiter::Service(1_000 + read), now.after(TIMEOUT)))
-    });
+    for read in 1_000..1_050 {
+        cluster.queue(follower, read, driver::Request::Read, TIMEOUT);
+    }
+    cluster.flush(follower);
     let questions =
         |message: &PeerMessage| matches!(message, PeerMessage::Raft(Message { body: Body::ReadIndex { .. }, .. }));
     assert_eq!(cluster.program.sent.iter().filter(|(_, _, message)| questions(message)).count(), 1);
@@ -250,13 +255,14 @@ fn pending_local_reads_are_limited_and_answered_when_the_server_stops() {
     let mut cluster = Cluster::formed(1, 1);
     cluster.program.requests = LIMIT;
     cluster.program.waiting.extend((1..=LIMIT).map(|read| (read, n(1))));
-    cluster.with(n(1), |replica, now| {
-        (1..=LIMIT).for_each(|read| replica.read_local(Waiter::Service(read), u64::MAX, now.after(TIMEOUT)));
-    });
+    for read in 1..=LIMIT {
+        cluster.queue(n(1), read, driver::Request::ReadLocal { revision: u64::MAX }, TIMEOUT);
+    }
     let refused = cluster.read_local(n(1), u64::MAX);
     assert_eq!(cluster.answer(refused), Some(&Answer::Failed(Failure::Overloaded)));
     let applied = cluster.propose(n(1));
     assert_eq!(applied_at(&cluster.wait_for_answer(applied)), 1);
-    cluster.with(n(1), |replica, _| replica.abandon_requests());
+    cluster.handle(n(1), Event::Stop);
+    assert!(cluster.run_until(|cluster| cluster.running(n(1)).has_exited));
     assert_eq!(cluster.replica(n(1)).pending_requests(), 0);
 }

@@ -24,7 +24,8 @@ impl Viewer {
         let mut kinds = Vec::new();
         loop {
             let request = Request::new(self.cursor, Detail::Values);
-            let mut events = cluster.with(self.of, |replica, now| replica.read_events(now, request)).into_iter();
+            let now = cluster.now;
+            let mut events = cluster.running_mut(self.of).server.access().replica.read_events(now, request).into_iter();
             let Some(Kind::Header(header)) = events.next().map(|event| event.kind) else { panic!("no header") };
             self.cursor = Some(header.cursor);
             kinds.extend(events.map(|event| event.kind));

@@ -1,5 +1,6 @@
 //! A server with many entries to apply, as after a restart, applies them in steps, between which it receives and sends
 //! heartbeats.
+#![cfg_attr(clippy, allow(deprecated, reason = "it tests the methods of earlier releases"))]
 
 use std::collections::BTreeMap;
 

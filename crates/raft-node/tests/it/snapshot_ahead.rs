@@ -1,5 +1,6 @@
 //! A snapshot whose state is ahead of its last included entry counts as corrupt: the following entries would be applied
 //! twice.
+#![cfg_attr(clippy, allow(deprecated, reason = "it tests the methods of earlier releases"))]
 
 use std::time::Duration;
 

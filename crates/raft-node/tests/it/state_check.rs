@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use raft_core::{LogIndex, NodeId};
+use raft_node::driver::PeerEvent;
 use raft_node::{Answer, Failure, NodeEvent, PeerMessage};
 
 use crate::cluster::{Cluster, WithLists, n};
@@ -226,7 +227,7 @@ fn comparison_counts_only_messages_of_members_and_the_leader() {
     let say = |cluster: &mut Cluster, from: NodeId, strange: bool, message: PeerMessage| {
         let mut from = cluster.running(from).identity;
         from.disk.0 += u128::from(strange);
-        cluster.with(follower, |replica, now| replica.handle_peer(now, from, message, &mut || 1));
+        cluster.handle(follower, PeerEvent::Message { from, message });
     };
     let begin = PeerMessage::CompareState { index };
     let wrong = |index| PeerMessage::StateHash { index, hash: 1 };
@@ -259,7 +260,7 @@ fn hashes_are_ignored_while_the_state_is_being_replaced() {
     cluster.isolate(n(3));
     let say = |cluster: &mut Cluster, from: u64, message| {
         let from = cluster.running(n(from)).identity;
-        cluster.with(n(3), |replica, now| replica.handle_peer(now, from, message, &mut || 1));
+        cluster.handle(n(3), PeerEvent::Message { from, message });
     };
     say(&mut cluster, 1, PeerMessage::CompareState { index: old });
     cluster.write(20);

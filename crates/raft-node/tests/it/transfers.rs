@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use raft_core::{Body, LogPosition, Message, NodeId, RoleName, Term, TransferReason};
+use raft_node::driver::{Event, PeerEvent};
 use raft_node::{Answer, Failure, ForwardRefusal, Leadership, PeerMessage};
 
 use crate::cluster::{Cluster, Request, TIMEOUT, WithLists, n};
@@ -125,7 +126,7 @@ fn forwarded_transfer_request_is_not_forwarded_again() {
     let from = cluster.running(other).identity;
     cluster.program.sent.clear();
     let message = PeerMessage::Transfer { id: 77, timeout_ms: 1_000, to: None };
-    cluster.with(follower, |replica, now| replica.handle_peer(now, from, message, &mut || 1));
+    cluster.handle(follower, PeerEvent::Message { from, message });
     let refusal = PeerMessage::ForwardReply { id: 77, outcome: Err(ForwardRefusal::NotLeader) };
     assert_eq!(cluster.program.sent, [(follower, other, refusal)]);
 }
@@ -179,7 +180,7 @@ fn transfer_fails_if_another_server_is_elected() {
         body: Body::TimeoutNow { why: TransferReason::Planned, released: LogPosition::ORIGIN },
     });
     let from = cluster.running(old).identity;
-    cluster.with(other, |replica, now| replica.handle_peer(now, from, message, &mut || 1));
+    cluster.handle(other, PeerEvent::Message { from, message });
     assert_eq!(cluster.wait_for_answer(request), Answer::Failed(Failure::SuccessorNotElected));
     assert_eq!(cluster.leader(), other);
 }
@@ -309,7 +310,7 @@ fn stopping_leader_transfers_leadership_before_it_rejects_requests() {
     let (old, follower) = (cluster.leader(), cluster.follower());
     let under_way = [cluster.propose(old), cluster.read(old), cluster.propose(follower)];
     cluster.deliver(link_with(&cluster, is_forward));
-    cluster.with(old, |replica, now| replica.stop(now));
+    cluster.handle(old, Event::Stop);
     assert!(cluster.replica(old).is_transferring());
     let (late_write, late_read) = (cluster.propose(old), cluster.read(old));
     assert!(cluster.run_until(|cluster| cluster.replica(old).leader().is_some_and(|leader| leader != old)));
@@ -329,7 +330,7 @@ fn stopping_leader_transfers_leadership_before_it_rejects_requests() {
 fn stopping_follower_or_single_server_starts_no_transfer() {
     let mut cluster = Cluster::formed(3, 1);
     let (follower, before) = (cluster.follower(), cluster.leader());
-    cluster.with(follower, |replica, now| replica.stop(now));
+    cluster.handle(follower, Event::Stop);
     let late = [cluster.propose(follower), cluster.read(follower)];
     for request in late {
         assert_eq!(cluster.answer(request), Some(&Answer::Failed(Failure::Stopping)));
@@ -338,7 +339,7 @@ fn stopping_follower_or_single_server_starts_no_transfer() {
     assert_eq!(cluster.leader(), before);
 
     let mut cluster = Cluster::formed(1, 1);
-    cluster.with(n(1), |replica, now| replica.stop(now));
+    cluster.handle(n(1), Event::Stop);
     assert!(!cluster.replica(n(1)).is_transferring());
     assert_eq!(cluster.replica(n(1)).pending_requests(), 0);
 }
@@ -349,7 +350,7 @@ fn stopping_leader_without_a_target_stops_after_an_election_timeout() {
     let (leader, others) = (cluster.leader(), followers(&cluster));
     cluster.paused.extend(others);
     let begun = cluster.now;
-    cluster.with(leader, |replica, now| replica.stop(now));
+    cluster.handle(leader, Event::Stop);
     assert!(cluster.replica(leader).is_transferring(), "the followers were active a moment ago");
     assert!(cluster.run_until(|cluster| !cluster.replica(leader).is_transferring()));
     assert!(cluster.now.since(begun) <= Duration::from_millis(160), "the minimum election timeout");
@@ -361,6 +362,6 @@ fn stopping_leader_without_a_target_stops_after_an_election_timeout() {
     let leader = cluster.leader();
     cluster.paused.extend(followers_of(&cluster, leader));
     cluster.run_for(Duration::from_millis(200));
-    cluster.with(leader, |replica, now| replica.stop(now));
+    cluster.handle(leader, Event::Stop);
     assert!(!cluster.replica(leader).is_transferring(), "no follower is active");
 }

@@ -9,11 +9,12 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use raft_core::{ClusterTime, LogIndex, NodeId};
 use raft_net::{Encrypting, Encryption, Stream};
+use raft_node::driver;
 use raft_node::testing::Host;
 use raft_node::testing::rig::{Probe, Program, Rig};
 use raft_node::{
     Network, NoClients, Node, NodeConfig, NodeEvent, RestoreError, Small, SmallMachine, StartError, StateMachine,
-    Status, Waiter,
+    Status,
 };
 use raft_storage::{Disk, MemDisk};
 use tempfile::TempDir;
@@ -98,7 +99,7 @@ fn a_snapshot_that_cannot_be_read_is_taken_again() {
     rig.start_all();
     rig.settle();
     for _ in 0..10 {
-        rig.with(n(1), |replica, now| replica.propose(Waiter::Service(0), vec![0; 1_000].into(), now.after(TIMEOUT)));
+        rig.request(n(1), 0, driver::Request::Propose(vec![0; 1_000].into()), rig.now.after(TIMEOUT));
     }
     rig.run_for(Duration::from_secs(30));
     let has_failed =
@@ -124,8 +125,11 @@ fn slow_stopwatch() -> Instant {
 /// Heartbeats are sent between two iterations.
 #[test]
 fn slow_commands_end_an_iteration_early() {
-    let mut cluster = Cluster::formed(1, 1);
-    cluster.with(n(1), |replica, _| replica.set_stopwatch(slow_stopwatch));
+    let mut cluster = Cluster::stopped(1, 1);
+    cluster.program.stopwatch = Some(slow_stopwatch);
+    cluster.start_all();
+    cluster.settle();
+
     let requests: Vec<_> = (0..30).map(|_| cluster.propose_unflushed(n(1), TIMEOUT)).collect();
     cluster.flush(n(1));
     cluster.run(Step::DiskJobs(n(1)));

@@ -34,7 +34,7 @@ impl Answers {
     }
 
     pub(crate) fn observe(&mut self, step: &Step<'_>) -> Verdict {
-        let replies = step.actions.replies.frames.iter().filter(|(_, frame)| frame.kind == FrameKind::Response);
+        let replies = step.work.replies.frames.iter().filter(|(_, frame)| frame.kind == FrameKind::Response);
         for (connection, frame) in replies {
             let response: Response = postcard::from_bytes(&frame.header)
                 .map_err(|error| format!("n{} answers with what is no response: {error}", step.node + 1))?;

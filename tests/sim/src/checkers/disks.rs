@@ -150,7 +150,7 @@ impl Disks {
     /// conditional vote.
     pub(crate) fn voted(&mut self, step: &Step<'_>) -> Verdict {
         let owes = self.shadows.get(step.node).map_or(LogPosition::ORIGIN, |shadow| shadow.owes);
-        for (to, message) in &step.actions.messages {
+        for (to, message) in &step.work.messages {
             let PeerMessage::Raft(Message { term, body }) = message else { continue };
             match body {
                 Body::RequestVote { last_log, .. } => drop(self.candidates.insert((step.node, *term), *last_log)),

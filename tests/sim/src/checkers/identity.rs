@@ -1,6 +1,6 @@
 //! Identity (rule 2): servers of one cluster accept each other, and a new disk is a voter only by a configuration.
 
-use raft_core::{Configuration, MemberRole};
+use raft_core::{Configuration, MemberRole, NodeId};
 use raft_net::HandshakeRefusal;
 
 use super::Violation;
@@ -11,15 +11,33 @@ use crate::node::Node;
 pub(crate) struct Identity;
 
 impl Identity {
-    /// A handshake was rejected: that may be only before both belong to a cluster.
-    pub(crate) fn refused(&self, from: &Node, to: &Node, refusal: &HandshakeRefusal) -> Result<(), Violation> {
-        let belongs =
-            |node: &Node| node.process.as_ref().is_some_and(|process| process.server.replica().raft().is_some());
-        let is_below_level = matches!(refusal, HandshakeRefusal::BelowFeatureLevel { supported, level, .. }
-            if [from, to].into_iter().any(|node| supports(node) == Some(*supported)) && supported < level);
-        if !belongs(from) || !belongs(to) || is_below_level {
+    /// `from` has dialled `wanted` and reached `to`, and one of them has rejected the handshake. That needs a reason.
+    pub(crate) fn refused(
+        &self,
+        nodes: &[Node],
+        from: &Node,
+        to: &Node,
+        wanted: NodeId,
+        refusal: &HandshakeRefusal,
+    ) -> Result<(), Violation> {
+        let cluster_of = |node: &Node| node.process.as_ref()?.server.replica().cluster();
+        let are_of_one_cluster = cluster_of(from).is_some() && cluster_of(from) == cluster_of(to);
+
+        let has_reason = match *refusal {
+            HandshakeRefusal::BelowFeatureLevel { supported, level, .. } => {
+                supported < level && [from, to].into_iter().any(|node| supports(node) == Some(supported))
+            }
+            HandshakeRefusal::WrongNode { .. } => to.id != wanted,
+            HandshakeRefusal::ForeignDisk { id } => {
+                let processes = nodes.iter().filter(|node| node.id.as_u64() == id && node.process.is_some());
+                processes.count() > 1
+            }
+            _ => false,
+        };
+        if has_reason || !are_of_one_cluster {
             return Ok(());
         }
+
         let what = format!("{} and {} are of one cluster, and do not connect: {refusal}", from.id, to.id);
         Err(Violation::new("Members are admitted", what))
     }

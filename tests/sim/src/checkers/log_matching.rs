@@ -22,7 +22,7 @@ pub(crate) struct LogMatching {
 impl LogMatching {
     pub(crate) fn observe(&mut self, step: &Step<'_>) -> Verdict {
         let Some(raft) = step.raft() else { return Ok(()) };
-        for write in writes_in(&step.actions.jobs) {
+        for write in writes_in(&step.work.disk_jobs) {
             for (position, entry) in write.entries.iter().enumerate() {
                 let previous = match position.checked_sub(1).and_then(|before| write.entries.get(before)) {
                     Some(before) => Some(before.position),

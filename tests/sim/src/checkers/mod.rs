@@ -1,6 +1,6 @@
 //! What must hold, one property per file.
 //!
-//! Checkers look at the actions and the state of servers after every step, and at the responses to clients. They decide nothing:
+//! Checkers look at the work and the state of servers after every step, and at the responses to clients. They decide nothing:
 //! without them the run would be the same.
 
 pub(crate) mod answers;
@@ -40,7 +40,8 @@ pub(crate) mod writes;
 
 use kv_service::KvMachine;
 use raft_core::{Effect, LogIndex, Raft, RoleName, Term};
-use raft_node::{Actions, DiskJob, NodeEvent};
+use raft_node::driver::Work;
+use raft_node::{DiskJob, NodeEvent};
 
 use self::stalled_leader::Surroundings;
 use crate::coverage::{Count, Coverage};
@@ -70,12 +71,12 @@ impl std::fmt::Display for Violation {
 /// The result of a checker: nothing, or the evidence.
 pub(crate) type Verdict = Result<(), String>;
 
-/// One iteration of a server's event loop: the server after it, and its actions.
+/// One round of a server's event loop: the server after it, and its work.
 pub(crate) struct Step<'a> {
     pub(crate) node: usize,
     pub(crate) number: u64,
     pub(crate) server: &'a KvServer,
-    pub(crate) actions: &'a Actions<KvMachine>,
+    pub(crate) work: &'a Work<KvMachine>,
 }
 
 impl Step<'_> {
@@ -85,7 +86,7 @@ impl Step<'_> {
 
     /// The terms it was elected in during this step, also if it has stepped down again.
     pub(crate) fn elections(&self) -> impl Iterator<Item = Term> {
-        self.actions.events.iter().filter_map(|event| match event {
+        self.work.events.iter().filter_map(|event| match event {
             NodeEvent::Protocol { term, effect: Effect::RoleChanged { to: RoleName::Leader, .. } } => Some(*term),
             _ => None,
         })
@@ -182,7 +183,7 @@ impl Checkers {
         coverage: &mut Coverage,
     ) -> Result<(), Violation> {
         let named = |property| move |what| Violation::new(property, what);
-        self.disks.handed_out(step.node, &step.actions.jobs);
+        self.disks.handed_out(step.node, &step.work.disk_jobs);
         self.disks.voted(step).map_err(named("A server that lost entries votes as if it had them"))?;
         self.one_vote.observe(step).map_err(named("One vote per term, across restarts"))?;
         self.election_safety.observe(step).map_err(named("Election Safety"))?;
@@ -225,7 +226,7 @@ fn count_rare(step: &Step<'_>, coverage: &mut Coverage) {
     use raft_core::{AppendResult, Body, LogPosition, Message, Reason, VoteDecision as Vote};
     use raft_node::PeerMessage;
 
-    for event in &step.actions.events {
+    for event in &step.work.events {
         match event {
             NodeEvent::Formed { .. } => coverage.count(Count::Formed),
             NodeEvent::AsksToJoin { .. } => coverage.count(Count::JoinRequested),
@@ -260,7 +261,7 @@ fn count_rare(step: &Step<'_>, coverage: &mut Coverage) {
             _ => {}
         }
     }
-    for (_, message) in &step.actions.messages {
+    for (_, message) in &step.work.messages {
         match message {
             PeerMessage::Raft(Message { body: Body::RequestVoteReply { verdict: Vote::Reserved(_) }, .. }) => {
                 coverage.count(Count::ConditionalVote);
@@ -281,9 +282,9 @@ fn count_rare(step: &Step<'_>, coverage: &mut Coverage) {
             _ => {}
         }
     }
-    let compactions = step.actions.jobs.iter().filter(|job| matches!(job, DiskJob::Compact { .. })).count();
+    let compactions = step.work.disk_jobs.iter().filter(|job| matches!(job, DiskJob::Compact { .. })).count();
     coverage.add(Count::Compaction, compactions as u64);
-    let truncations = writes_in(&step.actions.jobs).filter(|write| write.truncate_from.is_some()).count();
+    let truncations = writes_in(&step.work.disk_jobs).filter(|write| write.truncate_from.is_some()).count();
     coverage.add(Count::Truncation, truncations as u64);
 }
 

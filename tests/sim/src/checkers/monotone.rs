@@ -56,7 +56,7 @@ impl Monotone {
         if applied > commit {
             return Err(format!("n{name} has applied {applied} and committed {commit} only"));
         }
-        for (_, message) in &step.actions.messages {
+        for (_, message) in &step.work.messages {
             if let PeerMessage::Raft(message) = message {
                 seen.sent = seen.sent.max(message.term);
             }

@@ -27,7 +27,7 @@ impl OneVote {
 
     pub(crate) fn observe(&mut self, step: &Step<'_>) -> Verdict {
         let (Some(raft), Some(votes)) = (step.raft(), self.votes.get_mut(step.node)) else { return Ok(()) };
-        for (to, message) in &step.actions.messages {
+        for (to, message) in &step.work.messages {
             let PeerMessage::Raft(message) = message else { continue };
             let chosen = match message.body {
                 Body::RequestVoteReply { verdict } if verdict.is_vote() => *to,

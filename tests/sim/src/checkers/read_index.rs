@@ -18,7 +18,7 @@ pub(crate) struct ReadIndexes(BTreeMap<(usize, u64, ReadId), LogIndex>);
 
 impl ReadIndexes {
     pub(crate) fn observe(&mut self, step: &Step<'_>, ledger: &Ledger) {
-        for (_, message) in &step.actions.messages {
+        for (_, message) in &step.work.messages {
             if let PeerMessage::Raft(Message { body: Body::ReadIndex { id, .. }, .. }) = message {
                 self.0.entry((step.node, step.number, *id)).or_insert(LogIndex(ledger.length() as u64));
             }

@@ -38,16 +38,15 @@ impl Slices {
         let (store, applied) = (replica.machine().store(), replica.applied_index());
         let unfinished = store.is_applying().then(|| applied.next());
         let before = self.unfinished.get_mut(step.node).and_then(|last| std::mem::replace(last, unfinished));
-        if before == Some(applied) && step.actions.snapshot_jobs.iter().any(|job| matches!(job, SnapshotJob::Begin(_)))
-        {
+        if before == Some(applied) && step.work.snapshot_jobs.iter().any(|job| matches!(job, SnapshotJob::Begin(_))) {
             coverage.count(Count::SnapshotAfterSlices);
         }
         let Some(index) = unfinished else { return Ok(()) };
         if before == unfinished {
             count_within(step, coverage);
         }
-        // An iteration ends with a flush that has no actions, and one look per iteration is enough.
-        if !step.actions.is_empty() || replica.is_restoring() {
+        // An iteration ends with a round that has no work, and one look per iteration is enough.
+        if !step.work.is_empty() || replica.is_restoring() {
             return Ok(());
         }
         coverage.count(Count::BetweenSlices);
@@ -86,16 +85,16 @@ fn check_visible(store: &KvStore, applied: LogIndex, ledger: &Ledger) -> Verdict
 
 /// Counts what a step has done that began and ended within one command.
 fn count_within(step: &Step<'_>, coverage: &mut Coverage) {
-    let actions = step.actions;
-    let pieces = actions.snapshot_jobs.iter().filter(|job| matches!(job, SnapshotJob::Append(_)));
+    let work = step.work;
+    let pieces = work.snapshot_jobs.iter().filter(|job| matches!(job, SnapshotJob::Append(_)));
     coverage.add(Count::SnapshotWithin, pieces.count() as u64);
-    for event in &actions.events {
+    for event in &work.events {
         if let NodeEvent::Protocol { effect: Effect::RoleChanged { from, to, .. }, .. } = event {
             coverage.add(Count::ElectedWithin, (*to == RoleName::Leader).into());
             coverage.add(Count::SteppedDownWithin, (*from == RoleName::Leader).into());
         }
     }
-    for (_, frame) in &actions.replies.frames {
+    for (_, frame) in &work.replies.frames {
         if frame.kind == FrameKind::Push {
             coverage.count(Count::PushWithin);
         } else if let Ok(Response { body: Ok(ResponseBody::Answer(_)), .. }) = postcard::from_bytes(&frame.header) {

@@ -16,7 +16,7 @@ pub(crate) struct StateHashes;
 impl StateHashes {
     pub(crate) fn observe(&self, step: &Step<'_>, ledger: &Ledger) -> Verdict {
         // No memory is faulty here, so a server that suspects another, or itself, has compared different things.
-        if let Some(wakeup) = step.actions.events.iter().find(|event| is_suspicion(event)) {
+        if let Some(wakeup) = step.work.events.iter().find(|event| is_suspicion(event)) {
             return Err(format!("n{} says: {wakeup}", step.node + 1));
         }
         let replica = step.server.replica();

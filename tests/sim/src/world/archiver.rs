@@ -10,14 +10,13 @@ use crate::node::Process;
 
 impl World {
     pub(crate) fn copy_log(&mut self, process: &mut Process) {
-        if self.scenario.settings.kept_log_bytes == 0 || !self.random.chance(10) {
+        if self.scenario.settings.kept_log_bytes == 0 || !self.random.chance(5) {
             return;
         }
-        let replica = process.server.replica_mut();
         let after = process.archived;
-        let applied = replica.applied_index();
+        let applied = process.server.replica().applied_index();
         let anywhere = LogIndex(self.random.between(1, applied.0));
-        let (previous, entries) = match replica.copy_log(after) {
+        let (previous, entries) = match process.server.access().replica.copy_log(after) {
             LogCopy::Entries(previous, entries) => (previous, entries),
             LogCopy::Pending => return,
             LogCopy::Gone => {
@@ -27,7 +26,7 @@ impl World {
         };
         let last = entries.last().map_or(after, |last| last.position.index);
         process.archived = if self.random.chance(300) { anywhere } else { last };
-        let is_compacted = replica.raft().is_some_and(|raft| after < raft.log().base().index);
+        let is_compacted = process.server.replica().raft().is_some_and(|raft| after < raft.log().base().index);
         self.coverage.add(Count::KeptLogCopied, is_compacted.into());
 
         let mut committed = self.checkers.ledger.entries().iter().skip_while(|entry| entry.position.index < after);

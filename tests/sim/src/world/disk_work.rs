@@ -1,6 +1,7 @@
 //! The work of disks: jobs for the log and for snapshots, side by side, each in order; and reads of the log.
 
-use raft_node::DiskCompletion;
+use raft_node::driver::Completion;
+use raft_node::{DiskCompletion, LogRead};
 use raft_storage::WriteError;
 
 use super::{DISK_IDLE, Event, World};
@@ -66,7 +67,7 @@ impl World {
         let number = process.number;
         self.node_mut(node).process = Some(process);
         for done in done {
-            self.arrive(node, number, ProcessEvent::Disk(done));
+            self.arrive(node, number, ProcessEvent::of(Completion::Disk { done, took: None }));
         }
         true
     }
@@ -138,8 +139,8 @@ impl World {
 
     // --- reads of the log -----------------------------------------------------------------------------------------
 
-    pub(crate) fn begin_log_reads(&mut self, node: usize, process: &mut Process) {
-        for read in process.server.replica_mut().take_log_reads() {
+    pub(crate) fn begin_log_reads(&mut self, node: usize, process: &mut Process, reads: Vec<LogRead>) {
+        for read in reads {
             let settings = &self.scenario.settings;
             let latency = (settings.disk_latency + self.random.below(2 * settings.disk_jitter + 1)) / 2;
             process.log_reads.push(read);
@@ -156,7 +157,7 @@ impl World {
         let Some(place) = choice.checked_rem(process.log_reads.len() as u64) else { return };
         let done = process.log_reads.swap_remove(usize::try_from(place).unwrap_or(0)).run(&mut process.log_reader);
         self.coverage.count(Count::LogRead);
-        self.arrive(node, number, ProcessEvent::LogRead(done));
+        self.arrive(node, number, ProcessEvent::of(Completion::LogRead(done)));
     }
 
     // --- snapshots -----------------------------------------------------------------------------------------------
@@ -190,7 +191,7 @@ impl World {
         match process.snapshots.work(job) {
             Ok(done) => {
                 if let Some(done) = done {
-                    self.arrive(node, number, ProcessEvent::Snapshot(done));
+                    self.arrive(node, number, ProcessEvent::of(Completion::Snapshot(done)));
                 }
                 if let Some(mut process) = self.node_mut(node).process.take() {
                     self.work_on_snapshots(node, &mut process);

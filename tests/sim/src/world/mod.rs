@@ -4,10 +4,12 @@
 
 mod archiver;
 pub(crate) mod client;
-mod connections;
 mod disk_work;
 mod faults;
+mod inquiries;
 mod interruptions;
+mod links;
+mod messages;
 mod operator;
 mod paths;
 mod power;
@@ -21,8 +23,9 @@ mod watcher;
 
 use std::collections::{BTreeMap, VecDeque};
 
+use raft_core::NodeId;
 use raft_net::{Frame, LinkKind};
-use raft_node::{Caller, ConnectionId};
+use raft_node::{Caller, ConnectionId, Inquiry};
 
 use self::client::Client;
 use self::operator::Operator;
@@ -34,7 +37,7 @@ use crate::checkers::pins::StoreId;
 use crate::checkers::{Checkers, Violation};
 use crate::coverage::{Count, Coverage};
 use crate::network::Network;
-use crate::node::{Node, ProcessEvent};
+use crate::node::{KvEvent, Node, ProcessEvent};
 use crate::random::Random;
 use crate::scenario::Scenario;
 use crate::time::{MILLIS, SECONDS, Time};
@@ -76,7 +79,7 @@ pub(crate) enum Event {
     /// Something arrives at a process.
     Arrive { node: usize, process: u64, what: Box<ProcessEvent> },
     /// A process dials a peer.
-    Dial { from: usize, to: usize, kind: LinkKind, process: u64 },
+    Dial { from: usize, peer: NodeId, kind: LinkKind },
     /// A connection is closed if it is still cut.
     GiveUp { from: usize, to: usize },
     /// The first packet in the queue of a path has left.
@@ -84,7 +87,9 @@ pub(crate) enum Event {
     /// A connection is closed if it is still stuck.
     Unacknowledged { from: usize, to: usize, kind: LinkKind },
     /// A joining node looks for members at the addresses it was given.
-    Inquire { node: usize, process: u64 },
+    Search { node: usize, process: u64 },
+    /// An inquiry reaches its address.
+    Inquire { node: usize, process: u64, inquiry: Box<Inquiry> },
     /// A server starts.
     Start { node: usize },
     /// A client's timer.
@@ -213,6 +218,12 @@ impl World {
         self.queue.insert(place, (at, event));
     }
 
+    /// Lets an event arrive at a process after `delay`.
+    fn report_after(&mut self, delay: Time, node: usize, process: u64, event: impl Into<KvEvent>) {
+        let what = Box::new(ProcessEvent::of(event));
+        self.schedule(self.now + delay, Event::Arrive { node, process, what });
+    }
+
     pub(crate) fn node(&self, node: usize) -> &Node {
         self.nodes.get(node).expect("a server of this run")
     }
@@ -273,11 +284,12 @@ impl World {
             Event::SpaceSought { node, process } => self.seek_space(node, process),
             Event::DiskIdle { node, process, round } => self.disk_idle(node, process, round),
             Event::Arrive { node, process, what } => self.arrive(node, process, *what),
-            Event::Dial { from, to, kind, process } => self.dial(from, to, kind, process),
+            Event::Dial { from, peer, kind } => self.dial(from, peer, kind),
             Event::GiveUp { from, to } => self.give_up(from, to),
             Event::Departure { from, to, serial } => self.depart(from, to, serial),
             Event::Unacknowledged { from, to, kind } => self.break_if_stuck(from, to, kind),
-            Event::Inquire { node, process } => self.inquire(node, process),
+            Event::Search { node, process } => self.search(node, process),
+            Event::Inquire { node, process, inquiry } => self.inquire(node, process, *inquiry),
             Event::Start { node } => self.start(node),
             Event::Client { client, serial } => self.client_acts(client, serial),
             Event::Watcher { watcher } => self.watcher_acts(watcher),
@@ -313,7 +325,7 @@ const fn event_number(event: &Event) -> u64 {
         Event::GiveUp { from, .. } => 0x80 + *from as u64,
         Event::Departure { from, .. } => 0x78 + *from as u64,
         Event::Unacknowledged { from, .. } => 0x88 + *from as u64,
-        Event::Inquire { node, .. } => 0x98 + *node as u64,
+        Event::Search { node, .. } | Event::Inquire { node, .. } => 0x98 + *node as u64,
         Event::Start { node } => 0x90 + *node as u64,
         Event::Client { client, .. } => 0xa0 + *client as u64,
         Event::Watcher { watcher } => 0xf0 + *watcher as u64,

@@ -4,14 +4,14 @@
 
 use kv_store::api::{Leadership, MemberChange, Request, RequestBody, RequestErrorKind, Response, ResponseBody};
 use kv_store::auth::ROOT;
-use raft_core::{Instant, MemberRole};
+use raft_core::MemberRole;
 use raft_net::{Frame, FrameKind};
 
 use super::{Event, Owner, World};
 use crate::checkers::Violation;
 use crate::checkers::identity::Identity;
 use crate::coverage::Count;
-use crate::node::{DiskState, Node, Process, ProcessEvent, peer_address_of};
+use crate::node::{DiskState, KvEvent, Node, Process, ProcessEvent};
 use crate::random::Random;
 use crate::time::{MILLIS, SECONDS, Time};
 
@@ -124,7 +124,7 @@ impl World {
             Some(_) => return,
             None => MemberChange::Add {
                 id: number,
-                address: peer_address_of(self.home(index)),
+                address: self.node(index).peer_address.clone(),
                 becomes_voter: choice.chance(700),
             },
         };
@@ -165,26 +165,14 @@ impl World {
         process.restart_after = Some(restart_after);
         let number = process.number;
         self.coverage.count(Count::Stop);
-        self.schedule(self.now, Event::Arrive { node, process: number, what: Box::new(ProcessEvent::Stop) });
-    }
-
-    /// Whether a server that shuts down has finished its pending requests.
-    pub(crate) fn is_drained(process: &Process, clock: Instant) -> bool {
-        process.stopping.is_some_and(|until| process.server.replica().is_drained() || clock >= until)
-    }
-
-    /// When a server's process wants to be woken.
-    pub(crate) fn wakeup_of(process: &Process) -> Instant {
-        let wakeup = process.server.next_wakeup();
-        process.stopping.map_or(wakeup, |until| wakeup.min(until))
+        self.report_after(0, node, number, KvEvent::Stop);
     }
 
     /// A graceful shutdown ends: all requests have responses, and the disk has written its jobs.
-    pub(crate) fn finish_shutdown(&mut self, node: usize, mut process: Box<Process>, clock: Instant) {
+    pub(crate) fn finish_shutdown(&mut self, node: usize, mut process: Box<Process>) {
         let id = process.identity.id;
         self.trace.line(self.now, || format!("{id} stops in order"));
-        process.server.abandon_requests();
-        self.execute_actions(node, &mut process, clock);
+
         let mut jobs = process.working.take().unwrap_or_default();
         jobs.append(&mut process.jobs);
         if let Ok(done) = process.queue.run_jobs(&mut process.storage, jobs) {

@@ -1,7 +1,8 @@
 //! The power of machines: their processes start and end, and their disks keep what was synced; the seed decides about the rest.
 
 use kv_service::{ClientService, KvMachine, ServiceLimits};
-use raft_core::{DiskId, Entry, LogIndex, Raft};
+use raft_core::{DiskId, Entry, Instant, LogIndex, Raft};
+use raft_node::driver::DataDir;
 use raft_node::{DiskQueue, FeatureLevels, PeerIdentity, Randomness, RecoveredServer, StartError};
 use raft_storage::{Corruption, LogReader, OpenError, Unsynced};
 
@@ -10,12 +11,20 @@ use super::{Event, World};
 use crate::checkers::Violation;
 use crate::coverage::Count;
 use crate::disk::{Misdirected, SimDisk, is_in_blocks, lose_partial_blocks};
-use crate::node::{Ambush, DiskState, KvServer, Process, address_of};
+use crate::node::{Ambush, DiskState, KvServer, Process};
 use crate::random::Random;
 use crate::scenario::LATEST_LEVEL;
 use crate::time::{SECONDS, Time};
 
 impl World {
+    pub(crate) fn plan_start(&mut self, node: usize, at: Time) {
+        let machine = self.node_mut(node);
+        if !machine.will_start {
+            machine.will_start = true;
+            self.schedule(at, Event::Start { node });
+        }
+    }
+
     /// Starts a server from its disk.
     pub(crate) fn start(&mut self, node: usize) {
         let seed = self.random.bits();
@@ -27,28 +36,18 @@ impl World {
         machine.starts += 1;
         let misdirected = Misdirected::at(std::mem::take(&mut machine.misdirect));
         let was_to_misread = !misdirected.is_over();
-        let mut ids = Random::new(seed, 3);
-        let randomness = Randomness { seed, ids: Box::new(move || ids.wide()) };
-        let settings = &self.scenario.settings;
-        self.node(node).disk.lose_writes(HARD_STATE, None);
-        let (policy, unwritten_bytes) = (settings.policy, settings.unwritten_bytes);
-        let limits = ServiceLimits { policy, unwritten_bytes, ..ServiceLimits::default() };
-        let mut service = ClientService::new(limits);
-        if let Some(pinned_bytes) = settings.pinned_bytes {
-            service = service.with_pinned_bytes(pinned_bytes);
-        }
+        machine.disk.lose_writes(HARD_STATE, None);
+
         // Corruption is repaired in steps, and the disk may fail at each of them.
         let may_be_interrupted = self.node(node).disk_state == DiskState::Rotten && self.random.chance(400);
         if may_be_interrupted {
             let calls = self.random.below(60);
             self.node(node).disk.fail_after(calls);
         }
-        let is_log_on_disk = self.scenario.settings.is_log_on_disk;
-        let recover = if is_log_on_disk { KvServer::recover_with_log_on_disk } else { KvServer::recover };
-        let machine = self.node_mut(node);
-        let disk = SimDisk::new(machine.disk.clone(), misdirected.clone());
-        let program = KvMachine::new().supporting(FeatureLevels::up_to(machine.supported_level));
-        let recovered = recover(&machine.config, disk.clone(), randomness, program, service);
+
+        let disk = SimDisk::new(self.node(node).disk.clone(), misdirected.clone());
+        let recovered = self.start_server(node, &disk, seed);
+
         let has_misread = was_to_misread && misdirected.is_over();
         misdirected.end();
         if has_misread {
@@ -65,6 +64,35 @@ impl World {
         }
     }
 
+    /// Takes the same two steps as a real node.
+    fn start_server(
+        &self,
+        node: usize,
+        disk: &SimDisk,
+        seed: u64,
+    ) -> Result<RecoveredServer<SimDisk, KvMachine, ClientService>, StartError> {
+        let of_run = &self.scenario.settings;
+        let settings = self.node(node).settings(&self.scenario);
+        let ids = |stream| {
+            let mut random = Random::new(seed, stream);
+            Box::new(move || random.wide())
+        };
+
+        let limits = ServiceLimits {
+            policy: of_run.policy,
+            unwritten_bytes: of_run.unwritten_bytes,
+            ..ServiceLimits::default()
+        };
+        let mut service = ClientService::new(limits);
+        if let Some(pinned_bytes) = of_run.pinned_bytes {
+            service = service.with_pinned_bytes(pinned_bytes);
+        }
+
+        let machine = KvMachine::new().supporting(FeatureLevels::up_to(self.node(node).supported_level));
+        let directory = DataDir::open(&settings.node, disk, ids(3), machine, of_run.log_place)?;
+        KvServer::start(settings, directory, service, Randomness { seed, ids: ids(4) }, Instant(0))
+    }
+
     fn begin_process(
         &mut self,
         node: usize,
@@ -74,10 +102,7 @@ impl World {
         let RecoveredServer { storage, snapshots, mut server, torn, damage } = recovered;
         let id = self.node(node).id;
         self.trace.line(self.now, || format!("{id} starts, incarnation {}", storage.incarnation().0));
-        server.replica_mut().set_leader_priority(self.node(node).leader_priority);
-        if let Some(keys) = self.node(node).slice_keys {
-            server.replica_mut().set_slice_effort(keys);
-        }
+
         self.node_mut(node).note_restored(server.replica().machine().store());
         if torn.is_some() {
             self.coverage.count(Count::TornBatch);
@@ -105,11 +130,8 @@ impl World {
         checkers.ledger.note_log_at_start(node, log);
         self.require(verdict);
         self.checkers.begin(node);
-        server.replica_mut().keep_log(storage.retention(), self.scenario.settings.kept_log_bytes);
+
         let identity = PeerIdentity { id, disk: storage.identity().disk, incarnation: storage.incarnation() };
-        let address = address_of(self.home(node));
-        server.handle_peer_met(id, address.clone());
-        let view = server.view(identity.disk, address);
         let number = self.node(node).starts;
         if !storage.has_space() {
             self.coverage.count(Count::StartFull);
@@ -118,7 +140,7 @@ impl World {
             number,
             password_jobs: server.with_service(|service, _| service.password_jobs()),
             server,
-            view,
+            search: Vec::new(),
             identity,
             peers: std::collections::BTreeMap::new(),
             reached: std::collections::BTreeMap::new(),
@@ -141,14 +163,12 @@ impl World {
             late_comparisons: Vec::new(),
             held_clock: None,
             restart_after: None,
-            stopping: None,
             storage,
         });
         let clock = self.node(node).clock(self.now, self.now);
         self.first_step(node, &mut process, clock);
         self.plan_look(node, &mut process);
         self.node_mut(node).process = Some(process);
-        self.schedule(self.now, Event::Inquire { node, process: number });
     }
 
     /// The state of a corrupt disk after a server has started from it.

@@ -4,7 +4,6 @@
 
 use std::collections::BTreeMap;
 
-use raft_core::Instant;
 use raft_view::{Cursor, Detail, Event, Fault, Gap, Kind, Request};
 
 use super::World;
@@ -56,7 +55,7 @@ impl Recording {
 
 impl World {
     /// Takes the events of a process, at its start and after each iteration.
-    pub(super) fn record_process(&mut self, machine: usize, process: &mut Process, clock: Instant) {
+    pub(super) fn record_process(&mut self, machine: usize, process: &mut Process) {
         let (now, id, is_reached) = (self.now, process.identity.id.as_u64(), self.machine_at(machine) == machine);
         let Some(recording) = self.recording.as_mut().filter(|_| is_reached) else { return };
         let mut cursor = None;
@@ -75,10 +74,9 @@ impl World {
             }
             None => {}
         }
-        let (replica, mut has_more) = (process.server.replica_mut(), true);
-        replica.record_everything();
+        let mut has_more = true;
         while has_more {
-            for Event { kind, .. } in replica.read_events(clock, Request::new(cursor, Detail::Values)) {
+            for Event { kind, .. } in process.server.read_all_events(Request::new(cursor, Detail::Values)) {
                 if let Kind::Header(header) = &kind {
                     has_more = header.more;
                     if cursor.replace(header.cursor).is_some() {

@@ -1,12 +1,14 @@
-//! An iteration of a server's event loop: it takes what has arrived, and its actions are executed.
+//! An iteration of a server's event loop: it takes what has arrived, and its work is done.
 
+use std::ops::ControlFlow;
 use std::time::Duration;
 
 use bytes::Bytes;
 use kv_service::KvMachine;
-use raft_core::{DiskId, Effect, Incarnation, Instant};
-use raft_net::LinkKind;
-use raft_node::{Actions, Failure, NodeEvent, PeerIdentity, PeerMessage, SnapshotDone, Waiter};
+use raft_core::{Effect, Instant};
+use raft_net::Frame;
+use raft_node::driver::{ClientEvent, Completion, Next, PeerEvent, Request, Work};
+use raft_node::{ConnectionId, Failure, NodeEvent, PeerIdentity, PeerMessage, SnapshotDone, Waiter};
 use tokio::sync::oneshot;
 
 use super::{Event, World};
@@ -14,7 +16,7 @@ use crate::checkers::stalled_leader::Surroundings;
 use crate::checkers::state_hash::HashDue;
 use crate::checkers::{Step, Violation, read_index};
 use crate::coverage::Count;
-use crate::node::{Ambush, DiskState, KvServer, Process, ProcessEvent};
+use crate::node::{Ambush, DiskState, KvEvent, Process, ProcessEvent};
 use crate::time::{MILLIS, Time};
 
 /// How long a slice takes once the faults have ended, when servers have a deadline to catch up.
@@ -42,7 +44,7 @@ impl World {
         }
         let is_awake = machine.paused_until <= now;
         let Some(process) = machine.process_mut(process) else { return };
-        let is_restored = matches!(what, ProcessEvent::Snapshot(SnapshotDone::Restored { .. }));
+        let is_restored = matches!(&what, ProcessEvent::Server(event) if restored_machine(event).is_some());
         process.inbox.push_back(what);
         if is_restored {
             process.inbox.extend(process.late_comparisons.drain(..));
@@ -105,6 +107,7 @@ impl World {
             machine.process = Some(process);
             return;
         }
+
         if let Some(lasts) = machine.pause_after_clock.take() {
             machine.paused_until = now + lasts;
             process.held_clock = Some(clock);
@@ -113,163 +116,221 @@ impl World {
             self.schedule(now + lasts, Event::Resume { node });
             return;
         }
+
         let read = process.held_clock.take().unwrap_or(clock);
         let before = process.server.replica().counters().lease_reads;
         self.deliver_events(node, &mut process, read, clock);
         self.coverage.add(Count::LeaseRead, process.server.replica().counters().lease_reads - before);
-        self.execute_actions(node, &mut process, clock);
-        if Self::is_drained(&process, clock) {
-            return self.finish_shutdown(node, process, clock);
+
+        if self.drain(node, &mut process, clock).is_break() {
+            return self.finish_shutdown(node, process);
         }
+
         self.schedule_wakeup(node, &mut process);
         self.node_mut(node).process = Some(process);
         self.interrupt_command(node);
     }
 
-    /// `now` is the time that the server uses for what has arrived. It may have read its clock before that.
-    fn deliver_events(&mut self, node: usize, process: &mut Process, now: Instant, clock: Instant) {
-        let random = &mut self.random;
-        let mut draw = || random.wide();
-        let server = &mut process.server;
-        while let Some(happening) = process.inbox.pop_front() {
-            match happening {
-                ProcessEvent::Disk(done) => server.handle_disk(now, done),
-                ProcessEvent::Snapshot(done) => {
-                    if let (SnapshotDone::Restored { machine, .. }, Some(host)) = (&done, self.nodes.get_mut(node)) {
-                        host.note_restored(machine.store());
-                        process.restores += 1;
-                        let is_within = server.replica().machine().store().is_applying();
-                        self.coverage.add(Count::RestoredWithin, is_within.into());
-                        self.coverage.add(Count::RedisBatchRestored, machine.redis().has_unfinished_batch().into());
-                    }
-                    server.handle_snapshot(now, done);
-                }
-                ProcessEvent::LogRead(done) => server.replica_mut().handle_log_read(now, done),
-                ProcessEvent::Derived(derived) => server.with_service(|service, _| service.handle_derived(derived)),
-                ProcessEvent::Peer { from, frame } => match PeerMessage::from_frame(frame) {
-                    Ok(message) => {
-                        let id = process.identity.id;
-                        self.trace.line(self.now, || format!("{id} ← {} {message}", from.id));
-                        let receiver = (process.number, process.identity.incarnation);
-                        if let Err(what) = self.checkers.read_indexes.check_received(node, receiver, &message) {
-                            self.violation.get_or_insert(Violation::new(read_index::PROPERTY, what));
-                        }
-                        let due = HashDue::of(server.replica(), process.restores, from, &message, &mut self.coverage);
-                        server.handle_peer(now, from, message, &mut draw);
-                        if let Some(Err(what)) = due.map(|due| due.check_sent(server.replica())) {
-                            self.violation
-                                .get_or_insert(Violation::new("Equal state at equal index", format!("{id} {what}")));
-                        }
-                    }
-                    Err(error) => {
-                        let what = format!("{} cannot read a message of {}: {error}", process.identity.id, from.id);
-                        self.violation.get_or_insert(Violation::new("Messages are decoded as they were encoded", what));
-                    }
-                },
-                ProcessEvent::Announced { from, announced } => server.handle_announcement(from, announced),
-                ProcessEvent::PeerMet { from, client_address } => server.handle_peer_met(from.id, client_address),
-                ProcessEvent::PeerLinkLost { peer, link } => server.handle_peer_link_lost(peer, link),
-                ProcessEvent::LinkUp { peer, link, welcome } => {
-                    if link == LinkKind::Control {
-                        let (disk, incarnation) = (DiskId(welcome.disk), Incarnation(welcome.incarnation));
-                        process.reached.insert(peer, PeerIdentity { id: peer, disk, incarnation });
-                    }
-                    server.handle_link_up(now, peer, link, welcome);
-                }
-                ProcessEvent::SeedFound { address, welcome } => server.handle_seed(address, &welcome),
-                ProcessEvent::LinkLost { peer, link } => server.handle_link_lost(now, peer, link),
-                ProcessEvent::Gone { peer } => server.handle_gone(now, peer),
-                ProcessEvent::Request { connection, frame } => {
-                    if !self.connections.contains_key(&connection) {
-                        // Its client has closed the connection.
-                        continue;
-                    }
-                    if let Some(caller) = self.callers.remove(&connection) {
-                        server.handle_connected(connection, caller);
-                    }
-                    self.checkers.answers.asked(node, process.number, connection, &frame);
-                    server.handle_frame(now, connection, frame);
-                }
-                ProcessEvent::Pushed { connection, frames, size_bytes } => {
-                    server.handle_pushed(connection, frames, size_bytes);
-                }
-                ProcessEvent::Left { connection } => server.handle_left(connection),
-                ProcessEvent::Redis { entry, answer } => ask_for_gateway(server, now, entry, answer),
-                ProcessEvent::Stop => {
-                    server.stop(now);
-                    process.stopping = Some(now.after(server.replica().drain_limit()));
-                    if server.replica().is_transferring() {
-                        self.coverage.count(Count::LeaderShutDown);
-                    }
-                }
-            }
-        }
-        server.tick(clock, &mut draw);
+    /// The first iteration of a process: nothing has arrived, but time has passed.
+    pub(crate) fn first_step(&mut self, node: usize, process: &mut Process, clock: Instant) {
+        self.record_process(node, process);
+        self.deliver_events(node, process, clock, clock);
+
+        let flow = self.drain(node, process, clock);
+        assert!(flow.is_continue(), "a server stops only on request");
+        self.schedule_wakeup(node, process);
     }
 
-    pub(crate) fn execute_actions(&mut self, node: usize, process: &mut Process, clock: Instant) {
-        loop {
-            let actions = process.server.flush(clock);
-            let step = Step { node, number: process.number, server: &process.server, actions: &actions };
-            let Self { nodes, network, scenario, checkers, coverage, .. } = self;
-            let surroundings = Surroundings { now: self.now, nodes, network, settings: &scenario.settings };
-            let verdict = checkers.observe(&step, surroundings, coverage);
-            self.mix_state(process);
-            self.require(verdict);
-            self.note_admitted();
-            if actions.is_empty() {
-                break;
-            }
-            let Actions { peers, messages, jobs, snapshot_jobs, replies, events } = actions;
-            if let Some(peers) = peers {
-                self.link_to(node, process, clock, peers);
-            }
-            for event in &events {
-                if let NodeEvent::SnapshotTaken { size_bytes, .. } = event {
-                    self.largest_snapshot = self.largest_snapshot.max(*size_bytes);
+    // --- events --------------------------------------------------------------------------------------------------
+
+    /// `now` is the time that the server uses for what has arrived. It may have read its clock before a pause.
+    fn deliver_events(&mut self, node: usize, process: &mut Process, now: Instant, clock: Instant) {
+        while let Some(arrived) = process.inbox.pop_front() {
+            match arrived {
+                ProcessEvent::Server(event) => self.deliver_event(node, process, now, event),
+                ProcessEvent::Peer { from, frame } => self.deliver_message(node, process, now, from, frame),
+                ProcessEvent::Request { connection, frame } => {
+                    self.deliver_request(node, process, now, connection, frame)
                 }
-                if matches!(event, NodeEvent::DamageFound { .. }) {
-                    self.coverage.count(Count::ScrubFound);
-                }
-                if let NodeEvent::Protocol { effect: Effect::Recovered { .. }, .. } = event
-                    && self.node(node).disk_state == DiskState::Recovering
-                {
-                    self.node_mut(node).disk_state = DiskState::Sound;
-                }
-                let id = process.identity.id;
-                self.trace.line(self.now, || format!("{id} {event}"));
-            }
-            for (to, message) in messages {
-                if let Err(why) = self.send(node, process, to, &message) {
-                    process.server.handle_send_failed(clock, to, &message, why);
-                }
-            }
-            process.jobs.extend(jobs);
-            process.snapshot_jobs.extend(snapshot_jobs);
-            for (connection, frame) in replies.frames {
-                self.send_reply(connection, frame);
-            }
-            for (_, reason) in replies.closed {
-                let what = format!("{} closed a client's connection: {reason}", process.identity.id);
-                self.require(Err(Violation::new("Clients and servers understand each other", what)));
+                ProcessEvent::Redis { entry, answer } => process.server.step(now, gateway_request(now, entry, answer)),
+                ProcessEvent::Derived(key) => process.server.with_service(|service, _| service.handle_derived(key)),
             }
         }
-        self.record_process(node, process, clock);
-        process.server.renew_view(&mut process.view);
+
+        process.server.step(clock, KvEvent::Tick);
+    }
+
+    fn deliver_event(&mut self, node: usize, process: &mut Process, now: Instant, event: KvEvent) {
+        if let Some(machine) = restored_machine(&event) {
+            self.node_mut(node).note_restored(machine.store());
+            process.restores += 1;
+            self.coverage.add(Count::RestoredWithin, process.store().is_applying().into());
+            self.coverage.add(Count::RedisBatchRestored, machine.redis().has_unfinished_batch().into());
+        }
+
+        if let KvEvent::Peer(PeerEvent::Reached(reached)) = event {
+            process.reached.insert(reached.id, reached);
+        }
+
+        let is_stop = matches!(event, KvEvent::Stop);
+        process.server.step(now, event);
+        if is_stop && process.server.replica().is_transferring() {
+            self.coverage.count(Count::LeaderShutDown);
+        }
+    }
+
+    fn deliver_message(&mut self, node: usize, process: &mut Process, now: Instant, from: PeerIdentity, frame: Frame) {
+        let id = process.identity.id;
+        let message = match PeerMessage::from_frame(frame) {
+            Ok(message) => message,
+            Err(error) => {
+                let what = format!("{id} cannot read a message of {}: {error}", from.id);
+                return self.require_property("Messages are decoded as they were encoded", Err(what));
+            }
+        };
+        self.trace.line(self.now, || format!("{id} ← {} {message}", from.id));
+
+        let receiver = (process.number, process.identity.incarnation);
+        let verdict = self.checkers.read_indexes.check_received(node, receiver, &message);
+        self.require_property(read_index::PROPERTY, verdict);
+
+        let due = HashDue::of(process.server.replica(), process.restores, from, &message, &mut self.coverage);
+        process.server.step(now, PeerEvent::Message { from, message }.into());
+
+        if let Some(due) = due {
+            let verdict = due.check_sent(process.server.replica());
+            self.require_property("Equal state at equal index", verdict.map_err(|what| format!("{id} {what}")));
+        }
+    }
+
+    fn deliver_request(
+        &mut self,
+        node: usize,
+        process: &mut Process,
+        now: Instant,
+        connection: ConnectionId,
+        frame: Frame,
+    ) {
+        // Its client may have closed the connection.
+        if !self.connections.contains_key(&connection) {
+            return;
+        }
+
+        if let Some(caller) = self.callers.remove(&connection) {
+            process.server.step(now, KvEvent::Client(connection, ClientEvent::Connected(caller)));
+        }
+
+        self.checkers.answers.asked(node, process.number, connection, &frame);
+        process.server.step(now, KvEvent::Client(connection, ClientEvent::Frame(frame)));
+    }
+
+    // --- work ----------------------------------------------------------------------------------------------------
+
+    /// Does the rounds of one iteration. Breaks if the server has stopped.
+    fn drain(&mut self, node: usize, process: &mut Process, clock: Instant) -> ControlFlow<()> {
+        let flow = loop {
+            let work = process.server.drain(clock);
+
+            // The last round changes nothing that a checker looks at.
+            if matches!(work.next, Next::Drain) {
+                self.check_round(node, process, &work);
+                self.record_process(node, process);
+                self.copy_log(process);
+            }
+
+            match self.execute(node, process, clock, work) {
+                Next::Drain => {}
+                Next::Wait => break ControlFlow::Continue(()),
+                Next::Exit => break ControlFlow::Break(()),
+                Next::Fail(error) => panic!("{} fails: {error}", process.identity.id),
+            }
+        };
+
         self.inform_gateway(node, process);
         self.hash_password(node, process);
         self.work_disk(node, process);
         self.work_on_snapshots(node, process);
-        self.copy_log(process);
-        self.begin_log_reads(node, process);
+        flow
     }
 
-    /// The first iteration of a process: nothing has arrived, but time has passed.
-    pub(crate) fn first_step(&mut self, node: usize, process: &mut Process, clock: Instant) {
-        self.record_process(node, process, clock);
-        self.deliver_events(node, process, clock, clock);
-        self.execute_actions(node, process, clock);
-        self.schedule_wakeup(node, process);
+    fn check_round(&mut self, node: usize, process: &Process, work: &Work<KvMachine>) {
+        let step = Step { node, number: process.number, server: &process.server, work };
+        let Self { nodes, network, scenario, checkers, coverage, .. } = self;
+        let surroundings = Surroundings { now: self.now, nodes, network, settings: &scenario.settings };
+
+        let verdict = checkers.observe(&step, surroundings, coverage);
+        self.require(verdict);
+
+        self.mix_state(process);
+        self.note_admitted();
+    }
+
+    fn execute(&mut self, node: usize, process: &mut Process, clock: Instant, work: Work<KvMachine>) -> Next {
+        let Work {
+            links,
+            messages,
+            inquiries,
+            search,
+            disk_jobs,
+            snapshot_jobs,
+            machine_jobs,
+            log_reads,
+            replies,
+            events,
+            next,
+        } = work;
+
+        // First, so that the trace has the reason for a message before the message.
+        for event in &events {
+            self.log_event(node, event);
+        }
+
+        if let Some(links) = links {
+            self.update_links(node, process, clock, links);
+        }
+        for (to, message) in messages {
+            if let Err(why) = self.send(node, process, to, &message) {
+                process.server.step(clock, PeerEvent::SendFailed { to, message, why }.into());
+            }
+        }
+        for inquiry in inquiries {
+            self.begin_inquiry(node, process.number, inquiry);
+        }
+        if let Some(search) = search {
+            self.update_search(node, process, search);
+        }
+
+        process.jobs.extend(disk_jobs);
+        process.snapshot_jobs.extend(snapshot_jobs);
+        self.begin_log_reads(node, process, log_reads);
+        assert!(machine_jobs.is_empty(), "the store is in memory, and only a durable machine has jobs");
+
+        for (connection, frame) in replies.frames {
+            self.send_reply(connection, frame);
+        }
+        for (_, reason) in replies.closed {
+            let what = format!("{} closed a client's connection: {reason}", process.identity.id);
+            self.require(Err(Violation::new("Clients and servers understand each other", what)));
+        }
+
+        next
+    }
+
+    fn log_event(&mut self, node: usize, event: &NodeEvent) {
+        let id = self.node(node).id;
+        self.trace.line(self.now, || format!("{id} {event}"));
+
+        let is_recovering = self.node(node).disk_state == DiskState::Recovering;
+        match event {
+            NodeEvent::SnapshotTaken { size_bytes, .. } => {
+                self.largest_snapshot = self.largest_snapshot.max(*size_bytes)
+            }
+            NodeEvent::DamageFound { .. } => self.coverage.count(Count::ScrubFound),
+            NodeEvent::Protocol { effect: Effect::Recovered { .. }, .. } if is_recovering => {
+                self.node_mut(node).disk_state = DiskState::Sound;
+            }
+            _ => {}
+        }
     }
 
     fn mix_state(&mut self, process: &Process) {
@@ -279,7 +340,7 @@ impl World {
     }
 
     fn schedule_wakeup(&mut self, node: usize, process: &mut Process) {
-        let wakeup = Self::wakeup_of(process);
+        let wakeup = process.server.next_wakeup();
         // A slice takes time, so that messages, requests and faults arrive before its command is finished.
         let slice_time = if self.is_healed { FAST_SLICE } else { self.scenario.settings.slice_time };
         let busy = if process.store().is_applying() { slice_time } else { 1 };
@@ -291,20 +352,24 @@ impl World {
     }
 }
 
-/// Does what [`raft_node::Handle::propose`] or [`raft_node::Handle::read`] asks of the event loop.
-fn ask_for_gateway(
-    server: &mut KvServer,
-    now: Instant,
-    entry: Option<Bytes>,
-    answer: oneshot::Sender<Result<Bytes, Failure>>,
-) {
+/// The state machine that an event brings from a snapshot.
+fn restored_machine(event: &KvEvent) -> Option<&KvMachine> {
+    match event {
+        KvEvent::Completed(Completion::Snapshot(SnapshotDone::Restored { machine, .. })) => Some(machine),
+        _ => None,
+    }
+}
+
+/// What [`raft_node::Handle::propose`] or [`raft_node::Handle::read`] gives the server.
+fn gateway_request(now: Instant, entry: Option<Bytes>, answer: oneshot::Sender<Result<Bytes, Failure>>) -> KvEvent {
     let deadline = now.after(GATEWAY_TIMEOUT);
     if let Some(entry) = entry {
-        return server.replica_mut().propose(Waiter::Propose(answer), entry, deadline);
+        return KvEvent::Request { waiter: Waiter::Propose(answer), request: Request::Propose(entry), deadline };
     }
+
     let read = move |machine: Result<&KvMachine, Failure>| {
         // The epoch may have ended meanwhile.
         let _ = answer.send(machine.map(|machine| machine.redis().progress().encode().into()));
     };
-    server.replica_mut().read(Waiter::Read(Box::new(read)), deadline);
+    KvEvent::Request { waiter: Waiter::Read(Box::new(read)), request: Request::Read, deadline }
 }

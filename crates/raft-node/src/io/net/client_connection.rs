@@ -18,10 +18,11 @@ use tokio_util::sync::CancellationToken;
 
 use super::client_handle::{ClientHandle, Unread};
 use super::context::AcceptContext;
-use super::event::ClientEvent;
+use super::event::ClientReport;
 use super::frame_reader::{IDLE_AFTER, KEPT_BYTES, Reader};
 use crate::io::logging::Subject;
 use crate::server::caller::Caller;
+use crate::server::event::ClientEvent;
 use crate::server::handshake_rules::ConnectionId;
 
 /// The approximate size of one write.
@@ -44,13 +45,13 @@ pub(super) async fn serve(connection: StreamConnection, caller: Caller, context:
     let closing = CancellationToken::new();
     let (frames, queued) = mpsc::channel(2 * limits.max_requests_in_flight + MAX_WAITING_PUSHES);
     let handle = ClientHandle { frames, unread: Arc::clone(&unread), closing: closing.clone() };
-    if context.clients.send(ClientEvent::Connected { connection: id, handle, caller }).await.is_err() {
+    if context.clients.send(ClientReport::Opened { connection: id, handle, caller }).await.is_err() {
         return;
     }
     let (mut reader, writer) = Reader::split(connection, limits.max_client_frame_bytes, &context.logger);
     let mut write = pin!(write_replies(writer, queued, &unread, &permits, (id, context)));
     let read = read_requests(&mut reader, id, &permits, context);
-    let left = ClientEvent::Disconnected { connection: id };
+    let left = ClientReport::Event(id, ClientEvent::Left);
     tokio::select! {
         () = read => {
             // The client may have closed only its half and still expect responses. The loop drops the handle after the
@@ -68,7 +69,7 @@ async fn read_requests(reader: &mut Reader, id: ConnectionId, permits: &Semaphor
     while let Some(frame) = reader.next_frame(&"a client").await {
         let Ok(permit) = permits.acquire().await else { return };
         permit.forget();
-        if context.clients.send(ClientEvent::Frame { connection: id, frame }).await.is_err() {
+        if context.clients.send(ClientReport::Event(id, ClientEvent::Frame(frame))).await.is_err() {
             return;
         }
     }
@@ -124,7 +125,7 @@ async fn write_replies(
         unread.take(size_bytes);
         permits.add_permits(count);
         if pushed > 0 {
-            let pushed = ClientEvent::Pushed { connection: id, frames: pushed, size_bytes: pushed_bytes };
+            let pushed = ClientReport::Event(id, ClientEvent::Pushed { frames: pushed, size_bytes: pushed_bytes });
             if context.clients.send(pushed).await.is_err() {
                 return;
             }

@@ -1,6 +1,6 @@
 //! Dials peers, and finds the members at the addresses that a node was given to join.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use raft_core::NodeId;
@@ -9,11 +9,13 @@ use raft_net::{Announcement, ConnectError, Dialer, Encryption, HandshakeRefusal,
 use tokio::sync::mpsc;
 
 use super::context::MAX_PEER_FRAME_BYTES;
-use super::event::PeerEvent;
+use super::event::PeerReport;
 use super::peer_links::PeerLinkRegistry;
 use crate::io::logging::{Logger, Subject};
-use crate::io::os_random::draw;
-use crate::server::handshake_rules::HandshakeView;
+use crate::io::os_random::draw_seed;
+use crate::replica::PeerEvent;
+use crate::server::handshake_rules::SharedView;
+use crate::server::work::may_keep_links;
 
 /// How often a joining node asks the addresses it was given.
 const INQUIRE_INTERVAL: Duration = Duration::from_secs(1);
@@ -24,7 +26,7 @@ const INQUIRE_TIMEOUT: Duration = Duration::from_secs(2);
 pub(crate) struct PeerDialer {
     pub(crate) encryption: Option<Arc<dyn Encryption>>,
     /// This node's identity and the members.
-    pub(crate) view: Arc<Mutex<HandshakeView>>,
+    pub(crate) view: SharedView,
     /// The links that peers have open to this node.
     pub(crate) peer_links: PeerLinkRegistry,
     /// How links detect a broken network.
@@ -46,12 +48,8 @@ pub(crate) struct PeerLinks {
 
 impl PeerLinks {
     /// Whether they may stay if `addresses` are to be dialled from now on.
-    ///
-    /// Links that work are not replaced for having an address to spare. The peer would drop this server's introduction, and
-    /// with it an address, and replace its own links in turn; the two could go on forever.
     pub(crate) fn suffice_for(&self, addresses: &str) -> bool {
-        let is_dialled = |address| self.address.split(',').any(|dialled| dialled == address);
-        self.address == addresses || (self.control.is_up() && addresses.split(',').all(is_dialled))
+        may_keep_links(&self.address, addresses, self.control.is_up())
     }
 
     pub(crate) const fn of(&self, link: LinkKind) -> &LinkSender {
@@ -71,37 +69,32 @@ impl PeerDialer {
     }
 
     fn open(&self, peer: NodeId, address: &str, link: LinkKind) -> LinkSender {
-        let view = || Arc::clone(&self.view);
-        let (hello_view, check_view, announced_view, level_view) = (view(), view(), view(), view());
+        let view = self.view.clone();
+        let hello = Box::new(move || view.lock().hello(peer, link));
+
+        let view = self.view.clone();
+        let ours = Box::new(move || view.lock().announcement_to(peer));
+
+        let view = self.view.clone();
         let peer_links = self.peer_links.clone();
-        let announcements = LinkAnnouncements {
-            ours: Box::new(move || announced_view.lock().unwrap_or_else(PoisonError::into_inner).announcement_to(peer)),
-            check: Box::new(move |welcome, announced| {
-                let view = level_view.lock().unwrap_or_else(PoisonError::into_inner);
-                view.check_announcement(welcome.id, announced).map_err(|refusal| refusal.to_string())
-            }),
-        };
+        let check = Box::new(move |welcome: &Welcome, announced: &Announcement| {
+            let is_connected = |id, disk| peer_links.is_open(id, disk);
+            let verdict = view.lock().check_acceptor(peer, welcome, announced, is_connected);
+            verdict.map_err(|refusal| refusal.to_string())
+        });
+
         let config = LinkConfig {
             peer: peer.as_u64(),
             address: address.to_owned(),
             link,
             max_frame_bytes: MAX_PEER_FRAME_BYTES,
-            hello: Box::new(move || hello_view.lock().unwrap_or_else(PoisonError::into_inner).hello(peer, link)),
-            check: Box::new(move |welcome| {
-                let view = check_view.lock().unwrap_or_else(PoisonError::into_inner);
-                // Same rule as for incoming links: while the member is connected, another process with its ID is
-                // rejected.
-                let member_on_other_disk = view.member_on_other_disk(welcome.id, welcome.disk);
-                let refusal = match member_on_other_disk.filter(|&(id, disk)| peer_links.is_open(id, disk)) {
-                    Some((id, _)) => Err(HandshakeRefusal::ForeignDisk { id: id.as_u64() }),
-                    None => view.check_welcome(peer, welcome),
-                };
-                refusal.map_err(|refusal| refusal.to_string())
-            }),
+            hello,
+            // The welcome is checked together with the announcement.
+            check: Box::new(|_| Ok(())),
             events: self.events.clone(),
-            seed: u64::try_from(draw() >> 64).expect("64 bits are left"),
+            seed: draw_seed(),
         };
-        open_link_through(self.encryption.clone(), config, announcements, self.options)
+        open_link_through(self.encryption.clone(), config, LinkAnnouncements { ours, check }, self.options)
     }
 
     /// Runs a handshake, and closes the connection.
@@ -116,7 +109,7 @@ impl PeerDialer {
 pub(crate) async fn inquire(address: String, peers: &PeerDialer, logger: &Logger) -> Option<Welcome> {
     let dialer = Dialer::new(&address).allowing_for_distance();
     let (inquiry, clients_only_probe) = {
-        let view = peers.view.lock().unwrap_or_else(PoisonError::into_inner);
+        let view = peers.view.lock();
         (view.inquiry(), view.clients_only_probe())
     };
     // An address for clients alone answers inquiries too. An address for peers rejects this hello because it names
@@ -141,17 +134,17 @@ pub(crate) async fn find_members(
     addresses: Vec<String>,
     peers: PeerDialer,
     logger: Logger,
-    found: mpsc::Sender<PeerEvent>,
+    found: mpsc::Sender<PeerReport>,
 ) {
     let dialers: Vec<Dialer> =
         addresses.into_iter().map(|address| Dialer::new(address).allowing_for_distance()).collect();
     loop {
         for dialer in &dialers {
-            let hello = peers.view.lock().unwrap_or_else(PoisonError::into_inner).inquiry();
+            let hello = peers.view.lock().inquiry();
             match peers.ask(dialer, &hello).await {
                 Ok(welcome) => {
-                    let found_one = PeerEvent::MemberFound { address: dialer.address().to_owned(), welcome };
-                    if found.send(found_one).await.is_err() {
+                    let Some(event) = PeerEvent::of_found(dialer.address().to_owned(), &welcome) else { continue };
+                    if found.send(event.into()).await.is_err() {
                         return;
                     }
                 }

@@ -2,7 +2,6 @@
 //!
 //! Each connection is a task on the event loop's thread. Peers do not count towards the limit on clients.
 
-use std::sync::PoisonError;
 use std::time::Duration;
 
 use raft_net::{AcceptLimits, Announcement, HandshakeRefusal, Hello, Role, Stream};
@@ -11,12 +10,11 @@ use tokio_util::sync::CancellationToken;
 use tracing::debug;
 
 use super::context::{AcceptContext, MAX_PEER_FRAME_BYTES};
-use super::event::PeerEvent;
 use super::network::Gate;
 use super::{client_connection, peer_connection};
 use crate::io::logging::Subject;
 use crate::server::caller::Caller;
-use crate::server::handshake_rules::{self, Serves};
+use crate::server::handshake_rules::Serves;
 
 /// A connection before its native handshake.
 pub(super) struct Arrival {
@@ -86,46 +84,33 @@ async fn serve(arrival: Arrival, context: AcceptContext) {
         handshake_timeout: time_left,
         max_frame_bytes: context.limits.max_client_frame_bytes.max(MAX_PEER_FRAME_BYTES),
     };
-    let (mut slot, mut announcing, mut caller) = (None, None, Caller::default());
-    let mut claim = None;
+
+    let mut caller = Caller::default();
+    let mut slot = None;
+    let mut events = Vec::new();
     let decide = |hello: &Hello, announced: &Announcement| {
         // First, so that a rejected dialer learns nothing about the cluster.
         caller = gate(&hello.role).inspect_err(|refusal| {
             context.logger.info(Subject::Node, format!("rejected a connection from {from}: {refusal}"));
         })?;
-        let view = context.view.lock().unwrap_or_else(PoisonError::into_inner);
-        claim = view.claim_in(hello, announced).filter(|_| serves.peers);
-        let welcome = view.admit(hello, serves)?;
-        if let Role::Peer(peer) = &hello.role {
-            // Reported even if the peer is rejected, for the operator.
-            announcing = handshake_rules::identity_of_dialer(peer).map(|from| (from, *announced));
-            view.check_announcement(peer.id, announced)?;
-        }
-        if let Role::Peer(peer) = &hello.role
-            && let Some((id, disk)) = view.member_on_other_disk(peer.id, peer.disk)
-            && context.peer_links.is_open(id, disk)
-        {
-            debug!(%from, "refused a second {id}: the one with disk {disk} is connected");
-            return Err(HandshakeRefusal::ForeignDisk { id: id.as_u64() });
-        }
-        let announcement = view.announcement();
-        drop(view);
+
+        let is_connected = |id, disk| context.peer_links.is_open(id, disk);
+        let response = context.view.lock().accept(hello, announced, serves, is_connected, &mut events)?;
+
         if hello.role == Role::Client && !caller.is_relayed {
             let limit = context.slots.limit() as u64;
             slot = Some(context.slots.take().ok_or(HandshakeRefusal::TooManyConnections { limit })?);
         }
-        Ok((welcome, announcement))
+        Ok(response)
     };
     let accepted = handshake.ended.run_until_cancelled(raft_net::accept_stream(stream, &limits, decide)).await;
     drop(handshake);
-    if let Some(claim) = claim {
+
+    for event in events {
         // The loop may have ended.
-        let _ = context.peers.send(PeerEvent::Claimed(claim)).await;
+        let _ = context.peers.send(event.into()).await;
     }
-    if let Some((from, announced)) = announcing {
-        // The loop may have ended.
-        let _ = context.peers.send(PeerEvent::Announced { from, announced }).await;
-    }
+
     match accepted {
         Some(Ok((connection, hello, _))) => match hello.role {
             Role::Client => {

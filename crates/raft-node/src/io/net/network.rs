@@ -32,7 +32,7 @@ pub struct Network {
     pub authenticates_peers: bool,
     /// Whether other machines reach the node through a proxy, even if it listens on loopback.
     pub is_behind_proxy: bool,
-    /// What the node announces to its peers as its [leader priority](crate::Replica::set_leader_priority).
+    /// How much the node is preferred as the leader. The default is 1. With 0 it leads only while no other voter can.
     pub leader_priority: Option<u8>,
     /// How much compacted log the node keeps on its disk, for clients that copy it.
     #[doc(hidden)]

@@ -4,15 +4,18 @@ use raft_core::PeerIdentity;
 use raft_net::{LinkKind, PeerHello, StreamConnection};
 
 use super::context::{AcceptContext, MAX_PEER_FRAME_BYTES};
-use super::event::PeerEvent;
+use super::event::PeerReport;
 use super::frame_reader::Reader;
 use crate::io::logging::Subject;
 use crate::messages::peer::PeerMessage;
+use crate::replica::PeerEvent;
 use crate::server::handshake_rules;
 
 pub(super) async fn serve(connection: StreamConnection, hello: &PeerHello, context: &AcceptContext) {
     let Some(from) = handshake_rules::identity_of_dialer(hello) else { return };
-    let (id, link) = (from.id, hello.link);
+    let id = from.id;
+    let link = hello.link;
+
     let replaced = match context.peer_links.register(from, link) {
         Ok(replaced) => replaced,
         Err(reason) => {
@@ -21,22 +24,19 @@ pub(super) async fn serve(connection: StreamConnection, hello: &PeerHello, conte
             return;
         }
     };
-    // Reported before any message of the new link: responses on the old link are lost, and so are those that were due
-    // while there was none.
-    if context.peers.send(PeerEvent::LinkLost { peer: id, link }).await.is_err() {
+
+    let opened = PeerEvent::IncomingLinkUp { peer: id, link, client_address: hello.client_address.clone() };
+    if context.peers.send(opened.into()).await.is_err() {
         return;
     }
-    let met = PeerEvent::Connected { from, client_address: hello.client_address.clone() };
-    if context.peers.send(met).await.is_err() {
-        return;
-    }
+
     tokio::select! {
         () = listen(connection, from, link, context) => {
             context.peer_links.unregister(from, link);
             // The loop may have ended.
-            let _ = context.peers.send(PeerEvent::LinkLost { peer: id, link }).await;
+            let _ = context.peers.send(PeerEvent::IncomingLinkDown { peer: id, link }.into()).await;
         }
-        // The task of the newer link has reported the loss.
+        // The report of the newer link implies the loss of this one.
         () = replaced.cancelled() => {}
     }
 }
@@ -48,7 +48,8 @@ async fn listen(connection: StreamConnection, from: PeerIdentity, link: LinkKind
         let size_bytes = frame.size_bytes();
         match PeerMessage::from_frame(frame) {
             Ok(message) => {
-                if context.peers.send(PeerEvent::Message { from, message, size_bytes }).await.is_err() {
+                let event = PeerEvent::Message { from, message };
+                if context.peers.send(PeerReport { event, size_bytes }).await.is_err() {
                     return;
                 }
             }

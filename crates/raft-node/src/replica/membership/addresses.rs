@@ -86,7 +86,7 @@ impl Membership {
             self.addresses.checked = Checked::default();
             return;
         }
-        if !self.inquiries.are_enabled || shared.is_stopping {
+        if self.inquiries.are_skipped || shared.is_stopping {
             return;
         }
         let members: Vec<(NodeId, Member)> =

@@ -167,7 +167,7 @@ impl Membership {
             }
             None | Some(_) => {}
         }
-        if !self.inquiries.are_enabled {
+        if self.inquiries.are_skipped {
             return Ok(known.map(|known| known.disk).or(introduced));
         }
         match self.inquiries.server_at(now, id, address) {

@@ -112,11 +112,11 @@ impl Membership {
         self.levels.own
     }
 
-    pub(in crate::replica) const fn set_accepts_plaintext(&mut self, accepts_plaintext: bool) {
+    pub(crate) const fn set_accepts_plaintext(&mut self, accepts_plaintext: bool) {
         self.levels.accepts_plaintext = accepts_plaintext;
     }
 
-    pub(in crate::replica) const fn accepts_plaintext(&self) -> bool {
+    pub(crate) const fn accepts_plaintext(&self) -> bool {
         self.levels.accepts_plaintext
     }
 

@@ -47,8 +47,8 @@ pub(super) enum Found {
 
 #[derive(Debug, Default)]
 pub(super) struct Inquiries {
-    /// Whether the driver answers inquiries.
-    pub(super) are_enabled: bool,
+    /// A driver that was written for an earlier release may answer none. Addresses are then taken unchecked.
+    pub(super) are_skipped: bool,
     recent: BTreeMap<Inquiry, (Instant, Option<Found>)>,
     /// Those that the driver has not taken yet.
     pending: Vec<Inquiry>,
@@ -89,11 +89,11 @@ impl Inquiries {
 }
 
 impl Membership {
-    pub(in crate::replica) const fn enable_inquiries(&mut self) {
-        self.inquiries.are_enabled = true;
+    pub(crate) const fn skip_inquiries(&mut self, are_skipped: bool) {
+        self.inquiries.are_skipped = are_skipped;
     }
 
-    pub(in crate::replica) fn take_inquiries(&mut self) -> Vec<Inquiry> {
+    pub(crate) fn take_inquiries(&mut self) -> Vec<Inquiry> {
         std::mem::take(&mut self.inquiries.pending)
     }
 

@@ -139,7 +139,7 @@ impl Membership {
     // --- the joining side ----------------------------------------------------------------------------------------
 
     /// Handles a peer that rejects this server's links, as another process with its node ID is connected to it.
-    pub(in crate::replica) fn handle_id_taken(&mut self) {
+    pub(crate) fn handle_id_taken(&mut self) {
         if !matches!(self.joining.id_status, IdStatus::Taken(_)) {
             self.joining.id_status = IdStatus::Taken(None);
         }

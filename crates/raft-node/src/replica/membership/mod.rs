@@ -26,7 +26,7 @@ use self::peers::Peers;
 
 /// What this server knows of the members besides the configuration.
 #[derive(Debug)]
-pub(super) struct Membership {
+pub(crate) struct Membership {
     peers: Peers,
     addresses: Addresses,
     inquiries: Inquiries,

@@ -98,7 +98,8 @@ impl Membership {
         self.peers.reached.values().copied()
     }
 
-    pub(in crate::replica) fn awaited_servers(&self) -> impl Iterator<Item = NodeId> {
+    /// The servers that this leader dials because it has been asked to add them.
+    pub(crate) fn awaited_servers(&self) -> impl Iterator<Item = NodeId> {
         self.peers.awaited.keys().copied()
     }
 
@@ -106,7 +107,7 @@ impl Membership {
         self.peers.client_addresses.get(&id).map(String::as_str)
     }
 
-    pub(in crate::replica) fn note_client_address(&mut self, id: NodeId, address: String) {
+    pub(crate) fn note_client_address(&mut self, id: NodeId, address: String) {
         let addresses = &mut self.peers.client_addresses;
         if addresses.len() < MAX_CLIENT_ADDRESSES || addresses.contains_key(&id) {
             addresses.insert(id, address);

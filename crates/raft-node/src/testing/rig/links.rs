@@ -8,12 +8,13 @@ use std::collections::{BTreeMap, VecDeque};
 use bytes::BytesMut;
 use raft_core::{Instant, NodeId, PeerIdentity};
 use raft_net::peer::SendError;
-use raft_net::{Announcement, FrameCodec, LinkKind};
+use raft_net::{FrameCodec, LinkKind};
 use tokio_util::codec::{Decoder, Encoder};
 
 use super::{Program, Rig};
 use crate::io::net::context::MAX_PEER_FRAME_BYTES;
 use crate::messages::peer::PeerMessage;
+use crate::replica::PeerEvent;
 
 const KINDS: [LinkKind; 2] = [LinkKind::Control, LinkKind::Bulk];
 
@@ -74,20 +75,9 @@ impl<P: Program> Rig<P> {
             self.links.epochs.insert((from, to), self.links.last_epoch);
             if from != to && self.is_running(from) && self.is_running(to) {
                 let reached = self.running(to).identity;
-                self.running_mut(from).server.replica_mut().note_link(reached);
+                self.give(from, PeerEvent::Reached(reached));
             }
         }
-    }
-
-    /// Delivers the announcement in the handshake of a link from `from` to `to`.
-    pub fn announce(&mut self, from: NodeId, to: NodeId) {
-        if self.unannounced.contains(&(from, to)) {
-            return;
-        }
-        let (identity, levels) = (self.running(from).identity, self.replica(from).supported_feature_levels());
-        let mut announced = Announcement::of_level(levels.supported).with_raise_to(levels.raise_to);
-        announced.link_version = self.server(from).link_version;
-        self.running_mut(to).server.handle_announcement(identity, announced);
     }
 
     pub(super) fn close_links_of(&mut self, id: NodeId) {
@@ -136,17 +126,19 @@ impl<P: Program> Rig<P> {
         self.stalled.clear();
     }
 
-    pub(super) fn send(&mut self, from: NodeId, to: NodeId, message: &PeerMessage) {
+    pub(super) fn send(&mut self, from: NodeId, to: NodeId, message: PeerMessage) {
         if self.played.contains(&to) {
             return;
         }
+
         let is_connected =
-            self.is_running(to) && !self.cut.contains(&(from, to)) && self.running(from).peers.contains(&to);
+            self.is_running(to) && !self.cut.contains(&(from, to)) && self.running(from).peers.contains_key(&to);
         if !is_connected || self.full.contains(&(from, to)) {
             let why = if is_connected { SendError::Full } else { SendError::NotConnected };
-            let now = self.clock(from);
-            return self.running_mut(from).server.handle_send_failed(now, to, message, why);
+            self.give(from, PeerEvent::SendFailed { to, message, why });
+            return;
         }
+
         let mut bytes = BytesMut::new();
         FrameCodec::new(MAX_PEER_FRAME_BYTES)
             .encode(message.to_frame(), &mut bytes)
@@ -177,8 +169,8 @@ impl<P: Program> Rig<P> {
     /// Delivers the next item of a connection.
     pub fn deliver(&mut self, link: Link) {
         match self.links.pop(link).filter(|_| self.is_running(link.to)) {
-            Some(Item::Frame(from, bytes)) => self.receive(link.to, from, decode(bytes)),
-            Some(Item::Closed) => self.running_mut(link.to).server.handle_peer_link_lost(link.from, link.kind),
+            Some(Item::Frame(from, bytes)) => self.give(link.to, PeerEvent::Message { from, message: decode(bytes) }),
+            Some(Item::Closed) => self.give(link.to, PeerEvent::IncomingLinkDown { peer: link.from, link: link.kind }),
             None => return,
         }
         self.flush(link.to);
@@ -194,8 +186,7 @@ impl<P: Program> Rig<P> {
     /// Reports a broken link to its sender, if there is one.
     pub(super) fn report_broken_link(&mut self) {
         if let Some(link) = self.links.broken.pop_front().filter(|link| self.is_running(link.from)) {
-            let now = self.clock(link.from);
-            self.running_mut(link.from).server.handle_link_lost(now, link.to, link.kind);
+            self.give(link.from, PeerEvent::LinkDown { peer: link.to, link: link.kind });
             self.flush(link.from);
         }
     }

@@ -4,6 +4,8 @@
 //! This is the mechanism of [`Cluster`](super::Cluster). The tests of this workspace use it directly, and it is not covered by the
 //! promise of compatibility.
 
+mod driver;
+mod handshakes;
 mod links;
 mod probe;
 mod processes;
@@ -13,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use raft_core::{Instant, NodeId, PeerIdentity};
-use raft_net::{Frame, Welcome};
+use raft_net::Frame;
 use raft_storage::{MIN_SEGMENT_BYTES, MemDisk, Storage};
 
 pub use self::links::Link;
@@ -22,18 +24,22 @@ pub use self::steps::Step;
 use super::host::Host;
 pub use super::recording::Recording;
 use crate::config::NodeConfig;
+use crate::disk::data_dir::LogPlace;
 use crate::disk::jobs::{DiskCompletion, DiskJob, MachineDone, MachineJob, SnapshotDone, SnapshotJob};
 use crate::disk::machine_worker::SnapshotFile;
 use crate::disk::queue::DiskQueue;
 use crate::disk::snapshot_worker::SnapshotWorker;
 use crate::error::NodeError;
 use crate::machine::StateMachine;
-use crate::messages::peer::{PeerMessage, STREAMED_CHUNKS_VERSION};
+use crate::messages::peer::STREAMED_CHUNKS_VERSION;
 use crate::observe::event::NodeEvent;
-use crate::replica::{LogRead, Replica};
+use crate::replica::{LogRead, Replica, Settings};
+use crate::server::Server;
+use crate::server::event::Event;
 use crate::server::handshake_rules::ConnectionId;
-use crate::server::service::{Service, Waiter};
-use crate::server::{Actions, Server};
+use crate::server::service::Service;
+use crate::server::waiter::Waiter;
+use crate::server::work::Work;
 
 /// What runs on the servers of a rig, and observes them.
 pub trait Program: Sized {
@@ -45,11 +51,14 @@ pub trait Program: Sized {
     /// Creates what a server is started with.
     fn launch(&mut self, id: NodeId, host: &Host) -> (Self::Machine, Self::Service);
 
+    /// Changes the settings that a server is about to start with.
+    fn configure(&mut self, _settings: &mut Settings) {}
+
     /// The server has recovered from its disk, and done nothing yet.
     fn handle_start(&mut self, _now: Instant, _server: &mut ServerOf<Self>) {}
 
-    /// The server has returned actions, which are not executed yet.
-    fn handle_actions(&mut self, _now: Instant, _server: &mut ServerOf<Self>, _actions: &Actions<Self::Machine>) {}
+    /// The server has returned a round of work, which is not done yet.
+    fn handle_work(&mut self, _now: Instant, _server: &mut ServerOf<Self>, _work: &Work<Self::Machine>) {}
 
     /// The server is gone.
     fn handle_crash(&mut self, _now: Instant, _id: NodeId) {}
@@ -63,11 +72,14 @@ pub trait Program: Sized {
 /// The server of a program.
 pub type ServerOf<P> = Server<<P as Program>::Machine, <P as Program>::Service>;
 
+/// Its events.
+pub type EventOf<P> = Event<<P as Program>::Machine, WaiterOf<P>>;
+
+/// What its service waits with.
+pub type WaiterOf<P> = <<P as Program>::Service as Service<<P as Program>::Machine>>::Waiter;
+
 /// Its replica.
-pub type ReplicaOf<P> = Replica<
-    <P as Program>::Machine,
-    Waiter<<P as Program>::Machine, <<P as Program>::Service as Service<<P as Program>::Machine>>::Waiter>,
->;
+pub type ReplicaOf<P> = Replica<<P as Program>::Machine, Waiter<<P as Program>::Machine, WaiterOf<P>>>;
 
 /// The address where peers reach a server.
 #[must_use]
@@ -99,16 +111,20 @@ pub struct Running<P: Program> {
     pub server: ServerOf<P>,
     /// Its node ID, disk and incarnation.
     pub identity: PeerIdentity,
-    /// The servers that it has links to.
-    pub peers: BTreeSet<NodeId>,
+    /// The servers that it has links to, with their addresses.
+    pub peers: BTreeMap<NodeId, String>,
     /// What it has sent to its clients.
     pub frames: Vec<(ConnectionId, Frame)>,
     /// The disk jobs that have not begun.
     pub jobs: Vec<DiskJob>,
     /// Those that wait for space.
     pub queue: DiskQueue,
+    /// Whether it has stopped on request. It stays, so that a test can examine it.
+    pub has_exited: bool,
     /// How far its clock is ahead of [`Rig::now`].
     clock_lead: Duration,
+    /// Where it searches for members.
+    search: Vec<String>,
     storage: Storage<MemDisk>,
     done: VecDeque<DiskCompletion>,
     snapshots: SnapshotWorker<MemDisk>,
@@ -128,10 +144,8 @@ pub struct Rig<P: Program> {
     pub now: Instant,
     /// The settings of the servers that start from now on, except for their IDs and addresses.
     pub config: NodeConfig,
-    /// Whether they evict entries from memory, as a real node does.
-    pub is_log_on_disk: bool,
-    /// How many bytes of entries they put into one message, if not the default.
-    pub max_append_bytes: Option<usize>,
+    /// Where they keep their applied entries.
+    pub log_place: LogPlace,
     /// The servers.
     pub servers: BTreeMap<NodeId, Site<P>>,
     /// Directed pairs that cannot reach each other: sending fails.
@@ -146,7 +160,7 @@ pub struct Rig<P: Program> {
     pub stalled: BTreeSet<NodeId>,
     /// Other addresses at which servers respond.
     pub moved: BTreeMap<String, NodeId>,
-    /// Peers that the caller plays: it finds their messages among the actions, and answers through [`Rig::receive`].
+    /// Peers that the caller plays: it finds their messages in the work, and answers through [`Rig::give`].
     pub played: BTreeSet<NodeId>,
     links: links::Links,
     draws: u128,
@@ -166,8 +180,7 @@ impl<P: Program> Rig<P> {
             program,
             now: Instant(0),
             config,
-            is_log_on_disk: true,
-            max_append_bytes: None,
+            log_place: LogPlace::Disk,
             servers: BTreeMap::new(),
             cut: BTreeSet::new(),
             full: BTreeSet::new(),
@@ -249,91 +262,5 @@ impl<P: Program> Rig<P> {
     pub fn agreed_leader(&self) -> Option<NodeId> {
         let leader = self.awake().find(|id| self.replica(*id).leader() == Some(*id))?;
         self.awake().all(|id| self.replica(id).leader() == Some(leader)).then_some(leader)
-    }
-
-    /// Calls `act` with a replica, and executes the actions that follow.
-    pub fn with<R>(&mut self, id: NodeId, act: impl FnOnce(&mut ReplicaOf<P>, Instant) -> R) -> R {
-        let now = self.clock(id);
-        let replica = self.running_mut(id).server.replica_mut();
-        replica.begin_iteration();
-        let result = act(replica, now);
-        self.flush(id);
-        result
-    }
-
-    /// Sends a server's messages and queues its jobs, until it has none left.
-    pub fn flush(&mut self, id: NodeId) {
-        while let Some(Site { running: Some(running), events: logged, .. }) = self.servers.get_mut(&id) {
-            let actions = running.server.flush(self.now.after(running.clock_lead));
-            self.program.handle_actions(self.now, &mut running.server, &actions);
-            let is_done = actions.is_empty();
-            let Actions { peers, messages, jobs, snapshot_jobs, replies, events } = actions;
-            if let Some(peers) = peers {
-                running.peers = peers.into_keys().collect();
-            }
-            running.jobs.extend(jobs);
-            running.snapshot_jobs.extend(snapshot_jobs);
-            running.frames.extend(replies.frames);
-            logged.extend(events);
-
-            let has_inquired = self.answer_inquiries(id);
-            messages.iter().for_each(|(to, message)| self.send(id, *to, message));
-            if is_done && !has_inquired {
-                return self.finish_iteration(id);
-            }
-        }
-    }
-
-    fn finish_iteration(&mut self, id: NodeId) {
-        let running = self.running_mut(id);
-        let replica = running.server.replica_mut();
-        running.log_reads.extend(replica.take_log_reads());
-        running.machine_jobs.extend(replica.take_machine_jobs());
-        if let Err(error) = running.server.check_machine() {
-            self.fail(id, error);
-        }
-    }
-
-    /// Answers inquiries at once. Returns whether there were any.
-    fn answer_inquiries(&mut self, id: NodeId) -> bool {
-        let inquiries = self.running_mut(id).server.take_inquiries();
-        let has_inquired = !inquiries.is_empty();
-        for inquiry in inquiries {
-            let there = self.moved.get(&inquiry.address).copied();
-            let there = there.or_else(|| self.ids().into_iter().find(|id| address_of(*id) == inquiry.address));
-            let welcome = there.filter(|there| self.is_running(*there)).map(|there| self.welcome_of(there));
-            let now = self.clock(id);
-            self.running_mut(id).server.handle_inquired(now, inquiry, welcome.as_ref());
-        }
-        has_inquired
-    }
-
-    fn welcome_of(&self, id: NodeId) -> Welcome {
-        let PeerIdentity { disk, incarnation, .. } = self.running(id).identity;
-        Welcome {
-            version: 1,
-            cluster: self.replica(id).cluster().map(|cluster| cluster.0),
-            id: id.as_u64(),
-            disk: disk.0,
-            incarnation: incarnation.0,
-            client_address: String::new(),
-            cluster_time_ns: 0,
-            leader: None,
-        }
-    }
-
-    /// Calls `act` with a running server, the time, and a source of numbers that never repeat.
-    fn with_draws(&mut self, id: NodeId, act: impl FnOnce(&mut ServerOf<P>, Instant, &mut dyn FnMut() -> u128)) {
-        let (now, mut draws) = (self.clock(id), self.draws);
-        act(&mut self.running_mut(id).server, now, &mut || {
-            draws += 1;
-            draws
-        });
-        self.draws = draws;
-    }
-
-    /// Gives a running server a message, and does not flush it.
-    pub fn receive(&mut self, id: NodeId, from: PeerIdentity, message: PeerMessage) {
-        self.with_draws(id, |server, now, draw| server.handle_peer(now, from, message, draw));
     }
 }

@@ -5,10 +5,11 @@ use raft_net::Frame;
 
 use crate::machine::StateMachine;
 use crate::messages::answer::Answer;
+use crate::server::access::Access;
 use crate::server::handshake_rules::ConnectionId;
-use crate::server::service::{Access, Replies, Service};
+use crate::server::service::{Replies, Service};
 
-/// Collects answers. Requests are made at the replica, with [`Waiter::Service`](crate::Waiter::Service) and a number.
+/// Collects answers. Requests are made with [`Rig::request`](super::Rig::request) and a number.
 #[derive(Debug, Default)]
 pub struct Probe {
     /// The answers that the test has not taken yet.

@@ -1,16 +1,19 @@
 //! How the processes of the servers begin and end.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use raft_core::{NodeId, PeerIdentity};
-use raft_storage::MemDisk;
+use raft_storage::{MemDisk, RandomSource};
 
 use super::{Program, Rig, Running, address_of};
 use crate::config::NodeConfig;
+use crate::disk::data_dir::DataDir;
 use crate::disk::queue::DiskQueue;
 use crate::error::{NodeError, StartError};
-use crate::server::{Randomness, RecoveredServer, Server, StartOptions};
+use crate::replica::Settings;
+use crate::server::Server;
+use crate::server::start::{Randomness, RecoveredServer};
 
 impl<P: Program> Rig<P> {
     /// Starts a server on its disk.
@@ -18,39 +21,32 @@ impl<P: Program> Rig<P> {
     /// # Errors
     /// As a real node.
     pub fn try_start(&mut self, id: NodeId) -> Result<(), StartError> {
-        self.draws += 1 << 32;
-        let mut draws = self.draws;
-        let ids = Box::new(move || {
-            draws += 1;
-            draws
-        });
-        // Apart from the numbers that the process draws later.
-        self.draws += 1 << 32;
-        let randomness =
-            Randomness { seed: self.seed ^ (id.as_u64() << 32) ^ u64::from((self.draws >> 32) as u32), ids };
-        let site = self.server(id);
-        let (disk, host, cluster) = (site.disk.clone(), site.host.clone(), site.listed.clone());
-        let join = site.known_members.iter().copied().map(address_of).collect();
-        let config = NodeConfig { id, listen: address_of(id), cluster, join, ..self.config.clone() };
-        let (machine, service) = self.program.launch(id, &host);
+        let disk_ids = self.new_ids();
+        let cluster_ids = self.new_ids();
+        let seed = self.seed ^ (id.as_u64() << 32) ^ u64::from((self.draws >> 32) as u32);
+        let randomness = Randomness { seed, ids: cluster_ids };
 
-        let options = StartOptions {
-            is_log_on_disk: self.is_log_on_disk,
-            now: self.now,
-            max_append_bytes: self.max_append_bytes,
-        };
+        let mut settings = self.settings_of(id);
+        self.program.configure(&mut settings);
+
+        let disk = self.server(id).disk.clone();
+        let host = self.server(id).host.clone();
+        let (machine, service) = self.program.launch(id, &host);
+        let directory = DataDir::open(&settings.node, &disk, disk_ids, machine, self.log_place)?;
+
         let RecoveredServer { storage, snapshots, mut server, .. } =
-            Server::recover_as(&config, disk, randomness, machine, service, options)?;
-        server.set_own_address(address_of(id));
-        server.make_inquiries();
+            Server::start(settings, directory, service, randomness, self.now)?;
         self.program.handle_start(self.now, &mut server);
+
         self.server(id).running = Some(Running {
             server,
             identity: PeerIdentity { id, disk: storage.identity().disk, incarnation: storage.incarnation() },
-            peers: BTreeSet::new(),
+            peers: BTreeMap::new(),
             frames: Vec::new(),
             jobs: Vec::new(),
             queue: DiskQueue::new(&storage),
+            has_exited: false,
+            search: Vec::new(),
             clock_lead: Duration::ZERO,
             storage,
             done: VecDeque::new(),
@@ -74,7 +70,38 @@ impl<P: Program> Rig<P> {
         Ok(())
     }
 
-    /// Likewise, and panics if it does not start.
+    /// Returns a source of numbers that no other source gives.
+    fn new_ids(&mut self) -> RandomSource {
+        self.draws += 1 << 32;
+
+        let mut last = self.draws;
+        Box::new(move || {
+            last += 1;
+            last
+        })
+    }
+
+    fn settings_of(&mut self, id: NodeId) -> Settings {
+        let site = self.server(id);
+        let cluster = site.listed.clone();
+        let join = site.known_members.iter().copied().map(address_of).collect();
+
+        Settings {
+            node: NodeConfig { id, listen: address_of(id), cluster, join, ..self.config.clone() },
+            peer_address: address_of(id),
+            client_address: None,
+            accepts_plaintext: false,
+            waits_for_claims: true,
+            leader_priority: None,
+            kept_log_bytes: 0,
+            max_append_bytes: None,
+            slice_effort: None,
+            stopwatch: None,
+            unix_origin: None,
+        }
+    }
+
+    /// Starts a server, and panics if it does not start.
     pub fn start(&mut self, id: NodeId) {
         self.try_start(id).unwrap_or_else(|error| panic!("{id} does not start: {error}"));
     }
@@ -127,19 +154,5 @@ impl<P: Program> Rig<P> {
             is_kept = !is_kept;
             if is_kept { versions } else { 0 }
         });
-    }
-
-    /// Finds the members at the addresses that a joining node was given.
-    pub(super) fn find_members(&mut self, id: NodeId) {
-        if !self.replica(id).seeks_members() {
-            return;
-        }
-        for seed in self.server(id).known_members.clone() {
-            let is_reachable = !self.cut.contains(&(id, seed)) && !self.cut.contains(&(seed, id));
-            if is_reachable && self.is_running(seed) {
-                let welcome = self.welcome_of(seed);
-                self.running_mut(id).server.handle_seed(address_of(seed), &welcome);
-            }
-        }
     }
 }

@@ -9,6 +9,8 @@ use super::{Link, Program, Rig};
 use crate::disk::machine_worker::{MachineWorker, Progress};
 use crate::error::NodeError;
 use crate::machine::StateMachine;
+use crate::replica::Completion;
+use crate::server::event::Event;
 
 /// So many steps at one instant are a loop.
 const MAX_STEPS_AT_ONCE: usize = 1_000_000;
@@ -144,17 +146,27 @@ impl<P: Program> Rig<P> {
 
     /// Gives the server the next result of the kind that `step` names, and does not flush it.
     pub fn report(&mut self, id: NodeId, step: Step) {
-        let (now, disk) = (self.clock(id), self.server(id).disk.clone());
+        let disk = self.server(id).disk.clone();
         let running = self.running_mut(id);
-        let replica = running.server.replica_mut();
-        if let Some(done) = running.done.pop_front_if(|_| step == Step::DiskReport(id)) {
-            replica.handle_disk(now, done);
-        } else if let Some(done) = running.snapshots_done.pop_front_if(|_| step == Step::SnapshotReport(id)) {
-            replica.handle_snapshot(now, done);
-        } else if let Some(done) = running.machine_done.pop_front_if(|_| step == Step::MachineReport(id)) {
-            replica.handle_machine(now, done);
-        } else if let Some(read) = running.log_reads.pop_front_if(|_| step == Step::LogRead(id)) {
-            replica.handle_log_read(now, read.run(&mut LogReader::new(disk, running.storage.identity())));
+
+        let completion = match step {
+            Step::DiskReport(_) => running.done.pop_front().map(|done| Completion::Disk { done, took: None }),
+            Step::SnapshotReport(_) => running.snapshots_done.pop_front().map(Completion::Snapshot),
+            Step::MachineReport(_) => running.machine_done.pop_front().map(Completion::Machine),
+            Step::LogRead(_) => {
+                let mut log = LogReader::new(disk, running.storage.identity());
+                running.log_reads.pop_front().map(|read| Completion::LogRead(read.run(&mut log)))
+            }
+            Step::BrokenLink
+            | Step::Deliver(_)
+            | Step::DiskJobs(_)
+            | Step::SnapshotJob(_)
+            | Step::MachineJob(_)
+            | Step::MachineFile(_) => None,
+        };
+
+        if let Some(completion) = completion {
+            self.give(id, completion);
         }
     }
 
@@ -170,7 +182,7 @@ impl<P: Program> Rig<P> {
     }
 
     /// The time on a running server.
-    pub(super) fn clock(&self, id: NodeId) -> Instant {
+    pub fn clock(&self, id: NodeId) -> Instant {
         self.now.after(self.running(id).clock_lead)
     }
 
@@ -198,8 +210,9 @@ impl<P: Program> Rig<P> {
 
     fn tick_if_due(&mut self, id: NodeId) {
         if self.running(id).server.next_wakeup() <= self.clock(id) {
-            self.with_draws(id, |server, now, draw| server.tick(now, draw));
-            self.find_members(id);
+            self.give(id, Event::Tick);
+            self.search(id);
+            self.hear_claims(id);
             self.flush(id);
         }
     }

@@ -54,7 +54,7 @@ impl World {
         if known.is_some_and(|number| is_unnoticed || machine.process(number).is_some()) {
             return Dialled::Accepted(Greeting::default());
         }
-        let Some(process) = machine.process.as_ref().filter(|process| process.stopping.is_none()) else {
+        let Some(process) = machine.process.as_ref().filter(|process| !process.server.is_stopping()) else {
             return Dialled::Refused(format!("{address} refuses connections"));
         };
         if machine.paused_until > self.now {
@@ -62,7 +62,8 @@ impl World {
         }
         let number = process.number;
         let cluster = program.library.cluster();
-        let admitted = process.view.admit(&cluster.hello(), Serves { clients: true, peers: true });
+        let admitted =
+            process.server.handshakes().lock().admit(&cluster.hello(), Serves { clients: true, peers: true });
         let greeting = admitted.map_err(|refusal| refusal.to_string());
         match greeting.and_then(|welcome| cluster.handle_welcome(address, &welcome, now)) {
             Ok(greeting) => {

@@ -12,13 +12,14 @@ use kv_store::auth::ROOT;
 use kv_store::ops::{KeyChange, OpRequest, WatchPush};
 use kv_store::{Keys, Revision};
 use raft_net::{Frame, FrameKind, Hello, PROTOCOL_VERSIONS, Role};
+use raft_node::driver::ClientEvent;
 use raft_node::{ConnectionId, Serves};
 
 use super::{Event, Owner, World};
 use crate::checkers::pins::{Promise, StoreId};
 use crate::checkers::rights;
 use crate::coverage::Count;
-use crate::node::ProcessEvent;
+use crate::node::{KvEvent, ProcessEvent};
 use crate::random::Random;
 use crate::scenario::Scenario;
 use crate::table;
@@ -180,7 +181,7 @@ impl World {
     fn break_off(&mut self, watcher: usize, link: Link) {
         self.watcher(watcher).link = None;
         self.connections.remove(&link.connection);
-        let what = Box::new(ProcessEvent::Left { connection: link.connection });
+        let what = Box::new(ProcessEvent::Server(KvEvent::Client(link.connection, ClientEvent::Left)));
         self.schedule(self.now, Event::Arrive { node: link.node, process: link.process, what });
     }
 
@@ -189,12 +190,12 @@ impl World {
         let node = self.watcher(watcher).random.index(nodes);
         let (now, floor) = (self.now, self.checkers.real_time.floor());
         let machine = self.node(node);
-        let Some(process) = machine.process.as_ref().filter(|process| process.stopping.is_none()) else { return };
+        let Some(process) = machine.process.as_ref().filter(|process| !process.server.is_stopping()) else { return };
         if machine.paused_until > now {
             return;
         }
         let hello = Hello { versions: PROTOCOL_VERSIONS, cluster: None, role: Role::Client };
-        if process.view.admit(&hello, Serves { clients: true, peers: true }).is_err() {
+        if process.server.handshakes().lock().admit(&hello, Serves { clients: true, peers: true }).is_err() {
             return;
         }
         let number = process.number;
@@ -253,7 +254,8 @@ impl World {
         link.last_at = at;
         let (node, process) = (link.node, link.process);
         if frame.kind == FrameKind::Push {
-            let what = Box::new(ProcessEvent::Pushed { connection, frames: 1, size_bytes: frame.size_bytes() });
+            let pushed = ClientEvent::Pushed { frames: 1, size_bytes: frame.size_bytes() };
+            let what = Box::new(ProcessEvent::Server(KvEvent::Client(connection, pushed)));
             self.schedule(at, Event::Arrive { node, process, what });
             if slowly > SECONDS {
                 self.coverage.count(Count::WatchFellBehind);

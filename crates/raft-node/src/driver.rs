@@ -1,0 +1,10 @@
+//! The interface between a [`Server`] and the I/O around it, for the drivers in this workspace. It is not covered by
+//! the promise of compatibility, so that events and work can grow.
+
+pub use crate::disk::data_dir::{DataDir, LogPlace};
+pub use crate::disk::jobs::{MachineDone, MachineJob};
+pub use crate::replica::{Claim, Completion, PeerEvent, Request, Settings};
+pub use crate::server::Server;
+pub use crate::server::event::{ClientEvent, Event};
+pub use crate::server::handshake_rules::SharedView;
+pub use crate::server::work::{Next, Search, Work, may_keep_links};
